@@ -79,6 +79,7 @@ class Replica final : public ReplicaPort, private DriverHandler {
     copies_.begin(std::move(done));
   }
   bool serving() const override { return serving_.serves(); }
+  CellId cell() const override { return options_.cell; }
   bool alone() const override { return roster_.current().members.size() == 1; }
   Status status() const override;
   ReplicaFigures figures() const;

@@ -163,6 +163,8 @@ class ReplicaPort {
 
   // This replica, the owner of the sessions that are opened or resumed here.
   virtual ReplicaId id() const = 0;
+  // Its cell; one that was restored from a backup has another id. 0: it is in an ensemble of ZooKeeper, which has none.
+  virtual CellId cell() const { return {}; }
 
   // Submits a write. Completed exactly once: with the outcome, or with Code::connection_loss when this replica cannot
   // know it (it lost the cell for longer than its patience, or is stopping).

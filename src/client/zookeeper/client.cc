@@ -142,6 +142,7 @@ void Client::lose_connection(const std::string& reason) {
 
 void Client::drop_link() {
   if (link_ == nullptr) return;
+  on_changes_ = nullptr;
   link_->forget();
   executor_.post([link = std::move(link_)] {});
 }
@@ -241,6 +242,9 @@ bool Client::on_frame(BytesView message) {
       break;
     case kXidNotification:
       on_notification(&in);
+      break;
+    case kXidChanges:
+      on_changes(header.zxid, &in);
       break;
     case kXidAuth:
       on_auth_reply(header.error);

@@ -74,6 +74,10 @@ class Client {
   void begin_backup(Completion<void> done);
   // Part of it, from the server that was asked. Where nobody has read for a minute, or to the end, it is over.
   void read_backup(int64_t offset, int32_t size, Completion<BackupPart> done);
+  // Has a server of Conclave report every transaction that changes a node at or below `path`, in order with the
+  // replies. That ends with the connection. Answers the id of the cell; ZooKeeper and earlier releases answer
+  // `unimplemented` and close the connection.
+  void follow(std::string_view path, ChangesFunction on_changes, Completion<CellId> done);
   void count_descendants(std::string_view path, Completion<int32_t> done);
   void ephemerals(std::string_view prefix, Completion<std::vector<std::string>> done);
   void who_am_i(Completion<std::vector<Identity>> done);
@@ -130,6 +134,7 @@ class Client {
   bool on_handshake(BytesView message);
   bool on_frame(BytesView message);
   void on_notification(Reader* in);
+  void on_changes(Zxid zxid, Reader* in);
   void on_reply(const wire::zookeeper::ReplyHeader& header, Reader* in);
   void on_ping_reply();
   void on_auth_reply(ErrorCode error);
@@ -183,6 +188,7 @@ class Client {
   std::vector<Credentials> credentials_;
   size_t credentials_answered_ = 0;  // on this connection
   WatchTable watches_;
+  ChangesFunction on_changes_;  // empty: this connection follows nothing
   Alive alive_;
 };
 

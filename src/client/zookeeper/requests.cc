@@ -5,6 +5,7 @@
 
 #include "base/overloaded.h"
 #include "client/zookeeper/client.h"
+#include "wire/zookeeper/follow.h"
 #include "wire/zookeeper/multi.h"
 #include "wire/zookeeper/replies.h"
 
@@ -240,6 +241,32 @@ void Client::read_backup(int64_t offset, int32_t size, Completion<BackupPart> do
            if (response.size != kBackupSizeUnknown) part.size = response.size;
            return part;
          }));
+}
+
+void Client::follow(std::string_view path, ChangesFunction on_changes, Completion<CellId> done) {
+  submit(OpCode::follow, PathRequest{.path = path},
+         reading<CellId>(std::move(done), [this, on_changes = std::move(on_changes)](Reader* in) mutable {
+           on_changes_ = std::move(on_changes);
+           return CellId(static_cast<uint64_t>(in->get<FollowResponse>().cell));
+         }));
+}
+
+void Client::on_changes(Zxid zxid, Reader* in) {
+  const auto frame = in->get<ChangesEvent>();
+  if (!in->ok() || !on_changes_) {
+    violation_ = in->ok() ? "changes that nobody asked for" : "a malformed list of changes";
+    return;
+  }
+  Changes changes{.zxid = zxid, .nodes = {}};
+  changes.nodes.reserve(frame.nodes.size());
+  for (const ChangedNode& node : frame.nodes) {
+    changes.nodes.push_back({.path = std::string(node.path),
+                             .state = node.state,
+                             .data = Bytes(node.data),
+                             .acl = from_wire(node.acl),
+                             .stat = node.stat});
+  }
+  later([tell = on_changes_, changes = std::move(changes)]() mutable { tell(std::move(changes)); });
 }
 
 void Client::count_descendants(std::string_view path, Completion<int32_t> done) {

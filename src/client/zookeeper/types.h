@@ -120,6 +120,20 @@ struct WatchEvent {
 };
 using WatchFunction = std::function<void(const WatchEvent&)>;
 
+// A node right after a transaction that changed it.
+struct NodeChange {
+  std::string path;
+  ErrorCode state = ErrorCode::ok;  // what a read would answer: ok, no_node or no_auth
+  Bytes data;
+  Acl acl;
+  Stat stat;
+};
+struct Changes {
+  Zxid zxid;
+  std::vector<NodeChange> nodes;  // by path
+};
+using ChangesFunction = std::function<void(Changes)>;
+
 template <class T>
 using Outcome = std::expected<T, ErrorCode>;
 // Called once, on the loop, never from inside the call that asked.

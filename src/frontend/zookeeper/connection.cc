@@ -323,11 +323,15 @@ void Connection::progressed() {
 
 void Connection::send_event(BytesView frame, const state::Acl& acl) {
   if (state_ != State::established) return;
-  if (!hub_->settings.skip_acl && !hub_->replica.state().permitted(acl, state::kRead, client_.identities)) {
+  if (!hub_->replica.state().permitted(acl, state::kRead, hub_->rights_of(client_.identities))) {
     ++hub_->statistics.watch_events_hidden;
     return;
   }
   ++hub_->statistics.watch_events;
+  send_unasked(frame);
+}
+
+void Connection::send_unasked(BytesView frame) {
   events_unread_ += frame.size();
   output_.append(frame);
   if (flush_asked_) return;
@@ -493,6 +497,7 @@ void Connection::leave(State next) {
   partial_since_.reset();
   if (pipeline_ != nullptr) pipeline_->abandon();
   hub_->watches.remove_all(client_.number);
+  hub_->followers.remove(client_.number);
 }
 
 }  // namespace conclave::frontend::zookeeper

@@ -10,6 +10,7 @@
 #include "frontend/zookeeper/refusal_log.h"
 #include "frontend/zookeeper/settings.h"
 #include "frontend/zookeeper/statistics.h"
+#include "frontend/zookeeper/watches/followers.h"
 #include "frontend/zookeeper/watches/watch_manager.h"
 #include "replica/replica_port.h"
 
@@ -22,6 +23,7 @@ struct Hub {
   replica::ReplicaPort& replica;
   const Settings settings;
   WatchManager watches{settings.limits.watches};
+  Followers followers{};
   ServerStatistics statistics{};
   RequestTimes request_times{};
   LongAnswers long_answers{};
@@ -29,6 +31,11 @@ struct Hub {
   RefusalLog refusals{};
   bool leads = false;        // this replica is the master
   int64_t trace_mask = 306;  // as stmk says, and before that as ZooKeeper's; nothing goes by it
+
+  // The identities that access lists are checked against when a client reads.
+  const state::Identities& rights_of(const state::Identities& client) const {
+    return settings.skip_acl ? state::super_identities() : client;
+  }
 };
 
 }  // namespace conclave::frontend::zookeeper

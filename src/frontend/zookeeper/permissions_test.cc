@@ -226,5 +226,16 @@ TEST_F(FrontEndTest, AWrongPasswordNeverResumesASession) {
   EXPECT_EQ(owner.create("/still"), ErrorCode::ok);
 }
 
+TEST_F(FrontEndTest, WithSkipAclEveryClientMayRead) {
+  start({.skip_acl = true});
+  TestClient client = connected();
+  ASSERT_EQ(client.create("/a", "secret", {}, {{31, {"ip", "10.9.9.9"}}}), ErrorCode::ok);
+  EXPECT_EQ(client.call(OpCode::get_data, wire::PathWatchRequest{"/a"}).header.error, ErrorCode::ok);
+  EXPECT_EQ(client.call(OpCode::get_children, wire::PathWatchRequest{"/a"}).header.error, ErrorCode::ok);
+  EXPECT_EQ(client.call(OpCode::get_acl, wire::PathRequest{"/a"}).header.error, ErrorCode::ok);
+  const Frame who = client.call(OpCode::who_am_i);
+  EXPECT_EQ(body_of<wire::WhoAmIResponse>(who).clients, (std::vector<wire::ClientInfo>{{"ip", "10.0.0.1"}}));
+}
+
 }  // namespace
 }  // namespace conclave::frontend::zookeeper::permissions_test

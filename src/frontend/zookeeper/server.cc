@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/four_letter/four_letter_words.h"
+#include "frontend/zookeeper/requests/changes_frame.h"
 #include "frontend/zookeeper/watches/event_frame.h"
 
 namespace conclave::frontend::zookeeper {
@@ -191,6 +192,7 @@ void Server::on_applied(const state::Applied& applied) {
     write_event(kind, event.path, &event_frame_);
     for (const WatcherId number : watchers) connections_.at(number)->send_event(event_frame_, *event.acl);
   }
+  if (!hub_.followers.empty()) tell_followers(applied);
   for (const SessionId id : applied.closed_sessions) {
     Connection* connection = connection_of(id);
     // One that asked for this itself still has its reply to get.
@@ -207,6 +209,14 @@ void Server::on_applied(const state::Applied& applied) {
   }
 }
 
+void Server::tell_followers(const state::Applied& applied) {
+  for (const auto& [number, changed] : hub_.followers.concerned(applied)) {
+    Connection& connection = *connections_.at(number);
+    const Bytes frame = changes_frame(changed, hub_.replica.state(), hub_.rights_of(connection.identities()));
+    if (!frame.empty()) connection.send_unasked(frame);
+  }
+}
+
 Connection* Server::connection_of(SessionId session) const {
   const auto found = sessions_.find(session);
   return found != sessions_.end() && found->second->is_established() ? found->second : nullptr;
@@ -218,7 +228,8 @@ void Server::on_state_replaced() {
   size_t closed = 0;
   for (Connection* connection : all()) {
     if (!connection->is_established()) continue;
-    const bool watching = hub_.watches.watch_count(connection->number()) > 0;
+    const bool watching =
+        hub_.watches.watch_count(connection->number()) > 0 || hub_.followers.has(connection->number());
     const auto session = hub_.replica.state().session(connection->session());
     const bool orphan = !connection->is_local() && (!session || session->owner != hub_.replica.id());
     if (!watching && !orphan) continue;

@@ -73,7 +73,7 @@ struct Settings {
   bool local_sessions_enabled = false;            // localSessionsEnabled
   bool local_sessions_upgrading_enabled = false;  // localSessionsUpgradingEnabled
   bool read_only_mode_enabled = false;            // readonlymode.enabled
-  bool skip_acl = false;                          // skipACL: the watchers' check; the state has its own setting
+  bool skip_acl = false;                          // skipACL, for reads and watches; the state has it for writes
   bool reconfig_enabled = false;                  // reconfigEnabled
   std::string super_digest;                       // "super:" + base64 of SHA-1; empty: nobody is super
   Login login;

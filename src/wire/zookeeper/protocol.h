@@ -45,6 +45,7 @@ enum class OpCode : int32_t {
   error = -1,
   // Conclave's own: "BCKP" as a number. ZooKeeper counts its opcodes up from 1 and 100, and others add theirs from 500.
   backup = 0x4243'4B50,
+  follow = 0x464C'4C57,  // likewise: "FLLW"
 };
 
 // ZooKeeper's name of the opcode, "createTTL" for instance; "unknown" for any other number.
@@ -94,6 +95,7 @@ inline constexpr int32_t kXidNotification = -1;
 inline constexpr int32_t kXidPing = -2;
 inline constexpr int32_t kXidAuth = -4;
 inline constexpr int32_t kXidSetWatches = -8;
+inline constexpr int32_t kXidChanges = -0x464C'4C57;  // Conclave's own: sent only after `follow`
 
 // What happened to a node (Watcher.Event.EventType).
 enum class EventType : int32_t {

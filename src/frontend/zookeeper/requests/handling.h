@@ -57,6 +57,8 @@ constexpr OpcodeRow row_of(wire::OpCode op) {
       return {Handling::reconfig, false, "RECO"};
     case backup:
       return {Handling::backup, false, "BCKP"};
+    case follow:
+      return {Handling::read, false, "FLLW"};
     case ping:
       return {Handling::ping, true, "PING"};
     case auth:

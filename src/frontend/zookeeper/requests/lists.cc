@@ -36,7 +36,7 @@ std::optional<List> list_of(wire::OpCode op, BytesView body, const state::Servic
 
 bool Pipeline::answer_known_list(const PendingRequest& pending, BytesView body) {
   const state::Service& state = hub_->replica.state();
-  const auto list = list_of(pending.op, body, state, client_->identities);
+  const auto list = list_of(pending.op, body, state, hub_->rights_of(client_->identities));
   LongAnswers::Answer rest = list ? hub_->long_answers.find(list->name) : nullptr;
   if (rest == nullptr) return false;
   if (list->watch && !watch(list->path, WatchTable::children)) return false;  // which the usual way tells the client
@@ -55,7 +55,7 @@ bool Pipeline::answer_known_list(const PendingRequest& pending, BytesView body) 
 }
 
 void Pipeline::name_list(wire::OpCode op, BytesView body, const LongAnswers::Answer& answer) {
-  if (auto list = list_of(op, body, hub_->replica.state(), client_->identities)) {
+  if (auto list = list_of(op, body, hub_->replica.state(), hub_->rights_of(client_->identities))) {
     hub_->long_answers.name(std::move(list->name), answer);
   }
 }

@@ -298,7 +298,8 @@ void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
   writer.put(wire::ReplyHeader{.xid = pending.xid, .zxid = reply_zxid(Zxid())});
   wire::Reader in(body);
   const ReadContext context{.state = hub_->replica.state(),
-                            .who = client_->identities,
+                            .identities = client_->identities,
+                            .who = hub_->rights_of(client_->identities),
                             .session = client_->session,
                             .answer_bytes_max = hub_->settings.limits.answer_bytes_max,
                             .watches = *this};
@@ -428,6 +429,9 @@ bool Pipeline::watches(std::string_view path, WatchScope scope) const {
 }
 bool Pipeline::unwatch(std::string_view path, WatchScope scope) {
   return hub_->watches.remove(client_->number, path, scope);
+}
+std::optional<CellId> Pipeline::follow(std::string_view path) {
+  return hub_->followers.add(client_->number, path) ? std::optional(hub_->replica.cell()) : std::nullopt;
 }
 void Pipeline::notify(WatchEvent event, std::string_view path) {
   ++hub_->statistics.watch_events;

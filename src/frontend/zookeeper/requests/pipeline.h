@@ -89,6 +89,7 @@ class Pipeline final : private WatchPort {
   bool watch_persistent(std::string_view path, PersistentMode mode) override;
   bool watches(std::string_view path, WatchScope scope) const override;
   bool unwatch(std::string_view path, WatchScope scope) override;
+  std::optional<CellId> follow(std::string_view path) override;
   void notify(WatchEvent event, std::string_view path) override;
 
   // Ready, and without what only some requests have.

@@ -5,6 +5,8 @@
 #include "base/plant.h"
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/requests/translate.h"
+#include "state/tree/path.h"
+#include "wire/zookeeper/follow.h"
 #include "wire/zookeeper/multi.h"
 
 namespace conclave::frontend::zookeeper {
@@ -120,9 +122,9 @@ ErrorCode multi_read(wire::Reader* in, const ReadContext& reader, wire::Writer* 
 
 // What was proved, then the address. ZooKeeper has them in the order of a hash table, where it is mostly last.
 void who_am_i(const ReadContext& reader, wire::Writer* out) {
-  out->put(static_cast<int32_t>(reader.who.size()));
+  out->put(static_cast<int32_t>(reader.identities.size()));
   for (const bool address : {false, true}) {
-    for (const state::Identity& identity : reader.who) {
+    for (const state::Identity& identity : reader.identities) {
       if ((identity.scheme == "ip") != address) continue;
       out->put(wire::ClientInfo{.scheme = identity.scheme, .user = user_name(identity)});
     }
@@ -143,6 +145,13 @@ ErrorCode add_watch(const wire::AddWatchRequest& request, const ReadContext& rea
   }
   if (!reader.watches.watch_persistent(request.path, mode)) return ErrorCode::quota_exceeded;
   out->put(wire::ErrorResponse{ErrorCode::ok});
+  return ErrorCode::ok;
+}
+
+ErrorCode follow(BytesView path, const ReadContext& reader, wire::Writer* out) {
+  const auto cell = state::valid_path(path) ? reader.watches.follow(path) : std::nullopt;
+  if (!cell) return ErrorCode::bad_arguments;
+  out->put(wire::FollowResponse{.cell = static_cast<int64_t>(cell->value)});
   return ErrorCode::ok;
 }
 
@@ -245,6 +254,10 @@ ErrorCode run_read(OpCode op, wire::Reader* in, const ReadContext& reader, wire:
     case OpCode::add_watch: {
       const auto request = in->get<wire::AddWatchRequest>();
       return in->ok() ? add_watch(request, reader, out) : ErrorCode::marshalling_error;
+    }
+    case OpCode::follow: {
+      const auto request = in->get<wire::PathRequest>();
+      return in->ok() && request.path ? follow(*request.path, reader, out) : ErrorCode::marshalling_error;
     }
     case OpCode::check_watches:
     case OpCode::remove_watches: {

@@ -2,6 +2,7 @@
 // ZooKeeper 3.8.0). Loop thread only; no I/O.
 #pragma once
 
+#include <optional>
 #include <string_view>
 
 #include "frontend/zookeeper/watches/watch_manager.h"
@@ -22,13 +23,16 @@ class WatchPort {
   [[nodiscard]] virtual bool watch_persistent(std::string_view path, PersistentMode mode) = 0;
   virtual bool watches(std::string_view path, WatchScope scope) const = 0;
   virtual bool unwatch(std::string_view path, WatchScope scope) = 0;
+  // The id of the cell. Nothing: the reader follows a subtree already.
+  virtual std::optional<CellId> follow(std::string_view path) = 0;
   // An event that the reader missed while it was away (setWatches): to be sent before the reply.
   virtual void notify(WatchEvent event, std::string_view path) = 0;
 };
 
 struct ReadContext {
   const state::Service& state;
-  const state::Identities& who;
+  const state::Identities& identities;  // of the client
+  const state::Identities& who;         // what access lists are checked against
   SessionId session;
   size_t answer_bytes_max;
   WatchPort& watches;

@@ -35,6 +35,7 @@ std::optional<Operation> operation_of(OpCode op) {
     case OpCode::exists:
       return Operation::exists;
     case OpCode::get_data:
+    case OpCode::follow:
       return Operation::get_data;
     case OpCode::get_acl:
       return Operation::get_acl;
