@@ -165,6 +165,8 @@ class Script {
         if (in_.below(4) == 3) {
           client.may_close();
           client.ask(static_cast<OpCode>(in_.byte()), wz::PathRequest{at});
+        } else if (in_.flag()) {
+          client.ask(OpCode::follow, wz::PathRequest{at});
         } else {
           client.ask(OpCode::backup,
                      wz::BackupRequest{static_cast<int64_t>(in_.number()), static_cast<int32_t>(in_.number())});

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "client_world.h"
+#include "wire/zookeeper/follow.h"
 #include "wire/zookeeper/multi.h"
 
 namespace conclave::fuzz {
@@ -124,6 +125,10 @@ class SessionClient {
       in.get<wz::WatcherEvent>();
       return require(in.done(), "a watch event is well-formed");
     }
+    if (header.xid == wz::kXidChanges && !raw_) {
+      in.get<wz::ChangesEvent>();
+      return require(in.done(), "a frame of changes is well-formed");
+    }
     if (header.xid == wz::kXidAuth) {
       require(raw_ || at_once_-- > 0, "an answer to authentication was asked for");
       if (header.error != wz::ErrorCode::ok) may_close();
@@ -206,6 +211,9 @@ class SessionClient {
         return;
       case wz::OpCode::backup:
         return require(false, "nobody here is the super user");
+      case wz::OpCode::follow:
+        in->get<wz::FollowResponse>();
+        return;
       case wz::OpCode::add_watch:
         in->get<wz::ErrorResponse>();
         return;

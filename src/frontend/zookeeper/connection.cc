@@ -321,17 +321,7 @@ void Connection::progressed() {
   host_->needs_flush(this);
 }
 
-void Connection::send_event(BytesView frame, const state::Acl& acl) {
-  if (state_ != State::established) return;
-  if (!hub_->replica.state().permitted(acl, state::kRead, hub_->rights_of(client_.identities))) {
-    ++hub_->statistics.watch_events_hidden;
-    return;
-  }
-  ++hub_->statistics.watch_events;
-  send_unasked(frame);
-}
-
-void Connection::send_unasked(BytesView frame) {
+void Connection::send_event(BytesView frame) {
   events_unread_ += frame.size();
   output_.append(frame);
   if (flush_asked_) return;

@@ -70,10 +70,8 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   // Deadlines of connect, of partial frames, and of clients of a replica that has left the cell. False: there is none
   // at present.
   bool check_deadlines(Instant now);
-  // Sends a watch event (`frame` is whole), unless `acl` hides it (CVE-2024-23944).
-  void send_event(BytesView frame, const state::Acl& acl);
-  // Sends a whole frame that answers no request.
-  void send_unasked(BytesView frame);
+  // Sends a whole frame that answers no request. REQUIRES: it is established.
+  void send_event(BytesView frame);
 
   // The session is over: what was written still leaves.
   void finish_expired() {

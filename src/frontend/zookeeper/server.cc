@@ -190,7 +190,7 @@ void Server::on_applied(const state::Applied& applied) {
     if (watchers.empty()) continue;
     event_frame_.clear();
     write_event(kind, event.path, &event_frame_);
-    for (const WatcherId number : watchers) connections_.at(number)->send_event(event_frame_, *event.acl);
+    for (const WatcherId number : watchers) tell_watcher(*connections_.at(number), *event.acl);
   }
   if (!hub_.followers.empty()) tell_followers(applied);
   for (const SessionId id : applied.closed_sessions) {
@@ -209,11 +209,22 @@ void Server::on_applied(const state::Applied& applied) {
   }
 }
 
+// Unless the node's access list hides the event (CVE-2024-23944).
+void Server::tell_watcher(Connection& connection, const state::Acl& acl) {
+  if (!connection.is_established()) return;
+  if (!hub_.replica.state().permitted(acl, state::kRead, hub_.rights_of(connection.identities()))) {
+    ++hub_.statistics.watch_events_hidden;
+    return;
+  }
+  ++hub_.statistics.watch_events;
+  connection.send_event(event_frame_);
+}
+
 void Server::tell_followers(const state::Applied& applied) {
   for (const auto& [number, changed] : hub_.followers.concerned(applied)) {
     Connection& connection = *connections_.at(number);
     const Bytes frame = changes_frame(changed, hub_.replica.state(), hub_.rights_of(connection.identities()));
-    if (!frame.empty()) connection.send_unasked(frame);
+    if (!frame.empty()) connection.send_event(frame);
   }
 }
 

@@ -108,6 +108,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost {
   // Runs `task` later, unless the server is gone by then.
   void later(void (Server::*task)());
   void schedule(Duration delay, void (Server::*task)(), env::TimerId* timer);
+  void tell_watcher(Connection& connection, const state::Acl& acl);
   void tell_followers(const state::Applied& applied);
   void flush_all();
   void check_unsent_all();
