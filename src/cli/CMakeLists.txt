@@ -33,9 +33,9 @@ conclave_module(cli/migrate COLD
   DEPS cli/terminal cli/backup settings os/log server cli/subtree base/printing backup client/zookeeper ensemble frontend/zookeeper migrate
        wire/apache state/service storage sasl tls os env base
   LIBS fmt::fmt)
-conclave_module(cli/nodes COLD DEPS settings base/printing client/zookeeper state/tree base LIBS fmt::fmt)
+conclave_module(cli/nodes COLD DEPS settings subtree base/printing client/zookeeper state/tree base LIBS fmt::fmt)
 conclave_module(cli/subtree COLD
-  DEPS cli/terminal cli/nodes cli/backup cli/status base/printing client/zookeeper state/tree commit os env base LIBS fmt::fmt)
+  DEPS cli/terminal cli/nodes cli/backup cli/status subtree base/printing client/zookeeper state/tree commit os env base LIBS fmt::fmt)
 conclave_module(cli/inspect COLD DEPS os/log base/printing consensus/factory storage state/txn os base LIBS fmt::fmt)
 conclave_module(cli/sim DEPS page recording sim/recording sim/cluster sim/gossip sim/flow sim/group base LIBS fmt::fmt)
 conclave_module(cli/scenario DEPS recording sim/scenario consensus/factory base LIBS fmt::fmt)

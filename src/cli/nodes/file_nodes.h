@@ -7,8 +7,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 
@@ -16,19 +14,12 @@
 #include "base/result.h"
 #include "cli/nodes/json_objects.h"
 #include "client/zookeeper/types.h"
+#include "subtree/nodes.h"
 
 namespace conclave::cli {
 
-struct FileNode {
-  Bytes data;
-  client::Acl acl = {client::AclEntry{}};
-  bool container = false;   // of use when the node is made: no client is told of what kind a node is
-  int64_t ttl_ms = 0;       // likewise; 0: it stays
-  int64_t next_number = 0;  // that a numbered node made below it gets, at least; 0: as its children are made
-  size_t line = 0;          // where it begins in the file; 0: in none
-};
-// By path, so that parents come before their children.
-using FileNodes = std::map<std::string, FileNode, std::less<>>;
+using subtree::FileNode;
+using subtree::FileNodes;
 
 // One line, without its end. The kind is not told. REQUIRES: `path` is UTF-8.
 std::string line_of(std::string_view path, BytesView data, const client::Acl& acl, int64_t next_number = 0);

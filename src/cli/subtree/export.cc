@@ -76,7 +76,8 @@ std::string moment_of(const TreeState& tree) {
 }
 
 Result<> export_tree(const ExportOptions& options) {
-  auto tree = read_tree(options.servers, {.nodes = {}, .subtrees = {options.path}, .follow = true});
+  auto tree =
+      read_tree(options.servers, {.nodes = {}, .subtrees = {options.path}, .follow = subtree::Follow::until_exact});
   if (!tree) return std::unexpected(tree.error());
   if (!is_of_this_cell(options.path)) {
     std::erase_if(tree->nodes, [](const auto& entry) { return is_of_this_cell(entry.first); });

@@ -8,10 +8,13 @@
 
 #include "base/result.h"
 #include "cli/nodes/file_nodes.h"
-#include "cli/subtree/reader.h"
 #include "client/zookeeper/types.h"
+#include "subtree/nodes.h"
 
 namespace conclave::cli {
+
+using subtree::TreeNode;
+using subtree::TreeNodes;
 
 struct AclChange {
   std::string_view path;

@@ -8,6 +8,8 @@
 namespace conclave::cli {
 namespace {
 
+using subtree::Reader;
+
 constexpr Duration kLook = Duration::millis(500);
 
 // Error: closed, if a signal came. A reader that has failed says why.
@@ -24,11 +26,6 @@ Result<> read_to_end(SubtreeSession& session, Reader& reader, const ReadOrder& o
 }
 
 }  // namespace
-
-bool is_lost(client::ErrorCode error) {
-  using enum client::ErrorCode;
-  return error == connection_loss || error == session_expired || error == session_moved || error == operation_timeout;
-}
 
 Result<TreeState> read_tree(const SubtreeServers& servers, const ReadOrder& order) {
   for (int attempt = 1;; ++attempt) {

@@ -2,10 +2,15 @@
 #pragma once
 
 #include "base/result.h"
-#include "cli/subtree/reader.h"
 #include "cli/subtree/session.h"
+#include "subtree/reader.h"
 
 namespace conclave::cli {
+
+using subtree::is_lost;
+using subtree::ReadOrder;
+using subtree::TreeNode;
+using subtree::TreeNodes;
 
 struct TreeState {
   TreeNodes nodes;
@@ -14,8 +19,6 @@ struct TreeState {
   Zxid last;
 };
 
-// Is the connection or the session gone, so that another one may do better?
-bool is_lost(client::ErrorCode error);
 inline constexpr int kAttemptsMax = 5;
 
 // Says on standard error how far it is when it takes long, and begins anew when the connection is lost. Errors: those

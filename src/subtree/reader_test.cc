@@ -1,5 +1,5 @@
 // The reader against a server whose tree is changed while it reads.
-#include "cli/subtree/reader.h"
+#include "subtree/reader.h"
 
 #include <gmock/gmock.h>
 #include <map>
@@ -7,7 +7,7 @@
 #include "client/zookeeper/testing/client.h"
 #include "state/tree/path.h"
 
-namespace conclave::cli::reader_test {
+namespace conclave::subtree::reader_test {
 namespace {
 
 using client::EventType;
@@ -103,7 +103,7 @@ class ReaderTest : public client::ClientTest {
 TEST_F(ReaderTest, ATreeAtRest) {
   tree["/zookeeper"] = "";
   tree["/zookeeper/config"] = "server.1=";
-  begin({.subtrees = {"/"}, .follow = true});
+  begin({.subtrees = {"/"}, .follow = Follow::until_exact});
   answer();
   EXPECT_TRUE(done);
   EXPECT_TRUE(reader.exact());
@@ -114,7 +114,7 @@ TEST_F(ReaderTest, ATreeAtRest) {
 class ReaderAtAnyMoment : public ReaderTest, public testing::WithParamInterface<size_t> {};
 
 TEST_P(ReaderAtAnyMoment, ATreeThatChangesMeanwhile) {
-  begin({.subtrees = {"/"}, .follow = true});
+  begin({.subtrees = {"/"}, .follow = Follow::until_exact});
   answer(GetParam());
   change("/a/b", "new");
   change("/d", "made");
@@ -132,7 +132,7 @@ TEST_P(ReaderAtAnyMoment, ATreeThatChangesMeanwhile) {
 INSTANTIATE_TEST_SUITE_P(Moments, ReaderAtAnyMoment, testing::Range<size_t>(0, 12));
 
 TEST_F(ReaderTest, ATreeThatNeverRests) {
-  begin({.subtrees = {"/"}, .follow = true});
+  begin({.subtrees = {"/"}, .follow = Follow::until_exact});
   for (int i = 0; !done && i < 100; ++i) {
     change("/a", std::to_string(i));
     answer(2);
@@ -145,7 +145,7 @@ TEST_F(ReaderTest, ATreeThatNeverRests) {
 
 TEST_F(ReaderTest, AServerThatDoesNotTellOfChanges) {
   knows_watches = false;
-  begin({.subtrees = {"/"}, .follow = true});
+  begin({.subtrees = {"/"}, .follow = Follow::until_exact});
   answer(6);
   remove("/a/b");
   answer();
@@ -156,7 +156,7 @@ TEST_F(ReaderTest, AServerThatDoesNotTellOfChanges) {
 
 TEST_F(ReaderTest, WhatHappensBeforeTheFirstNodeIsReadIsNoChange) {
   knows_watches = false;
-  begin({.subtrees = {"/"}, .follow = true});
+  begin({.subtrees = {"/"}, .follow = Follow::until_exact});
   answer(1);
   change("/c", "new");
   answer(1);
@@ -193,7 +193,7 @@ TEST_F(ReaderTest, NothingIsAskedForBelowWhatIsMissing) {
 }
 
 TEST_F(ReaderTest, TheConnectionIsLost) {
-  begin({.subtrees = {"/"}, .follow = true});
+  begin({.subtrees = {"/"}, .follow = Follow::until_exact});
   answer(4);
   client::DialledNetwork::close(*server, "gone");
   loop.run();
@@ -202,4 +202,4 @@ TEST_F(ReaderTest, TheConnectionIsLost) {
 }
 
 }  // namespace
-}  // namespace conclave::cli::reader_test
+}  // namespace conclave::subtree::reader_test
