@@ -40,6 +40,7 @@ fuzzer(http http)
 fuzzer(tls tls)
 fuzzer(sasl sasl)
 fuzzer(file_nodes cli/nodes)
+fuzzer(mirror mirror)
 
 # The test of the test: the same sources with a bug planted behind the decoder, which a run must find.
 fuzz_program(canary fuzz_peer_messages.cc wire/peer consensus/paxos)

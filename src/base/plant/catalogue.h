@@ -216,6 +216,10 @@ namespace conclave::plant {
   X(newcomer_without_cut, "", "group/change.cc", "a newcomer takes part before it has the state", "states")            \
   X(complains_at_once, "", "group/feed/listener.cc", "a listener complains without a pause, whoever else does",        \
     "silence")                                                                                                         \
+  X(mirror_follows_a_restore, "", "mirror/brake.cc", "a source that went back to a backup is copied (M4)", "kept")     \
+  X(mirror_trusts_an_empty_read, "", "mirror/mirror.cc", "a source without the subtree empties the copy (M4)", "kept") \
+  X(mirror_forgets_what_it_missed, "", "mirror/mirror.cc", "what changed during an outage is not copied", "order")     \
+  X(mirror_without_fence, "", "mirror/target.cc", "the record is set at any version (M3)", "writer")                   \
   X(sent_before_synced, "", "flow/peers.cc", "a message leaves before its cause is in the journal (L1)", "process")    \
   X(numbered_anew, "", "flow/program.cc", "what is sent again after a restart has another number than before (L2)",    \
     "process")                                                                                                         \

@@ -1,0 +1,107 @@
+#include "mirror/brake.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+namespace conclave::mirror::brake_test {
+namespace {
+
+using testing::HasSubstr;
+
+// The copy shows transaction 10; since then the source has come to 20.
+class MirrorBrake : public testing::Test {
+ protected:
+  MirrorBrake() {
+    add("/g");
+    for (int n = 0; n < 99; ++n) add(fmt::format("/g/{}", n));
+  }
+
+  void add(const std::string& path) {
+    source[path] = target[path] = {.data = "old",
+                                   .acl = {{.permissions = 1}},
+                                   .created = Zxid(1),
+                                   .written = Zxid(5),
+                                   .children_changed = Zxid(5)};
+  }
+  void remove_at_source(int nodes) {
+    for (int n = 0; n < nodes; ++n) source.erase(fmt::format("/g/{}", n));
+    source["/g"].children_changed = Zxid(15);
+  }
+  std::string reason() const {
+    const client::Acl writers;
+    const Changes differences =
+        *Copier{.options = options, .writers = writers, .room = 1000}.differences(source, target);
+    return reason_to_hold({options, source, target, shown, found, differences}).reason;
+  }
+
+  Options options = {.path = "/g", .into = "/g"};
+  subtree::TreeNodes source;
+  subtree::TreeNodes target;
+  Record shown = {.origins = {{"/g", Zxid(1), 0}}, .cell = CellId(7), .zxid = Zxid(10)};
+  Record found = {.origins = shown.origins, .cell = CellId(7), .zxid = Zxid(20)};
+};
+
+TEST_F(MirrorBrake, WhatTheSourceHasChangedSinceIsCopied) {
+  remove_at_source(10);
+  source["/g/50"].data = "new";
+  source["/g/50"].written = Zxid(11);
+  source["/g/new"] = {.acl = {{.permissions = 1}}, .created = Zxid(12)};
+  EXPECT_EQ(reason(), "");
+}
+
+TEST_F(MirrorBrake, MoreThanATenthOfTheNodesAreGone) {
+  remove_at_source(11);
+  EXPECT_EQ(reason(),
+            "would delete 11 of 100 nodes, overwrite 0 and create 0; the source lacks more than 10 % of the nodes");
+  options.deleted_percent_max = 11;
+  EXPECT_EQ(reason(), "");
+}
+
+TEST_F(MirrorBrake, ASourceThatWasRestored) {
+  found.cell = CellId(8);
+  EXPECT_EQ(reason(), "");  // nothing differs
+  remove_at_source(1);
+  EXPECT_THAT(reason(), HasSubstr("restored from a backup"));
+  found.cell = CellId();
+  EXPECT_EQ(reason(), "");
+  found.zxid = Zxid(9);
+  EXPECT_THAT(reason(), HasSubstr("older than the copy"));
+}
+
+TEST_F(MirrorBrake, DifferencesThatNoChangeExplains) {
+  source["/g/1"].data = "older";
+  EXPECT_THAT(reason(), HasSubstr("/g/1 differs without a change"));
+  add("/g/1");
+  source.erase("/g/2");
+  EXPECT_THAT(reason(), HasSubstr("/g/2 differs without a change"));
+  add("/g/2");
+  target.erase("/g/3");
+  EXPECT_THAT(reason(), HasSubstr("/g/3 differs without a change"));
+}
+
+TEST_F(MirrorBrake, AnotherSubtreeAtTheSamePath) {
+  remove_at_source(1);
+  found.origins.front().created_ms = 1;
+  EXPECT_THAT(reason(), HasSubstr("made anew, or is in another cell"));
+}
+
+TEST_F(MirrorBrake, TheFirstCopyOverwritesNoDataOfTheTarget) {
+  shown = {};
+  target = {{"/g", {}}};
+  EXPECT_EQ(reason(), "");
+  target["/g"].data = "its own";
+  EXPECT_THAT(reason(), HasSubstr("data of its own in /g"));
+  shown.partial = true;  // written by a first copy that was interrupted
+  EXPECT_EQ(reason(), "");
+}
+
+TEST_F(MirrorBrake, ARingIsFoundByTheNodeThatItBeginsWith) {
+  const std::vector<Origin> origins = {{"/copy", Zxid(3), 9}, {"/g", Zxid(1), 0}};
+  EXPECT_EQ(ring_through(origins, "/g/1", target), &origins[1]);
+  EXPECT_EQ(ring_through(origins, "/beside", target), nullptr);
+  target["/g"].created_ms = 1;
+  EXPECT_EQ(ring_through(origins, "/g", target), nullptr);
+}
+
+}  // namespace
+}  // namespace conclave::mirror::brake_test

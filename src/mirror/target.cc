@@ -1,0 +1,267 @@
+#include "mirror/target.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/log.h"
+#include "base/plant.h"
+#include "mirror/session.h"
+#include "state/tree/path.h"
+#include "subtree/reader.h"
+
+namespace conclave::mirror {
+namespace {
+
+constexpr Duration kLostPause = Duration::millis(50);
+constexpr Duration kRefusedPause = Duration::seconds(5);
+constexpr size_t kLossesByChance = 3;
+
+}  // namespace
+
+// From asking for the lock to the first surprise.
+struct Target::Attempt {
+  enum class Phase : uint8_t { opening, idle, writing, over };
+
+  Phase phase = Phase::opening;
+  std::unique_ptr<Lock> lock;
+  Lock::Taken taken;  // its record and version follow our writes
+  std::unique_ptr<subtree::Reader> reader;
+  std::deque<Request> requests;  // not sent yet
+  Record next;                   // after the last of them
+  Zxid accepted;                 // the creation of that node; 0: there is none
+  Zxid acceptance_taken;
+  Alive alive;
+};
+
+Target::Target(const World& world, const Options& options, Listener listener)
+    : world_(world), options_(options), listener_(std::move(listener)), lost_at_(world.clock.now()) {
+  open_session();
+}
+
+Target::~Target() {
+  world_.executor.cancel(timer_);
+}
+
+// --- the session and the lock
+
+void Target::open_session() {
+  Cell cell = options_.target;
+  if (cell.auth.empty()) cell.auth.emplace_back(kCommonIdentity);
+  attempt_.reset();
+  client_ = make_client(world_, world_.to_target, cell, options_.session_timeout);
+  client_->start(alive_.guard([this](client::SessionState state) { on_session(state); }));
+}
+
+void Target::on_session(client::SessionState state) {
+  if (state == client::SessionState::auth_failed) {
+    return listener_.on_failure({.message = "the target refused the credentials of --auth"});
+  }
+  if (state == client::SessionState::connected) {
+    lost_at_.reset();
+    has_complained_ = false;
+    return begin_again(Duration());
+  }
+  if (!lost_at_) log::info("mirror", "lost the target", {{"reason", client_->last_failure()}});
+  lost_at_ = lost_at_.value_or(world_.clock.now());
+  begin_again(kLostPause);
+}
+
+// A target that was restored may refuse the session for ever instead of calling it expired.
+void Target::tick() {
+  if (!lost_at_) return;
+  const Duration lost_for = world_.clock.now() - *lost_at_;
+  if (lost_for > kQuietOutage && !client_->last_failure().empty() && !std::exchange(has_complained_, true)) {
+    log::warning("mirror", "cannot reach the target", {{"reason", client_->last_failure()}});
+  }
+  if (client_->session() == SessionId() || lost_for < client_->session_timeout()) return;
+  open_session();
+}
+
+void Target::begin_again(Duration pause) {
+  world_.executor.cancel(timer_);
+  timer_ = world_.executor.schedule(pause, [this] { begin(); });
+  if (attempt_ == nullptr) return;
+  attempt_->alive.end();
+  attempt_->phase = Attempt::Phase::over;
+  listener_.on_gap();
+}
+
+void Target::begin() {
+  attempt_.reset();
+  if (client_->state() == client::SessionState::expired) return open_session();
+  if (client_->state() != client::SessionState::connected) return;
+  attempt_ = std::make_unique<Attempt>();
+  const auto on_standby = [this](const std::string& writer) {
+    if (std::exchange(other_writer_, writer) != writer) {
+      log::info("mirror", "stands by: another process writes this mirror", {{"writer", writer}});
+    }
+    listener_.on_standby();
+  };
+  attempt_->lock =
+      std::make_unique<Lock>(*client_, options_, attempt_->alive.guard(on_standby),
+                             attempt_->alive.guard([this](Result<Lock::Taken> taken) { on_lock(std::move(taken)); }));
+}
+
+void Target::on_lock(Result<Lock::Taken> taken) {
+  if (!taken && taken.error().kind == ErrorKind::unavailable) return begin_again(kLostPause);
+  if (!taken) return listener_.on_failure(taken.error());
+  other_writer_.clear();
+  attempt_->taken = *std::move(taken);
+  subtree::ReadOrder order{.subtrees = {options_.into}};
+  for (auto above = state::parent_path(options_.into); above != state::kRootPath; above = state::parent_path(above)) {
+    order.nodes.emplace_back(above);
+  }
+  attempt_->reader =
+      std::make_unique<subtree::Reader>(*client_, world_.executor, attempt_->alive.guard([this] { on_read(); }));
+  attempt_->reader->start(order);
+  watch_acceptance();
+}
+
+void Target::on_read() {
+  if (const auto failure = attempt_->reader->failure()) {
+    return begin_again(subtree::is_lost(*failure) ? kLostPause : kRefusedPause);
+  }
+  attempt_->phase = Attempt::Phase::idle;
+  listener_.on_idle();
+}
+
+void Target::watch_acceptance() {
+  client_->exists(accepted_path(options_.into),
+                  attempt_->alive.guard([this](const client::WatchEvent&) { watch_acceptance(); }),
+                  attempt_->alive.guard([this](const client::Outcome<client::Stat>& node) {
+                    attempt_->accepted = node ? node->czxid : Zxid();
+                    if (node && idle()) listener_.on_idle();
+                  }));
+}
+
+void Target::close(Task done) {
+  world_.executor.cancel(timer_);
+  alive_.end();
+  if (idle() && record().origins.empty() && !record().partial) {
+    client_->multi({client::RemoveOperation{writer_path(options_.into)},
+                    client::RemoveOperation{record_path(options_.into), attempt_->taken.version}},
+                   [](const client::Outcome<client::MultiOutcome>&) {});
+  }
+  if (attempt_ != nullptr) attempt_->alive.end();
+  client_->close(kCloseTimeout, std::move(done));
+}
+
+// --- what it knows
+
+bool Target::ready() const {
+  return idle() || (attempt_ != nullptr && attempt_->phase == Attempt::Phase::writing);
+}
+
+bool Target::idle() const {
+  return attempt_ != nullptr && attempt_->phase == Attempt::Phase::idle;
+}
+
+const subtree::TreeNodes& Target::nodes() const {
+  return attempt_->reader->nodes();
+}
+
+const Record& Target::record() const {
+  return attempt_->taken.record;
+}
+
+const client::Acl& Target::writers() const {
+  return attempt_->taken.writers;
+}
+
+bool Target::has_acceptance() const {
+  return attempt_->accepted > attempt_->acceptance_taken;
+}
+
+bool Target::take_acceptance() {
+  const bool has_one = has_acceptance();
+  attempt_->acceptance_taken = std::max(attempt_->acceptance_taken, attempt_->accepted);
+  return has_one;
+}
+
+// --- writing
+
+void Target::write(Changes changes, Record record, size_t room, bool always) {
+  std::vector<Request> planned = plan(std::move(changes), room, &attempt_->reader->nodes());
+  if (planned.empty() && !always) return;
+  std::deque<Request>& requests = attempt_->requests;
+  requests.assign(std::make_move_iterator(planned.begin()), std::make_move_iterator(planned.end()));
+  // Access lists cannot be set behind the fence, so a transaction goes before them and one after them.
+  if (requests.empty() || !std::holds_alternative<Transaction>(requests.front())) requests.emplace_front(Transaction());
+  if (!std::holds_alternative<Transaction>(requests.back())) requests.emplace_back(Transaction());
+  attempt_->next = std::move(record);
+  attempt_->phase = Attempt::Phase::writing;
+  send_next();
+}
+
+void Target::send_next() {
+  if (attempt_->requests.empty()) {
+    attempt_->phase = Attempt::Phase::idle;
+    return listener_.on_idle();
+  }
+  Request request = std::move(attempt_->requests.front());
+  attempt_->requests.pop_front();
+  std::visit([this](auto& one) { send(std::move(one)); }, request);
+}
+
+void Target::send(Transaction transaction) {
+  Record written = attempt_->next;
+  if (!attempt_->requests.empty()) {
+    written = record();
+    written.source = attempt_->next.source;
+    written.partial = true;
+    written.trouble = {};
+  }
+  const int32_t fence = CONCLAVE_PLANT(mirror_without_fence) ? client::kAnyVersion : attempt_->taken.version;
+  transaction.emplace(transaction.begin(), client::SetOperation{record_path(options_.into), to_text(written), fence});
+  const auto sent = std::make_shared<const Transaction>(std::move(transaction));
+  client_->multi(*sent, attempt_->alive.guard([this, sent, written = std::move(written)](
+                                                  const client::Outcome<client::MultiOutcome>& outcome) mutable {
+    if (!outcome) return on_refused(outcome.error(), options_.into);
+    writes_lost_ = 0;
+    const auto failed = std::ranges::find_if(
+        outcome->parts, [](const client::OperationResult& part) { return part.error != client::ErrorCode::ok; });
+    if (failed == outcome->parts.begin()) {
+      log::warning("mirror", "the record was changed by another process: asks for the lock again");
+      return begin_again(kLostPause);
+    }
+    if (failed != outcome->parts.end()) {
+      const client::Operation& operation = (*sent)[static_cast<size_t>(failed - outcome->parts.begin())];
+      return on_refused(failed->error, std::visit([](const auto& part) { return part.path; }, operation));
+    }
+    attempt_->taken.record = std::move(written);
+    attempt_->taken.version = outcome->parts.front().stat.value_or(client::Stat()).version;
+    send_next();
+  }));
+}
+
+void Target::send(const AclChanges& changes) {
+  for (const AclChange& change : changes) {
+    const bool is_last = &change == &changes.back();
+    client_->set_acl(
+        change.path, change.acl, client::kAnyVersion,
+        attempt_->alive.guard([this, is_last, path = change.path](const client::Outcome<client::Stat>& set) {
+          if (!set) return on_refused(set.error(), path);
+          if (is_last) send_next();
+        }));
+  }
+}
+
+void Target::on_refused(client::ErrorCode error, std::string_view path) {
+  if (subtree::is_lost(error)) {
+    if (++writes_lost_ == kLossesByChance) {
+      log::warning("mirror", "the target closes the connection at each write: it may not take requests of that size",
+                   {{"request_bytes", options_.request_bytes_max}});
+    }
+    return begin_again(kLostPause);
+  }
+  Record noted = record();
+  noted.source = attempt_->next.source;
+  noted.trouble = Trouble::waiting(fmt::format("the target refuses a change of {}: {}", path, to_string(error)));
+  if (noted.trouble != record().trouble) log::warning("mirror", "waits", {{"reason", noted.trouble.reason}});
+  client_->set(record_path(options_.into), to_text(noted), attempt_->taken.version,
+               [](const client::Outcome<client::Stat>&) {});
+  begin_again(kRefusedPause);
+}
+
+}  // namespace conclave::mirror
