@@ -4,7 +4,7 @@
 usage: check_layers.py [ROOT]
 
 1. The table: a module may include only modules of a strictly lower layer; os only from server, cli, measure and
-   client/blocking; sim/world only from measure, sim/cluster, sim/recording, sim/scenario and sim/compare.
+   client/blocking; sim/world only from measure, sim/cluster, sim/recording, sim/scenario, sim/compare and sim/mirror.
 2. Every #include "..." under src/ names a file of its own module or of a module in its row, and of the modules under
    `only` just the headers listed there.
 3. No module but os, client/blocking, measure, server and cli includes a header of the real world (clocks, threads, sockets, files,
@@ -28,7 +28,7 @@ FILES_MAX = 30
 TEST_EXTRA = ["sim/world", "consensus/testing"]
 
 # Who may include a plug, besides itself. "*" rows always may.
-PLUGS = {"os": ["client/blocking", "measure", "server", "cli"], "sim/world": ["sim/cluster", "sim/recording", "sim/scenario", "sim/compare", "measure"]}
+PLUGS = {"os": ["client/blocking", "measure", "server", "cli"], "sim/world": ["sim/cluster", "sim/recording", "sim/scenario", "sim/compare", "sim/mirror", "measure"]}
 
 # Headers that reach past env/ into the real world.
 REAL_WORLD = re.compile(
