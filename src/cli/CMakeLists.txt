@@ -36,8 +36,10 @@ conclave_module(cli/migrate COLD
 conclave_module(cli/nodes COLD DEPS settings subtree base/printing client/zookeeper state/tree base LIBS fmt::fmt)
 conclave_module(cli/subtree COLD
   DEPS cli/terminal cli/nodes cli/backup cli/status subtree base/printing client/zookeeper state/tree commit os env base LIBS fmt::fmt)
+conclave_module(cli/mirror COLD
+  DEPS cli/terminal cli/subtree cli/status mirror subtree os/log base/printing client/zookeeper state/tree os env base LIBS fmt::fmt)
 conclave_module(cli/inspect COLD DEPS os/log base/printing consensus/factory storage state/txn os base LIBS fmt::fmt)
-conclave_module(cli/sim DEPS page recording sim/recording sim/cluster sim/gossip sim/flow sim/group base LIBS fmt::fmt)
+conclave_module(cli/sim DEPS page recording sim/recording sim/mirror sim/cluster sim/gossip sim/flow sim/group base LIBS fmt::fmt)
 conclave_module(cli/scenario DEPS recording sim/scenario consensus/factory base LIBS fmt::fmt)
 target_compile_definitions(cli_scenario_test PRIVATE CONCLAVE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 # Scenarios of bugs that are planted fail with the bug on.
@@ -120,6 +122,11 @@ conclave_command_program(flow conclave_cli_flow conclave_cli_status)
 foreach(source addresses cell_arguments common_options named_servers passwords)
   target_sources(conclave-txn PRIVATE commands/${source}.cc)
   target_sources(conclave-flow PRIVATE commands/${source}.cc)
+endforeach()
+
+conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)
+foreach(source addresses common_options named_servers subtree_arguments tls_files)
+  target_sources(conclave-mirror PRIVATE commands/${source}.cc)
 endforeach()
 
 # The simulator under the name by which `./dev test --traces` builds and runs that of another compiler.

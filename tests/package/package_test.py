@@ -157,6 +157,14 @@ class Packages:
         self.sh("systemctl enable --now conclave-agent")
         self.sh("until conclave registry members | grep alive; do sleep 0.2; done")
 
+    def mirror(self) -> None:
+        """From one subtree of the cell to another one."""
+        self.sh("conclave put /original here")
+        self.sh("echo 'MIRROR_OPTIONS=--from 127.0.0.1 --path /original --into /copy' >/etc/default/conclave-mirror-a")
+        self.sh("systemctl enable --now conclave-mirror@a && until conclave mirror status; do sleep 0.2; done")
+        expect(self.sh("conclave cat /copy") == "here", "the copy")
+        self.sh("rm /etc/default/conclave-mirror-a")
+
     def remove(self) -> None:
         """Data and configuration stay, and a later installation goes on with them."""
         self.apt("remove", "conclave")
@@ -185,7 +193,8 @@ def main() -> int:
         print(f"  a clean Debian: {time.monotonic() - began:.0f} s", flush=True)
         cases: List[Callable[[], None]] = [
             packages.install, packages.transactions, packages.reload, packages.upgrade, packages.restarts,
-            packages.hardening, packages.library, packages.python, packages.registry, packages.remove, packages.purge]
+            packages.hardening, packages.library, packages.python, packages.registry, packages.mirror,
+            packages.remove, packages.purge]
         for case in cases:
             began = time.monotonic()
             try:

@@ -9,6 +9,10 @@ cmd_bench() {
     setup_groups build bench && build_preset release conclave conclave_group_load conclave_corosync_load || return 1
     exec "$PYTHON" "$ROOT/tools/bench/groups.py" "${@:2}"
   fi
+  if [[ ${1:-} == mirrors ]]; then
+    setup_groups build bench && build_preset release conclave || return 1
+    exec "$PYTHON" "$ROOT/tools/bench/mirrors.py" "${@:2}"
+  fi
   local -a targets=(conclave)
   case " $* " in
     *" --help "* | *" -h "*) exec "$PYTHON" "$ROOT/tools/bench/run" "$@" ;;

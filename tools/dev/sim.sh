@@ -11,6 +11,7 @@ TRANSACTION_SEEDS=1..20 # transactions over several databases, which several cel
 GOSSIP_SEEDS=1..2000    # of groups of members that gossip, which take milliseconds each
 FLOW_SEEDS=1..1000      # of flows, whose processes are killed all the time
 GROUP_SEEDS=1..1000     # of process groups, which take milliseconds each
+MIRROR_SEEDS=101..140    # of mirrors between two cells, on Raft; the unit test has others, on Multi-Paxos
 STANDARD_SEEDS=1..20    # of five usual replicas, whose speed is measured
 EXPLORE_STATES=1000000   # of each engine, from the start
 EXPLORE_LED_STATES=3000000
@@ -47,6 +48,7 @@ simulation() {
     nice "$ROOT/build/release/conclave" sim --profile gossip --seeds "$GOSSIP_SEEDS" --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile flows --seeds "$FLOW_SEEDS" --safety 60s --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile groups --seeds "$GROUP_SEEDS" --repeat 10 | tail -n 2 &&
+    nice "$ROOT/build/release/conclave" sim --engine raft --profile mirrors --seeds "$MIRROR_SEEDS" --safety 30s --repeat 10 | tail -n 3 &&
     nice "$ROOT/build/release/conclave" sim --profile standard --seeds "$STANDARD_SEEDS" --jobs "$JOBS" --no-shrink \
       --failures "$out/failures" --json "$out/standard.json" | tail -n 5 &&
     "$PYTHON" "$ROOT/tools/sim_gate.py" "$out"

@@ -4,49 +4,19 @@
 
 #include "cli/commands/commands.h"
 #include "cli/commands/common_options.h"
-#include "cli/commands/named_servers.h"
-#include "cli/commands/tls_files.h"
+#include "cli/commands/subtree_arguments.h"
 #include "cli/subtree/export.h"
 #include "cli/subtree/import.h"
-#include "state/tree/path.h"
 
 namespace conclave::cli {
 namespace {
 
-struct SubtreeArguments {
-  std::string servers;
-  std::vector<std::string> auth;
-  TlsFiles tls;
-};
-
-void add_subtree_arguments(CLI::App* command, SubtreeArguments* arguments) {
-  add_servers_option(command, &arguments->servers, "clients of ZooKeeper", kZooKeeperPort);
-  add_auth_option(command, &arguments->auth);
-  add_tls_options(command, &arguments->tls);
-  command->footer(
-      "docs/tools.md describes the format. Exit codes: 0 done; 1 not, or not all; 2 bad arguments or file.");
-}
+constexpr char kSubtreeFooter[] =
+    "docs/tools.md describes the format. Exit codes: 0 done; 1 not, or not all; 2 bad arguments or file.";
 
 int refuse(std::string_view command, std::string_view why) {
   fmt::print(stderr, "conclave {}: {}\n", command, why);
   return kExitUsage;
-}
-
-Result<SubtreeServers> read_servers(std::string command, const SubtreeArguments& arguments) {
-  auto servers = zookeeper_servers(arguments.servers, arguments.tls);
-  if (!servers) return std::unexpected(servers.error());
-  if (auto good = check_auth(arguments.auth); !good) return std::unexpected(good.error());
-  auto tls = read_tls(arguments.tls);
-  if (!tls) return std::unexpected(tls.error());
-  return SubtreeServers{
-      .command = std::move(command), .servers = *std::move(servers), .tls = *std::move(tls), .auth = arguments.auth};
-}
-
-// A slash at the end, as completion of directories leaves it, is no mistake.
-Result<> check_path(std::string* path) {
-  while (path->size() > 1 && path->ends_with('/')) path->pop_back();
-  if (state::valid_path(*path)) return {};
-  return fail(ErrorKind::invalid_argument, fmt::format("{}: no path of a node, as /app/config", *path));
 }
 
 int start_export(const SubtreeArguments& arguments, ExportOptions* options) {
@@ -80,6 +50,7 @@ void add_subtree_commands(CLI::App& app, int* exit_code) {
   out->add_flag("--without-numbers", export_options->without_numbers,
                 "leave out the next sequence number below each node");
   add_subtree_arguments(out, arguments.get());
+  out->footer(kSubtreeFooter);
   out->callback([=] { *exit_code = start_export(*arguments, export_options.get()); });
 
   CLI::App* in = app.add_subcommand("import", "change a subtree to match such a text");
@@ -94,6 +65,7 @@ void add_subtree_commands(CLI::App& app, int* exit_code) {
       ->check(CLI::Range(1024, 1 << 30));
   add_json_option(in, &import_options->json);
   add_subtree_arguments(in, arguments.get());
+  in->footer(kSubtreeFooter);
   in->callback([=] { *exit_code = start_import(*arguments, import_options.get()); });
 }
 

@@ -24,7 +24,8 @@ inline constexpr ProgramCommand kTxn = {
     "txn", "transactions over several databases: list, show, recover those left behind", "conclave-txn"};
 inline constexpr ProgramCommand kFlow = {
     "flow", "programs that survive kill -9: where a flow would go back to, and what a process was told"};
-inline constexpr std::array kProgramCommands = {kSim, kExplore, kScenario, kLab, kBench, kTxn, kFlow};
+inline constexpr ProgramCommand kMirror = {"mirror", "keep a copy of a subtree of another cell in this one"};
+inline constexpr std::array kProgramCommands = {kMirror, kSim, kExplore, kScenario, kLab, kBench, kTxn, kFlow};
 
 bool is_program_command(std::string_view name);
 

@@ -230,12 +230,32 @@ def logins(page: Page, machines: list[Machine]) -> None:
     expect(one.type("/usr/bin/python3 client.py"), "zookeeper")
 
 
+def mirrors(page: Page, machines: list[Machine]) -> None:
+    *source, site = machines
+    start_cell(source)
+    site.type("systemctl start conclave")
+    page.type(site)
+    site.type("MIRROR=$! && until conclave mirror status; do sleep 0.1; done")
+    page.type(site, instead={"m4": site.type("hostname")})
+    page.take("sh")  # the service, which tests/package starts
+    site.type("conclave shell $SOURCE deleteall /global && conclave shell $SOURCE create /global anew")
+    site.type("until conclave mirror status | grep -q held; do sleep 0.1; done")
+    page.type(site, instead={"conclave mirror status": "! conclave mirror status"})
+    expect(site.type("conclave cat /global"), "anew")
+    site.type("kill $MIRROR && wait $MIRROR")
+    page.type(site)
+    site.type("conclave put /global mine")
+    page.type(site)
+    expect(site.type("conclave cat /daily/global"), "anew")
+
+
 PAGES: dict[str, tuple[int, Callable[[Page, list[Machine]], None]]] = {
     "operations.md": (3, operations),
     "backup.md": (3, backup),
     "membership.md": (4, membership),
     "registry.md": (2, registry),
     "dns.md": (3, dns),
+    "mirrors.md": (4, mirrors),
     "security.md": (3, security),
     "logins.md": (1, logins),
     "recipes/README.md": (3, recipes),

@@ -1,0 +1,24 @@
+// What commands are told that work on subtrees by ZooKeeper's protocol: export, import and mirror.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/commands/common_options.h"
+#include "cli/subtree/session.h"
+
+namespace conclave::cli {
+
+struct SubtreeArguments {
+  std::string servers;
+  std::vector<std::string> auth;
+  TlsFiles tls;
+};
+
+void add_subtree_arguments(CLI::App* command, SubtreeArguments* arguments);
+Result<SubtreeServers> read_servers(std::string command, const SubtreeArguments& arguments);
+
+// A slash at the end, as completion of directories leaves it, is no mistake, and is removed.
+Result<> check_path(std::string* path);
+
+}  // namespace conclave::cli

@@ -1,0 +1,22 @@
+// The commands of `conclave mirror` (docs/mirrors.md). Each returns its exit code.
+#pragma once
+
+#include <string>
+
+#include "cli/subtree/session.h"
+#include "mirror/options.h"
+
+namespace conclave::cli {
+
+enum MirrorExit : int { kMirrorDone = 0, kMirrorFailed = 1, kMirrorUsage = 2, kMirrorNoAnswer = 3 };
+
+// Until SIGINT or SIGTERM.
+int run_mirror(mirror::Options options, TlsContext source_tls, TlsContext target_tls);
+
+// Of the mirror into `path`, or of all if that is empty. Fails unless all of them follow their sources.
+int show_mirrors(const SubtreeServers& target, const std::string& path, bool json);
+
+// Lets the mirror into `path` go on that is held, and waits until it has.
+int accept_mirror(SubtreeServers target, const std::string& path);
+
+}  // namespace conclave::cli

@@ -1,0 +1,314 @@
+#!/usr/bin/python3
+"""`conclave mirror` between real cells, and from Apache ZooKeeper.
+
+    mirror_test.py [--only NAME]
+
+Nothing is lost when the source answers with nothing, was restored, or when the mirror is started twice; a subtree that
+never rests is shown in states that it had; secrets stay secret; mistakes are refused by name.
+
+Prints the cases and `N passed, M failed`.
+"""
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from collections.abc import Iterator
+from typing import Any
+
+from kazoo.client import KazooClient
+from kazoo.exceptions import NoAuthError, NoNodeError
+from kazoo.security import make_digest_acl
+
+from cases import Failed, expect, run_chosen
+from cell import Cell, Ensemble, conclave_binary, wait_for
+from zk_ensemble import ZooKeeperEnsemble
+
+DEADLINE_S = 40
+
+
+def conclave(*arguments: object, code: int = 0) -> str:
+    done = subprocess.run([conclave_binary(), *map(str, arguments)], capture_output=True, text=True, timeout=DEADLINE_S,
+                          check=False)
+    expect(done.returncode == code, f"{arguments}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
+    return done.stdout + done.stderr
+
+
+class Site:
+    """A cell, or an ensemble of ZooKeeper, and a client of it."""
+
+    def __init__(self, servers: Ensemble) -> None:
+        self.servers = servers
+        self.hosts = servers.hosts()
+        self.zk: Any = None
+
+    def connect(self) -> None:
+        self.disconnect()
+        wait_for(lambda: all(self.servers.mode(n) for n in self.servers.replicas), DEADLINE_S, self.servers.describe)
+        self.zk = KazooClient(hosts=self.hosts, timeout=10, auth_data=[("digest", "ann:secret")])
+        self.zk.start(timeout=DEADLINE_S)
+
+    def disconnect(self) -> None:
+        if self.zk:
+            self.zk.stop()
+            self.zk.close()
+
+    def tree(self, top: str = "/global") -> dict[str, bytes]:
+        """Without ephemeral nodes, by the path below the top."""
+        nodes, paths = {}, [top]
+        while paths:
+            path = paths.pop()
+            with contextlib.suppress(NoNodeError):
+                data, stat = self.zk.get(path)
+                if not stat.ephemeralOwner:
+                    nodes[path[len(top):]] = data or b""
+                    paths += [f"{path}/{name}" for name in self.zk.get_children(path)] if stat.numChildren else []
+        return nodes
+
+    def fill(self, nodes: int = 30) -> None:
+        self.zk.create("/global", b"top")
+        for n in range(nodes):
+            self.zk.create(f"/global/n{n}", b"%d" % n)
+
+    def await_state(self, state: str, reason: str = "") -> dict[str, Any]:
+        """What `conclave mirror status` says of its one mirror, when that is this."""
+        last: list[Any] = [None]
+
+        def reached() -> Any:
+            done = subprocess.run([conclave_binary(), "mirror", "status", "--json", "--servers", self.hosts],
+                                  capture_output=True, timeout=DEADLINE_S, check=False)
+            last[0] = json.loads(done.stdout)["mirrors"][0] if done.stdout else done.stderr
+            if not done.stdout or last[0]["state"] != state or reason not in last[0]["reason"]:
+                return None
+            expect(done.returncode == (state != "following"), f"{state}, and the exit code is {done.returncode}")
+            return last[0]
+
+        found: dict[str, Any] = wait_for(reached, DEADLINE_S, lambda: f"{state} {reason}: {last[0]}", 0.05)
+        return found
+
+
+@contextlib.contextmanager
+def sites(*all_servers: Ensemble) -> Iterator[list[Site]]:
+    with contextlib.ExitStack() as stack:
+        made = [Site(stack.enter_context(servers)) for servers in all_servers]
+        for site in made:
+            site.servers.start()
+        for site in made:
+            site.connect()
+            stack.callback(site.disconnect)
+        yield made
+
+
+@contextlib.contextmanager
+def mirror(source: Site, target: Site, *more: str) -> Iterator["subprocess.Popen[bytes]"]:
+    """Runs meanwhile, and ends by SIGTERM with 0 unless the case has ended it."""
+    command = [str(conclave_binary()), "mirror", "--from", source.hosts, "--path", "/global", "--servers", target.hosts]
+    with tempfile.TemporaryFile() as log, subprocess.Popen([*command, *more], stderr=log) as process:
+        try:
+            yield process
+            if process.returncode is None:
+                process.terminate()
+                expect(process.wait(DEADLINE_S) == 0, f"the mirror ends with {process.returncode}")
+        except Exception:
+            log.seek(0)
+            print(f"--- mirror {process.pid}\n{log.read().decode()}")
+            raise
+        finally:
+            process.kill()
+
+
+def await_equal(source: Site, target: Site) -> None:
+    wait_for(lambda: source.tree() == target.tree(), DEADLINE_S, lambda: f"{source.tree()} in {target.tree()}")
+
+
+def changes_arrive(source: Site, target: Site) -> None:
+    source.fill()
+    source.zk.create("/global/lives", ephemeral=True)
+    with mirror(source, target):
+        await_equal(source, target)
+        source.zk.create("/global/a b/ä", bytes(range(256)), makepath=True)
+        source.zk.set("/global/n1", b"new")
+        source.zk.delete("/global/n2")
+        await_equal(source, target)
+        expect(not target.zk.exists("/global/lives"), "an ephemeral node was copied")
+        with contextlib.suppress(NoAuthError):
+            target.zk.set("/global/n1", b"by mistake")
+            raise Failed("a client has written to the copy")
+    target.await_state("stopped")
+    source.zk.delete("/global/n3")
+    source.zk.set("/global/n4", b"meanwhile")
+    with mirror(source, target):
+        await_equal(source, target)
+        target.await_state("following")
+
+
+def from_zookeeper() -> None:
+    with sites(ZooKeeperEnsemble(1), Cell(1)) as (source, target):
+        changes_arrive(source, target)
+
+
+def never_rests() -> str:
+    """Two nodes change together all the time, also while the masters of both cells are killed."""
+    with sites(Cell(), Cell()) as (source, target):
+        changes_arrive(source, target)
+        stop = threading.Event()
+
+        def set_both(number: int) -> None:
+            both = source.zk.transaction()
+            both.set_data("/global/n0", b"%d" % number)
+            both.set_data("/global/n1", b"%d" % number)
+            both.commit()
+
+        def write() -> None:
+            for n in range(2, sys.maxsize):
+                if stop.is_set():
+                    return
+                with contextlib.suppress(Exception):  # while its server is away
+                    set_both(n)
+
+        seen = [0]
+
+        def sees_states(count: int) -> bool:
+            (first, one), (second, other) = (target.zk.retry(target.zk.get, f"/global/n{n}") for n in range(2))
+            expect(int(first) >= seen[-1], f"the copy goes back from {seen[-1]} to {first}")
+            expect(int(second) >= int(first) and (first == second) == (one.mzxid == other.mzxid),
+                   f"half a transaction: {first}, {second}")
+            seen.extend([int(first)] * (int(first) != seen[-1]))
+            return len(seen) > count
+
+        set_both(1)
+        with mirror(source, target):
+            await_equal(source, target)
+            writer = threading.Thread(target=write)
+            writer.start()
+            try:
+                for site in (None, source, target):
+                    if site:
+                        site.servers.kill(site.servers.master())
+                    wanted = len(seen) + 50
+                    wait_for(lambda: sees_states(wanted), DEADLINE_S, "the copy moves on", 0)
+            finally:
+                stop.set()
+                writer.join()
+            await_equal(source, target)
+        return f"{len(seen)} states seen, of {seen[-1]}"
+
+
+def empty_source() -> None:
+    """Another cell at the source's place: without the subtree, then with little of it."""
+    with sites(Cell(1), Cell(1), Cell(1)) as (source, empty, target):
+        source.fill()
+        with mirror(source, target):
+            await_equal(source, target)
+        with mirror(empty, target):
+            target.await_state("waiting", "the source has no")
+            empty.fill(1)
+            target.await_state("held", "would delete 29 of 31 nodes")
+        expect(target.tree() == source.tree(), "nodes are lost")
+        for n in range(20):
+            source.zk.delete(f"/global/n{n}")
+        with mirror(source, target):
+            target.await_state("held", "more than 10 %")
+            expect(len(target.tree()) == 31, "nodes are lost")
+            expect("would delete 20" in conclave("mirror", "accept", "/global", "--servers", target.hosts), "accept")
+            await_equal(source, target)
+            expect("not held" in conclave("mirror", "accept", "/global", "--servers", target.hosts, code=1), "again")
+
+
+def restored_source() -> None:
+    with sites(Cell(1), Cell(1)) as (source, target):
+        cell, replica = source.servers, source.servers.replicas[1]
+        source.fill(3)
+        conclave("backup", "save", cell.directory / "backup", "--from", replica.data_dir)
+        with mirror(source, target):
+            source.zk.create("/global/after the backup")
+            await_equal(source, target)
+            before = target.tree()
+            source.disconnect()
+            cell.kill()
+            replica.data_dir = cell.directory / "restored"
+            printed = conclave("backup", "restore", cell.directory / "backup", "--data", replica.data_dir)
+            cell.settings["conclave.cell.incarnation"] = re.findall(r"incarnation=(\w+)", printed)[0]
+            cell.configure(replica)
+            cell.start()
+            source.connect()
+            source.zk.create("/global/after the restore")
+            target.await_state("held", "create 1; the source was restored")
+            expect(target.tree() == before, "the copy has gone back")
+            conclave("mirror", "accept", "/global", "--servers", target.hosts)
+            await_equal(source, target)
+
+
+def started_twice() -> None:
+    """The first one is stopped with a change in its socket, loses its lock, and goes on when the second is further."""
+    with sites(Cell(1), Cell(1)) as (source, target):
+        source.fill(1)
+        with mirror(source, target) as first:
+            await_equal(source, target)
+            with mirror(source, target) as second:
+                os.kill(first.pid, signal.SIGSTOP)
+                source.zk.set("/global/n0", b"earlier")
+                conclave("shell", "--auth", "digest:mirror:mirror", target.hosts, "delete", "/mirrors/global/writer")
+                await_equal(source, target)
+                source.zk.set("/global/n0", b"later")
+                await_equal(source, target)
+                expect(target.await_state("following")["writer"].endswith(f"pid {second.pid}"), "another writer")
+                written = target.zk.exists("/global/n0").mzxid
+                os.kill(first.pid, signal.SIGCONT)
+            wait_for(lambda: target.await_state("following")["writer"].endswith(f"pid {first.pid}"), DEADLINE_S,
+                     "the standby takes over")
+            expect(target.zk.exists("/global/n0").mzxid == written, "the former writer has written")
+
+
+def secrets() -> None:
+    with sites(Cell(1), Cell(1)) as (source, target):
+        source.fill(1)
+        source.zk.create("/global/secret", b"for ann", acl=[make_digest_acl("ann", "secret", all=True)])
+        with mirror(source, target):
+            target.await_state("waiting", "may not read /global/secret")
+        with mirror(source, target, "--from-auth", "digest:ann:secret"):
+            target.await_state("waiting", "not everybody may read /global/secret")
+        expect(target.tree() == {} and not target.zk.get_children("/mirrors"), "a mirror that never began left nodes")
+        with mirror(source, target, "--except", "/global/secret", "--auth", "digest:own:password"):
+            target.await_state("following")
+            expect(sorted(target.tree()) == ["", "/n0"], f"{target.tree()}")
+        said = conclave("mirror", "--from", source.hosts, "--path", "/global", "--servers", target.hosts, code=2)
+        expect("--auth has to give the identity" in said, said)
+        with mirror(source, target, "--from-auth", "digest:ann:secret", "--auth", "digest:own:password"):
+            target.await_state("held", "create 1")
+            conclave("mirror", "accept", "/global", "--servers", target.hosts, "--auth", "digest:own:password")
+            await_equal(source, target)
+        conclave("shell", target.hosts, "get", "/global/secret", code=1)
+
+
+def mistakes() -> None:
+    with sites(Cell(1), Cell(1)) as (source, target):
+        def refused(words: str, origin: Site, path: str, to: Site, *more: str) -> None:
+            said = conclave("mirror", "--from", origin.hosts, "--path", path, "--servers", to.hosts, *more, code=2)
+            expect(words in said, f"'{words}' is not in: {said}")
+
+        source.fill(1)
+        expect("has no mirror" in conclave("mirror", "status", "--servers", target.hosts, code=1), "status")
+        refused("no path of a node", source, "global", target)
+        refused("below the root", source, "/", target)
+        refused("below /global", source, "/global", target, "--except", "/n0")
+        refused("is /global at the target", source, "/global", source, "--into", "/global/below")
+        target.zk.create("/global", b"its own")
+        with mirror(source, target):
+            target.await_state("held", "data of its own")
+            conclave("mirror", "accept", "/global/", "--servers", target.hosts)
+            await_equal(source, target)
+            refused("overlaps /global", source, "/global", target, "--into", "/global/n0")
+            refused("is a copy of /global at the target", target, "/global", source)
+        expect(not source.zk.get_children("/mirrors"), "a mirror that was refused has left its record")
+
+
+CASES = {"never_rests": never_rests, "empty_source": empty_source, "restored_source": restored_source,
+         "started_twice": started_twice, "secrets": secrets, "mistakes": mistakes, "from_zookeeper": from_zookeeper}
+
+if __name__ == "__main__":
+    sys.exit(run_chosen(CASES, __doc__))
