@@ -60,7 +60,7 @@ void Target::on_session(client::SessionState state) {
   if (state == client::SessionState::connected) {
     lost_at_.reset();
     has_complained_ = false;
-    return begin_again(Duration());
+    return begin_again(writes_lost_ < kLossesByChance ? Duration() : kRefusedPause);
   }
   if (!lost_at_) log::info("mirror", "lost the target", {{"reason", client_->last_failure()}});
   lost_at_ = lost_at_.value_or(world_.clock.now());

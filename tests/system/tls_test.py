@@ -212,6 +212,15 @@ def commands() -> None:
         expect_of(["export", "/app", "--output", text], known, 0, "exported 1 nodes")
         expect_of(["import", text, "--under", "/copy"], known, 0, "made 2 nodes")
         expect_of(["backup", "save", backup, "--auth", f"digest:{SUPER}"], known, 0, backup)
+        from_options = [f"--from-{word[2:]}" if word.startswith("--tls") else word for word in options[2:]]
+        mirror = ["mirror", "--from", secure, *from_options, "--path", "/app", "--into", "/mirrored", "--auth", "x509:"]
+        with subprocess.Popen([str(cell.binary), *mirror, *options], stderr=subprocess.DEVNULL) as running:
+            try:
+                status = [str(cell.binary), "mirror", "status", *options]
+                wait_for(lambda: subprocess.run(status, capture_output=True, check=False).returncode == 0, 20, "a copy")
+                expect_of(["shell", "getAcl", "/mirrored"], known, 0, "CN=client")
+            finally:
+                running.terminate()
 
         stranger = Authority(directory, "stranger").files("stranger")[0]
         unknown = f"the certificate of CN=server is not signed by an authority of {stranger}"

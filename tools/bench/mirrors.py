@@ -65,6 +65,9 @@ class ConclaveKeys:
         keys = self.zk.get_children("/global") if self.zk.exists("/global") else []
         return {key: self.zk.get(f"/global/{key}")[0] for key in keys}
 
+    def has(self, key: str) -> bool:
+        return self.zk.exists(f"/global/{key}") is not None
+
     def watch(self, key: str, tell: Callable[[], None]) -> None:
         def on_event(_: object) -> None:
             tell()
@@ -107,6 +110,9 @@ class EtcdKeys:
         pairs = self.call("range", {"key": self.text(""), "range_end": self.text("~")}).get("kvs", [])
         return {base64.b64decode(pair["key"]).decode().rpartition("/")[2]: base64.b64decode(pair["value"])
                 for pair in pairs}
+
+    def has(self, key: str) -> bool:
+        return "kvs" in self.call("range", {"key": self.text(key)})
 
     def watch(self, key: str, tell: Callable[[], None]) -> None:
         stream = http.client.HTTPConnection(self.servers.hosts(1))
@@ -188,7 +194,7 @@ def measure(source: Keys, target: Keys, changes: int) -> dict[str, str]:
         began = time.monotonic()
         for last in ("zy", "zz"):  # the second comes after the mirror has caught up
             source.write({last: value(0)})
-            wait_for(lambda: last in target.read(), DEADLINE_S, "the mirror catches up", 0.1)
+            wait_for(lambda: target.has(last), DEADLINE_S, "the mirror catches up")
         seconds = time.monotonic() - began
         ours, theirs = source.read(), target.read()
     wrong = sum(ours.get(key) != theirs.get(key) for key in ours | theirs)

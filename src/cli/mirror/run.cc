@@ -36,7 +36,8 @@ int run_mirror(mirror::Options options, TlsContext source_tls, TlsContext target
   std::optional<mirror::Mirror> running;
   std::optional<int> exit_code;
   const auto end = [&](int code) {
-    if (std::exchange(exit_code, exit_code.value_or(code))) return (*world)->stop();  // a second signal: at once
+    if (exit_code) return;  // it is stopping, which takes two seconds at most
+    exit_code = code;
     running->stop([&] { (*world)->stop(); });
   };
   running.emplace(mirror::World{.clock = env.clock,
