@@ -10,6 +10,7 @@ constexpr Duration kLookAgain = Duration::millis(10);
 }  // namespace
 
 void Departure::begin(Duration patience, Task done) {
+  begun_ = true;
   wait(world_.clock.now() + patience, std::move(done));
 }
 
@@ -33,13 +34,16 @@ void Departure::hand_over() {
   if (now < hand_over_at_) return;
   hand_over_at_ = now + options_.consensus.election_timeout_max;
   ReplicaId target;
-  Index best;
-  for (const auto& peer : driver_.status().peers) {
-    if (peer.id != options_.consensus.self && world_.peers.connected(peer.id) && peer.match >= best) {
+  std::pair<uint32_t, Index> best;
+  const consensus::EngineStatus engine = driver_.status();
+  for (const auto& peer : engine.peers) {
+    // The rank counts among those that have all committed entries: it saves a second change of master.
+    const std::pair merit(peer.match >= engine.committed ? ranks_.of(peer.id, now) : 0U, peer.match);
+    if (peer.id != options_.consensus.self && world_.peers.connected(peer.id) && merit >= best) {
       const consensus::Member* member = roster_.current().find(peer.id);
       if (member == nullptr || !member->voter) continue;
       target = peer.id;
-      best = peer.match;
+      best = merit;
     }
   }
   if (target != ReplicaId()) driver_.feed(consensus::TransferLead{target});

@@ -8,18 +8,21 @@
 #include "replica/log/driver.h"
 #include "replica/members/roster.h"
 #include "replica/options.h"
+#include "replica/ranks.h"
 #include "replica/requests/requests.h"
 
 namespace conclave::replica {
 
 class Departure {
  public:
-  Departure(env::World& world, const Options& options, Driver& driver, const Roster& roster, Requests& requests)
-      : world_(world), options_(options), driver_(driver), roster_(roster), requests_(requests) {}
+  Departure(env::World& world, const Options& options, Driver& driver, const Roster& roster, const Ranks& ranks,
+            Requests& requests)
+      : world_(world), options_(options), driver_(driver), roster_(roster), ranks_(ranks), requests_(requests) {}
   ~Departure() { *alive_ = false; }
 
   // Calls `done` when nobody waits for us, at most `patience` later.
   void begin(Duration patience, Task done);
+  bool begun() const { return begun_; }
 
  private:
   void wait(Instant until, Task done);
@@ -29,7 +32,9 @@ class Departure {
   const Options& options_;
   Driver& driver_;
   const Roster& roster_;
+  const Ranks& ranks_;
   Requests& requests_;
+  bool begun_ = false;
   Instant hand_over_at_{0};  // when to try (again)
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -59,6 +59,9 @@ struct Options {
   Duration slow_sync = Duration::millis(1000);
   // Newcomers without progress for this long: the change of members is given up.
   Duration newcomer_patience = Duration::seconds(60);
+  // A master hands over to a voter of a higher rank that has been in step for this long (ranks.h).
+  size_t rank = 0;
+  Duration rank_wait = Duration::seconds(5);
 
   EngineObserver* engine_observer = nullptr;  // null: nobody looks; outlives the replica
 };

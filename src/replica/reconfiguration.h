@@ -36,6 +36,7 @@ class Reconfiguration {
 
   // Does a request wait, which will be the one to publish the members?
   bool request_waits() const { return asked_ && !asked_->verdict; }
+  bool under_way() const { return change_.wanted() || settling_ || handing_over(); }
   // One line for people: "none", "adding 4: 1200 of 5000 entries", "failed: ...".
   std::string state() const;
 

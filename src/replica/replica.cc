@@ -90,12 +90,14 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       laggards_(world_, keeper_, driver_, longest_silence(options_.consensus.election_timeout_max)),
       transfer_(world_, options_, *snapshots_, keeper_, laggards_, driver_, turns_,
                 [this](const storage::SnapshotFile& file) { install(file); }),
-      departure_(world_, options_, driver_, roster_, requests_),
+      ranks_(static_cast<uint32_t>(options_.rank), options_.rank_wait),
+      departure_(world_, options_, driver_, roster_, ranks_, requests_),
       signs_(world_, options_, deadlines_, turns_),
       serving_(world_.clock, options_, roster_, signs_, requests_, [this](bool serving) {
         if (serving) roster_.on_serving();
         for (ReplicaObserver* observer : observers_) observer->on_serving_changed(serving);
       }) {
+  roster_.on_rank([this](ReplicaId peer, uint32_t rank) { ranks_.heard(peer, rank, now()); });
   if (!snapshots_->list().empty()) keeper_.adopted(snapshots_->list().front());
   keeper_.on_replayed(driver_.applied().value - recovered.snapshot.value, recovered.applied_bytes);
 }
@@ -154,6 +156,10 @@ void Replica::tick() {
     signs_.report(role_.master);
     roster_.remind();
   }
+  if (time >= next_ranking_) {
+    next_ranking_ = time + Ranks::kInterval;
+    mind_ranks();
+  }
   requests_.on_tick();
   reconfiguration_.advance(time);
   laggards_.on_tick();
@@ -161,6 +167,23 @@ void Replica::tick() {
   roster_.on_tick();
   serving_.review();
   turns_.end_now();
+}
+
+// The master hands over to a higher rank; a follower that is fit to lead tells the master its own.
+void Replica::mind_ranks() {
+  if (departure_.begun()) return;
+  if (role_.role == consensus::Role::master) {
+    if (!ranks_.outranked() || reconfiguration_.under_way()) return;
+    const auto successor = ranks_.successor(driver_.status(), roster_.current(), now());
+    if (!successor) return;
+    log::info("replica", "hands the lead to a replica of higher rank", {{"to", name_of(*successor)}});
+    return driver_.feed(consensus::TransferLead{*successor});
+  }
+  if (options_.rank == 0 || role_.role != consensus::Role::follower || role_.master == ReplicaId()) return;
+  const bool fit = serving_.serves() && !transfer_.receiving() && driver_.status().damaged == 0;
+  if (fit && (world_.peers.features(role_.master) & wire::peer::Rank::kFeature) != 0) {
+    world_.peers.send(role_.master, encode(wire::peer::Rank{static_cast<uint32_t>(options_.rank)}));
+  }
 }
 
 // --- the engine's outputs
@@ -229,6 +252,7 @@ void Replica::on_role(const consensus::RoleChange& role) {
   if (was_master && !leads) end_mastership();
   const bool follows =
       (role.role == consensus::Role::follower || role.role == consensus::Role::observer) && role.master != ReplicaId();
+  ranks_.on_master(leads ? id() : role.master, now());
   // A removed replica learns of no new master, but its last one may still answer.
   const bool parted = roster_.left_out() && !leads && !follows && !was_master;
   if (!parted) requests_.on_master(leads || follows ? role.master : ReplicaId(), role.ballot.epoch());

@@ -21,6 +21,7 @@
 #include "replica/log/snapshot_transfer.h"
 #include "replica/members/roster.h"
 #include "replica/options.h"
+#include "replica/ranks.h"
 #include "replica/reconfiguration.h"
 #include "replica/replica_port.h"
 #include "replica/requests/requests.h"
@@ -116,6 +117,7 @@ class Replica final : public ReplicaPort, private DriverHandler {
   void hear_nobody();
   void finish_turn();
   void tick();
+  void mind_ranks();
   void install(const storage::SnapshotFile& file);
   void end_mastership();
   Instant now() const { return world_.clock.now(); }
@@ -134,6 +136,7 @@ class Replica final : public ReplicaPort, private DriverHandler {
   SnapshotCopies copies_;
   Laggards laggards_;
   SnapshotTransfer transfer_;
+  Ranks ranks_;
   Departure departure_;
   Signs signs_;
   Serving serving_;
@@ -146,6 +149,7 @@ class Replica final : public ReplicaPort, private DriverHandler {
   uint64_t elections_ = 0;
   Instant leads_since_{0};  // valid while it is the master
   Instant next_report_{0};  // of signs of life
+  Instant next_ranking_{0};
   uint64_t session_counter_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // posted tasks that outlive us do nothing
 };

@@ -99,6 +99,7 @@ void Roster::remind() {
 void Roster::on_peer_frame(ReplicaId from, BytesView frame) {
   const auto message = heard(from, wire::peer::decode_member_message(frame));
   if (!message) return;
+  if (const auto* rank = std::get_if<wire::peer::Rank>(&*message)) return on_rank_(from, rank->rank);
   on_introduction(from, std::get<wire::peer::Introduction>(*message));
   turns_.end_soon();
 }

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "env/world.h"
 #include "replica/members/founding.h"
@@ -26,6 +27,9 @@ class Roster final : public env::PeerReceiver {
          state::Service& service, std::function<void(const std::vector<consensus::Member>&)> on_founded,
          std::function<void(const Error&)> on_failure);
   ~Roster() override;
+
+  // Receives the ranks that peers send.
+  void on_rank(std::function<void(ReplicaId, uint32_t)> listener) { on_rank_ = std::move(listener); }
 
   const Members& members() const { return members_; }
   const consensus::Membership& current() const { return members_.current(); }
@@ -81,6 +85,7 @@ class Roster final : public env::PeerReceiver {
   std::map<ReplicaId, Instant> leavers_;  // no members any more, and to be parted from then
   const std::function<void(const std::vector<consensus::Member>&)> on_founded_;
   const std::function<void(const Error&)> on_failure_;
+  std::function<void(ReplicaId, uint32_t)> on_rank_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -51,6 +51,14 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        kDay,
        {},
        ticks},
+      {"replica.rank", "", &s.options.rank, "",
+       "A master hands over to a voter of a higher rank that is in step. Spreads the masters of cells that share "
+       "machines.",
+       0, 1'000'000},
+      {"replica.rank_wait_ms", "", &s.options.rank_wait, "ms",
+       "How long that voter must have been in step. Doubles each time that it fails again as the master within an "
+       "hour.",
+       100, kDay},
       {"replica.forward_retry_ms", "", &s.options.forward_retry, "ms",
        "A request that was forwarded to the master is sent again if no answer has come after this time.", 10, kDay},
       {"replica.transactions_in_flight_max", "", &s.options.transactions_in_flight_max, "transactions",

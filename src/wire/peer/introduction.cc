@@ -4,7 +4,7 @@
 
 namespace conclave::wire::peer {
 
-using MemberMessages = Vocabulary<env::Channel::members, 2, Introduction>;
+using MemberMessages = Vocabulary<env::Channel::members, 2, Introduction, Rank>;
 
 static void put(Encoder& out, const Introduction& introduction) {
   out.fixed(introduction.call);
@@ -50,6 +50,16 @@ static void get(Decoder& in, Introduction& introduction) {
   }
 }
 
+static void put(Encoder& out, const Rank& rank) {
+  out.fixed(rank.rank);
+}
+static void get(Decoder& in, Rank& rank) {
+  rank.rank = in.fixed<uint32_t>();
+}
+
+Bytes encode(const Rank& message) {
+  return MemberMessages::encode(message);
+}
 Bytes encode(const Introduction& message) {
   return MemberMessages::encode(message);
 }

@@ -1,4 +1,4 @@
-// Introduces a replica to others whose membership does not list it.
+// Introduces a replica to others whose membership does not list it, and tells the master its rank.
 #pragma once
 
 #include <cstdint>
@@ -28,9 +28,17 @@ struct Introduction {
   FrontEnds front_ends;
 };
 
-using MemberMessage = std::variant<Introduction>;
+// The sender is fit to lead, and has this rank. Repeated as long as that holds, to a master with kFeature.
+struct Rank {
+  static constexpr uint8_t kType = 16;
+  static constexpr uint64_t kFeature = 64;  // an env::PeerFeature
+  uint32_t rank = 0;
+};
+
+using MemberMessage = std::variant<Introduction, Rank>;
 
 Bytes encode(const Introduction& message);
+Bytes encode(const Rank& message);
 // Errors: unsupported (version), corrupt (anything else that is not a whole message of the channel).
 Result<MemberMessage> decode_member_message(BytesView frame);
 

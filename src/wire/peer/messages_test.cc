@@ -79,6 +79,7 @@ std::vector<Sample> samples() {
                            {{kLockService, {"host", 2200}}}}),
        "02080100000000000000ffffffffffffffff05000000000000000102010100000000000000000300000000000000000004686f7374980"
        "8"},
+      {kMembers, encode(Rank{3}), "021003000000"},
       {kFigures, encode(FiguresAsked{7, "cell"}), "016007000000000000000463656c6c"},
       {kFigures, encode(FiguresTold{7, "{}"}), "01610700000000000000027b7d"},
   };
