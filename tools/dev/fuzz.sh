@@ -20,6 +20,7 @@ dns              24000  160
 gossip           24000  192
 group            60000  256
 flow             60000  256
+cells            30000   96
 http             60000  256
 tls               4000  640
 sasl             36000  256

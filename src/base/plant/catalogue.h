@@ -220,6 +220,10 @@ namespace conclave::plant {
   X(mirror_trusts_an_empty_read, "", "mirror/mirror.cc", "a source without the subtree empties the copy (M4)", "kept") \
   X(mirror_forgets_what_it_missed, "", "mirror/mirror.cc", "what changed during an outage is not copied", "order")     \
   X(mirror_without_fence, "", "mirror/target.cc", "the record is set at any version (M3)", "writer")                   \
+  X(turns_without_waiting, "", "client/chubby/cells/line.cc",                                                          \
+    "a change goes to another cell before earlier calls are answered (X1)", "order")                                   \
+  X(session_ends_in_one, "", "client/chubby/cells/cells_session.cc",                                                   \
+    "when the session with one cell expires, those with the others go on (X2)", "session")                             \
   X(sent_before_synced, "", "flow/peers.cc", "a message leaves before its cause is in the journal (L1)", "process")    \
   X(numbered_anew, "", "flow/program.cc", "what is sent again after a restart has another number than before (L2)",    \
     "process")                                                                                                         \

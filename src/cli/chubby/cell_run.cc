@@ -1,5 +1,6 @@
 #include "cli/chubby/cell_run.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -32,13 +33,23 @@ chubby::Options client_options(const CellOptions& options, std::shared_ptr<const
 }
 
 CellRun::CellRun(os::World& world, CellOptions options, std::shared_ptr<const chubby::Encryption> encryption)
-    : world_(world),
-      options_(std::move(options)),
-      client_(world.env().clock, world.loop(), world.network(), world.env().entropy,
-              client_options(options_, std::move(encryption))) {
+    : world_(world), options_(std::move(options)) {
+  const env::World env = world.env();
+  const chubby::Options each = client_options(options_, std::move(encryption));
+  if (options_.cells.empty()) {
+    client_ = std::make_unique<chubby::Client>(env.clock, world.loop(), world.network(), env.entropy, each);
+  } else {
+    cells_ =
+        std::make_unique<chubby::Cells>(env.clock, world.loop(), world.network(), env.entropy, options_.cells, each);
+  }
   begun_ = world_.env().clock.now();
   silence_ = world_.loop().schedule(kSilenceMax, [this] { look_why(); });
   patience_ = world_.loop().schedule(options_.patience, [this] { lose_patience(); });
+}
+
+chubby::LockService& CellRun::service() {
+  if (cells_) return *cells_;
+  return *client_;
 }
 
 bool CellRun::terminal() const {
@@ -67,16 +78,16 @@ void CellRun::reached() {
 // Who gave a time may wait for a cell that is not there yet, while what stands before it takes connections.
 void CellRun::look_why() {
   const bool person = isatty(STDERR_FILENO) != 0;
-  const chubby::SessionState state = client_.session_state();
+  const chubby::SessionState state = client().session_state();
   if (state == chubby::SessionState::opening) {
     const bool asked = std::exchange(asked_for_strangers_, true);
-    if (client_.refusal() == chubby::Refusal::for_good ||
-        (asked && client_.refusal() == chubby::Refusal::closed && !options_.patience_is_for_all)) {
-      complain(client_.last_failure());
+    if (client().refusal() == chubby::Refusal::for_good ||
+        (asked && client().refusal() == chubby::Refusal::closed && !options_.patience_is_for_all)) {
+      complain(client().last_failure());
       return finish(options_.unreachable);
     }
     if (!asked) {
-      if (person) complain("no answer yet: " + client_.last_failure());
+      if (person) complain("no answer yet: " + client().last_failure());
       ask_for_strangers();
     }
   } else if (state == chubby::SessionState::safe && person && world_.env().clock.now() - begun_ > kAnswerLate) {
@@ -88,14 +99,20 @@ void CellRun::look_why() {
 }
 
 void CellRun::ask_for_strangers() {
-  const auto waits = [this] { return !finished_ && client_.session_state() == chubby::SessionState::opening; };
-  for (const env::Address& server : options_.servers) {
+  const auto waits = [this] { return !finished_ && client().session_state() == chubby::SessionState::opening; };
+  const env::Address tried = client().replica();
+  std::vector<env::Address> servers = options_.servers;
+  for (const chubby::CellReplicas& cell : options_.cells) {
+    if (std::ranges::find(cell.replicas, tried) != cell.replicas.end()) servers = cell.replicas;
+  }
+  for (const env::Address& server : servers) {
     client::ask_four_letter_word(
-        world_.loop(), world_.network(), server, "ruok", kSilenceMax, [this, waits](const Result<std::string>& answer) {
-          if (!answer || answer->empty() || ++strangers_ < options_.servers.size()) return;
+        world_.loop(), world_.network(), server, "ruok", kSilenceMax,
+        [this, waits, servers](const Result<std::string>& answer) {
+          if (!answer || answer->empty() || ++strangers_ < servers.size()) return;
           if (!waits()) return;
           complain(fmt::format("{}: this is the port for ZooKeeper's clients: the lock service has another one",
-                               env::to_string(options_.servers.front())));
+                               env::to_string(servers.front())));
           finish(options_.unreachable);
         });
   }
@@ -103,8 +120,8 @@ void CellRun::ask_for_strangers() {
 
 void CellRun::lose_patience() {
   const Duration waited = world_.env().clock.now() - begun_;
-  if (client_.session_state() != chubby::SessionState::safe) {
-    const std::string& why = client_.last_failure();
+  if (client().session_state() != chubby::SessionState::safe) {
+    const std::string& why = client().last_failure();
     complain(fmt::format("no answer from the cell within {} ms{}{}", waited.ms(), why.empty() ? "" : ": ", why));
     return finish(options_.unreachable);
   }
@@ -123,7 +140,7 @@ void CellRun::lose_patience() {
 }
 
 void CellRun::ask_who_is_waited_for(std::function<void(const std::string&)> tell) {
-  client_.list_sessions([tell = std::move(tell)](const chubby::Outcome<std::vector<chubby::SessionInfo>>& sessions) {
+  client().list_sessions([tell = std::move(tell)](const chubby::Outcome<std::vector<chubby::SessionInfo>>& sessions) {
     std::string names;
     for (const chubby::SessionInfo& session : sessions.value_or(std::vector<chubby::SessionInfo>())) {
       if (session.acknowledged) continue;
@@ -140,7 +157,9 @@ void CellRun::finish(int code) {
   exit_code_ = code;
   world_.loop().cancel(patience_);
   world_.loop().cancel(silence_);
-  client_.end(kEndPatience, [this] { world_.stop(); });
+  const auto stop = [this] { world_.stop(); };
+  if (cells_) return cells_->end(kEndPatience * 2, stop);
+  client_->end(kEndPatience, stop);
 }
 
 int run_on_cell(CellOptions options, const std::function<std::shared_ptr<void>(CellRun&)>& start) {

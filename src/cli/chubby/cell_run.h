@@ -9,6 +9,7 @@
 
 #include "cli/chubby/run.h"
 #include "client/blocking/tls/encryption.h"
+#include "client/chubby/cells/cells.h"
 #include "client/chubby/client.h"
 #include "os/world.h"
 
@@ -31,6 +32,10 @@ struct CellOptions {
   int unreachable = kCellUnreachable;  // the exit code if it is
   bool quiet = false;                  // who asks says himself what is wrong
   bool keep_session = false;           // also while nothing is asked and no handle is open
+  // If a list of cells was given; `servers` are those of the first.
+  std::vector<chubby::CellReplicas> cells;
+
+  std::string_view home() const { return cells.empty() ? std::string_view() : cells.front().name; }
 };
 
 // What the client is told of them, for whoever has a session of his own.
@@ -41,7 +46,7 @@ class CellRun final : public Run {
   // `encryption`: what `options.tls` asks for.
   CellRun(os::World& world, CellOptions options, std::shared_ptr<const chubby::Encryption> encryption);
 
-  chubby::LockService& service() override { return client_; }
+  chubby::LockService& service() override;
   env::Executor& executor() override { return world_.loop(); }
   bool json() const override { return options_.json; }
   bool terminal() const override;
@@ -51,7 +56,10 @@ class CellRun final : public Run {
   void reached() override;
   void finish(int code) override;
 
-  chubby::Client& client() { return client_; }
+  // Of several cells: of one that does not answer, else of the first.
+  chubby::Client& client() { return cells_ ? cells_->slowest() : *client_; }
+  // REQUIRES: a list of cells was given.
+  chubby::Cells& cells() { return *cells_; }
   os::World& world() { return world_; }
   const CellOptions& options() const { return options_; }
   bool finished() const { return finished_; }
@@ -68,7 +76,8 @@ class CellRun final : public Run {
   void ask_who_is_waited_for(std::function<void(const std::string&)> tell);
 
   const CellOptions options_;
-  chubby::Client client_;
+  std::unique_ptr<chubby::Client> client_;  // one of these two
+  std::unique_ptr<chubby::Cells> cells_;
   env::TimerId patience_ = 0;
   env::TimerId silence_ = 0;
   Instant begun_;

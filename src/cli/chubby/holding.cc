@@ -135,7 +135,8 @@ LockCommand::LockCommand(CellRun& run, const LockOptions& options)
   }
   std::vector<chubby::LockName> names;
   for (const std::string& name : options_.hold.names) names.push_back({name});
-  auto order = chubby::in_lock_order(names, options_.shared ? LockMode::shared : LockMode::exclusive);
+  auto order =
+      chubby::in_lock_order(names, options_.shared ? LockMode::shared : LockMode::exclusive, run_.options().home());
   if (!order) {
     holder_.failed(holder_.names(), order.error());
     return;

@@ -15,6 +15,10 @@ bool has_port(const std::string& text) {
 }  // namespace
 
 Result<std::vector<env::Address>> parse_servers(const std::string& text, uint16_t default_port) {
+  if (text.contains('=')) {
+    return fail(ErrorKind::invalid_argument,
+                "this command works on one cell, not on a list of cells: give --servers HOST:PORT,...");
+  }
   std::vector<env::Address> servers;
   for (const std::string& item : settings::parse_list(text)) {
     if (item.find_first_not_of("0123456789") == std::string::npos) {

@@ -7,6 +7,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/named_servers.h"
 #include "cli/commands/passwords.h"
+#include "client/chubby/cells/cell_list.h"
 
 namespace conclave::cli {
 namespace {
@@ -22,6 +23,39 @@ Result<std::string> password_of(const std::string& user) {
               fmt::format("--user is a user of the cell, whose password is missing: {} is to name the file with it "
                           "(USER:PASSWORD would be an identity of your own choice, which the cell does not check)",
                           kPasswordFileVariable));
+}
+
+// Fills in `servers`, and `cells` if the command is to work on a whole list of cells.
+Result<> read_servers(const CellArguments& arguments, CellOptions* options) {
+  options->servers_text = arguments.servers;
+  if (!chubby::is_cell_list(arguments.servers)) {
+    auto servers = lock_servers(arguments.servers, arguments.tls);
+    if (!servers) return std::unexpected(servers.error());
+    options->servers = *std::move(servers);
+    return {};
+  }
+  const auto listed = chubby::parse_cell_list(arguments.servers);
+  if (!listed) return std::unexpected(listed.error());
+  for (const chubby::ListedCell& cell : *listed) {
+    auto servers = parse_servers(cell.servers, kChubbyPort);
+    if (!servers) return fail(servers.error().kind, fmt::format("cell {}: {}", cell.name, servers.error().message));
+    if (cell.name == arguments.cell) {
+      options->servers = *servers;
+      options->servers_text = cell.servers;
+    }
+    options->cells.push_back({.name = cell.name, .replicas = *std::move(servers)});
+  }
+  if (!arguments.cell.empty()) {
+    options->cells.clear();
+    if (options->servers.empty())
+      return fail(ErrorKind::invalid_argument, "the list of cells has no cell " + arguments.cell);
+    return {};
+  }
+  if (!arguments.over_cells) {
+    return fail(ErrorKind::invalid_argument, "this command works on one cell: choose one of the list with --cell NAME");
+  }
+  options->servers = options->cells.front().replicas;
+  return {};
 }
 
 }  // namespace
@@ -40,7 +74,9 @@ std::shared_ptr<CellArguments> add_cell_arguments(CLI::App* command) {
       ->take_all()
       ->allow_extra_args(false)
       ->envname("CONCLAVE_USER");
-  command->add_option("--cell", arguments->cell, "refuse a cell with another name")->type_name("NAME");
+  command
+      ->add_option("--cell", arguments->cell, "refuse a cell with another name; of a list of cells, use only this one")
+      ->type_name("NAME");
   command
       ->add_option("--timeout", arguments->timeout_ms,
                    "how long to wait, in ms (default: 10 s for the cell; then a minute for lost clients that may have "
@@ -56,8 +92,7 @@ int cell_options(const CellArguments& arguments, CellOptions* options) {
     fmt::print(stderr, "conclave {}: {}\n", arguments.command, why);
     return kExitUsage;
   };
-  auto servers = lock_servers(arguments.servers, arguments.tls);
-  if (!servers) return refuse(servers.error().message);
+  if (const auto read = read_servers(arguments, options); !read) return refuse(read.error().message);
   for (const std::string& user : arguments.users) {
     if (user.empty() || user.starts_with(':')) return refuse("--user is not of the form user or user:password");
     if (user.contains(':')) {
@@ -71,8 +106,6 @@ int cell_options(const CellArguments& arguments, CellOptions* options) {
     options->password = *std::move(password);
   }
   options->command = arguments.command;
-  options->servers = *std::move(servers);
-  options->servers_text = arguments.servers;
   options->cell = arguments.cell;
   if (arguments.timeout_ms > 0) {
     options->patience = Duration::millis(arguments.timeout_ms);

@@ -20,6 +20,7 @@ struct CellArguments {
   int64_t timeout_ms = 0;  // 0: not given
   TlsFiles tls;
   bool json = false;
+  bool over_cells = false;  // the command takes a list of cells; other commands need --cell to choose one
 };
 
 std::shared_ptr<CellArguments> add_cell_arguments(CLI::App* command);

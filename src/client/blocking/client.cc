@@ -4,13 +4,48 @@
 #include "client/blocking/loop_handle.h"
 #include "client/blocking/servers.h"
 #include "client/blocking/words.h"
+#include "client/chubby/cells/cell_list.h"
+#include "client/chubby/cells/cells.h"
 #include "client/chubby/client.h"
 
 namespace conclave::blocking {
 
 using namespace chubby;
 
+struct Client::Several {
+  std::vector<CellReplicas> cells;
+  Options options;
+};
+
+Client::Client(const Several& cells)
+    : own_loop_(std::make_unique<LoopThread>()), core_(std::make_shared<Core>(own_loop_->handle())) {
+  core_->home_ = cells.cells.front().name;
+  LoopHandle& at = *own_loop_->handle();
+  at.run([&] {
+    auto client =
+        std::make_unique<Cells>(at.clock(), at.executor(), at.network(), at.entropy(), cells.cells, cells.options);
+    end_session_ = [client = client.get()](Task done) { client->end(kEndPatience, std::move(done)); };
+    core_->last_failure_ = [client = client.get()] { return client->slowest().last_failure(); };
+    core_->serve(std::move(client));
+  });
+}
+
 Result<std::unique_ptr<Client>> Client::create(std::string_view servers, Options options) {
+  if (is_cell_list(servers)) {
+    const auto listed = parse_cell_list(servers);
+    if (!listed) return std::unexpected(listed.error());
+    if (!options.cell.empty() && options.cell != listed->front().name) {
+      return fail(ErrorKind::invalid_argument,
+                  "the list of cells begins with " + listed->front().name + ", not with " + options.cell);
+    }
+    Several several{.cells = {}, .options = std::move(options)};
+    for (const ListedCell& cell : *listed) {
+      auto replicas = parse_servers(cell.servers);
+      if (!replicas) return fail(replicas.error().kind, "cell " + cell.name + ": " + replicas.error().message);
+      several.cells.push_back({.name = cell.name, .replicas = *std::move(replicas)});
+    }
+    return std::unique_ptr<Client>(new Client(several));
+  }
   auto replicas = parse_servers(servers);
   if (!replicas) return std::unexpected(replicas.error());
   options.replicas = *std::move(replicas);

@@ -99,6 +99,7 @@ class Client {
 
   // A client of the cell at these addresses, "HOST:PORT,HOST:PORT,...", on a thread of its own. The first call opens
   // the session. Errors: an invalid address. `options.replicas` is replaced.
+  // With a list of cells, "a=HOST:PORT,HOST:PORT;b=HOST:PORT,...", it is a client of all of them (docs/cells.md).
   [[nodiscard("the session ends with the returned client")]] static Result<std::unique_ptr<Client>> create(
       std::string_view servers, chubby::Options options = {});
   // The same with `options.replicas`. On a loop that several clients share, which must outlive it, or on its own.
@@ -153,6 +154,9 @@ class Client {
   const std::shared_ptr<Core>& core() const { return core_; }  // for lock.h and on_loop.h
 
  private:
+  struct Several;
+  explicit Client(const Several& cells);
+
   std::unique_ptr<LoopThread> own_loop_;
   std::shared_ptr<Core> core_;
   std::move_only_function<void(Task)> end_session_;  // loop; empty: there is nobody to tell

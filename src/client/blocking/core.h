@@ -45,6 +45,8 @@ class Core {
   Instant now() const;
   // Is there a session, with a lease that runs?
   bool safe() const;
+  // The first cell of a client of several; otherwise empty.
+  const std::string& home() const { return home_; }
 
   // --- threads, which take turns in a simulation (loop_handle.h); elsewhere this does nothing but sleep
   // Before a thread waits for others: until `is_over`, or the time comes.
@@ -79,6 +81,7 @@ class Core {
   void end();
 
   const std::shared_ptr<LoopHandle> loop_;
+  std::string home_;  // set before the client is returned
   std::unique_ptr<chubby::LockService> service_;
   bool ending_ = false;
   std::vector<std::weak_ptr<Tenant>> tenants_;

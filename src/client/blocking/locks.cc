@@ -11,7 +11,7 @@ using namespace chubby;
 
 Outcome<Locks> Locks::acquire(const Client& client, const std::vector<LockName>& names, LockOptions options,
                               const CallOptions& call) {
-  const auto order = in_lock_order(names, options.mode);
+  const auto order = in_lock_order(names, options.mode, client.core()->home());
   if (!order) return std::unexpected(order.error());
   if (options.on_lost) {
     options.on_lost = [told = std::make_shared<bool>(false), on_lost = std::move(options.on_lost)] {

@@ -48,6 +48,8 @@ Result<env::Address> parse_server(std::string_view text) {
 
 Result<std::vector<env::Address>> parse_servers(std::string_view text) {
   std::vector<env::Address> out;
+  if (text.contains('='))
+    return fail(ErrorKind::invalid_argument, "a list of cells, where the servers of one cell are needed");
   if (text.empty()) return fail(ErrorKind::invalid_argument, "no server is named: give HOST:PORT,HOST:PORT,...");
   for (bool more = true; more;) {
     const size_t comma = text.find(',');

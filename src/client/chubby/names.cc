@@ -51,17 +51,20 @@ std::string parent_path(std::string_view path) {
   return std::string(path.substr(0, std::max<size_t>(1, path.rfind('/'))));
 }
 
-Outcome<std::vector<LockName>> in_lock_order(const std::vector<LockName>& locks, LockMode otherwise) {
-  std::map<std::string, LockName> by_path;
+Outcome<std::vector<LockName>> in_lock_order(const std::vector<LockName>& locks, LockMode otherwise,
+                                             std::string_view home) {
+  std::map<std::pair<std::string, std::string>, LockName> by_path;  // and by cell
   std::string cell;
   for (const LockName& lock : locks) {
     auto name = parse_name(lock.name);
     if (!name) return std::unexpected(std::move(name.error()));
-    if (!cell.empty() && !name->cell.empty() && name->cell != cell)
+    if (home.empty() && !cell.empty() && !name->cell.empty() && name->cell != cell)
       return failed(CallCode::wrong_cell, fmt::format("names of {} and of {}", cell, name->cell));
     if (!name->cell.empty()) cell = name->cell;
     const LockMode mode = lock.mode.value_or(otherwise);
-    LockName& known = by_path.try_emplace(std::move(name->path), LockName{lock.name, mode}).first->second;
+    const std::string_view in_cell = home.empty() || name->cell.empty() ? home : name->cell;
+    LockName& known =
+        by_path.try_emplace({std::move(name->path), std::string(in_cell)}, LockName{lock.name, mode}).first->second;
     if (mode == LockMode::exclusive) known.mode = mode;
     if (!name->cell.empty()) known.name = lock.name;  // so that its cell is checked
   }

@@ -24,7 +24,8 @@ std::string parent_path(std::string_view path);
 
 // The order in which all clients take several locks, so that they cannot deadlock: that of the bytes of their paths.
 // Each node once, exclusive if one of its names asks for that; each with its mode. Errors: bad_argument, wrong_cell for
-// names of two cells.
-Outcome<std::vector<LockName>> in_lock_order(const std::vector<LockName>& locks, LockMode otherwise);
+// names of two cells. `home`: the first cell of a client of several; then locks of one path are ordered by their cells.
+Outcome<std::vector<LockName>> in_lock_order(const std::vector<LockName>& locks, LockMode otherwise,
+                                             std::string_view home = {});
 
 }  // namespace conclave::chubby

@@ -33,6 +33,7 @@ void add_ls(CLI::App& app, int* exit_code) {
   command->add_option("name", arguments->name, "of the directory")->required()->type_name("NODE");
   command->add_flag("-l,--long", arguments->with_stat, "show kind, size, time of change and lock generation");
   const auto cell = add_cell_arguments(command);
+  cell->over_cells = true;
   command->callback(
       [=] { *exit_code = run_with(*cell, [&](CellRun& run) { run_ls(run, arguments->name, arguments->with_stat); }); });
 }
@@ -47,6 +48,7 @@ void add_cat_and_stat(CLI::App& app, int* exit_code) {
     const auto node = std::make_shared<std::string>();
     command->add_option("name", *node, "of the node")->required()->type_name("NODE");
     const auto cell = add_cell_arguments(command);
+    cell->over_cells = true;
     command->callback([=, start = run_it] { *exit_code = run_with(*cell, [&](CellRun& run) { start(run, *node); }); });
   }
 }
@@ -77,6 +79,7 @@ void add_put(CLI::App& app, int* exit_code) {
                                 ->type_name("GENERATION");
   generation->excludes(fresh);
   const auto cell = add_cell_arguments(command);
+  cell->over_cells = true;
   command->callback([=] {
     PutOptions put = arguments->put;
     const auto refuse = [&](const std::string& why) {
@@ -116,6 +119,7 @@ void add_rm(CLI::App& app, int* exit_code) {
   command->add_flag("--recursive,-r", options->recursive, "remove everything below it too");
   command->add_flag("--force,-f", options->missing_is_good, "no error if there is no such node");
   const auto cell = add_cell_arguments(command);
+  cell->over_cells = true;
   command->callback([=] { *exit_code = run_with(*cell, [&](CellRun& run) { run_rm(run, *options); }); });
 }
 
@@ -139,6 +143,7 @@ void add_acl(CLI::App& app, int* exit_code) {
           ->type_name("NAME");
   command->add_flag("--force,-f", arguments->force, "set: accept a list that is missing or empty, which allows no one");
   const auto cell = add_cell_arguments(command);
+  cell->over_cells = true;
   command->callback([=] {
     AclChange wanted{.read = {}, .write = {}, .change_acl = {}, .force = arguments->force};
     if (read->count() > 0) wanted.read = arguments->read;

@@ -14,6 +14,7 @@ void add_chubby_watch_commands(CLI::App& app, int* exit_code) {
       "Exit codes: 0 interrupted; 1 refused, or the node was removed; 2 bad arguments; 3 the cell did not "
       "answer, or the session has expired.");
   const auto events_cell = add_cell_arguments(events);
+  events_cell->over_cells = true;
   events->callback([=] { *exit_code = run_with(*events_cell, [&](CellRun& run) { run_events(run, *name); }); });
 
   CLI::App* locks =
