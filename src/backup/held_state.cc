@@ -34,9 +34,11 @@ class Replayer {
     if (entry.kind == consensus::EntryKind::transaction) {
       const auto txn = state::decode_transaction(entry.payload.view());
       CONCLAVE_ASSERT(txn.has_value());  // the journal has checked the bytes, and a master made them
-      ended_ = takes_effect(txn->zxid, held_->service->last_zxid()) && !extent_.holds(txn->zxid, txn->time_ms);
+      const bool counts = takes_effect(txn->zxid, held_->service->last_zxid());
+      ended_ = counts && !extent_.holds(txn->zxid, txn->time_ms);
       if (CONCLAVE_PLANT(log_left_out_of_backup)) ended_ = true;
       if (ended_ && !CONCLAVE_PLANT(one_transaction_too_many)) return false;
+      if (counts && extent_.before_each) extent_.before_each(*held_->service, *txn);
       held_->service->apply(*txn);
     }
     held_->at.index = entry.index;
@@ -65,7 +67,7 @@ Result<> load_newest_snapshot(env::Files& files, const Extent& extent, HeldState
   std::ranges::sort(names, std::ranges::greater());  // the index stands first
   for (const std::string& name : names) {
     const auto named = storage::parse_snapshot_name(name, CellId());
-    if (!named || !extent.holds(named->meta.zxid, INT64_MIN)) continue;
+    if (!named || !extent.holds(named->meta.zxid, INT64_MIN) || named->meta.zxid > extent.snapshot_max) continue;
     const auto meta = load_state(files, std::string(kSnapshotDirectory) + "/" + name, *held->service);
     if (!meta) {
       log::warning("backup", "passes over a snapshot that cannot be read", {{"reason", meta.error().message}});

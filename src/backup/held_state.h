@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -24,6 +25,9 @@ struct Extent {
   // Stops at the last transaction that is not later than these.
   Zxid zxid_max{UINT64_MAX};
   int64_t time_ms_max = INT64_MAX;
+  // No later snapshot is used, so `before_each` sees all transactions after this one, with the state before each.
+  Zxid snapshot_max{UINT64_MAX};
+  std::function<void(const state::Service&, const state::Transaction&)> before_each = nullptr;
 
   bool holds(Zxid zxid, int64_t time_ms) const { return zxid <= zxid_max && time_ms <= time_ms_max; }
 };
