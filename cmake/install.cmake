@@ -20,6 +20,7 @@ install(TARGETS conclave RUNTIME)
 install(TARGETS conclave-gateway RUNTIME OPTIONAL)
 install(TARGETS conclave-sim conclave-explore conclave-scenario conclave-lab conclave-bench conclave-txn conclave-flow
   conclave-mirror
+  conclave-cells
   RUNTIME DESTINATION libexec/conclave OPTIONAL)  # where src/cli/programs/programs.cc looks
 # Man pages and completion, which the programs have written when they were built (src/cli/manual).
 install(DIRECTORY ${CMAKE_BINARY_DIR}/share/ DESTINATION ${CMAKE_INSTALL_DATADIR} OPTIONAL)

@@ -27,7 +27,7 @@ foreach(folder recording page commit commit/testing lessons consensus/parts cons
                group/testing sim/group state/service audit wire/apache storage consensus/factory backup migrate sim/explore replica frontend/zookeeper ensemble frontend/chubby
                client/zookeeper client/chubby client/group client/recipes client/flow client/blocking client/blocking/txn client/blocking/group client/blocking/flow
                subtree mirror sim/mirror
-               frontend/dns gateway sim/cluster sim/recording sim/scenario sim/compare measure settings server cli)
+               frontend/dns gateway sim/cluster sim/spread sim/recording sim/scenario sim/compare measure settings server cli)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -29,6 +29,10 @@ conclave_module(cli/agent COLD
 conclave_module(cli/backup COLD
   DEPS os/log cli/shell cli/status base/printing backup client/zookeeper consensus/factory state/service storage os env base
   LIBS fmt::fmt Threads::Threads TEST_DEPS replica sim/world)
+conclave_module(cli/cells COLD
+  DEPS cli/terminal cli/backup cli/chubby cli/member cli/shell cli/status server settings base/printing backup client/chubby
+       client/zookeeper os env base
+  LIBS fmt::fmt)
 conclave_module(cli/migrate COLD
   DEPS cli/terminal cli/backup settings os/log server cli/subtree base/printing backup client/zookeeper ensemble frontend/zookeeper migrate
        wire/apache state/service storage sasl tls os env base
@@ -39,7 +43,7 @@ conclave_module(cli/subtree COLD
 conclave_module(cli/mirror COLD
   DEPS cli/terminal cli/subtree cli/status mirror subtree os/log base/printing client/zookeeper state/tree os env base LIBS fmt::fmt)
 conclave_module(cli/inspect COLD DEPS os/log base/printing consensus/factory storage state/txn os base LIBS fmt::fmt)
-conclave_module(cli/sim DEPS page recording sim/recording sim/mirror sim/cluster sim/gossip sim/flow sim/group base LIBS fmt::fmt)
+conclave_module(cli/sim DEPS page recording sim/recording sim/mirror sim/cluster sim/gossip sim/flow sim/group sim/spread base LIBS fmt::fmt)
 conclave_module(cli/scenario DEPS recording sim/scenario consensus/factory base LIBS fmt::fmt)
 target_compile_definitions(cli_scenario_test PRIVATE CONCLAVE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 # Scenarios of bugs that are planted fail with the bug on.
@@ -122,6 +126,10 @@ conclave_command_program(flow conclave_cli_flow conclave_cli_status)
 foreach(source addresses cell_arguments common_options named_servers passwords)
   target_sources(conclave-txn PRIVATE commands/${source}.cc)
   target_sources(conclave-flow PRIVATE commands/${source}.cc)
+endforeach()
+conclave_command_program(cells conclave_cli_cells)
+foreach(source addresses cell_arguments common_options named_servers passwords tls_files)
+  target_sources(conclave-cells PRIVATE commands/${source}.cc)
 endforeach()
 
 conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)

@@ -109,11 +109,21 @@ class Packages:
         self.sh("systemctl reload conclave")
         expect(self.jobs() == 2 and self.shown("MainPID") == before, "the same process after a reload")
 
+    def second_cell(self) -> None:
+        """An instance of the template. Later cases see that it is upgraded, stopped and purged with the package."""
+        (self.machine.root / "etc/conclave/cells/b.toml").write_text(
+            '[cell]\nname = "b"\n[replica]\ndata_directory = "/var/lib/conclave-cells/b"\n[clients]\nport = 2182\n')
+        self.sh("systemctl enable --now conclave@b")
+        expect("127.0.0.1 is master of b" in self.sh("conclave cells status"), "conclave cells status")
+        expect("saved" in self.sh("conclave cells backup /srv/cells"), "conclave cells backup")
+
     def upgrade(self) -> None:
         """The new one runs and has the data; the configuration that somebody changed is still his."""
         self.sh(f"echo '# mine' >>{CONFIGURATION}")
         before = self.shown("MainPID")
+        other_before = self.shown("MainPID", "conclave@b")
         self.apt("install", "/packages/newer.deb")
+        expect(self.shown("MainPID", "conclave@b") not in (other_before, "0"), "a new process of the second cell")
         expect(self.shown("MainPID") != before and self.shown("ActiveState") == "active", "a new process")
         expect(self.jobs() == 3, "the data of before the upgrade")
         expect(self.sh(f"tail -n 1 {CONFIGURATION}") == "# mine", "the configuration")
@@ -174,6 +184,7 @@ class Packages:
         expect(self.jobs() == 6, "the data of before")
 
     def purge(self) -> None:
+        self.sh("rm /etc/conclave/cells/b.toml")  # not of the package
         self.apt("purge", "conclave", "conclave-txn")
         left = self.sh(f"ls -d {DATA}* /etc/conclave /etc/default/conclave* /lib/systemd/system/conclave* "
                        "/etc/systemd/system/*/conclave* 2>/dev/null || true")
@@ -192,7 +203,8 @@ def main() -> int:
         packages = Packages(machine, pathlib.Path(sys.argv[1]).resolve())
         print(f"  a clean Debian: {time.monotonic() - began:.0f} s", flush=True)
         cases: List[Callable[[], None]] = [
-            packages.install, packages.transactions, packages.reload, packages.upgrade, packages.restarts,
+            packages.install, packages.transactions, packages.reload, packages.second_cell, packages.upgrade,
+            packages.restarts,
             packages.hardening, packages.library, packages.python, packages.registry, packages.mirror,
             packages.remove, packages.purge]
         for case in cases:

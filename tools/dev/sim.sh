@@ -9,6 +9,7 @@ MEETINGS_SEEDS=1..30    # of both: two things at once, and again, and answers in
 DISASTER_SEEDS=1..20    # of both: cells that lose their disks, and their next incarnations
 TRANSACTION_SEEDS=1..20 # transactions over several databases, which several cells decide
 GOSSIP_SEEDS=1..2000    # of groups of members that gossip, which take milliseconds each
+SPREAD_SEEDS=1..20      # of several cells as one name space
 FLOW_SEEDS=1..1000      # of flows, whose processes are killed all the time
 GROUP_SEEDS=1..1000     # of process groups, which take milliseconds each
 MIRROR_SEEDS=101..140    # of mirrors between two cells, on Raft; the unit test has others, on Multi-Paxos
@@ -46,6 +47,7 @@ simulation() {
     nice "$ROOT/build/release/conclave" sim --profile transactions --seeds "$TRANSACTION_SEEDS" --safety 20s --repeat 12 --jobs "$JOBS" \
       --no-shrink --failures "$out/failures" --json "$out/transactions.json" | tail -n 6 &&
     nice "$ROOT/build/release/conclave" sim --profile gossip --seeds "$GOSSIP_SEEDS" --repeat 10 | tail -n 2 &&
+    nice "$ROOT/build/release/conclave" sim --profile spread --seeds "$SPREAD_SEEDS" --repeat 15 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile flows --seeds "$FLOW_SEEDS" --safety 60s --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile groups --seeds "$GROUP_SEEDS" --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --engine raft --profile mirrors --seeds "$MIRROR_SEEDS" --safety 30s --repeat 10 | tail -n 3 &&

@@ -25,7 +25,9 @@ inline constexpr ProgramCommand kTxn = {
 inline constexpr ProgramCommand kFlow = {
     "flow", "programs that survive kill -9: where a flow would go back to, and what a process was told"};
 inline constexpr ProgramCommand kMirror = {"mirror", "keep a copy of a subtree of another cell in this one"};
-inline constexpr std::array kProgramCommands = {kMirror, kSim, kExplore, kScenario, kLab, kBench, kTxn, kFlow};
+inline constexpr ProgramCommand kCells = {
+    "cells", "several cells on the same machines: status, one backup of all, spread directories"};
+inline constexpr std::array kProgramCommands = {kMirror, kSim, kExplore, kScenario, kLab, kBench, kTxn, kFlow, kCells};
 
 bool is_program_command(std::string_view name);
 

@@ -11,10 +11,12 @@
 #include "cli/sim/gossip_trials.h"
 #include "cli/sim/group_trials.h"
 #include "cli/sim/mirror_trials.h"
+#include "cli/sim/spread_trials.h"
 #include "consensus/factory/engine_kind.h"
 #include "sim/cluster/run.h"
 #include "sim/group/rules.h"
 #include "sim/mirror/trial.h"
+#include "sim/spread/rules.h"
 
 namespace conclave::cli {
 namespace {
@@ -74,7 +76,7 @@ int run(SimArguments& arguments, const CLI::App& command) {
   if (shown > 0 && !one) return usage("--trace, --page and --plan go with --seed or --replay");
   if (shown > 1) return usage("give one of --trace, --page and --plan");
   if (arguments.profile == "gossip" || arguments.profile == "flows" || arguments.profile == "groups" ||
-      arguments.profile == "mirrors") {
+      arguments.profile == "mirrors" || arguments.profile == "spread") {
     for (const char* other : {"--replay", "--plan", "--page", "--json", "--ledger"}) {
       if (command.count(other) > 0) {
         return usage(fmt::format("{} does not go with --profile {}", other, arguments.profile));
@@ -83,6 +85,10 @@ int run(SimArguments& arguments, const CLI::App& command) {
     if (arguments.profile == "gossip") return static_cast<int>(run_gossip_trials(options));
     if (arguments.profile == "mirrors") return static_cast<int>(run_mirror_trials(options));
     if (arguments.profile == "flows") return static_cast<int>(run_flow_trials(options));
+    if (arguments.profile == "spread") {
+      if (command.count("--safety") == 0) options.safety = kSpreadFaults;
+      return static_cast<int>(run_spread_trials(options));
+    }
     if (command.count("--safety") == 0) options.safety = kGroupFaults;
     return static_cast<int>(run_group_trials(options));
   }
@@ -112,9 +118,10 @@ void add_sim_command(CLI::App& app, int* exit_code) {
                    "meetings, two things at once and again; busy, machines with much to do; disasters, most disks "
                    "are lost or all; transactions, several databases and cells; standard, five usual replicas; gossip, "
                    "no cell but a group of members that gossip; flows, programs that survive kills; groups, process "
-                   "groups whose views a cell decides; mirrors, a copy of a subtree of another cell")
+                   "groups whose views a cell decides; mirrors, a copy of a subtree of another cell"
+                   "; spread, several cells as one name space")
       ->check(CLI::IsMember({"swarm", "locks", "members", "meetings", "busy", "disasters", "transactions", "standard",
-                             "gossip", "flows", "groups", "mirrors"}))
+                             "gossip", "flows", "groups", "mirrors", "spread"}))
       ->capture_default_str();
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->check(CLI::IsMember(consensus::engine_names()))
@@ -132,6 +139,7 @@ void add_sim_command(CLI::App& app, int* exit_code) {
   checkers.insert(checkers.end(), kFlowRules.begin(), kFlowRules.end());
   checkers.insert(checkers.end(), sim::group::kRules.begin(), sim::group::kRules.end());
   checkers.insert(checkers.end(), sim::mirror::kRules.begin(), sim::mirror::kRules.end());
+  checkers.insert(checkers.end(), sim::spread::kRules.begin(), sim::spread::kRules.end());
   command->add_option("--without", arguments->without, "checkers to ignore, to see what the others find")
       ->delimiter(',')
       ->check(CLI::IsMember(checkers));

@@ -11,3 +11,9 @@ add_executable(chubby_contend contend.cc)
 target_link_libraries(chubby_contend PRIVATE conclave_client_blocking conclave_client_blocking_tls)
 conclave_precompiled(chubby_contend)
 set_target_properties(chubby_contend PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
+# Over several cells: for cells_test.py.
+add_executable(chubby_spread spread.cc)
+target_link_libraries(chubby_spread PRIVATE conclave_client_blocking_txn)
+conclave_precompiled(chubby_spread)
+set_target_properties(chubby_spread PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
