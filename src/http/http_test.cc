@@ -187,6 +187,14 @@ TEST_F(HttpTest, AsksAndAnswers) {
   EXPECT_EQ(server_->connections(), 0U);
 }
 
+TEST_F(HttpTest, ARequestSaysWhereItCameFrom) {
+  server_.reset();
+  const env::World at = world_.host(1).env();
+  server_ = *Server::listen(at.executor, at.network, {.host = "host-1", .port = 80},
+                            [](const Request& request) { return Response{.body = request.from}; });
+  EXPECT_EQ(ask("GET", "/")->body, "host-1001");  // client 1
+}
+
 TEST_F(HttpTest, SaysWhyThereIsNoAnswer) {
   world_.partition({1}, {sim::World::kFirstClient + 1});
   EXPECT_EQ(ask("GET", "/").error().kind, ErrorKind::timed_out);

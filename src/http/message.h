@@ -18,6 +18,7 @@ struct Request {
   std::map<std::string, std::string> query;  // decoded
   std::string host;                          // whom it is for, in small letters; with a port or without
   bool has_origin = false;                   // a page of the web has made a browser send it
+  std::string from;                          // the literal address of the client (server.h)
   Duration waited;                           // for an answer (server.h)
   friend bool operator==(const Request&, const Request&) = default;
 };

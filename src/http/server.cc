@@ -37,7 +37,9 @@ class Server::Connection final : env::StreamHandler {
       return answer({.status = status, .body = request.error().message + "\n"});
     }
     request_ = *std::move(request);
-    if (request_) ask();
+    if (!request_) return;
+    request_->from = stream_->peer().host;
+    ask();
   }
   // A client that has sent its request and its FIN still gets the answer.
   bool on_data_end() override { return answered_; }
