@@ -22,6 +22,8 @@ install(TARGETS conclave-sim conclave-explore conclave-scenario conclave-lab con
   conclave-mirror
   conclave-cells
   RUNTIME DESTINATION libexec/conclave OPTIONAL)  # where src/cli/programs/programs.cc looks
+install(TARGETS conclave-rollout RUNTIME DESTINATION libexec/conclave OPTIONAL)
+install(TARGETS conclave-swarm RUNTIME OPTIONAL)  # users call it by this name, too
 # Man pages and completion, which the programs have written when they were built (src/cli/manual).
 install(DIRECTORY ${CMAKE_BINARY_DIR}/share/ DESTINATION ${CMAKE_INSTALL_DATADIR} OPTIONAL)
 install(FILES LICENSE TYPE DOC)

@@ -22,6 +22,8 @@ conclave_module(cli/group COLD
   LIBS fmt::fmt TEST_DEPS sim/world)
 conclave_module(cli/flow COLD
   DEPS cli/terminal cli/chubby base/printing client/flow client/chubby flow os base LIBS fmt::fmt)
+conclave_module(cli/rollout COLD
+  DEPS cli/chubby base/printing client/recipes client/chubby rollout http os env base LIBS fmt::fmt)
 conclave_module(cli/dns COLD DEPS cli/chubby os/log frontend/dns os env base LIBS fmt::fmt)
 conclave_module(cli/agent COLD
   DEPS cli/terminal cli/chubby server settings os/log base/printing registry http wire/gossip gossip client/chubby os env base LIBS fmt::fmt
@@ -43,7 +45,7 @@ conclave_module(cli/subtree COLD
 conclave_module(cli/mirror COLD
   DEPS cli/terminal cli/subtree cli/status mirror subtree os/log base/printing client/zookeeper state/tree os env base LIBS fmt::fmt)
 conclave_module(cli/inspect COLD DEPS os/log base/printing consensus/factory storage state/txn os base LIBS fmt::fmt)
-conclave_module(cli/sim DEPS page recording sim/recording sim/mirror sim/cluster sim/gossip sim/flow sim/group sim/spread base LIBS fmt::fmt)
+conclave_module(cli/sim DEPS page recording sim/recording sim/mirror sim/cluster sim/gossip sim/flow sim/group sim/spread sim/rollout base LIBS fmt::fmt)
 conclave_module(cli/scenario DEPS recording sim/scenario consensus/factory base LIBS fmt::fmt)
 target_compile_definitions(cli_scenario_test PRIVATE CONCLAVE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 # Scenarios of bugs that are planted fail with the bug on.
@@ -69,6 +71,7 @@ function(conclave_writes_manual program)
 endfunction()
 
 add_subdirectory(gateway)
+add_subdirectory(swarm)
 
 # The commands are compiled into the program: CLI11 is heavy, and nothing else needs them.
 file(GLOB commands CONFIGURE_DEPENDS commands/*.cc commands/chubby/*.cc)
@@ -135,6 +138,12 @@ endforeach()
 conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)
 foreach(source addresses common_options named_servers subtree_arguments tls_files)
   target_sources(conclave-mirror PRIVATE commands/${source}.cc)
+endforeach()
+conclave_command_program(rollout conclave_cli_rollout conclave_cli_status conclave_registry)
+conclave_command_program(swarm conclave_cli_swarm conclave_cli_status conclave_registry conclave_base_version)
+foreach(source addresses cell_arguments common_options named_servers passwords)
+  target_sources(conclave-rollout PRIVATE commands/${source}.cc)
+  target_sources(conclave-swarm PRIVATE commands/${source}.cc)
 endforeach()
 
 # The simulator under the name by which `./dev test --traces` builds and runs that of another compiler.

@@ -50,7 +50,7 @@ class Packages:
     def __init__(self, machine: CleanDebian, packages: pathlib.Path) -> None:
         self.machine = machine
         self.names = {file.name.split("_")[0]: f"/packages/{file.name}" for file in packages.glob("*.deb")}
-        expect(set(self.names) == {"conclave", "conclave-txn", "libconclave-dev", "python3-conclave"},
+        expect(set(self.names) == {"conclave", "conclave-swarm", "conclave-txn", "libconclave-dev", "python3-conclave"},
                f"packages in {packages}: {sorted(self.names)}")
         machine.make()
         inside = machine.root / "packages"

@@ -21,6 +21,8 @@ gossip           24000  192
 group            60000  256
 flow             60000  256
 cells            30000   96
+rollout          30000  256
+swarm            10000  256
 http             60000  256
 tls               4000  640
 sasl             36000  256

@@ -49,6 +49,11 @@ check_packages() {
     say "servers need no client libraries of databases: what does belongs in the package conclave-txn"
     return 1
   fi
+  if dpkg-deb -f "$dir"/conclave_*.deb Depends | grep libtorrent; then
+    say "servers need no libtorrent: what does belongs in the package conclave-swarm"
+    return 1
+  fi
+  dpkg-deb -x "$dir"/conclave-swarm_*.deb "$root" && "$root/usr/bin/conclave" swarm --version || return 1
   command -v systemd-analyze >/dev/null || return 0
   dpkg-deb -x "$dir"/conclave-txn_*.deb "$root" || return 1
   ! systemd-analyze verify --root="$root" conclave{,@a,-agent,-gateway,-txn}.service 2>&1 | grep -E '^[^ ]+:[0-9]+: '

@@ -13,6 +13,7 @@ SPREAD_SEEDS=1..20      # of several cells as one name space
 FLOW_SEEDS=1..1000      # of flows, whose processes are killed all the time
 GROUP_SEEDS=1..1000     # of process groups, which take milliseconds each
 MIRROR_SEEDS=101..140    # of mirrors between two cells, on Raft; the unit test has others, on Multi-Paxos
+ROLLOUT_SEEDS=1..200    # of fleets that get good and bad releases
 STANDARD_SEEDS=1..20    # of five usual replicas, whose speed is measured
 EXPLORE_STATES=1000000   # of each engine, from the start
 EXPLORE_LED_STATES=3000000
@@ -49,6 +50,7 @@ simulation() {
     nice "$ROOT/build/release/conclave" sim --profile gossip --seeds "$GOSSIP_SEEDS" --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile spread --seeds "$SPREAD_SEEDS" --repeat 15 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile flows --seeds "$FLOW_SEEDS" --safety 60s --repeat 10 | tail -n 2 &&
+    nice "$ROOT/build/release/conclave" sim --profile rollouts --seeds "$ROLLOUT_SEEDS" --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile groups --seeds "$GROUP_SEEDS" --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --engine raft --profile mirrors --seeds "$MIRROR_SEEDS" --safety 30s --repeat 10 | tail -n 3 &&
     nice "$ROOT/build/release/conclave" sim --profile standard --seeds "$STANDARD_SEEDS" --jobs "$JOBS" --no-shrink \

@@ -202,6 +202,14 @@ namespace conclave::plant {
     "the halves of a group do not look for each other when the network is one again", "agree")                         \
   X(suspicion_accepted, "", "gossip/gossip.cc", "a member that hears that it is suspected does not contradict",        \
     "living")                                                                                                          \
+  X(unverified_content_used, "", "rollout/follower.cc", "a content is used as soon as its files exist (R1)",           \
+    "verified")                                                                                                        \
+  X(content_in_use_removed, "", "rollout/follower.cc", "the content in use goes before the next one is there (R2)",    \
+    "whole")                                                                                                           \
+  X(stage_drawn_anew, "", "rollout/target.cc", "each stage draws its machines anew, so some go back and forth (T1)",   \
+    "staged")                                                                                                          \
+  X(dead_machine_forgotten, "", "rollout/controller.cc",                                                               \
+    "a machine that the registry no longer lists is not missed (R4)", "stops")                                         \
   X(causes_not_awaited, "", "group/log.cc", "a message is held and delivered before what it comes after", "causes")    \
   X(safe_before_all_hold, "", "group/member.cc", "a `safe` message is delivered as soon as it is held here", "safe")   \
   X(stop_not_heeded, "", "group/member.cc",                                                                            \

@@ -1,4 +1,7 @@
+#include "cli/commands/addresses.h"
+
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "cli/commands/commands.h"
 #include "settings/server_line.h"
@@ -30,6 +33,20 @@ Result<std::vector<env::Address>> parse_servers(const std::string& text, uint16_
   }
   if (servers.empty()) return fail(ErrorKind::invalid_argument, "no server is named");
   return servers;
+}
+
+Result<env::Address> one_address(const char* option, const std::string& text, uint16_t port) {
+  const auto addresses = parse_servers(text, port);
+  if (addresses && addresses->size() == 1) return addresses->front();
+  const std::string why = addresses ? fmt::format("one address, not {}", addresses->size()) : addresses.error().message;
+  return fail(ErrorKind::invalid_argument, fmt::format("{}: {}", option, why));
+}
+
+std::string machine_name() {
+  char name[256] = {};
+  if (::gethostname(name, sizeof name - 1) != 0) return {};
+  const std::string whole = settings::lower_case(name);
+  return whole.substr(0, whole.find('.'));
 }
 
 }  // namespace conclave::cli

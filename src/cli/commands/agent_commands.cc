@@ -8,6 +8,7 @@
 
 #include "cli/agent/agent.h"
 #include "cli/agent/ask.h"
+#include "cli/commands/addresses.h"
 #include "cli/commands/cell_arguments.h"
 #include "cli/commands/commands.h"
 #include "cli/terminal/print_text.h"
@@ -44,21 +45,6 @@ struct AgentArguments {
 
 std::unexpected<Error> misused(std::string why) {
   return fail(ErrorKind::invalid_argument, std::move(why));
-}
-
-// The first label of the name of this machine.
-std::string machine_name() {
-  char name[256] = {};
-  if (::gethostname(name, sizeof name - 1) != 0) return {};
-  const std::string whole = settings::lower_case(name);
-  return whole.substr(0, whole.find('.'));
-}
-
-Result<env::Address> one_address(const char* option, const std::string& text, uint16_t port) {
-  const auto addresses = parse_servers(text, port);
-  if (!addresses) return misused(fmt::format("{}: {}", option, addresses.error().message));
-  if (addresses->size() > 1) return misused(fmt::format("{}: one address, not {}", option, addresses->size()));
-  return addresses->front();
 }
 
 Result<AgentCommandOptions> agent_options(const AgentArguments& arguments) {

@@ -22,12 +22,17 @@ inline constexpr ProgramCommand kBench = {
     "bench", "drive load at servers of ZooKeeper's protocol, or compare engines (conclave bench --help)"};
 inline constexpr ProgramCommand kTxn = {
     "txn", "transactions over several databases: list, show, recover those left behind", "conclave-txn"};
+inline constexpr ProgramCommand kRollout = {"rollout",
+                                            "switch machines to a new version in stages, and go back if they fall ill"};
+inline constexpr ProgramCommand kSwarm = {"swarm", "publish large files, and fetch them on many machines by BitTorrent",
+                                          "conclave-swarm"};
 inline constexpr ProgramCommand kFlow = {
     "flow", "programs that survive kill -9: where a flow would go back to, and what a process was told"};
 inline constexpr ProgramCommand kMirror = {"mirror", "keep a copy of a subtree of another cell in this one"};
 inline constexpr ProgramCommand kCells = {
     "cells", "several cells on the same machines: status, one backup of all, spread directories"};
-inline constexpr std::array kProgramCommands = {kMirror, kSim, kExplore, kScenario, kLab, kBench, kTxn, kFlow, kCells};
+inline constexpr std::array kProgramCommands = {kMirror, kSim,  kExplore, kScenario, kLab,  kBench,
+                                                kTxn,    kFlow, kCells,   kRollout,  kSwarm};
 
 bool is_program_command(std::string_view name);
 

@@ -11,11 +11,13 @@
 #include "cli/sim/gossip_trials.h"
 #include "cli/sim/group_trials.h"
 #include "cli/sim/mirror_trials.h"
+#include "cli/sim/rollout_trials.h"
 #include "cli/sim/spread_trials.h"
 #include "consensus/factory/engine_kind.h"
 #include "sim/cluster/run.h"
 #include "sim/group/rules.h"
 #include "sim/mirror/trial.h"
+#include "sim/rollout/trial.h"
 #include "sim/spread/rules.h"
 
 namespace conclave::cli {
@@ -76,7 +78,7 @@ int run(SimArguments& arguments, const CLI::App& command) {
   if (shown > 0 && !one) return usage("--trace, --page and --plan go with --seed or --replay");
   if (shown > 1) return usage("give one of --trace, --page and --plan");
   if (arguments.profile == "gossip" || arguments.profile == "flows" || arguments.profile == "groups" ||
-      arguments.profile == "mirrors" || arguments.profile == "spread") {
+      arguments.profile == "mirrors" || arguments.profile == "spread" || arguments.profile == "rollouts") {
     for (const char* other : {"--replay", "--plan", "--page", "--json", "--ledger"}) {
       if (command.count(other) > 0) {
         return usage(fmt::format("{} does not go with --profile {}", other, arguments.profile));
@@ -89,6 +91,7 @@ int run(SimArguments& arguments, const CLI::App& command) {
       if (command.count("--safety") == 0) options.safety = kSpreadFaults;
       return static_cast<int>(run_spread_trials(options));
     }
+    if (arguments.profile == "rollouts") return static_cast<int>(run_rollout_trials(options));
     if (command.count("--safety") == 0) options.safety = kGroupFaults;
     return static_cast<int>(run_group_trials(options));
   }
@@ -119,9 +122,9 @@ void add_sim_command(CLI::App& app, int* exit_code) {
                    "are lost or all; transactions, several databases and cells; standard, five usual replicas; gossip, "
                    "no cell but a group of members that gossip; flows, programs that survive kills; groups, process "
                    "groups whose views a cell decides; mirrors, a copy of a subtree of another cell"
-                   "; spread, several cells as one name space")
+                   "; spread, several cells as one name space; rollouts, fleets that get good and bad releases")
       ->check(CLI::IsMember({"swarm", "locks", "members", "meetings", "busy", "disasters", "transactions", "standard",
-                             "gossip", "flows", "groups", "mirrors", "spread"}))
+                             "gossip", "flows", "groups", "mirrors", "spread", "rollouts"}))
       ->capture_default_str();
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->check(CLI::IsMember(consensus::engine_names()))
@@ -140,6 +143,7 @@ void add_sim_command(CLI::App& app, int* exit_code) {
   checkers.insert(checkers.end(), sim::group::kRules.begin(), sim::group::kRules.end());
   checkers.insert(checkers.end(), sim::mirror::kRules.begin(), sim::mirror::kRules.end());
   checkers.insert(checkers.end(), sim::spread::kRules.begin(), sim::spread::kRules.end());
+  checkers.insert(checkers.end(), sim::rollout::kRules.begin(), sim::rollout::kRules.end());
   command->add_option("--without", arguments->without, "checkers to ignore, to see what the others find")
       ->delimiter(',')
       ->check(CLI::IsMember(checkers));

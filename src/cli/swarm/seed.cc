@@ -1,0 +1,188 @@
+// `conclave-swarm seed`: holds every version of a directory of releases, and is a tracker for them.
+#include <arpa/inet.h>
+#include <csignal>
+#include <fmt/format.h>
+
+#include "cli/chubby/parents.h"
+#include "cli/rollout/seeds.h"
+#include "cli/swarm/commands.h"
+#include "cli/swarm/holdings.h"
+#include "cli/swarm/manifests.h"
+#include "http/server.h"
+#include "os/open_files.h"
+#include "rollout/target.h"
+#include "tracker/protocol.h"
+
+namespace conclave::cli {
+namespace {
+
+// The 4 or 16 bytes of a literal address; none of anything else.
+Bytes address_bytes(const std::string& text) {
+  const bool is_v6 = text.contains(':');
+  Bytes bytes(is_v6 ? sizeof(in6_addr) : sizeof(in_addr), '\0');
+  return inet_pton(is_v6 ? AF_INET6 : AF_INET, text.c_str(), bytes.data()) == 1 ? bytes : Bytes();
+}
+
+class SeedCommand {
+ public:
+  SeedCommand(CellRun& run, SeedOptions options)
+      : run_(run),
+        options_(std::move(options)),
+        report_(run),
+        tracker_(run.world().env().entropy.u64()),
+        listing_(run, options_.directory, [this] { on_listing(); }),
+        seeds_(run, options_.directory, [this] { update(); }),
+        manifests_(run, report_, options_.directory, [this] { update(); }) {}
+
+  Result<> begin() {
+    os::make_room_for_clients("swarm", kRequestsMax, "the number of machines for each seed");
+    auto holdings = Holdings::open(run_, report_, options_.into, options_.peer, [this] { update(); });
+    if (!holdings) return std::unexpected(std::move(holdings.error()));
+    holdings_ = *std::move(holdings);
+    auto server = http::Server::listen(
+        run_.executor(), run_.world().network(), {.host = options_.peer.listen.host, .port = options_.tracker_port},
+        [this](const http::Request& request) { return answer(request); }, {.connections_max = kRequestsMax});
+    if (!server) return std::unexpected(std::move(server.error()));
+    server_ = *std::move(server);
+
+    run_.world().on_signal({SIGINT, SIGTERM}, [this](int) { leave(); });
+    outlive_sessions(run_, report_, [this] {
+      listing_.look();
+      seeds_.directory().look();
+      manifests_.look();
+      joins_ = false;
+      session_is_new_ = true;
+    });
+    update();
+    return {};
+  }
+
+ private:
+  static constexpr size_t kRequestsMax = 4096;
+  // A peer may have read a new manifest before this process has.
+  static constexpr Duration kManifestDelay = Duration::seconds(2);
+
+  void on_listing() {
+    if (!listing_.is_missing()) report_error(report_, listing_);
+    if (listing_.error()) return;
+    std::set<std::string> versions;
+    for (const chubby::DirectoryEntry& entry : *listing_.value()) {
+      if (!entry.stat.directory && rollout::check_version(entry.name)) versions.insert(entry.name);
+    }
+    manifests_.watch(versions);
+    if (std::exchange(session_is_new_, false)) seen_.clear();
+    update();
+  }
+
+  void update() {
+    if (!server_ || leaving_ || run_.finished()) return;
+    if (!joins_) join();
+    holdings_->transfers().set_trackers(seeds_.trackers());
+    std::set<std::string> unlisted = holdings_->ids();
+    std::set<Bytes> swarms;
+    for (const auto& [version, manifest] : manifests_.usable()) {
+      holdings_->fetch(version, manifest);
+      unlisted.erase(manifest->id);
+      seen_.insert(manifest->id);
+      swarms.insert(manifest->info_hashes.begin(), manifest->info_hashes.end());
+    }
+    tracker_.allow(swarms);
+    // It may have the only copy, and a new session may be one with a cell that has lost its data. So it deletes only
+    // what it has seen in the cell, and then seen go, in one session.
+    if (session_is_new_ || listing_.error() || !manifests_.were_read()) return;
+    for (const std::string& id : unlisted) {
+      if (seen_.erase(id) > 0) {
+        holdings_->remove(id);
+      } else {
+        holdings_->release(id);
+      }
+    }
+  }
+
+  // The file may still be there from a seed at this address that was killed; opening it keeps it.
+  void join() {
+    joins_ = true;
+    const std::string name = env::to_string(server_->address());
+    const std::string path = node_in(seeds_.directory().name(), name);
+    const auto failed = [this](const std::string& what, const chubby::CallError& error) {
+      if (error.code != chubby::CallCode::session_expired) run_.fail(what, error);  // or the next session joins
+    };
+    const auto on_event = [this](const chubby::Event& event) {
+      if (event.kind == chubby::EventKind::handle_invalid) joins_ = false;
+    };
+    make_parents(run_.service(), path, [=, this](const std::expected<void, NameError>& made) {
+      if (!made) return failed(made.error().name, made.error().error);
+      run_.service().open(
+          path,
+          {.mode = {.write = true}, .creation = chubby::Creation::if_missing, .ephemeral = true, .on_event = on_event},
+          [=, this](const chubby::Outcome<chubby::Opened>& opened) {
+            if (!opened) return failed(path, opened.error());
+            const chubby::HandleId former = std::exchange(file_, opened->handle);
+            if (former != chubby::HandleId()) run_.service().close(former, nullptr);
+            report_.tell("registered", "",
+                         fmt::format("registered as {}; the tracker is http://{}/announce", path, name));
+          });
+    });
+  }
+
+  // A new master would leave the file for a minute, and `put` and roll-outs would wait for this seed.
+  void leave() {
+    leaving_ = true;
+    run_.service().remove(file_, [this](const chubby::Outcome<void>& /*removed*/) { run_.finish(kCellDone); });
+    run_.executor().schedule(Duration::seconds(1), [this] { run_.finish(kCellDone); });
+  }
+
+  std::optional<http::Response> answer(const http::Request& request) {
+    if (request.method != "GET") return http::Response{.status = 405, .allow = "GET"};
+    const Instant now = run_.world().env().clock.now();
+    if (request.path == "/announce") {
+      const auto announce = tracker::read_announce(request.query, address_bytes(request.from));
+      if (announce && !tracker_.knows(announce->info_hash) && !announce->stopped && request.waited < kManifestDelay) {
+        return std::nullopt;
+      }
+      const auto peers = announce ? tracker_.announce(now, *announce) : std::unexpected(announce.error());
+      return http::Response{.body = peers ? write_answer(*peers) : tracker::write_failure(peers.error().message)};
+    }
+    if (request.path == "/scrape" && request.query.contains("info_hash")) {
+      const Bytes& info_hash = request.query.at("info_hash");
+      return http::Response{.body = write_scrape(info_hash, tracker_.count(now, info_hash))};
+    }
+    if (request.path.starts_with(kVersionsPath)) {
+      const auto found = manifests_.usable().find(request.path.substr(kVersionsPath.size()));
+      if (found == manifests_.usable().end()) return http::Response{.status = 404, .body = "no such version\n"};
+      const Manifest& manifest = *found->second;
+      const tracker::Counts counts = tracker_.count(now, manifest.info_hashes.front());
+      return http::Response{.type = "application/json",
+                            .body = write_seed_status({.info_hash = manifest.id,
+                                                       .held = holdings_->is_ready(manifest.id),
+                                                       .complete = counts.complete,
+                                                       .fetching = counts.fetching})};
+    }
+    return http::Response{.status = 404, .body = "GET /announce, /scrape?info_hash=HASH, /versions/VERSION\n"};
+  }
+
+  CellRun& run_;
+  const SeedOptions options_;
+  Report report_;
+  tracker::Tracker tracker_;
+  WatchedDirectory listing_;
+  Seeds seeds_;
+  Manifests manifests_;
+  std::unique_ptr<Holdings> holdings_;
+  std::unique_ptr<http::Server> server_;
+  chubby::HandleId file_;  // in `seeds`
+  bool joins_ = false;     // it has that file, or has asked for it
+  bool leaving_ = false;
+  std::set<std::string> seen_;   // ids of manifests, in this session
+  bool session_is_new_ = false;  // the directory has not been listed in it
+};
+
+}  // namespace
+
+std::shared_ptr<void> start_seed(CellRun& run, SeedOptions options) {
+  auto command = std::make_shared<SeedCommand>(run, std::move(options));
+  if (const auto begun = command->begin(); !begun) give_up(run, begun.error().message);
+  return command;
+}
+
+}  // namespace conclave::cli

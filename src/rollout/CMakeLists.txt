@@ -1,0 +1,1 @@
+conclave_module(rollout PLANTED controller.cc follower.cc target.cc DEPS base LIBS fmt::fmt)

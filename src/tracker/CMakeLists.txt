@@ -1,0 +1,1 @@
+conclave_module(tracker DEPS base LIBS fmt::fmt)
