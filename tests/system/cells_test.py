@@ -126,7 +126,13 @@ def commands(machines: Machines) -> None:
     expect(run("cat", place, at=servers(place.split("/")[2])) == "4", place)
     held = run("lock", "/app/files/1/state", "/x", "/ls/b/x", "--", "sh", "-c", 'echo "$CONCLAVE_SEQUENCER"')
     expect([line.split()[-1] for line in held.splitlines()] == ["/app/files/1/state", "/x", "/ls/b/x"], held)
+    elect = ("elect", "/app/files/2/leader")
+    primary = run(*elect, "--id", "me", "--", str(conclave_binary()), *elect)
+    expect(primary == "me\n", primary)
+    run("put", "-p", "/acl/web", "sasl:web")
     for words, at, code, why in (
+            (("acl", "/app/files", "set", "--read", "web"), cell_list(), 1, "/ls/b/acl/web is missing"),
+            (("cells", "spread", "/more"), cell_list("a"), 2, "only one cell"),
             (("put", "-p", "/app/files/6", "x"), cell_list("bca"), 1, "this client's list lacks d"),
             (("put", "-p", "/app/files/6", "x"), servers("b"), 1, "not a directory"),
             (("put", "/ls/e/x", "x"), cell_list(), 1, "has no cell e"),
@@ -139,6 +145,10 @@ def commands(machines: Machines) -> None:
         said = run(*words, at=at, code=code)
         expect(why in said, f"{words}: {said}")
     run("locks", "--cell", "b")
+    run("cells", "spread", "/closed")
+    run("acl", "/closed", "set", "--write", "web", "--force")
+    for name in "1234":  # in three cells
+        expect("permission denied" in run("put", f"/closed/{name}", "x", code=1), "a part is open")
     run("rm", "-r", "/app/files")
     expect(run("ls", "/ls/c/app") == "", "the marker is left")
 

@@ -9,6 +9,10 @@
 namespace conclave::cli {
 
 void run_spread(CellRun& run, const std::string& name) {
+  if (run.options().cells.size() == 1) {
+    run.complain("the list has only one cell, and a directory keeps its cells for ever. Is the list in quotes?");
+    return run.finish(kCellMisused);
+  }
   run.cells().spread(name, [&run, name](chubby::Outcome<std::vector<std::string>> made) {
     if (!made) return run.fail(name, made.error());
     if (run.json()) {

@@ -57,16 +57,26 @@ PrimaryCommand::PrimaryCommand(CellRun& run, std::string name, bool follow)
 void PrimaryCommand::look() {
   run_.service().get_contents(handle_, [this](const Outcome<Contents>& contents) {
     if (!contents) return run_.fail(name_, contents.error());
-    run_.client().list_locks([this, id = contents->contents](const Outcome<std::vector<LockInfo>>& locks) {
-      if (!locks) return run_.fail(name_, locks.error());
-      judge(id, *locks);
+    if (run_.options().cells.empty()) return ask_for_holder(run_.client(), name_, contents->contents);
+    run_.cells().locate(name_, [this, id = contents->contents](const Outcome<std::string>& place) {
+      if (!place) return run_.fail(name_, place.error());
+      const auto parsed = chubby::parse_name(*place);
+      if (!parsed) return run_.fail(name_, parsed.error());
+      ask_for_holder(run_.cells().client_of(parsed->cell), *place, id);
     });
   });
 }
 
+void PrimaryCommand::ask_for_holder(chubby::Client& client, const std::string& place, const std::string& id) {
+  client.list_locks([this, place, id](const Outcome<std::vector<LockInfo>>& locks) {
+    if (!locks) return run_.fail(name_, locks.error());
+    judge(place, id, *locks);
+  });
+}
+
 // A primary that was lost leaves its name: who does not hold the lock is none.
-void PrimaryCommand::judge(const std::string& id, const std::vector<LockInfo>& locks) {
-  const auto path = chubby::parse_name(name_);
+void PrimaryCommand::judge(const std::string& place, const std::string& id, const std::vector<LockInfo>& locks) {
+  const auto path = chubby::parse_name(place);
   const bool held = std::ranges::any_of(locks, [&](const LockInfo& lock) {
     return path && lock.path == path->path &&
            std::ranges::any_of(lock.holders, [](const chubby::LockPlace& holder) { return !holder.lost; });

@@ -27,7 +27,9 @@ class PrimaryCommand {
 
  private:
   void look();
-  void judge(const std::string& id, const std::vector<chubby::LockInfo>& locks);
+  // `place`: the name by which `client` knows the file.
+  void ask_for_holder(chubby::Client& client, const std::string& place, const std::string& id);
+  void judge(const std::string& place, const std::string& id, const std::vector<chubby::LockInfo>& locks);
 
   CellRun& run_;
   const std::string name_;

@@ -70,15 +70,24 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
     acl_.write = change_.write.value_or(acl_.write);
     acl_.change_acl = change_.change_acl.value_or(acl_.change_acl);
     if (lists_.empty()) return write();
-    run_.service().open(state::kAclDirectory, {}, [self = shared_from_this()](const Outcome<Opened>& directory) {
-      self->directory_is_open_ = directory && is_open_to_all(directory->stat.acl);
-      self->look_at_next();
-    });
+    look_at_cell();
+  }
+
+  // What stands before a path of the cell that is looked at.
+  std::string prefix() const { return change_.cells.empty() ? "" : "/ls/" + change_.cells[cell_]; }
+
+  void look_at_cell() {
+    next_ = 0;
+    run_.service().open(prefix().append(state::kAclDirectory), {},
+                        [self = shared_from_this()](const Outcome<Opened>& directory) {
+                          self->directory_is_open_ = directory && is_open_to_all(directory->stat.acl);
+                          self->look_at_next();
+                        });
   }
 
   void look_at_next() {
-    if (next_ == lists_.size()) return write();
-    const std::string path = path_of_list(lists_[next_++]);
+    if (next_ == lists_.size()) return ++cell_ < change_.cells.size() ? look_at_cell() : write();
+    const std::string path = prefix() + path_of_list(lists_[next_++]);
     run_.service().open(path, {}, [self = shared_from_this(), path](const Outcome<Opened>& opened) {
       const bool is_missing = !opened && opened.error().code == CallCode::no_node;
       if (is_missing) return self->refuse(path + " is missing");
@@ -97,13 +106,13 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
     }
     // A list that this command closes is not open. The directory is closed last, by a member of a list that is closed.
     const std::string changed = path_of(name_);
-    const bool file_is_open = path != changed && is_open_to_all(list.stat.acl);
+    const bool file_is_open = path_of(path) != changed && is_open_to_all(list.stat.acl);
     const bool directory_is_open = directory_is_open_ && !state::within(changed, state::kAclDirectory);
     if (file_is_open || directory_is_open) {
       run_.complain(
           fmt::format("{0} can be written by everyone, so anyone can join it: close it with `conclave acl {0} set "
                       "--write LIST --change-acl LIST`",
-                      file_is_open ? std::string_view(path) : state::kAclDirectory));
+                      file_is_open ? path : prefix().append(state::kAclDirectory)));
     }
     look_at_next();
   }
@@ -134,6 +143,7 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
   const AclChange change_;
   std::vector<std::string> lists_;  // that the command names, each once
   size_t next_ = 0;
+  size_t cell_ = 0;
   Opened node_;
   AclNames acl_;
   bool directory_is_open_ = false;

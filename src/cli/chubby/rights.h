@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/bytes.h"
 #include "cli/chubby/run.h"
@@ -13,6 +14,8 @@ namespace conclave::cli {
 struct AclChange {
   std::optional<std::string> read, write, change_acl;  // nothing: as it is
   bool force = false;  // also if a list lets nobody in, so that nobody would have the right
+  // Of a list of cells. Each has its own /acl, and a spread directory is in all of them, so all are looked at.
+  std::vector<std::string> cells = {};
 };
 
 void run_acl_get(Run& run, const std::string& name);

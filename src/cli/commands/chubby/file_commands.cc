@@ -156,6 +156,7 @@ void add_acl(CLI::App& app, int* exit_code) {
       return;
     }
     *exit_code = run_with(*cell, [&](CellRun& run) {
+      for (const chubby::CellReplicas& listed : run.options().cells) wanted.cells.push_back(listed.name);
       if (any) return run_acl_set(run, arguments->name, wanted);
       run_acl_get(run, arguments->name);
     });

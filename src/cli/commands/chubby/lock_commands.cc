@@ -107,6 +107,7 @@ void add_elect(CLI::App& app, const std::vector<std::string>& behind, int* exit_
                               "not answer.\n") +
                   kHeldCodes);
   const auto cell = add_cell_arguments(command);
+  cell->over_cells = true;
   command->callback([=] {
     const auto refuse = [&](std::string_view why) {
       fmt::print(stderr, "conclave elect: {}\n", why);
@@ -114,7 +115,6 @@ void add_elect(CLI::App& app, const std::vector<std::string>& behind, int* exit_
     };
     if (behind.empty() != arguments->id.empty()) return refuse("--id and a command behind -- go together");
     if (!behind.empty() && arguments->follow) return refuse("--follow does not go with a command");
-    cell->over_cells = !behind.empty();  // the holders of locks are listed by one cell
     CellOptions at;
     if (*exit_code = cell_options(*cell, &at); *exit_code != 0) return;
     if (behind.empty()) {

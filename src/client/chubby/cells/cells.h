@@ -91,6 +91,8 @@ class Cells final : public LockService {
   const std::string& home() const { return names_.front(); }
   // For messages: the client of a cell that does not answer, else that of the home cell. REQUIRES: not made for tests.
   Client& slowest();
+  // For operators. REQUIRES: the same; the list has this cell.
+  Client& client_of(std::string_view cell);
 
  private:
   // One session with each cell.

@@ -84,6 +84,11 @@ Client& Cells::slowest() {
   return dynamic_cast<Client&>(silent == services.end() ? *services.front() : **silent);
 }
 
+Client& Cells::client_of(std::string_view cell) {
+  const auto position = static_cast<size_t>(std::ranges::find(names_, cell) - names_.begin());
+  return dynamic_cast<Client&>(*sessions_.back().services.at(position));
+}
+
 void Cells::review() {
   if (expiry_) return;
   const auto tell = [this](SessionEvent event) {

@@ -62,7 +62,7 @@ CallError NameSpace::lacks_part(const SpreadDirectory& spread, size_t cell) cons
 
 // --- steps
 
-void NameSpace::open_at(const TurnPtr& turn, const Place& place, OpenOptions options, Completion<Opened> done) {
+void NameSpace::open_at(const TurnPtr& turn, const Place& place, OpenOptions options, Completion<Opened> done) const {
   if (stopped_) return done(failed(CallCode::session_expired));
   LockService& service = at(place.cell);
   // With the prefix, so that a path that begins with /ls is not taken for the name of a cell.
@@ -96,7 +96,7 @@ void NameSpace::visit_part(const TurnPtr& turn, const SpreadDirectory& spread, s
         });
 }
 
-void NameSpace::each(const Layout& layout, Step step, Completion<void> done, size_t from) {
+void NameSpace::each(const Layout& layout, const Step& step, Completion<void> done, size_t from) {
   if (from >= layout.cells.size()) return done({});
   step(*find(layout.cells[from]), then(std::move(done), [this, layout, step, from](Completion<void> finished) {
     each(layout, step, std::move(finished), from + 1);

@@ -93,13 +93,13 @@ class NameSpace {
   Place place_in(const SpreadDirectory& spread, const Place& name) const;
   CallError lacks_part(const SpreadDirectory& spread, size_t cell) const;
 
-  void open_at(const TurnPtr& turn, const Place& place, OpenOptions options, Completion<Opened> done);
+  void open_at(const TurnPtr& turn, const Place& place, OpenOptions options, Completion<Opened> done) const;
   // Opens a node, calls `use` if there is one, and closes the node.
   void visit(const TurnPtr& turn, const Place& place, OpenOptions options, Use use, Completion<void> done);
   void visit_part(const TurnPtr& turn, const SpreadDirectory& spread, size_t cell, Mode mode, Use use,
                   Completion<void> done);
   // In each cell of the layout from position `from` on, one after the other, up to the first error.
-  void each(const Layout& layout, Step step, Completion<void> done, size_t from = 0);
+  void each(const Layout& layout, const Step& step, Completion<void> done, size_t from = 0);
   // Errors: no_node.
   void read_marker(const TurnPtr& turn, const Place& place, Completion<Found> done);
   // The spread directory that is this node, or above it.
