@@ -241,6 +241,17 @@ def case_killed_follower(site: Site) -> None:
     follower.ends(0)
 
 
+def case_hanging_command(site: Site) -> None:
+    """A command that hangs does not hold up the next switch."""
+    site.seed()
+    for put in [site.put(site.file(version, 1000), version) for version in ("bad", "good")]:
+        put.ends(0)
+    follower = site.follow("a", "--", "sh", "-c", '[ "$CONCLAVE_RELEASE" = good ] || { echo hangs; exec sleep 100; }')
+    for version, then in (("bad", "hangs"), ("good", "has succeeded for good")):
+        site.conclave("put", f"{site.releases}/current", version).ends(0)
+        follower.says(then)
+
+
 def case_lost_cell(site: Site) -> None:
     """A cell that comes back without its data costs no content, and seed and follower go on with it."""
     with started_cell() as cell:
@@ -335,8 +346,8 @@ def enter_own_network() -> None:
 
 def main() -> int:
     cases = {case.__name__.removeprefix("case_"): functools.partial(run_case, case) for case in
-             (case_put_and_get, case_wrong_bytes, case_killed_follower, case_lost_cell, case_rollout,
-              case_other_clients)}
+             (case_put_and_get, case_wrong_bytes, case_killed_follower, case_hanging_command, case_lost_cell,
+              case_rollout, case_other_clients)}
     arguments = options(cases, __doc__).parse_args()
     enter_own_network()
     with started_cell() as cell, ThreadPoolExecutor() as pool:

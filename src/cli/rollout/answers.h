@@ -13,7 +13,7 @@ namespace conclave::cli {
 
 // Of GET /v1/services/NAME: by machine, whether all instances of the service are healthy there.
 // Errors: corrupt, it is no such answer; unavailable, the agent is cut off from the others.
-Result<std::map<std::string, bool>> read_health(std::string_view json);
+Result<std::map<std::string, bool>> read_health(std::string_view text);
 
 // A seed's answer to GET /versions/VERSION.
 struct SeedStatus {
@@ -26,6 +26,6 @@ struct SeedStatus {
 inline constexpr std::string_view kVersionsPath = "/versions/";
 
 std::string write_seed_status(const SeedStatus& status);
-std::optional<SeedStatus> read_seed_status(std::string_view json);
+std::optional<SeedStatus> read_seed_status(std::string_view text);
 
 }  // namespace conclave::cli

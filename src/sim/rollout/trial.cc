@@ -202,7 +202,7 @@ class Fleet {
     for (const Host* host : witnesses_) {
       const int64_t ill = host->running() == plan_.version ? ill_for(*host) : -1;
       const bool shows = ill >= kRegistryLag && listed_.contains(host->name());
-      if (!shows && !(calm_ && quality != Quality::good)) continue;
+      if (!shows && (!calm_ || quality == Quality::good)) continue;
       record_.violate(
           "stops", fmt::format("a bad release goes on from `{}`, where {} had it", to_string(target_), host->name()));
     }
