@@ -1,9 +1,12 @@
 // Times and sizes of one section that depend on those of another.
+#include <algorithm>
 #include <fmt/format.h>
 #include <string_view>
 
+#include "base/codec/text.h"
 #include "server/configuration.h"
 #include "settings/ranges.h"
+#include "state/service/acl/acl_rules.h"
 #include "wire/peer/frame.h"
 
 namespace conclave::server {
@@ -53,10 +56,29 @@ void compare_with_elections(const Configuration& c, settings::Report& report) {
   }
 }
 
+bool names_proxies(std::string_view entry) {
+  const std::string_view scheme = take_until(':', &entry);
+  const bool ipv6 = std::ranges::count(entry, ':') >= 2 && entry.find_first_not_of("0123456789abcdef:") == entry.npos;
+  return (scheme == "ip" && ipv6) || ((scheme == "ip" || scheme == "x509") && state::valid_acl_id(scheme, entry));
+}
+
+void check_proxies(const Configuration& c, settings::Report& report) {
+  for (const std::string& entry : c.locks.options.proxies) {
+    if (!names_proxies(entry)) {
+      report.error("chubby.proxies", fmt::format("'{}' is none of x509:SUBJECT, ip:ADDRESS and ip:ADDRESS/BITS (IPv4); "
+                                                 "there are no host names or ports here",
+                                                 entry));
+    } else if (entry.starts_with("x509:") && c.tls.lock_service == "none") {
+      report.warn("chubby.proxies", fmt::format("'{}' has no effect where tls.lock_service is none", entry));
+    }
+  }
+}
+
 }  // namespace
 
 void check_across(Configuration& c, settings::Report& report) {
   compare_with_elections(c, report);
+  check_proxies(c, report);
   if (c.tls.lock_service != "none" && !c.locks.enabled) {
     report.warn("tls.lock_service", "has no effect where chubby.enabled is false");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "wire/chubby/relay.h"
 
 namespace conclave::frontend::chubby {
 namespace {
@@ -13,13 +14,25 @@ constexpr char kTlsHandshake = 0x16;        // the first byte of whoever speaks 
 }  // namespace
 
 Connection::Connection(ConnectionHost* host, uint64_t number, std::unique_ptr<env::Stream> stream,
-                       size_t unsent_bytes_max, Instant opened)
-    : host_(host), number_(number), stream_(std::move(stream)), unsent_bytes_max_(unsent_bytes_max), opened_(opened) {}
+                       size_t unsent_bytes_max, Instant opened, Route route)
+    : host_(host),
+      number_(number),
+      stream_(std::move(stream)),
+      unsent_bytes_max_(unsent_bytes_max),
+      opened_(opened),
+      route_(route) {}
+
+void Connection::relay_to(FrameTaker* taker) {
+  taker_ = taker;
+  frames_.set_frame_bytes_max(wire::kProxyFrameBytesMax);
+}
 
 // One answer may be longer than the limit: what counts is what was left unread before it.
 void Connection::send(Bytes frame) {
   if (closed_ || finishing_) return;
-  if (stream_->unsent_bytes() > unsent_bytes_max_) return fail("the client does not read what it asked for");
+  if (taker_ == nullptr && stream_->unsent_bytes() > unsent_bytes_max_) {
+    return fail("the client does not read what it asked for");
+  }
   stream_->write(std::move(frame));
 }
 
@@ -45,6 +58,10 @@ void Connection::on_data(BytesView bytes) {
   if (closed_ || finishing_) return;
   const bool speaks_tls = !greeted_ && bytes.starts_with(kTlsHandshake);
   const auto read = frames_.feed(bytes, [this](BytesView frame) {
+    if (taker_ != nullptr) {
+      if (const auto taken = taker_->take(frame); !taken) fail(taken.error().message);
+      return !closed_ && !finishing_;
+    }
     auto message = wire::decode_client_message(frame);
     if (!message) {
       fail(message.error().message);
@@ -56,7 +73,8 @@ void Connection::on_data(BytesView bytes) {
       stream_->keep();
       const uint64_t takes = message->hello().frame_bytes_max();
       plain_ = !stream_->encrypted();
-      if (takes != 0) frame_bytes_max_ = std::clamp<uint64_t>(takes, kRefusalBytesMax, wire::kServerFrameBytesMax);
+      const size_t most = wire::kServerFrameBytesMax - (route_.direct() ? 0 : wire::kEnvelopeBytesMax);
+      if (takes != 0) frame_bytes_max_ = std::clamp<uint64_t>(takes, kRefusalBytesMax, most);
       host_->on_hello(this, message->hello());
     }
     return !closed_ && !finishing_;

@@ -26,7 +26,7 @@ class ConnectionHost {
 class Connection final : public ClientLink, private env::StreamHandler {
  public:
   Connection(ConnectionHost* host, uint64_t number, std::unique_ptr<env::Stream> stream, size_t unsent_bytes_max,
-             Instant opened);
+             Instant opened, Route route = {});
   void start() { stream_->set_handler(this); }
 
   // ClientLink
@@ -49,7 +49,14 @@ class Connection final : public ClientLink, private env::StreamHandler {
   // And could be read on its way.
   bool greeted_in_plain() const { return plain_; }
   SessionId session() const { return session_; }
-  void welcome(SessionId session) { session_ = session; }
+  void welcome(SessionId session) { session_ = claimed_ = session; }
+  // The session that it has, or is coming back to.
+  SessionId claimed() const { return claimed_; }
+  void claim(SessionId session) { claimed_ = session; }
+  Route route() const { return route_; }
+  // It is a proxy's: `taker` gets all further messages, and the server looks after what is unsent.
+  void relay_to(FrameTaker* taker);
+  size_t unsent_bytes() const { return stream_->unsent_bytes(); }
 
  private:
   void on_data(BytesView bytes) override;
@@ -61,9 +68,12 @@ class Connection final : public ClientLink, private env::StreamHandler {
   std::unique_ptr<env::Stream> stream_;
   const size_t unsent_bytes_max_;
   const Instant opened_;
+  const Route route_;
+  FrameTaker* taker_ = nullptr;
   FrameReader frames_{wire::kClientFrameBytesMax};
   size_t frame_bytes_max_ = wire::kUnaskedFrameBytesMax;
   SessionId session_;  // 0: none yet
+  SessionId claimed_;
   bool greeted_ = false;
   bool plain_ = false;
   bool finishing_ = false;  // nothing more is read

@@ -15,6 +15,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
       barrier_(clock, executor, replica),
       leases_(clock, replica, sessions_, barrier_, steps_, epoch, settings.limits.notices_max),
       gate_(executor, replica, sessions_, steps_, settings.limits.cached_max),
+      proxies_(replica, sessions_, barrier_, gate_),
       events_(handles_, leases_),
       reaper_(executor, replica, handles_, steps_, epoch, settings.unopened_grace),
       replies_(sessions_, settings.limits, settings.audit_log),
@@ -29,6 +30,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
                    .handles_ = handles_,
                    .leases_ = leases_,
                    .gate_ = gate_,
+                   .proxies_ = proxies_,
                    .events_ = events_,
                    .reaper_ = reaper_,
                    .replies_ = replies_,
@@ -52,10 +54,12 @@ void Master::become_ready() {
 
 // --- sessions
 
-void Master::attach(SessionId id, ClientLink* link, state::Identities identities) {
+void Master::attach(SessionId id, ClientLink* link, state::Identities identities, Route route) {
   sessions_[id] = {.lease = Duration::millis(replica_.state().session(id)->timeout_ms),
                    .identities = std::move(identities),
-                   .link = link};
+                   .link = link,
+                   .route = route};
+  proxies_.attached(id, route);
   leases_.connected(id);
   steps_.reach(FailOverStep::keep_alives);
 }
@@ -64,6 +68,7 @@ void Master::detach(SessionId id, const ClientLink* link) {
   const auto session = sessions_.find(id);
   if (session == sessions_.end() || session->second.link != link) return;
   session->second.link = nullptr;
+  proxies_.detached(std::exchange(session->second.route, {}));
   leases_.disconnected(id);
 }
 
@@ -71,19 +76,23 @@ void Master::end_session(SessionId id) {
   const auto session = sessions_.find(id);
   if (session == sessions_.end()) return;
   ClientLink* const link = session->second.link;
+  proxies_.detached(session->second.route);
   sessions_.erase(session);
   leases_.ended(id);
   replies_.session_ended(id);
   calls_.handles().session_ended(id);
   gate_.ended(id);
   calls_.sessions().ended(id, link);
+  proxies_.release(id, {});  // behind the last message to its client
 }
 
 void Master::on_keep_alive(SessionId id, const wire::KeepAlive& keep_alive) {
   const auto acted_on = leases_.acknowledge(id, keep_alive);
   if (!acted_on) return;
   gate_.acted_on(id, acted_on->dropped, acted_on->fail_over);
-  leases_.wait(id, keep_alive.number());
+  const Route route = sessions_.at(id).route;
+  if (acted_on->fail_over) proxies_.release(id, route);
+  if (route.direct()) leases_.wait(id, keep_alive.number());
 }
 
 void Master::on_lease_request(SessionId id, uint64_t number, Leases::Answer answer) {
@@ -96,6 +105,7 @@ bool Master::admit(const state::Transaction& txn, uint64_t ticket) {
   auto held = gate_.hold(txn, ticket);
   if (!held) return true;
   for (CacheTable::Invalidation& invalidation : *held) {
+    if (proxies_.invalidate(invalidation.session, invalidation.path)) continue;
     leases_.invalidate(invalidation.session, std::move(invalidation.path));
   }
   return false;
@@ -137,6 +147,8 @@ void Master::on_tick() {
 
 MasterFigures Master::figures() const {
   MasterFigures figures{.sessions = sessions_.size(),
+                        .relayed = proxies_.clients(),
+                        .proxies = proxies_.connected(),
                         .handles = handles_.size(),
                         .cached_names = gate_.cached_names(),
                         .closed_names = gate_.closed_names(),

@@ -14,6 +14,7 @@
 #include "frontend/chubby/handles/reaper.h"
 #include "frontend/chubby/handles/served_handles.h"
 #include "frontend/chubby/leases/leases.h"
+#include "frontend/chubby/proxies/proxies.h"
 #include "frontend/chubby/requests/read_barrier.h"
 #include "frontend/chubby/requests/replies.h"
 #include "frontend/chubby/requests/requests.h"
@@ -26,6 +27,8 @@ namespace conclave::frontend::chubby {
 struct MasterFigures {
   size_t sessions = 0;
   size_t connected = 0;
+  size_t relayed = 0;  // of them, through proxies
+  size_t proxies = 0;
   size_t handles = 0;
   size_t cached_names = 0;
   size_t closed_names = 0;  // not cacheable now
@@ -54,7 +57,7 @@ class Master {
 
   // --- its clients. REQUIRES: ready.
   // The session's client is connected here; it is in the replicated state.
-  void attach(SessionId id, ClientLink* link, state::Identities identities);
+  void attach(SessionId id, ClientLink* link, state::Identities identities, Route route);
   void detach(SessionId id, const ClientLink* link);
   bool has(SessionId id) const { return sessions_.contains(id); }
   void on_keep_alive(SessionId id, const wire::KeepAlive& keep_alive);
@@ -62,13 +65,15 @@ class Master {
   void on_lease_request(SessionId id, uint64_t number, Leases::Answer answer);
   void on_call(SessionId id, wire::Call call) { calls_.take(id, std::move(call)); }
   void on_cancel(SessionId id, uint64_t number) { calls_.cancel(id, number); }
+  Proxies& proxies() { return proxies_; }
 
   // --- the replica
   bool admit(const state::Transaction& txn, uint64_t ticket);
   void on_applied(const state::Applied& applied);
   void on_tick();
 
-  size_t sessions() const { return sessions_.size(); }
+  // Those that no proxy keeps alive.
+  size_t direct_sessions() const { return sessions_.size() - proxies_.clients(); }
   const LockQueue& lock_queue() const { return calls_.locks().queue(); }
   MasterFigures figures() const;
 
@@ -89,6 +94,7 @@ class Master {
   ServedHandles handles_;
   Leases leases_;
   Gate gate_;
+  Proxies proxies_;
   Events events_;
   Reaper reaper_;
   Replies replies_;

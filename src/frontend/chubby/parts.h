@@ -10,6 +10,7 @@
 #include "frontend/chubby/handles/reaper.h"
 #include "frontend/chubby/handles/served_handles.h"
 #include "frontend/chubby/leases/leases.h"
+#include "frontend/chubby/proxies/proxies.h"
 #include "frontend/chubby/requests/replies.h"
 #include "frontend/chubby/requests/requests.h"
 #include "frontend/chubby/session.h"
@@ -29,6 +30,7 @@ struct Parts {
   ServedHandles& handles_;
   Leases& leases_;
   Gate& gate_;
+  Proxies& proxies_;
   Events& events_;
   Reaper& reaper_;
   Replies& replies_;

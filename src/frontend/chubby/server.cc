@@ -6,16 +6,19 @@
 #include "base/crypto/secret.h"
 #include "base/log.h"
 #include "frontend/chubby/login/session_password.h"
+#include "frontend/chubby/proxies/trust.h"
 #include "login/identities.h"
 #include "wire/chubby/datagram.h"
+#include "wire/chubby/relay.h"
 
 namespace conclave::frontend::chubby {
 namespace {
 
 constexpr Duration kTick = Duration::millis(50);
 constexpr size_t kCredentialsMax = 16;
-constexpr size_t kUserBytesMax = 4'096;   // with the password
-constexpr size_t kTurnedAwayMax = 1'000;  // at once; more are closed without a word
+constexpr size_t kUserBytesMax = 4'096;      // with the password
+constexpr size_t kTurnedAwayMax = 1'000;     // at once; more are closed without a word
+constexpr size_t kUnsentClientsOfProxy = 8;  // a proxy may leave as much unread as so many clients
 
 }  // namespace
 
@@ -78,13 +81,14 @@ void Server::stop() {
   for (auto& [number, connection] : connections_) connection->finish();
 }
 
-void Server::accept(std::unique_ptr<env::Stream> stream) {
+void Server::accept(std::unique_ptr<env::Stream> stream, Route route) {
   if (connections_.size() >= settings_.limits.connections_max) return turn_away(std::move(stream));
   const uint64_t number = ++last_number_;
   auto connection = std::make_unique<Connection>(static_cast<ConnectionHost*>(this), number, std::move(stream),
-                                                 settings_.limits.unsent_bytes_max, clock_.now());
+                                                 settings_.limits.unsent_bytes_max, clock_.now(), route);
   Connection* const started = connection.get();
   connections_.emplace(number, std::move(connection));
+  newcomers_.push_back(number);
   started->start();
 }
 
@@ -109,11 +113,13 @@ void Server::gone(Connection* connection) {
   waiting_.erase(number);
   passwords_.forget(number);
   if (connection->greeted_in_plain()) --plain_connections_;
-  if (connection->session() == SessionId()) {  // it may be coming back
-    std::erase_if(holders_, [number](const auto& holder) { return holder.second == number; });
-  } else if (const auto holder = holders_.find(connection->session());
-             holder != holders_.end() && holder->second == number) {
+  if (const auto holder = holders_.find(connection->claimed()); holder != holders_.end() && holder->second == number) {
     holders_.erase(holder);
+  }
+  if (const auto relay = relays_.extract(number); !relay.empty()) {
+    log::info("chubby", "a proxy has gone", {{"proxy", connection->peer()}, {"reason", connection->why_closed()}});
+    relay.mapped()->close();
+    if (master_ != nullptr) master_->proxies().closed(number);
   }
   if (master_ != nullptr && connection->session() != SessionId()) master_->detach(connection->session(), connection);
   if (settings_.connection_ended && connection->session() != SessionId() && !connection->why_closed().empty()) {
@@ -140,7 +146,10 @@ void Server::on_mastership(std::optional<Epoch> epoch) {
   // The clients of the former master, here or elsewhere, reconnect.
   std::vector<Connection*> greeted;
   for (auto& [number, connection] : connections_) {
-    if (connection->greeted() && !waiting_.contains(number)) greeted.push_back(connection.get());
+    if (relays_.contains(number)) connection->finish();  // the proxy tells its clients
+    if (connection->greeted() && connection->route().direct() && !waiting_.contains(number)) {
+      greeted.push_back(connection.get());
+    }
   }
   for (Connection* connection : greeted) send_elsewhere(connection, "the master has changed");
   if (epoch) return;
@@ -181,6 +190,7 @@ void Server::on_hello(Connection* connection, const wire::Hello& hello) {
 }
 
 void Server::answer_hello(Connection* connection, const wire::Hello& hello) {
+  if (is_of_proxy(hello)) return answer_proxy(connection, hello);
   const Login& rules = settings_.login;
   Asked asked{.session = SessionId(hello.session()),
               .password = hello.password(),
@@ -204,6 +214,37 @@ void Server::answer_hello(Connection* connection, const wire::Hello& hello) {
   }
   if (user_and_password.empty()) return let_in(connection, std::move(asked));
   check_user(connection, user_and_password, std::move(asked));
+}
+
+// A proxy says who its clients are, so neither a password nor the rights of a super user make a connection one.
+void Server::answer_proxy(Connection* connection, const wire::Hello& hello) {
+  state::Identities who = {{"ip", login::ip_id(connection->host_name())}};
+  std::string shown = "ip:" + who.front().id;
+  if (const std::string subject = connection->certified_subject(); !subject.empty()) {
+    who.push_back({"x509", subject});
+    shown = "x509:" + subject + " or " + shown;
+  }
+  if (!connection->route().direct()) return refuse(connection, "a proxy cannot be the client of another proxy");
+  if (!is_trusted(settings_.proxies, who, replica_.state())) {
+    return refuse_login(connection, "chubby.proxies does not name " + shown);
+  }
+  if (hello.credentials(0).secret() != wire::kRelayVersion) {
+    return refuse(connection, fmt::format("this server speaks version {} with proxies", wire::kRelayVersion));
+  }
+  wire::ServerMessage message;
+  wire::Welcome& welcome = *message.mutable_welcome();
+  welcome.set_epoch(master_->epoch().value);
+  welcome.set_lease_ms(static_cast<uint32_t>(settings_.lease.ms()));
+  welcome.set_cell(settings_.cell);
+  connection->send(message);
+  const uint64_t number = connection->number();
+  master_->proxies().opened(number, connection);
+  auto relay = std::make_unique<Relay>(
+      executor_, number, *connection, master_->proxies(),
+      [this](std::unique_ptr<env::Stream> stream, Route route) { accept(std::move(stream), route); });
+  connection->relay_to(relay.get());
+  relays_.emplace(number, std::move(relay));
+  log::info("chubby", "a proxy has connected", {{"proxy", connection->peer()}});
 }
 
 void Server::check_user(Connection* connection, BytesView user_and_password, Asked asked) {
@@ -259,7 +300,7 @@ void Server::open_session(Connection* connection, Asked asked) {
   if (!asked.user.empty()) {
     password = session_password_of(replica_.state().cell_secret(), session, asked.user, password);
   }
-  const Duration lease = settings_.lease_beside(master_->sessions());
+  const Duration lease = settings_.lease_beside(connection->route().direct() ? master_->direct_sessions() : 0);
   state::Request request{
       .session = SessionId(),
       .identities = asked.who,
@@ -273,6 +314,7 @@ void Server::open_session(Connection* connection, Asked asked) {
     if (here == nullptr) return;
     if (reply.outcome.code != state::Code::ok) return send_elsewhere(here, "the session cannot be opened now");
     holders_[session] = number;
+    here->claim(session);
     welcome(here, session, password, std::move(who));
   };
   replica_.submit(std::move(request), alive_.guard(std::move(opened)));
@@ -287,6 +329,7 @@ void Server::resume_session(Connection* connection, SessionId session, const Byt
   const auto holder = holders_.find(session);
   const uint64_t before = holder == holders_.end() ? 0 : holder->second;
   holders_[session] = connection->number();
+  connection->claim(session);
   if (const auto older = connections_.find(before); older != connections_.end()) {
     older->second->fail("the client came back on another connection");
   }
@@ -322,7 +365,7 @@ void Server::welcome(Connection* connection, SessionId session, BytesView passwo
   welcome.set_cell(settings_.cell);
   welcome.set_calls_max(static_cast<uint32_t>(settings_.limits.calls_max));
   connection->send(message);
-  master_->attach(session, connection, std::move(who));
+  master_->attach(session, connection, std::move(who), connection->route());
 }
 
 void Server::refuse_login(Connection* connection, std::string reason) {
@@ -395,12 +438,31 @@ void Server::tick() {
   timer_ = executor_.schedule(kTick, alive_.guard([this] { tick(); }));
   turned_away_.clear();
   if (master_ != nullptr) master_->on_tick();
+  close_silent_connections();
+  close_lost_proxies();
+}
+
+void Server::close_silent_connections() {
   const Instant late = clock_.now() - settings_.limits.hello_timeout;
-  std::vector<Connection*> silent;
-  for (auto& [number, connection] : connections_) {
-    if (!connection->greeted() && connection->opened() < late) silent.push_back(connection.get());
+  for (; !newcomers_.empty(); newcomers_.pop_front()) {
+    const auto found = connections_.find(newcomers_.front());
+    if (found == connections_.end() || found->second->greeted()) continue;
+    if (found->second->opened() >= late) return;
+    found->second->fail("no Hello came");
   }
-  for (Connection* connection : silent) connection->fail("no Hello came");
+}
+
+// Silence is counted in ticks: a pause of this process is no fault of the proxy.
+void Server::close_lost_proxies() {
+  for (auto next = relays_.begin(); next != relays_.end();) {
+    const auto& [number, relay] = *next++;
+    Connection& link = *connections_.at(number);
+    if (kTick * relay->tick() > settings_.lease / 2) {
+      link.fail("the proxy has been silent for half a lease");
+    } else if (link.unsent_bytes() / kUnsentClientsOfProxy > settings_.limits.unsent_bytes_max) {
+      link.fail("the proxy does not read what its clients asked for");
+    }
+  }
 }
 
 ServerFigures Server::figures() const {

@@ -7,6 +7,7 @@
 // Destroying it closes every connection; the replica must still exist then, and its late completions are ignored.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "env/network.h"
 #include "frontend/chubby/connection.h"
 #include "frontend/chubby/master.h"
+#include "frontend/chubby/proxies/relay.h"
 #include "frontend/chubby/settings.h"
 #include "replica/replica_port.h"
 
@@ -61,7 +63,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   void gone(Connection* connection) override;
 
   Result<> listen_at(env::Network& network, const env::Address& address);
-  void accept(std::unique_ptr<env::Stream> stream);
+  void accept(std::unique_ptr<env::Stream> stream, Route route = {});
   void turn_away(std::unique_ptr<env::Stream> stream);
   // Came at the socket of that place in `sockets_`.
   void on_datagram(size_t socket, const env::Address& from, BytesView bytes);
@@ -73,6 +75,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
     std::string user;  // of the cell, with a mark that changes with the password; empty: none
   };
   void answer_hello(Connection* connection, const wire::Hello& hello);
+  void answer_proxy(Connection* connection, const wire::Hello& hello);
   void check_user(Connection* connection, BytesView user_and_password, Asked asked);
   void let_in(Connection* connection, Asked asked);
   void open_session(Connection* connection, Asked asked);
@@ -85,6 +88,8 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   // Null: it has gone meanwhile, or this replica is not the master of that epoch any more.
   Connection* still_here(uint64_t number, Epoch epoch) const;
   void tick();
+  void close_silent_connections();
+  void close_lost_proxies();
 
   env::Clock& clock_;
   env::Executor& executor_;
@@ -98,6 +103,8 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   std::map<SessionId, uint64_t> holders_;    // the connection that a session is at, or comes back at
   std::vector<std::unique_ptr<Connection>> buried_;
   std::vector<std::unique_ptr<env::Stream>> turned_away_;
+  std::map<uint64_t, std::unique_ptr<Relay>> relays_;  // by connection; destroyed before their streams
+  std::deque<uint64_t> newcomers_;                     // connections whose time for Hello is not over, by age
   uint64_t last_number_ = 0;
   size_t plain_connections_ = 0;
   PasswordChecks passwords_;

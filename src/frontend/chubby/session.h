@@ -2,6 +2,7 @@
 // outlives the master is in the replicated state.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "absl/container/btree_map.h"
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "base/result.h"
 #include "base/time.h"
 #include "state/txn/acl.h"
 #include "wire/chubby/message.h"
@@ -37,10 +39,28 @@ class ClientLink {
   virtual void fail(std::string_view reason) = 0;
 };
 
+// Gets the messages of a connection that is a proxy's. Implemented by Relay.
+class FrameTaker {
+ public:
+  virtual ~FrameTaker() = default;
+  // An error ends the connection.
+  virtual Result<> take(BytesView message) = 0;
+};
+
+// The way by which a client is connected.
+struct Route {
+  uint64_t proxy = 0;   // the number of the proxy's connection; 0: there is none between
+  uint64_t client = 0;  // the number that the proxy has for the client's connection
+
+  bool direct() const { return proxy == 0; }
+  friend auto operator<=>(const Route&, const Route&) = default;
+};
+
 struct Session {
   Duration lease;  // of each grant
   state::Identities identities;
   ClientLink* link = nullptr;  // null: not connected
+  Route route = {};            // of `link`
 };
 
 // Those of one mastership. Only Master changes them.

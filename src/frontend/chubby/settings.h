@@ -47,7 +47,8 @@ struct Settings {
   Duration unopened_grace = Duration::seconds(60);  // for clients to say what they have open (CH-77, step 9)
   Limits limits;
   Login login;
-  audit::Log* audit_log = nullptr;  // gets what clients do besides changing something; null: nobody wants to know
+  std::vector<std::string> proxies;  // that are trusted: proxies/trust.h
+  audit::Log* audit_log = nullptr;   // gets what clients do besides changing something; null: nobody wants to know
   // As that of frontend/zookeeper/settings.h.
   std::function<void(SessionId session, std::string client, std::string_view why)> connection_ended;
 

@@ -35,6 +35,8 @@ std::vector<PartFigures> LocksPart::figures() const {
            .figures = {{"lock_connections", figures.connections},
                        {"lock_plain_connections", figures.plain_connections},
                        {"lock_sessions", figures.master.sessions},
+                       {"lock_proxies", figures.master.proxies},
+                       {"lock_relayed_sessions", figures.master.relayed},
                        {"lock_handles", figures.master.handles},
                        {"lock_cached_names", figures.master.cached_names},
                        {"lock_held_changes", figures.master.held_changes},

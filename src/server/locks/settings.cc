@@ -33,6 +33,9 @@ std::vector<settings::Setting> chubby_section(LocksSettings& s) {
        600'000},
       {"chubby.unopened_grace_ms", "", &s.options.unopened_grace, "ms",
        "Time for which a new master keeps ephemeral nodes that no client has opened again yet.", 1'000, 3'600'000},
+      {"chubby.proxies", "", &s.options.proxies, "principals",
+       "Proxies that the master trusts: `x509:SUBJECT` of a certificate, `ip:ADDRESS` or `ip:ADDRESS/BITS`. A proxy "
+       "can act as any client. Empty: none."},
       {"chubby.hello_timeout_ms", "", &limits.hello_timeout, "ms",
        "Time in which a new connection must send its Hello; otherwise it is closed.", 1, kDay},
       {"chubby.connections_max", "", &limits.connections_max, "connections",

@@ -2,6 +2,8 @@
 
 #include <google/protobuf/stubs/logging.h>
 
+#include "wire/chubby/relay.h"
+
 namespace conclave::wire::chubby {
 namespace {
 
@@ -29,6 +31,12 @@ Result<ClientMessage> decode_client_message(BytesView in) {
 }
 Result<ServerMessage> decode_server_message(BytesView in) {
   return decode<ServerMessage>(in, "server");
+}
+Result<FromProxy> decode_from_proxy(BytesView in) {
+  return decode<FromProxy>(in, "proxy");
+}
+Result<FromMaster> decode_from_master(BytesView in) {
+  return decode<FromMaster>(in, "master");
 }
 
 }  // namespace conclave::wire::chubby

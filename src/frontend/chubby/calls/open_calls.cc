@@ -81,7 +81,7 @@ void OpenCalls::open_existing(const AskedPtr& asked) {
   if (!node) {
     wire::Reply reply;
     reply.set_code(wire::NO_NODE);
-    reply.set_cacheable(gate_.let_cache_absence(asked->session, open.path()));
+    reply.set_cacheable(proxies_.let_cache(*asked, open.path(), std::nullopt));
     return replies_.answer(*asked, std::move(reply));
   }
   if (waits_for_reaping(asked, *node, &OpenCalls::open_existing)) return;
@@ -147,7 +147,7 @@ void OpenCalls::opened(const Asked& asked, Zxid instance, bool created) {
   *opened.mutable_handle() = to_wire(handle, asked.session, state().cell_secret());
   opened.set_created(created);
   *opened.mutable_stat() = to_wire(*node, state().lock(open.path()), *acl);
-  reply.set_cacheable((open.mode() & wire::MODE_READ) != 0 && gate_.let_cache(asked.session, open.path(), node->kind));
+  reply.set_cacheable((open.mode() & wire::MODE_READ) != 0 && proxies_.let_cache(asked, open.path(), node->kind));
   replies_.answer(asked, std::move(reply));
 }
 

@@ -164,8 +164,8 @@ void Gate::add_names(const state::FactBody& fact, std::vector<std::string_view>*
 }
 
 std::optional<std::vector<CacheTable::Invalidation>> Gate::hold(const state::Transaction& txn, uint64_t ticket) {
-  if (open_ && sessions_.empty()) {
-    cache_.passed(txn.zxid);  // one that is being opened may read before this is applied
+  if (open_ && sessions_.empty() && cache_.names() == 0) {  // a proxy keeps its cache without clients
+    cache_.passed(txn.zxid);                                // one that is being opened may read before this is applied
     return std::nullopt;
   }
   std::vector<std::string_view> names;

@@ -1,5 +1,7 @@
 #include "frontend/chubby/leases/leases.h"
 
+#include <span>
+
 #include "base/probe.h"
 
 namespace conclave::frontend::chubby {
@@ -27,9 +29,14 @@ Leases::Leases(const env::Clock& clock, replica::ReplicaPort& replica, const Ses
 // --- sessions come and go
 
 void Leases::connected(SessionId id) {
-  Lease& lease = leases_[id];
+  const auto [known, is_new] = leases_.try_emplace(id);
+  Lease& lease = known->second;
+  const bool relayed = !sessions_.at(id).route.direct();
+  lease.numbered_by_proxy = lease.numbered_by_proxy || relayed;
+  if (lease.numbered_by_proxy && !is_new) lease.notices.begin_with_fail_over();
   lease.told = lease.notices.acknowledged();
   lease.granted = false;
+  if (relayed) push(id, lease);
 }
 
 void Leases::disconnected(SessionId id) {
@@ -59,7 +66,12 @@ std::optional<ActedOn> Leases::acknowledge(SessionId id, const wire::KeepAlive& 
     link.send(message);
     return std::nullopt;
   }
-  if (keep_alive.acknowledged() < lease.told || keep_alive.acknowledged() > lease.notices.last()) {
+  const bool direct = sessions_.at(id).route.direct();
+  if (direct && std::exchange(lease.numbered_by_proxy, false)) {
+    lease.told = keep_alive.acknowledged();
+    lease.notices.renumber(lease.told);
+  }
+  if ((direct && keep_alive.acknowledged() < lease.told) || keep_alive.acknowledged() > lease.notices.last()) {
     link.fail("a KeepAlive does not acknowledge what was told");
     return std::nullopt;
   }
@@ -149,7 +161,20 @@ void Leases::request(SessionId id, uint64_t number, Answer answer) {
 
 // --- notices
 
+void Leases::push(SessionId id, Lease& lease) {
+  const auto untold = static_cast<size_t>(lease.notices.last() - lease.told);
+  for (const wire::Notice& notice : std::span(lease.notices.waiting()).last(untold)) {
+    wire::ServerMessage message;
+    message.mutable_keep_alive()->set_epoch(epoch_.value);
+    *message.mutable_keep_alive()->add_notices() = notice;
+    sessions_.at(id).link->send(message);
+    if (notice.has_fail_over() && notice.sequence() == 1) steps_.reach(FailOverStep::telling);
+  }
+  lease.told = lease.notices.last();
+}
+
 void Leases::notify(SessionId id, Lease& lease) {
+  if (!sessions_.at(id).route.direct()) return push(id, lease);
   if (lease.keep_alive && !lease.keep_alive->being_answered) answer(id, lease);
 }
 

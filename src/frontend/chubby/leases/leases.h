@@ -6,6 +6,11 @@
 //       the barrier was requested.
 //   H2  A session gets no lease while it has not acted on a notice that was sent on this connection (CH-69), and none
 //       in a datagram while it has any pending notice.
+//   Y3  A session that comes back through a proxy, or was at one, gets a FailOver before its next lease: another proxy
+//       has answered for its cache, and numbered its notices.
+//
+// A client of a proxy gets its leases from the proxy (proxies/proxies.h). Its notices are sent at once, without a
+// lease, and a KeepAlive only acknowledges them.
 #pragma once
 
 #include <cstdint>
@@ -70,11 +75,13 @@ class Leases {
     Notices notices;
     uint64_t told = 0;                    // the last notice told on this connection
     bool granted = false;                 // on this connection
+    bool numbered_by_proxy = false;       // the client's count of its notices is not ours
     std::optional<KeepAlive> keep_alive;  // waiting
     uint64_t requests = 0;                // the highest number that came in a datagram
   };
 
   void notify(SessionId id, Lease& lease);
+  void push(SessionId id, Lease& lease);
   void answer(SessionId id, Lease& lease);
   void grant(SessionId id, Lease& lease, Instant asked);
   void forget_keep_alive(SessionId id, Lease& lease);

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,16 +36,28 @@ class Notices {
     *add().mutable_event() = event;
   }
 
+  // What the client has acted on is not known (Y3): it is to begin with a FailOver, and act on all others again.
+  void begin_with_fail_over() {
+    if (waiting_.empty() || !waiting_.front().has_fail_over()) waiting_.emplace(waiting_.begin())->mutable_fail_over();
+    renumber(acknowledged_);
+  }
+  // The waiting ones follow this sequence from now on.
+  void renumber(uint64_t acknowledged) {
+    last_ = acknowledged_ = acknowledged;
+    for (wire::Notice& notice : waiting_) notice.set_sequence(++last_);
+  }
+
   // Everything up to `sequence` was acted on.
   ActedOn acknowledge(uint64_t sequence) {
     ActedOn out;
-    while (!waiting_.empty() && waiting_.front().sequence() <= sequence) {
-      wire::Notice& notice = waiting_.front();
+    auto rest = waiting_.begin();
+    for (; rest != waiting_.end() && rest->sequence() <= sequence; ++rest) {
+      wire::Notice& notice = *rest;
       if (notice.has_invalidation()) out.dropped.push_back(std::move(*notice.mutable_invalidation()->mutable_path()));
       if (notice.has_fail_over()) out.fail_over = true;
       acknowledged_ = notice.sequence();
-      waiting_.pop_front();
     }
+    waiting_.erase(waiting_.begin(), rest);
     return out;
   }
 
@@ -54,7 +65,7 @@ class Notices {
   size_t size() const { return waiting_.size(); }
   uint64_t last() const { return last_; }
   uint64_t acknowledged() const { return acknowledged_; }
-  const std::deque<wire::Notice>& waiting() const { return waiting_; }
+  const std::vector<wire::Notice>& waiting() const { return waiting_; }
 
  private:
   wire::Notice& add() {
@@ -63,7 +74,7 @@ class Notices {
     return notice;
   }
 
-  std::deque<wire::Notice> waiting_;
+  std::vector<wire::Notice> waiting_;
   uint64_t last_ = 0;
   uint64_t acknowledged_ = 0;
   bool overflowed_ = false;
