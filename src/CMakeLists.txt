@@ -26,7 +26,7 @@ foreach(folder recording page commit commit/testing lessons consensus/parts cons
                wire/zookeeper wire/chubby wire/peer wire/seal gossip group flow wire/flow wire/gossip wire/group http registry tls sasl login os os/log sim/world sim/check sim/gossip sim/flow
                rollout tracker sim/rollout
                group/testing sim/group state/service audit wire/apache storage consensus/factory backup migrate sim/explore replica frontend/zookeeper ensemble frontend/chubby
-               client/zookeeper client/chubby client/group client/recipes client/flow client/blocking client/blocking/txn client/blocking/group client/blocking/flow
+               client/zookeeper client/chubby proxy client/group client/recipes client/flow client/blocking client/blocking/txn client/blocking/group client/blocking/flow
                subtree mirror sim/mirror
                frontend/dns gateway sim/cluster sim/spread sim/recording sim/scenario sim/compare measure settings server cli)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)

@@ -24,6 +24,7 @@ conclave_module(cli/flow COLD
   DEPS cli/terminal cli/chubby base/printing client/flow client/chubby flow os base LIBS fmt::fmt)
 conclave_module(cli/rollout COLD
   DEPS cli/chubby base/printing client/recipes client/chubby rollout http os env base LIBS fmt::fmt)
+conclave_module(cli/proxy COLD DEPS proxy os/log client/blocking/tls tls os env base LIBS fmt::fmt)
 conclave_module(cli/dns COLD DEPS cli/chubby os/log frontend/dns os env base LIBS fmt::fmt)
 conclave_module(cli/agent COLD
   DEPS cli/terminal cli/chubby server settings os/log base/printing registry http wire/gossip gossip client/chubby os env base LIBS fmt::fmt
@@ -124,6 +125,8 @@ conclave_command_program(explore conclave_sim_explore)
 conclave_command_program(scenario conclave_cli_scenario)
 conclave_command_program(lab conclave_cli_lab)
 conclave_command_program(bench conclave_measure_bench conclave_measure_roofline conclave_measure_engines conclave_measure_gossip)
+conclave_command_program(proxy conclave_cli_proxy conclave_settings)
+target_sources(conclave-proxy PRIVATE commands/addresses.cc commands/common_options.cc)
 conclave_command_program(txn conclave_cli_txn conclave_cli_status)
 conclave_command_program(flow conclave_cli_flow conclave_cli_status)
 foreach(source addresses cell_arguments common_options named_servers passwords)

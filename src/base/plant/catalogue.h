@@ -172,6 +172,12 @@ namespace conclave::plant {
     "a client goes on as if its lease had not ended (CH-71)", "files")                                                 \
   X(overtaken_reply_cached, "", "client/chubby/session/session_messages.cc",                                           \
     "a reply that an invalidation has overtaken is cached", "files")                                                   \
+  X(proxy_acknowledges_early, "", "proxy/proxy.cc",                                                                    \
+    "a proxy acknowledges an invalidation before its clients have (Y2)", "files")                                      \
+  X(proxy_lease_outlives_its_own, "", "proxy/leases.cc",                                                               \
+    "a proxy grants a lease that the master has not renewed (Y1)", "expiry")                                           \
+  X(cache_kept_over_proxies, "", "proxy/leases.cc",                                                                    \
+    "a client that comes from another proxy gets a lease and keeps its cache (Y3)", "files")                           \
   X(old_answer_taken, "", "sasl/digest_md5.cc",                                                                        \
     "an answer to the challenge of another login is taken, which somebody may have overheard", "unit tests alone")     \
   X(client_is_replica, "", "tls/replica_check.cc",                                                                     \

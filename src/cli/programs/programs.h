@@ -20,6 +20,8 @@ inline constexpr ProgramCommand kLab = {"lab",
                                         "watch recorded runs of the shipped code in the browser, and break them"};
 inline constexpr ProgramCommand kBench = {
     "bench", "drive load at servers of ZooKeeper's protocol, or compare engines (conclave bench --help)"};
+inline constexpr ProgramCommand kProxy = {"proxy",
+                                          "lock service: stand between many clients and the master, with a cache"};
 inline constexpr ProgramCommand kTxn = {
     "txn", "transactions over several databases: list, show, recover those left behind", "conclave-txn"};
 inline constexpr ProgramCommand kRollout = {"rollout",
@@ -31,8 +33,8 @@ inline constexpr ProgramCommand kFlow = {
 inline constexpr ProgramCommand kMirror = {"mirror", "keep a copy of a subtree of another cell in this one"};
 inline constexpr ProgramCommand kCells = {
     "cells", "several cells on the same machines: status, one backup of all, spread directories"};
-inline constexpr std::array kProgramCommands = {kMirror, kSim,  kExplore, kScenario, kLab,  kBench,
-                                                kTxn,    kFlow, kCells,   kRollout,  kSwarm};
+inline constexpr std::array kProgramCommands = {kMirror, kSim, kExplore, kScenario, kLab,     kBench,
+                                                kProxy,  kTxn, kFlow,    kCells,    kRollout, kSwarm};
 
 bool is_program_command(std::string_view name);
 

@@ -64,6 +64,7 @@ int run(SimArguments& arguments, const CLI::App& command) {
   options.safety = *safety;
   options.profile = arguments.profile == "standard"       ? sim::Profile::standard
                     : arguments.profile == "locks"        ? sim::Profile::locks
+                    : arguments.profile == "proxies"      ? sim::Profile::proxies
                     : arguments.profile == "members"      ? sim::Profile::members
                     : arguments.profile == "meetings"     ? sim::Profile::meetings
                     : arguments.profile == "busy"         ? sim::Profile::busy
@@ -117,14 +118,15 @@ void add_sim_command(CLI::App& app, int* exit_code) {
       ->capture_default_str();
   command
       ->add_option("--profile", arguments->profile,
-                   "what is drawn: swarm, everything; locks, the lock service; members, changes of the membership; "
+                   "what is drawn: swarm, everything; locks, the lock service; proxies, the same through proxies; "
+                   "members, changes of the membership; "
                    "meetings, two things at once and again; busy, machines with much to do; disasters, most disks "
                    "are lost or all; transactions, several databases and cells; standard, five usual replicas; gossip, "
                    "no cell but a group of members that gossip; flows, programs that survive kills; groups, process "
                    "groups whose views a cell decides; mirrors, a copy of a subtree of another cell"
                    "; spread, several cells as one name space; rollouts, fleets that get good and bad releases")
-      ->check(CLI::IsMember({"swarm", "locks", "members", "meetings", "busy", "disasters", "transactions", "standard",
-                             "gossip", "flows", "groups", "mirrors", "spread", "rollouts"}))
+      ->check(CLI::IsMember({"swarm", "locks", "proxies", "members", "meetings", "busy", "disasters", "transactions",
+                             "standard", "gossip", "flows", "groups", "mirrors", "spread", "rollouts"}))
       ->capture_default_str();
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->check(CLI::IsMember(consensus::engine_names()))

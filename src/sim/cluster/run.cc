@@ -73,6 +73,7 @@ class Run {
       run_for(std::min(kStep, end - now));
       resources_.observe();
       lock_waits_.observe();
+      if (plan_.proxies > 0) cell_.lock_crowd().check_leases(cell_.log().ended_lock_sessions());
     }
     return false;
   }

@@ -1,6 +1,8 @@
 #include "sim/cluster/clients/lock_crowd.h"
 
+#include <fmt/format.h>
 #include <memory>
+#include <numeric>
 #include <utility>
 
 #include "base/checksum.h"
@@ -22,12 +24,27 @@ LockCrowd::LockCrowd(World& world, const Plan& plan, std::vector<env::Address> r
       replicas_(std::move(replicas)),
       servers_(std::move(servers)),
       first_(first_client),
+      proxies_(world, plan, replicas_, first_ + size() + (has_stranger() ? 1 : 0), client_hosts()),
+      all_servers_(replicas_),
+      findings_(findings),
       oracles_(findings),
       recorder_(recorder),
       random_(xxh3_64("lock crowd", static_cast<uint64_t>(plan.seed))) {
   for (uint32_t number = 0; number < size(); ++number) host(number);
   if (has_stranger()) stranger_host();
   if (plan.onlooker) onlooker_host();
+  for (env::Address& proxy : proxies_.addresses()) all_servers_.push_back(std::move(proxy));
+}
+
+std::vector<uint32_t> LockCrowd::client_hosts() const {
+  std::vector<uint32_t> out(size());
+  std::iota(out.begin(), out.end(), World::kFirstClient + first_);
+  return out;
+}
+
+// Every third client knows the replicas as well, and moves between them and the proxies.
+std::vector<env::Address> LockCrowd::servers_of(uint32_t number) const {
+  return proxies_.size() == 0 || number % 3 == 2 ? all_servers_ : proxies_.addresses();
 }
 
 LockProgram& LockCrowd::program(uint32_t number) {
@@ -46,7 +63,7 @@ void LockCrowd::start(uint32_t number) {
   if (host(number).running()) return;
   if (host(number).lives() > 0) return host(number).restart();
   host(number).boot([this, number](const env::World& env) {
-    return std::make_shared<LockProgram>(env, plan_, replicas_, number, host(number).lives(), oracles_,
+    return std::make_shared<LockProgram>(env, plan_, servers_of(number), number, host(number).lives(), oracles_,
                                          world_.scheduler());
   });
 }
@@ -65,6 +82,7 @@ void LockCrowd::start_onlooker() {
 }
 
 void LockCrowd::start_all() {
+  proxies_.start_all();
   for (uint32_t number = 0; number < size(); ++number) start(number);
   start_stranger();
   start_onlooker();
@@ -73,6 +91,7 @@ void LockCrowd::start_all() {
 void LockCrowd::maybe_strike() {
   if (size() > 0) strike_clients();
   if (plan_.onlooker) strike_onlooker();
+  proxies_.maybe_strike();
 }
 
 // What a recorded client has asked for is held while its connection breaks, once or more often.
@@ -124,8 +143,8 @@ void LockCrowd::strike_clients() {
 void LockCrowd::stall(uint32_t number, Duration lasting) {
   const uint32_t here = host(number).id().value;
   const uint64_t ways = random_.between(1, 3);
-  for (const env::Address& replica : replicas_) {
-    const uint32_t there = host_of(replica.host)->value;
+  for (const env::Address& server : all_servers_) {
+    const uint32_t there = host_of(server.host)->value;
     if ((ways & 1) != 0) world_.stall(here, there, lasting);
     if ((ways & 2) != 0) world_.stall(there, here, lasting);
   }
@@ -133,20 +152,30 @@ void LockCrowd::stall(uint32_t number, Duration lasting) {
 
 void LockCrowd::reconnect(uint32_t number) {
   const uint32_t here = host(number).id().value;
-  for (const env::Address& replica : replicas_) {
-    const uint32_t there = host_of(replica.host)->value;
+  for (const env::Address& server : all_servers_) {
+    const uint32_t there = host_of(server.host)->value;
     world_.heal(here, there);
     world_.heal(there, here);
   }
 }
 
 void LockCrowd::end_faults() {
+  proxies_.end_faults();
   for (uint32_t number = 0; number < size(); ++number) {
     reconnect(number);
     host(number).resume();
     start(number);
   }
   if (plan_.onlooker) onlooker_host().resume();
+}
+
+void LockCrowd::check_leases(const std::set<SessionId>& ended) {
+  for (uint32_t number = 0; number < size(); ++number) {
+    const SessionId session = host(number).running() ? program(number).leased_session() : SessionId();
+    if (!ended.contains(session)) continue;
+    findings_.add("expiry", fmt::format("session {:#x} has ended, and the lease of lock client {} still runs",
+                                        session.value, number));
+  }
 }
 
 void LockCrowd::start_probing() {
@@ -192,7 +221,7 @@ std::string LockCrowd::describe() {
     out += "  lock client " + std::to_string(number) + ": ";
     out += (host(number).running() ? program(number).describe() : std::string("not running")) + "\n";
   }
-  return out;
+  return out + proxies_.describe();
 }
 
 LockFigures LockCrowd::figures() {

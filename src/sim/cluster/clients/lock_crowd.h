@@ -8,6 +8,7 @@
 
 #include "base/random.h"
 #include "sim/cluster/clients/lock_oracles.h"
+#include "sim/cluster/clients/proxy_hosts.h"
 #include "sim/cluster/plan/plan.h"
 #include "sim/world/world.h"
 
@@ -27,12 +28,16 @@ class LockCrowd {
 
   // Clients of the lock service.
   uint32_t size() const { return static_cast<uint32_t>(plan_.lock_clients); }
-  uint32_t hosts() const { return size() + (has_stranger() ? 1 : 0) + (plan_.onlooker ? 1 : 0); }
+  uint32_t hosts() const { return size() + (has_stranger() ? 1 : 0) + proxies_.size() + (plan_.onlooker ? 1 : 0); }
+  const ProxyHosts& proxies() const { return proxies_; }
   void start_all();
   // Strikes one now and then. Call it often.
   void maybe_strike();
   // What was done to them ends, and nothing more is.
   void end_faults();
+
+  // None of them may have a lease of a session that the cell has ended (CH-70, Y1). Call it often.
+  void check_leases(const std::set<SessionId>& ended);
 
   void start_probing();
   void stop_asking();
@@ -53,6 +58,8 @@ class LockCrowd {
   LockStranger& stranger();
   Host& onlooker_host() { return host(hosts() - 1); }
   Onlooker& onlooker();
+  std::vector<uint32_t> client_hosts() const;
+  std::vector<env::Address> servers_of(uint32_t number) const;
   void start(uint32_t number);
   void start_stranger();
   void start_onlooker();
@@ -66,6 +73,9 @@ class LockCrowd {
   const std::vector<env::Address> replicas_;
   const std::vector<env::Address> servers_;
   const uint32_t first_;
+  ProxyHosts proxies_;
+  std::vector<env::Address> all_servers_;  // replicas and proxies
+  Findings& findings_;
   LockOracles oracles_;
   Recorder& recorder_;
   Random random_;

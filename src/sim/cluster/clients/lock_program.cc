@@ -81,7 +81,12 @@ std::string LockProgram::describe() const {
                      under_way_, set_up_, client_->last_failure());
 }
 
+SessionId LockProgram::leased_session() const {
+  return !leaving_ && world_.clock.now() < client_->lease_end() ? client_->session() : SessionId();
+}
+
 void LockProgram::leave() {
+  leaving_ = true;
   asking_ = false;
   client_->end(kEndPatience, [this] {  // if the cell was not told the session ends by its lease
     add_figures(oracles_.figures);

@@ -37,6 +37,8 @@ class LockProgram {
   void start_probing() { probing_ = true; }
   // Its session and what it waits for, for a person.
   std::string describe() const;
+  // The session whose lease runs by its own clock, unless it is ending it; 0: none.
+  SessionId leased_session() const;
   // Adds what its client library counted.
   void add_figures(LockFigures& figures) const;
   // True time at which the last answered write was asked for.
@@ -79,6 +81,7 @@ class LockProgram {
   bool set_up_ = false;
   bool asking_ = true;
   bool probing_ = false;
+  bool leaving_ = false;
   bool gone_ = false;
   bool locking_ = false;
   bool visible_ = false;

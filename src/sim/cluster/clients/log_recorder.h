@@ -37,6 +37,7 @@ class LogRecorder {
   // Where the transaction stands; 0 if it never took effect.
   Index index_of(Zxid zxid) const;
   Zxid last() const { return log_.empty() ? Zxid() : log_.back().zxid; }
+  const std::set<SessionId>& ended_lock_sessions() const { return ended_lock_sessions_; }
   uint64_t skipped() const { return skipped_; }  // dropped by the primary-order rule
 
  private:
@@ -46,7 +47,8 @@ class LogRecorder {
   size_t given_ = 0;
   std::map<std::pair<SessionId, uint64_t>, Zxid> calls_;  // numbered requests that were done (RP-02)
   std::set<std::string> files_left_out_;
-  std::set<SessionId> lock_sessions_;  // that were ever open
+  std::set<SessionId> lock_sessions_;        // that were ever open
+  std::set<SessionId> ended_lock_sessions_;  // in this incarnation of the cell
   uint64_t skipped_ = 0;
 };
 

@@ -6,6 +6,7 @@
 #include "base/random.h"
 #include "frontend/chubby/gate/fail_over.h"
 #include "sim/cluster/plan/lost_in_turn.h"
+#include "sim/cluster/plan/pauses.h"
 #include "sim/cluster/plan/removal.h"
 #include "sim/cluster/plan/site_faults.h"
 
@@ -53,6 +54,13 @@ class Drawing {
     if (one_in(2)) take_shipped_times(&plan_);
     closings();
     return with_onlooker();
+  }
+
+  Plan proxies() {
+    plan_ = locks();
+    plan_.proxies = static_cast<int64_t>(random_.between(1, 3));
+    plan_.proxy_fault_pace = one_in(6) ? Duration() : between_ms(1000, 10'000);
+    return std::move(plan_);
   }
 
   // With intact disks: how many may be damaged is a matter of who votes.
@@ -113,7 +121,7 @@ class Drawing {
     plan_.epoch_counter_high = Plan().epoch_counter_high;  // a master that takes its next ballot would be another one
     if (one_in(3)) plan_.sync_time_max = between_ms(1, 40);
     if (one_in(2)) take_shipped_times(&plan_);
-    pauses();
+    add_pauses(random_, &plan_);
     return with_onlooker();
   }
 
@@ -342,47 +350,6 @@ class Drawing {
     }
   }
 
-  // Every few seconds all replicas stand still, one after the other, for less than anybody would miss them. Whoever has
-  // measured that bears pauses of three times as much; and any, if everybody stands still.
-  void pauses() {
-    const Duration unnoticed = plan_.election_timeout_min - plan_.heartbeat - plan_.tick * 3;
-    const auto some = [this](Duration most) {
-      return Duration::micros(static_cast<int64_t>(random_.between(1000, static_cast<uint64_t>(most.us))));
-    };
-    const auto add = [this](Duration at, FaultKind kind, uint8_t who, Duration lasting, uint64_t amount = 0) {
-      plan_.faults.push_back(
-          {.at = at, .kind = kind, .target = {who}, .lasting = lasting, .amount = amount, .choice = random_.u64() | 1});
-    };
-    const auto replicas = static_cast<uint8_t>(plan_.replicas + plan_.observers);
-    const auto any = [&] { return static_cast<uint8_t>(random_.between(1, replicas)); };
-    Duration at = Duration::seconds(3);
-    while (at < plan_.safety) {
-      for (uint8_t id = 1; id <= replicas; ++id) {
-        add(at, FaultKind::pause, id, unnoticed);
-        at = at + unnoticed + some(Duration::millis(100));
-      }
-      for (const Duration until = at + Duration::seconds(3); at < until;) {
-        Duration lasting = some(unnoticed * 3);
-        switch (random_.below(8)) {
-          case 0:
-            lasting = some(Duration::seconds(2));
-            for (uint8_t id = 1; id <= replicas; ++id) add(at, FaultKind::pause, id, lasting);
-            break;
-          case 1:
-          case 2:
-            add(at, FaultKind::disk_stall, any(), lasting);
-            break;
-          case 3:
-            add(at, FaultKind::slow, any(), lasting, random_.between(100, 1000));
-            break;
-          default:
-            add(at, FaultKind::pause, any(), lasting);
-        }
-        at = at + lasting + some(Duration::millis(500));
-      }
-    }
-  }
-
   void changes() {
     const Duration pace = between_ms(500, one_in(3) ? 20'000 : 5'000);
     for (Duration at = between_ms(0, 3'000); at < plan_.safety;) {
@@ -481,6 +448,8 @@ Plan draw_plan(uint64_t seed, Profile profile, Duration safety) {
       return drawing.swarm();
     case Profile::locks:
       return drawing.locks();
+    case Profile::proxies:
+      return drawing.proxies();
     case Profile::members:
       return drawing.members();
     case Profile::meetings:

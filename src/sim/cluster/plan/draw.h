@@ -12,6 +12,7 @@ namespace conclave::sim {
 enum class Profile : uint8_t {
   swarm,      // everything is drawn
   locks,      // drawn as well: mostly clients of the lock service
+  proxies,    // the same, with proxies between them and the cell
   members,    // drawn as well: the members of the cell change all the time
   meetings,   // things meet: thresholds are equal, faults strike in pairs and twice, and the cell has to answer in time
   busy,       // drawn as well: processes and disks stand still for parts of a second, and nothing else happens

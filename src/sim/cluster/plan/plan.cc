@@ -77,6 +77,8 @@ constexpr std::array kSettings = {
     Setting{"lock-lease", &Plan::lock_lease, kSecond / 2, 60 * kSecond},
     Setting{"lock-grace", &Plan::lock_grace, kSecond, 600 * kSecond},
     Setting{"lock-fault-pace", &Plan::lock_fault_pace, 0, 3600 * kSecond},
+    Setting{"proxies", &Plan::proxies, 0, 8},
+    Setting{"proxy-fault-pace", &Plan::proxy_fault_pace, 0, 3600 * kSecond},
     Setting{"cells", &Plan::cells, 1, 3},
     Setting{"databases", &Plan::databases, 0, 8},
     Setting{"coordinators", &Plan::coordinators, 0, 8},

@@ -79,7 +79,9 @@ struct Plan {
   int64_t lock_keys = 3;
   Duration lock_lease = Duration::seconds(3);
   Duration lock_grace = Duration::seconds(10);
-  Duration lock_fault_pace = Duration::seconds(3);  // between two strikes at these clients, on average; 0: none
+  Duration lock_fault_pace = Duration::seconds(3);   // between two strikes at these clients, on average; 0: none
+  int64_t proxies = 0;                               // between these clients and the cell
+  Duration proxy_fault_pace = Duration::seconds(3);  // between two strikes at them, likewise
 
   // Transactions over several databases, whose decisions are kept in the cells (transactions/); 0: there are none.
   int64_t cells = 1;  // equal ones, side by side
