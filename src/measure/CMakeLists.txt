@@ -15,6 +15,12 @@ add_executable(conclave_hot_path hot_path/program/main.cc)
 target_link_libraries(conclave_hot_path PRIVATE conclave_measure_hot_path conclave::allocator)
 set_target_properties(conclave_hot_path PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
+# Many sessions of the lock service, for tools/bench/proxies.py.
+add_executable(conclave_lock_sessions lock_sessions/main.cc)
+target_link_libraries(conclave_lock_sessions PRIVATE conclave_client_chubby conclave_os conclave::allocator)
+conclave_precompiled(conclave_lock_sessions)
+set_target_properties(conclave_lock_sessions PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
 # The micro-benchmarks of all modules, by Google Benchmark: `./dev bench micro`. They lie beside what they measure.
 file(GLOB_RECURSE benchmarks CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*_benchmark.cc)
 add_executable(conclave_micro EXCLUDE_FROM_ALL ${benchmarks})

@@ -21,6 +21,10 @@ cmd_bench() {
     setup_groups build bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/swarm.py" "${@:2}"
   fi
+  if [[ ${1:-} == proxies ]]; then
+    setup_groups build && build_preset release conclave conclave-proxy conclave_lock_sessions || return 1
+    exec "$PYTHON" "$ROOT/tools/bench/proxies.py" "${@:2}"
+  fi
   local -a targets=(conclave)
   case " $* " in
     *" --help "* | *" -h "*) exec "$PYTHON" "$ROOT/tools/bench/run" "$@" ;;

@@ -1,0 +1,184 @@
+#!/usr/bin/python3
+"""Many sessions of the lock service at a cell of three, without proxies and with them.
+
+    ./dev bench proxies [--sessions 100000] [--proxies 0,5] [--idle 16] [--changes 3] [--kills 1] [--markdown FILE]
+
+Every session is a client of the library with a connection of its own, and has one file open and cached.
+
+    idle      CPU of the master and of all proxies while the sessions only keep their leases; memory of the processes
+    change    until a write of that file is acknowledged, and until all have read it again
+    killed    from `kill -9` of the master until the last client has a lease of the next one
+
+A process holds only as many connections as it may open files (`ulimit -Hn`). Sessions for which the proxies have no
+room connect to the master. If that has none either, the run has fewer sessions, and its column says how many.
+"""
+import argparse
+import contextlib
+import pathlib
+import resource
+import statistics
+import subprocess
+import sys
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / "system"), str(ROOT / "tools" / "bench")]
+from cell import Cell, EnsembleError, conclave_binary  # noqa: E402
+from hosts import cpu_s  # noqa: E402
+from proxy_process import TRUSTED, Proxy, die_with_parent  # noqa: E402
+
+FILES_OF_ITS_OWN = 400  # that a server does not give to clients
+SESSIONS_OF_A_LOAD = 10_000  # each load has an address of its own, and so many ports are quick to find there
+
+Figures = dict[str, str]
+
+
+class Load:
+    """A process of src/measure/lock_sessions."""
+
+    def __init__(self, servers: str, number: int, sessions: int) -> None:
+        source = f"127.43.{number // 250}.{number % 250 + 1}"
+        self.process = subprocess.Popen(
+            [conclave_binary().parent / "conclave_lock_sessions", servers, source, str(sessions)],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
+
+    def say(self, line: str) -> None:
+        print(line, file=self.process.stdin, flush=True)
+
+    def wait_for(self, word: str) -> tuple[float, int]:
+        """When it happened, by time.monotonic(), and the number behind that. A load that cannot go on ends."""
+        assert self.process.stdout is not None
+        words = self.process.stdout.readline().split()
+        if words[:1] != [word]:
+            raise EnsembleError(f"a load said '{' '.join(words)}' instead of '{word}'")
+        return int(words[1]) / 1e6, int(words[2]) if words[2:] else 0
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+
+def split(total: int, parts: int) -> list[int]:
+    return [total // parts + (part < total % parts) for part in range(parts)]
+
+
+def memory_mib(pid: int) -> float:
+    return int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) * resource.getpagesize() / 2**20
+
+
+def measure_idle(master: int, proxies: list[int], seconds: float) -> Figures:
+    pids = [master, *proxies]
+    began, before = time.monotonic(), [cpu_s(pid) for pid in pids]
+    time.sleep(seconds)
+    percent = [100 * (cpu_s(pid) - was) / (time.monotonic() - began) for pid, was in zip(pids, before)]
+    return {"idle: CPU of the master, % of a core": f"{percent[0]:.1f}",
+            "idle: CPU of all proxies, % of a core": f"{sum(percent[1:]):.1f}" if proxies else "",
+            "memory of the master, MiB": f"{memory_mib(master):.0f}",
+            "memory of all proxies, MiB": f"{sum(map(memory_mib, proxies)):.0f}" if proxies else ""}
+
+
+def measure_changes(master: int, writer: Load, loads: list[Load], changes: int) -> Figures:
+    written, read, cpu = [], [], cpu_s(master)
+    for change in range(changes):
+        began = time.monotonic()
+        writer.say(f"write {change}")
+        written.append(writer.wait_for("written")[0] - began)
+        for load in loads:
+            load.say(f"read {change}")
+        read.append(max(load.wait_for("read")[0] for load in loads) - began)
+    return {"change: acknowledged after, ms": f"{1000 * statistics.median(written):.0f}",
+            "change: read again by all after, ms": f"{1000 * statistics.median(read):.0f}",
+            "change: CPU of the master, ms": f"{1000 * (cpu_s(master) - cpu) / changes:.0f}"}
+
+
+def measure_kills(cell: Cell, loads: list[Load], kills: int) -> Figures:
+    times, cpu, jeopardies = [], [], 0
+    for _ in range(kills):
+        master = cell.wait_serving()
+        before = {number: cpu_s(replica.pid) for number, replica in cell.replicas.items()}
+        began = cell.kill(master)
+        back = [load.wait_for("back") for load in loads]
+        times.append(max(at for at, _ in back) - began)
+        jeopardies += sum(count for _, count in back)
+        cpu.append(max(cpu_s(cell.replicas[number].pid) - was for number, was in before.items() if number != master))
+        cell.start(master)
+    return {"killed: the last client has a lease after, s": f"{statistics.median(times):.1f}",
+            "killed: CPU of the next master until then, s": f"{statistics.median(cpu):.1f}",
+            "killed: sessions that were in jeopardy": f"{jeopardies / kills:,.0f}"}
+
+
+def run(proxy_count: int, arguments: argparse.Namespace) -> Figures:
+    room = resource.getrlimit(resource.RLIMIT_NOFILE)[1] - FILES_OF_ITS_OWN
+    relayed = min(arguments.sessions, proxy_count * room)
+    direct = min(arguments.sessions - relayed, room)
+    with Cell(settings=TRUSTED) as cell, contextlib.ExitStack() as stack:
+        cell.start()
+        master = cell.replicas[cell.wait_serving()].pid
+        proxies = [stack.enter_context(Proxy(cell)) for _ in range(proxy_count)]
+        for proxy in proxies:
+            proxy.wait_until_logged()
+        loads: list[Load] = []
+
+        def add(servers: str, sessions: int) -> None:
+            for part in split(sessions, -(-sessions // min(SESSIONS_OF_A_LOAD, room // 2))):
+                loads.append(Load(servers, len(loads), part))
+                stack.callback(loads[-1].close)
+
+        add(cell.chubby_hosts(), 1)  # the writer
+        loads[0].wait_for("opened")
+        began = time.monotonic()
+        add(cell.chubby_hosts(), direct)
+        for proxy, sessions in zip(proxies, split(relayed, proxy_count)):
+            add(proxy.address, sessions)
+        opened = max(load.wait_for("opened")[0] for load in loads[1:]) - began
+        figures = {"sessions": f"{relayed + direct:,}", "of them through proxies": f"{relayed:,}",
+                   "all opened after, s": f"{opened:.1f}"}
+        figures |= measure_idle(master, [proxy.process.pid for proxy in proxies], arguments.idle)
+        figures |= measure_changes(master, loads[0], loads[1:], arguments.changes)
+        figures |= measure_kills(cell, loads, arguments.kills)
+    return figures
+
+
+def table(columns: dict[str, Figures]) -> str:
+    rows = [["", *columns], ["---"] + ["---:"] * len(columns)]
+    rows += [[name, *(column[name] for column in columns.values())] for name in next(iter(columns.values()))]
+    return "".join(f"| {' | '.join(row)} |\n" for row in rows)
+
+
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError(f"{text} is less than 1")
+    return int(text)
+
+
+def counts(text: str) -> list[int]:
+    if not all(part.isdigit() for part in text.split(",")):
+        raise argparse.ArgumentTypeError(f"{text} is no list of numbers, such as 0,5")
+    return [int(part) for part in text.split(",")]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--sessions", type=positive, default=100_000)
+    parser.add_argument("--proxies", type=counts, default=[0, 5], metavar="N,...", help="one run for each number")
+    parser.add_argument("--idle", type=positive, default=16, metavar="SECONDS")
+    parser.add_argument("--changes", type=positive, default=3)
+    parser.add_argument("--kills", type=positive, default=1)
+    parser.add_argument("--markdown", type=pathlib.Path, metavar="FILE", help="write the table there, too")
+    arguments = parser.parse_args()
+    columns = {}
+    for count in arguments.proxies:
+        print(f"{count} proxies ...", file=sys.stderr)
+        try:
+            columns[f"{count} proxies"] = run(count, arguments)
+        except EnsembleError as error:
+            print(f"FAILED: {error}", file=sys.stderr)
+    if columns:
+        print(table(columns), end="")
+        if arguments.markdown:
+            arguments.markdown.write_text(table(columns))
+    return 0 if len(columns) == len(set(arguments.proxies)) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
