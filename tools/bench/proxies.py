@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Many sessions of the lock service at a cell of three, without proxies and with them.
 
-    ./dev bench proxies [--sessions 100000] [--proxies 0,5] [--idle 16] [--changes 3] [--kills 1] [--markdown FILE]
+    ./dev bench proxies [--sessions 100000] [--proxies 0,5] [--idle 16] [--changes 3] [--kills 1] [--lease 12]
 
 Every session is a client of the library with a connection of its own, and has one file open and cached.
 
@@ -28,7 +28,7 @@ from hosts import cpu_s  # noqa: E402
 from proxy_process import TRUSTED, Proxy, die_with_parent  # noqa: E402
 
 FILES_OF_ITS_OWN = 400  # that a server does not give to clients
-SESSIONS_OF_A_LOAD = 10_000  # each load has an address of its own, and so many ports are quick to find there
+SESSIONS_OF_A_LOAD = 10_000
 
 Figures = dict[str, str]
 
@@ -37,7 +37,7 @@ class Load:
     """A process of src/measure/lock_sessions."""
 
     def __init__(self, servers: str, number: int, sessions: int) -> None:
-        source = f"127.43.{number // 250}.{number % 250 + 1}"
+        source = f"127.{43 + number // 250}.{number % 250}"
         self.process = subprocess.Popen(
             [conclave_binary().parent / "conclave_lock_sessions", servers, source, str(sessions)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
@@ -111,7 +111,8 @@ def run(proxy_count: int, arguments: argparse.Namespace) -> Figures:
     room = resource.getrlimit(resource.RLIMIT_NOFILE)[1] - FILES_OF_ITS_OWN
     relayed = min(arguments.sessions, proxy_count * room)
     direct = min(arguments.sessions - relayed, room)
-    with Cell(settings=TRUSTED) as cell, contextlib.ExitStack() as stack:
+    settings = TRUSTED | {"conclave.chubby.lease_ms": str(1000 * arguments.lease)}
+    with Cell(settings=settings) as cell, contextlib.ExitStack() as stack:
         cell.start()
         master = cell.replicas[cell.wait_serving()].pid
         proxies = [stack.enter_context(Proxy(cell)) for _ in range(proxy_count)]
@@ -164,6 +165,7 @@ def main() -> int:
     parser.add_argument("--idle", type=positive, default=16, metavar="SECONDS")
     parser.add_argument("--changes", type=positive, default=3)
     parser.add_argument("--kills", type=positive, default=1)
+    parser.add_argument("--lease", type=positive, default=12, metavar="SECONDS", help="chubby.lease_ms of the cell")
     parser.add_argument("--markdown", type=pathlib.Path, metavar="FILE", help="write the table there, too")
     arguments = parser.parse_args()
     columns = {}

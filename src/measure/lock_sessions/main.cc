@@ -2,7 +2,8 @@
 //
 //   conclave_lock_sessions HOST:PORT,... SOURCE SESSIONS
 //
-// Connections come from the IPv4 address SOURCE: one address has only some ten thousand ports. Every session opens the
+// Its sockets have the addresses SOURCE.1 to SOURCE.250 in turn, SOURCE being such as 127.43.0: the kernel searches for
+// long when the ports of one address run short, as they do while all connections are made anew. Every session opens the
 // file /measured and keeps it in its cache; a process with one session creates it. Times are microseconds of
 // CLOCK_MONOTONIC, which all processes share.
 //
@@ -54,10 +55,10 @@ const T& good(const chubby::Outcome<T>& outcome) {
   return *outcome;
 }
 
-// Makes its connections from one local address. A connection that fails shows as a stream that closes.
-class FromAddress final : public env::Network {
+// Gives its sockets many local addresses. A connection that fails shows as a stream that closes.
+class ManySources final : public env::Network {
  public:
-  FromAddress(os::World& world, const os::SocketAddress& source) : world_(world), source_(source) {}
+  ManySources(os::World& world, std::string source) : world_(world), source_(std::move(source)) {}
 
   void connect(const env::Address& address, Duration, Connected done) override {
     world_.loop().post([stream = open(address), done = std::move(done)]() mutable { done(std::move(stream)); });
@@ -68,18 +69,20 @@ class FromAddress final : public env::Network {
   void resolve(const env::Address& address, Duration timeout, Resolved done) override {
     world_.network().resolve(address, timeout, std::move(done));
   }
-  Result<std::unique_ptr<env::DatagramSocket>> open_datagrams(const env::Address& local, Receive receive) override {
-    return world_.network().open_datagrams(local, std::move(receive));
+  Result<std::unique_ptr<env::DatagramSocket>> open_datagrams(const env::Address&, Receive receive) override {
+    return world_.network().open_datagrams(next_source(), std::move(receive));
   }
 
  private:
+  env::Address next_source() { return {.host = fmt::format("{}.{}", source_, 1 + sockets_++ % 250), .port = 0}; }
   // REQUIRES: `address` is literal.
   Result<std::unique_ptr<env::Stream>> open(const env::Address& address) {
     const os::SocketAddress to = os::resolve_literal(address).at(0);
+    const os::SocketAddress from = os::resolve_literal(next_source()).at(0);
     os::Fd fd(socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int on = 1;
     if (!fd || setsockopt(fd.get(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on) != 0 ||
-        bind(fd.get(), source_.get(), source_.size) != 0 ||
+        bind(fd.get(), from.get(), from.size) != 0 ||
         (::connect(fd.get(), to.get(), to.size) != 0 && errno != EINPROGRESS)) {
       return std::unexpected(os::errno_error(errno, "connect", to_string(address)));
     }
@@ -88,7 +91,8 @@ class FromAddress final : public env::Network {
   }
 
   os::World& world_;
-  const os::SocketAddress source_;
+  const std::string source_;
+  size_t sockets_ = 0;
 };
 
 class Sessions final : os::Watcher {
@@ -178,13 +182,13 @@ int run(std::string_view servers, const std::string& source, std::string_view se
     if (!address) give_up("servers are HOST:PORT,...");
     options.replicas.push_back(*address);
   }
-  const auto from = os::resolve_literal({.host = source, .port = 0});
+  const auto from = os::resolve_literal({.host = source + ".1", .port = 0});
   const size_t count = parse_number<size_t>(sessions).value_or(0);
   if (options.replicas.empty() || from.empty() || count == 0) give_up("bad arguments");
   os::make_room_for_clients("load", static_cast<int64_t>(2 * count), "SESSIONS");
   const auto world = os::World::create({});
   if (!world) give_up(world.error().message);
-  FromAddress network(**world, from.front());
+  ManySources network(**world, source);
   Sessions all(**world, network, options, count);
   (*world)->run();
   return 0;
