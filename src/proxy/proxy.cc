@@ -18,6 +18,8 @@ namespace {
 constexpr Duration kTick = Duration::millis(100);
 // Clients wait so long for a new master. They give up on a Hello after two seconds.
 constexpr Duration kElection = Duration::millis(1'500);
+// Clients of the former link that are sent on in each tick, and one more for each client that is welcomed.
+constexpr size_t kStrandedEachTick = 100;
 
 }  // namespace
 
@@ -34,6 +36,7 @@ class Proxy::Client final : public FramedStream {
   std::unique_ptr<wire::ClientMessage> hello;  // until it is answered
   bool greeted = false;                        // its Hello has come
   bool welcomed = false;
+  uint32_t lease_ms = 0;
   ClientId id = 0;  // 0: the master does not know of it, or no longer
 
  private:
@@ -125,8 +128,12 @@ void Proxy::tick() {
     if (now - client->second->opened < settings_.hello_timeout) break;
     expel(*client->second, "no Hello came");
   }
-  if (relaying_ != nullptr) return relaying_->calls.on_tick();
+  if (relaying_ != nullptr) {
+    send_stranded_elsewhere(kStrandedEachTick);
+    return relaying_->calls.on_tick();
+  }
   if (now - unlinked_since_ < kElection && !uplink_.refusing_master()) return;
+  send_stranded_elsewhere(stranded_.size());
   for (const uint64_t number : std::exchange(waiting_, {})) {
     if (const auto client = clients_.find(number); client != clients_.end()) turn_away(*client->second);
   }
@@ -152,6 +159,7 @@ void Proxy::on_message(Client& client, BytesView bytes) {
     return expel(client, "the first message of a connection is Hello, and the next waits for its answer");
   }
   if (message->has_hello()) return on_hello(client, *std::move(message));
+  if (client.id == 0) return;  // stranded
   if (message->has_keep_alive()) return on_keep_alive(client, message->keep_alive());
   if (uplink_.unsent_bytes() > settings_.unsent_bytes_max) {
     return send_elsewhere(client, "this proxy gets more calls than the master takes");
@@ -195,6 +203,15 @@ void Proxy::on_keep_alive(Client& client, const wire::KeepAlive& keep_alive) {
 void Proxy::turn_away(Client& client) {
   ++figures_.turned_away;
   send_elsewhere(client, "this proxy has no master to relay to (" + uplink_.trouble() + ")");
+}
+
+void Proxy::send_stranded_elsewhere(size_t most) {
+  for (; most > 0 && !stranded_.empty(); stranded_.pop_front()) {
+    const auto client = clients_.find(stranded_.front());
+    if (client == clients_.end()) continue;
+    send_elsewhere(*client->second, "this proxy has lost the master");
+    --most;
+  }
 }
 
 void Proxy::send_elsewhere(Client& client, std::string reason) {
@@ -252,15 +269,20 @@ void Proxy::on_linked(uint64_t epoch, Duration lease) {
     const auto client = clients_.find(number);
     if (client != clients_.end() && client->second->is_open()) introduce(*client->second);
   }
+  send_stranded_elsewhere(kStrandedEachTick);
 }
 
 void Proxy::on_unlinked() {
   unlinked_since_ = clock_.now();
   const std::unique_ptr<Relaying> former = std::move(relaying_);
+  std::vector<std::pair<uint32_t, uint64_t>> by_lease;  // the shortest has least time to come back
+  by_lease.reserve(former->clients.size());
   for (const auto& [id, client] : former->clients) {
     client->id = 0;
-    send_elsewhere(*client, "this proxy has lost the master");
+    by_lease.emplace_back(client->lease_ms, client->number);
   }
+  std::ranges::sort(by_lease);
+  for (const auto& [lease_ms, number] : by_lease) stranded_.push_back(number);
 }
 
 Result<> Proxy::on_master(wire::FromMaster message) {
@@ -305,7 +327,9 @@ Result<> Proxy::on_relayed(ClientId id, Bytes frame) {
   if (!message->has_welcome() || known == relaying_->clients.end()) return {};
   Client& client = *known->second;
   if (std::exchange(client.welcomed, true)) return fail(ErrorKind::invalid_argument, "a second Welcome for a client");
+  client.lease_ms = message->welcome().lease_ms();
   ++figures_.sessions;
+  send_stranded_elsewhere(1);
   relaying_->leases.welcomed(id, message->welcome());
   relaying_->calls.welcomed(id, std::exchange(client.hello, nullptr)->hello().frame_bytes_max());
   return {};

@@ -4,7 +4,8 @@
 //   if (auto listening = proxy.listen(network); !listening) ...
 //
 // All that it knows belongs to one link to the master. When the link ends its clients are disconnected, and come back
-// with their sessions, here or elsewhere.
+// with their sessions, here or elsewhere. That happens when there is a new link, or none in time, and at the pace at
+// which they come back: all at once they would keep the proxy from finding the master, and each other from an answer.
 #pragma once
 
 #include <cstdint>
@@ -72,6 +73,7 @@ class Proxy final : Ports, UplinkUser {
   void introduce(Client& client);
   void send_elsewhere(Client& client, std::string reason);
   void turn_away(Client& client);
+  void send_stranded_elsewhere(size_t most);
   void expel(Client& client, const std::string& reason);
 
   // --- the master speaks
@@ -92,6 +94,7 @@ class Proxy final : Ports, UplinkUser {
   absl::btree_map<uint64_t, std::unique_ptr<Client>> clients_;  // by the order in which they connected
   std::deque<uint64_t> newcomers_;                              // whose time for Hello is not over
   std::vector<uint64_t> waiting_;                               // for a link
+  std::deque<uint64_t> stranded_;                               // of a link that has ended, and not told yet
   std::vector<uint64_t> ended_;                                 // to be destroyed
   uint64_t last_number_ = 0;
   std::unique_ptr<Relaying> relaying_;  // null: there is no link

@@ -236,17 +236,34 @@ TEST_F(ProxyTest, ClientsAndCacheGoWithTheLinkAndNewClientsWaitForTheNextOne) {
   link();
   Peer former = caching_client();
   hang_up(*cell.pipe);
-  EXPECT_THAT(told(former), ElementsAre(HasSubstr("lost the master")));
+  read(former);
+  EXPECT_THAT(told(former), IsEmpty());
   const Peer waiting = greeting();
   link();
+  EXPECT_THAT(told(former), ElementsAre(HasSubstr("lost the master")));
   EXPECT_THAT(heard(), ElementsAre("accepted 10.0.0.1", "1 hello"));
   EXPECT_EQ(proxy->cache_bytes(), 0u);
+}
+
+TEST_F(ProxyTest, ClientsOfTheFormerLinkAreSentOnAtThePaceAtWhichClientsComeBack) {
+  link();
+  std::vector<Peer> former(250);
+  for (Peer& peer : former) peer = welcomed();
+  const auto sent_on = [&] { return std::ranges::count_if(former, [](const Peer& one) { return one.pipe->closed; }); };
+  hang_up(*cell.pipe);
+  link();
+  EXPECT_EQ(sent_on(), 100);
+  last_id = 0;
+  welcomed();
+  EXPECT_EQ(sent_on(), 101);
+  executor.advance(Duration::millis(200));
+  EXPECT_EQ(sent_on(), 250);
 }
 
 TEST_F(ProxyTest, ASilentMasterIsGivenUpAndClientsAreToldWhy) {
   link();
   Peer peer = client();
-  executor.advance(kLease / 2);
+  executor.advance(Duration::seconds(7));
   EXPECT_THAT(told(peer), ElementsAre(HasSubstr("lost the master")));
   executor.advance(Duration::seconds(2));
   Peer next = greeting();

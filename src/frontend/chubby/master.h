@@ -72,8 +72,10 @@ class Master {
   void on_applied(const state::Applied& applied);
   void on_tick();
 
-  // Those that no proxy keeps alive.
-  size_t direct_sessions() const { return sessions_.size() - proxies_.clients(); }
+  // The sessions whose KeepAlives go to the same process, and whose clients come back there after a fail-over.
+  size_t sessions_beside(Route route) const {
+    return route.direct() ? sessions_.size() - proxies_.clients() : proxies_.bound_to(route.proxy);
+  }
   const LockQueue& lock_queue() const { return calls_.locks().queue(); }
   MasterFigures figures() const;
 

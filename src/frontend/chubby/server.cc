@@ -300,7 +300,7 @@ void Server::open_session(Connection* connection, Asked asked) {
   if (!asked.user.empty()) {
     password = session_password_of(replica_.state().cell_secret(), session, asked.user, password);
   }
-  const Duration lease = settings_.lease_beside(connection->route().direct() ? master_->direct_sessions() : 0);
+  const Duration lease = settings_.lease_beside(master_->sessions_beside(connection->route()));
   state::Request request{
       .session = SessionId(),
       .identities = asked.who,

@@ -53,6 +53,7 @@ class Proxies {
   bool invalidate(SessionId cacher, const std::string& path);
 
   size_t connected() const;
+  size_t bound_to(uint64_t proxy) const { return proxies_.at(proxy).bound; }
   size_t clients() const { return clients_.size(); }
 
  private:

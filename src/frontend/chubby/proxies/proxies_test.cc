@@ -175,19 +175,19 @@ TEST_F(ProxiesTest, P2_LeasesAreRenewedBehindABarrierAndForConnectedClients) {
   EXPECT_THAT(via->told(), ElementsAre("renewed but [2 9]"));
 }
 
-TEST_F(ProxiesTest, CH_90_LeasesDoNotGrowWithTheSessionsOfProxies) {
+TEST_F(ProxiesTest, CH_90_LeasesGrowWithTheSessionsOfTheSameProxyAlone) {
   Settings settings;
   settings.lease_sessions = 1;
   begin(settings);
-  const auto via = proxy();
-  for (int i = 0; i < 3; ++i) client_of(*via);
-  TestClient direct = connect();
-  direct.hello();
-  EXPECT_EQ(direct.welcomed().value().lease_ms(), 12'000u);
-  client();
-  TestClient relayed = via->accept();
-  relayed.hello();
-  EXPECT_EQ(relayed.welcomed().value().lease_ms(), 12'000u);
+  const auto crowded = proxy(), empty = proxy();
+  for (int i = 0; i < 3; ++i) client_of(*crowded);
+  const auto lease_of = [](TestClient one) {
+    one.hello();
+    return one.welcomed().value().lease_ms();
+  };
+  EXPECT_EQ(lease_of(connect()), 12'000u);
+  EXPECT_EQ(lease_of(empty->accept()), 12'000u);
+  EXPECT_EQ(lease_of(crowded->accept()), 36'000u);
 }
 
 TEST_F(ProxiesTest, P1_AChangeWaitsForOneAnswerOfAProxyAlsoWhenNoSessionIsLeft) {
