@@ -30,6 +30,9 @@ from proxy_process import TRUSTED, Proxy, die_with_parent  # noqa: E402
 FILES_OF_ITS_OWN = 400  # that a server does not give to clients
 SESSIONS_OF_A_LOAD = 10_000
 
+BACK = "killed: the last client has a lease after, s"
+FAILED = "failed"
+
 Figures = dict[str, str]
 
 
@@ -41,14 +44,18 @@ class Load:
         self.process = subprocess.Popen(
             [conclave_binary().parent / "conclave_lock_sessions", servers, source, str(sessions)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
+        self.elections = 0  # that it has seen, and that no kill caused
 
     def say(self, line: str) -> None:
         print(line, file=self.process.stdin, flush=True)
 
-    def wait_for(self, word: str) -> tuple[float, int]:
+    def wait_for(self, word: str, since: float = 0) -> tuple[float, int]:
         """When it happened, by time.monotonic(), and the number behind that. A load that cannot go on ends."""
         assert self.process.stdout is not None
         words = self.process.stdout.readline().split()
+        if words[:1] == ["back"] and (word != "back" or int(words[1]) / 1e6 < since):
+            self.elections += 1
+            return self.wait_for(word, since)
         if words[:1] != [word]:
             raise EnsembleError(f"a load said '{' '.join(words)}' instead of '{word}'")
         return int(words[1]) / 1e6, int(words[2]) if words[2:] else 0
@@ -77,8 +84,8 @@ def measure_idle(master: int, proxies: list[int], seconds: float) -> Figures:
             "memory of all proxies, MiB": f"{sum(map(memory_mib, proxies)):.0f}" if proxies else ""}
 
 
-def measure_changes(master: int, writer: Load, loads: list[Load], changes: int) -> Figures:
-    written, read, cpu = [], [], cpu_s(master)
+def measure_changes(cell: Cell, writer: Load, loads: list[Load], changes: int) -> Figures:
+    written, read, before = [], [], [cpu_s(pid) for pid in cell.pids()]
     for change in range(changes):
         began = time.monotonic()
         writer.say(f"write {change}")
@@ -86,24 +93,36 @@ def measure_changes(master: int, writer: Load, loads: list[Load], changes: int) 
         for load in loads:
             load.say(f"read {change}")
         read.append(max(load.wait_for("read")[0] for load in loads) - began)
+    cpu = sum(cpu_s(pid) - was for pid, was in zip(cell.pids(), before))
     return {"change: acknowledged after, ms": f"{1000 * statistics.median(written):.0f}",
             "change: read again by all after, ms": f"{1000 * statistics.median(read):.0f}",
-            "change: CPU of the master, ms": f"{1000 * (cpu_s(master) - cpu) / changes:.0f}"}
+            "change: CPU of the replicas, ms": f"{1000 * cpu / changes:.0f}",
+            "elections until then, since the master stood still": str(writer.elections)}
 
 
-def measure_kills(cell: Cell, loads: list[Load], kills: int) -> Figures:
-    times, cpu, jeopardies = [], [], 0
+def measure_kills(cell: Cell, proxies: list[int], loads: list[Load], kills: int) -> Figures:
+    times, jeopardies = [], 0
+    cpu: dict[str, list[float]] = {"the next master": [], "all proxies": [], "all clients": []}
     for _ in range(kills):
         master = cell.wait_serving()
-        before = {number: cpu_s(replica.pid) for number, replica in cell.replicas.items()}
+        others = [replica.pid for number, replica in cell.replicas.items() if number != master]
+        clients = [load.process.pid for load in loads]
+        before = {pid: cpu_s(pid) for pid in others + proxies + clients}
         began = cell.kill(master)
-        back = [load.wait_for("back") for load in loads]
+        try:
+            back = [load.wait_for("back", began) for load in loads]
+        except EnsembleError as error:
+            print(f"FAILED: {error}", file=sys.stderr)
+            return {BACK: FAILED}
+        used = {pid: cpu_s(pid) - was for pid, was in before.items()}
         times.append(max(at for at, _ in back) - began)
         jeopardies += sum(count for _, count in back)
-        cpu.append(max(cpu_s(cell.replicas[number].pid) - was for number, was in before.items() if number != master))
+        cpu["the next master"].append(max(used[pid] for pid in others))
+        cpu["all proxies"].append(sum(used[pid] for pid in proxies))
+        cpu["all clients"].append(sum(used[pid] for pid in clients))
         cell.start(master)
-    return {"killed: the last client has a lease after, s": f"{statistics.median(times):.1f}",
-            "killed: CPU of the next master until then, s": f"{statistics.median(cpu):.1f}",
+    return {BACK: f"{statistics.median(times):.1f}",
+            **{f"killed: CPU of {whose} until then, s": f"{statistics.median(cpu[whose]):.1f}" for whose in cpu},
             "killed: sessions that were in jeopardy": f"{jeopardies / kills:,.0f}"}
 
 
@@ -134,15 +153,17 @@ def run(proxy_count: int, arguments: argparse.Namespace) -> Figures:
         opened = max(load.wait_for("opened")[0] for load in loads[1:]) - began
         figures = {"sessions": f"{relayed + direct:,}", "of them through proxies": f"{relayed:,}",
                    "all opened after, s": f"{opened:.1f}"}
-        figures |= measure_idle(master, [proxy.process.pid for proxy in proxies], arguments.idle)
-        figures |= measure_changes(master, loads[0], loads[1:], arguments.changes)
-        figures |= measure_kills(cell, loads, arguments.kills)
+        pids = [proxy.process.pid for proxy in proxies]
+        figures |= measure_idle(master, pids, arguments.idle)
+        figures |= measure_changes(cell, loads[0], loads[1:], arguments.changes)
+        figures |= measure_kills(cell, pids, loads, arguments.kills)
     return figures
 
 
 def table(columns: dict[str, Figures]) -> str:
     rows = [["", *columns], ["---"] + ["---:"] * len(columns)]
-    rows += [[name, *(column[name] for column in columns.values())] for name in next(iter(columns.values()))]
+    names = dict.fromkeys(name for column in columns.values() for name in column)
+    rows += [[name, *(column.get(name, "") for column in columns.values())] for name in names]
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)
 
 
@@ -179,7 +200,8 @@ def main() -> int:
         print(table(columns), end="")
         if arguments.markdown:
             arguments.markdown.write_text(table(columns))
-    return 0 if len(columns) == len(set(arguments.proxies)) else 1
+    whole = [column for column in columns.values() if column[BACK] != FAILED]
+    return 0 if len(whole) == len(set(arguments.proxies)) else 1
 
 
 if __name__ == "__main__":
