@@ -74,6 +74,7 @@ class Replica final : public ReplicaPort, private DriverHandler {
   }
   void sync(Completion done) override { requests_.sync(std::move(done)); }
   void touch(SessionId id) override { signs_.touch(id); }
+  bool renew(SessionId session) override { return deadlines_.touch(id(), session); }
   SessionId new_session_id() override;
   const state::Service& state() const override { return *service_; }
   void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) override {

@@ -178,6 +178,9 @@ class ReplicaPort {
   // Any sign of life of the session's client; cheap, call it for every frame (it is told to the master in batches,
   // which passes it over unless this replica owns the session).
   virtual void touch(SessionId id) = 0;
+  // At the master, before it promises a client that its session lasts: the session has its whole time-out from now.
+  // False: its end is decided, although state() may still have it, and nothing may be promised.
+  [[nodiscard]] virtual bool renew(SessionId /*id*/) { return false; }
 
   // An id never given before in this cell, for a new session made at this replica.
   virtual SessionId new_session_id() = 0;

@@ -52,6 +52,14 @@ TEST_F(DatagramTest, CH_98_ALeaseIsGranted) {
   EXPECT_THAT(replica.touched, ElementsAre(SessionId(one.session))) << "the cell counts the same lease";
 }
 
+TEST_F(DatagramTest, CH_70_NoneOnceTheEndOfTheSessionIsDecided) {
+  lead();
+  TestClient one = client();
+  replica.expiring = SessionId(one.session);
+  ask(request(one), one.password);
+  EXPECT_FALSE(answer(one.password));
+}
+
 TEST_F(DatagramTest, CH_98_NoConnectionIsNeeded) {
   lead();
   TestClient one = client();

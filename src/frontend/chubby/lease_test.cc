@@ -47,6 +47,13 @@ TEST_F(LeaseTest, CH_68_TheNextIsHeldForTwoThirdsOfALease) {
   EXPECT_LE(lease->held_us(), 8'100'000u);
 }
 
+TEST_F(LeaseTest, CH_70_NoneOnceTheEndOfTheSessionIsDecided) {
+  TestClient one = client();
+  replica.expiring = SessionId(one.session);
+  advance(Duration::millis(8'100));
+  EXPECT_FALSE(one.lease());
+}
+
 // With as many KeepAlives a second for twice the sessions; each keeps its own length, over fail-overs too.
 TEST(LeaseLength, CH_68_LongerLeasesWhenThereAreMany) {
   Settings settings;

@@ -31,9 +31,9 @@ void Deadlines::end() {
   lock_delays_.clear();
 }
 
-void Deadlines::touch(ReplicaId replica, SessionId id) {
+bool Deadlines::touch(ReplicaId replica, SessionId id) {
   const auto session = service_.session(id);
-  if (session && session->owner == replica) leases_.touch(id, clock_.now());
+  return session && session->owner == replica && leases_.touch(id, clock_.now());
 }
 
 void Deadlines::on_request(const state::Request& request) {

@@ -28,8 +28,9 @@ class Deadlines {
   void end();
   bool running() const { return running_; }
 
-  // A sign of life of the session's client, seen at `replica`. It counts if that replica owns the session.
-  void touch(ReplicaId replica, SessionId id);
+  // A sign of life of the session's client, seen at `replica`. It counts if that replica owns the session and
+  // that has not expired; the result says whether it did.
+  bool touch(ReplicaId replica, SessionId id);
   // The request is to be carried out, or held, or has been refused: what that says of its session.
   void on_request(const state::Request& request);
   // One that was evaluated to a transaction: sessions begin, end and get other time-outs.

@@ -33,10 +33,11 @@ void SessionLeases::remove(SessionId session) {
   leases_.erase(session);
 }
 
-void SessionLeases::touch(SessionId session, Instant now) {
+bool SessionLeases::touch(SessionId session, Instant now) {
   const auto lease = leases_.find(session);
-  if (lease == leases_.end()) return;
+  if (lease == leases_.end()) return false;
   lease->second.deadline = std::max(lease->second.deadline, now + lease->second.timeout);
+  return true;
 }
 
 void SessionLeases::note_request(SessionId session, Instant now) {

@@ -28,8 +28,8 @@ class SessionLeases {
   void remove(SessionId session);
   // Its client came back and got another time-out. Nothing happens if there is no such session.
   void renegotiate(SessionId session, int64_t timeout_ms, Instant now);
-  // A sign of life of the session's client. Nothing happens if there is no such session.
-  void touch(SessionId session, Instant now);
+  // A sign of life of the session's client. False: there is no such session, or expire() has given it.
+  bool touch(SessionId session, Instant now);
   // It asked for something.
   void note_request(SessionId session, Instant now);
 

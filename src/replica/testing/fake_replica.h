@@ -63,6 +63,10 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
     if (!hold_copies) executor_->post([this] { complete_copies(); });
   }
   void touch(SessionId session) override { touched.push_back(session); }
+  bool renew(SessionId session) override {
+    touch(session);
+    return session != expiring;
+  }
   SessionId new_session_id() override { return SessionId(++last_session_); }
   const state::Service& state() const override { return service_; }
   bool serving() const override { return is_serving; }
@@ -190,6 +194,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   std::string waits_for;
   std::vector<state::Request> requests;
   std::vector<SessionId> touched;
+  SessionId expiring;  // its end is decided, and not applied yet
   std::vector<uint64_t> released;
   size_t held_by_gate() const { return by_gate_.size(); }
 

@@ -26,6 +26,7 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
   ReplicaId id() const override { return replica_.id(); }
   void sync(replica::Completion done) override { replica_.sync(std::move(done)); }
   void touch(SessionId id) override { replica_.touch(id); }
+  bool renew(SessionId id) override { return replica_.renew(id); }
   SessionId new_session_id() override { return replica_.new_session_id(); }
   const state::Service& state() const override { return replica_.state(); }
   std::vector<replica::StateDigest> digests() const override { return replica_.digests(); }

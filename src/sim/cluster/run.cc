@@ -73,7 +73,7 @@ class Run {
       run_for(std::min(kStep, end - now));
       resources_.observe();
       lock_waits_.observe();
-      if (plan_.proxies > 0) cell_.lock_crowd().check_leases(cell_.log().ended_lock_sessions());
+      if (clocks_are_steady_) cell_.lock_crowd().check_leases(cell_.log().ended_lock_sessions());
     }
     return false;
   }
@@ -277,6 +277,9 @@ class Run {
   }
 
   const Plan& plan_;
+  // A master whose clock jumps tells clients that it has held their KeepAlives for longer than it has.
+  const bool clocks_are_steady_ =
+      std::ranges::find(plan_.faults, FaultKind::clock_jump, &Fault::kind) == plan_.faults.end();
   RunOptions options_;
   Findings findings_;
   FaultPoints points_;

@@ -106,6 +106,7 @@ void Leases::answer(SessionId id, Lease& lease) {
 }
 
 void Leases::grant(SessionId id, Lease& lease, Instant asked) {
+  if (!replica_.renew(id)) return;  // H4: the client hears of the end when that is applied
   const Session& session = sessions_.at(id);
   wire::ServerMessage message;
   wire::KeepAliveReply& reply = *message.mutable_keep_alive();
@@ -124,7 +125,6 @@ void Leases::grant(SessionId id, Lease& lease, Instant asked) {
   }
   lease.granted = true;
   lease.keep_alive.reset();
-  replica_.touch(id);
   session.link->send(message);
 }
 
@@ -149,9 +149,9 @@ void Leases::request(SessionId id, uint64_t number, Answer answer) {
     out.set_epoch(epoch_.value);
     out.set_number(number);
     if (found->second.notices.empty()) {
+      if (!replica_.renew(id)) return;
       out.set_held_us(static_cast<uint64_t>((asked - arrived).us));
       out.set_lease_us(static_cast<uint64_t>(sessions_.at(id).lease.us));
-      replica_.touch(id);
     } else {
       CONCLAVE_PROBE("chubby.no-lease-in-a-datagram");
     }

@@ -6,6 +6,8 @@
 //       the barrier was requested.
 //   H2  A session gets no lease while it has not acted on a notice that was sent on this connection (CH-69), and none
 //       in a datagram while it has any pending notice.
+//   H4  A session gets no lease once the master has decided its end, which takes a while to be applied: its locks are
+//       free from then on, and a client that is cut off would still rely on them.
 //   Y3  A session that comes back through a proxy, or was at one, gets a FailOver before its next lease: another proxy
 //       has answered for its cache, and numbered its notices.
 //

@@ -50,11 +50,8 @@ void Proxies::confirm(uint64_t proxy, uint64_t number, const std::vector<uint64_
   wire::FromMaster message;
   message.mutable_renewed()->set_number(number);
   for (const uint64_t client : clients) {
-    if (const auto session = clients_.find({proxy, client}); session != clients_.end()) {
-      replica_.touch(session->second);
-    } else {
-      message.mutable_renewed()->add_refused(client);
-    }
+    const auto session = clients_.find({proxy, client});
+    if (session == clients_.end() || !replica_.renew(session->second)) message.mutable_renewed()->add_refused(client);
   }
   tell_proxy(found->second.link, message);
 }
