@@ -122,7 +122,7 @@ TEST_F(CallsTest, CH_46_ACloseBehindAReadDoesNotTakeItsHandleAway) {
   const uint64_t first = one.ask(contents, /*run=*/false);
   const uint64_t second = one.ask(stat, /*run=*/false);
   const uint64_t third = one.ask(directory, /*run=*/false);
-  for (const uint64_t handle : {1, 2}) {
+  for (const uint64_t handle : {1u, 2u}) {
     wire::Call close;
     close.mutable_close()->set_handle(handle);
     one.ask(close, /*run=*/false);
