@@ -34,13 +34,17 @@ add_library(conclave::sequencer ALIAS conclave_sequencer)
 target_compile_features(conclave_sequencer INTERFACE cxx_std_17)
 target_include_directories(conclave_sequencer SYSTEM INTERFACE ${include})
 
-set(messages ${PROJECT_BINARY_DIR}/generated/wire/chubby/chubby.pb)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/generated)
-add_custom_command(
-  OUTPUT ${messages}.cc ${messages}.h
-  COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR}/src --cpp_out=${PROJECT_BINARY_DIR}/generated wire/chubby/chubby.proto
-  DEPENDS ${PROJECT_SOURCE_DIR}/src/wire/chubby/chubby.proto
-  VERBATIM)
+set(messages)
+foreach(name chubby relay)
+  set(generated ${PROJECT_BINARY_DIR}/generated/wire/chubby/${name}.pb)
+  add_custom_command(
+    OUTPUT ${generated}.cc ${generated}.h
+    COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR}/src --cpp_out=${PROJECT_BINARY_DIR}/generated wire/chubby/${name}.proto
+    DEPENDS ${PROJECT_SOURCE_DIR}/src/wire/chubby/${name}.proto
+    VERBATIM)
+  list(APPEND messages ${generated}.cc ${generated}.h)
+endforeach()
 
 # conclave_part(NAME MODULES <modules> [SOURCES <others>]): the library conclave::NAME.
 function(conclave_part part)
@@ -64,7 +68,7 @@ function(conclave_part part)
 endfunction()
 
 conclave_part(client
-  MODULES base env os wire/chubby commit client/chubby client/recipes client/blocking SOURCES ${messages}.cc ${messages}.h)
+  MODULES base env os wire/chubby commit client/chubby client/recipes client/blocking SOURCES ${messages})
 target_link_libraries(conclave_client
   PUBLIC fmt::fmt Threads::Threads
   PRIVATE protobuf::libprotobuf conclave::xxhash conclave::uring)
