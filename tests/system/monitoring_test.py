@@ -138,9 +138,10 @@ def figures_are_those_of_mntr() -> None:
                 expect(seen[key] == float(word[f"zk_{key}"]), f"{key} of {number}: {seen[key]}, {word[f'zk_{key}']}")
             readers.zabbix(get(port, "/commands/monitor")[1], get(port, "/commands/connections")[1])
         port = http_port(cell.replicas[master])
+        wait_for(lambda: metrics(port)["diff_count"] >= 2, 10, "both are brought into step by the log")
         before = metrics(port)
         expect(before["synced_followers"] == 2, "both follow")
-        expect(before["diff_count"] >= 2 and before["snap_count"] == 0, f"by the log: {before['diff_count']}")
+        expect(before["snap_count"] == 0, f"by a snapshot: {before['snap_count']}")
         with client_of(cell.replicas[master]) as client:
             for n in range(10):
                 client.create(f"/{n}")
