@@ -107,15 +107,14 @@ def sites(*all_servers: Ensemble) -> Iterator[list[Site]]:
 def mirror(source: Site, target: Site, *more: str) -> Iterator["subprocess.Popen[bytes]"]:
     """Runs meanwhile, and ends by SIGTERM with 0 unless the case has ended it."""
     command = [str(conclave_binary()), "mirror", "--from", source.hosts, "--path", "/global", "--servers", target.hosts]
-    with tempfile.TemporaryFile() as log, subprocess.Popen([*command, *more], stderr=log) as process:
+    with tempfile.NamedTemporaryFile() as log, subprocess.Popen([*command, *more], stderr=log) as process:
         try:
             yield process
             if process.returncode is None:
                 process.terminate()
                 expect(process.wait(DEADLINE_S) == 0, f"the mirror ends with {process.returncode}")
         except Exception:
-            log.seek(0)
-            print(f"--- mirror {process.pid}\n{log.read().decode()}")
+            print(f"--- mirror {process.pid}\n{pathlib.Path(log.name).read_text(errors='replace')}")
             raise
         finally:
             process.kill()

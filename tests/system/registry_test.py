@@ -50,14 +50,14 @@ class Agent:
                    "--http", f"{HOST}:{self.http_port}", *map(str, arguments)]
         if join:
             command += ["--join", f"{HOST}:{join.port}"]
-        self.log = tempfile.TemporaryFile("w+")
+        self.log = tempfile.NamedTemporaryFile()
         self.process = subprocess.Popen(command, stderr=self.log)
         wait_for(lambda: self.process.poll() is not None or "gossips" in self.said(), DEADLINE_S, f"{name} begins")
         expect(self.process.poll() is None, f"{name} has ended: {self.said()}")
 
     def said(self) -> str:
-        self.log.seek(0)
-        return self.log.read()
+        """By its name: the agent shares the offset of `log`, and would write where a reader has moved it."""
+        return pathlib.Path(self.log.name).read_text(errors="replace")
 
     def get(self, path: str, method: str = "GET") -> dict[str, object]:
         request = urllib.request.Request(f"http://{HOST}:{self.http_port}/v1/{path}", method=method)
