@@ -11,6 +11,7 @@ Prints the cases and `N passed, M failed`.
 import contextlib
 import json
 import os
+import pathlib
 import re
 import signal
 import subprocess
