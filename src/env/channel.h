@@ -21,8 +21,9 @@ enum class Channel : uint8_t {
   requests,   // of clients, to the master and back
   signs,      // of life, of the sessions
   figures,    // what a page shows of each replica
+  digests,    // of the state, to compare
 };
-constexpr size_t kChannels = 6;
+constexpr size_t kChannels = 7;
 
 constexpr std::optional<Channel> channel_of(uint8_t type) {
   constexpr std::array kFirstTypes{Channel::engine,    Channel::requests,  Channel::requests,

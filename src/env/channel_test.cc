@@ -23,7 +23,8 @@ TEST(ChannelOf, EachHasSixteenMore) {
   EXPECT_EQ(channel_of(32), Channel::engine);
   EXPECT_EQ(channel_of(95), Channel::signs);
   EXPECT_EQ(channel_of(111), Channel::figures);
-  EXPECT_EQ(channel_of(112), std::nullopt);
+  EXPECT_EQ(channel_of(112), Channel::digests);
+  EXPECT_EQ(channel_of(128), std::nullopt);
   EXPECT_EQ(channel_of(255), std::nullopt);
 }
 

@@ -27,7 +27,10 @@ enum PeerFeature : uint64_t {
   kMembersByZxid = 4,          // takes zxids for the versions of the members that clients see
   kKeepsPromises = 8,          // as the master it lets nobody change what promised changes need
   kKnowsFrontEnds = 16,        // takes an introduction with other front ends than the lock service
-  kTellsFigures = 32,          // answers on the channel `figures`. 64 is wire::peer::Rank::kFeature
+  kTellsFigures = 32,          // answers on the channel `figures`
+  kHearsRanks = 64,            // as the master it takes the ranks of its followers
+  kComparesDigests = 128,      // listens on the channel `digests`
+  kKnowsWitnesses = 256,       // takes members that vote and have no tree
 };
 
 // The listener on a channel.

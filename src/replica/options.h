@@ -17,6 +17,20 @@
 
 namespace conclave::replica {
 
+// How a replica checks its state (digests/).
+struct DigestOptions {
+  bool compare = true;                       // off: no digests are sent or compared, and the state is not scrubbed
+  bool heal = true;                          // off: a state that differs is reported, and served all the same
+  Duration interval = Duration::seconds(1);  // between two reports to the other replicas
+  // A scrub reads the whole state in this time, or in more if that would exceed the rate.
+  Duration scrub_period = Duration::seconds(10);
+  uint64_t scrub_bytes_per_second = 8 << 20;
+  // A replica with damaged memory that gets no state from another one for this long stops.
+  Duration patience = Duration::seconds(60);
+  size_t heals_max = 3;  // within `heals_window`; a further one waits
+  Duration heals_window = Duration::seconds(3600);
+};
+
 struct Options {
   CellId cell;
   consensus::EngineKind engine = consensus::EngineKind::paxos;
@@ -62,6 +76,7 @@ struct Options {
   // A master hands over to a voter of a higher rank that has been in step for this long (ranks.h).
   size_t rank = 0;
   Duration rank_wait = Duration::seconds(5);
+  DigestOptions digests;
 
   EngineObserver* engine_observer = nullptr;  // null: nobody looks; outlives the replica
 };

@@ -126,7 +126,7 @@ TEST(RankedCell, AMasterThatStopsHandsOverToTheNextRankAndDoesNotGetItBack) {
 TEST(RankedCell, AReplicaOfAnEarlierReleaseIsNotSentARank) {
   TestCell cell = ranked_cell(9);
   for (const ReplicaId id : cell.ids) {
-    dynamic_cast<sim::Peers&>(cell.process(id).world.peers).set_features(~wire::peer::Rank::kFeature);
+    dynamic_cast<sim::Peers&>(cell.process(id).world.peers).set_features(~uint64_t{env::kHearsRanks});
   }
   size_t ranks = 0;
   cell.world.listen_to_peers([&ranks](auto /*from*/, auto /*to*/, BytesView frame) {

@@ -181,7 +181,7 @@ void Replica::mind_ranks() {
   }
   if (options_.rank == 0 || role_.role != consensus::Role::follower || role_.master == ReplicaId()) return;
   const bool fit = serving_.serves() && !transfer_.receiving() && driver_.status().damaged == 0;
-  if (fit && (world_.peers.features(role_.master) & wire::peer::Rank::kFeature) != 0) {
+  if (fit && (world_.peers.features(role_.master) & env::kHearsRanks) != 0) {
     world_.peers.send(role_.master, encode(wire::peer::Rank{static_cast<uint32_t>(options_.rank)}));
   }
 }

@@ -56,6 +56,26 @@ struct PeerStatus {
   bool synced = false;       // master only: it follows, and has answered of late
 };
 
+// What is known about the state of this replica, from comparing digests and from scrubbing.
+struct DigestStatus {
+  enum class Verdict : uint8_t {
+    unchecked,  // checks are off
+    sound,      // no difference is known
+    disputed,   // it differs from another replica, and no majority says which is right
+    differs,    // it is wrong, and served all the same: healing is off
+    healing,    // it is wrong, and not served until it is replaced
+  };
+  Verdict verdict = Verdict::unchecked;
+  std::string why;           // for people: the last difference, also after it was healed; empty: there was none
+  std::string waits_for;     // for people: what the healing is at
+  std::string kept;          // the file with the last state that was replaced, below the data directory
+  Index confirmed;           // the last at which a majority of the voters had the digest of this replica
+  uint64_t comparisons = 0;  // with one other replica each, since the start
+  uint64_t differences = 0;  // times that this replica was found wrong
+  uint64_t heals = 0;
+  uint64_t scrubs = 0;  // complete ones
+};
+
 struct Status {
   ReplicaId self;
   Standing standing = Standing::seeking;
@@ -83,6 +103,7 @@ struct Status {
   std::string waits_for;          // for people: why this replica is no member of a cell; empty: it is one
   bool outside = false;           // it is none: it knows no cell, or one that does without it
   std::vector<PeerStatus> peers;  // self included, sorted by id; as configured while it knows no cell
+  DigestStatus digests;
 };
 
 // The digest of the state after this transaction, to compare servers.
@@ -193,6 +214,8 @@ class ReplicaPort {
   // many are being read; those of the disk.
   virtual void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) = 0;
   virtual bool serving() const = 0;
+  // The state is known to be wrong, and is being replaced: not even a client that accepts stale data may read it.
+  virtual bool healing() const { return false; }
   // This replica is the only member of its cell: nobody else keeps what it forgets.
   virtual bool alone() const = 0;
   virtual Status status() const = 0;

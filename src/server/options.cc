@@ -12,7 +12,6 @@
 #include "server/process/process_figures.h"
 #include "state/txn/member_number.h"
 #include "wire/peer/frame.h"
-#include "wire/peer/introduction.h"
 #include "wire/zookeeper/server_line.h"
 
 namespace conclave::server {
@@ -76,7 +75,6 @@ os::WorldOptions world_options(const Configuration& configuration) {
   peers.cell = configuration.cell.id();
   peers.engine = consensus::number_of(configuration.replica.options.engine);
   peers.engine_title = consensus::title_of;
-  peers.features |= wire::peer::Rank::kFeature;
   peers.listen = self.peer_addresses.front();
   if (configuration.replica.listen_on_all_addresses) peers.listen.host.clear();
   options.peers = std::move(peers);

@@ -4,6 +4,7 @@
 #include "consensus/paxos/parts/messages.h"
 #include "env/channel.h"
 #include "input.h"
+#include "wire/peer/digest_messages.h"
 #include "wire/peer/engine_message.h"
 #include "wire/peer/figure_messages.h"
 #include "wire/peer/introduction.h"
@@ -34,7 +35,7 @@ std::vector<consensus::Entry> entries(Input& in) {
 
 // A message of any kind, as a frame.
 Bytes frame(Input& in) {
-  switch (in.below(9)) {
+  switch (in.below(11)) {
     case 0:
       return encode_engine_message({.type = in.byte(), .header = Bytes(in.bytes()), .entries = entries(in)});
     case 1: {
@@ -85,6 +86,17 @@ Bytes frame(Input& in) {
       }
       return encode(out);
     }
+    case 9: {
+      DigestReport out;
+      Index index(in.number() / 2);
+      for (size_t n = in.below(6); n > 0; --n) {
+        index = index + (1 + uint64_t{in.byte()});
+        out.marks.push_back({.index = index, .digest = in.number()});
+      }
+      return encode(out);
+    }
+    case 10:
+      return encode(StateWanted{.at_least = Index(in.number())});
     default:
       return encode(SnapshotChunk{.index = Index(in.number()), .offset = in.number(), .bytes = Bytes(in.bytes())});
   }
@@ -140,6 +152,8 @@ Result<Bytes> reread(BytesView frame) {
       return reread(decode_sign_message, frame);
     case env::Channel::figures:
       return reread(decode_figure_message, frame);
+    case env::Channel::digests:
+      return reread(decode_digest_message, frame);
     case env::Channel::engine: {
       const auto decoded = decode_engine_message(frame);
       if (!decoded) return std::unexpected(decoded.error());

@@ -176,7 +176,9 @@ class Service {
 
  private:
   friend class Evaluator;
+  friend class Scrub;
   friend class SnapshotCursor;
+  friend class Tampering;
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };
@@ -190,6 +192,8 @@ class SnapshotCursor {
   virtual SnapshotPart part() const = 0;
   virtual uint64_t nodes_total() const = 0;
   virtual uint64_t nodes_emitted() const = 0;
+  // After the last next(): what was emitted matches the digest. False: memory is damaged, and so is the snapshot.
+  virtual bool intact() const { return true; }
 };
 
 class Service::Loader {

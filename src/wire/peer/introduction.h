@@ -28,10 +28,9 @@ struct Introduction {
   FrontEnds front_ends;
 };
 
-// The sender is fit to lead, and has this rank. Repeated as long as that holds, to a master with kFeature.
+// The sender is fit to lead, and has this rank. Repeated as long as that holds, to a master with env::kHearsRanks.
 struct Rank {
   static constexpr uint8_t kType = 16;
-  static constexpr uint64_t kFeature = 64;  // an env::PeerFeature
   uint32_t rank = 0;
 };
 

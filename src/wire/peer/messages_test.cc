@@ -8,6 +8,7 @@
 
 #include "base/random.h"
 #include "env/channel.h"
+#include "wire/peer/digest_messages.h"
 #include "wire/peer/engine_message.h"
 #include "wire/peer/figure_messages.h"
 #include "wire/peer/introduction.h"
@@ -42,7 +43,7 @@ Result<Bytes> reread_engine(BytesView frame) {
 
 const Reread kRequests = by(decode_request_message), kSigns = by(decode_sign_message),
              kSnapshots = by(decode_snapshot_message), kMembers = by(decode_member_message),
-             kFigures = by(decode_figure_message);
+             kFigures = by(decode_figure_message), kDigests = by(decode_digest_message);
 
 struct Sample {
   Reread reread;
@@ -82,6 +83,8 @@ std::vector<Sample> samples() {
       {kMembers, encode(Rank{3}), "021003000000"},
       {kFigures, encode(FiguresAsked{7, "cell"}), "016007000000000000000463656c6c"},
       {kFigures, encode(FiguresTold{7, "{}"}), "01610700000000000000027b7d"},
+      {kDigests, encode(DigestReport{{{Index(8), 1}, {Index(9), 2}}}), "017002080100000000000000090200000000000000"},
+      {kDigests, encode(StateWanted{Index(300)}), "0171ac02"},
   };
 }
 
@@ -114,6 +117,15 @@ TEST(PeerMessages, AnIntroductionHasFrontEndsThatThisBuildDoesNotKnow) {
   ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(std::get<Introduction>(*again).front_ends, introduction.front_ends);
   EXPECT_FALSE(decode_member_message(encode(plain) + '\0')) << "none are left out";
+}
+
+TEST(PeerMessages, TheMarksOfAReportAreFewAndInOrder) {
+  EXPECT_FALSE(decode_digest_message(encode(DigestReport{{{Index(9), 1}, {Index(9), 2}}})));
+  DigestReport report;
+  while (report.marks.size() < DigestReport::kMarksMax) report.marks.push_back({Index(report.marks.size()), 1});
+  EXPECT_TRUE(decode_digest_message(encode(report)));
+  report.marks.push_back({Index(1000), 1});
+  EXPECT_FALSE(decode_digest_message(encode(report)));
 }
 
 TEST(PeerMessages, SurviveTheWire) {
