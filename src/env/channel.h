@@ -22,8 +22,9 @@ enum class Channel : uint8_t {
   signs,      // of life, of the sessions
   figures,    // what a page shows of each replica
   digests,    // of the state, to compare
+  witnesses,  // what a witness may forget, and where its log goes on
 };
-constexpr size_t kChannels = 7;
+constexpr size_t kChannels = 8;
 
 constexpr std::optional<Channel> channel_of(uint8_t type) {
   constexpr std::array kFirstTypes{Channel::engine,    Channel::requests,  Channel::requests,

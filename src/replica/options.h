@@ -58,6 +58,7 @@ struct Options {
   uint64_t entries_kept_in_memory = 10'000;  // behind a snapshot, for peers that lag a little
   uint64_t log_bytes_in_memory = 32 << 20;   // of applied entries at most, covered by a snapshot or not
   uint64_t journal_segment_bytes = 64 << 20;
+  uint64_t witness_log_bytes = 4 << 20;  // of committed entries that a witness keeps, in memory and on its disk
   // Committed positions that are on the disk neither in a snapshot nor in the journal: up to so many are repaired from
   // the other replicas; more mean that files were taken away, and the replica refuses to start.
   size_t missing_positions_max = 10'000;

@@ -54,6 +54,7 @@ struct PeerStatus {
   Index match;               // master only: known durable there
   Duration since_heard{-1};  // negative: never
   bool synced = false;       // master only: it follows, and has answered of late
+  bool witness = false;
 };
 
 // What is known about the state of this replica, from comparing digests and from scrubbing.
@@ -103,6 +104,9 @@ struct Status {
   std::string waits_for;          // for people: why this replica is no member of a cell; empty: it is one
   bool outside = false;           // it is none: it knows no cell, or one that does without it
   std::vector<PeerStatus> peers;  // self included, sorted by id; as configured while it knows no cell
+  // This replica is a witness: it votes, has no tree and serves no clients. Its log begins behind `snapshot`.
+  bool witness = false;
+  uint64_t witness_log_bytes = 0;  // of the committed entries in that log
   DigestStatus digests;
 };
 

@@ -20,6 +20,7 @@ struct MemberSetting {
   std::optional<env::Address> chubby_address;  // where clients of the lock service reach it
   SourceLine where;
   SourceLine chubby_where;  // of chubby_address; no file: it was derived
+  bool witness = false;     // a voter without a tree
 };
 
 }  // namespace conclave::settings

@@ -16,6 +16,7 @@ namespace {
 
 constexpr BytesView kMagic = "CNCLIDNT";
 constexpr uint32_t kVersion = 2;
+constexpr uint32_t kVersionWithWitnesses = 3;  // only of a witness, or if one is among the founders
 constexpr size_t kCopyBytes = 4096;  // a copy each in a sector of its own, so that one damage leaves the other
 constexpr size_t kHeaderBytes = 8 + 4 + 4 + 8;
 constexpr const char* kName = "identity";
@@ -29,8 +30,9 @@ Result<std::optional<Identity>> decode_copy(BytesView copy) {
   const auto checksum = header.fixed<uint64_t>();
   const BytesView body = header.raw(length);
   if (!header.ok() || xxh3_64(body, version) != checksum) return std::nullopt;
-  if (version != kVersion) {
-    return fail(ErrorKind::unsupported, fmt::format("format version {}, this build knows {}", version, kVersion));
+  if (version != kVersion && version != kVersionWithWitnesses) {
+    return fail(ErrorKind::unsupported,
+                fmt::format("format version {}, this build knows {} and {}", version, kVersion, kVersionWithWitnesses));
   }
   Decoder in(body);
   Identity identity;
@@ -39,6 +41,7 @@ Result<std::optional<Identity>> decode_copy(BytesView copy) {
   identity.disk = consensus::DiskId(in.fixed<uint64_t>());
   const BytesView founders = in.bytes();
   identity.listed = in.boolean();
+  identity.witness = version == kVersionWithWitnesses && in.boolean();
   if (!in.done() || identity.disk == consensus::DiskId()) return std::nullopt;
   if (!founders.empty()) {
     auto membership = consensus::decode_membership(founders);
@@ -66,11 +69,14 @@ Bytes encode_identity(const Identity& identity) {
                 ? Bytes()
                 : consensus::encode_membership({.version = 1, .members = identity.founders, .outgoing = {}}));
   out.boolean(identity.listed);
+  const bool witnesses = identity.witness || std::ranges::any_of(identity.founders, &consensus::Member::witness);
+  if (witnesses) out.boolean(identity.witness);
+  const uint32_t version = witnesses ? kVersionWithWitnesses : kVersion;
   Bytes copy(kMagic);
   Encoder header(&copy);
-  header.fixed(kVersion);
+  header.fixed(version);
   header.fixed(static_cast<uint32_t>(body.size()));
-  header.fixed(xxh3_64(body, kVersion));
+  header.fixed(xxh3_64(body, version));
   copy += body;
   copy.resize(kCopyBytes);
   return copy + copy;
@@ -86,7 +92,7 @@ Result<Identity> decode_identity(BytesView bytes) {
 }
 
 Result<Identity> open_identity(env::Files& files, const std::string& directory, CellId cell, ReplicaId replica,
-                               env::Entropy& entropy) {
+                               env::Entropy& entropy, bool witness) {
   if (auto ok = files.make_directory(directory); !ok) return std::unexpected(ok.error());
   if (auto ok = files.sync_directory(""); !ok) return std::unexpected(ok.error());
   const std::string path = directory + "/" + kName;
@@ -97,8 +103,11 @@ Result<Identity> open_identity(env::Files& files, const std::string& directory, 
   if (!*there) {
     if (*segments && !CONCLAVE_PLANT(lost_identity_replaced))
       return fail(ErrorKind::corrupt, path + ": missing, though the journal beside it is there: put it back");
-    const Identity fresh{
-        .cell = cell, .replica = replica, .disk = consensus::DiskId(entropy.u64() | 1), .founders = {}};
+    const Identity fresh{.cell = cell,
+                         .replica = replica,
+                         .disk = consensus::DiskId(entropy.u64() | 1),
+                         .founders = {},
+                         .witness = witness};
     if (auto ok = save_identity(files, directory, fresh); !ok) return std::unexpected(ok.error());
     return fresh;
   }
@@ -112,6 +121,13 @@ Result<Identity> open_identity(env::Files& files, const std::string& directory, 
     return fail(ErrorKind::invalid_argument,
                 fmt::format("{}: belongs to replica {} of cell {:016x}, not to replica {} of cell {:016x}", path,
                             number_of(identity->replica), identity->cell.value, number_of(replica), cell.value));
+  }
+  if (identity->witness != witness) {
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("{}: this is the data of {}, but the configuration lists replica {} as {}. Correct the "
+                            "configuration; to change the role, replace the member by one with an empty data directory",
+                            path, witness ? "a full replica" : "a witness, without a tree", number_of(replica),
+                            witness ? "a witness" : "a full replica"));
   }
   if ((identity->listed || !identity->founders.empty()) && !*segments) {
     return fail(ErrorKind::corrupt, path +

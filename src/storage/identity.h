@@ -21,6 +21,7 @@ struct Identity {
   consensus::DiskId disk;                   // never 0
   std::vector<consensus::Member> founders;  // the membership as of index 0; empty: it is not known that it founded any
   bool listed = false;                      // some membership has named this disk
+  bool witness = false;                     // the disk of a witness, for good
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 
@@ -31,9 +32,9 @@ Result<Identity> decode_identity(BytesView bytes);
 
 // Reads the file in `directory`, or draws a name and makes it if there is neither file nor journal. Makes the
 // directory. Blocking. Errors, each naming the file: corrupt (damaged, or one of identity and segments is missing),
-// invalid_argument (of another cell or replica), io.
+// invalid_argument (of another cell or replica; of a witness unless `witness`, and the reverse), io.
 Result<Identity> open_identity(env::Files& files, const std::string& directory, CellId cell, ReplicaId replica,
-                               env::Entropy& entropy);
+                               env::Entropy& entropy, bool witness = false);
 // Replaces the file; durable on return. Blocking.
 Result<> save_identity(env::Files& files, const std::string& directory, const Identity& identity);
 

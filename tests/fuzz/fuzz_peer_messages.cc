@@ -11,6 +11,7 @@
 #include "wire/peer/request_messages.h"
 #include "wire/peer/sign_messages.h"
 #include "wire/peer/snapshot_messages.h"
+#include "wire/peer/witness_messages.h"
 
 namespace conclave::fuzz {
 namespace {
@@ -154,6 +155,8 @@ Result<Bytes> reread(BytesView frame) {
       return reread(decode_figure_message, frame);
     case env::Channel::digests:
       return reread(decode_digest_message, frame);
+    case env::Channel::witnesses:
+      return reread(decode_witness_message, frame);
     case env::Channel::engine: {
       const auto decoded = decode_engine_message(frame);
       if (!decoded) return std::unexpected(decoded.error());

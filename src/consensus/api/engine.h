@@ -39,6 +39,8 @@ struct Config {
   bool disk_was_listed = false;  // by some membership of the cell, as far as that is remembered apart from the log
   std::vector<Member> members;   // who founded the cell, sorted by id: the membership as of index 0, if it is known
   uint64_t seed = 0;             // of the engine's random numbers
+  // This replica has no state, so it cannot send a snapshot and is never the master (Member::witness).
+  bool witness = false;
 
   Duration tick = Duration::millis(10);
   Duration heartbeat = Duration::millis(30);
@@ -105,6 +107,7 @@ struct EngineStatus {
   std::vector<Peer> peers;          // filled by a master only
   uint64_t membership_version = 0;  // of the membership in force
   bool membership_firm = false;     // a master: it is not joint, and the cell can do without those that left
+  Index committed_on_disk;          // as far as a restart would know
 };
 
 class Engine {

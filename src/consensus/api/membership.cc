@@ -10,9 +10,32 @@ namespace conclave::consensus {
 namespace {
 
 constexpr uint8_t kFormat = 1;
+constexpr uint8_t kFormatWithWitnesses = 2;  // only if there are any
 
 bool increasing(const auto& range, auto id_of) {
   return std::ranges::adjacent_find(range, std::ranges::greater_equal(), id_of) == std::ranges::end(range);
+}
+
+std::vector<ReplicaId> leaving_witnesses(const Membership& now, const Membership& next) {
+  std::vector<ReplicaId> out;
+  for (const ReplicaId id : next.outgoing) {
+    if (now.is_witness(id) && !next.find(id)) out.push_back(id);
+  }
+  return out;
+}
+
+// False: they are out of order, or one is not concerned.
+bool mark_witnesses(const std::vector<ReplicaId>& witnesses, Membership* membership) {
+  for (const ReplicaId id : witnesses) {
+    if (!membership->concerns(id)) return false;
+    const auto member = std::ranges::find(membership->members, id, &Member::id);
+    if (member == membership->members.end()) {
+      membership->leaving_witnesses.push_back(id);
+    } else {
+      member->witness = true;
+    }
+  }
+  return increasing(witnesses, std::identity());
 }
 
 }  // namespace
@@ -25,11 +48,26 @@ std::vector<ReplicaId> Membership::voters() const {
   return out;
 }
 
+std::vector<ReplicaId> Membership::witnesses() const {
+  std::vector<ReplicaId> out = leaving_witnesses;
+  for (const Member& member : members) {
+    if (member.witness) out.push_back(member.id);
+  }
+  std::ranges::sort(out);
+  return out;
+}
+
+bool witnesses_decide_alone(const std::vector<Member>& members) {
+  const auto witnesses = std::ranges::count_if(members, [](const Member& m) { return m.voter && m.witness; });
+  return witnesses > std::ranges::count_if(members, &Member::voter) / 2;
+}
+
 Membership changed(const Membership& now, std::vector<Member> members) {
   CONCLAVE_ASSERT(!now.joint());
   Membership next{.version = now.version + 1, .members = std::move(members), .outgoing = {}};
   std::vector<ReplicaId> before = now.voters();
   if (next.voters() != before) next.outgoing = std::move(before);
+  next.leaving_witnesses = leaving_witnesses(now, next);
   return next;
 }
 
@@ -48,10 +86,15 @@ std::string_view why_not(const Membership& now, const Membership& next) {
   if (now.joint()) return next == settled(now) ? "" : "a change of voters is under way";
   if (next.outgoing != (before == after ? std::vector<ReplicaId>() : before))
     return "it does not leave the voters that are";
+  if (next.leaving_witnesses != leaving_witnesses(now, next)) return "it does not name the witnesses that leave";
+  if (witnesses_decide_alone(next.members)) return "witnesses alone would be a majority";
   for (const Member& member : next.members) {
     const Member* known = now.find(member.id);
     if (!known && member.voter) return "a voter to be must be an observer first";
     if (known && known->disk != DiskId() && known->disk != member.disk) return "the disk of a member does not change";
+    if (known && known->disk != DiskId() && known->witness != member.witness) {
+      return "a witness does not become a full replica, nor the reverse";
+    }
   }
   return "";
 }
@@ -59,7 +102,8 @@ std::string_view why_not(const Membership& now, const Membership& next) {
 Bytes encode_membership(const Membership& membership, BytesView extra) {
   Bytes body;
   Encoder out(&body);
-  out.u8(kFormat);
+  const std::vector<ReplicaId> witnesses = membership.witnesses();
+  out.u8(witnesses.empty() ? kFormat : kFormatWithWitnesses);
   out.varint(membership.version);
   out.varint(membership.members.size());
   for (const Member& member : membership.members) {
@@ -69,6 +113,8 @@ Bytes encode_membership(const Membership& membership, BytesView extra) {
   }
   out.varint(membership.outgoing.size());
   for (const ReplicaId id : membership.outgoing) out.u8(id.value);
+  if (!witnesses.empty()) out.varint(witnesses.size());
+  for (const ReplicaId id : witnesses) out.u8(id.value);
   Bytes payload;
   Encoder(&payload).bytes(body);
   payload.append(extra);
@@ -79,7 +125,9 @@ Result<MembershipPayload> decode_membership(BytesView payload) {
   Decoder whole(payload);
   Decoder in(whole.bytes());
   MembershipPayload out;
-  if (in.u8() != kFormat) return fail(ErrorKind::corrupt, "membership: unknown format");
+  const uint8_t format = in.u8();
+  if (format != kFormat && format != kFormatWithWitnesses)
+    return fail(ErrorKind::corrupt, "membership: unknown format");
   Membership& membership = out.membership;
   membership.version = in.varint();
   constexpr size_t kMemberBytes = 10;
@@ -88,11 +136,16 @@ Result<MembershipPayload> decode_membership(BytesView payload) {
     membership.members.push_back(member);
   }
   for (size_t n = in.count(); n > 0; --n) membership.outgoing.emplace_back(in.u8());
+  std::vector<ReplicaId> witnesses;
+  for (size_t n = format == kFormat ? 0 : in.count(); n > 0; --n) witnesses.emplace_back(in.u8());
   if (!in.done() || !whole.ok()) return fail(ErrorKind::corrupt, "membership: of the wrong length");
   const bool sorted = increasing(membership.members, &Member::id) && increasing(membership.outgoing, std::identity());
   const bool numbered = (membership.members.empty() || membership.members.front().id != ReplicaId()) &&
                         (membership.outgoing.empty() || membership.outgoing.front() != ReplicaId());
   if (!sorted || !numbered) return fail(ErrorKind::corrupt, "membership: members out of order");
+  if (witnesses.empty() != (format == kFormat) || !mark_witnesses(witnesses, &membership)) {
+    return fail(ErrorKind::corrupt, "membership: malformed list of witnesses");
+  }
   const size_t voters = membership.voters().size();
   if (membership.version == 0 || voters == 0 || voters + membership.outgoing.size() > Membership::kVotersMax) {
     return fail(ErrorKind::corrupt, "membership: cannot exist");
@@ -102,12 +155,14 @@ Result<MembershipPayload> decode_membership(BytesView payload) {
 }
 
 std::string to_string(const Membership& membership) {
-  std::string voters, observers, outgoing;
+  std::string voters, observers, outgoing, witnesses;
+  for (const ReplicaId id : membership.witnesses()) witnesses += " " + name_of(id);
   for (const Member& member : membership.members) (member.voter ? voters : observers) += " " + name_of(member.id);
   for (const ReplicaId id : membership.outgoing) outgoing += " " + name_of(id);
   std::string out = "version " + std::to_string(membership.version) + ":" + voters;
   if (!observers.empty()) out += ", observers" + observers;
   if (!outgoing.empty()) out += ", leaving" + outgoing;
+  if (!witnesses.empty()) out += ", of these witnesses" + witnesses;
   return out;
 }
 

@@ -27,6 +27,8 @@ struct Member {
   ReplicaId id;
   bool voter = true;  // false: observer (learner)
   DiskId disk;        // 0: any
+  // It keeps the end of the log and no state, and is never the master. An observer only until it may vote.
+  bool witness = false;
   friend bool operator==(const Member&, const Member&) = default;
 };
 
@@ -36,6 +38,8 @@ struct Membership {
   uint64_t version = 0;             // 1: the founding one; 0: nothing is known
   std::vector<Member> members;      // sorted by id
   std::vector<ReplicaId> outgoing;  // sorted: the voters of the configuration that is being left. Empty: not joint
+  // Sorted: the witnesses among `outgoing` that are not among `members`.
+  std::vector<ReplicaId> leaving_witnesses;
   friend bool operator==(const Membership&, const Membership&) = default;
 
   bool joint() const { return !outgoing.empty(); }
@@ -53,7 +57,17 @@ struct Membership {
   }
   // Listed, or a voter that is leaving.
   bool concerns(ReplicaId id) const { return find(id) || std::ranges::binary_search(outgoing, id); }
+  // Listed as one, or leaving as one.
+  bool is_witness(ReplicaId id) const {
+    const Member* member = find(id);
+    return member ? member->witness : std::ranges::binary_search(leaving_witnesses, id);
+  }
+  // Listed or leaving, sorted.
+  std::vector<ReplicaId> witnesses() const;
 };
+
+// Could witnesses alone be a majority of the voters? Then an entry could be committed that no state ever holds.
+bool witnesses_decide_alone(const std::vector<Member>& members);
 
 // What a change to `members` from `now` begins with: joint if the voters change. REQUIRES: members sorted,
 // !now.joint().

@@ -188,6 +188,7 @@ EngineStatus EngineBase::status(Instant now) const {
   out.ballot = role.ballot;
   out.master = role.master;
   out.committed = engine_->committed();
+  out.committed_on_disk = engine_->outbox.noted();
   out.distance = engine_->patience.added_to(engine_->distance.get());
   out.membership_version = engine_->memberships.current().version;
   const Lead* held = lead();

@@ -153,6 +153,7 @@ struct ReconfigRequest {
     ReplicaId id;
     bool voter = true;
     MemberAddress address;
+    bool witness = false;
     friend bool operator==(const Joining&, const Joining&) = default;
   };
   bool whole = false;              // `joining` are all the members to be; nobody else stays

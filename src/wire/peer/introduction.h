@@ -26,6 +26,7 @@ struct Introduction {
   std::vector<consensus::Member> founders;
   // Of the sender. Others than the lock service's are for replicas with env::kKnowsFrontEnds alone.
   FrontEnds front_ends;
+  bool witness = false;  // the sender is one
 };
 
 // The sender is fit to lead, and has this rank. Repeated as long as that holds, to a master with env::kHearsRanks.

@@ -30,6 +30,7 @@ struct ServerLine {
   uint16_t election_port = 0;      // 0: that of the first peer address
   bool observer = false;           // false: a participant, which votes
   std::optional<HostPort> client;  // where its clients reach it; an empty host means every interface
+  bool witness = false;            // a voter without a tree, which ZooKeeper does not have
   friend bool operator==(const ServerLine&, const ServerLine&) = default;
 };
 

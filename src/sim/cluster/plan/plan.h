@@ -24,7 +24,10 @@ struct Plan {
   int64_t seed = 1;  // of every random number of the run but those that made the plan
 
   // The cell.
-  int64_t replicas = 3;  // voters, numbered from 1
+  int64_t replicas = 3;         // voters, numbered from 1
+  int64_t witnesses = 0;        // the last ones of these voters
+  int64_t spare_witnesses = 0;  // the last ones of the spares
+  int64_t witness_log_bytes = 4 << 20;
   int64_t observers = 0;
   int64_t spares = 0;   // replicas that run and are no members at first
   bool founded = true;  // off: the replicas have to meet first, and found their cell (ADR 16)
