@@ -185,9 +185,7 @@ std::string member_lines(const replica::CellMembers& members) {
     if (const auto& client = address->second.client) line.client = {client->host, client->port};
   }
   std::ranges::sort(servers, {}, &wire::zookeeper::ServerLine::id);
-  std::string lines;
-  for (const wire::zookeeper::ServerLine& line : servers) lines += format_server_line(line) + "\n";
-  return lines;
+  return format_member_lines(servers);
 }
 
 }  // namespace conclave::server

@@ -273,10 +273,14 @@ Result<MemberConfig> parse_member_config(std::string_view text) {
   return MemberConfig{.servers = *std::move(servers), .version = *version};
 }
 
-std::string format_member_config(const MemberConfig& config) {
+std::string format_member_lines(const std::vector<ServerLine>& servers) {
   std::string text;
-  for (const ServerLine& server : config.servers) text += format_server_line(server) + "\n";
-  return text + fmt::format("version={:x}", config.version);
+  for (const ServerLine& server : servers) text += format_server_line(server) + "\n";
+  return text;
+}
+
+std::string format_member_config(const MemberConfig& config) {
+  return format_member_lines(config.servers) + fmt::format("version={:x}", config.version);
 }
 
 }  // namespace conclave::wire::zookeeper

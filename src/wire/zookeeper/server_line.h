@@ -61,6 +61,9 @@ Result<std::vector<int64_t>> parse_server_ids(std::string_view text);
 // "server.1=host:peer:election:participant;clienthost:clientport", a client host that is empty as 0.0.0.0.
 std::string format_server_line(const ServerLine& server);
 
+// These servers as /zookeeper/config shows them, a newline behind each line.
+std::string format_member_lines(const std::vector<ServerLine>& servers);
+
 // Lines as of format_server_line and one "version=" with a hexadecimal number, without "0x". Errors: as of
 // parse_server_lines; the version is missing, comes twice or is no such number.
 Result<MemberConfig> parse_member_config(std::string_view text);
