@@ -34,7 +34,7 @@ void Call::on_connected(Result<std::unique_ptr<env::Stream>> stream) {
   if (!stream) return finish(std::unexpected(std::move(stream.error())));
   stream_ = *std::move(stream);
   stream_->set_handler(this);
-  stream_->write(write_request(question_.method, host_of(question_.server), question_.target));
+  stream_->write(write_request(question_.method, host_of(question_.server), question_.target, question_.content));
 }
 
 void Call::on_data(BytesView bytes) {

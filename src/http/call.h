@@ -20,6 +20,7 @@ struct Question {
   Duration patience = Duration::seconds(5);
   bool with_body = true;        // otherwise the head of the answer is enough
   size_t bytes_max = 64 << 20;  // of an answer with its body
+  RequestContent content = {};
 };
 
 class Call final : env::StreamHandler {

@@ -30,6 +30,12 @@ TEST(HttpMessage, ReadsARequest) {
   EXPECT_TRUE((*request)->has_origin);
 }
 
+TEST(HttpMessage, WritesFieldsAndTheBodyOfARequest) {
+  EXPECT_THAT(write_request("PATCH", "a", "/b", {.fields = {{"Authorization", "Bearer c"}}, .body = "{}"}),
+              testing::EndsWith("\r\nAuthorization: Bearer c\r\nContent-Length: 2\r\n\r\n{}"));
+  EXPECT_THAT(write_request("GET", "a", "/b"), testing::EndsWith("\r\nConnection: close\r\n\r\n"));
+}
+
 TEST(HttpMessage, ReadsARequestAsOthersMayWriteIt) {
   const auto request =
       read_request("GET http://LocalHost:80/a%2fb%zz?why=disk+full%21&%61=%2B HTTP/1.1\nHost: other\n\n", kBodyMax);

@@ -40,8 +40,15 @@ Result<std::optional<Request>> read_request(BytesView received, size_t body_max)
 // says before its answer (1xx) is passed over; an answer in chunks is put together.
 Result<std::optional<Response>> read_response(BytesView received, bool ended, bool with_body = true);
 
+// What a request may have besides its target. REQUIRES: no field has a line break.
+struct RequestContent {
+  std::map<std::string, std::string> fields;
+  Bytes body;
+};
+
 // `host`: whom the request names. HTTP/1.1, which some servers demand, for one answer.
-Bytes write_request(std::string_view method, std::string_view host, std::string_view target);
+Bytes write_request(std::string_view method, std::string_view host, std::string_view target,
+                    const RequestContent& content = {});
 // `with_body`: not for HEAD.
 Bytes write_response(const Response& response, bool with_body);
 
