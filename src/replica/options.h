@@ -54,9 +54,10 @@ struct Options {
   uint64_t snapshot_bytes = 64 << 20;
   uint64_t snapshot_share_percent = 100;
   size_t snapshots_kept = 3;
-  size_t snapshot_slice_bytes = 256 << 10;   // about what is written in one turn of the loop
-  uint64_t entries_kept_in_memory = 10'000;  // behind a snapshot, for peers that lag a little
-  uint64_t log_bytes_in_memory = 32 << 20;   // of applied entries at most, covered by a snapshot or not
+  size_t snapshot_slice_bytes = 256 << 10;        // about what is written in one turn of the loop
+  uint64_t entries_kept_in_memory = 10'000;       // behind a snapshot, for peers that lag a little
+  uint64_t log_bytes_in_memory = 32 << 20;        // of applied entries at most, covered by a snapshot or not
+  uint64_t log_bytes_for_peers_max = UINT64_MAX;  // more than that, for peers that are away or lag
   uint64_t journal_segment_bytes = 64 << 20;
   uint64_t witness_log_bytes = 4 << 20;  // of committed entries that a witness keeps, in memory and on its disk
   // Committed positions that are on the disk neither in a snapshot nor in the journal: up to so many are repaired from

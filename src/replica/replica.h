@@ -95,6 +95,8 @@ class Replica final : public ReplicaPort, private DriverHandler {
   // Others do not hear this replica either, as they say by another way than the cell's. Where it is the master, the
   // engine looks sooner whether it lives; nothing follows from the word alone.
   void suspected(ReplicaId peer);
+  // As state::Service::limit_subtrees.
+  void limit_subtrees(std::vector<state::SubtreeLimit> limits) { service_->limit_subtrees(std::move(limits)); }
   // What the engine reported last: its role, ballot and master.
   const consensus::RoleChange& role() const { return role_; }
 

@@ -103,6 +103,8 @@ namespace conclave::plant {
     "what a replica applies depends on whether it takes a snapshot", "digest")                                         \
   X(evaluated_on_applied_state, "", "state/service/evaluate/overlay.cc",                                               \
     "a request is evaluated without the facts under way before it", "linearizability")                                 \
+  X(proposed_growth_not_counted, "", "state/service/evaluate/growth.cc",                                               \
+    "a limit of size is compared with the applied state alone", "limits")                                              \
   X(stale_version_accepted, "", "state/service/evaluate/planner.cc",                                                   \
     "the version before the current one passes as the current", "linearizability")                                     \
   X(moved_session_served, "", "state/service/evaluate/evaluator.cc",                                                   \
@@ -152,6 +154,12 @@ namespace conclave::plant {
     "a read is answered before the write ahead of it", "client protocol")                                              \
   X(watch_lost_when_busy, "B49", "frontend/zookeeper/requests/pipeline.cc",                                            \
     "a watch is not set if more requests wait behind it", "watches")                                                   \
+  X(waiting_request_overtaken, "", "frontend/zookeeper/requests/throttle.cc",                                          \
+    "a request that comes shortly before the turn of a waiting one takes that turn", "client protocol")                \
+  X(fired_watch_still_counted, "", "frontend/zookeeper/watches/watch_manager.cc",                                      \
+    "a watch that has fired still counts for its tenant", "tenants")                                                   \
+  X(turns_given_twice, "", "tenants/pace.cc", "a turn is counted from now, whatever turns were given ahead",           \
+    "tenants")                                                                                                         \
   X(missed_event_not_told, "B49", "frontend/zookeeper/requests/reads.cc",                                              \
     "a change made while the client was between replicas is not told", "watches")                                      \
   X(watches_not_set_again, "B49", "client/zookeeper/client.cc",                                                        \

@@ -85,7 +85,8 @@ bool SnapshotKeeper::lags() const {
 
 bool SnapshotKeeper::holds_too_much(bool for_snapshot) const {
   const uint64_t state = for_snapshot ? 2 * state_bytes_ : state_bytes_;
-  return tail_.bytes() > (1 + kLogForPeers) * options_.log_bytes_in_memory + state;
+  const uint64_t for_peers = kLogForPeers * options_.log_bytes_in_memory + state;
+  return tail_.bytes() > options_.log_bytes_in_memory + std::min(for_peers, options_.log_bytes_for_peers_max);
 }
 
 void SnapshotKeeper::begin_interval() {

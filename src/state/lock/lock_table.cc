@@ -28,6 +28,7 @@ void LockTable::acquire(std::string_view path, LockHolder holder, LockMode mode,
   if (it == locks_.end()) {
     it = locks_.try_emplace(std::string(path)).first;
     digest_ += lock_digest(path, it->second);
+    memory_bytes_ += memory_bytes_of(path);
   }
   change(path, it->second, [&](Lock& lock) { lock.acquire(holder, mode, delay_ms, zxid); });
   add(held_, path, holder);
@@ -55,12 +56,14 @@ void LockTable::forget(std::string_view path) {
   if (it == locks_.end()) return;
   for (const LockPlace& place : it->second.places()) remove(place.lost ? lost_ : held_, path, place.holder);
   digest_ -= lock_digest(path, it->second);
+  memory_bytes_ -= memory_bytes_of(path);
   locks_.erase(it);
 }
 
 void LockTable::restore(std::string_view path, Lock lock) {
   for (const LockPlace& place : lock.places()) add(place.lost ? lost_ : held_, path, place.holder);
   digest_ += lock_digest(path, lock);
+  memory_bytes_ += memory_bytes_of(path);
   const bool inserted = locks_.try_emplace(std::string(path), std::move(lock)).second;
   CONCLAVE_ASSERT(inserted);
 }
@@ -70,6 +73,7 @@ void LockTable::clear() {
   held_.clear();
   lost_.clear();
   digest_ = 0;
+  memory_bytes_ = 0;
 }
 
 std::vector<LockClaim> LockTable::held_by(SessionId session) const {

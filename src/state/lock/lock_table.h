@@ -49,6 +49,9 @@ class LockTable {
 
   const Map& all() const { return locks_; }
   size_t size() const { return locks_.size(); }
+  // About: the entry of each node that was ever locked, with one holder.
+  uint64_t memory_bytes() const { return memory_bytes_; }
+  static constexpr uint64_t memory_bytes_of(std::string_view path) { return 256 + 2 * path.size(); }
   // Sum, wrapping, of lock_digest over all.
   uint64_t digest() const { return digest_; }
 
@@ -69,6 +72,7 @@ class LockTable {
   BySession held_;
   BySession lost_;
   uint64_t digest_ = 0;
+  uint64_t memory_bytes_ = 0;
 };
 
 }  // namespace conclave::state

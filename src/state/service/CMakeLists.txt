@@ -1,4 +1,4 @@
 conclave_module(state/service
-  PLANTED applier.cc service_state.cc evaluate/evaluator.cc evaluate/overlay.cc evaluate/planner.cc service.cc
+  PLANTED applier.cc service_state.cc evaluate/evaluator.cc evaluate/growth.cc evaluate/overlay.cc evaluate/planner.cc service.cc
   DEPS state/tree state/session state/lock state/txn commit base
   LIBS fmt::fmt absl::btree absl::flat_hash_map absl::inlined_vector)

@@ -192,6 +192,7 @@ void Applier::release_lock(std::string_view path, LockHolder holder) {
 }
 
 void Applier::charge_quota(std::string_view path, int64_t bytes, int64_t nodes) {
+  state_.meter.charge(path, SubtreeMeter::bytes_of(path, bytes, nodes));
   const auto subtree = state_.quotas.covering(path);
   if (!subtree) return;
   const std::string stat_path = quota_stat_path(*subtree);

@@ -208,6 +208,17 @@ uint64_t Service::ephemeral_count() const {
 uint64_t Service::approximate_data_bytes() const {
   return impl_->state.tree.data_bytes();
 }
+uint64_t Service::memory_bytes() const {
+  return impl_->state.memory_bytes();
+}
+
+void Service::limit_subtrees(std::vector<SubtreeLimit> limits) {
+  impl_->state.meter.limit(std::move(limits), impl_->state.tree);
+}
+uint64_t Service::subtree_bytes(std::string_view name) const {
+  const SubtreeMeter::Account* const account = impl_->state.meter.find(name);
+  return account == nullptr ? 0 : static_cast<uint64_t>(account->bytes);
+}
 
 bool Service::knows_changes() const {
   return impl_->state.changes.known();

@@ -88,6 +88,16 @@ struct NodeView {
   NodeKind kind = NodeKind::persistent;
 };
 
+// A limit on what some subtrees hold together: the paths and data of their nodes, and kNodeBytes for each. A node in
+// several subtrees counts for the deepest one.
+struct SubtreeLimit {
+  static constexpr int64_t kNodeBytes = 100;
+  std::string name;
+  std::vector<std::string> subtrees;
+  uint64_t bytes_max = 0;  // 0: they are only counted
+  friend bool operator==(const SubtreeLimit&, const SubtreeLimit&) = default;
+};
+
 class SnapshotCursor;
 
 // What a snapshot emits of the nodes: all, or those that changed since the last one that emitted all. In its place
@@ -161,6 +171,14 @@ class Service {
   uint64_t node_count() const;
   uint64_t ephemeral_count() const;
   uint64_t approximate_data_bytes() const;
+  // What nodes, lists of rights, sessions and locks take in this process, about.
+  uint64_t memory_bytes() const;
+
+  // --- limits of subtrees. They are this replica's own, and count while it is the master; facts apply regardless.
+  // Replaces them, and reads all of their nodes if the subtrees are new. REQUIRES: valid paths, each named once.
+  void limit_subtrees(std::vector<SubtreeLimit> limits);
+  // What the subtrees of the limit with this name hold; 0 if there is none.
+  uint64_t subtree_bytes(std::string_view name) const;
 
   // --- snapshots. A cursor emits the state exactly as it is when the cursor is made, chunk by chunk, while apply goes
   // on: a node that changes before its turn is emitted in its old form first. One cursor at a time.

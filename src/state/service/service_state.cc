@@ -10,6 +10,24 @@
 #include "state/tree/path.h"
 
 namespace conclave::state {
+namespace {
+
+constexpr uint64_t kSessionBytes = 256;  // with its lease, and its connection aside
+
+// Its place in the list of its kind, and its extension.
+uint64_t listed_bytes_of(const Node& node, std::string_view path) {
+  constexpr uint64_t kPlaceBytes = 128;
+  const Lifetime lifetime = node.lifetime();
+  const bool stays = lifetime == Lifetime::persistent || lifetime == Lifetime::file || lifetime == Lifetime::directory;
+  return stays ? 0 : kPlaceBytes + path.size();
+}
+
+}  // namespace
+
+uint64_t ServiceState::memory_bytes() const {
+  return tree.memory_bytes() + listed_bytes + acls.memory_bytes() + locks.memory_bytes() +
+         sessions.size() * kSessionBytes;
+}
 
 uint64_t ServiceState::digest() const {
   const uint64_t secret_digest = secret.empty() ? 0 : xxh3_64(secret, /*seed=*/0x5EC4E7);
@@ -36,6 +54,7 @@ void ServiceState::reset_bare() {
   last_time_ms = 0;
   turned_back_ms = 0;
   digest_sum = 0;
+  listed_bytes = 0;
 }
 
 void ServiceState::reset() {
@@ -50,6 +69,7 @@ void ServiceState::reset() {
   quota->acl = acls.acquire(open_acl());
   for (Walk walk(tree.root()); walk.node() != nullptr; walk.next())
     enter(*walk.node(), path_hash(Tree::path_of(walk.node())));
+  meter.count_again(tree);
 }
 
 void ServiceState::enter(const Node& node, uint64_t hash) {
@@ -93,6 +113,7 @@ void ServiceState::list(const Node& node, std::string_view path) {
       ttls.emplace(path);
       break;
   }
+  listed_bytes += listed_bytes_of(node, path);
   quotas.on_created(path);
 }
 
@@ -116,6 +137,7 @@ void ServiceState::unlist(const Node& node, std::string_view path) {
       ttls.erase(ttls.find(path));
       break;
   }
+  listed_bytes -= listed_bytes_of(node, path);
   quotas.on_deleted(path);
   locks.forget(path);
 }
@@ -135,6 +157,7 @@ void ServiceState::overwrite_data(Node* node, std::string_view path, BytesView d
   before_change(node);
   const uint64_t hash = path_hash(path);
   leave_own(*node, hash);
+  meter.charge(path, static_cast<int64_t>(data.size()) - node->data_size);
   tree.set_data(node, data);
   enter_own(*node, hash);
 }

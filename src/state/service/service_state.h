@@ -21,6 +21,7 @@
 #include "state/service/change_set.h"
 #include "state/service/kept_replies.h"
 #include "state/service/service.h"
+#include "state/service/subtree_meter.h"
 #include "state/session/session_table.h"
 #include "state/tree/quota.h"
 #include "state/tree/tree.h"
@@ -49,8 +50,11 @@ struct ServiceState final : AclFiles {
   uint64_t digest_sum = 0;
   CopyOnUpdateCursor* cursor = nullptr;  // the snapshot under way, or null
   ChangeSet changes;                     // since a snapshot wrote all nodes
+  SubtreeMeter meter;
+  uint64_t listed_bytes = 0;  // of memory, for the nodes in the lists of C3
 
   uint64_t digest() const;
+  uint64_t memory_bytes() const;
 
   // A fresh cell: the root and ZooKeeper's own nodes with its ACLs, no session.
   void reset();

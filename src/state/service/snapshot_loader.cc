@@ -385,6 +385,7 @@ Result<> SnapshotLoader::finish() {
   state_->last_time_ms = state_->turned_back_ms = time_ms_;
   if (state_->digest() != digest_expected_)
     return reject(fmt::format("its digest is {:016x}, its contents give {:016x}", digest_expected_, state_->digest()));
+  state_->meter.count_again(state_->tree);
   finished_ = true;
   return {};
 }

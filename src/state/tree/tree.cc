@@ -1,6 +1,7 @@
 #include "state/tree/tree.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <limits>
 #include <memory>
@@ -23,6 +24,23 @@ constexpr size_t kBlockHeader = 8;
 
 constexpr size_t usable_size(size_t wanted) {
   return (wanted + kBlockHeader + kBlockStep - 1) / kBlockStep * kBlockStep - kBlockHeader;
+}
+
+// Allocators have about four sizes of blocks for each power of two.
+constexpr size_t allocated(size_t wanted) {
+  const size_t step = std::max(std::bit_floor(wanted - 1) / 4, kBlockStep);
+  return (wanted + step - 1) & ~(step - 1);
+}
+
+constexpr size_t kSiblingBytes = 12;  // a place among the children of a node, whose blocks are not full
+constexpr size_t kParentBytes = 96;   // the extension of a node with children, and the first block of them
+
+size_t node_bytes(const Node& node) {
+  return allocated(sizeof(Node) + node.name_size + node.room_size) + kSiblingBytes;
+}
+
+size_t block_bytes(const Node& node) {
+  return node.data_is_in_room() ? 0 : allocated(Node::kHashBytes + node.data_size);
 }
 
 }  // namespace
@@ -90,6 +108,7 @@ Node* Tree::insert(Node* parent, std::string_view name, BytesView data, bool dat
   node->parent = parent;
   ++node_count_;
   data_bytes_ += path_size(node);
+  memory_bytes_ += node_bytes(*node) + (count == 0 ? kParentBytes : 0);
   set_data(node, data, data_is_null);
   return node;
 }
@@ -100,6 +119,7 @@ void Tree::erase(Node* node) {
   --node_count_;
   data_bytes_ -= path_size(node) + node->data_size;
   node->parent->extension->children.erase(node);
+  memory_bytes_ -= node_bytes(*node) + block_bytes(*node) + (node->parent->child_count() == 0 ? kParentBytes : 0);
   recent_.forget(node);
   free(node);
 }
@@ -111,7 +131,9 @@ void Tree::set_data(Node* node, BytesView data, bool is_null) {
   data_bytes_ = data_bytes_ - node->data_size + data.size();
   if (node->data_size != data.size()) {
     free_block(node);
+    memory_bytes_ -= block_bytes(*node);
     node->data_size = static_cast<uint32_t>(data.size());
+    memory_bytes_ += block_bytes(*node);
     if (!node->data_is_in_room()) node->set_block(new char[Node::kHashBytes + data.size()] + Node::kHashBytes);
   }
   if (!node->data_is_in_room()) node->know_hash(0);
@@ -135,6 +157,7 @@ void Tree::clear() {
   root_ = make("", 0);
   node_count_ = 1;
   data_bytes_ = 1;
+  memory_bytes_ = 0;
 }
 
 size_t Tree::path_size(const Node* node) {

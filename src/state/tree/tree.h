@@ -45,6 +45,8 @@ class Tree {
   uint64_t node_count() const { return node_count_; }
   // Bytes of paths and data together, as ZooKeeper's approximate data size counts them.
   uint64_t data_bytes() const { return data_bytes_; }
+  // What the allocator has given for the nodes beneath the root, and for the sets of children, about.
+  uint64_t memory_bytes() const { return memory_bytes_; }
 
  private:
   static Node* make(std::string_view name, size_t data_size);
@@ -56,6 +58,7 @@ class Tree {
   mutable RecentNodes recent_;
   uint64_t node_count_ = 1;
   uint64_t data_bytes_ = 1;  // the root's path
+  uint64_t memory_bytes_ = 0;
 };
 
 // Visits a subtree depth first, parents before children, siblings by name. Good until the next insert or erase; one

@@ -17,6 +17,14 @@ Bytes AclTable::key_of(const Acl& acl) {
   return key;
 }
 
+// Its texts are there twice: in the list, and in its key.
+uint64_t AclTable::memory_bytes_of(const Acl& acl) {
+  constexpr uint64_t kListBytes = 192;
+  uint64_t bytes = kListBytes;
+  for (const AclEntry& entry : acl) bytes += sizeof(AclEntry) + 2 * (entry.scheme.size() + entry.id.size());
+  return bytes;
+}
+
 uint32_t AclTable::acquire(const Acl& acl) {
   if (last_ != 0 && *entry(last_).acl == acl) {
     ++entry(last_).uses;
@@ -51,6 +59,7 @@ void AclTable::add(uint32_t id, Bytes key, const Acl& acl) {
   if (blocks_[block] == nullptr) blocks_[block] = std::make_unique<Block>();
   entry(id) = {std::make_shared<const Acl>(acl), xxh3_64(key), 1};
   ids_.emplace(std::move(key), id);
+  memory_bytes_ += memory_bytes_of(acl);
 }
 
 bool AclTable::restore(uint32_t id, const Acl& acl) {
@@ -67,6 +76,7 @@ void AclTable::release(uint32_t id) {
   CONCLAVE_ASSERT(released.uses > 0);
   if (--released.uses > 0) return;
   ids_.erase(key_of(*released.acl));
+  memory_bytes_ -= memory_bytes_of(*released.acl);
   released = {};
   if (last_ == id) last_ = 0;
   free_.push_back({id, id + 1});

@@ -33,6 +33,10 @@ class AclTable {
   uint64_t hash(uint32_t id) const { return entry(id).hash; }
 
   size_t size() const { return ids_.size(); }
+  bool has(const Acl& acl) const { return ids_.contains(key_of(acl)); }
+  // About: of all lists, and of one.
+  uint64_t memory_bytes() const { return memory_bytes_; }
+  static uint64_t memory_bytes_of(const Acl& acl);
   // By id; shares the lists.
   std::vector<std::pair<uint32_t, std::shared_ptr<const Acl>>> all() const;
   void clear();
@@ -62,6 +66,7 @@ class AclTable {
   std::vector<IdRange> free_;                 // of those before it
   absl::flat_hash_map<Bytes, uint32_t> ids_;  // never iterated
   uint32_t last_ = 0;                         // that was acquired, and is in use: the next one is mostly equal
+  uint64_t memory_bytes_ = 0;
 };
 
 }  // namespace conclave::state

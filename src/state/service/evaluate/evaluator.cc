@@ -12,6 +12,7 @@
 #include "state/service/evaluate/planner.h"
 #include "state/service/evaluate/promises.h"
 #include "state/service/service_impl.h"
+#include "state/tree/path.h"
 
 namespace conclave::state {
 namespace {
@@ -131,6 +132,13 @@ bool too_large(const Transaction& txn, size_t bytes_max) {
   return encoded.size() > bytes_max;
 }
 
+// A full cell still has to change its members, and to end the transactions over databases that hold others up.
+bool is_limited(const Request& request) {
+  const auto* const set = std::get_if<SetDataRequest>(&request.body);
+  const bool shows_members = set != nullptr && set->path == kConfigPath && request.session == SessionId();
+  return !shows_members && !std::holds_alternative<ReconfigRequest>(request.body) && !decides(request);
+}
+
 // The stamp of the next transaction. It does not go back by what the clocks of two masters may differ. What is further
 // ahead came from a clock that was wrong, and nobody has to live with that for longer than that clock leads.
 int64_t next_stamp(int64_t clock_ms, int64_t last_ms) {
@@ -150,12 +158,13 @@ struct Evaluator::Impl {
   uint32_t counter = 0;
   Zxid last_proposed;
   int64_t last_time_ms;
-  Admission* admission = nullptr;  // of the request that is being evaluated
+  const Request* request_now = nullptr;  // that is being evaluated
+  Admission* admission = nullptr;        // for it
   Promises promises;
 
   Impl(const ServiceState& state, Epoch epoch_in, EvaluatorSettings settings_in)
-      : settings(settings_in),
-        overlay(state, settings_in.enforce_quota),
+      : settings(std::move(settings_in)),
+        overlay(state, settings.enforce_quota),
         epoch(epoch_in),
         last_proposed(state.last_zxid),
         last_time_ms(state.last_time_ms),
@@ -324,6 +333,11 @@ struct Evaluator::Impl {
       log::info("state", "a transaction is too large", {{"bytes_max", settings.transaction_bytes_max}});
       return refuse(std::move(if_too_large));
     }
+    if (const auto limit = overlay.growth().limit_passed(settings.state_bytes_max); limit && is_limited(*request_now)) {
+      overlay.rollback();
+      if (settings.on_limit) settings.on_limit(*limit);
+      return refuse(failed(request_now->body, Code::quota_exceeded));
+    }
     if (promises.held().any()) {
       for (const FactBody& fact : txn.facts) {
         const std::string* const promise = promises.held().in_the_way_of(fact);
@@ -355,7 +369,7 @@ struct Evaluator::Impl {
 };
 
 Evaluator::Evaluator(const Service& service, Epoch epoch, EvaluatorSettings settings)
-    : impl_(std::make_unique<Impl>(service.impl_->state, epoch, settings)) {
+    : impl_(std::make_unique<Impl>(service.impl_->state, epoch, std::move(settings))) {
   CONCLAVE_ASSERT(epoch > service.last_zxid().epoch());
 }
 Evaluator::~Evaluator() = default;
@@ -383,6 +397,7 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
                   .session = request.session,
                   .origin = context.origin,
                   .call = request.call};
+  impl_->request_now = &request;
   impl_->admission = context.admission;
   Planner planner(impl_->overlay, impl_->settings, request, txn);
   return std::visit([&](const auto& op) { return impl_->evaluate_one(op, planner, std::move(txn)); }, request.body);

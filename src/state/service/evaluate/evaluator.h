@@ -3,8 +3,10 @@
 // mastership. Loop thread only; no clock.
 #pragma once
 
+#include <functional>
 #include <limits>
 #include <memory>
+#include <string_view>
 #include <variant>
 
 #include "state/service/service.h"
@@ -23,6 +25,11 @@ struct EvaluatorSettings {
   // Paths of the locks that a session may hold: all of them go with it in one transaction, or it would lose some and
   // live on.
   size_t lock_bytes_max = 16 << 20;
+  // Of Service::memory_bytes(). A request that would make the state larger than this, or a subtree larger than its
+  // SubtreeLimit, is refused with quota_exceeded. Sessions, decisions and the cell's own writes are never refused.
+  size_t state_bytes_max = kNoLimit;
+  // Told of each such refusal, with the name of the SubtreeLimit, or an empty one. May be null.
+  std::function<void(std::string_view limit)> on_limit = nullptr;
   size_t multi_ops_max = kNoLimit;
   size_t path_bytes_max = kNoLimit;
   size_t path_depth_max = kPathDepthMax;

@@ -115,6 +115,7 @@ void Overlay::commit(Zxid zxid) {
   }
   touched_.clear();
   quota_changes_.clear();
+  growth_.commit(zxid);
 }
 
 void Overlay::rollback() {
@@ -125,6 +126,7 @@ void Overlay::rollback() {
       touched->record->state = std::move(touched->before);
   }
   touched_.clear();
+  growth_.rollback();
   for (auto change = quota_changes_.rbegin(); change != quota_changes_.rend(); ++change) {
     if (change->second)
       quotas_.on_deleted(change->first);
@@ -141,6 +143,7 @@ void Overlay::drop_through(Zxid zxid) {
     if (--record->transactions == 0) forget(record);
   }
   calls_.drop_through(zxid);
+  growth_.drop_through(zxid);
   absl::erase_if(sessions_, [&](const auto& change) { return change.second.zxid <= zxid; });
 }
 

@@ -20,6 +20,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "base/checksum.h"
+#include "state/service/evaluate/growth.h"
 #include "state/service/evaluate/pending_calls.h"
 #include "state/service/service_state.h"
 
@@ -89,6 +90,7 @@ class Overlay final : public AclFiles {
   void close_session(SessionId id, Zxid zxid);
   PendingCalls& calls() { return calls_; }
   const PendingCalls& calls() const { return calls_; }
+  Growth& growth() { return growth_; }
   // Paths, sorted.
   std::vector<std::string> ephemerals_of(SessionId id) const;
   // Some of them, whose deletions come to `bytes_max`. Nothing: all together do not.
@@ -165,6 +167,7 @@ class Overlay final : public AclFiles {
   mutable uint64_t visit_ = 0;
   absl::btree_map<SessionId, SessionChange> sessions_;
   PendingCalls calls_;
+  Growth growth_{state_};
   Pending pending_ephemerals_;
   Pending pending_locks_;
   QuotaIndex quotas_;

@@ -109,6 +109,8 @@ std::expected<FactBody, Code> Planner::plan(const CreateRequest& op) {
 
   // Most nodes have the ACL of their parent.
   auto shared_acl = *acl == *(*parent)->acl ? (*parent)->acl : std::make_shared<const Acl>(*acl);
+  if (shared_acl != (*parent)->acl) overlay_.growth().add(*acl);
+  overlay_.growth().add(path, bytes, 1);
   NodeState& changed_parent = overlay_.edit(parent_at);
   ++changed_parent.children;
   ++changed_parent.creates;
@@ -147,6 +149,7 @@ DeleteTxn Planner::remove(std::string_view path) {
   NodeState& node = overlay_.edit(path);
   const auto bytes = static_cast<int64_t>(node.data_size);
   node = {};
+  overlay_.growth().add(path, -bytes, -1);
   if (settings_.enforce_quota) {
     overlay_.note_deleted(path);
     charge_quota(path, -bytes, -1);
@@ -193,6 +196,7 @@ std::expected<SetDataTxn, Code> Planner::set_data(const std::string& path, Bytes
   changed.mtime_ms = time_ms_;
   changed.mzxid = zxid_;
   changed.data_size = data.size();
+  if (grown != 0) overlay_.growth().add(path, grown, 0);
   const int32_t now = changed.version;
   if (overlay_.keeps_data(path)) changed.data = std::make_shared<const Bytes>(data);
   if (settings_.enforce_quota) charge_quota(path, grown, 0);
@@ -212,6 +216,7 @@ std::expected<FactBody, Code> Planner::plan(const SetAclRequest& op) {
   NodeState& changed = overlay_.edit(op.path);
   changed.aversion = next_version(changed.aversion);
   changed.acl = std::make_shared<const Acl>(*acl);
+  overlay_.growth().add(*acl);
   return SetAclTxn{op.path, std::move(*acl), changed.aversion};
 }
 
@@ -273,6 +278,7 @@ std::expected<FactBody, Code> Planner::plan(const AcquireLockRequest& op) {
     case LockVerdict::delayed:
       return refuse(Code::lock_delayed);
   }
+  if ((*node)->lock == nullptr) overlay_.growth().add_lock(op.path);
   lock.acquire(holder, mode, op.delay_ms, zxid_);
   overlay_.edit(op.path).lock = std::make_shared<const Lock>(std::move(lock));
   overlay_.note_lock(request_.session, op.path);
