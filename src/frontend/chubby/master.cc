@@ -11,6 +11,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
                const Settings& settings, Unsettled& unsettled, Epoch epoch)
     : clock_(clock),
       replica_(replica),
+      tenants_(settings.tenants.get()),
       epoch_(epoch),
       barrier_(clock, executor, replica),
       leases_(clock, replica, sessions_, barrier_, steps_, epoch, settings.limits.notices_max),
@@ -18,7 +19,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
       proxies_(replica, sessions_, barrier_, gate_),
       events_(handles_, leases_),
       reaper_(executor, replica, handles_, steps_, epoch, settings.unopened_grace),
-      replies_(sessions_, settings.limits, settings.audit_log),
+      replies_(clock, sessions_, settings.limits, settings.audit_log),
       requests_(replica, sessions_, barrier_, replies_, unsettled, epoch),
       calls_(Parts{.clock_ = clock,
                    .executor_ = executor,
@@ -44,7 +45,8 @@ void Master::become_ready() {
   steps_.reach(FailOverStep::sessions);
   for (const state::SessionView& known : replica_.state().sessions()) {
     if (!known.caching) continue;
-    sessions_[known.id].lease = Duration::millis(known.timeout_ms);
+    sessions_[known.id] = {
+        .lease = Duration::millis(known.timeout_ms), .identities = {}, .tenancy = new_tenancy(/*resumed=*/true)};
     leases_.take_over(known.id);
   }
   reaper_.begin(clock_.now());
@@ -54,11 +56,17 @@ void Master::become_ready() {
 
 // --- sessions
 
+std::shared_ptr<tenants::Tenancy> Master::new_tenancy(bool resumed) const {
+  return tenants_ == nullptr ? nullptr : std::make_shared<tenants::Tenancy>(*tenants_, resumed);
+}
+
 void Master::attach(SessionId id, ClientLink* link, state::Identities identities, Route route) {
-  sessions_[id] = {.lease = Duration::millis(replica_.state().session(id)->timeout_ms),
-                   .identities = std::move(identities),
-                   .link = link,
-                   .route = route};
+  Session& session = sessions_[id];
+  session = {.lease = Duration::millis(replica_.state().session(id)->timeout_ms),
+             .identities = std::move(identities),
+             .link = link,
+             .route = route,
+             .tenancy = session.tenancy != nullptr ? session.tenancy : new_tenancy(/*resumed=*/false)};
   proxies_.attached(id, route);
   leases_.connected(id);
   steps_.reach(FailOverStep::keep_alives);
@@ -80,6 +88,7 @@ void Master::end_session(SessionId id) {
   sessions_.erase(session);
   leases_.ended(id);
   replies_.session_ended(id);
+  calls_.throttle().session_ended(id);
   calls_.handles().session_ended(id);
   gate_.ended(id);
   calls_.sessions().ended(id, link);

@@ -81,11 +81,13 @@ class Master {
 
  private:
   void become_ready();
+  std::shared_ptr<tenants::Tenancy> new_tenancy(bool resumed) const;
   void on_node_event(const state::NodeEvent& event);
   void end_session(SessionId id);
 
   const env::Clock& clock_;
   replica::ReplicaPort& replica_;
+  const tenants::Tenants* const tenants_;  // null: there are none
   const Epoch epoch_;
   bool ready_ = false;
   FailOverSteps steps_;

@@ -16,6 +16,7 @@
 #include "frontend/chubby/session.h"
 #include "frontend/chubby/settings.h"
 #include "replica/replica_port.h"
+#include "tenants/tenancy.h"
 
 namespace conclave::frontend::chubby {
 
@@ -37,6 +38,12 @@ struct Parts {
   Requests& requests_;
 
   const state::Service& state() const { return replica_.state(); }
+  // Of what the session does at `path`; null: none.
+  tenants::Tenant* tenant_of(SessionId id, std::string_view path) const {
+    const auto session = sessions_.find(id);
+    if (session == sessions_.end() || session->second.tenancy == nullptr) return nullptr;
+    return session->second.tenancy->tenant_of(session->second.identities, path);
+  }
 };
 
 }  // namespace conclave::frontend::chubby

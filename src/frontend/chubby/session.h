@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +15,10 @@
 #include "base/time.h"
 #include "state/txn/acl.h"
 #include "wire/chubby/message.h"
+
+namespace conclave::tenants {
+class Tenancy;
+}
 
 namespace conclave::frontend::chubby {
 
@@ -59,8 +64,9 @@ struct Route {
 struct Session {
   Duration lease;  // of each grant
   state::Identities identities;
-  ClientLink* link = nullptr;  // null: not connected
-  Route route = {};            // of `link`
+  ClientLink* link = nullptr;                           // null: not connected
+  Route route = {};                                     // of `link`
+  std::shared_ptr<tenants::Tenancy> tenancy = nullptr;  // null: the server has no tenants
 };
 
 // Those of one mastership. Only Master changes them.

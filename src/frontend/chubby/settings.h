@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,10 @@
 #include "base/time.h"
 #include "env/network.h"
 #include "frontend/chubby/login/password_checks.h"
+
+namespace conclave::tenants {
+class Tenants;
+}
 
 namespace conclave::frontend::chubby {
 
@@ -47,8 +52,9 @@ struct Settings {
   Duration unopened_grace = Duration::seconds(60);  // for clients to say what they have open (CH-77, step 9)
   Limits limits;
   Login login;
-  std::vector<std::string> proxies;  // that are trusted: proxies/trust.h
-  audit::Log* audit_log = nullptr;   // gets what clients do besides changing something; null: nobody wants to know
+  std::shared_ptr<const tenants::Tenants> tenants = nullptr;  // null: there are none
+  std::vector<std::string> proxies;                           // that are trusted: proxies/trust.h
+  audit::Log* audit_log = nullptr;  // gets what clients do besides changing something; null: nobody wants to know
   // As that of frontend/zookeeper/settings.h.
   std::function<void(SessionId session, std::string client, std::string_view why)> connection_ended;
 

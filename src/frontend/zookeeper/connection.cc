@@ -9,6 +9,7 @@
 #include "base/probe.h"
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/requests/record.h"
+#include "frontend/zookeeper/requests/throttle.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
@@ -17,9 +18,6 @@ namespace {
 constexpr Duration kPatiencePerByte{100};
 // For a client that has had this replica removed, to read on before it must go elsewhere.
 constexpr Duration kPartingTime = Duration::millis(500);
-// An answer is long from here on, and if the client has not read much of what was before it, from there on.
-constexpr size_t kLongAnswerBytes = 1 << 20;
-constexpr size_t kLongAnswerBehindBytes = 64 << 10;
 
 std::string hex(uint64_t value) {
   char text[20];
@@ -84,13 +82,19 @@ bool Connection::on_frame(BytesView message) {
   ++hub_->statistics.received;
   if (state_ == State::greeting) {
     on_connect_request(message);
+  } else if (throttle_ != nullptr) {
+    throttle_->on_request(message, now_);
   } else {
     pipeline_->on_request(message, now_);
   }
   // A closed connection holds its frames back for ever.
-  frames_held_ = is_closed() || state_ == State::waiting || pipeline_->closing() || pipeline_->full() ||
-                 held_bytes() > hub_->settings.limits.unsent_bytes_pause;
+  frames_held_ = !takes_requests() || held_bytes() > hub_->settings.limits.unsent_bytes_pause;
   return !frames_held_;
+}
+
+bool Connection::takes_requests() const {
+  return is_established() && !pipeline_->closing() && !pipeline_->full() &&
+         (throttle_ == nullptr || !throttle_->full());
 }
 
 void Connection::on_fault(const FrameFault& fault, BytesView bytes) {
@@ -109,8 +113,26 @@ void Connection::on_fault(const FrameFault& fault, BytesView bytes) {
   close_now(fault.message(), log::Level::info);
 }
 
+void Connection::pass_waiting() {
+  const auto has_room = [this] {
+    return is_established() && !pipeline_->closing() && !pipeline_->full() &&
+           unsent_bytes() <= hub_->settings.limits.unsent_bytes_pause;
+  };
+  now_ = hub_->clock.now();
+  const bool nested = std::exchange(in_on_data_, true);
+  while (has_room() && throttle_->pass_next(now_)) {
+    if (throttle_->full()) touch_session(now_);  // its pings are not read
+  }
+  in_on_data_ = nested;
+  if (throttle_->any_waiting() && !has_room()) frames_held_ = true;  // until there is
+}
+
 void Connection::resume_frames() {
-  if (is_closed() || !frames_held_) return;
+  if (throttle_ != nullptr && throttle_->any_waiting()) {
+    pass_waiting();
+    if (throttle_->any_waiting() && unsent_bytes() > hub_->settings.limits.unsent_bytes_pause) return;
+  }
+  if (!frames_held_ || !takes_requests()) return;
   frames_held_ = false;
   now_ = hub_->clock.now();
   const bool nested = std::exchange(in_on_data_, true);
@@ -210,6 +232,7 @@ void Connection::create_session(const wire::ConnectRequest&) {
 
 void Connection::resume_session(const wire::ConnectRequest& request) {
   ++hub_->statistics.sessions_resumed;
+  resumed_ = true;
   client_.session = request.session;
   client_.password = Bytes(request.password);
   const auto* local = hub_->local_sessions.find(request.session);
@@ -274,6 +297,9 @@ void Connection::establish(int64_t timeout_ms) {
   record(hub_->settings.audit_log, audit::Operation::open_session, {client_.session, client_.identities}, {});
   frames_.set_frame_bytes_max(hub_->settings.limits.frame_bytes_max);
   pipeline_ = std::make_unique<Pipeline>(hub_, &client_, &statistics_, static_cast<PipelineHost*>(this));
+  if (hub_->settings.tenants != nullptr) {
+    throttle_ = std::make_unique<Throttle>(hub_, &client_, pipeline_.get(), resumed_, [this] { progressed(); });
+  }
   send_connect_response({.timeout_ms = static_cast<int32_t>(timeout_ms),
                          .session = client_.session,
                          .password = client_.password,
@@ -307,113 +333,6 @@ void Connection::send_connect_response(const wire::ConnectResponse& response) {
   frame.finish();
   ++statistics_.sent;
   ++hub_->statistics.sent;
-}
-
-// --- bytes out
-
-void Connection::progressed() {
-  if (in_on_data_) return;  // its end does all this
-  resume_frames();
-  if (is_closed()) return;
-  settle_reading();
-  if (held_bytes() == 0 || flush_asked_) return;
-  flush_asked_ = true;
-  host_->needs_flush(this);
-}
-
-void Connection::send_event(BytesView frame) {
-  events_unread_ += frame.size();
-  output_.append(frame);
-  if (flush_asked_) return;
-  flush_asked_ = true;
-  host_->needs_flush(this);
-}
-
-LongAnswers::Answer Connection::answered(size_t start) {
-  const size_t bytes = output_.size() - start;
-  const size_t bytes_before = unsent_bytes() - bytes;
-  const Limits& limits = hub_->settings.limits;
-  const bool is_behind = bytes_before > limits.unsent_bytes_pause;
-  if (bytes <= (is_behind ? kLongAnswerBehindBytes : kLongAnswerBytes)) return nullptr;
-  // The header is that of this client's request; the rest may be the same for many.
-  const size_t rest = start + kFrameLengthBytes + wire::wire_size_min<wire::ReplyHeader>();
-  LongAnswers::Answer answer = hub_->long_answers.keep(BytesView(output_).substr(rest));
-  output_ = Bytes(output_, 0, rest);
-  answered_by(answer);
-  return answer;
-}
-
-void Connection::answered_by(LongAnswers::Answer rest) {
-  if (long_ == nullptr) {
-    long_ = std::make_unique<SendQueue>();
-    read_at_ = hub_->clock.now();
-  }
-  long_->add(std::exchange(output_, {}));
-  long_->add(std::move(rest));
-  const bool too_many = hub_->long_answers.bytes() > hub_->settings.limits.long_answers_bytes_max;
-  if (too_many) host_->long_answers_pile_up();
-}
-
-void Connection::flush() {
-  flush_asked_ = false;
-  if (state_ == State::gone || held_bytes() == 0) return;
-  const Limits& limits = hub_->settings.limits;
-  const size_t unsent = unsent_bytes();
-  if (unsent <= limits.unsent_bytes_pause) events_unread_ = 0;
-  if (std::min(events_unread_, unsent) > limits.unsent_bytes_max) {
-    return close_now("the client does not read: more events wait for it than clients.unsent_bytes_max",
-                     log::Level::info);
-  }
-  if (long_ == nullptr) {
-    give(std::exchange(output_, {}));
-  } else {
-    long_->add(std::exchange(output_, {}));
-    send_on(limits.unsent_bytes_pause);
-  }
-  if (state_ == State::established) settle_reading();
-}
-
-void Connection::give(Bytes bytes) {
-  hub_->statistics.sent_bytes += bytes.size();
-  given_bytes_ += bytes.size();
-  if (!stream_->encrypted()) return stream_->write(std::move(bytes));
-  // Within TLS each frame is written by itself, as ZooKeeper does. Clients in C and Python read one when their socket
-  // has something, and do not ask whether more came with it: that would wait for the next ping.
-  for (BytesView rest = bytes; !rest.empty();) {
-    const size_t size = frame_ends_.next(rest);
-    stream_->write(Bytes(rest.substr(0, size)));
-    rest.remove_prefix(size);
-  }
-}
-
-void Connection::send_on(size_t unsent_bytes_max) {
-  while (long_ != nullptr && stream_->unsent_bytes() < unsent_bytes_max) {
-    give(long_->take(hub_->settings.limits.unsent_bytes_pause));
-    if (long_->empty()) long_.reset();
-  }
-}
-
-// While much waits for the client we do not read what it sends: that it reads is a sign of life.
-void Connection::note_reading() {
-  const uint64_t left = given_bytes_ - stream_->unsent_bytes();
-  if (left == left_bytes_) return;
-  left_bytes_ = left;
-  read_at_ = hub_->clock.now();
-  if (state_ == State::established) touch_session(read_at_);
-}
-
-void Connection::check_unsent() {
-  unsent_check_asked_ = false;
-  if (is_closed()) return;
-  note_reading();
-  send_on(hub_->settings.limits.unsent_bytes_pause);
-  if (unsent_bytes() <= hub_->settings.limits.unsent_bytes_pause && pipeline_ != nullptr && !pipeline_->full() &&
-      !pipeline_->closing()) {
-    resume_frames();
-    if (is_closed()) return;
-    flush();
-  }
-  if (!is_closed()) settle_reading();
 }
 
 // --- the end
@@ -486,6 +405,7 @@ void Connection::leave(State next) {
   long_.reset();
   partial_since_.reset();
   if (pipeline_ != nullptr) pipeline_->abandon();
+  if (throttle_ != nullptr) throttle_->abandon();
   hub_->watches.remove_all(client_.number);
   hub_->followers.remove(client_.number);
 }

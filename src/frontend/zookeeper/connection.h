@@ -27,6 +27,7 @@
 namespace conclave::frontend::zookeeper {
 
 class Connection;
+class Throttle;
 
 // What a connection asks of the server.
 class ConnectionHost {
@@ -143,6 +144,10 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   void touch_session(Instant now);
   // Cuts and handles what the reader held back; pauses or resumes the stream.
   void resume_frames();
+  // Passes on the requests that have waited for their tenant, as far as there is room.
+  void pass_waiting();
+  // May the pipeline or the throttle be given another request?
+  bool takes_requests() const;
   void settle_reading();
   void leave(State next);
   // Of an established connection, as Settings::connection_ended has it.
@@ -158,6 +163,7 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   ConnectionStatistics statistics_;
   FrameReader frames_;
   std::unique_ptr<Pipeline> pipeline_;
+  std::unique_ptr<Throttle> throttle_;  // before the pipeline; null: the server has no tenants
   Bytes output_;
   std::unique_ptr<SendQueue> long_;  // what goes before the output; null: no long answer is on its way
   size_t events_unread_ = 0;         // bytes of watch events since there was last little for the client to read
@@ -172,6 +178,7 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   Instant now_;  // of the current on_data
   int64_t timeout_ms_ = 0;
   std::optional<bool> client_read_only_;  // as asked for; nullopt: a client that does not know the field
+  bool resumed_ = false;                  // the client came with its session
   bool any_frame_ = false;
   bool paused_ = false;
   bool frames_held_ = false;  // the frame reader was stopped

@@ -29,8 +29,9 @@ struct Hub {
   LongAnswers long_answers{};
   LocalSessions local_sessions{};
   RefusalLog refusals{};
-  bool leads = false;        // this replica is the master
-  int64_t trace_mask = 306;  // as stmk says, and before that as ZooKeeper's; nothing goes by it
+  size_t outstanding_bytes = 0;  // of the unanswered requests of all connections
+  bool leads = false;            // this replica is the master
+  int64_t trace_mask = 306;      // as stmk says, and before that as ZooKeeper's; nothing goes by it
 
   // The identities that access lists are checked against when a client reads.
   const state::Identities& rights_of(const state::Identities& client) const {

@@ -21,6 +21,7 @@ enum class Refusal : uint8_t {
   connection,
   too_many,
   too_long,
+  tenant,
   kinds
 };
 

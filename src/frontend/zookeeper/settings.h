@@ -22,6 +22,10 @@
 #include "sasl/gssapi.h"
 #include "sasl/users.h"
 
+namespace conclave::tenants {
+class Tenants;
+}
+
 namespace conclave::frontend::zookeeper {
 
 struct Limits {
@@ -31,7 +35,9 @@ struct Limits {
   size_t connections_max = 0;               // maxCnxns; 0: no limit
   size_t outstanding_requests_max = 1'000;  // per connection; reading pauses there
   size_t outstanding_bytes_max = 8 << 20;   // per connection, of queued requests; reading pauses there
-  size_t unsent_bytes_pause = 1 << 20;      // reading pauses while more than this waits for a slow reader ...
+  // Of all connections. Above it, reading pauses wherever a request is unanswered.
+  size_t outstanding_bytes_in_all_max = std::numeric_limits<size_t>::max();
+  size_t unsent_bytes_pause = 1 << 20;  // reading pauses while more than this waits for a slow reader ...
   // A connection is closed when so much that its client did not ask for, events of watches, waits for it to read ...
   size_t unsent_bytes_max = 8 << 20;
   size_t long_answers_bytes_max = 1 << 30;  // ... or when long answers wait for all together (long_answers.h)
@@ -77,6 +83,7 @@ struct Settings {
   bool reconfig_enabled = false;                  // reconfigEnabled
   std::string super_digest;                       // "super:" + base64 of SHA-1; empty: nobody is super
   Login login;
+  std::shared_ptr<const tenants::Tenants> tenants;  // null: there are none
 
   // 4lw.commands.whitelist. `*` stands for all; srvr is always in it, isro too if read-only mode is enabled.
   std::vector<std::string> four_letter_words = {"srvr"};

@@ -40,7 +40,12 @@ void Calls::take(SessionId session, wire::Call call) {
     return replies_.answer(*asked, wire::BAD_ARGUMENT,
                            "calls are numbered from 1, and answered below their own number");
   }
-  if (may_change(asked->call) && !requests_.is_settled(session)) return defer(asked);
+  if (settings_.tenants != nullptr) return throttle_.take(asked);
+  begin_or_defer(asked);
+}
+
+void Calls::begin_or_defer(const AskedPtr& asked) {
+  if (may_change(asked->call) && !requests_.is_settled(asked->session)) return defer(asked);
   begin(asked);
 }
 
@@ -61,6 +66,7 @@ void Calls::go_on(SessionId session) {
 }
 
 void Calls::cancel(SessionId session, uint64_t number) {
+  if (throttle_.cancel(session, number)) return replies_.answer(session, number, wire::CANCELLED);
   if (const auto deferred = deferred_.find(session); deferred != deferred_.end()) {
     const auto erased = std::erase_if(deferred->second, [number](const AskedPtr& asked) {
       return asked->call.number() == number && asked->call.has_await_lock();

@@ -11,6 +11,7 @@
 #include "frontend/chubby/calls/open_calls.h"
 #include "frontend/chubby/calls/promise_calls.h"
 #include "frontend/chubby/calls/session_calls.h"
+#include "frontend/chubby/calls/throttle.h"
 #include "frontend/chubby/locks/locks.h"
 #include "frontend/chubby/parts.h"
 
@@ -28,8 +29,10 @@ class Calls : private Parts {
   const Locks& locks() const { return locks_; }
   HandleCalls& handles() { return handle_calls_; }
   SessionCalls& sessions() { return session_calls_; }
+  Throttle& throttle() { return throttle_; }
 
  private:
+  void begin_or_defer(const AskedPtr& asked);
   void begin(const AskedPtr& asked);
   // Until it is known what became of all that the session asked for under former masterships.
   void defer(const AskedPtr& asked);
@@ -41,6 +44,7 @@ class Calls : private Parts {
   NodeCalls node_calls_{*this};
   SessionCalls session_calls_{*this};
   PromiseCalls promise_calls_{*this};
+  Throttle throttle_{*this, [this](const AskedPtr& asked) { begin_or_defer(asked); }};
   absl::btree_map<SessionId, std::deque<AskedPtr>> deferred_;  // in their order
 };
 

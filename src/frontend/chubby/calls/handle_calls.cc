@@ -35,6 +35,7 @@ wire::Code HandleCalls::reopen(SessionId session, const wire::Handle& presented)
   handle.counted = handle.valid && state::lives_while_open(node->kind);
   const wire::Code code = handle.valid ? wire::OK : wire::HANDLE_INVALID;
   if (handles_.count(session) >= settings_.limits.handles_max) return wire::BUSY;
+  handle.tenant = tenant_of(session, handle.path);  // whatever its limit is: the client has it already
   const std::string path = handle.path;
   const state::LockHolder holder{session, handle.number};
   handles_.add(session, std::move(handle));

@@ -102,7 +102,7 @@ void NodeCalls::set_contents(const AskedPtr& asked) {
   guard.content = Zxid(set.generation());
   requests_.propose(asked, state::SetDataRequest{.path = path, .data = set.contents()}, std::move(guard),
                     [this, asked, path](const state::Outcome& outcome) {
-                      if (outcome.code != state::Code::ok) return replies_.answer(*asked, to_wire(outcome.code));
+                      if (outcome.code != state::Code::ok) return replies_.answer(*asked, outcome.code);
                       contents_set(*asked, outcome, path);
                     });
 }
@@ -129,7 +129,7 @@ void NodeCalls::set_acl(const AskedPtr& asked) {
   const int32_t version = set.conditional() ? static_cast<int32_t>(set.generation()) : state::kAnyVersion;
   requests_.propose(asked, state::SetAclRequest{.path = (*handle)->path, .acl = to_acl(set.acl()), .version = version},
                     guard_of(**handle), [this, asked](const state::Outcome& outcome) {
-                      if (outcome.code != state::Code::ok) return replies_.answer(*asked, to_wire(outcome.code));
+                      if (outcome.code != state::Code::ok) return replies_.answer(*asked, outcome.code);
                       acl_set(*asked);
                     });
 }
@@ -148,7 +148,7 @@ void NodeCalls::remove(const AskedPtr& asked) {
   const auto handle = handles_.find_for(asked->session, asked->call.delete_().handle(), wire::MODE_WRITE);
   if (!handle) return replies_.answer(*asked, handle.error());
   requests_.propose(asked, state::DeleteRequest{.path = (*handle)->path}, guard_of(**handle),
-                    [this, asked](const state::Outcome& outcome) { replies_.answer(*asked, to_wire(outcome.code)); });
+                    [this, asked](const state::Outcome& outcome) { replies_.answer(*asked, outcome.code); });
 }
 
 }  // namespace conclave::frontend::chubby

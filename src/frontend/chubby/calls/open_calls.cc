@@ -51,11 +51,26 @@ void OpenCalls::open(const AskedPtr& asked) {
         *asked, wire::BAD_ARGUMENT,
         fmt::format("the session has {} handles open, as many as chubby.handles_per_session_max allows", count));
   }
+  if (refuses_for_tenant(*asked)) return;
   if (open.creation() == wire::Open::NEVER) {
     return requests_.confirm(asked, [this, asked] { open_existing(asked); });
   }
   // Tried without a look at what is there: it takes its turn among the changes of its session.
   create(asked);
+}
+
+// Asked twice: before a node is made, and when the handle is.
+bool OpenCalls::refuses_for_tenant(const Asked& asked) {
+  const wire::Open& open = asked.call.open();
+  tenants::Tenant* const tenant = tenant_of(asked.session, open.path());
+  if (tenant == nullptr || tenant->has_room_for_watch() || handles_.find(asked.session, open.handle()) != nullptr) {
+    return false;
+  }
+  ++tenant->usage.refused;
+  replies_.answer(asked, wire::BAD_ARGUMENT,
+                  fmt::format("the tenant {} has reached its limit of {} watches and handles", tenant->definition.name,
+                              tenant->definition.limits.watches));
+  return true;
 }
 
 // The name was given below a handle, whose directory has gone, or is another one by now (CH-31).
@@ -114,12 +129,12 @@ void OpenCalls::open_instead(const AskedPtr& asked, state::Code refused) {
   const wire::Open& open = asked->call.open();
   const wire::Code code = to_wire(refused);
   if (open.creation() == wire::Open::MUST || code == wire::HANDLE_INVALID || code == wire::UNAVAILABLE) {
-    return replies_.answer(*asked, code);
+    return replies_.answer(*asked, refused);
   }
   const auto node = state().get(open.path(), state::super_identities());
   const bool has_gone = !node && refused == state::Code::node_exists;  // since it was in the way
   if (has_gone && sessions_.contains(asked->session)) return create(asked);
-  if (!node) return replies_.answer(*asked, code);
+  if (!node) return replies_.answer(*asked, refused);
   if (parent_is_gone(open)) return replies_.answer(*asked, wire::HANDLE_INVALID);
   if (waits_for_reaping(asked, *node, &OpenCalls::create)) return;
   opened(*asked, node->stat.czxid, /*created=*/false);
@@ -137,7 +152,12 @@ void OpenCalls::opened(const Asked& asked, Zxid instance, bool created) {
                       .events = open.events(),
                       .lock_delay_ms = open.lock_delay_ms(),
                       .epoch = epoch_,
-                      .counted = state::lives_while_open(node->kind)};
+                      .counted = state::lives_while_open(node->kind),
+                      .tenant = tenant_of(asked.session, open.path())};
+  if (refuses_for_tenant(asked)) {
+    if (handle.counted) reaper_.review(handle.path, instance);
+    return;
+  }
   if (const wire::Code refused = add(asked.session, handle, *acl); refused != wire::OK) {
     if (handle.counted) reaper_.review(handle.path, instance);  // made, and nobody has it open
     return replies_.answer(asked, refused);

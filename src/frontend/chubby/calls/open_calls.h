@@ -19,6 +19,7 @@ class OpenCalls : private Parts {
   void open_existing(const AskedPtr& asked);
   void create(const AskedPtr& asked);
   void open_instead(const AskedPtr& asked, state::Code refused);
+  bool refuses_for_tenant(const Asked& asked);
   bool parent_is_gone(const wire::Open& open) const;
   bool waits_for_reaping(const AskedPtr& asked, const state::NodeView& node, Step again);
   void opened(const Asked& asked, Zxid instance, bool created);

@@ -36,7 +36,7 @@ std::string_view explained(state::Code code) {
     case state::Code::bad_arguments:
       return "no transaction can hold it: it may go by itself, or is the cell's own";
     case state::Code::quota_exceeded:
-      return "its quota is used up";
+      return kNoRoom;
     default:
       return "";
   }
@@ -89,7 +89,8 @@ void PromiseCalls::refuse(const Asked& asked, const state::Outcome& outcome) {
   const auto culprit = std::ranges::find(outcome.ops, outcome.code, &state::OpOutcome::code);
   if (culprit == outcome.ops.end() || culprit->kind == state::OpKind::none) {  // it is not about a change
     const bool taken = outcome.code == state::Code::node_exists;
-    return replies_.answer(asked, to_wire(outcome.code), taken ? "something is promised under this name already" : "");
+    if (!taken) return replies_.answer(asked, outcome.code);
+    return replies_.answer(asked, wire::NODE_EXISTS, "something is promised under this name already");
   }
   const wire::Change& change = asked.call.prepare().changes(static_cast<int>(culprit - outcome.ops.begin()));
   const std::string_view why = explained(outcome.code);
@@ -102,7 +103,7 @@ void PromiseCalls::decide(const AskedPtr& asked) {
   requests_.propose_unnumbered(asked, state::DecideRequest{.name = decide.name(), .commit = decide.commit()},
                                [this, asked](const state::Outcome& outcome) {
                                  const bool broken = outcome.code == state::Code::runtime_inconsistency;
-                                 if (!broken) return replies_.answer(*asked, to_wire(outcome.code));
+                                 if (!broken) return replies_.answer(*asked, outcome.code);
                                  replies_.answer(*asked, wire::BAD_ARGUMENT,
                                                  "others have changed what was promised: see the master's log");
                                });

@@ -10,7 +10,7 @@ void SessionCalls::end(const AskedPtr& asked) {
   ending_[asked->session] = asked->call.number();
   requests_.propose_unnumbered(asked, state::CloseSessionRequest{}, [this, asked](const state::Outcome& outcome) {
     // Done: the session has gone, with its answer.
-    if (outcome.code != state::Code::ok) replies_.answer(*asked, to_wire(outcome.code));
+    if (outcome.code != state::Code::ok) replies_.answer(*asked, outcome.code);
   });
 }
 

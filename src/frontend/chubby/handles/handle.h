@@ -8,6 +8,10 @@
 #include "base/ids.h"
 #include "wire/chubby/message.h"
 
+namespace conclave::tenants {
+struct Tenant;
+}
+
 namespace conclave::frontend::chubby {
 
 namespace wire = conclave::wire::chubby;
@@ -19,10 +23,11 @@ struct Handle {
   uint32_t mode = 0;
   uint32_t events = 0;
   uint32_t lock_delay_ms = 0;
-  Epoch epoch;             // in which it was made
-  bool counted = false;    // its node lives while open
-  bool valid = true;       // the node is there
-  uint32_t acquiring = 0;  // requests for its lock that are under way
+  Epoch epoch;                        // in which it was made
+  bool counted = false;               // its node lives while open
+  bool valid = true;                  // the node is there
+  uint32_t acquiring = 0;             // requests for its lock that are under way
+  tenants::Tenant* tenant = nullptr;  // for which it counts as a watch; null: none
 
   bool may(wire::Mode what) const { return (mode & static_cast<uint32_t>(what)) != 0; }
 };

@@ -3,8 +3,15 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "tenants/tenant.h"
 
 namespace conclave::frontend::chubby {
+
+ServedHandles::~ServedHandles() {
+  for (const auto& [key, handle] : handles_) {
+    if (handle.tenant != nullptr) --handle.tenant->usage.watches;
+  }
+}
 
 Handle* ServedHandles::find(SessionId session, uint64_t number) {
   const auto found = handles_.find(Key(session, number));
@@ -22,6 +29,7 @@ std::expected<Handle*, wire::Code> ServedHandles::find_for(SessionId session, ui
 void ServedHandles::add(SessionId session, Handle handle) {
   const Key key(session, handle.number);
   by_path_[handle.path].insert(key);
+  if (handle.tenant != nullptr) ++handle.tenant->usage.watches;
   const bool is_new = handles_.try_emplace(key, std::move(handle)).second;
   CONCLAVE_ASSERT(is_new);
 }
@@ -32,6 +40,7 @@ Handle ServedHandles::take(Handles::iterator at) {
   if (on->second.empty()) by_path_.erase(on);
   Handle handle = std::move(at->second);
   handles_.erase(at);
+  if (handle.tenant != nullptr) --handle.tenant->usage.watches;
   return handle;
 }
 

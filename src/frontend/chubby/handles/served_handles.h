@@ -18,6 +18,11 @@ namespace conclave::frontend::chubby {
 
 class ServedHandles {
  public:
+  ServedHandles() = default;
+  ~ServedHandles();
+  ServedHandles(const ServedHandles&) = delete;
+  ServedHandles& operator=(const ServedHandles&) = delete;
+
   // Null: not open. Valid until the next add or removal.
   Handle* find(SessionId session, uint64_t number);
   // The same for a call that needs this mode; else what that is answered.

@@ -43,7 +43,7 @@ void Locks::acquire(const AskedPtr& asked) {
                       if (outcome.code == state::Code::lock_held) tell_holders_of_conflict(path, holder);
                       // A node that is gone, or another one of that name.
                       const bool gone = outcome.code == state::Code::no_node;
-                      replies_.answer(*asked, gone ? wire::HANDLE_INVALID : to_wire(outcome.code));
+                      replies_.answer(*asked, gone ? state::Code::instance_gone : outcome.code);
                     });
 }
 
@@ -117,7 +117,7 @@ void Locks::release(const AskedPtr& asked) {
       asked, state::ReleaseLockRequest{.path = handle.path, .instance = handle.instance, .handle = handle.number},
       std::nullopt, [this, asked](const state::Outcome& outcome) {
         const bool gone = outcome.code == state::Code::no_node;
-        replies_.answer(*asked, gone ? wire::HANDLE_INVALID : to_wire(outcome.code));
+        replies_.answer(*asked, gone ? state::Code::instance_gone : outcome.code);
       });
 }
 

@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "frontend/chubby/translate.h"
+#include "tenants/tenancy.h"
+
 namespace conclave::frontend::chubby {
 
 bool Replies::is_expected(SessionId session, uint64_t call) const {
@@ -25,6 +28,10 @@ void Replies::answer(const Asked& asked, wire::Code code, std::string message) {
   reply.set_code(code);
   reply.set_message(std::move(message));
   answer(asked, std::move(reply));
+}
+
+void Replies::answer(const Asked& asked, state::Code code) {
+  answer(asked, to_wire(code), std::string(code == state::Code::quota_exceeded ? kNoRoom : ""));
 }
 
 void Replies::answer(const Asked& asked, wire::Reply reply) {
@@ -69,7 +76,9 @@ void Replies::answer(SessionId session, uint64_t call, Bytes frame) {
   Expected& expected = expected_.at(session);
   expected.calls.erase(call);
   expected.waits.erase(call);
-  if (link != nullptr) link->send(std::move(frame));
+  if (link == nullptr) return;
+  if (const auto& tenancy = found->second.tenancy) tenancy->sent(frame.size(), clock_.now());
+  link->send(std::move(frame));
 }
 
 // A client that has a file open may read it from its cache, without a message.

@@ -6,21 +6,28 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "audit/log.h"
+#include "env/clock.h"
 #include "frontend/chubby/requests/asked.h"
 #include "frontend/chubby/session.h"
 #include "frontend/chubby/settings.h"
+#include "state/txn/outcome.h"
 
 namespace conclave::frontend::chubby {
+
+// The message for state::Code::quota_exceeded.
+inline constexpr std::string_view kNoRoom =
+    "no room: a quota, or the limit of a tenant or of the tree's memory is reached";
 
 class Replies {
  public:
   // `log`: gets who opened what; null: nobody wants to know.
-  Replies(const Sessions& sessions, const Limits& limits, audit::Log* log = nullptr)
-      : sessions_(sessions), limits_(limits), log_(log) {}
+  Replies(const env::Clock& clock, const Sessions& sessions, const Limits& limits, audit::Log* log = nullptr)
+      : clock_(clock), sessions_(sessions), limits_(limits), log_(log) {}
 
   // Has this call come before, and no answer yet?
   bool is_expected(SessionId session, uint64_t call) const;
@@ -29,6 +36,7 @@ class Replies {
   void session_ended(SessionId session) { expected_.erase(session); }
 
   void answer(const Asked& asked, wire::Code code, std::string message = {});
+  void answer(const Asked& asked, state::Code code);
   void answer(const Asked& asked, wire::Reply reply);
   void answer(SessionId session, uint64_t call, wire::Code code, std::string message = {});
   // The answer is a frame already.
@@ -47,6 +55,7 @@ class Replies {
   void answer(SessionId session, wire::Reply reply);
   void record_open(const Asked& asked, const wire::Reply& reply) const;
 
+  const env::Clock& clock_;
   const Sessions& sessions_;
   const Limits& limits_;
   audit::Log* const log_;

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 #include <vector>
 
+#include "env/testing/fakes.h"
+
 namespace conclave::frontend::chubby::replies_test {
 
 const SessionId kSession(7);
@@ -30,7 +32,8 @@ class RepliesTest : public testing::Test {
   Limits limits{.calls_max = 1, .handles_max = 2};
   Link first, second;
   Sessions sessions{{kSession, {.lease = {}, .identities = {}, .link = &first}}};
-  Replies replies{sessions, limits};
+  env::FakeClock clock;
+  Replies replies{clock, sessions, limits};
 };
 
 TEST_F(RepliesTest, A1_ACallIsAnsweredOnceWhereItsClientIsThen) {

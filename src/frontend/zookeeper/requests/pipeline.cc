@@ -11,6 +11,7 @@
 #include "frontend/zookeeper/requests/record.h"
 #include "frontend/zookeeper/watches/event_frame.h"
 #include "state/tree/path.h"
+#include "tenants/tenancy.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
@@ -18,6 +19,18 @@ namespace {
 using state::kConfigPath;
 using wire::ErrorCode;
 using wire::OpCode;
+
+std::string_view no_room_for_watch(WatchLimit limit) {
+  switch (limit) {
+    case WatchLimit::bytes:
+      return "no room for a watch: all together have reached clients.watch_bytes_max";
+    case WatchLimit::tenant:
+      return "no room for a watch: the client's tenant has reached its limit of watches";
+    case WatchLimit::watches_per_watcher:
+      break;
+  }
+  return "no room for a watch: the client has reached clients.watches_per_connection_max";
+}
 
 }  // namespace
 
@@ -31,6 +44,7 @@ Pipeline::Pipeline(Hub* hub, Client* client, ConnectionStatistics* statistics, P
 
 Pipeline::~Pipeline() {
   hub_->statistics.outstanding -= outstanding();
+  hub_->outstanding_bytes -= queued_bytes();
   link_->pipeline = nullptr;
   LinkRef::release(link_);
 }
@@ -38,12 +52,13 @@ Pipeline::~Pipeline() {
 bool Pipeline::full() const {
   const Limits& limits = hub_->settings.limits;
   return logging_in_ || outstanding() >= limits.outstanding_requests_max ||
-         queued_bytes() >= limits.outstanding_bytes_max;
+         queued_bytes() >= limits.outstanding_bytes_max ||
+         (outstanding() > 0 && hub_->outstanding_bytes >= limits.outstanding_bytes_in_all_max);
 }
 
 // --- requests
 
-void Pipeline::on_request(BytesView message, Instant received) {
+void Pipeline::on_request(BytesView message, Instant received, ErrorCode refused) {
   if (closing_ || closed_) return;
   wire::Reader in(message);
   const auto header = in.get<wire::RequestHeader>();
@@ -66,6 +81,7 @@ void Pipeline::on_request(BytesView message, Instant received) {
   if (client_->read_only && !row.read_only && row.handling != Handling::deny) {
     return answer_or_queue(header, ErrorCode::not_read_only, {}, received);
   }
+  if (refused != ErrorCode::ok && row.handling != Handling::deny) return answer_or_queue(header, refused, {}, received);
   switch (row.handling) {
     case Handling::auth:
     case Handling::sasl:
@@ -215,6 +231,7 @@ void Pipeline::start_backup(const wire::RequestHeader& header, BytesView body, I
 
 uint64_t Pipeline::expect(PendingRequest&& pending) {
   ++hub_->statistics.outstanding;
+  hub_->outstanding_bytes += pending.bytes;
   return pending_.add(std::move(pending));
 }
 
@@ -247,6 +264,7 @@ void Pipeline::drain() {
   while (!closed_ && pending_.front_is_ready()) {
     const PendingRequest pending = pending_.take_front();
     --hub_->statistics.outstanding;
+    hub_->outstanding_bytes -= pending.bytes;
     any = true;
     synced |= pending.barrier;
     answer(pending);
@@ -308,9 +326,7 @@ void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
     // Too many watches. No client expects an error here, and some continue as if they had the watch.
     frame.cancel();
     closed_ = true;
-    return host_->drop(hub_->watches.limit_met() == WatchLimit::bytes
-                           ? "no room for a watch: all together have reached clients.watch_bytes_max"
-                           : "no room for a watch: the client has reached clients.watches_per_connection_max");
+    return host_->drop(no_room_for_watch(hub_->watches.limit_met()));
   }
   if (frame.message_bytes() > context.answer_bytes_max) {
     code = ErrorCode::marshalling_error;
@@ -417,12 +433,16 @@ Zxid Pipeline::reply_zxid(Zxid at_least) {
 
 // --- watches
 
+tenants::Tenant* Pipeline::tenant_of(std::string_view path) const {
+  return client_->tenancy == nullptr ? nullptr : client_->tenancy->tenant_of(client_->identities, path);
+}
+
 bool Pipeline::watch(std::string_view path, WatchTable table) {
   if (outstanding() > 0 && CONCLAVE_PLANT(watch_lost_when_busy)) return true;
-  return hub_->watches.add(client_->number, path, table);
+  return hub_->watches.add(client_->number, path, table, tenant_of(path));
 }
 bool Pipeline::watch_persistent(std::string_view path, PersistentMode mode) {
-  return hub_->watches.add_persistent(client_->number, path, mode);
+  return hub_->watches.add_persistent(client_->number, path, mode, tenant_of(path));
 }
 bool Pipeline::watches(std::string_view path, WatchScope scope) const {
   return hub_->watches.contains(client_->number, path, scope);

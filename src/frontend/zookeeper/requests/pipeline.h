@@ -2,8 +2,9 @@
 // Loop thread only.
 //
 // Invariants:
-//   P1  Replies leave in the order of requests (ZK-12); only auth and sasl are answered at once, as in ZooKeeper. While
-//       a Kerberos ticket is being read, all later requests of the client wait.
+//   P1  Replies leave in the order of requests (ZK-12); only auth and sasl are answered at once, as in ZooKeeper, and
+//       pings while a tenant's requests wait (throttle.h). While a Kerberos ticket is being read, all later requests of
+//       the client wait.
 //   P2  A write goes to the replica when it arrives; the replica keeps a session's order. A read runs when everything
 //       before it has completed: it sees the session's own earlier writes and, since the replica completes a write
 //       before it applies the next one, none of its later ones. A sync completes independently of later writes: these
@@ -29,6 +30,10 @@
 #include "frontend/zookeeper/requests/reads.h"
 #include "frontend/zookeeper/requests/translate.h"
 
+namespace conclave::tenants {
+class Tenancy;
+}
+
 namespace conclave::frontend::zookeeper {
 
 // The client that sends the requests.
@@ -39,6 +44,7 @@ struct Client {
   bool local = false;      // known to this replica only
   bool read_only = false;  // connected in read-only mode
   state::Identities identities;
+  tenants::Tenancy* tenancy = nullptr;  // null: the server has no tenants
 };
 
 // What the pipeline asks of its connection. None of these destroys the pipeline before the call into it returns.
@@ -68,8 +74,10 @@ class Pipeline final : private WatchPort {
   Pipeline(const Pipeline&) = delete;
   Pipeline& operator=(const Pipeline&) = delete;
 
-  // One frame of the client.
-  void on_request(BytesView message, Instant received);
+  // One frame of the client. Unless `refused` is ok, that is the answer.
+  void on_request(BytesView message, Instant received, wire::ErrorCode refused = wire::ErrorCode::ok);
+  // Answers a ping ahead of all other requests.
+  void answer_ping_now() { put_reply({.xid = wire::kXidPing, .zxid = reply_zxid(Zxid())}); }
   // The connection takes no more requests until this is false again.
   bool full() const;
   // The client asked to close its session: what comes after is not looked at.
@@ -91,6 +99,8 @@ class Pipeline final : private WatchPort {
   bool unwatch(std::string_view path, WatchScope scope) override;
   std::optional<CellId> follow(std::string_view path) override;
   void notify(WatchEvent event, std::string_view path) override;
+
+  tenants::Tenant* tenant_of(std::string_view path) const;
 
   // Ready, and without what only some requests have.
   static PendingRequest pending_of(const wire::RequestHeader& header, BytesView body, Instant received);

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
+#include "tenants/tenant.h"
+
 namespace conclave::frontend::zookeeper {
 namespace {
 
@@ -29,13 +32,14 @@ uint32_t WatchManager::bits_of(WatchScope scope) {
   return 0;
 }
 
-bool WatchManager::add(WatcherId watcher, std::string_view path, WatchTable table) {
-  return add_bits(watcher, path, table == WatchTable::data ? kDataOnce : kChildrenOnce);
+bool WatchManager::add(WatcherId watcher, std::string_view path, WatchTable table, tenants::Tenant* tenant) {
+  return add_bits(watcher, path, table == WatchTable::data ? kDataOnce : kChildrenOnce, tenant);
 }
 
-bool WatchManager::add_persistent(WatcherId watcher, std::string_view path, PersistentMode mode) {
+bool WatchManager::add_persistent(WatcherId watcher, std::string_view path, PersistentMode mode,
+                                  tenants::Tenant* tenant) {
   return add_bits(watcher, path,
-                  mode == PersistentMode::persistent ? kPersistentData | kPersistentChildren : kRecursive);
+                  mode == PersistentMode::persistent ? kPersistentData | kPersistentChildren : kRecursive, tenant);
 }
 
 namespace {
@@ -56,7 +60,7 @@ const WatchManager::Entry* WatchManager::find(WatcherId watcher, std::string_vie
   return at != entries.end() && at->watcher == watcher ? &*at : nullptr;
 }
 
-bool WatchManager::add_bits(WatcherId watcher, std::string_view path, uint32_t bits) {
+bool WatchManager::add_bits(WatcherId watcher, std::string_view path, uint32_t bits, tenants::Tenant* tenant) {
   auto* known = const_cast<Entry*>(find(watcher, path));
   if (known == nullptr) {
     const auto who = watchers_.find(watcher);
@@ -68,6 +72,11 @@ bool WatchManager::add_bits(WatcherId watcher, std::string_view path, uint32_t b
       limit_met_ = too_many ? WatchLimit::watches_per_watcher : WatchLimit::bytes;
       return false;
     }
+    if (tenant != nullptr && !tenant->has_room_for_watch()) {
+      ++tenant->usage.refused;
+      limit_met_ = WatchLimit::tenant;
+      return false;
+    }
     bytes_ += bytes;
     if (found == paths_.end()) {
       auto node = std::make_unique<Node>(Node{.path = std::string(path), .entries = {}});
@@ -75,13 +84,31 @@ bool WatchManager::add_bits(WatcherId watcher, std::string_view path, uint32_t b
       found = paths_.emplace(key, std::move(node)).first;
     }
     Node& node = *found->second;
-    known = &*node.entries.insert(position(node.entries, watcher), Entry{.watcher = watcher, .bits = 0});
+    known = &*node.entries.insert(position(node.entries, watcher),
+                                  Entry{.watcher = watcher, .bits = 0, .tenant = count_for(tenant)});
     watchers_[watcher].insert(&node);
     ++watch_count_;
   }
   recount_recursive(path.size(), known->bits, known->bits | bits);
   known->bits |= bits;
   return true;
+}
+
+// Returns its number.
+uint32_t WatchManager::count_for(tenants::Tenant* tenant) {
+  if (tenant == nullptr) return 0;
+  if (tenant->number >= tenants_.size()) tenants_.resize(tenant->number + 1);
+  tenants_[tenant->number] = tenant;
+  ++tenant->usage.watches;
+  return tenant->number;
+}
+
+void WatchManager::uncount(const Entry& entry) {
+  --watch_count_;
+  bytes_ -= kWatchBytes;
+  const bool has_fired = entry.bits == 0;
+  if (entry.tenant == 0 || (has_fired && CONCLAVE_PLANT(fired_watch_still_counted))) return;
+  --tenants_[entry.tenant]->usage.watches;
 }
 
 void WatchManager::recount_recursive(size_t path_size, uint32_t before, uint32_t after) {
@@ -99,12 +126,11 @@ bool WatchManager::remove(WatcherId watcher, std::string_view path, WatchScope s
   return drop_bits(watcher, path, bits_of(scope));
 }
 
-void WatchManager::forget(WatcherId watcher, Node* node) {
-  const auto who = watchers_.find(watcher);
+void WatchManager::forget(const Entry& entry, Node* node) {
+  const auto who = watchers_.find(entry.watcher);
   who->second.erase(node);
   if (who->second.empty()) watchers_.erase(who);
-  --watch_count_;
-  bytes_ -= kWatchBytes;
+  uncount(entry);
 }
 
 void WatchManager::drop_if_unwatched(const Node& node) {
@@ -123,8 +149,8 @@ bool WatchManager::drop_bits(WatcherId watcher, std::string_view path, uint32_t 
   at->bits &= ~bits;
   if (at->bits != 0) return true;
 
+  forget(*at, &node);
   node.entries.erase(at);
-  forget(watcher, &node);
   drop_if_unwatched(node);
   return true;
 }
@@ -135,9 +161,8 @@ void WatchManager::remove_all(WatcherId watcher) {
   for (Node* node : who->second) {
     const auto at = position(node->entries, watcher);
     recount_recursive(node->path.size(), at->bits, 0);
+    uncount(*at);
     node->entries.erase(at);
-    --watch_count_;
-    bytes_ -= kWatchBytes;
     drop_if_unwatched(*node);
   }
   watchers_.erase(who);
@@ -175,7 +200,7 @@ void WatchManager::fire_at(std::string_view path, uint32_t once, uint32_t stays)
       *kept++ = entry;
       continue;
     }
-    forget(entry.watcher, &node);
+    forget(entry, &node);
   }
   node.entries.erase(kept, node.entries.end());
   drop_if_unwatched(node);

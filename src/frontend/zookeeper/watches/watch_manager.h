@@ -24,6 +24,10 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
 
+namespace conclave::tenants {
+struct Tenant;
+}
+
 namespace conclave::frontend::zookeeper {
 
 // Number of a connection, never given twice by one server. 0 is never given.
@@ -39,15 +43,17 @@ struct WatchLimits {
   size_t watches_per_watcher_max = 10'000'000;
   size_t bytes_max = size_t{4} << 30;  // of memory, all watches together
 };
-enum class WatchLimit : uint8_t { watches_per_watcher, bytes };
+enum class WatchLimit : uint8_t { watches_per_watcher, bytes, tenant };
 
 class WatchManager {
  public:
   explicit WatchManager(WatchLimits limits) : limits_(limits) {}
 
   // Adds a watch; adding one that is there changes nothing. False: a limit was reached and nothing was added.
-  [[nodiscard]] bool add(WatcherId watcher, std::string_view path, WatchTable table);
-  [[nodiscard]] bool add_persistent(WatcherId watcher, std::string_view path, PersistentMode mode);
+  // It counts for `tenant` while it lasts; that may be null, and outlives *this.
+  [[nodiscard]] bool add(WatcherId watcher, std::string_view path, WatchTable table, tenants::Tenant* tenant = nullptr);
+  [[nodiscard]] bool add_persistent(WatcherId watcher, std::string_view path, PersistentMode mode,
+                                    tenants::Tenant* tenant = nullptr);
   // The one that was reached last.
   WatchLimit limit_met() const { return limit_met_; }
 
@@ -88,6 +94,7 @@ class WatchManager {
   struct Entry {
     WatcherId watcher;
     uint32_t bits;
+    uint32_t tenant;  // its number; 0: none
   };
   struct Node {
     std::string path;
@@ -97,9 +104,11 @@ class WatchManager {
 
   static uint32_t bits_of(WatchScope scope);
   const Entry* find(WatcherId watcher, std::string_view path) const;
-  bool add_bits(WatcherId watcher, std::string_view path, uint32_t bits);
+  bool add_bits(WatcherId watcher, std::string_view path, uint32_t bits, tenants::Tenant* tenant);
+  uint32_t count_for(tenants::Tenant* tenant);
+  void uncount(const Entry& entry);
   // The watcher watches this path no more.
-  void forget(WatcherId watcher, Node* node);
+  void forget(const Entry& entry, Node* node);
   // May free the node.
   void drop_if_unwatched(const Node& node);
   // Drops `bits` from the entry; drops what becomes empty by that. True if any of the bits was set.
@@ -112,6 +121,7 @@ class WatchManager {
   absl::flat_hash_map<std::string_view, std::unique_ptr<Node>> paths_;  // keys view into the nodes
   absl::flat_hash_map<WatcherId, Nodes> watchers_;
   std::vector<WatcherId> fired_;
+  std::vector<tenants::Tenant*> tenants_;  // by number: those that ever had a watch
   size_t watch_count_ = 0;
   size_t bytes_ = 0;
   std::map<size_t, size_t> recursive_lengths_;  // of paths, with how many entries that have a recursive bit
