@@ -56,6 +56,26 @@ void compare_with_elections(const Configuration& c, settings::Report& report) {
   }
 }
 
+// Buffers whose size is not given take no more than a share of the memory.
+void fit_buffers(Configuration& c, const settings::Report& report) {
+  const auto fit = [&](std::string_view setting, size_t* value, size_t parts, size_t min = kMiB) {
+    if (!report.given(setting)) *value = c.memory.share(parts, min, *value);
+  };
+  replica::Options& replica = c.replica.options;
+  frontend::zookeeper::Limits& clients = c.clients.options.limits;
+  fit("storage.log_bytes_in_memory", &replica.log_bytes_in_memory, 32);
+  fit("storage.log_bytes_in_memory", &replica.log_bytes_for_peers_max, 8);
+  fit("replica.transaction_bytes_in_flight_max", &replica.transaction_bytes_in_flight_max, 64);
+  fit("consensus.bytes_in_flight_max", &replica.consensus.bytes_in_flight_max, 32);
+  fit("clients.outstanding_bytes_max", &clients.outstanding_bytes_in_all_max, 64);
+  fit("clients.watch_bytes_max", &clients.watches.bytes_max, 8);
+  fit("clients.long_answers_bytes_max", &clients.long_answers_bytes_max, 16);
+  fit("audit.queue_bytes_max", &c.audit.queue_bytes_max, 32);
+  constexpr size_t kCallBytes = 256 << 10, kCallsMin = 16;
+  fit("chubby.calls_per_session_max", &c.locks.options.limits.calls_max, 32 * kCallBytes, kCallsMin);
+  if (c.memory.tree_bytes_max != 0) replica.evaluator.state_bytes_max = c.memory.tree_bytes_max;
+}
+
 bool names_proxies(std::string_view entry) {
   const std::string_view scheme = take_until(':', &entry);
   const bool ipv6 = std::ranges::count(entry, ':') >= 2 && entry.find_first_not_of("0123456789abcdef:") == entry.npos;
@@ -79,6 +99,7 @@ void check_proxies(const Configuration& c, settings::Report& report) {
 void check_across(Configuration& c, settings::Report& report) {
   compare_with_elections(c, report);
   check_proxies(c, report);
+  fit_buffers(c, report);
   if (c.tls.lock_service != "none" && !c.locks.enabled) {
     report.warn("tls.lock_service", "has no effect where chubby.enabled is false");
   }

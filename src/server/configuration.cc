@@ -22,7 +22,7 @@ std::vector<std::string_view> zoo_keys_of_checks() {
   return keys;
 }
 
-void check_all(Configuration& c, settings::Report& report) {
+void check_all(Configuration& c, const settings::FileReader& read, settings::Report& report) {
   check(c.cell, c.replica, report);
   const auto& members = c.cell.members;
   const auto found = std::ranges::find(members, c.replica.id, &settings::MemberSetting::id);
@@ -37,6 +37,7 @@ void check_all(Configuration& c, settings::Report& report) {
   check(c.peer_tls, c.tls, has_peers, report);
   check(c.http, report);
   check(c.audit, report);
+  check(c.memory, read, report);
   check_across(c, report);
 }
 
@@ -49,7 +50,7 @@ Configuration load(const std::string& path, settings::Report::Format format, con
       .table = table, .members = configuration.cell.members, .other_zoo_keys = zoo_keys_of_checks()};
   if (report.is_zoo_cfg()) configuration.clients.options.tick_time_ms = kZooKeeperDefaultTickMs;
   const bool there = report.is_zoo_cfg() ? read_zoo_cfg(read, form, &report) : read_toml(read, form, &report);
-  if (there) check_all(configuration, report);
+  if (there) check_all(configuration, read, report);
   return configuration;
 }
 

@@ -13,8 +13,10 @@
 #include "server/locks/settings.h"
 #include "server/log/settings.h"
 #include "server/login/settings.h"
+#include "server/memory/settings.h"
 #include "server/registry/settings.h"
 #include "server/replica/settings.h"
+#include "server/tenants/settings.h"
 #include "server/tls/settings.h"
 #include "settings/load.h"
 
@@ -32,6 +34,8 @@ struct Configuration {
   RegistrySettings registry;
   LogSettings log;
   AuditSettings audit;
+  MemorySettings memory;
+  TenantsSettings tenants;
 
   // The member that this replica is. REQUIRES: checked.
   const settings::MemberSetting& self() const;
@@ -51,7 +55,8 @@ inline std::vector<std::vector<settings::Setting>> sections_of(Configuration& c)
           tree_section(c.replica),      storage_section(c.replica),
           consensus_section(c.replica), http_section(c.http),
           registry_section(c.registry), log_section(c.log),
-          audit_section(c.audit)};
+          audit_section(c.audit),       memory_section(c.memory),
+          tenants_section(c.tenants)};
 }
 // What each needs of the machine, for `conclave server --check`. ports_of: those that several sections decide
 // on.

@@ -75,6 +75,8 @@ os::WorldOptions world_options(const Configuration& configuration) {
   peers.cell = configuration.cell.id();
   peers.engine = consensus::number_of(configuration.replica.options.engine);
   peers.engine_title = consensus::title_of;
+  const size_t in_flight = configuration.replica.options.consensus.bytes_in_flight_max;
+  peers.queue_bytes_max = configuration.memory.share(8, 2 * in_flight, peers.queue_bytes_max);
   peers.listen = self.peer_addresses.front();
   if (configuration.replica.listen_on_all_addresses) peers.listen.host.clear();
   options.peers = std::move(peers);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -21,7 +22,8 @@ struct PartFigures {
   Kind kind = Kind::gauge;
   std::string_view help;  // a literal
   NamedFigures figures;
-  bool in_mntr = true;  // also in the answer to the four-letter word
+  bool in_mntr = true;      // also in the answer to the four-letter word
+  std::string labels = {};  // as Prometheus has them, without braces; figures of one name follow each other
 };
 
 class Part {

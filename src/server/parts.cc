@@ -11,12 +11,14 @@
 #include "server/http/part.h"
 #include "server/locks/part.h"
 #include "server/login/part.h"
+#include "server/memory/part.h"
 #include "server/options.h"
 #include "server/page/cell_part.h"
 #include "server/page/part.h"
 #include "server/past/part.h"
 #include "server/registry/part.h"
 #include "server/replica/part.h"
+#include "server/tenants/part.h"
 #include "server/tls/part.h"
 
 namespace conclave::server {
@@ -42,6 +44,12 @@ ReplicaOnShow replica_on_show(const Configuration& configuration) {
   return shown;
 }
 
+template <class FrontEndSettings>
+FrontEndSettings with(std::shared_ptr<const tenants::Tenants> tenants, FrontEndSettings settings) {
+  settings.tenants = std::move(tenants);
+  return settings;
+}
+
 PageHead page_head(const Configuration& c) {
   return {.cell = c.cell.name,
           .engine = std::string(consensus::to_string(c.replica.options.engine)),
@@ -60,6 +68,8 @@ void log_start(const Configuration& c, const ClientsPart& clients, const LocksPa
              {"chubby", lock_service.empty() ? "off" : lock_service},
              {"http", http.addresses()},
              {"data", c.replica.data_directory},
+             {"memory_mib", c.memory.bytes >> 20},
+             {"tree_mib_max", c.memory.tree_bytes_max >> 20},
              {"pid", static_cast<int64_t>(::getpid())}});
 }
 
@@ -81,14 +91,18 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   const auto all_figures = [this] { return figures(); };
   auto& audit = add<AuditPart>(c.audit, c.replica.id);
   add<PeerTlsPart>(c.peer_tls, c.tls, peer_hosts(c.cell.members, c.replica.id), world);
-  auto& replica = add<ReplicaPart>(c.cell, c.replica, replica_options(c, world.env().entropy.u64()), world, manager,
-                                   audit, std::move(failed));
+  const auto refusals = std::make_shared<WriteRefusals>(world.env().clock);
+  replica::Options options = replica_options(c, world.env().entropy.u64());
+  options.evaluator.on_limit = [refusals](std::string_view tenant) { refusals->note(tenant); };
+  auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
+  add<MemoryPart>(c.memory, world, replica, refusals);
+  const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
   auto& past = add<PastPart>(world, replica);
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);
   auto& login = add<LoginPart>(c.login, replays_file(c.replica.data_directory), world);
-  auto& clients = add<ClientsPart>(front_end_settings(c), secure_addresses(c), world, replica, past, audit, tls, login,
-                                   all_figures);
-  auto& locks = add<LocksPart>(chubby_settings(c), world, replica, past, audit, tls, login);
+  auto& clients = add<ClientsPart>(with(tenants, front_end_settings(c)), secure_addresses(c), world, replica, past,
+                                   audit, tls, login, all_figures);
+  auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);
   auto& page = add<PagePart>(c.http, page_head(c), world, replica, clients, locks, login, registry);
   add<CellPart>(world, replica, clients, past, page);

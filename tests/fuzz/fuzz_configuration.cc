@@ -1,11 +1,13 @@
 // Texts as conclave.toml and as zoo.cfg (with its myid and dynamic file): any text gives a configuration that holds
 // together or problems that name file, line and reason. The input: a byte that chooses the format, then the texts,
-// parted by bytes 0xFF.
+// parted by bytes 0xFF. A TOML text is read as a file of tenants, too.
 #include <algorithm>
 #include <map>
 
 #include "input.h"
 #include "server/configuration.h"
+#include "server/tenants/file.h"
+#include "tenants/tenants.h"
 
 namespace conclave::fuzz {
 namespace {
@@ -37,6 +39,19 @@ void check(const server::Configuration& configuration, const settings::Problems&
   (void)configuration.cell.id();
 }
 
+void check_as_tenants(std::string_view text) {
+  settings::Problems problems;
+  auto definitions = server::parse_tenants(text, "given", &problems);
+  if (problems.has_errors()) return;
+  tenants::Tenants all;
+  all.define(std::move(definitions));
+  for (const tenants::Tenant* const tenant : all.defined()) {
+    for (const std::string& subtree : tenant->definition.subtrees) {
+      require(all.of_path(subtree) == tenant, "a subtree belongs to its tenant");
+    }
+  }
+}
+
 }  // namespace
 }  // namespace conclave::fuzz
 
@@ -58,5 +73,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const server::Configuration configuration =
       toml ? server::load_toml("given", read, &problems) : server::load_zoo_cfg("given", read, &problems);
   fuzz::check(configuration, problems);
+  if (toml) fuzz::check_as_tenants(text);
   return 0;
 }

@@ -132,7 +132,7 @@ std::string error_text(client::ErrorCode code, std::string_view path) {
     case connection_loss:
       return "the connection was lost; whether the request took effect is not known";
     case quota_exceeded:
-      return about("a quota would be exceeded");
+      return about("a quota would be exceeded, or the limit of a tenant or of the tree's memory");
     case no_watcher:
       return about("there is no watch on the node");
     default:

@@ -3,6 +3,7 @@
 #include "server/login/check_files.h"
 #include "server/login/users_file.h"
 #include "server/replica/foreign_data.h"
+#include "server/tenants/file.h"
 #include "server/tls/check_files.h"
 
 namespace conclave::server {
@@ -13,6 +14,7 @@ void check_files(const Configuration& c, const std::string& file, int64_t now_s,
   check_files(c.peer_tls, c.tls, peer_hosts(c.cell.members, c.replica.id), where, now_s, problems);
   if (const std::string cause = cause_of_foreign_data(c.cell, c.replica); !cause.empty()) problems->error(where, cause);
   check_files(c.login, replays_file(c.replica.data_directory), where, problems);
+  if (!c.tenants.file.empty()) read_tenants(c.tenants.file, problems);
 }
 
 }  // namespace conclave::server

@@ -24,8 +24,8 @@ class List {
   void gauge(std::string name, auto value, std::string_view help, std::string labels = {}) {
     add({std::move(name), Kind::gauge, help, {}, std::move(labels), {}}, value);
   }
-  void counter(std::string name, auto value, std::string_view help) {
-    add({std::move(name), Kind::counter, help, {}, {}, {}}, value);
+  void counter(std::string name, auto value, std::string_view help, std::string labels = {}) {
+    add({std::move(name), Kind::counter, help, {}, std::move(labels), {}}, value);
   }
   void summary(std::string name, std::string_view part, auto value, std::string_view help, std::string labels = {}) {
     add({std::move(name), Kind::summary, help, part, std::move(labels), {}}, value);
@@ -172,9 +172,9 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
   for (const PartFigures& part : figures.parts) {
     for (const auto& [name, value] : part.figures) {
       if (part.kind == PartFigures::Kind::counter) {
-        list.counter(fmt::format("conclave_{}", name), value, part.help);
+        list.counter(fmt::format("conclave_{}", name), value, part.help, part.labels);
       } else {
-        list.gauge(fmt::format("conclave_{}", name), value, part.help);
+        list.gauge(fmt::format("conclave_{}", name), value, part.help, part.labels);
       }
     }
   }

@@ -27,7 +27,7 @@ HttpAnswer refusal(client::ErrorCode error, std::string_view path) {
     case no_children_for_ephemerals:
       return about(409, "an ephemeral node cannot have children");
     case quota_exceeded:
-      return about(409, "a quota would be exceeded");
+      return about(409, "a quota would be exceeded, or the limit of a tenant or of the tree's memory");
     case bad_arguments:
       return about(400, "this is not the path of a node: one begins with /, and has names between slashes");
     case connection_loss:

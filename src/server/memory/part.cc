@@ -1,0 +1,39 @@
+#include "server/memory/part.h"
+
+#include "base/log.h"
+
+namespace conclave::server {
+
+Result<> MemoryPart::start() {
+  if (settings_.tree_bytes_max == 0) {
+    log::warning("memory", "the tree has no limit: the memory of this process is not known",
+                 {{"help", "set memory.bytes"}});
+  }
+  return {};
+}
+
+// The warning ends a tenth below where it began, so that a tree near that size does not fill the log.
+void MemoryPart::look() {
+  constexpr Duration kEvery = Duration::millis(500);
+  if (settings_.tree_bytes_max == 0) return;
+  timer_ = world_.loop().schedule(kEvery, [this] { look(); });
+  const uint64_t used = replica_.replica().state().memory_bytes();
+  const uint64_t warning = settings_.tree_bytes_max / 100 * settings_.warning_percent;
+  if (warned_ == (used >= (warned_ ? warning / 10 * 9 : warning))) return;
+  warned_ = !warned_;
+  log::write(warned_ ? log::Level::warning : log::Level::info, "memory",
+             warned_ ? "the tree is near its limit, above which writes are refused" : "the tree has room again",
+             {{"bytes", used}, {"limit", settings_.tree_bytes_max}, {"memory", settings_.bytes}});
+}
+
+std::vector<PartFigures> MemoryPart::figures() const {
+  return {{.help = "Memory that the tree takes, its limit, and the memory of the server; 0: not known",
+           .figures = {{"tree_bytes", replica_.replica().state().memory_bytes()},
+                       {"tree_bytes_max", settings_.tree_bytes_max},
+                       {"memory_bytes", settings_.bytes}}},
+          {.kind = PartFigures::Kind::counter,
+           .help = "Writes that this replica refused as the master, since the tree had reached its limit",
+           .figures = {{"tree_full_refusals", refusals_->count("")}}}};
+}
+
+}  // namespace conclave::server

@@ -1,0 +1,38 @@
+// Shows how much of its memory the tree takes, and warns before the master begins to refuse writes.
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "os/world.h"
+#include "server/memory/refusals.h"
+#include "server/memory/settings.h"
+#include "server/part.h"
+#include "server/replica/part.h"
+
+namespace conclave::server {
+
+class MemoryPart final : public Part {
+ public:
+  // References outlive *this.
+  MemoryPart(const MemorySettings& settings, os::World& world, ReplicaPart& replica,
+             std::shared_ptr<const WriteRefusals> refusals)
+      : settings_(settings), world_(world), replica_(replica), refusals_(std::move(refusals)) {}
+  ~MemoryPart() override { world_.loop().cancel(timer_); }
+
+  Result<> start() override;
+  void begin() override { look(); }
+  std::vector<PartFigures> figures() const override;
+
+ private:
+  void look();
+
+  const MemorySettings& settings_;
+  os::World& world_;
+  ReplicaPart& replica_;
+  std::shared_ptr<const WriteRefusals> refusals_;
+  env::TimerId timer_ = 0;
+  bool warned_ = false;
+};
+
+}  // namespace conclave::server

@@ -1,0 +1,28 @@
+#include "server/memory/refusals.h"
+
+#include "base/log.h"
+
+namespace conclave::server {
+
+void WriteRefusals::note(std::string_view tenant) {
+  constexpr Duration kLogEvery = Duration::seconds(10);
+  Count& count = counts_[std::string(tenant)];
+  ++count.refused;
+  const Instant now = clock_.now();
+  if (count.logged && now - *count.logged < kLogEvery) return;
+  count.logged = now;
+  if (tenant.empty()) {
+    log::error("memory", "refused a write: the tree has reached its limit",
+               {{"refused", count.refused}, {"help", "delete nodes, or give every replica more memory"}});
+  } else {
+    log::warning("tenants", "refused a write: the tenant has reached its limit of bytes",
+                 {{"tenant", tenant}, {"refused", count.refused}});
+  }
+}
+
+uint64_t WriteRefusals::count(std::string_view tenant) const {
+  const auto found = counts_.find(tenant);
+  return found == counts_.end() ? 0 : found->second.refused;
+}
+
+}  // namespace conclave::server

@@ -1,0 +1,65 @@
+#include "server/memory/settings.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "server/memory/available.h"
+#include "settings/ranges.h"
+
+namespace conclave::server {
+namespace {
+
+constexpr size_t kServerBytesMin = 64 << 20;
+constexpr size_t kTreeBytesMin = 64 << 10;
+constexpr size_t kEmptyServerBytes = 32 << 20;  // the program, its threads, and the buffers of journal and snapshots
+
+// The other half is for the log in memory, for clients, and for what the allocator cannot use again.
+size_t tree_share_of(size_t bytes) {
+  return std::max((bytes - std::min(bytes, kEmptyServerBytes)) / 2, bytes / 8);
+}
+
+}  // namespace
+
+size_t MemorySettings::share(size_t parts, size_t min, size_t max) const {
+  return bytes == 0 ? max : std::min(std::max(bytes / parts, min), max);
+}
+
+std::vector<settings::Setting> memory_section(MemorySettings& s) {
+  using namespace settings;
+  constexpr int64_t kBytesMax = int64_t{1} << 50;
+  return {
+      {"memory.bytes", "", &s.bytes, "bytes",
+       "Memory that this server may use. The defaults of the tree's limit and of buffers follow from it. 0: the limit "
+       "of its control group, or the machine's memory.",
+       0, kBytesMax},
+      {"memory.tree_bytes_max", "", &s.tree_bytes_max, "bytes",
+       "Memory of the tree above which writes that need more are refused. 0: half of `memory.bytes`, less 16 MiB.", 0,
+       kBytesMax},
+      {"memory.warning_percent", "", &s.warning_percent, "%",
+       "Log a warning when the tree takes this much of its limit.", 1, 100},
+  };
+}
+
+void check(MemorySettings& memory, const settings::FileReader& read, settings::Report& report) {
+  const uint64_t available = available_memory(read);
+  if (memory.bytes != 0 && memory.bytes < kServerBytesMin) {
+    report.error("memory.bytes",
+                 fmt::format("{} bytes are too few: a server needs {} (64 MiB)", memory.bytes, kServerBytesMin));
+  } else if (available != 0 && memory.bytes > available) {
+    report.warn("memory.bytes", fmt::format("{} MiB are more than the {} MiB that this process may have",
+                                            memory.bytes >> 20, available >> 20));
+  }
+  if (memory.bytes == 0) memory.bytes = available;
+  if (memory.tree_bytes_max == 0) {
+    memory.tree_bytes_max = tree_share_of(memory.bytes);
+  } else if (memory.tree_bytes_max < kTreeBytesMin) {
+    report.error("memory.tree_bytes_max",
+                 fmt::format("{} bytes are too few: at least {} (64 KiB)", memory.tree_bytes_max, kTreeBytesMin));
+  } else if (memory.bytes != 0 && memory.tree_bytes_max > tree_share_of(memory.bytes)) {
+    report.warn("memory.tree_bytes_max",
+                fmt::format("a tree of more than {} MiB may get a server with {} MiB killed by the kernel",
+                            tree_share_of(memory.bytes) >> 20, memory.bytes >> 20));
+  }
+}
+
+}  // namespace conclave::server

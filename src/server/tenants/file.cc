@@ -1,0 +1,190 @@
+#include "server/tenants/file.h"
+
+#include <algorithm>
+#include <arpa/inet.h>
+#include <array>
+#include <fmt/format.h>
+#include <map>
+#include <utility>
+
+#include "base/codec/text.h"
+#include "base/printing/printable.h"
+#include "os/read_file.h"
+#include "settings/load.h"
+#include "settings/spelling/near.h"
+#include "settings/toml_library.h"
+#include "state/service/acl/acl_rules.h"
+#include "state/tree/path.h"
+
+namespace conclave::server {
+namespace {
+
+using tenants::Definition;
+using tenants::Limits;
+
+constexpr std::string_view kKeys[] = {"users",   "subtrees", "operations_per_second", "bytes_per_second", "sessions",
+                                      "watches", "bytes"};
+constexpr std::pair<std::string_view, uint64_t Limits::*> kLimits[] = {
+    {"operations_per_second", &Limits::operations_per_second},
+    {"bytes_per_second", &Limits::bytes_per_second},
+    {"sessions", &Limits::sessions},
+    {"watches", &Limits::watches},
+    {"bytes", &Limits::bytes}};
+constexpr size_t kNameBytesMax = 63;
+
+// Names go into labels of metrics as they are.
+bool valid_name(std::string_view name) {
+  constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
+  return !name.empty() && name.size() <= kNameBytesMax && name.find_first_not_of(kLetters) == name.npos;
+}
+
+// As sockets spell it; empty: it is no IPv6 address.
+std::string canonical_ipv6(const std::string& text) {
+  in6_addr address{};
+  std::array<char, INET6_ADDRSTRLEN> spelt{};
+  if (inet_pton(AF_INET6, text.c_str(), &address) != 1) return {};
+  return inet_ntop(AF_INET6, &address, spelt.data(), spelt.size());
+}
+
+// Empty: nothing.
+std::string_view fault_of_user(std::string_view scheme, std::string_view id) {
+  const auto colons = std::ranges::count(id, ':');
+  if (scheme == "digest") {
+    constexpr size_t kHashLetters = 28;  // SHA-1 in base64
+    const bool hashed = colons == 1 && id.size() - id.find(':') - 1 == kHashLetters && id.ends_with('=');
+    return hashed ? "" : "a digest user is digest:NAME:HASH, as `conclave shell` shows it in a list of rights";
+  }
+  const bool known = scheme == "sasl" || scheme == "x509" || scheme == "ip";
+  if (known && !id.empty() && state::valid_acl_id(scheme, id)) return {};
+  return "a user is sasl:NAME, x509:SUBJECT, digest:NAME:HASH, ip:ADDRESS or ip:ADDRESS/BITS (IPv4)";
+}
+
+class TenantsFile {
+ public:
+  TenantsFile(std::string path, settings::Problems* problems) : path_(std::move(path)), problems_(*problems) {}
+
+  std::vector<Definition> read(std::string_view text) {
+    const toml::parse_result parsed = toml::parse(text, path_);
+    if (!parsed) {
+      const int line = static_cast<int>(parsed.error().source().begin.line);
+      problems_.error({path_, line}, fmt::format("not TOML: {}", parsed.error().description()));
+      return {};
+    }
+    if (parsed.table().size() > kTenantsMax) {
+      problems_.error({path_, 0}, fmt::format("more than {} tenants", kTenantsMax));
+      return {};
+    }
+    std::vector<std::pair<std::string_view, const toml::node*>> tables;  // toml++ has them by name
+    for (const auto& [name, node] : parsed.table()) tables.emplace_back(name.str(), &node);
+    std::ranges::stable_sort(tables, {}, [](const auto& table) { return table.second->source().begin.line; });
+    std::vector<Definition> definitions;
+    for (const auto& [name, node] : tables) {
+      if (!node->is_table()) {
+        wrong(*node, fmt::format("{} belongs to no tenant: each begins with a line [NAME]", printable(name)));
+      } else if (!valid_name(name)) {
+        wrong(*node, fmt::format("the name of a tenant has up to {} letters, digits, - and _", kNameBytesMax));
+      } else {
+        definitions.push_back(take_tenant(name, *node->as_table()));
+      }
+    }
+    return definitions;
+  }
+
+ private:
+  settings::SourceLine line_of(const toml::node& node) const {
+    return {path_, static_cast<int>(node.source().begin.line)};
+  }
+  void wrong(const toml::node& node, std::string reason) { problems_.error(line_of(node), std::move(reason)); }
+
+  Definition take_tenant(std::string_view name, const toml::table& table) {
+    const size_t errors_before = problems_.error_count();
+    Definition tenant{.name = std::string(name)};
+    for (const auto& [spelt, node] : table) {
+      const std::string_view key = spelt.str();
+      const auto* const limit = std::ranges::find_if(kLimits, [key](const auto& one) { return one.first == key; });
+      if (limit != std::end(kLimits)) {
+        tenant.limits.*limit->second = number(key, node);
+      } else if (key == "users" || key == "subtrees") {
+        take_list(key, node, &tenant);
+      } else {
+        wrong(node, fmt::format("a tenant has no {}{}", printable(key), settings::hint_on_name(key, kKeys)));
+      }
+    }
+    if (problems_.error_count() > errors_before) return tenant;
+    if (tenant.users.empty() && tenant.subtrees.empty()) {
+      wrong(table, fmt::format("{} has neither users nor subtrees", name));
+    } else if (tenant.limits.bytes != 0 && tenant.subtrees.empty()) {
+      wrong(*table.get("bytes"), "bytes needs subtrees: a node does not record which user wrote it");
+    }
+    return tenant;
+  }
+
+  uint64_t number(std::string_view key, const toml::node& node) {
+    const auto* const value = node.as_integer();
+    if (value != nullptr && value->get() > 0 && std::cmp_less_equal(value->get(), tenants::Pace::kPerSecondMax)) {
+      return static_cast<uint64_t>(value->get());
+    }
+    wrong(node, fmt::format("{} must be a whole number from 1 to {}{}", key, tenants::Pace::kPerSecondMax,
+                            node.is_string() ? ", without quotes or units" : "; leave it out for no limit"));
+    return 0;
+  }
+
+  void take_list(std::string_view key, const toml::node& node, Definition* tenant) {
+    const toml::array* const list = node.as_array();
+    if (list == nullptr || (!list->empty() && !list->is_homogeneous(toml::node_type::string))) {
+      return wrong(node, fmt::format("{} must be a list of texts: [\"...\", \"...\"]", key));
+    }
+    for (const toml::node& item : *list) {
+      const std::string& text = item.as_string()->get();
+      key == "users" ? take_user(text, item, tenant) : take_subtree(text, item, tenant);
+    }
+  }
+
+  // The text is not repeated: it may be a password that stands for a hash.
+  void take_user(const std::string& text, const toml::node& item, Definition* tenant) {
+    std::string_view id = text;
+    const std::string_view scheme = take_until(':', &id);
+    const std::string ipv6 = scheme == "ip" ? canonical_ipv6(std::string(id)) : "";
+    const std::string_view fault = ipv6.empty() ? fault_of_user(scheme, id) : "";
+    if (!fault.empty()) return wrong(item, std::string(fault));
+    state::Identity user{std::string(scheme), ipv6.empty() ? std::string(id) : ipv6};
+    if (is_first(user.scheme + ':' + user.id, item, *tenant)) tenant->users.push_back(std::move(user));
+  }
+
+  void take_subtree(const std::string& path, const toml::node& item, Definition* tenant) {
+    if (!state::valid_path(path)) {
+      return wrong(item,
+                   fmt::format("'{}' is no path: it begins with a slash, and does not end with one", printable(path)));
+    }
+    if (path == "/ls" || path.starts_with("/ls/")) {
+      problems_.warn(line_of(item),
+                     fmt::format("{}: paths in the tree lack the /ls/CELL of the lock service's names", path));
+    }
+    if (is_first(path, item, *tenant)) tenant->subtrees.push_back(path);
+  }
+
+  bool is_first(const std::string& user_or_path, const toml::node& item, const Definition& tenant) {
+    const auto [owner, is_new] = owners_.emplace(user_or_path, tenant.name);
+    if (!is_new) wrong(item, fmt::format("{} belongs to {} already", printable(user_or_path), owner->second));
+    return is_new;
+  }
+
+  const std::string path_;
+  settings::Problems& problems_;
+  std::map<std::string, std::string> owners_;
+};
+
+}  // namespace
+
+std::vector<Definition> parse_tenants(std::string_view text, const std::string& path, settings::Problems* problems) {
+  return TenantsFile(path, problems).read(text);
+}
+
+std::vector<Definition> read_tenants(const std::string& path, settings::Problems* problems) {
+  const auto text = settings::read_text(os::read_whole_file, path);
+  if (text) return parse_tenants(*text, path, problems);
+  problems->error({path, 0}, "the file of tenants " + text.error().message);
+  return {};
+}
+
+}  // namespace conclave::server

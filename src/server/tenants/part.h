@@ -1,0 +1,42 @@
+// The tenants of a server: read from their file at the start and when it changes, and given to the replica and to both
+// front ends.
+#pragma once
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "os/world.h"
+#include "server/memory/refusals.h"
+#include "server/part.h"
+#include "server/replica/part.h"
+#include "server/tenants/settings.h"
+#include "server/watched_files.h"
+#include "tenants/tenants.h"
+
+namespace conclave::server {
+
+class TenantsPart final : public Part {
+ public:
+  // References outlive *this.
+  TenantsPart(const TenantsSettings& settings, os::World& world, ReplicaPart& replica,
+              std::shared_ptr<const WriteRefusals> refusals);
+
+  Result<> start() override;
+  std::vector<PartFigures> figures() const override;
+
+  // For the front ends; null: the server has no file of tenants.
+  std::shared_ptr<const tenants::Tenants> tenants() const { return tenants_; }
+
+ private:
+  using Definitions = std::vector<tenants::Definition>;
+  void use(Definitions definitions);
+
+  const TenantsSettings& settings_;
+  ReplicaPart& replica_;
+  std::shared_ptr<const WriteRefusals> refusals_;
+  std::shared_ptr<tenants::Tenants> tenants_;
+  WatchedFiles<Definitions> file_;
+};
+
+}  // namespace conclave::server
