@@ -3,6 +3,7 @@
 SIM_SEEDS=1..620        # of every run of the tests: 620 seeds of two minutes, about 20 simulated hours
 LOCK_SEEDS=1..100       # of the lock service: its clients, caches, locks and fail-overs
 PROXY_SEEDS=1..16       # the same through proxies
+TENANT_SEEDS=1..16      # of clients that ask for more than their tenant may
 RAFT_SEEDS=1..150       # of cells whose engine is Raft
 ZAB_SEEDS=1..12         # of cells whose engine is Zab, and of those whose members change
 MEMBERS_SEEDS=1..100    # of Multi-Paxos and of Raft: cells whose members change
@@ -30,6 +31,8 @@ simulation() {
       --failures "$out/failures" --json "$out/locks.json" | tail -n 6 &&
     nice "$ROOT/build/release/conclave" sim --profile proxies --seeds "$PROXY_SEEDS" --safety 60s --repeat 10 --jobs "$JOBS" \
       --no-shrink --failures "$out/failures" --json "$out/proxies.json" | tail -n 6 &&
+    nice "$ROOT/build/release/conclave" sim --profile tenants --seeds "$TENANT_SEEDS" --safety 30s --repeat 10 --jobs "$JOBS" \
+      --no-shrink --failures "$out/failures" | tail -n 6 &&
     nice "$ROOT/build/release/conclave" sim --engine raft --seeds "$RAFT_SEEDS" --repeat 12 --jobs "$JOBS" --no-shrink \
       --failures "$out/failures" --json "$out/raft.json" | tail -n 6 &&
     nice "$ROOT/build/release/conclave" sim --engine zab --seeds "$ZAB_SEEDS" --safety 60s --repeat 25 --jobs "$JOBS" --no-shrink \

@@ -67,6 +67,7 @@ int run(SimArguments& arguments, const CLI::App& command) {
                     : arguments.profile == "proxies"      ? sim::Profile::proxies
                     : arguments.profile == "members"      ? sim::Profile::members
                     : arguments.profile == "meetings"     ? sim::Profile::meetings
+                    : arguments.profile == "tenants"      ? sim::Profile::tenants
                     : arguments.profile == "busy"         ? sim::Profile::busy
                     : arguments.profile == "disasters"    ? sim::Profile::disasters
                     : arguments.profile == "transactions" ? sim::Profile::transactions
@@ -119,14 +120,14 @@ void add_sim_command(CLI::App& app, int* exit_code) {
   command
       ->add_option("--profile", arguments->profile,
                    "what is drawn: swarm, everything; locks, the lock service; proxies, the same through proxies; "
-                   "members, changes of the membership; "
+                   "members, changes of the membership; tenants, clients that ask for more than they may; "
                    "meetings, two things at once and again; busy, machines with much to do; disasters, most disks "
                    "are lost or all; transactions, several databases and cells; standard, five usual replicas; gossip, "
                    "no cell but a group of members that gossip; flows, programs that survive kills; groups, process "
                    "groups whose views a cell decides; mirrors, a copy of a subtree of another cell"
                    "; spread, several cells as one name space; rollouts, fleets that get good and bad releases")
       ->check(CLI::IsMember({"swarm", "locks", "proxies", "members", "meetings", "busy", "disasters", "transactions",
-                             "standard", "gossip", "flows", "groups", "mirrors", "spread", "rollouts"}))
+                             "standard", "gossip", "flows", "groups", "mirrors", "spread", "rollouts", "tenants"}))
       ->capture_default_str();
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->check(CLI::IsMember(consensus::engine_names()))

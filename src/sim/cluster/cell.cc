@@ -10,7 +10,9 @@
 #include "sim/cluster/checks/state_seat.h"
 #include "sim/cluster/clients/client_program.h"
 #include "sim/cluster/process.h"
+#include "sim/cluster/tenant_checks.h"
 #include "storage/identity.h"
+#include "tenants/tenants.h"
 
 namespace conclave::sim {
 namespace {
@@ -204,10 +206,14 @@ std::shared_ptr<ReplicaProcess> Cell::boot(ReplicaId id, const env::World& env) 
     lock_service->offer = Duration::seconds(1);
     lock_service->unopened_grace = plan_.lock_lease * 4;
   }
+  const auto tenants = tenants_of(plan_);
+  settings.tenants = tenants;
+  if (lock_service) lock_service->tenants = tenants;
   seats_.push_back(state_checks_.watch(id));
   return std::make_shared<ReplicaProcess>(
       env, std::move(options), std::move(settings), std::move(lock_service),
-      [this, id, seat = seats_.back().get()](replica::Replica& replica) {
+      [this, id, tenants, seat = seats_.back().get()](replica::Replica& replica) {
+        if (tenants != nullptr) replica.limit_subtrees(tenants->subtree_limits());
         seat->attach(replica);
         replica.add_observer(seat);
         if (observer_ != nullptr) replica.add_observer(&observer_->recovered(id, replica));

@@ -61,6 +61,7 @@ void ResourceChecks::observe() {
   ++rounds_;
   for (const ReplicaId id : cell_.replicas()) {
     if (!cell_.up(id) || cell_.world().host(id).paused()) continue;
+    tenant_checks_.observe(id);
     check::ResourceSample sample = this->sample(id);
     if (rounds_ % kRoundsPerFileCount == 0) count_files(sample);
     check::raise_to(most_, sample.held);

@@ -10,6 +10,7 @@
 #include "sim/check/resources.h"
 #include "sim/cluster/cell.h"
 #include "sim/cluster/findings.h"
+#include "sim/cluster/tenant_checks.h"
 
 namespace conclave::sim {
 
@@ -33,6 +34,7 @@ class ResourceChecks {
   void excuse_for_a_while(check::ResourceSample& sample);
 
   Cell& cell_;
+  TenantChecks tenant_checks_{cell_};
   check::ResourceLimits limits_;
   check::Holdings most_{};
   Instant next_;

@@ -63,6 +63,15 @@ class Drawing {
     return std::move(plan_);
   }
 
+  Plan tenants() {
+    plan_ = one_in(2) ? swarm() : locks();
+    std::erase_if(plan_.faults,
+                  [](const Fault& fault) { return fault.kind == FaultKind::clock_jump; });  // rates go by it
+    plan_.pause_between_operations = between_ms(10, 100);
+    plan_.tenant_operations = one_of(std::array<int64_t, 3>{10, 20, 50});
+    return std::move(plan_);
+  }
+
   // With intact disks: how many may be damaged is a matter of who votes.
   Plan members() {
     cell();
@@ -460,6 +469,8 @@ Plan draw_plan(uint64_t seed, Profile profile, Duration safety) {
       return drawing.disasters();
     case Profile::transactions:
       return drawing.transactions();
+    case Profile::tenants:
+      return drawing.tenants();
     case Profile::standard:
       break;
   }

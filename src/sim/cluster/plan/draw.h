@@ -18,6 +18,7 @@ enum class Profile : uint8_t {
   busy,       // drawn as well: processes and disks stand still for parts of a second, and nothing else happens
   disasters,  // drawn as well: most disks are lost, or all, and another incarnation of the cell goes on
   transactions,  // drawn as well: several cells keep the decisions of transactions over several databases
+  tenants,       // as swarm or locks, with clients that ask for more than their tenant may
   standard,      // five replicas with the settings that ship; faults are drawn. For measuring speed
 };
 

@@ -71,6 +71,7 @@ constexpr std::array kSettings = {
     Setting{"read-only-percent", &Plan::read_only_percent, 0, 100},
     Setting{"session-end-per-million", &Plan::session_end_per_million, 0, 1'000'000},
     Setting{"onlooker", &Plan::onlooker},
+    Setting{"tenant-operations", &Plan::tenant_operations, 0, 1'000'000},
     Setting{"lock-service", &Plan::lock_service},
     Setting{"lock-clients", &Plan::lock_clients, 0, 10'000},
     Setting{"lock-keys", &Plan::lock_keys, 1, 10'000},

@@ -76,6 +76,9 @@ struct Plan {
   // A client of the lock service has files cached that they change, and at times stands still; their connections break.
   bool onlooker = false;
 
+  // All clients are one tenant, which may do so many operations a second at each replica; 0: there are no tenants.
+  int64_t tenant_operations = 0;
+
   // The replicas have that front end if one of these clients needs it, or if it is asked for.
   bool lock_service = false;
   int64_t lock_clients = 0;
