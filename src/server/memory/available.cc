@@ -49,6 +49,7 @@ uint64_t available_memory(const settings::FileReader& read) {
     std::string_view line = take_until('\n', &lines);  // number:controllers:path
     take_until(':', &line);
     const std::string_view controllers = take_until(':', &line);
+    if (!line.starts_with('/')) continue;
     if (controllers.empty()) {
       // Above memory.high the kernel slows a process down until it is of no use.
       for (const std::string_view file : {"memory.max", "memory.high"}) {

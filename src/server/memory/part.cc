@@ -1,8 +1,19 @@
 #include "server/memory/part.h"
 
+#include <sys/prctl.h>
+#include <utility>
+
 #include "base/log.h"
 
 namespace conclave::server {
+
+MemoryPart::MemoryPart(const MemorySettings& settings, os::World& world, ReplicaPart& replica,
+                       std::shared_ptr<const WriteRefusals> refusals)
+    : settings_(settings), world_(world), replica_(replica), refusals_(std::move(refusals)) {
+  // Huge pages cost a busy server 10 to 20 MiB. They are turned off here, before the replica starts and loads its tree.
+  constexpr size_t kBytesForHugePages = size_t{512} << 20;
+  if (settings.bytes != 0 && settings.bytes < kBytesForHugePages) prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
+}
 
 Result<> MemoryPart::start() {
   if (settings_.tree_bytes_max == 0) {

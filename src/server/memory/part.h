@@ -2,7 +2,6 @@
 #pragma once
 
 #include <memory>
-#include <utility>
 
 #include "os/world.h"
 #include "server/memory/refusals.h"
@@ -16,8 +15,7 @@ class MemoryPart final : public Part {
  public:
   // References outlive *this.
   MemoryPart(const MemorySettings& settings, os::World& world, ReplicaPart& replica,
-             std::shared_ptr<const WriteRefusals> refusals)
-      : settings_(settings), world_(world), replica_(replica), refusals_(std::move(refusals)) {}
+             std::shared_ptr<const WriteRefusals> refusals);
   ~MemoryPart() override { world_.loop().cancel(timer_); }
 
   Result<> start() override;

@@ -11,11 +11,12 @@ namespace {
 
 constexpr size_t kServerBytesMin = 64 << 20;
 constexpr size_t kTreeBytesMin = 64 << 10;
-constexpr size_t kEmptyServerBytes = 32 << 20;  // the program, its threads, and the buffers of journal and snapshots
+constexpr size_t kBusyServerBytes =
+    48 << 20;  // the program, and the buffers of journal, snapshots and peers under load
 
 // The other half is for the log in memory, for clients, and for what the allocator cannot use again.
 size_t tree_share_of(size_t bytes) {
-  return std::max((bytes - std::min(bytes, kEmptyServerBytes)) / 2, bytes / 8);
+  return std::max((bytes - std::min(bytes, kBusyServerBytes)) / 2, bytes / 8);
 }
 
 }  // namespace
@@ -33,7 +34,7 @@ std::vector<settings::Setting> memory_section(MemorySettings& s) {
        "of its control group, or the machine's memory.",
        0, kBytesMax},
       {"memory.tree_bytes_max", "", &s.tree_bytes_max, "bytes",
-       "Memory of the tree above which writes that need more are refused. 0: half of `memory.bytes`, less 16 MiB.", 0,
+       "Memory of the tree above which writes that need more are refused. 0: half of `memory.bytes`, less 24 MiB.", 0,
        kBytesMax},
       {"memory.warning_percent", "", &s.warning_percent, "%",
        "Log a warning when the tree takes this much of its limit.", 1, 100},

@@ -1,0 +1,80 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <map>
+
+#include "server/configuration.h"
+#include "server/memory/available.h"
+
+namespace conclave::server {
+namespace {
+
+using MachineFiles = std::map<std::string, std::string>;
+constexpr uint64_t kMebibyte = 1 << 20;
+
+settings::FileReader machine_with(MachineFiles files) {
+  files.try_emplace("/proc/meminfo", "MemTotal:       8388608 kB\nMemFree:  12 kB\n");
+  return [files = std::move(files)](const std::string& path) -> Result<std::string> {
+    const auto found = files.find(path);
+    if (found == files.end()) return fail(ErrorKind::io, "cannot be opened");
+    return found->second;
+  };
+}
+
+TEST(AvailableMemory, IsTheLowestLimitAboveTheProcess) {
+  const auto mebibytes = [](MachineFiles files) {
+    return available_memory(machine_with(std::move(files))) / kMebibyte;
+  };
+  EXPECT_EQ(mebibytes({{"/proc/meminfo", ""}}), 0u);
+  EXPECT_EQ(mebibytes({{"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/memory.max", "max\n"}}), 8192u);
+  EXPECT_EQ(mebibytes({{"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/memory.max", "134217728\n"}}), 128u);
+  EXPECT_EQ(mebibytes({{"/proc/self/cgroup", "0::/a.slice/b:c.service\n"},
+                       {"/sys/fs/cgroup/a.slice/b:c.service/memory.max", "536870912\n"},
+                       {"/sys/fs/cgroup/a.slice/memory.high", "268435456\n"}}),
+            256u);
+  const std::string version_1 = "5:cpu,cpuacct:/\n4:memory:/pods/one\n0::/\n";
+  EXPECT_EQ(
+      mebibytes({{"/proc/self/cgroup", version_1}, {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "134217728\n"}}),
+      128u);
+  EXPECT_EQ(mebibytes({{"/proc/self/cgroup", version_1},
+                       {"/sys/fs/cgroup/memory/pods/one/memory.limit_in_bytes", "9223372036854771712\n"}}),
+            8192u);
+}
+
+Configuration in_container(const std::string& text, std::string* said = nullptr) {
+  settings::Problems problems;
+  Configuration loaded = load_toml("c.toml",
+                                   machine_with({{"c.toml", "replica.data_directory = '/d'\n" + text},
+                                                 {"/proc/self/cgroup", "0::/\n"},
+                                                 {"/sys/fs/cgroup/memory.max", "134217728\n"}}),
+                                   &problems);
+  const std::vector<settings::Problem> found = problems.sorted();
+  EXPECT_EQ(found.size(), said == nullptr ? 0u : 1u);
+  if (said != nullptr && !found.empty()) *said = to_string(found.front());
+  return loaded;
+}
+
+TEST(MemorySettings, DefaultsFollowTheMemoryAndGivenValuesStay) {
+  const replica::Options small = in_container("").replica.options;
+  EXPECT_EQ(small.evaluator.state_bytes_max, 40 * kMebibyte);
+  EXPECT_EQ(small.log_bytes_in_memory, 4 * kMebibyte);
+  EXPECT_EQ(in_container("memory.bytes = 67108864").replica.options.evaluator.state_bytes_max, 8 * kMebibyte);
+  const replica::Options given =
+      in_container("memory.tree_bytes_max = 1000000\nstorage.log_bytes_in_memory = 33554432").replica.options;
+  EXPECT_EQ(given.evaluator.state_bytes_max, 1'000'000u);
+  EXPECT_EQ(given.log_bytes_in_memory, 32 * kMebibyte);
+}
+
+TEST(MemorySettings, SizesThatCannotBeMeantAreNamed) {
+  for (const auto& [text, expected] : std::map<std::string, std::string>{
+           {"memory.bytes = 512", "c.toml:2: error: memory.bytes: 512 bytes are too few"},
+           {"memory.tree_bytes_max = 48", "c.toml:2: error: memory.tree_bytes_max: 48 bytes are too few"},
+           {"memory.bytes = 1073741824", "warning: memory.bytes: 1024 MiB are more than the 128 MiB"},
+           {"memory.tree_bytes_max = 100000000", "warning: memory.tree_bytes_max: a tree of more than 40 MiB"}}) {
+    std::string said;
+    in_container(text, &said);
+    EXPECT_THAT(said, ::testing::HasSubstr(expected));
+  }
+}
+
+}  // namespace
+}  // namespace conclave::server
