@@ -67,8 +67,11 @@ class Drawing {
     plan_ = one_in(2) ? swarm() : locks();
     std::erase_if(plan_.faults,
                   [](const Fault& fault) { return fault.kind == FaultKind::clock_jump; });  // rates go by it
-    plan_.pause_between_operations = between_ms(10, 100);
     plan_.tenant_operations = one_of(std::array<int64_t, 3>{10, 20, 50});
+    // Together they ask for half the rate of one replica, or up to three times it, and leave a backlog to work off.
+    plan_.pause_between_operations =
+        between_ms(300, 2000) * (plan_.clients + plan_.lock_clients) / plan_.tenant_operations;
+    plan_.settle_bound = plan_.safety * 8 + Duration::seconds(60);
     return std::move(plan_);
   }
 
