@@ -17,6 +17,10 @@ cmd_bench() {
     setup_groups build && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/cells.py" "${@:2}"
   fi
+  if [[ ${1:-} == tenants ]]; then
+    setup_groups build bench && build_preset release conclave || return 1
+    exec "$PYTHON" "$ROOT/tools/bench/tenants.py" "${@:2}"
+  fi
   if [[ ${1:-} == swarm ]]; then
     setup_groups build bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/swarm.py" "${@:2}"

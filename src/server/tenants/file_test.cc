@@ -1,0 +1,64 @@
+#include "server/tenants/file.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace conclave::server {
+namespace {
+
+TEST(TenantsFile, KeepsTheOrderOfTheFile) {
+  settings::Problems problems;
+  const auto read = parse_tenants(R"([zeta]
+users = ["sasl:z", "ip:FD00:0::01", "ip:10.1.0.0/16", "x509:CN=a,O=b", "digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0="]
+operations_per_second = 1_000
+bytes_per_second = 2
+sessions = 3
+watches = 4
+[alpha]
+subtrees = ["/", "/a"]
+bytes = 5
+)",
+                                  "t.toml", &problems);
+  EXPECT_TRUE(problems.sorted().empty());
+  const std::vector<tenants::Definition> expected = {
+      {.name = "zeta",
+       .users = {{"sasl", "z"},
+                 {"ip", "fd00::1"},
+                 {"ip", "10.1.0.0/16"},
+                 {"x509", "CN=a,O=b"},
+                 {"digest", "bob:fyVmFCwVbTJYrznoSu1koqYEYF0="}},
+       .limits = {.operations_per_second = 1000, .bytes_per_second = 2, .sessions = 3, .watches = 4}},
+      {.name = "alpha", .subtrees = {"/", "/a"}, .limits = {.bytes = 5}}};
+  EXPECT_EQ(read, expected);
+}
+
+TEST(TenantsFile, NamesTheLineOfEachMistake) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"[a", "t.toml:1: error: not TOML"},
+      {"sessions = 1", "t.toml:1: error: sessions belongs to no tenant"},
+      {"[[a]]\nsubtrees = ['/a']", "t.toml:1: error: a belongs to no tenant"},
+      {"[tenants.a]\nsubtrees = ['/a']", "t.toml:1: error: a tenant has no a"},
+      {"['a\"b']\nsubtrees = ['/a']", "t.toml:1: error: the name of a tenant has"},
+      {"[a]\nsessions = 1", "t.toml:1: error: a has neither users nor subtrees"},
+      {"[a]\nsubtree = ['/a']", "subtrees"},
+      {"[a]\nsubtrees = '/a'", "t.toml:2: error: subtrees must be a list"},
+      {"[a]\nsubtrees = ['/a/']", "t.toml:2: error: '/a/' is no path"},
+      {"[a]\nsubtrees = ['/ls/local/a']", "t.toml:2: warning: /ls/local/a: paths in the tree lack"},
+      {"[a]\nsubtrees = ['/a']\n[b]\nsubtrees = ['/a']", "t.toml:4: error: /a belongs to a already"},
+      {"[a]\nusers = ['alice']", "t.toml:2: error: a user is sasl:NAME"},
+      {"[a]\nusers = ['ip:host.example']", "t.toml:2: error: a user is sasl:NAME"},
+      {"[a]\nusers = ['digest:bob:hunter2']", "t.toml:2: error: a digest user is digest:NAME:HASH"},
+      {"[a]\nusers = ['sasl:a']\nbytes = 1", "t.toml:3: error: bytes needs subtrees"},
+      {"[a]\nsubtrees = ['/a']\nbytes = '1 MiB'", "without quotes or units"},
+      {"[a]\nsubtrees = ['/a']\nsessions = 0", "leave it out for no limit"}};
+  for (const auto& [text, expected] : cases) {
+    settings::Problems problems;
+    parse_tenants(text, "t.toml", &problems);
+    ASSERT_EQ(problems.sorted().size(), 1u) << text;
+    EXPECT_THAT(to_string(problems.sorted().front()),
+                ::testing::AllOf(::testing::HasSubstr(expected), ::testing::Not(::testing::HasSubstr("hunter2"))));
+  }
+}
+
+}  // namespace
+}  // namespace conclave::server
