@@ -182,6 +182,7 @@ cmd_test() {
     check "page" page_tests
     phase "tests of the tools" python_tests tools tools
     phase "tests of the Python client" python_tests client-python clients/python/tests
+    phase "tests of the consistency checkers" python_tests consistency-checkers tests/consistency
   fi
   if [[ $unit$sim$system$traces == *yes* ]] && ! build_preset "$preset"; then
     record build 0 1 0

@@ -14,10 +14,11 @@ class Closed(Exception):
 class Connection:
     """Opens the socket and says hello; `hello` holds the server's answer."""
 
-    def __init__(self, port, timeout_ms=40000, session=0, password=b"\0" * 16, last_zxid=0, read_only=False, deadline_s=20):
+    def __init__(self, port, timeout_ms=40000, session=0, password=b"\0" * 16, last_zxid=0, read_only=False, deadline_s=20,
+                 host="127.0.0.1"):
         self.xid = 0
         try:
-            self.socket = socket.create_connection(("127.0.0.1", port), timeout=deadline_s)
+            self.socket = socket.create_connection((host, port), timeout=deadline_s)
         except OSError as e:
             raise Closed(f"connect: {e}") from e
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

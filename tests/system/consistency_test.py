@@ -1,0 +1,42 @@
+#!/usr/bin/python3
+"""A few seconds of `./dev consistency`, so that it keeps working: it passes a correct cell and finds a planted bug.
+
+    consistency_test.py [--only NAME]
+
+Needs root. Prints the cases and `N passed, M failed`.
+"""
+import re
+import subprocess
+import sys
+import tempfile
+
+from cases import expect, run_chosen
+from cell import ROOT, conclave_binary
+
+
+def consistency(*arguments: str) -> tuple[int, str]:
+    done = subprocess.run([ROOT / "tests" / "consistency" / "run", "--programs", conclave_binary().parent, *arguments],
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    return done.returncode, done.stdout
+
+
+def correct_cell() -> None:
+    with tempfile.TemporaryDirectory(prefix="consistency-") as out:
+        code, said = consistency("--minutes", "0.01", "--round", "2", "--faults", "partition,clock", "--seed", "1",
+                                 "--out", out)
+        expect(code == 0 and re.search(r"operations: .*locks \d.*zookeeper \d", said), said)
+
+
+def planted_bug() -> None:
+    with tempfile.TemporaryDirectory(prefix="consistency-") as out:
+        code, said = consistency("--plant", "stale_version_accepted", "--minutes", "2", "--round", "1", "--faults",
+                                 "none", "--rate", "1000", "--seed", "1", "--out", out)
+        expect(code == 0 and "found after" in said, said)
+        code, again = consistency("--judge", out)
+        expect(code == 1 and re.findall("violations: .*", again) == re.findall("violations: .*", said), again)
+
+
+CASES = {"correct cell": correct_cell, "planted bug": planted_bug}
+
+if __name__ == "__main__":
+    sys.exit(run_chosen(CASES, __doc__))
