@@ -14,6 +14,7 @@ enum class ServerExit : int {
   cannot_start = 1,    // a port, the data directory, or what is in it
   configuration = 2,   // refused
   storage_failed = 3,  // a write or sync failed: fail-stop
+  superseded = 5,      // another site has gone on without this replica
 };
 
 // Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. SIGHUP reopens the log.

@@ -7,6 +7,7 @@
 #include "base/codec/text.h"
 #include "base/log.h"
 #include "base/server_number.h"
+#include "os/peers/succession.h"
 
 namespace conclave::os {
 namespace {
@@ -152,6 +153,12 @@ void Peers::knock_at_all() {
   for (const auto& [id, peer] : peers_) {
     if (peer.link == nullptr) knock(id);
   }
+  for (const env::Address& address : former_) {
+    const auto has_joined = [&](const auto& one) {
+      return one.second.link != nullptr && one.second.address == address;
+    };
+    if (std::ranges::none_of(peers_, has_joined)) knock_at(address, ReplicaId());
+  }
   loop_.schedule(options_.backoff_max, [this, alive = alive_] {
     if (*alive) knock_at_all();
   });
@@ -161,9 +168,12 @@ void Peers::knock_at_all() {
 // of us.
 void Peers::knock(ReplicaId id) {
   const Peer& peer = peers_.at(id);
-  if (id < options_.self || peer.address.port == 0) return;
-  network_.connect(peer.address, options_.connect_timeout, TcpOptions{.dead_after = options_.dead_after},
-                   [this, alive = alive_, id, host = peer.address.host](Result<std::unique_ptr<env::Stream>> stream) {
+  if (id > options_.self && peer.address.port != 0) knock_at(peer.address, id);
+}
+
+void Peers::knock_at(const env::Address& address, ReplicaId id) {
+  network_.connect(address, options_.connect_timeout, TcpOptions{.dead_after = options_.dead_after},
+                   [this, alive = alive_, id, host = address.host](Result<std::unique_ptr<env::Stream>> stream) {
                      if (!*alive || !stream) return;  // not there: it will connect when it starts
                      Hello hello = hello_to(id, Hello::Status::knock);
                      hello.reason = std::to_string(own_.port) + " " + own_.host;
@@ -302,6 +312,7 @@ std::string Peers::objection(const Hello& hello, ReplicaId expected) const {
 }
 
 void Peers::on_hello(PeerLink& link, const Hello& hello) {
+  if (on_successor_ && succeeds(hello.cell, options_.cell)) on_successor_(hello.cell);
   const bool answer = link.dialled();
   if (!answer && hello.status == Hello::Status::knock) {
     on_knock(link, hello);

@@ -63,6 +63,11 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   // whoever is there is taken for it.
   void also_at(ReplicaId peer, env::Address address);
 
+  // Is told when a hello comes from the cell that has taken the place of ours (succession.h).
+  void on_successor(std::function<void(CellId)> listener) { on_successor_ = std::move(listener); }
+  // Where replicas of the cell may be whose place ours has taken. Each is knocked at, so that it hears of that.
+  void set_former_replicas(std::vector<env::Address> addresses) { former_ = std::move(addresses); }
+
   // Accepted connections that are not known to be a replica's yet.
   const Newcomers& newcomers() const { return *newcomers_; }
   // The address that is listened on (with the port that was free, if 0 was asked for).
@@ -91,6 +96,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   void dial(ReplicaId peer);
   std::unique_ptr<PeerLink> link_to(ReplicaId id, const std::string& host, std::unique_ptr<env::Stream> stream);
   void knock_at_all();
+  void knock_at(const env::Address& address, ReplicaId id);
   void knock(ReplicaId peer);
   void on_knock(const PeerLink& link, const Hello& hello);
   void meet(const Hello& hello);
@@ -118,6 +124,8 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   Loop& loop_;
   Network& network_;
   const uint64_t incarnation_;
+  std::function<void(CellId)> on_successor_;
+  std::vector<env::Address> former_;
   PeerOptions options_;
   Clock clock_;
   Random random_;
