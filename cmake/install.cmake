@@ -21,6 +21,7 @@ install(TARGETS conclave-gateway RUNTIME OPTIONAL)
 install(TARGETS conclave-sim conclave-explore conclave-scenario conclave-lab conclave-bench conclave-txn conclave-flow
   conclave-mirror
   conclave-cells
+  conclave-site
   RUNTIME DESTINATION libexec/conclave OPTIONAL)  # where src/cli/programs/programs.cc looks
 install(TARGETS conclave-rollout RUNTIME DESTINATION libexec/conclave OPTIONAL)
 install(TARGETS conclave-swarm RUNTIME OPTIONAL)  # users call it by this name, too

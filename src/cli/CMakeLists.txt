@@ -36,6 +36,8 @@ conclave_module(cli/cells COLD
   DEPS cli/terminal cli/backup cli/chubby cli/member cli/shell cli/status server settings base/printing backup client/chubby
        client/zookeeper os env base
   LIBS fmt::fmt)
+conclave_module(cli/site COLD
+  DEPS cli/backup cli/status server settings backup replica client/zookeeper state/txn os/log os env base LIBS fmt::fmt)
 conclave_module(cli/migrate COLD
   DEPS cli/terminal cli/backup settings os/log server cli/subtree base/printing backup client/zookeeper ensemble frontend/zookeeper migrate
        wire/apache state/service storage sasl tls os env base
@@ -137,6 +139,9 @@ conclave_command_program(cells conclave_cli_cells)
 foreach(source addresses cell_arguments common_options named_servers passwords tls_files)
   target_sources(conclave-cells PRIVATE commands/${source}.cc)
 endforeach()
+
+conclave_command_program(site conclave_cli_site)
+target_sources(conclave-site PRIVATE commands/addresses.cc commands/common_options.cc commands/tls_files.cc)
 
 conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)
 foreach(source addresses common_options named_servers subtree_arguments tls_files)

@@ -61,8 +61,9 @@ Result<> make_cell(const WantedCell& wanted, state::Service& service, const stor
   std::vector<ReplicaId> founders;
   founders.reserve(wanted.founders.size());
   for (const int64_t number : wanted.founders) founders.push_back(replica_id_of(number));
-  const auto cell = backup::begin_incarnation(service, at, promised, wanted.engine, founders, clock, entropy);
+  auto cell = backup::begin_incarnation(service, at, promised, wanted.engine, founders, clock, entropy);
   if (!cell) return std::unexpected(cell.error());
+  if (wanted.identity != CellId()) cell->at.cell = wanted.identity;
   for (const int64_t number : wanted.founders) {
     const std::string directory =
         founders.size() == 1 ? beside->directory() : fmt::format("{}/{}", beside->directory(), number);
@@ -72,6 +73,7 @@ Result<> make_cell(const WantedCell& wanted, state::Service& service, const stor
                                                   ProgressLines(fmt::format("writing replica {}", number)));
     if (!made) return made;
     if (auto written = write_myid(**files, number); !written) return written;
+    if (auto added = wanted.add_files ? wanted.add_files(directory) : Result<>(); !added) return added;
   }
   if (auto done = beside->finish(beside->directory()); !done) return done;
   print_next_steps(wanted, cell->at.cell);

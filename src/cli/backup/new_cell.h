@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,8 @@ struct WantedCell {
   std::string directory;          // where to; for several founders a directory N in it for each
   std::vector<int64_t> founders;  // the numbers that people know them by
   EngineNumber engine = kFirstEngine;
+  CellId identity = CellId();                                                 // 0: a random one
+  std::function<Result<>(const std::string& directory)> add_files = nullptr;  // to that of each founder
 };
 
 // Error: invalid_argument, for numbers that cannot be in one cell.

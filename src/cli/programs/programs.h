@@ -33,8 +33,9 @@ inline constexpr ProgramCommand kFlow = {
 inline constexpr ProgramCommand kMirror = {"mirror", "keep a copy of a subtree of another cell in this one"};
 inline constexpr ProgramCommand kCells = {
     "cells", "several cells on the same machines: status, one backup of all, spread directories"};
-inline constexpr std::array kProgramCommands = {kMirror, kSim, kExplore, kScenario, kLab,     kBench,
-                                                kProxy,  kTxn, kFlow,    kCells,    kRollout, kSwarm};
+inline constexpr ProgramCommand kSite = {"site", "a cell over two sites: let one go on alone when the other is lost"};
+inline constexpr std::array kProgramCommands = {kSite,  kMirror, kSim,  kExplore, kScenario, kLab,  kBench,
+                                                kProxy, kTxn,    kFlow, kCells,   kRollout,  kSwarm};
 
 bool is_program_command(std::string_view name);
 

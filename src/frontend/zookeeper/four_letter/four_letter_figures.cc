@@ -122,6 +122,8 @@ void write_cell(const ServerView& view, Bytes* out) {
   const Rows row("conclave_", out);
   row("engine", status.engine);
   write_own(view, status, row);
+  row("applied_zxid", status.zxid.value);
+  row("serving", view.hub.replica.serving() ? 1 : 0);
   std::string lock_service;
   for (const replica::PeerStatus& peer : status.peers) {
     const auto at = peer.front_ends.find(kLockService);

@@ -1,0 +1,46 @@
+// May this replica's site go on alone, and from this replica's log? Pure.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "env/network.h"
+
+namespace conclave::cli {
+
+// How far a log goes. One that has seen a later master is the longer one: what the other has beyond it was replaced.
+struct LogEnd {
+  uint64_t epoch = 0;
+  uint64_t index = 0;
+  friend auto operator<=>(const LogEnd&, const LogEnd&) = default;
+};
+
+struct SiteMember {
+  int64_t number = 0;
+  bool voter = true;
+  bool outgoing = false;  // a voter of the membership that a change under way leaves
+  bool witness = false;
+  bool local = false;  // the replica whose data directory is read
+  env::Address client;
+  env::Address peer;
+
+  std::string silence;  // why it does not answer; empty: it does
+  bool serves = false;
+  std::optional<LogEnd> end;  // nothing: it does not tell
+};
+
+// Takes the member's answer to the four-letter word `cell`. The end of the local log stays that of its disk.
+void take_answer(const Result<std::string>& cell, SiteMember* member);
+
+// `lost`: the numbers of the members that the operator gives up. The error says what to do instead.
+Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost);
+
+// Were the lost voters a majority, which could acknowledge writes that no other replica has?
+bool lost_could_decide(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost);
+
+}  // namespace conclave::cli

@@ -1,0 +1,98 @@
+#include "cli/site/decision.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace conclave::cli {
+namespace {
+
+using ::testing::HasSubstr;
+
+// Replica 1 is the local one, and those from `first_silent` on do not answer.
+std::vector<SiteMember> cell_of(int64_t count, int64_t first_silent) {
+  std::vector<SiteMember> members;
+  for (int64_t number = 1; number <= count; ++number) {
+    SiteMember& member = members.emplace_back();
+    member.number = number;
+    member.local = number == 1;
+    member.client = {.host = "h" + std::to_string(number), .port = 2181};
+    if (number >= first_silent) member.silence = "timed out";
+    if (number < first_silent || member.local) member.end = {.epoch = 2, .index = 100};
+  }
+  return members;
+}
+
+std::string refusal(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost) {
+  const auto allowed = may_go_on(members, lost);
+  return allowed ? "" : allowed.error().message;
+}
+
+TEST(SiteDecision, ASiteWithoutAQuorumGoesOn) {
+  EXPECT_EQ(refusal(cell_of(3, 2), {2, 3}), "");
+  EXPECT_EQ(refusal(cell_of(4, 3), {3, 4}), "");
+  EXPECT_EQ(refusal(cell_of(5, 3), {3, 4, 5}), "");
+}
+
+TEST(SiteDecision, AQuorumIsRefusedWithTheLocalReplicaStoppedToo) {
+  auto members = cell_of(3, 3);
+  members[0].silence = "refused";
+  EXPECT_THAT(refusal(members, {3}), HasSubstr("are a quorum"));
+  EXPECT_THAT(refusal(members, {2, 3}), HasSubstr("are a quorum"));
+  members[1].voter = false;
+  EXPECT_EQ(refusal(members, {3}), "") << "an observer has no vote";
+}
+
+TEST(SiteDecision, AChangeUnderWayNeedsBothMajorities) {
+  auto members = cell_of(4, 3);
+  members[3].voter = false;
+  EXPECT_THAT(refusal(members, {3, 4}), HasSubstr("are a quorum"));
+  members[0].outgoing = members[2].outgoing = members[3].outgoing = true;
+  EXPECT_EQ(refusal(members, {3, 4}), "");
+}
+
+TEST(SiteDecision, AReplicaThatServesReachesAQuorumThatThisMachineDoesNot) {
+  auto members = cell_of(5, 3);
+  members[1].serves = true;
+  EXPECT_THAT(refusal(members, {3, 4, 5}), HasSubstr("replica 2 (h2:2181) serves"));
+}
+
+TEST(SiteDecision, TheLostAreExactlyThoseThatDoNotAnswer) {
+  EXPECT_THAT(refusal(cell_of(5, 3), {3, 4}), HasSubstr("replica 5 (h5:2181) does not answer: timed out"));
+  EXPECT_THAT(refusal(cell_of(5, 3), {2, 3, 4, 5}), HasSubstr("replica 2 (h2:2181) answers"));
+  EXPECT_THAT(refusal(cell_of(3, 2), {2, 7}), HasSubstr("the members of the cell are 1, 2, 3"));
+  EXPECT_THAT(refusal(cell_of(3, 2), {1, 2}), HasSubstr("that is this replica"));
+}
+
+TEST(SiteDecision, TheLongestLogIsTheSource) {
+  auto members = cell_of(6, 4);
+  members[1].end = {.epoch = 2, .index = 101};
+  members[2].end = {.epoch = 3, .index = 90};
+  EXPECT_THAT(refusal(members, {4, 5, 6}), HasSubstr("replica 3 (h3:2181) has the longest log"));
+  members[2].witness = true;
+  EXPECT_THAT(refusal(members, {4, 5, 6}), HasSubstr("replica 2 (h2:2181) has the longest log"));
+  members[1].end = {.epoch = 1, .index = 500};
+  EXPECT_EQ(refusal(members, {4, 5, 6}), "") << "the entries of a former master were replaced";
+  members[1].end.reset();
+  EXPECT_THAT(refusal(members, {4, 5, 6}), HasSubstr("does not tell"));
+}
+
+TEST(SiteDecision, OnlyAMajorityAcknowledgesWritesByItself) {
+  EXPECT_TRUE(lost_could_decide(cell_of(3, 2), {2, 3}));
+  auto members = cell_of(4, 3);
+  EXPECT_FALSE(lost_could_decide(members, {3, 4}));
+  members[1].witness = true;
+  EXPECT_TRUE(lost_could_decide(members, {3, 4}));
+}
+
+TEST(SiteDecision, AnswersAreRead) {
+  SiteMember member;
+  take_answer("conclave_last\t77\nconclave_applied_zxid\t12884901897\nconclave_serving\t1\n", &member);
+  EXPECT_TRUE(member.serves);
+  EXPECT_TRUE(member.end == (LogEnd{.epoch = 3, .index = 77}));
+  SiteMember closed;
+  take_answer("cell is not executed because it is not in the whitelist.\n", &closed);
+  EXPECT_TRUE(closed.silence.empty() && !closed.end);
+}
+
+}  // namespace
+}  // namespace conclave::cli
