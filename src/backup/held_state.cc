@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/plant.h"
+#include "consensus/api/membership.h"
 #include "consensus/factory/factory.h"
 #include "state/txn/transaction.h"
 #include "storage/identity.h"
@@ -40,6 +41,8 @@ class Replayer {
       if (ended_ && !CONCLAVE_PLANT(one_transaction_too_many)) return false;
       if (counts && extent_.before_each) extent_.before_each(*held_->service, *txn);
       held_->service->apply(*txn);
+    } else if (entry.kind == consensus::EntryKind::membership) {
+      take_membership(entry.payload.view());
     }
     held_->at.index = entry.index;
     held_->at.ballot = entry.ballot;
@@ -48,6 +51,15 @@ class Replayer {
   bool ended() const { return ended_; }
 
  private:
+  // As a replica does: one that cannot follow the membership in force is passed over.
+  void take_membership(BytesView payload) {
+    const auto next = consensus::decode_membership(payload);
+    const auto now = consensus::decode_membership(held_->service->membership());  // an error: the founding one
+    if (next && (!now || consensus::why_not(now->membership, next->membership).empty())) {
+      held_->service->set_membership(payload);
+    }
+  }
+
   const Extent extent_;
   HeldState* held_;
   bool ended_ = false;

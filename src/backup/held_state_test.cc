@@ -81,6 +81,23 @@ TEST_F(HeldStateTest, IsWhatTheLogLeadsTo) {
   EXPECT_TRUE(held->whole);
 }
 
+TEST_F(HeldStateTest, HasTheLastMembershipThatCouldFollow) {
+  consensus::Membership two;
+  two.version = 2;
+  two.members = {{.id = kSelf, .voter = true, .disk = consensus::DiskId(1)},
+                 {.id = ReplicaId(2), .voter = false, .disk = consensus::DiskId(2)}};
+  consensus::Membership out_of_turn = two;
+  out_of_turn.version = 7;
+  for (const consensus::Membership& membership : {two, out_of_turn}) {
+    entries.push_back({.index = Index(entries.size() + 2),
+                       .ballot = kBallot,
+                       .kind = consensus::EntryKind::membership,
+                       .payload = Blob(consensus::encode_membership(membership))});
+  }
+  EXPECT_EQ(saved({}, 11), "9");
+  EXPECT_EQ(Bytes(held->service->membership()), consensus::encode_membership(two));
+}
+
 TEST_F(HeldStateTest, EndsWithTheLastTransactionAskedFor) {
   EXPECT_EQ(saved({.zxid_max = zxids[3]}), "4");
   EXPECT_EQ(held->at.zxid, zxids[3]);

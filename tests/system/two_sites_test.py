@@ -252,6 +252,13 @@ def equal_sites(network: Network) -> str:
         expect(KazooState.LOST in writer.states, "its former session goes on")
         for client in (writer, after):
             client.client.stop()
+
+        # Once more, answered with no. The configuration now lists two of the members, and the log all four.
+        with sites.cut_off(SOUTH), cluster.down([cluster.replicas[sites.source]], signal.SIGTERM):
+            code, said = sites.recover(sites.source, "--data", str(cluster.disk(3) / "no"), answer="n\n",
+                                       until="nothing was changed|has the longest log")
+            expect(code == 1 and len(re.findall(r"^replica \d +voter", said, re.M)) == 4, said)
+        wait_for(cluster.serves, DEADLINE_S, "the cell serves as before")
         return found
 
 
