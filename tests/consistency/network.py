@@ -8,14 +8,15 @@ import ctypes
 import itertools
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import threading
 from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-CLONE_NEWNET = 0x40000000
-INSIDE = "CONCLAVE_IN_NAMESPACES"
+CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x20000000, 0x40000000
+PR_SET_PDEATHSIG = 1
 SWITCH = 254  # the program's own address, which no fault touches
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -29,18 +30,24 @@ def address(machine: int) -> str:
 
 
 def isolate() -> None:
-    """Starts the program again inside its namespaces, and returns there."""
-    if os.environ.get(INSIDE) and os.getpid() == 1:
-        run("mount", "-t", "tmpfs", "tmpfs", "/dev/shm")  # libfaketime leaves files there when it is killed
-        return
-    for tool, package in (("unshare", "util-linux"), ("ip", "iproute2"), ("nft", "nftables")):
+    """Returns in a child process inside the namespaces. The parent passes signals on, and exits as the child does."""
+    for tool, package in (("nsenter", "util-linux"), ("ip", "iproute2"), ("nft", "nftables")):
         if not shutil.which(tool):
             raise Unavailable(f"{tool} is missing: install {package}, or run ./dev setup test")
-    unshare = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    tried = subprocess.run([*unshare, "true"], capture_output=True, text=True)
-    if tried.returncode:
-        raise Unavailable(f"cannot make namespaces, which needs root: {tried.stderr.strip()}")
-    os.execvpe(unshare[0], [*unshare, sys.executable, "-u", *sys.argv], os.environ | {INSIDE: "1"})
+    if _libc.unshare(CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWPID):
+        raise Unavailable(f"cannot make namespaces, which needs root: {os.strerror(ctypes.get_errno())}")
+    sys.stdout.flush()
+    if child := os.fork():
+        for number in (signal.SIGINT, signal.SIGTERM):
+            signal.signal(number, lambda received, _: os.kill(child, received))
+        code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+        os._exit(code if code >= 0 else 128 - code)
+    checked(_libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
+    os.setsid()  # or a Ctrl-C would arrive twice
+    signal.signal(signal.SIGTERM, lambda received, _: sys.exit(128 + received))  # process 1 has no default action
+    run("mount", "--make-rprivate", "/")
+    run("mount", "-t", "proc", "proc", "/proc")
+    run("mount", "-t", "tmpfs", "tmpfs", "/dev/shm")  # libfaketime leaves files there when it is killed
 
 
 def run(*command: str, script: str | None = None) -> None:

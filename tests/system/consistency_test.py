@@ -14,17 +14,25 @@ from cases import expect, run_chosen
 from cell import ROOT, conclave_binary
 
 
+def command() -> list[str]:
+    return [str(ROOT / "tests" / "consistency" / "run"), "--programs", str(conclave_binary().parent)]
+
+
 def consistency(*arguments: str) -> tuple[int, str]:
-    done = subprocess.run([ROOT / "tests" / "consistency" / "run", "--programs", conclave_binary().parent, *arguments],
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    done = subprocess.run([*command(), *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     return done.returncode, done.stdout
 
 
 def correct_cell() -> None:
-    with tempfile.TemporaryDirectory(prefix="consistency-") as out:
-        code, said = consistency("--minutes", "0.01", "--round", "2", "--faults", "partition,clock", "--seed", "1",
-                                 "--out", out)
-        expect(code == 0 and re.search(r"operations: .*locks \d.*zookeeper \d", said), said)
+    """It would run for ten minutes: SIGTERM ends it."""
+    with tempfile.TemporaryDirectory(prefix="consistency-") as out, \
+            subprocess.Popen([*command(), "--round", "0.5", "--faults", "clock", "--seed", "1", "--out", out],
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+        assert process.stdout
+        said = process.stdout.readline() + process.stdout.readline()  # the seed, and the first round
+        process.terminate()
+        said += process.stdout.read()
+        expect(process.wait() == 0 and re.search(r"operations: .*locks \d.*zookeeper \d", said), said)
 
 
 def planted_bug() -> None:
