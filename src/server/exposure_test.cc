@@ -99,6 +99,7 @@ TEST_F(FilesTest, WhatIsWrongWithNamedFilesIsSaidBeforeTheStart) {
   configuration.cell.members[0].peer_addresses = {{"c.example", 2888}};
   EXPECT_THAT(problems(configuration), testing::Contains(HasSubstr("other replicas will refuse this certificate")));
   write("own.pem", tls::file_of(own).content, 0644);
+  fs::permissions(directory_, fs::perms(0755));  // in a private directory a secret may have any mode
   write("users", "user_a=b", 0600);
   EXPECT_THAT(problems(configuration),
               ElementsAre(HasSubstr("conclave.toml: error: TLS for clients: " + directory_ + "/own.pem holds a secret"),

@@ -142,6 +142,7 @@ def within_tls(_):
 
         (cell.directory / "open.key").write_bytes(b"")
         (cell.directory / "open.key").chmod(0o644)
+        cell.directory.chmod(0o755)  # in a private directory a secret may have any mode
         for arguments, code, words in (
                 (trusting, 1, "the server needs a certificate of its clients"),
                 ((*known, "--tls-ca", certificate), 1, "is not signed by an authority of"),

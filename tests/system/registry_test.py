@@ -240,6 +240,7 @@ def keys() -> None:
     with tempfile.TemporaryDirectory(prefix="conclave-registry-") as directory:
         file = pathlib.Path(directory) / "keys"
         file.write_text(OLD_KEY + "\n")
+        file.parent.chmod(0o755)  # in a private directory a secret may have any mode
         open_file = run("agent", "--keys", file)
         expect(open_file.returncode == 2 and "chmod" in open_file.stderr, str(open_file))
         file.chmod(0o600)

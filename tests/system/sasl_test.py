@@ -135,6 +135,7 @@ def refuses() -> None:
         cell.stop()
 
         users_file(cell.directory).chmod(0o644)
+        cell.directory.chmod(0o755)  # in a private directory a secret may have any mode
         done = subprocess.run(cell.command(cell.replicas[1]), capture_output=True, text=True, timeout=20, check=False)
         expect(done.returncode == 1 and "jaas.conf holds a secret, and others may read" in done.stderr,
                f"not refused: {done}")

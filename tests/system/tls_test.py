@@ -178,6 +178,7 @@ def ports() -> None:
         cell.stop()
 
         (cell.directory / "server.p12").chmod(0o644)
+        cell.directory.chmod(0o755)  # in a private directory a secret may have any mode
         refused = subprocess.run(cell.command(replica), capture_output=True, text=True, timeout=20, check=False)
         expect(refused.returncode == 1 and "server.p12 holds a secret, and others may read" in refused.stderr,
                f"not refused: {refused}")

@@ -113,6 +113,7 @@ TEST_F(CheckTest, WhatClientsWillNotAccept) {
   const std::string settings = tls(made);
   write("own.pem", tls::pem_of(made.certificate.get()));
   ::chmod(at("own.pem").c_str(), 0644);
+  ::chmod(directory_.path().c_str(), 0755);  // in a private directory a secret may have any mode
   EXPECT_THAT(check(settings), ElementsAre(HasSubstr("own.pem has no private key, and no other file is named")));
 }
 

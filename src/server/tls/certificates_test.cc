@@ -22,6 +22,7 @@ class CertificatesTest : public testing::Test {
     std::string name = testing::TempDir() + "certificates-XXXXXX";
     ASSERT_NE(::mkdtemp(name.data()), nullptr);
     directory_ = name;
+    ::chmod(name.c_str(), 0755);  // in a private directory a secret may have any mode
     settings_.certificate = write("own.pem", tls::pem_of(own_.certificate.get()), 0644);
     settings_.key = write("own.key", tls::pem_of(own_.key.get()), 0600);
     settings_.authorities = write("authority.pem", tls::pem_of(own_.certificate.get()), 0644);

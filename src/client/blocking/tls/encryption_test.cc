@@ -24,6 +24,7 @@ class EncryptionTest : public chubby::ClientTest {
     std::string name = testing::TempDir() + "encryption-XXXXXX";
     ASSERT_NE(::mkdtemp(name.data()), nullptr);
     directory_ = name;
+    ::chmod(name.c_str(), 0755);  // in a private directory a secret may have any mode
     tls_.authorities = write("authority.pem", tls::pem_of(authority_.certificate.get()), 0644);
     show(tls::make_certificate({.subject = "program", .hosts = ""}, &authority_));
   }
