@@ -24,6 +24,7 @@ install(TARGETS conclave-sim conclave-explore conclave-scenario conclave-lab con
   conclave-site
   RUNTIME DESTINATION libexec/conclave OPTIONAL)  # where src/cli/programs/programs.cc looks
 install(TARGETS conclave-rollout RUNTIME DESTINATION libexec/conclave OPTIONAL)
+install(TARGETS conclave-pod RUNTIME DESTINATION libexec/conclave OPTIONAL)
 install(TARGETS conclave-swarm RUNTIME OPTIONAL)  # users call it by this name, too
 install(TARGETS conclave-proxy RUNTIME DESTINATION libexec/conclave OPTIONAL)
 # Man pages and completion, which the programs have written when they were built (src/cli/manual).

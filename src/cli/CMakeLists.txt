@@ -10,6 +10,9 @@ conclave_module(cli/shell COLD
 conclave_module(cli/status COLD DEPS settings base/printing client/zookeeper tls os env base LIBS fmt::fmt)
 conclave_module(cli/member COLD
   DEPS cli/terminal settings cli/shell cli/status base/printing client/zookeeper wire/zookeeper os env base LIBS fmt::fmt Threads::Threads)
+conclave_module(cli/pod COLD
+  DEPS cli/terminal cli/member cli/status server settings replica login http storage os/log base/printing wire/zookeeper tls os env base
+  LIBS fmt::fmt Threads::Threads)
 conclave_module(cli/why COLD
   DEPS cli/member cli/status server settings os/log client/zookeeper os env base LIBS fmt::fmt)
 conclave_module(cli/dev COLD DEPS cli/status os/log client/zookeeper os env base LIBS fmt::fmt TEST_DEPS server settings)
@@ -146,6 +149,10 @@ target_sources(conclave-site PRIVATE commands/addresses.cc commands/common_optio
 conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)
 foreach(source addresses common_options named_servers subtree_arguments tls_files)
   target_sources(conclave-mirror PRIVATE commands/${source}.cc)
+endforeach()
+conclave_command_program(pod conclave_cli_pod)
+foreach(source addresses common_options passwords tls_files)
+  target_sources(conclave-pod PRIVATE commands/${source}.cc)
 endforeach()
 conclave_command_program(rollout conclave_cli_rollout conclave_cli_status conclave_registry)
 conclave_command_program(swarm conclave_cli_swarm conclave_cli_status conclave_registry conclave_base_version)

@@ -31,11 +31,12 @@ inline constexpr ProgramCommand kSwarm = {"swarm", "publish large files, and fet
 inline constexpr ProgramCommand kFlow = {
     "flow", "programs that survive kill -9: where a flow would go back to, and what a process was told"};
 inline constexpr ProgramCommand kMirror = {"mirror", "keep a copy of a subtree of another cell in this one"};
+inline constexpr ProgramCommand kPod = {"pod", "run a replica in a container or a pod of Kubernetes, and probe it"};
 inline constexpr ProgramCommand kCells = {
     "cells", "several cells on the same machines: status, one backup of all, spread directories"};
 inline constexpr ProgramCommand kSite = {"site", "a cell over two sites: let one go on alone when the other is lost"};
-inline constexpr std::array kProgramCommands = {kSite,  kMirror, kSim,  kExplore, kScenario, kLab,  kBench,
-                                                kProxy, kTxn,    kFlow, kCells,   kRollout,  kSwarm};
+inline constexpr std::array kProgramCommands = {kSite,  kMirror, kSim,  kExplore, kScenario, kLab,   kBench,
+                                                kProxy, kTxn,    kFlow, kCells,   kRollout,  kSwarm, kPod};
 
 bool is_program_command(std::string_view name);
 

@@ -74,15 +74,17 @@ class Machine:
         self.host = f"zoo{number}.example"
         layer.mkdir()
         programs = conclave_binary().parent
+        self.open(["unshare", "--net", "--uts", "--mount", "--pid", "--fork", "--kill-child",
+                   "bash", "-c", ENTER, "bash", layer, self.host, ROOT, programs])
+        self.type(INSTALL.format(programs=programs, root=ROOT, here=ROOT / "tests" / "system" / "pages"))
+
+    def open(self, shell: list[str | pathlib.Path]) -> None:
         libc = ctypes.CDLL(None)
         self.shell = subprocess.Popen(
-            ["unshare", "--net", "--uts", "--mount", "--pid", "--fork", "--kill-child",
-             "bash", "-c", ENTER, "bash", layer, self.host, ROOT, programs],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
+            shell, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
             preexec_fn=lambda: libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
         self.lines: queue.Queue[str] = queue.Queue()
         threading.Thread(target=self._read, daemon=True).start()
-        self.type(INSTALL.format(programs=programs, root=ROOT, here=ROOT / "tests" / "system" / "pages"))
 
     def _read(self) -> None:
         assert self.shell.stdout

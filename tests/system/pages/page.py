@@ -27,7 +27,7 @@ def shape(text: str) -> list[str]:
 
 def is_whole(command: str) -> bool:
     known = subprocess.run(["bash", "-n", "-c", command], capture_output=True, check=False)
-    return known.returncode == 0 and not command.endswith("\\")
+    return known.returncode == 0 and b"here-document" not in known.stderr and not command.endswith("\\")
 
 
 def commands(text: str) -> list[str]:
