@@ -29,6 +29,10 @@ cmd_bench() {
     setup_groups build && build_preset release conclave conclave-proxy conclave_lock_sessions || return 1
     exec "$PYTHON" "$ROOT/tools/bench/proxies.py" "${@:2}"
   fi
+  if [[ ${1:-} == images ]]; then
+    setup_groups containers && build_image && as_root "$PYTHON" -B "$ROOT/tools/bench/images.py" "${@:2}"
+    return
+  fi
   local -a targets=(conclave)
   case " $* " in
     *" --help "* | *" -h "*) exec "$PYTHON" "$ROOT/tools/bench/run" "$@" ;;

@@ -1,6 +1,7 @@
 # ./dev setup: installs the packages of packages.txt that are missing, and only those.
 
-ALL_GROUPS=(build package test fuzz lint bench)
+USUAL_GROUPS=(build package test fuzz lint bench)
+ALL_GROUPS=("${USUAL_GROUPS[@]}" image containers)  # the last one brings services: only if it is asked for
 
 # Names in one group that this machine still needs, one a line.
 missing_packages() {
@@ -40,11 +41,11 @@ lists_are_stale() {
   return 1
 }
 
-# setup_groups [GROUP...]: all groups when none is named.
+# setup_groups [GROUP...]: the usual groups when none is named.
 setup_groups() {
   local group
   local -a wanted=("$@")
-  ((${#wanted[@]})) || wanted=("${ALL_GROUPS[@]}")
+  ((${#wanted[@]})) || wanted=("${USUAL_GROUPS[@]}")
   for group in "${wanted[@]}"; do
     [[ " ${ALL_GROUPS[*]} " == *" $group "* ]] || die "setup: unknown group '$group' (there are: ${ALL_GROUPS[*]})"
   done

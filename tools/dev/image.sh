@@ -1,0 +1,41 @@
+# ./dev image: the container image, of the Debian package, in build/image; its tests; the plain manifests.
+
+# Debian 12 has none of them. conda-forge has, under these names.
+declare -A KUBERNETES_PACKAGES=([helm]=kubernetes-helm [kubectl]=kubernetes-client [kubelet]=kubernetes-server
+  [coredns]=coredns)
+
+# need_programs PROGRAM...: from the PATH, or else installed into build/kubernetes.
+need_programs() {
+  local place="$ROOT/build/kubernetes" program verb=create
+  local -a missing=()
+  PATH="$place/bin:$PATH"
+  for program in "$@"; do command -v "$program" >/dev/null || missing+=("${KUBERNETES_PACKAGES[$program]}"); done
+  ((${#missing[@]})) || return 0
+  command -v micromamba >/dev/null ||
+    die "this needs $* on the PATH, or micromamba, which installs ${missing[*]} from conda-forge"
+  [[ -d $place ]] && verb=install
+  phase "setup (${missing[*]})" micromamba "$verb" -y -q -p "$place" -c conda-forge "${missing[@]}"
+}
+
+# Of packages of its own, without the time that it takes to compress them.
+make_image() {
+  local dir="$ROOT/build/image"
+  DPKG_DEB_COMPRESSOR_TYPE=none make_packages "$dir/packages" &&
+    as_root "$PYTHON" -B "$ROOT/tools/image/conclave_image.py" "$dir"/packages/conclave_*.deb "$dir/conclave.tar"
+}
+
+build_image() {
+  setup_groups build package image && build_preset release "${PACKAGED[@]}" && phase "image" make_image
+}
+
+cmd_image() {
+  case "${1:-}" in
+    "") build_image && say "to use it: podman load --input build/image/conclave.tar (docs/containers.md)" ;;
+    --manifests) need_programs helm && "$PYTHON" "$ROOT/tools/image/manifests.py" ;;
+    --test)
+      setup_groups containers && need_programs helm kubectl kubelet coredns && build_image &&
+        phase "test of containers" as_root env PATH="$PATH" "$PYTHON" -B "$ROOT/tests/containers/containers_test.py" "${@:2}"
+      ;;
+    *) die "image: unknown option '$1' (./dev help)" ;;
+  esac
+}
