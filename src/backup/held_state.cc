@@ -94,6 +94,16 @@ Result<> load_newest_snapshot(env::Files& files, const Extent& extent, HeldState
 
 }  // namespace
 
+// Without a readable identity the journal decides: that of a witness lacks its beginning, or is a whole log.
+Result<> refuse_witness(env::Files& journal) {
+  const auto file = journal.open(std::string(storage::kJournalDirectory) + "/identity", env::Files::Open::read_only);
+  const auto size = file ? (*file)->size() : std::unexpected(file.error());
+  const auto bytes = size ? (*file)->read_at(0, *size) : std::unexpected(size.error());
+  const auto identity = bytes ? storage::decode_identity(*bytes) : std::unexpected(bytes.error());
+  if (!identity || !identity->witness) return {};
+  return fail(ErrorKind::unsupported, "this is the data of a witness, which has no tree: use that of a full replica");
+}
+
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service) {
   const auto loader = service.begin_load();
   const auto read =
@@ -105,6 +115,7 @@ Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& p
 }
 
 Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const Extent& extent) {
+  if (auto full = refuse_witness(journal); !full) return std::unexpected(full.error());
   HeldState held;
   held.service = std::make_unique<state::Service>();
   if (auto loaded = load_newest_snapshot(files, extent, &held); !loaded) return std::unexpected(loaded.error());

@@ -49,4 +49,7 @@ Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const 
 // Reads a snapshot, or a backup, which is one, from end to end into `service`.
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service);
 
+// Error: unsupported, if the directory with the journal is that of a witness. read_held_state checks it too.
+Result<> refuse_witness(env::Files& journal);
+
 }  // namespace conclave::backup

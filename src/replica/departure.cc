@@ -41,7 +41,7 @@ void Departure::hand_over() {
     const std::pair merit(peer.match >= engine.committed ? ranks_.of(peer.id, now) : 0U, peer.match);
     if (peer.id != options_.consensus.self && world_.peers.connected(peer.id) && merit >= best) {
       const consensus::Member* member = roster_.current().find(peer.id);
-      if (member == nullptr || !member->voter) continue;
+      if (member == nullptr || !member->voter || member->witness) continue;
       target = peer.id;
       best = merit;
     }

@@ -27,7 +27,7 @@ WantedMembers wanted_by(const ReconfigRequest& request, const CellMembers& now) 
   });
   for (const ReconfigRequest::Joining& joining : request.joining) {
     std::erase_if(wanted.members, [&](const Member& member) { return member.id == joining.id; });
-    wanted.members.push_back({.id = joining.id, .voter = joining.voter, .disk = {}});
+    wanted.members.push_back({.id = joining.id, .voter = joining.voter, .disk = {}, .witness = joining.witness});
     wanted.addresses[joining.id] = joining.address;
   }
   std::ranges::sort(wanted.members, {}, &Member::id);
@@ -116,7 +116,8 @@ std::optional<ReplicaId> Reconfiguration::successor(const WantedMembers& wanted)
   const consensus::EngineStatus::Peer* best = nullptr;
   for (const consensus::EngineStatus::Peer& peer : engine.peers) {
     const auto stays = std::ranges::find(wanted.members, peer.id, &Member::id);
-    const bool votes = stays != wanted.members.end() && stays->voter && members_.current().is_voter(peer.id);
+    const bool votes =
+        stays != wanted.members.end() && stays->voter && !stays->witness && members_.current().is_voter(peer.id);
     if (!votes || peer.since_heard < Duration{0} || peer.since_heard > kHandOverPatience) continue;
     if (best == nullptr || peer.match > best->match) best = &peer;
   }
@@ -161,6 +162,13 @@ void Reconfiguration::advance(Instant now) {
 
 void Reconfiguration::watch_progress(Instant now) {
   const std::vector<ReplicaId> newcomers = change_.newcomers(members_.current());
+  for (const ReplicaId id : newcomers) {
+    const Member* member = members_.current().find(id);
+    if (member == nullptr || !met_.has_other_role(*member)) continue;
+    return give_up(fmt::format("{} is {}: remove it, and add it again in its role", number_of(id),
+                               member->witness ? "a full replica, not a witness" : "a witness, not a full replica"),
+                   Code::bad_arguments);
+  }
   uint64_t progress = members_.current().version;
   for (const consensus::EngineStatus::Peer& peer : driver_.status().peers) {
     if (std::ranges::find(newcomers, peer.id) != newcomers.end()) progress += peer.match.value;
@@ -169,11 +177,14 @@ void Reconfiguration::watch_progress(Instant now) {
     progress_ = progress;
     progress_at_ = now;
   }
-  if (now - progress_at_ < patience_) return;
-  failure_ = state();
+  if (now - progress_at_ >= patience_) give_up(state(), Code::new_config_no_quorum);
+}
+
+void Reconfiguration::give_up(std::string why, Code code) {
+  failure_ = std::move(why);
   change_.forget();
   log::warning("replica", "gives up a change of the members", {{"state", failure_}});
-  finish(std::unexpected(Code::new_config_no_quorum));
+  finish(std::unexpected(code));
 }
 
 std::string Reconfiguration::state() const {

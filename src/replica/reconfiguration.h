@@ -53,6 +53,7 @@ class Reconfiguration {
   void hand_over(Instant now);
   void finish(std::expected<bool, state::Code> verdict);
   void watch_progress(Instant now);
+  void give_up(std::string why, state::Code code);
 
   const ReplicaId self_;
   const Members& members_;

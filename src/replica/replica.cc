@@ -93,10 +93,18 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       ranks_(static_cast<uint32_t>(options_.rank), options_.rank_wait),
       departure_(world_, options_, driver_, roster_, ranks_, requests_),
       signs_(world_, options_, deadlines_, turns_),
-      serving_(world_.clock, options_, roster_, signs_, requests_, [this](bool serving) {
-        if (serving) roster_.on_serving();
-        for (ReplicaObserver* observer : observers_) observer->on_serving_changed(serving);
+      serving_(world_.clock, options_, roster_, signs_, requests_,
+               [this](bool serving) {
+                 if (serving) roster_.on_serving();
+                 for (ReplicaObserver* observer : observers_) observer->on_serving_changed(serving);
+               }),
+      witness_peers_(world_, id(), *service_, roster_, driver_, laggards_, [this](ReplicaId witness, Index upto) {
+        if (!master_known_ && driver_.applied() < upto) gap_.noticed(id(), witness, upto, now());
       }) {
+  if (options_.consensus.witness) {
+    witness_log_ = std::make_unique<WitnessLog>(world_, options_, *service_, *snapshots_, keeper_, driver_, turns_,
+                                                [this](const storage::SnapshotFile& file) { start_log_anew(file); });
+  }
   roster_.on_rank([this](ReplicaId peer, uint32_t rank) { ranks_.heard(peer, rank, now()); });
   if (!snapshots_->list().empty()) keeper_.adopted(snapshots_->list().front());
   keeper_.on_replayed(driver_.applied().value - recovered.snapshot.value, recovered.applied_bytes);
@@ -117,6 +125,8 @@ void Replica::start(std::move_only_function<void(Error)> fatal) {
 void Replica::listen() {
   world_.peers.open(env::Channel::members, &roster_);
   world_.peers.open(env::Channel::engine, &driver_);
+  if (witness_log_ != nullptr) return world_.peers.open(env::Channel::witnesses, witness_log_.get());
+  world_.peers.open(env::Channel::witnesses, &witness_peers_);
   world_.peers.open(env::Channel::snapshots, &transfer_);
   world_.peers.open(env::Channel::requests, &requests_);
   world_.peers.open(env::Channel::signs, &signs_);
@@ -140,6 +150,7 @@ SessionId Replica::new_session_id() {
 
 void Replica::finish_turn() {
   if (driver_.failed()) return;
+  if (witness_log_ != nullptr) return witness_log_->maintain();
   requests_.flush();
   keeper_.maintain();
 }
@@ -162,6 +173,7 @@ void Replica::tick() {
   }
   requests_.on_tick();
   reconfiguration_.advance(time);
+  if (witness_log_ == nullptr) witness_peers_.on_tick();
   laggards_.on_tick();
   transfer_.on_tick();
   roster_.on_tick();
@@ -189,6 +201,7 @@ void Replica::mind_ranks() {
 // --- the engine's outputs
 
 void Replica::on_committed(const consensus::Entry& entry) {
+  if (witness_log_ != nullptr) return on_committed_at_witness(entry);
   keeper_.on_applied(entry.index, entry.payload.size());
   if (entry.kind == consensus::EntryKind::membership) {
     requests_.on_members(roster_.apply(entry));
@@ -219,6 +232,9 @@ Result<> Replica::hand_over(ReplicaId to) {
   if (to == id() || !roster_.current().is_voter(to)) {
     return fail(ErrorKind::invalid_argument, fmt::format("replica {} is no other voter of the cell", name_of(to)));
   }
+  if (roster_.current().is_witness(to)) {
+    return fail(ErrorKind::invalid_argument, fmt::format("replica {} is a witness", name_of(to)));
+  }
   if (!world_.peers.connected(to)) {
     return fail(ErrorKind::unavailable, fmt::format("replica {} is not connected", name_of(to)));
   }
@@ -232,7 +248,10 @@ void Replica::suspected(ReplicaId peer) {
   if (follows) driver_.feed(consensus::PeerHint{.peer = peer, .up = false});
 }
 
-void Replica::on_role(const consensus::RoleChange& role) {
+void Replica::on_role(const consensus::RoleChange& reported) {
+  // A witness that passes its log on is no master to anything above the engine.
+  consensus::RoleChange role = reported;
+  if (roster_.current().is_witness(role.master)) role.master = ReplicaId();
   const bool was_master = role_.role == consensus::Role::master;
   if (role.role == consensus::Role::candidate && role_.role != consensus::Role::candidate) ++elections_;
   log::info("replica", "role",
@@ -268,6 +287,7 @@ void Replica::on_role(const consensus::RoleChange& role) {
     master_known_ = !master_known_;
     for (ReplicaObserver* observer : observers_) observer->on_master_known(master_known_);
   }
+  if (master_known_) gap_.on_master();
   serving_.on_master(master_known_);
   turns_.end_soon();
 }
@@ -301,6 +321,36 @@ void Replica::install(const storage::SnapshotFile& file) {
   for (ReplicaObserver* observer : observers_) observer->on_state_replaced();
   driver_.installed(file.meta.index, file.meta.ballot, roster_.current());
   turns_.end_soon();
+}
+
+// --- witnesses
+
+void Replica::on_committed_at_witness(const consensus::Entry& entry) {
+  if (entry.kind == consensus::EntryKind::membership) roster_.apply(entry);
+  witness_log_->on_applied(entry);
+  turns_.end_soon();
+}
+
+void Replica::start_log_anew(const storage::SnapshotFile& file) {
+  roster_.restored();
+  driver_.installed(file.meta.index, file.meta.ballot, roster_.current());
+}
+
+void Replica::on_snapshot_needed(const consensus::SnapshotNeeded& needed) {
+  if (witness_log_ == nullptr) {
+    if (roster_.current().is_witness(needed.to)) return witness_peers_.on_needed(needed.to, needed.at_least);
+    return transfer_.on_needed(needed.to, needed.at_least);
+  }
+  if (master_known_ || roster_.current().is_witness(needed.to) || !roster_.current().is_voter(needed.to)) return;
+  gap_.noticed(needed.to, id(), needed.at_least, now());
+  world_.peers.send(needed.to, encode(wire::peer::LogTooShort{needed.at_least}));
+}
+
+void Replica::copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) {
+  if (witness_log_ == nullptr) return copies_.begin(std::move(done));
+  world_.executor.post([done = std::move(done)]() mutable {
+    done(fail(ErrorKind::unsupported, "this replica is a witness and has no tree"));
+  });
 }
 
 Result<> Replica::change_members(WantedMembers wanted) {

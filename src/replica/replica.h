@@ -27,6 +27,9 @@
 #include "replica/requests/requests.h"
 #include "replica/serving.h"
 #include "replica/turns.h"
+#include "replica/witness/log_gap.h"
+#include "replica/witness/witness_log.h"
+#include "replica/witness/witness_peers.h"
 #include "state/service/service.h"
 #include "storage/snapshots/snapshot_store.h"
 
@@ -77,9 +80,7 @@ class Replica final : public ReplicaPort, private DriverHandler {
   bool renew(SessionId session) override { return deadlines_.touch(id(), session); }
   SessionId new_session_id() override;
   const state::Service& state() const override { return *service_; }
-  void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) override {
-    copies_.begin(std::move(done));
-  }
+  void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) override;
   bool serving() const override { return serving_.serves(); }
   CellId cell() const override { return options_.cell; }
   bool alone() const override { return roster_.current().members.size() == 1; }
@@ -90,7 +91,7 @@ class Replica final : public ReplicaPort, private DriverHandler {
   // only with what the voters have begun. Errors: unavailable (not the master), and those of MemberChange::want.
   Result<> change_members(WantedMembers wanted);
   // Hands the lead to this voter, if we have it. Whether it takes it shows by the next master. Errors: invalid_argument
-  // (it is no other voter), unavailable.
+  // (it is no other voter, or a witness), unavailable.
   Result<> hand_over(ReplicaId to);
   // Others do not hear this replica either, as they say by another way than the cell's. Where it is the master, the
   // engine looks sooner whether it lives; nothing follows from the word alone.
@@ -108,10 +109,8 @@ class Replica final : public ReplicaPort, private DriverHandler {
   void on_committed(const consensus::Entry& entry) override;
   void on_reads_granted(const std::vector<consensus::ReadGrant>& reads) override;
   void on_reads_refused(const std::vector<uint64_t>& tokens) override { requests_.on_reads_refused(tokens); }
-  void on_role(const consensus::RoleChange& role) override;
-  void on_snapshot_needed(const consensus::SnapshotNeeded& needed) override {
-    transfer_.on_needed(needed.to, needed.at_least);
-  }
+  void on_role(const consensus::RoleChange& reported) override;
+  void on_snapshot_needed(const consensus::SnapshotNeeded& needed) override;
   void on_fatal(const Error& error) override;
   bool may_learn() const override { return !roster_.met().may_found(); }
   void on_log_begins() override { roster_.log_begins(); }
@@ -123,6 +122,8 @@ class Replica final : public ReplicaPort, private DriverHandler {
   void mind_ranks();
   void install(const storage::SnapshotFile& file);
   void end_mastership();
+  void on_committed_at_witness(const consensus::Entry& entry);
+  void start_log_anew(const storage::SnapshotFile& file);
   Instant now() const { return world_.clock.now(); }
 
   env::World world_;
@@ -143,6 +144,9 @@ class Replica final : public ReplicaPort, private DriverHandler {
   Departure departure_;
   Signs signs_;
   Serving serving_;
+  WitnessPeers witness_peers_;
+  std::unique_ptr<WitnessLog> witness_log_;  // null: this is a full replica
+  LogGap gap_;
   std::vector<ReplicaObserver*> observers_;
   std::move_only_function<void(Error)> fatal_;
 

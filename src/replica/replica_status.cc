@@ -56,6 +56,9 @@ Status Replica::status() const {
       .peers = {},
   };
   status.outside = !status.waits_for.empty();
+  if (!status.outside) status.waits_for = gap_.text(now());
+  status.witness = witness_log_ != nullptr;
+  if (status.witness) status.witness_log_bytes = witness_log_->bytes();
   if (!snapshots_->list().empty()) {
     const storage::SnapshotMeta& newest = snapshots_->list().front().meta;
     status.snapshot_zxid = newest.zxid;
@@ -71,7 +74,7 @@ Status Replica::status() const {
   const bool has_cell = roster_.cell_known();
   const MemberAddresses& addresses = has_cell ? roster_.members().all().addresses : options_.addresses;
   for (const consensus::Member& member : has_cell ? roster_.current().members : roster_.met().configured()) {
-    PeerStatus peer{.id = member.id, .voter = member.voter};
+    PeerStatus peer{.id = member.id, .voter = member.voter, .witness = member.witness};
     if (const auto address = addresses.find(member.id); address != addresses.end()) {
       if (!address->second.peers.empty()) peer.peer_address = to_env(address->second.peers.front());
       if (address->second.client) peer.client_address = to_env(*address->second.client);

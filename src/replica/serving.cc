@@ -19,6 +19,7 @@ void Serving::on_master(bool known) {
 
 // It counts from the first sign of life that no master has heard, not from when that was noticed.
 void Serving::review() {
+  if (options_.consensus.witness) return;
   const Instant now = clock_.now();
   if (roster_.left_out()) {
     if (!left_at_) {

@@ -104,7 +104,7 @@ void check_client_address(Configuration& configuration, settings::Report& report
   }
 }
 
-// The lock service is at the master, so either every voter has an address for it or none has.
+// The lock service is at the master, so either every full voter has an address for it or none has.
 void check_lock_service_addresses(Configuration& configuration, settings::Report& report) {
   place_lock_service_addresses(configuration.cell.members, report);
   const LocksSettings& chubby = configuration.locks;
@@ -121,7 +121,7 @@ void check_lock_service_addresses(Configuration& configuration, settings::Report
       member.chubby_address = env::Address{host, static_cast<uint16_t>(chubby.port)};
     }
     if (!member.chubby_address) {
-      if (!member.voter) continue;
+      if (!member.voter || member.witness) continue;
       report.error(where, fmt::format("replica {} has no Chubby address, and others have: as the master it would "
                                       "leave the lock service's clients without one",
                                       member.id));

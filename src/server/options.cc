@@ -27,9 +27,10 @@ static_assert(wire::peer::kFrameBytesMax <= os::kFrameBytesOnce, "what a replica
 void complete(const Configuration& configuration, uint64_t seed, consensus::Config* config) {
   config->self = replica_id_of(configuration.replica.id);
   for (const settings::MemberSetting& member : configuration.cell.members) {
-    config->members.push_back({.id = replica_id_of(member.id), .voter = member.voter});
+    config->members.push_back({.id = replica_id_of(member.id), .voter = member.voter, .witness = member.witness});
   }
   std::ranges::sort(config->members, {}, &consensus::Member::id);
+  config->witness = configuration.self().witness;
   config->seed = seed;
   // So that a lease outlives two heartbeats that are lost.
   config->promise = std::min(config->heartbeat * 3 + config->tick, config->election_timeout_min);
@@ -184,6 +185,7 @@ std::string member_lines(const replica::CellMembers& members) {
     }
     line.election_port = address->second.election_port;
     line.observer = !member.voter;
+    line.witness = member.witness;
     if (const auto& client = address->second.client) line.client = {client->host, client->port};
   }
   std::ranges::sort(servers, {}, &wire::zookeeper::ServerLine::id);

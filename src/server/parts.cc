@@ -41,6 +41,7 @@ ReplicaOnShow replica_on_show(const Configuration& configuration) {
       .services = {{"zookeeper", static_cast<uint16_t>(tls.only ? tls.port : configuration.clients.port)}},
       .replicas_are_proved = configuration.peer_tls.connect && configuration.peer_tls.check_hosts};
   if (const auto locks = configuration.locks_listen()) shown.services.emplace_back("locks", locks->port);
+  if (self.witness) shown.services.clear();
   return shown;
 }
 

@@ -122,7 +122,8 @@ TEST(Toml, EveryErrorWithItsLine) {
       {"[clients]\nfour_letter_words = [1]",
        "conclave.toml:2: error: clients.four_letter_words: must be a list of texts"},
       {"[cell]\nmembers = 3", "conclave.toml:2: error: cell.members is a list of tables: write [[cell.members]]"},
-      {"[cell]\nmembers = [3]", "conclave.toml:2: error: a member is a table with id, peer, client, chubby and voter"},
+      {"[cell]\nmembers = [3]",
+       "conclave.toml:2: error: a member is a table with id, peer, client, chubby, voter and witness"},
       {"[[cell.members]]\npeer = \"a:1\"", "conclave.toml:1: error: cell.members: id is missing"},
       {"[[cell.members]]\nid = 1", "conclave.toml:1: error: cell.members: peer is missing"},
       {"[[cell.members]]\nid = \"1\"\npeer = \"a:1\"", "conclave.toml:2: error: cell.members: id has the wrong type"},
@@ -170,6 +171,21 @@ TEST(Toml, TextsThatAreNoTomlAreErrorsAndNeverEndTheProcess) {
   for (const char* text : {"[=]", "[.]", "[ +]", "[[+]]", "[\u00a1]", "\u016e = 1", "a\u016e.b = 1", "a \u0fff = 1"}) {
     EXPECT_THAT(load(text).errors, testing::Contains(testing::StartsWith("conclave.toml:1: error: "))) << text;
   }
+}
+
+TEST(Toml, WitnessesVoteAndAreNoMajority) {
+  const auto cell = [](std::string_view second, std::string_view third) {
+    return load(
+        fmt::format("[replica]\nid = 3\ndata_directory = \"/d\"\n[[cell.members]]\nid = 1\npeer = \"a:1\"\n"
+                    "[[cell.members]]\nid = 2\npeer = \"b:1\"\n{}\n[[cell.members]]\nid = 3\npeer = \"c:1\"\n{}\n",
+                    second, third));
+  };
+  const Loaded good = cell("", "witness = true");
+  EXPECT_THAT(good.errors, IsEmpty());
+  EXPECT_TRUE(good.configuration.self().witness);
+  EXPECT_THAT(cell("witness = true", "witness = true").errors, ElementsAre(testing::HasSubstr("are a majority")));
+  EXPECT_THAT(cell("", "witness = true\nvoter = false").errors, ElementsAre(testing::HasSubstr("without a vote")));
+  EXPECT_THAT(cell("", "witness = \"true\"").errors, ElementsAre(testing::HasSubstr("without quotes")));
 }
 
 }  // namespace

@@ -29,6 +29,7 @@ Result<MemberSetting> parse_server_value(std::string_view value) {
   for (auto& peer : server->peers) member.peer_addresses.push_back(to_address(std::move(peer)));
   member.election_port = server->election_port;
   member.voter = !server->observer;
+  member.witness = server->witness;
   if (server->client) {
     member.client_address = to_address(*std::move(server->client));
     member.client_listed = true;

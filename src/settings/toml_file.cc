@@ -124,7 +124,7 @@ class TomlFile {
     for (const toml::node& item : *array) {
       const toml::table* table = item.as_table();
       if (table == nullptr) {
-        report_.error(line_of(item), "a member is a table with id, peer, client, chubby and voter");
+        report_.error(line_of(item), "a member is a table with id, peer, client, chubby, voter and witness");
       } else {
         take_member(*table);
       }
@@ -142,6 +142,8 @@ class TomlFile {
         has_id = true;
       } else if (key == "voter" && node.is_boolean()) {
         member.voter = node.as_boolean()->get();
+      } else if (key == "witness" && node.is_boolean()) {
+        member.witness = node.as_boolean()->get();
       } else if (key == "client" && node.is_string()) {
         member.client_address = take_address("client", node);
         member.client_listed = member.client_address.has_value();
@@ -154,11 +156,12 @@ class TomlFile {
         for (const toml::node& item : *node.as_array()) {
           if (auto address = take_address("peer", item)) member.peer_addresses.push_back(*std::move(address));
         }
-      } else if (key == "id" || key == "voter" || key == "client" || key == "chubby" || key == "peer") {
+      } else if (key == "id" || key == "voter" || key == "witness" || key == "client" || key == "chubby" ||
+                 key == "peer") {
         report_.error(where, fmt::format("cell.members: {} has the wrong type{}", key.str(),
                                          node.is_string() ? ": write it without quotes" : ""));
       } else {
-        constexpr std::string_view kKeys[] = {"id", "peer", "client", "chubby", "voter"};
+        constexpr std::string_view kKeys[] = {"id", "peer", "client", "chubby", "voter", "witness"};
         report_.error(where,
                       fmt::format("cell.members: there is no key {}{}", key.str(), hint_on_name(key.str(), kKeys)));
       }

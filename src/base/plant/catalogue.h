@@ -40,6 +40,8 @@ namespace conclave::plant {
     "log agreement")                                                                                                   \
   X(voter_stands_too, "", "consensus/paxos/multi_paxos.cc",                                                            \
     "who promises a candidate gives it no time and stands against it", "delays")                                       \
+  X(witness_vouches_for_any_log, "", "consensus/paxos/multi_paxos.cc",                                                 \
+    "a witness helps a candidate as if its own log were empty", "log agreement")                                       \
   X(accepted_before_durable, "B39", "consensus/paxos/follower.cc",                                                     \
     "an acceptance is acknowledged before it is on disk", "durability")                                                \
   X(former_durability_counted, "", "consensus/paxos/follower.cc",                                                      \

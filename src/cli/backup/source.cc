@@ -44,6 +44,9 @@ Result<Source> Source::open(const std::string& data, const std::string& journal)
     if (!apart) return std::unexpected(apart.error());
     source.journal_ = *std::move(apart);
   }
+  if (auto full = backup::refuse_witness(source.journal()); !full) {
+    return fail(full.error().kind, data + ": " + full.error().message);
+  }
   source.lock_ = os::Fd(::open((data + "/LOCK").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
   source.in_use_ = source.lock_ && flock(source.lock_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
   return source;

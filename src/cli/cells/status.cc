@@ -43,7 +43,7 @@ std::string cells_text(const Reports& reports) {
                                 report.replicas.size()),
                     figure("zxid"), figure("znode_count"), figure("global_sessions")});
     for (const ReplicaReport& replica : report.replicas) {
-      if (!replica.serves())
+      if (!replica.works())
         problems += fmt::format("{}: {}: {}\n", name, env::to_string(replica.address), replica.problem);
     }
     if (!report.healthy()) problems += fmt::format("{}: {}\n", name, report.verdict());

@@ -21,6 +21,7 @@ struct MemberArguments {
   int64_t timeout_s = 600;
   bool json = false;
   bool observer = false;
+  bool witness = false;
   std::string spec;
   std::string id;
   std::vector<std::string> ids;  // of remove
@@ -61,11 +62,15 @@ Result<int64_t> read_id(const MemberArguments& arguments) {
 
 Result<MemberSpec> read_spec(const MemberArguments& arguments) {
   auto spec = parse_member_spec(arguments.spec);
-  if (!spec || !arguments.observer) return spec;
-  if (spec->role_given && !spec->server.observer) {
-    return fail(ErrorKind::invalid_argument, "--observer contradicts the role \"participant\"");
+  if (!spec || !(arguments.observer || arguments.witness)) return spec;
+  ServerLine& server = spec->server;
+  if (spec->role_given && (server.observer != arguments.observer || server.witness != arguments.witness)) {
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("{} contradicts the role \"{}\"", arguments.witness ? "--witness" : "--observer",
+                            server.observer || server.witness ? role_of(server) : "participant"));
   }
-  spec->server.observer = true;
+  server.observer = arguments.observer;
+  server.witness = arguments.witness;
   spec->role_given = true;
   return spec;
 }
@@ -146,6 +151,7 @@ void add_member_command(CLI::App& app, int* exit_code) {
   const auto [add, add_arguments] = add_part(command, "add", "add a replica that has been started");
   add->add_option("member", add_arguments->spec, kSpecHelp)->required()->type_name("MEMBER");
   add->add_flag("--observer", add_arguments->observer, "add it without a vote");
+  add->add_flag("--witness", add_arguments->witness, "it is a witness: a voter without a tree")->excludes("--observer");
   add_change(add, add_arguments, add_plan, exit_code);
 
   const auto [remove, remove_arguments] = add_part(command, "remove", "remove members");
@@ -162,6 +168,8 @@ void add_member_command(CLI::App& app, int* exit_code) {
   replace->add_option("new", replace_arguments->spec, kSpecHelp)->required()->type_name("MEMBER");
   replace->add_flag("--observer", replace_arguments->observer,
                     "the new replica becomes an observer, which does not vote");
+  replace->add_flag("--witness", replace_arguments->witness, "the new replica is a witness: a voter without a tree")
+      ->excludes("--observer");
   add_change(replace, replace_arguments, replace_plan, exit_code);
 }
 

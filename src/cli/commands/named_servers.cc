@@ -59,7 +59,7 @@ std::vector<env::Address> ask_lock_service(const std::vector<env::Address>& serv
   if (!members) return clients;
   for (const wire::zookeeper::ServerLine& member : members->servers) {
     const bool everywhere = !member.client || member.client->host.empty() || member.client->host == "0.0.0.0";
-    if (everywhere && member.peers.empty()) continue;
+    if (member.witness || (everywhere && member.peers.empty())) continue;
     clients.push_back({.host = everywhere ? member.peers.front().host : member.client->host,
                        .port = member.client ? member.client->port : kZooKeeperPort});
   }

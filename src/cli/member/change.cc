@@ -1,5 +1,6 @@
 #include "cli/member/change.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <optional>
 #include <utility>
@@ -66,8 +67,18 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
     case ErrorCode::operation_timeout:
       return unavailable("no answer in time: the change may yet happen, look at it (conclave member list)");
     default:
-      return unavailable(reconfig_error_text(answer.error()));
+      break;
   }
+  const bool adds_witness = std::ranges::any_of(step.joining, &ServerLine::witness);
+  if (adds_witness && answer.error() == ErrorCode::unimplemented) {
+    return unavailable("a member runs a release without witnesses, or has not been reached since this server started");
+  }
+  // The leader knows best why it gave up, such as that a newcomer is a witness and was not added as one.
+  const bool may_know = answer.error() == ErrorCode::bad_arguments && !step.joining.empty();
+  if (std::string said = may_know ? cell.progress() : ""; said.starts_with("failed: ")) {
+    return unavailable(std::move(said));
+  }
+  return unavailable(reconfig_error_text(answer.error()));
 }
 
 }  // namespace

@@ -69,9 +69,9 @@ std::string members_text(const MemberList& list) {
   for (const ServerLine& server : list.config.servers) {
     const ReplicaReport report = report_of(server, list.cell);
     const auto client = client_address_of(server);
-    rows.push_back({std::to_string(server.id), std::string(role_of(server)), report.serves() ? report.mode : "-",
+    rows.push_back({std::to_string(server.id), std::string(role_of(server)), report.works() ? report.mode : "-",
                     fmt::format("{}", fmt::join(peers_of(server), "|")), client ? env::to_string(*client) : "-"});
-    if (!report.serves()) notes += fmt::format("member {}: {}\n", server.id, report.problem);
+    if (!report.works()) notes += fmt::format("member {}: {}\n", server.id, report.problem);
   }
   std::string out = columns_text(rows) + notes + fmt::format("version: {:x}\n", list.config.version);
   if (const std::string change = change_of_members(list.cell); !change.empty()) out += "change: " + change + "\n";

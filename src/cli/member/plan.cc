@@ -69,18 +69,28 @@ std::string now_a_member(const ServerLine& server) {
   return fmt::format("{} is a member now, as {}: {}", server.id, role_of(server), format_server_line(server));
 }
 
-// Empty, or that no voter would be left.
-std::string nobody_votes(const MemberConfig& config, const std::vector<int64_t>& leaving) {
-  const bool somebody = std::ranges::any_of(config.servers, [&](const ServerLine& server) {
-    return !server.observer && std::ranges::find(leaving, server.id) == leaving.end();
-  });
-  return somebody ? "" : "no voter would be left; add or promote another one first";
+// Empty, or what would be wrong with the voters after the step.
+std::string fault_of_voters(const MemberConfig& config, const MemberStep& step) {
+  std::vector<ServerLine> servers = step.joining;
+  for (const ServerLine& server : config.servers) {
+    const bool changes = std::ranges::find(step.joining, server.id, &ServerLine::id) != step.joining.end();
+    if (!changes && std::ranges::find(step.leaving, server.id) == step.leaving.end()) servers.push_back(server);
+  }
+  std::erase_if(servers, [](const ServerLine& server) { return server.observer; });
+  if (servers.empty()) return "no voter would be left; add or promote another one first";
+  if (std::ranges::count_if(servers, &ServerLine::witness) <= std::ssize(servers) / 2) return "";
+  return "witnesses alone would be a majority of the voters; add a full replica or remove a witness first";
+}
+
+Result<MemberPlan> checked(const MemberConfig& config, MemberPlan plan) {
+  if (const std::string why = fault_of_voters(config, plan.steps.front()); !why.empty()) return refuse(why);
+  return plan;
 }
 
 }  // namespace
 
 std::string_view role_of(const ServerLine& server) {
-  return server.observer ? "observer" : "voter";
+  return server.observer ? "observer" : server.witness ? "witness" : "voter";
 }
 
 Result<MemberSpec> parse_member_spec(std::string_view text) {
@@ -106,7 +116,8 @@ Result<MemberSpec> parse_member_spec(std::string_view text) {
   server->id = ids->front();
   std::ranges::transform(peers, peers.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   // No host holds a colon but one of digits.
-  const bool role_given = peers.find(":participant") != peers.npos || peers.find(":observer") != peers.npos;
+  const bool role_given =
+      peers.find(":participant") != peers.npos || peers.find(":observer") != peers.npos || server->witness;
   return MemberSpec{.server = settled(*std::move(server)), .role_given = role_given};
 }
 
@@ -128,7 +139,7 @@ Result<MemberPlan> plan_add(const MemberConfig& config, const MemberSpec& spec) 
                     server.id, format_server_line(*present)));
   }
   if (const std::string taken = address_taken(config, server, std::nullopt); !taken.empty()) return refuse(taken);
-  return MemberPlan{.steps = {{.joining = {server}, .leaving = {}, .done = now_a_member(server)}}, .note = {}};
+  return checked(config, {.steps = {{.joining = {server}, .leaving = {}, .done = now_a_member(server)}}, .note = {}});
 }
 
 Result<MemberPlan> plan_remove(const MemberConfig& config, const std::vector<int64_t>& ids) {
@@ -137,10 +148,9 @@ Result<MemberPlan> plan_remove(const MemberConfig& config, const std::vector<int
     if (find(config, id) == nullptr) return refuse(not_a_member(config, id));
     if (std::ranges::find(step.leaving, id) == step.leaving.end()) step.leaving.push_back(id);
   }
-  if (const std::string why = nobody_votes(config, step.leaving); !why.empty()) return refuse(why);
   step.done = fmt::format("{} {} any more", fmt::join(step.leaving, ", "),
                           step.leaving.size() == 1 ? "is not a member" : "are not members");
-  return MemberPlan{.steps = {std::move(step)}, .note = {}};
+  return checked(config, {.steps = {std::move(step)}, .note = {}});
 }
 
 Result<MemberPlan> plan_promote(const MemberConfig& config, int64_t id) {
@@ -149,8 +159,8 @@ Result<MemberPlan> plan_promote(const MemberConfig& config, int64_t id) {
   if (!present->observer) return MemberPlan{.steps = {}, .note = fmt::format("{} is a voter already", id)};
   ServerLine promoted = *present;
   promoted.observer = false;
-  return MemberPlan{.steps = {{.joining = {promoted}, .leaving = {}, .done = fmt::format("{} votes now", id)}},
-                    .note = {}};
+  return checked(
+      config, {.steps = {{.joining = {promoted}, .leaving = {}, .done = fmt::format("{} votes now", id)}}, .note = {}});
 }
 
 Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, const MemberSpec& spec) {
@@ -160,22 +170,26 @@ Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, cons
         fmt::format("{}: there is nothing to replace; a new one is added by add", not_a_member(config, old_id)));
   }
   ServerLine server = spec.server;
-  if (!spec.role_given) server.observer = old->observer;
+  if (!spec.role_given) {
+    server.observer = old->observer && !old->witness;
+    server.witness = old->witness;
+  }
   if (const std::string taken = address_taken(config, server, old_id); !taken.empty()) return refuse(taken);
   if (server.id != old_id) {
     if (find(config, server.id) != nullptr) {
       return refuse(fmt::format("{} is a member already: give the new one a number that none has", server.id));
     }
-    return MemberPlan{.steps = {{.joining = {server},
-                                 .leaving = {old_id},
-                                 .done = fmt::format("{} is not a member any more; {}", old_id, now_a_member(server))}},
-                      .note = {}};
+    return checked(config,
+                   {.steps = {{.joining = {server},
+                               .leaving = {old_id},
+                               .done = fmt::format("{} is not a member any more; {}", old_id, now_a_member(server))}},
+                    .note = {}});
   }
-  if (const std::string why = nobody_votes(config, {old_id}); !why.empty()) return refuse(why);
   MemberStep leave{.joining = {}, .leaving = {old_id}, .done = fmt::format("{} is not a member any more", old_id)};
   MemberStep join{.joining = {server}, .leaving = {}, .done = now_a_member(server)};
-  return MemberPlan{.steps = {std::move(leave), std::move(join)},
-                    .note = fmt::format("{} keeps its number: it is removed, then added, in two changes", old_id)};
+  return checked(config,
+                 {.steps = {std::move(leave), std::move(join)},
+                  .note = fmt::format("{} keeps its number: it is removed, then added, in two changes", old_id)});
 }
 
 client::MemberChange change_of(const MemberStep& step, uint64_t version) {

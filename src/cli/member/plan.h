@@ -23,7 +23,7 @@ struct MemberSpec {
 };
 Result<MemberSpec> parse_member_spec(std::string_view text);
 
-// "voter" or "observer".
+// "voter", "observer" or "witness".
 std::string_view role_of(const ServerLine& server);
 
 // One request to the cell: all of it takes effect, or nothing.

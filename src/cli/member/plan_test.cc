@@ -180,5 +180,16 @@ TEST(MemberPlans, Shows) {
   EXPECT_TRUE(shows(shown, {.joining = {spec("5=b:1:2|a:3:2;4").server}, .leaving = {}, .done = {}}));
 }
 
+TEST(MemberPlan, AWitnessIsReplacedByOneAndNeverLeftAlone) {
+  const MemberConfig config =
+      wire::zookeeper::parse_member_config("1=a:1:1;2\n2=b:1:1;2\n3=c:1:1:witness;2\nversion=1").value();
+  EXPECT_EQ(joining(step_of(plan_replace(config, 3, spec("4=d:1;2")))), "server.4=d:1:1:witness;0.0.0.0:2");
+  EXPECT_THAT(step_of(plan_remove(config, {1})).leaving, ElementsAre(1));
+  for (const auto& plan : {plan_remove(config, {1, 2}), plan_replace(config, 2, spec("4=d:1:1:witness;2"))}) {
+    ASSERT_FALSE(plan);
+    EXPECT_THAT(plan.error().message, StartsWith("witnesses alone would be a majority"));
+  }
+}
+
 }  // namespace
 }  // namespace conclave::cli

@@ -56,6 +56,9 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
                                          settings::Problems* problems) {
   const settings::MemberSetting& self = configuration.self();
   const server::ReplicaSettings& replica = configuration.replica;
+  for (const settings::MemberSetting& member : configuration.cell.members) {
+    if (member.witness) problems->error(member.where, "an ensemble of ZooKeeper has no witnesses");
+  }
   const int64_t tick_ms = configuration.clients.options.tick_time_ms;
   ensemble::MemberSettings settings{.self = self.id,
                                     .servers = {},

@@ -23,7 +23,7 @@ Result<std::string> client_addresses(std::string_view text) {
   if (!config) return std::unexpected(config.error());
   std::string out;
   for (const ServerLine& server : config->servers) {
-    if (!server.client) continue;
+    if (!server.client || server.witness) continue;
     HostPort client = *server.client;
     if (client.host.empty()) client.host = "0.0.0.0";
     out += (out.empty() ? "" : ",") + format_host_port(client);
@@ -42,9 +42,7 @@ Result<int64_t> parse_version(const std::string& text) {
 Result<std::string> new_members(std::string_view text) {
   const auto servers = parse_server_lines(text);
   if (!servers) return std::unexpected(servers.error());
-  std::string out;
-  for (const ServerLine& server : *servers) out += format_server_line(server) + "\n";
-  return out;
+  return format_member_lines(*servers);
 }
 
 Result<client::MemberChange> read_change(const Command& command) {

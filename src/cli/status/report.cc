@@ -51,9 +51,7 @@ std::string figure(const ReplicaReport& replica, const CellReport&) {
 constexpr Column kColumns[] = {
     {"REPLICA", [](const ReplicaReport& r, const CellReport&) { return env::to_string(r.address); }},
     {"ROLE",
-     [](const ReplicaReport& r, const CellReport&) {
-       return r.leads() ? std::string("master") : r.serves() ? r.mode : std::string("-");
-     }},
+     [](const ReplicaReport& r, const CellReport&) { return r.leads() ? std::string("master") : or_dash(r.mode); }},
     {"ENGINE", figure<"engine">, true},
     {"BALLOT", figure<"ballot">},
     {"COMMITTED", figure<"committed">, true},
@@ -132,6 +130,10 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
   }
   add_figures(*mntr, &report);
   report.mode = report.text("server_state");
+  if (report.is_witness()) {
+    const std::string_view waits_for = report.text("waits_for");
+    report.problem = fmt::format("a witness: {}", waits_for == "nothing" ? "it serves no clients" : waits_for);
+  }
   return report.mode.empty() ? foreign() : report;
 }
 
@@ -140,7 +142,7 @@ bool knows_cell(std::string_view mntr) {
 }
 
 void add_cell(const Result<std::string>& cell, ReplicaReport* report) {
-  if (cell && report->serves()) add_figures(*cell, report);
+  if (cell && !report->mode.empty()) add_figures(*cell, report);
 }
 
 void add_srvr(const Result<std::string>& srvr, ReplicaReport* report) {
@@ -171,8 +173,9 @@ bool CellReport::healthy() const {
   // Masters of the first release counted observers too.
   if (!leader.number("leader_uptime")) voters -= leader.number("synced_observers").value_or(0);
   const int64_t seen_by_leader = leader.number("synced_followers").value_or(0) + 1;
-  const int64_t seen_by_us = std::ranges::count_if(
-      replicas, [](const ReplicaReport& r) { return r.leads() || (r.serves() && r.mode == "follower"); });
+  const int64_t seen_by_us = std::ranges::count_if(replicas, [](const ReplicaReport& r) {
+    return r.leads() || (r.works() && (r.mode == "follower" || r.is_witness()));
+  });
   return std::max(seen_by_leader, seen_by_us) > voters / 2;
 }
 
@@ -199,7 +202,7 @@ std::string table_text(const CellReport& cell, bool wide) {
   }
   std::string out = columns_text(rows);
   for (const ReplicaReport& replica : cell.replicas) {
-    if (!replica.serves()) out += fmt::format("{}: {}\n", env::to_string(replica.address), replica.problem);
+    if (!replica.works()) out += fmt::format("{}: {}\n", env::to_string(replica.address), replica.problem);
   }
   return out + cell.verdict() + "\n";
 }

@@ -18,10 +18,13 @@ struct ReplicaReport {
   env::Address address;
   std::string problem;   // empty: it serves
   bool foreign = false;  // somebody is there who does not speak ZooKeeper's protocol with us
-  std::string mode;      // leader, follower, observer, standalone, read-only; empty unless it serves
+  std::string mode;      // leader, follower, observer, standalone, read-only if it serves; witness; or empty
   std::map<std::string, std::string, std::less<>> figures;  // keys without their prefix "zk_" or "conclave_"
 
   bool serves() const { return problem.empty(); }
+  bool is_witness() const { return mode == "witness"; }
+  // It serves, or it is a witness that follows a master.
+  bool works() const { return serves() || (is_witness() && text("waits_for") == "nothing"); }
   bool leads() const { return serves() && (mode == "leader" || mode == "standalone"); }
   std::string_view text(std::string_view key) const;
   std::optional<int64_t> number(std::string_view key) const;

@@ -163,5 +163,14 @@ TEST(Status, Json) {
       "\"standalone\", \"x\": -5, \"y\": \"a\\\"\\\\\\u0001\", \"z\": \"0x10\"}}]}\n");
 }
 
+TEST(Status, AWitnessCountsForTheMajorityAndServesNobody) {
+  const CellReport well = three(mntr("leader", 9), kDown, mntr("witness", 9, "zk_waits_for\tnothing\n"));
+  EXPECT_TRUE(well.healthy());
+  EXPECT_FALSE(well.replicas[2].serves());
+  EXPECT_THAT(table_text(well, false), testing::Not(HasSubstr("c:3: ")));
+  const CellReport waiting = three(kDown, kDown, mntr("witness", 9, "zk_waits_for\tno master is known\n"));
+  EXPECT_THAT(table_text(waiting, false), HasSubstr("c:3: a witness: no master is known\n"));
+}
+
 }  // namespace
 }  // namespace conclave::cli

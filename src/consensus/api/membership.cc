@@ -92,7 +92,7 @@ std::string_view why_not(const Membership& now, const Membership& next) {
     const Member* known = now.find(member.id);
     if (!known && member.voter) return "a voter to be must be an observer first";
     if (known && known->disk != DiskId() && known->disk != member.disk) return "the disk of a member does not change";
-    if (known && known->disk != DiskId() && known->witness != member.witness) {
+    if (known && known->witness != member.witness) {
       return "a witness does not become a full replica, nor the reverse";
     }
   }

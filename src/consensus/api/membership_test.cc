@@ -69,6 +69,22 @@ TEST(Membership, IsReadAsItWasWritten) {
   EXPECT_EQ(to_string(joint), "version 300: 1, observers 4, leaving 1 2 3");
 }
 
+TEST(Membership, WitnessesAreKeptAlsoWhileTheyLeaveAndChangeTheFormat) {
+  const Membership now{.version = 1, .members = {{kA}, {kB}, {.id = kC, .witness = true}}};
+  const Membership joint = changed(now, {{kA}, {kB}});
+  EXPECT_EQ(why_not(now, joint), "");
+  EXPECT_TRUE(joint.is_witness(kC));
+  EXPECT_FALSE(settled(joint).is_witness(kC));
+  for (const Membership& membership : {now, joint, settled(joint)}) {
+    const Bytes payload = encode_membership(membership);
+    EXPECT_EQ(decode_membership(payload)->membership, membership);
+    EXPECT_EQ(payload[1], membership.is_witness(kC) ? 2 : 1);
+  }
+  EXPECT_EQ(to_string(now), "version 1: 1 2 3, of these witnesses 3");
+  EXPECT_EQ(why_not(now, changed(now, {now.members.back()})), "witnesses alone would be a majority");
+  EXPECT_EQ(why_not(now, changed(now, kThree.members)), "a witness does not become a full replica, nor the reverse");
+}
+
 TEST(Membership, RefusesWhatCannotBeOne) {
   const auto refused = [](Membership membership) {
     const auto read = decode_membership(encode_membership(membership));

@@ -141,7 +141,7 @@ void EngineBase::end_lead(const char* reason) {
 
 RoleChange EngineBase::current_role() const {
   if (const Lead* held = lead()) {
-    return {.role = held->serves() ? Role::master : Role::synchronising,
+    return {.role = held->serves() && !engine_->config.witness ? Role::master : Role::synchronising,
             .ballot = held->ballot(),
             .master = engine_->config.self};
   }
@@ -193,7 +193,7 @@ EngineStatus EngineBase::status(Instant now) const {
   out.membership_version = engine_->memberships.current().version;
   const Lead* held = lead();
   if (!held) return out;
-  out.lease_valid = held->serves() && held->lease().valid(now);
+  out.lease_valid = role.role == Role::master && held->lease().valid(now);
   out.reads_waiting = held->reads_waiting();
   for (const auto& [id, peer] : held->peers()) {
     const auto heard = peer.heard();

@@ -83,7 +83,7 @@ void Lead::part_from_former() {
 void Lead::leave() {
   CONCLAVE_PROBE("lead.master-removed");
   removed_ = true;
-  const ReplicaId best = best_informed(peers_, engine_->quorum());
+  const ReplicaId best = best_informed(peers_, engine_->memberships.current());
   if (best == ReplicaId()) return;
   heartbeat(best, peers_.at(best));
   send_stand(best);
@@ -99,7 +99,7 @@ void Lead::propose(Propose proposal) {
                     (in_flight > 0 && bytes > engine_->config.bytes_in_flight_max);
   const bool allowed =
       proposal.kind != EntryKind::membership || (proposal.payloads.size() == 1 && takes(proposal.payloads.front()));
-  if (!may_propose() || transfer_ || full || !allowed) {
+  if (!may_propose() || engine_->config.witness || transfer_ || full || !allowed) {
     CONCLAVE_PROBE("lead.proposal-refused");
     engine_->outbox.output().refused.push_back(proposal.cookie);
     return;
@@ -157,7 +157,7 @@ void Lead::announce() {
 // ---------------------------------------------------------------- reads
 
 void Lead::wait_to_read(uint64_t token, Index index, bool vouched) {
-  if (serves()) return barriers_.add(token, index, vouched);
+  if (serves() && !engine_->config.witness) return barriers_.add(token, index, vouched);
   engine_->outbox.output().reads_refused.push_back(token);
 }
 
@@ -175,7 +175,8 @@ void Lead::grant_reads(uint64_t confirmed) {
 // ---------------------------------------------------------------- transfer
 
 void Lead::transfer(ReplicaId to) {
-  if (!serves() || !peers_.contains(to) || !engine_->quorum().is_voter(to)) {
+  const bool may_lead = engine_->quorum().is_voter(to) && !engine_->memberships.current().is_witness(to);
+  if (!serves() || !peers_.contains(to) || !may_lead) {
     log::warning(engine_->name, "cannot transfer the lead", {{"to", to_string(to)}});
     return;
   }
@@ -184,6 +185,7 @@ void Lead::transfer(ReplicaId to) {
 }
 
 void Lead::advance_transfer() {
+  if (engine_->config.witness) return pass_on();
   if (!transfer_) return;
   if (engine_->now >= transfer_->deadline) {
     CONCLAVE_PROBE("lead.transfer-times-out");
@@ -193,6 +195,27 @@ void Lead::advance_transfer() {
   }
   if (transfer_->told || engine_->committed() < last() || peers_.at(transfer_->to).durable() < last()) return;
   CONCLAVE_PROBE("lead.transfer-told");
+  tell_to_stand();
+}
+
+// Does not wait for a commit: the majority may include a replica that only the successor's snapshot brings up to date.
+// Those that have the whole log are told in turn, since one may be dead or unable to stand.
+void Lead::pass_on() {
+  if (transfer_ && engine_->now < transfer_->deadline) return;
+  std::vector<ReplicaId> ready;
+  for (const auto& [id, peer] : peers_) {
+    const bool may_lead = engine_->quorum().is_voter(id) && !engine_->memberships.current().is_witness(id);
+    if (may_lead && !abstains(id) && peer.placed() && peer.durable() >= last()) ready.push_back(id);
+  }
+  if (ready.empty()) return;
+  CONCLAVE_PROBE("lead.witness-passes-on");
+  const auto next = std::ranges::upper_bound(ready, transfer_ ? transfer_->to : ReplicaId());
+  transfer_ = Transfer{.to = next == ready.end() ? ready.front() : *next,
+                       .deadline = engine_->now + engine_->distance.added_to(engine_->config.heartbeat * 2)};
+  tell_to_stand();
+}
+
+void Lead::tell_to_stand() {
   lease_.give_up();
   transfer_->told = true;
   send_stand(transfer_->to);

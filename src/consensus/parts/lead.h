@@ -6,6 +6,8 @@
 //   2  A read is granted only while it serves, under a valid lease or a round confirmed after it was asked for (B23,
 //      B24).
 //   3  Whoever is told to stand has all of the log on its disk, and the lease was given up before.
+//   4  A witness takes no proposals and grants no reads. It holds the lead only to pass its log on to a full replica,
+//      which it then tells to stand.
 // Pure.
 #pragma once
 
@@ -148,6 +150,9 @@ class Lead {
     Instant deadline;
     bool told = false;
   };
+
+  void pass_on();
+  void tell_to_stand();
 
   EngineState* engine_;
   Ballot ballot_;

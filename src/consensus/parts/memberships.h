@@ -20,7 +20,7 @@ class Memberships {
   // `first` is in force as of the snapshot at `index`. Without one it is the founding membership of `config`; without
   // members there, nothing is known yet.
   Memberships(const Config& config, Membership first, Index index)
-      : self_(config.self), disk_(config.disk), was_listed_(config.disk_was_listed) {
+      : self_(config.self), disk_(config.disk), witness_(config.witness), was_listed_(config.disk_was_listed) {
     known_.push_back({.index = index, .membership = std::move(first)});
     if (!config.members.empty()) found(config.members);
     renew();
@@ -99,7 +99,10 @@ class Memberships {
     Membership membership;
   };
   // With "any" disk only founders that vote are: observers of whom nobody knows their disk are not counted on.
-  bool lists_us(const Member& self) const { return self.disk == disk_ || (self.voter && self.disk == DiskId()); }
+  // Nor is a witness that is listed as a full replica, or the reverse.
+  bool lists_us(const Member& self) const {
+    return self.witness == witness_ && (self.disk == disk_ || (self.voter && self.disk == DiskId()));
+  }
   void renew() {
     quorum_ = Quorum(current());
     const Member* self = current().find(self_);
@@ -108,6 +111,7 @@ class Memberships {
 
   ReplicaId self_;
   DiskId disk_;
+  bool witness_;
   bool was_listed_;
   std::deque<Known> known_;  // by index; never empty
   Quorum quorum_;

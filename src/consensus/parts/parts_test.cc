@@ -182,13 +182,15 @@ TEST(Progress, SnapshotsAreAskedForOnceASecond) {
 
 TEST(Peers, TheBestInformedIsAVoter) {
   Peers peers;
-  const Quorum quorum(std::vector<Member>{{kA}, {kB}, {kC}});
-  EXPECT_EQ(best_informed(peers, quorum), ReplicaId());
+  Membership members{.version = 1, .members = {{kA}, {kB}, {kC}}};
+  EXPECT_EQ(best_informed(peers, members), ReplicaId());
   peers[ReplicaId(9)].report(Index(9), Index(9), ms(0));
-  EXPECT_EQ(best_informed(peers, quorum), ReplicaId()) << "an observer";
+  EXPECT_EQ(best_informed(peers, members), ReplicaId()) << "an observer";
   peers[kB].report(Index(9), Index(4), ms(0));
   peers[kC].report(Index(5), Index(5), ms(0));
-  EXPECT_EQ(best_informed(peers, quorum), kC) << "what is on disk counts";
+  EXPECT_EQ(best_informed(peers, members), kC) << "what is on disk counts";
+  members.members.back().witness = true;
+  EXPECT_EQ(best_informed(peers, members), kB) << "a witness is never the master";
 }
 
 TEST(Peers, WhoIsReadyToVote) {

@@ -8,11 +8,12 @@ constexpr uint64_t kLagMax = 1024;
 
 }  // namespace
 
-ReplicaId best_informed(const Peers& peers, const Quorum& quorum) {
+ReplicaId best_informed(const Peers& peers, const Membership& membership) {
   const Progress* best = nullptr;
   ReplicaId who;
   for (const auto& [id, peer] : peers) {
-    if (!quorum.is_voter(id) || (best && peer.durable() <= best->durable())) continue;
+    if (!membership.is_voter(id) || membership.is_witness(id)) continue;
+    if (best && peer.durable() <= best->durable()) continue;
     best = &peer;
     who = id;
   }

@@ -11,8 +11,8 @@ namespace conclave::consensus {
 
 using Peers = std::map<ReplicaId, Progress>;
 
-// The voter that is known to have most on its disk, the lowest number of several; 0: no voter is among them.
-ReplicaId best_informed(const Peers& peers, const Quorum& quorum);
+// The voter that is known to have most on its disk and is no witness, the lowest number of several; 0: there is none.
+ReplicaId best_informed(const Peers& peers, const Membership& membership);
 
 // May this observer become a voter, so that no decision has to wait for it? It was heard of lately, knows on its disk
 // that it is a member, by the membership at index `membership`, and lacks little of what is committed.

@@ -134,11 +134,24 @@ void MultiPaxos::on(ReplicaId from, Prepare&& message) {
     log::info("paxos", "does not promise while positions await repair", {{"damaged", state_.damaged.size()}});
     return;
   }
+  const bool vouches = state_.config.witness && CONCLAVE_PLANT(witness_vouches_for_any_log);
+  // The candidate would have to learn from this witness what it has forgotten. No Nack: that would end a campaign which
+  // others may help. A master that asks a new voter has learned all before.
+  const bool elected = follower_.ballot() == message.ballot;
+  if (state_.config.witness && message.from_index < state_.log.first() && !elected && !vouches) {
+    CONCLAVE_PROBE("paxos.witness-log-too-short");
+    state_.outbox.output().snapshots_needed.push_back({.to = from, .at_least = state_.log.first().prev()});
+    return;
+  }
   if (message.ballot > state_.promised) {
     step_down(message.proof ? "transferred the lead" : "promised a higher ballot");
     follower_.forget();
     state_.promised = message.ballot;
     if (!CONCLAVE_PLANT(voter_stands_too)) campaign_.master_lives();  // gives the candidate its time
+  }
+  if (vouches) {
+    return state_.outbox.send_when_durable(
+        from, Promise{.ballot = message.ballot, .committed = {}, .covers_from = message.from_index, .covers_to = kEnd});
   }
   follower_.promise(from, message.from_index);
 }

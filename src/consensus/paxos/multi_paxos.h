@@ -35,7 +35,8 @@ class MultiPaxos final : public consensus::EngineBase {
   consensus::Lead* lead() const override { return mastership_.get(); }
   void drop_lead() override { mastership_.reset(); }
   void step_down(const char* reason) override;
-  bool may_stand() const override { return state_.voter() && state_.damaged.empty(); }
+  // A witness need not: a candidate learns its log from its promise.
+  bool may_stand() const override { return state_.voter() && state_.damaged.empty() && !state_.config.witness; }
   Ballot ballot() const override { return state_.promised; }
   consensus::HardState hard_state() const override;
   void receive(ReplicaId from, Message message) override;

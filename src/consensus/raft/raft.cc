@@ -50,8 +50,11 @@ void Raft::receive(ReplicaId from, Message message) {
 bool Raft::electable(ReplicaId candidate, const RequestVote& message) const {
   const bool free =
       message.ballot.round > state_.term() || state_.voted_for() == ReplicaId() || state_.voted_for() == candidate;
+  const bool up_to_date = state_.log.behind(message.last_index, message.last_ballot) ||
+                          CONCLAVE_PLANT(stale_log_elected) ||
+                          (state_.config.witness && CONCLAVE_PLANT(witness_vouches_for_any_log));
   return (state_.owed == Index() || CONCLAVE_PLANT(votes_in_spite_of_loss)) && message.ballot.round >= state_.term() &&
-         free && (state_.log.behind(message.last_index, message.last_ballot) || CONCLAVE_PLANT(stale_log_elected));
+         free && up_to_date;
 }
 
 Vote Raft::answer_to(const RequestVote& message, bool granted) const {

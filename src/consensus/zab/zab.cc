@@ -46,7 +46,8 @@ bool Zab::electable(const Ballot& ballot, const Age& history) const {
   const bool free =
       ballot.round > state_.accepted() || state_.accepted_of() == ReplicaId() || state_.accepted_of() == ballot.replica;
   return state_.owed == Index() && ballot.round >= state_.accepted() && free &&
-         (state_.behind(history) || CONCLAVE_PLANT(newer_history_left_behind));
+         (state_.behind(history) || CONCLAVE_PLANT(newer_history_left_behind) ||
+          (state_.config.witness && CONCLAVE_PLANT(witness_vouches_for_any_log)));
 }
 
 void Zab::on(ReplicaId from, Notification&& message) {

@@ -37,7 +37,8 @@ ServerLine line_of(const state::ReconfigRequest::Joining& member) {
                   .peers = {},
                   .election_port = member.address.election_port,
                   .observer = !member.voter,
-                  .client = {}};
+                  .client = {},
+                  .witness = member.witness};
   for (const state::HostPort& peer : member.address.peers) {
     if (peer.port != 0) line.peers.push_back({peer.host, peer.port});
   }
@@ -53,6 +54,7 @@ std::expected<wire::apache::QuorumConfig, state::Code> changed_servers(const wir
     return std::unexpected(state::Code::bad_version);
   }
   if (!now.groups.empty()) return bad;
+  if (std::ranges::any_of(change.joining, &state::ReconfigRequest::Joining::witness)) return bad;  // ZooKeeper has none
 
   std::vector<ServerLine> servers;
   if (!change.whole) servers = now.members.servers;

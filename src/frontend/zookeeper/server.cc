@@ -324,7 +324,9 @@ void Server::long_answers_pile_up() {
 
 // A replica outside of its cell has an old tree or none, and nothing that its clients could wait for.
 bool Server::read_only_mode() const {
-  return hub_.settings.read_only_mode_enabled && !hub_.replica.serving() && !hub_.replica.status().outside;
+  if (!hub_.settings.read_only_mode_enabled || hub_.replica.serving()) return false;
+  const replica::Status status = hub_.replica.status();
+  return !status.outside && !status.witness;
 }
 
 std::optional<Bytes> Server::four_letter_word(std::string_view word, BytesView argument, const Connection& asked) {

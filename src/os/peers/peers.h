@@ -41,7 +41,8 @@ struct PeerOptions {
   Duration backoff_max = Duration::seconds(1);
   Duration dead_after = Duration::seconds(5);  // TCP_USER_TIMEOUT and keepalive
   uint64_t features = env::kTakesLongFrames | env::kSessionTimeoutsChange | env::kMembersByZxid | env::kKeepsPromises |
-                      env::kKnowsFrontEnds | env::kTellsFigures | env::kHearsRanks | env::kComparesDigests;
+                      env::kKnowsFrontEnds | env::kTellsFigures | env::kHearsRanks | env::kComparesDigests |
+                      env::kKnowsWitnesses;
 };
 
 class Peers final : public env::PeerNetwork, private PeerLinkOwner {

@@ -22,6 +22,7 @@ export interface Replica {
   host: string;
   part: "master" | "follower" | "observer" | "candidate" | "synchronising" | "unreachable";
   voter: boolean;
+  witness: boolean; // it votes, has no tree and is never the master
   applied: number | null; // places in the log
   last: number | null;
   heard_ms: number | null; // since its last sign of life, at the replica that answers

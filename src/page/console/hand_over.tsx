@@ -27,7 +27,7 @@ export class HandOver extends Component<{ cell: Cell }, State> {
   render({ cell: { replicas, master } }: { cell: Cell }, { open, busy, error }: State): JSX.Element {
     const turn = (open: boolean) => (): void => this.setState({ open, error: "" });
     if (!open) return <p class="buttons"><button class="btn" onClick={turn(true)}>Hand over the lead</button></p>;
-    const able = replicas.filter(({ id, voter, part }) => id !== master && voter && part === "follower");
+    const able = replicas.filter((one) => one.id !== master && one.voter && !one.witness && one.part === "follower");
     return <div role="group" aria-label="Hand over the lead">
       <p class="buttons">{able.map(({ id }) => <button class="btn main" disabled={busy} onClick={() => this.hand(id)}>
         To replica {id}</button>)}<button class="btn" onClick={turn(false)}>Cancel</button></p>

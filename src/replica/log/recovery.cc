@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/codec/codec.h"
 #include "base/log.h"
 #include "base/probe.h"
 #include "replica/log/committed_entry.h"
@@ -41,7 +42,40 @@ Result<> note_missing_positions(consensus::Recovered& log, size_t missing_max) {
   return {};
 }
 
+// The directory of a witness has another name, so that nothing takes its files for snapshots of an empty tree.
+const char* snapshot_directory(const Options& options) {
+  return options.consensus.witness ? "witness" : "snapshots";
+}
+
+// A witness's journal is about as short as its log.
+uint64_t segment_bytes(const Options& options) {
+  if (!options.consensus.witness) return options.journal_segment_bytes;
+  return std::min(options.journal_segment_bytes, std::max<uint64_t>(options.witness_log_bytes / 4, 1 << 20));
+}
+
+Result<> load_log_start(storage::SnapshotStore& starts, const storage::SnapshotFile& file, state::Service& service) {
+  Bytes state;
+  auto loaded = starts.load(file, [&state](BytesView chunk) -> Result<> {
+    state.append(chunk);
+    return {};
+  });
+  Decoder in(state);
+  const BytesView membership = in.bytes();
+  if (loaded && (!in.done() || (!membership.empty() && !decode_members(membership)))) {
+    loaded = fail(ErrorKind::corrupt, "it holds no membership");
+  }
+  if (!loaded) return fail(loaded.error().kind, "start of the log " + file.name + ": " + loaded.error().message);
+  service.set_membership(membership);
+  return {};
+}
+
 }  // namespace
+
+Bytes witness_state(BytesView membership) {
+  Bytes state;
+  Encoder(&state).bytes(membership);
+  return state;
+}
 
 Result<> load_snapshot(storage::SnapshotStore& snapshots, const storage::SnapshotFile& file, state::Service& service) {
   const auto loader = service.begin_load();
@@ -60,8 +94,8 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
   if (&world.journal_files != &world.files) {
     if (auto locked = world.journal_files.lock(); !locked) return std::unexpected(locked.error());
   }
-  auto snapshots =
-      storage::SnapshotStore::open(world.files, world.snapshot_worker, world.faults, "snapshots", options.cell);
+  auto snapshots = storage::SnapshotStore::open(world.files, world.snapshot_worker, world.faults,
+                                                snapshot_directory(options), options.cell);
   if (!snapshots) return std::unexpected(snapshots.error());
   recovered.snapshots = std::move(*snapshots);
   recovered.service = std::make_unique<state::Service>();
@@ -72,7 +106,8 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
   bool loaded = files.empty();
   for (const storage::SnapshotFile& file : files) {
     if (file.meta.index < journal_from) break;
-    const auto result = load_snapshot(*recovered.snapshots, file, *recovered.service);
+    const auto load = options.consensus.witness ? load_log_start : load_snapshot;
+    const auto result = load(*recovered.snapshots, file, *recovered.service);
     if (result) {
       recovered.log.snapshot_index = file.meta.index;
       recovered.log.snapshot_ballot = file.meta.ballot;
@@ -96,12 +131,13 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
   }
 
   auto identity = storage::open_identity(world.journal_files, storage::kJournalDirectory, options.cell,
-                                         options.consensus.self, world.entropy);
+                                         options.consensus.self, world.entropy, options.consensus.witness);
   if (!identity) return std::unexpected(identity.error());
   recovered.identity = *std::move(identity);
 
   recovered.snapshot = recovered.log.snapshot_index;
   const auto replay = [&](const consensus::Entry& entry) {
+    if (options.consensus.witness) return false;                       // its whole log stays in memory
     if (entry.kind == consensus::EntryKind::membership) return false;  // engine and members have to see it
     if (options.engine_observer != nullptr) options.engine_observer->on_replayed(entry);
     if (const auto txn = transaction_of(entry)) recovered.service->apply(*txn);
@@ -116,7 +152,7 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
                                         .replica = options.consensus.self,
                                         .engine = consensus::number_of(options.engine),
                                         .engine_title = consensus::title_of,
-                                        .segment_bytes = options.journal_segment_bytes,
+                                        .segment_bytes = segment_bytes(options),
                                         .slow_sync = options.slow_sync},
                                        recovered.snapshot, {.take = replay, .bytes_kept = options.log_bytes_in_memory});
   if (!opened) return std::unexpected(opened.error());

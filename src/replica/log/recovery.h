@@ -31,4 +31,7 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options);
 // Loads one snapshot file into the service, replacing its state.
 Result<> load_snapshot(storage::SnapshotStore& snapshots, const storage::SnapshotFile& file, state::Service& service);
 
+// What a witness writes in place of a state: the payload of the membership in force.
+Bytes witness_state(BytesView membership);
+
 }  // namespace conclave::replica

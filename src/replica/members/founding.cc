@@ -21,7 +21,9 @@ const Member* find(const std::vector<Member>& members, ReplicaId id) {
 }
 
 bool same_but_for_disks(const std::vector<Member>& a, const std::vector<Member>& b) {
-  return std::ranges::equal(a, b, [](const Member& x, const Member& y) { return x.id == y.id && x.voter == y.voter; });
+  return std::ranges::equal(a, b, [](const Member& x, const Member& y) {
+    return x.id == y.id && x.voter == y.voter && x.witness == y.witness;
+  });
 }
 
 }  // namespace
@@ -48,6 +50,11 @@ FrontEnds Founding::front_ends_of(ReplicaId peer) const {
   if (peer == self_) return front_ends_;
   const auto known = peers_.find(peer);
   return known == peers_.end() ? FrontEnds() : known->second.front_ends;
+}
+
+bool Founding::has_other_role(const Member& member) const {
+  const auto known = peers_.find(member.id);
+  return known != peers_.end() && known->second.disk != DiskId() && known->second.witness != member.witness;
 }
 
 bool Founding::belongs_to_a_cell() const {
@@ -97,6 +104,7 @@ Founding::Heard Founding::on_introduction(ReplicaId from, const Introduction& sa
   if (peer.call == 0 || said.heard != peer.call) return courtesy;
   const bool news = peer.disk != said.disk;
   peer.disk = said.disk;
+  peer.witness = said.witness;
   if (!said.front_ends.empty()) peer.front_ends = said.front_ends;
   if (founded() || cell_known) return courtesy;
   if (said.founded) {

@@ -53,6 +53,8 @@ class Founding {
   // As the peer said over the present connection; 0, none: it has not.
   consensus::DiskId disk_of(ReplicaId peer) const;
   FrontEnds front_ends_of(ReplicaId peer) const;
+  // The peer said that it is a witness and `member` is none, or the reverse.
+  bool has_other_role(const consensus::Member& member) const;
 
   void on_up(ReplicaId peer) { peers_[peer] = {}; }
   void on_down(ReplicaId peer) { peers_.erase(peer); }
@@ -78,6 +80,7 @@ class Founding {
     std::vector<consensus::Member> would_found;
     bool founded_without_us = false;  // it is of a cell, whose founders do not list our disk
     FrontEnds front_ends;
+    bool witness = false;
   };
   bool belongs_to_a_cell() const;
   // Those that we would found the cell with, as far as we have heard of them; empty: we would not.

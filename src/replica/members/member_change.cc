@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "base/server_number.h"
+
 namespace conclave::replica {
 
 using consensus::DiskId;
@@ -36,11 +38,27 @@ CellMembers merged(const CellMembers& now, const WantedMembers& wanted) {
 // What members have said of themselves since, added to what is known. Disks of voters were known before they voted.
 CellMembers with_what_they_said(CellMembers now, const Founding& met) {
   for (Member& member : now.membership.members) {
-    if (!member.voter && member.disk == DiskId()) member.disk = met.disk_of(member.id);
+    if (!member.voter && member.disk == DiskId() && !met.has_other_role(member)) member.disk = met.disk_of(member.id);
     const auto address = now.addresses.find(member.id);
     if (address != now.addresses.end()) state::add_front_ends(met.front_ends_of(member.id), &address->second);
   }
   return now;
+}
+
+// Empty: nothing is wrong with the witnesses among these.
+std::string fault_of_witnesses(const Membership& now, const std::vector<Member>& wanted) {
+  if (consensus::witnesses_decide_alone(wanted)) return "witnesses alone would be a majority";
+  for (const Member& member : wanted) {
+    const Member* known = now.find(member.id);
+    if (known != nullptr && known->witness != member.witness) {
+      return "replica " + name_of(member.id) + " would change between witness and full replica";
+    }
+    // One that is left over from a change that failed may stay.
+    if (member.witness && !member.voter && (known == nullptr || known->voter)) {
+      return "witness " + name_of(member.id) + " would not vote";
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -57,6 +75,9 @@ Result<> MemberChange::want(const CellMembers& now, WantedMembers wanted) {
   if (voters == 0) return fail(ErrorKind::invalid_argument, "nobody would vote");
   if (voters + now.membership.voters().size() > Membership::kVotersMax) {
     return fail(ErrorKind::invalid_argument, std::to_string(voters) + " voters are too many");
+  }
+  if (std::string fault = fault_of_witnesses(now.membership, wanted.members); !fault.empty()) {
+    return fail(ErrorKind::invalid_argument, std::move(fault));
   }
   if (encode_members(merged(now, wanted)).size() > kMembersBytesMax) {
     return fail(ErrorKind::invalid_argument, "the addresses of the members are too long");
@@ -87,7 +108,8 @@ std::optional<CellMembers> MemberChange::next_step(const CellMembers& now, const
   bool waits = false;
   for (const Member& member : target.membership.members) {
     if (!now.membership.find(member.id)) {
-      with_newcomers.membership.members.push_back({.id = member.id, .voter = false, .disk = member.disk});
+      with_newcomers.membership.members.push_back(
+          {.id = member.id, .voter = false, .disk = member.disk, .witness = member.witness});
       if (const auto address = target.addresses.find(member.id); address != target.addresses.end()) {
         with_newcomers.addresses[member.id] = address->second;
       }

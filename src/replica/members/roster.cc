@@ -51,6 +51,11 @@ bool Roster::all_have(env::PeerFeature feature) const {
   });
 }
 
+bool Roster::has_witnesses() const {
+  if (cell_known()) return !current().witnesses().empty();
+  return std::ranges::any_of(founding_.configured(), &consensus::Member::witness);
+}
+
 void Roster::start() {
   renew_peers();
   if (!cell_known()) log::info("replica", "knows no cell yet", {{"waits_for", waits_for()}});
@@ -66,6 +71,10 @@ void Roster::on_serving() {
 
 void Roster::on_peer_up(ReplicaId peer) {
   founding_.on_up(peer);
+  if ((world_.peers.features(peer) & env::kKnowsWitnesses) == 0 && has_witnesses()) {
+    log::warning("replica", "a peer runs a release without witnesses and cannot take part in this cell: upgrade it",
+                 {{"peer", name_of(peer)}});
+  }
   if (!known_by_name()) introduce(peer);
 }
 
@@ -133,6 +142,7 @@ bool Roster::known_by_name() const {
 
 void Roster::introduce(ReplicaId to) {
   wire::peer::Introduction introduction = founding_.introduction_to(to, cell_known());
+  introduction.witness = options_.consensus.witness;
   if ((world_.peers.features(to) & env::kKnowsFrontEnds) == 0) {
     std::erase_if(introduction.front_ends, [](const auto& one) { return one.first != kLockService; });
   }
@@ -198,6 +208,11 @@ std::string Roster::waits_for() const {
   }
   const consensus::Member* self = current().find(self_);
   if (self != nullptr && self->disk != consensus::DiskId() && self->disk != founding_.disk()) return kLostDisk;
+  if (self != nullptr && self->witness != options_.consensus.witness) {
+    return std::string(self->witness ? "the cell lists this full replica as a witness"
+                                     : "the cell lists this witness as a full replica") +
+           ", so it has no vote: remove it from the members, and add it again in its role";
+  }
   return cell_known() ? std::string() : founding_.waits_for();
 }
 

@@ -41,6 +41,8 @@ class Roster final : public env::PeerReceiver {
   bool left_out() const { return cell_known() && !current().concerns(self_); }
   // Do all members of the cell understand it?
   bool all_have(env::PeerFeature feature) const;
+  // In its cell, or in the configuration while it knows none.
+  bool has_witnesses() const;
   // It was a member until a moment ago, and is still connected.
   bool has_left(ReplicaId id) const { return leavers_.contains(id); }
   // For people: why this replica is no member of a cell; empty: it is one.

@@ -1,5 +1,6 @@
 #include "replica/requests/requests.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -44,6 +45,14 @@ void Requests::submit(state::Request request, Completion done) {
     const state::Code code = prepares ? state::Code::unimplemented : state::Code::no_node;
     return world_.executor.post([done = std::move(done), code, zxid = service_.last_zxid()]() mutable {
       done({.outcome = {.code = code, .ops = {}}, .zxid = zxid});
+    });
+  }
+  // Every member has to read a membership with a witness. If there is one already, all did.
+  if (const auto* change = std::get_if<state::ReconfigRequest>(&request.body);
+      change != nullptr && std::ranges::any_of(change->joining, &state::ReconfigRequest::Joining::witness) &&
+      !roster_.has_witnesses() && !roster_.all_have(env::kKnowsWitnesses)) {
+    return world_.executor.post([done = std::move(done), zxid = service_.last_zxid()]() mutable {
+      done({.outcome = {.code = state::Code::unimplemented, .ops = {}}, .zxid = zxid});
     });
   }
   forwarder_.submit(std::move(request), std::move(done), world_.clock.now());

@@ -59,7 +59,9 @@ Verdict not_serving(const CellState& cell, int64_t majority) {
   verdict.text = cell.master.empty()
                      ? fmt::format("Not serving: replica {} knows no master.", cell.self)
                      : fmt::format("Not serving: replica {} is the master and has lost its quorum.", cell.master);
-  if (away.empty()) {
+  if (!cell.why_no_master.empty()) {
+    verdict.more = capital(cell.why_no_master) + ".";
+  } else if (away.empty()) {
     verdict.more = "All voters are reachable; they should choose a master within seconds.";
   } else {
     verdict.more = fmt::format("From replica {}, {} {} not reachable; a master needs {} of {} voters.", cell.self,

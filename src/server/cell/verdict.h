@@ -23,6 +23,7 @@ struct CellState {
   bool master_tells = false;  // which members are in step
   bool master_has_quorum = true;
   std::vector<MemberState> members;  // self included
+  std::string why_no_master;         // empty: nothing is known but who is reachable
 };
 
 struct Verdict {

@@ -145,6 +145,8 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
   list.gauge("conclave_build_info", 1, "The build that runs",
              fmt::format("build=\"{}\",engine=\"{}\"", build_name(), replica.engine));
   list.gauge("conclave_serving", figures.serving, "1: clients are served");
+  list.gauge("conclave_witness", replica.witness, "1: this replica is a witness, which never serves clients");
+  list.gauge("conclave_witness_log_bytes", replica.witness_log_bytes, "Bytes of committed entries that a witness has");
   list.gauge("conclave_master", number_of(replica.master), "Number of the master; 0: none is known");
   list.gauge("conclave_committed", replica.committed.value, "Last log position known to be committed");
   list.gauge("conclave_applied", replica.applied.value, "Last log position applied");
@@ -189,7 +191,7 @@ std::string_view type_of(Kind kind) {
 std::vector<Metric> metrics_of(const Figures& figures, const ProcessUsage& process) {
   List list;
   add_clients(figures, list);
-  add_state(figures, list);
+  if (!figures.replica.witness) add_state(figures, list);
   add_cell(figures, list);
   add_process(figures, process, list);
   add_own(figures, process, list);

@@ -27,6 +27,7 @@ std::string command_links() {
 // A replica that serves but cannot vote is not ready: a rolling replacement has to stop here.
 HttpAnswer readiness(const Figures& figures) {
   const std::string& waits_for = figures.replica.waits_for;
+  if (frontend::zookeeper::works_as_witness(figures.replica)) return {.body = "ready: a witness\n"};
   if (figures.serving && waits_for.empty()) return {.body = "ready\n"};
   return {.status = kUnavailable,
           .body = fmt::format("not ready: {}\n", waits_for.empty() ? "no master is known" : waits_for)};

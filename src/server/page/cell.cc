@@ -65,10 +65,11 @@ CellState state_of(const CellPage::Look& look) {
   const replica::Status& status = look.figures.replica;
   const ReplicaView* const master = view_of_master(look);
   CellState cell{.self = look.self.id,
-                 .waits_for = status.waits_for,
+                 .waits_for = status.outside ? status.waits_for : "",
                  .master = look.self.master,
                  .master_tells = master != nullptr,
-                 .members = {}};
+                 .members = {},
+                 .why_no_master = status.outside ? "" : status.waits_for};
   int64_t voters = 0, in_step = 0;
   for (const replica::PeerStatus& peer : status.peers) {
     MemberState& member = cell.members.emplace_back(
@@ -117,6 +118,7 @@ OrderedJson replica_json(const CellPage::Look& look, const replica::PeerStatus& 
           {"host", address_host(peer)},
           {"part", part},
           {"voter", peer.voter},
+          {"witness", peer.witness},
           {"applied", known([](const ReplicaView& v) { return v.applied; })},
           {"last", known([](const ReplicaView& v) { return v.last; })},
           {"heard_ms", heard_ms(look, peer)},

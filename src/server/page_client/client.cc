@@ -42,7 +42,9 @@ HttpAnswer refusal(client::ErrorCode error, std::string_view path) {
 
 std::optional<HttpAnswer> PageClient::refuse_idle() const {
   if (replica_.serving()) return std::nullopt;
-  const std::string why = replica_.status().waits_for;
+  const replica::Status status = replica_.status();
+  if (status.witness) return refusal(503, "this replica is a witness and has no tree: open the page of another one");
+  const std::string& why = status.waits_for;
   return refusal(503, "this replica serves no clients now: " + (why.empty() ? "no master is known" : why));
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/server_number.h"
+#include "frontend/zookeeper/server_mode.h"
 #include "os/fd.h"
 
 namespace conclave::server {
@@ -26,6 +27,9 @@ std::string status_of(std::string_view line) {
 }  // namespace
 
 std::string standing_line(const replica::Status& status, bool serving) {
+  if (frontend::zookeeper::works_as_witness(status)) {
+    return fmt::format("witness of replica {} in a cell of {}", name_of(status.master), status.peers.size());
+  }
   if (!serving) return "not serving: " + (status.waits_for.empty() ? "no master is known" : status.waits_for);
   const std::string cell = fmt::format("in a cell of {}", status.peers.size());
   switch (status.standing) {
@@ -56,8 +60,10 @@ void ServiceManager::watch(const env::Clock& clock, env::Executor& executor, con
 
 void ServiceManager::look() {
   const bool serving = replica_->serving();
-  const bool now_ready = !ready_ && (serving || clock_->now() - began_ >= kPatience);
-  const std::string line = status_of(standing_line(replica_->status(), serving));
+  const replica::Status status = replica_->status();
+  const bool works = serving || frontend::zookeeper::works_as_witness(status);
+  const bool now_ready = !ready_ && (works || clock_->now() - began_ >= kPatience);
+  const std::string line = status_of(standing_line(status, serving));
   // What could not be sent is said again.
   if ((now_ready || line != told_) && send((now_ready ? "READY=1\n" : "") + line)) {
     told_ = line;

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/server_number.h"
+#include "frontend/zookeeper/server_mode.h"
 #include "server/replica/foreign_data.h"
 
 namespace conclave::server {
@@ -68,6 +69,7 @@ void ReplicaPart::watch_joining() {
   join_timer_ = world_.loop().schedule(settings_.join_warning, [this] {
     if (replica_->serving()) return;
     const replica::Status status = replica_->status();
+    if (frontend::zookeeper::works_as_witness(status)) return;
     std::string missing;
     for (const replica::PeerStatus& peer : status.peers) {
       if (peer.connected || peer.id == status.self) continue;

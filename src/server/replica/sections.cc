@@ -130,6 +130,11 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        4'096 * kMiB,
        {},
        kibibytes},
+      {"storage.witness_log_bytes", "", &options.witness_log_bytes, "bytes",
+       "On a witness: committed entries that it keeps, in memory and on disk, to bring a full replica up to date. "
+       "While "
+       "a running replica lacks them, up to 16 times as much are kept.",
+       64 << 10, 4'096 * kMiB},
       {"storage.slow_sync_ms", "fsync.warningthresholdms", &options.slow_sync, "ms",
        "Log a warning if a sync of the journal takes longer.", 1, kDay},
   };

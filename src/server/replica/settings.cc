@@ -26,6 +26,20 @@ void check_directories(const CellSettings& cell, ReplicaSettings& replica, Repor
     report.error("cell.incarnation", "must be the 16 hexadecimal digits that the restore printed");
 }
 
+void check_witnesses(const std::vector<settings::MemberSetting>& members, int64_t voters, Report& report) {
+  int64_t witnesses = 0;
+  for (const settings::MemberSetting& member : members) {
+    if (!member.witness) continue;
+    if (!member.voter) {
+      report.error(member.where, fmt::format("replica {} is a witness without a vote, which is of no use", member.id));
+    } else if (++witnesses == voters / 2 + 1) {
+      report.error(member.where, fmt::format("with replica {} the witnesses are a majority of the {} voters: every "
+                                             "majority needs a full replica",
+                                             member.id, voters));
+    }
+  }
+}
+
 // A cell of one without a list of members is fine; a list must be consistent.
 void check_members(std::vector<settings::MemberSetting>& members, Report& report) {
   std::ranges::sort(members, [](const settings::MemberSetting& a, const settings::MemberSetting& b) {
@@ -59,6 +73,7 @@ void check_members(std::vector<settings::MemberSetting>& members, Report& report
   if (members.empty()) return;
 
   const auto voters = std::ranges::count_if(members, &settings::MemberSetting::voter);
+  check_witnesses(members, voters, report);
   const settings::SourceLine first = members.front().where;
   if (voters == 0) {
     report.error(first, "all members are observers: a cell needs a voter");

@@ -10,6 +10,10 @@
 namespace conclave::state {
 namespace {
 
+// Bits of the role of a joining member. Releases without witnesses refuse the second one.
+constexpr uint8_t kVotes = 1;
+constexpr uint8_t kIsWitness = 2;
+
 using codec::Tag;
 
 struct Writer {
@@ -104,7 +108,7 @@ struct Writer {
     out.varint(r.joining.size());
     for (const ReconfigRequest::Joining& member : r.joining) {
       out.u8(member.id.value);
-      out.boolean(member.voter);
+      out.u8(static_cast<uint8_t>((member.voter ? kVotes : 0) | (member.witness ? kIsWitness : 0)));
       put(out, member.address);
     }
     out.varint(r.leaving.size());
@@ -241,7 +245,10 @@ ReconfigRequest get_reconfig(Decoder& in) {
   for (size_t n = in.count(kJoiningBytesMin); n > 0 && in.ok(); --n) {
     ReconfigRequest::Joining& member = r.joining.emplace_back();
     member.id = ReplicaId(in.u8());
-    member.voter = codec::get_bool(in);
+    const uint8_t role = in.u8();
+    if (role > (kVotes | kIsWitness)) in.fault();
+    member.voter = (role & kVotes) != 0;
+    member.witness = (role & kIsWitness) != 0;
     get(in, &member.address);
   }
   for (size_t n = in.count(); n > 0 && in.ok(); --n) r.leaving.emplace_back(in.u8());

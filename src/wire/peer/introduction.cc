@@ -1,5 +1,7 @@
 #include "wire/peer/introduction.h"
 
+#include <algorithm>
+
 #include "wire/peer/frame.h"
 
 namespace conclave::wire::peer {
@@ -21,11 +23,30 @@ static void put(Encoder& out, const Introduction& introduction) {
   const HostPort lock_service = others[kLockService];
   others.erase(kLockService);
   put(out, lock_service);
-  if (others.empty()) return;
+  std::vector<ReplicaId> witnesses;
+  for (const consensus::Member& founder : introduction.founders) {
+    if (founder.witness) witnesses.push_back(founder.id);
+  }
+  const bool tells_of_witnesses = introduction.witness || !witnesses.empty();
+  if (others.empty() && !tells_of_witnesses) return;
   out.varint(others.size());
   for (const auto& [name, at] : others) {
     out.bytes(name);
     put(out, at);
+  }
+  if (!tells_of_witnesses) return;
+  out.boolean(introduction.witness);
+  out.varint(witnesses.size());
+  for (const ReplicaId id : witnesses) out.u8(id.value);
+}
+static void get_witnesses(Decoder& in, Introduction& introduction) {
+  introduction.witness = in.boolean();
+  const size_t count = in.count();
+  if (count == 0 && !introduction.witness) in.fault();  // they are left out then
+  for (size_t i = 0; i < count && in.ok(); ++i) {
+    const auto founder = std::ranges::find(introduction.founders, ReplicaId(in.u8()), &consensus::Member::id);
+    if (founder == introduction.founders.end()) return in.fault();
+    founder->witness = true;
   }
 }
 static void get(Decoder& in, Introduction& introduction) {
@@ -43,11 +64,11 @@ static void get(Decoder& in, Introduction& introduction) {
   if (lock_service.port != 0) introduction.front_ends[kLockService] = std::move(lock_service);
   if (in.rest().empty()) return;
   const size_t others = in.count(1 + kHostPortBytesMin);
-  if (others == 0) in.fault();  // they are left out then
   for (size_t i = 0; i < others && in.ok(); ++i) {
     HostPort& at = introduction.front_ends[in.string()];
     at = get_host_port(in);
   }
+  if (others == 0 || !in.rest().empty()) get_witnesses(in, introduction);
 }
 
 static void put(Encoder& out, const Rank& rank) {

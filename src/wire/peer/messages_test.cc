@@ -15,6 +15,7 @@
 #include "wire/peer/request_messages.h"
 #include "wire/peer/sign_messages.h"
 #include "wire/peer/snapshot_messages.h"
+#include "wire/peer/witness_messages.h"
 
 namespace conclave::wire::peer {
 namespace {
@@ -164,6 +165,26 @@ TEST(PeerMessages, RandomBytesNeverCrash) {
     for (uint64_t n = random.below(64); n > 0; --n) frame.push_back(static_cast<char>(random.u64()));
     (void)sample.reread(frame);
   }
+}
+
+TEST(PeerMessages, ThoseAboutWitnessesGoThereAndBackAndEveryCutIsRefused) {
+  const Reread witnesses = by(decode_witness_message);
+  for (const Bytes& frame : {encode(CommittedOnDisk{Index(300)}), encode(LogTooShort{Index(300)}),
+                             encode(LogStart{Index(300), Ballot{3, ReplicaId(1)}, "members"})}) {
+    EXPECT_EQ(witnesses(frame).value_or("refused"), frame);
+    for (size_t n = 0; n < frame.size(); ++n) EXPECT_FALSE(witnesses(BytesView(frame).substr(0, n))) << n;
+  }
+}
+
+TEST(PeerMessages, AnIntroductionTellsOfWitnessesBehindAllElse) {
+  const Introduction plain{.founders = {{.id = ReplicaId(1)}, {.id = ReplicaId(3)}}};
+  Introduction introduction = plain;
+  introduction.witness = introduction.founders.back().witness = true;
+  EXPECT_EQ(encode(introduction), encode(plain) + Bytes("\0\1\1\3", 4));
+  const auto read = std::get<Introduction>(decode_member_message(encode(introduction)).value());
+  EXPECT_TRUE(read.witness);
+  EXPECT_EQ(read.founders, introduction.founders);
+  EXPECT_FALSE(decode_member_message(encode(plain) + Bytes("\0\1\1\2", 4))) << "no founder";
 }
 
 }  // namespace

@@ -71,19 +71,22 @@ Result<std::string> parse_host(std::string_view text) {
   return std::string(text);
 }
 
-// Whether it votes.
-Result<bool> parse_role(std::string_view text) {
+enum class Role : uint8_t { participant, observer, witness };
+
+Result<Role> parse_role(std::string_view text) {
   std::string word(text);
   std::ranges::transform(word, word.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  if (word == "participant") return true;
-  if (word == "observer") return false;
-  return fail(ErrorKind::invalid_argument, fmt::format("the role \"{}\" is neither participant nor observer", text));
+  if (word == "participant") return Role::participant;
+  if (word == "observer") return Role::observer;
+  if (word == "witness") return Role::witness;
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("the role \"{}\" is not participant, observer or witness", text));
 }
 
 struct PeerPart {
   HostPort address;
   uint16_t election_port = 0;
-  std::optional<bool> voter;
+  std::optional<Role> role;
 };
 
 Result<PeerPart> parse_peer_part(std::string_view text) {
@@ -101,11 +104,11 @@ Result<PeerPart> parse_peer_part(std::string_view text) {
   const auto election_port = parse_port((*parts)[2], "election port");
   if (!election_port) return std::unexpected(election_port.error());
 
-  PeerPart part{.address = {*std::move(host), *peer_port}, .election_port = *election_port, .voter = {}};
+  PeerPart part{.address = {*std::move(host), *peer_port}, .election_port = *election_port, .role = {}};
   if (parts->size() == 4) {
-    const auto voter = parse_role((*parts)[3]);
-    if (!voter) return std::unexpected(voter.error());
-    part.voter = *voter;
+    const auto role = parse_role((*parts)[3]);
+    if (!role) return std::unexpected(role.error());
+    part.role = *role;
   }
   return part;
 }
@@ -159,8 +162,24 @@ std::optional<std::string_view> version_of(std::string_view line) {
   return trim(line.substr(equals + 1));
 }
 
+constexpr std::string_view kWitnessNote = "#witness.";
+
+// Takes the comment that follows the line of a witness; passes over any other one.
+void take_witness_note(std::string_view comment, std::vector<ServerLine>* servers) {
+  if (servers->empty()) return;
+  ServerLine& server = servers->back();
+  const std::string key = fmt::format("{}{}=", kWitnessNote, server.id);
+  if (!comment.starts_with(key)) return;
+  server.witness = true;
+  if (auto client = parse_client_part(comment.substr(key.size()))) server.client = *std::move(client);
+}
+
 std::string bracketed(const std::string& host) {
   return host.find(':') == std::string::npos ? host : fmt::format("[{}]", host);
+}
+
+std::string format_client(const HostPort& client) {
+  return fmt::format("{}:{}", client.host.empty() ? "0.0.0.0" : bracketed(client.host), client.port);
 }
 
 }  // namespace
@@ -188,18 +207,19 @@ Result<ServerLine> parse_server_value(std::string_view value) {
   if (halves.size() > 2) return fail(ErrorKind::invalid_argument, "there is more than one semicolon");
 
   ServerLine server;
-  std::optional<bool> voter;
+  std::optional<Role> role;
   for (const std::string_view text : split(halves[0], '|')) {
     auto part = parse_peer_part(text);
     if (!part) return std::unexpected(part.error());
-    if (part->voter && voter && *part->voter != *voter) {
+    if (part->role && role && *part->role != *role) {
       return fail(ErrorKind::invalid_argument, "the addresses name different roles");
     }
-    if (part->voter) voter = part->voter;
+    if (part->role) role = part->role;
     if (server.election_port == 0) server.election_port = part->election_port;
     server.peers.push_back(std::move(part->address));
   }
-  server.observer = !voter.value_or(true);
+  server.observer = role == Role::observer;
+  server.witness = role == Role::witness;
 
   if (halves.size() == 2) {
     auto client = parse_client_part(halves[1]);
@@ -212,7 +232,10 @@ Result<ServerLine> parse_server_value(std::string_view value) {
 Result<std::vector<ServerLine>> parse_server_lines(std::string_view text) {
   std::vector<ServerLine> servers;
   for (const std::string_view line : split(text, '\n')) {
-    if (line.starts_with('#')) continue;
+    if (line.starts_with('#')) {
+      take_witness_note(line, &servers);
+      continue;
+    }
     for (const std::string_view item : split(line, ',')) {
       if (item.empty() || version_of(item)) continue;
       auto server = parse_item(item);
@@ -242,17 +265,14 @@ Result<std::vector<int64_t>> parse_server_ids(std::string_view text) {
 
 std::string format_server_line(const ServerLine& server) {
   std::string text = fmt::format("server.{}=", server.id);
+  const std::string_view role = server.observer ? "observer" : server.witness ? "witness" : "participant";
   std::string_view separator;
   for (const HostPort& peer : server.peers) {
     text += fmt::format("{}{}:{}:{}", separator, format_host_port(peer),
-                        server.election_port != 0 ? server.election_port : peer.port,
-                        server.observer ? "observer" : "participant");
+                        server.election_port != 0 ? server.election_port : peer.port, role);
     separator = "|";
   }
-  if (server.client) {
-    const HostPort& client = *server.client;
-    text += fmt::format(";{}:{}", client.host.empty() ? "0.0.0.0" : bracketed(client.host), client.port);
-  }
+  if (server.client) text += ";" + format_client(*server.client);
   return text;
 }
 
@@ -275,7 +295,14 @@ Result<MemberConfig> parse_member_config(std::string_view text) {
 
 std::string format_member_lines(const std::vector<ServerLine>& servers) {
   std::string text;
-  for (const ServerLine& server : servers) text += format_server_line(server) + "\n";
+  for (ServerLine server : servers) {
+    std::string note;
+    if (std::exchange(server.witness, false)) {
+      const std::optional<HostPort> client = std::exchange(server.client, std::nullopt);
+      note = fmt::format("{}{}={}\n", kWitnessNote, server.id, client ? format_client(*client) : "");
+    }
+    text += format_server_line(server) + "\n" + note;
+  }
   return text;
 }
 

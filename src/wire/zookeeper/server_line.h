@@ -6,6 +6,9 @@
 // An IPv6 address stands in brackets. `role` is participant or observer, participant if left out. Several addresses
 // name one replica; of their election ports the first is kept. Pure; any text gives a value or an error that says in
 // words what is wrong.
+//
+// The role witness is Conclave's own. ZooKeeper's clients would refuse it in /zookeeper/config, or try to connect to
+// it: there a witness is a participant without an address for clients, followed by "#witness.N=[clienthost:port]".
 #pragma once
 
 #include <cstdint>

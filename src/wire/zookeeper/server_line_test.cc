@@ -54,7 +54,7 @@ TEST(ServerLine, EveryError) {
       {"zoo 1:2888:3888", "the host \"zoo 1\" has a blank in it: several are separated by commas"},
       {"zoo1:0:3888", "the peer port \"0\" is not a number from 1 to 65535"},
       {"zoo1:2888:65536", "the election port \"65536\" is not a number from 1 to 65535"},
-      {"zoo1:2888:3888:leader", "the role \"leader\" is neither participant nor observer"},
+      {"zoo1:2888:3888:leader", "the role \"leader\" is not participant, observer or witness"},
       {"a:1:2:observer|b:1:2:participant", "the addresses name different roles"},
       {"zoo1:2888:3888;2181;2182", "there is more than one semicolon"},
       {"zoo1:2888:3888;a:b:2181", "does not have the form [clienthost:]clientport"},
@@ -205,6 +205,16 @@ TEST(MemberConfigText, AnyTextGivesAValueOrAReason) {
     EXPECT_EQ(parse_member_config(format_member_config(*config)).value(), again) << text;
   }
   EXPECT_GT(read, 1'000u) << "the pieces hardly ever make a list";
+}
+
+TEST(ServerLine, AWitnessIsShownAsAParticipantWithoutAClientAddress) {
+  const auto servers = parse_server_lines("1=a:1:2;a:3,3=[::1]:1:2:Witness;[::1]:3,4=d:1:2:witness").value();
+  EXPECT_EQ(format_server_line(servers[1]), "server.3=[::1]:1:2:witness;[::1]:3");
+  const std::string shown = format_member_lines(servers);
+  EXPECT_EQ(shown,
+            "server.1=a:1:2:participant;a:3\nserver.3=[::1]:1:2:participant\n#witness.3=[::1]:3\n"
+            "server.4=d:1:2:participant\n#witness.4=\n");
+  EXPECT_EQ(parse_server_lines(shown).value(), servers);
 }
 
 }  // namespace

@@ -59,6 +59,14 @@ void write_server(const ServerView& view, const replica::Status& status, const R
   row("snap_count", status.catch_ups.by_snapshot);
 }
 
+// It has no tree and no clients, and answers without a master too.
+void write_witness(const ServerView& view, const replica::Status& status, const Rows& row) {
+  row("uptime", (view.hub.clock.now() - view.started).ms());
+  row("conclave_witness_log_bytes", status.witness_log_bytes);
+  const std::string_view otherwise = works_as_witness(status) ? "nothing" : "no master is known";
+  row("waits_for", status.waits_for.empty() ? otherwise : status.waits_for);
+}
+
 void write_leader(const replica::Status& status, const Rows& row) {
   size_t learners = 0, followers = 0, observers = 0;
   for (const replica::PeerStatus& peer : status.peers) {
@@ -110,7 +118,11 @@ void write_figures(const ServerView& view, Bytes* out) {
   row("server_state", name_of(mode));
   if (in_ensemble(mode)) row("peer_state", peer_state(mode));
   if (mode == ServerMode::observer) row("observer_master_id", number_of(status.master));
-  write_server(view, status, row);
+  if (status.witness) {
+    write_witness(view, status, row);
+  } else {
+    write_server(view, status, row);
+  }
   if (in_ensemble(mode)) row("quorum_size", std::ranges::count_if(status.peers, &replica::PeerStatus::voter));
   if (mode == ServerMode::leader) write_leader(status, row);
   row("member_version", status.member_version);

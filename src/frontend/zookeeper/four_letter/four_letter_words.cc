@@ -78,7 +78,7 @@ void srvr(const ServerView& view, bool with_clients, Bytes* out) {
 }
 
 void mntr(const ServerView& view, Bytes* out) {
-  if (serving(view)) return write_figures(view, out);
+  if (serving(view) || view.hub.replica.status().witness) return write_figures(view, out);
   *out += kNotServing;
 }
 

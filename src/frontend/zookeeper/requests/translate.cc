@@ -243,6 +243,7 @@ std::expected<state::ReconfigRequest, BadReconfig> read_reconfig(wire::Reader* i
       return bad(fmt::format("the number {} differs from that of another one by a multiple of 255", server.id));
     }
     member.voter = !server.observer;
+    member.witness = server.witness;
     for (const wire::HostPort& peer : server.peers) member.address.peers.push_back({peer.host, peer.port});
     state::carry_number(server.id, &member.address);
     member.address.election_port = server.election_port;
