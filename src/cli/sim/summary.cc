@@ -104,6 +104,10 @@ std::string Summary::text(double wall_seconds) const {
     out += fmt::format("cells made from a backup {}, from the disk of a last replica {}\n", total_.restored,
                        total_.recovered);
   }
+  if (total_.witnesses > 0) {
+    out += fmt::format("witnesses {}; majorities with one that had to wait for another replica {}\n", total_.witnesses,
+                       total_.witness_waits);
+  }
   if (const auto& transfers = total_.transfers; transfers.begun > 0) {
     out += fmt::format(
         "transactions over several databases: begun {}, committed {}, aborted {}; readings of all accounts {}; faults "

@@ -28,6 +28,12 @@ std::vector<ReplicaId> replicas_of(const Plan& plan, uint8_t before) {
   return ids;
 }
 
+// `before`: how many replicas of the cell have lower numbers.
+bool is_witness_at(const Plan& plan, int64_t before) {
+  if (before < plan.replicas) return before >= plan.replicas - plan.witnesses;
+  return before >= plan.replicas + plan.observers + plan.spares - plan.spare_witnesses;
+}
+
 // The first of these replicas.
 std::vector<consensus::Member> founders_of(const Plan& plan, const std::vector<ReplicaId>& replicas) {
   std::vector<consensus::Member> members;
@@ -36,7 +42,10 @@ std::vector<consensus::Member> founders_of(const Plan& plan, const std::vector<R
     if (before == plan.replicas + plan.observers) break;
     const bool voter = before < plan.replicas;
     const bool known = voter || plan.founded;  // those that do not vote are not waited for
-    members.push_back({.id = id, .voter = voter, .disk = consensus::DiskId(known ? id.value : 0)});
+    members.push_back({.id = id,
+                       .voter = voter,
+                       .disk = consensus::DiskId(known ? id.value : 0),
+                       .witness = is_witness_at(plan, before)});
   }
   return members;
 }
@@ -111,6 +120,10 @@ bool Cell::up(ReplicaId id) {
   return running(id) && process(id).replica() != nullptr;
 }
 
+bool Cell::is_witness(ReplicaId id) const {
+  return is_witness_at(plan_, id.value - ids_.front().value);
+}
+
 replica::Replica& Cell::at(ReplicaId id) {
   return *process(id).replica();
 }
@@ -135,6 +148,8 @@ replica::Options Cell::options_of(ReplicaId id) const {
   replica::Options options{.cell = id_};
   options.engine = static_cast<consensus::EngineKind>(plan_.engine);
   options.consensus.self = id;
+  options.consensus.witness = is_witness(id);
+  options.witness_log_bytes = static_cast<uint64_t>(plan_.witness_log_bytes);
   options.consensus.members = configured(id);
   if (plan_.founded && id <= founders_.back().id && !disks_lost_.contains(id)) options.founders = founders_;
   options.consensus.tick = plan_.tick;
@@ -170,7 +185,8 @@ std::vector<consensus::Member> Cell::configured(ReplicaId id) const {
   if (!disks_lost_.contains(id)) return founders_;
   std::vector<consensus::Member> members = membership().members;
   if (membership().find(id) == nullptr) {
-    members.insert(std::ranges::upper_bound(members, id, {}, &consensus::Member::id), {.id = id});
+    members.insert(std::ranges::upper_bound(members, id, {}, &consensus::Member::id),
+                   {.id = id, .witness = is_witness(id)});
   }
   return members;
 }
@@ -247,8 +263,9 @@ void Cell::lose_disk(ReplicaId id) {
 // Disks have names that checks and nemesis know.
 void Cell::name_disk(ReplicaId id, const env::World& env) {
   const bool done = env.journal_files.make_directory(storage::kJournalDirectory).has_value() &&
-                    storage::save_identity(env.journal_files, storage::kJournalDirectory,
-                                           {.cell = id_, .replica = id, .disk = disk_of(id), .founders = {}})
+                    storage::save_identity(
+                        env.journal_files, storage::kJournalDirectory,
+                        {.cell = id_, .replica = id, .disk = disk_of(id), .founders = {}, .witness = is_witness(id)})
                         .has_value();
   CONCLAVE_ASSERT(done);
 }

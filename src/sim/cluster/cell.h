@@ -77,6 +77,8 @@ class Cell {
 
   // --- replicas
   const std::vector<ReplicaId>& replicas() const { return ids_; }
+  // By the plan, for all its lives.
+  bool is_witness(ReplicaId id) const;
   // As committed last.
   const consensus::Membership& membership() const { return engine_checks_.membership(); }
   // That it has now: the first one is called like the replica, one after a loss has another name.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "sim/cluster/plan/fault.h"
+#include "sim/cluster/witness_checks.h"
 
 namespace conclave::sim {
 
@@ -19,7 +20,8 @@ void DelayChecks::observe() {
   const bool keeps_clients = std::ranges::any_of(cell_.replicas(), [&](ReplicaId id) {
     return running.test(id.value) && !cell_.membership().concerns(id) && cell_.at(id).serving();
   });
-  if (changed || keeps_clients || nemesis_.lasts() || !nemesis_.decide(running)) since_ = now;
+  if (changed || keeps_clients || nemesis_.lasts() || !nemesis_.decide(running) || waits_for_full_replica(cell_))
+    since_ = now;
   const auto oldest = cell_.recorder().waits_since();
   if (!oldest) return;
   const Duration waited = now - std::max(*oldest, since_);

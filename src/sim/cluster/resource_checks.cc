@@ -96,6 +96,7 @@ check::ResourceSample ResourceChecks::sample(ReplicaId id) {
   const replica::ReplicaFigures figures = replica.figures();
   const frontend::zookeeper::ServerFigures front_end = cell_.front_end(id).figures();
   check::ResourceSample sample{.at = cell_.world().now(), .replica = id, .zxid = replica.state().last_zxid()};
+  if (cell_.is_witness(id)) sample.zxid = cell_.log().last();  // it has none of its own to compare
 
   sample[R::transactions_in_flight] = figures.proposer.in_flight;
   sample[R::backlog] = figures.proposer.backlog;

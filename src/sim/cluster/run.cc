@@ -13,6 +13,7 @@
 #include "sim/cluster/lock_waits.h"
 #include "sim/cluster/resource_checks.h"
 #include "sim/cluster/transactions/transaction_run.h"
+#include "sim/cluster/witness_checks.h"
 
 namespace conclave::sim {
 namespace {
@@ -73,6 +74,7 @@ class Run {
       run_for(std::min(kStep, end - now));
       resources_.observe();
       lock_waits_.observe();
+      check_witnesses(cell_);
       if (clocks_are_steady_) cell_.lock_crowd().check_leases(cell_.log().ended_lock_sessions());
     }
     return false;
@@ -180,7 +182,15 @@ class Run {
       }
       return cell_.master().has_value() && cell_.lock_crowd().without_progress_since(from).empty();
     };
-    if (run_until(all_progressed, plan_.settle_bound) || findings_.any()) return !findings_.any();
+    // A majority with a witness may have to wait for another replica, and then has to say so.
+    const auto excused = [&] { return !waited_ && waits_for_full_replica(cell_) && witness_says_why(cell_); };
+    const bool reached = run_until([&] { return all_progressed() || excused(); }, plan_.settle_bound);
+    if (reached && !all_progressed()) {
+      waited_ = true;
+      nemesis_.let_run(cell_.replicas());
+      return demand_progress();
+    }
+    if (reached || findings_.any()) return !findings_.any();
     std::string waiting;
     for (uint32_t number = 0; number < cell_.clients(); ++number) {
       if (!progressed(number)) waiting += fmt::format(" {}", number);
@@ -204,7 +214,12 @@ class Run {
     for (const ReplicaId id : members()) {
       if (!cell_.up(id)) return false;
       const replica::Replica& replica = cell_.at(id);
-      if (!replica.serving() || replica.state().last_zxid() != cell_.log().last()) return false;
+      if (cell_.is_witness(id)) {
+        const replica::Status status = replica.status();
+        if (status.master == ReplicaId() || status.applied != cell_.engine_checks().committed()) return false;
+      } else if (!replica.serving() || replica.state().last_zxid() != cell_.log().last()) {
+        return false;
+      }
       if (replica.status().damaged > 0) return false;
     }
     return cell_.master().has_value();
@@ -273,6 +288,7 @@ class Run {
     figures.events = cell_.world().scheduler().events_run();
     figures.most = resources_.most();
     figures.points = points_.counts();
+    figures.witness_waits = waited_ ? 1 : 0;
     return figures;
   }
 
@@ -288,6 +304,7 @@ class Run {
   DelayChecks delays_;
   ResourceChecks resources_;
   LockWaits lock_waits_;
+  bool waited_ = false;  // for a full replica outside of the core, which was started then
   check::Violations liveness_;
   std::vector<std::pair<Instant, Instant>> healthy_;
 };

@@ -11,6 +11,7 @@ RunFigures figures_of(Cell& cell, const Nemesis& nemesis) {
           .recoveries = cell.recoveries(),
           .masters = cell.engine_checks().masters(),
           .memberships = cell.membership().version - 1,
+          .witnesses = static_cast<uint64_t>(cell.plan().witnesses + cell.plan().spare_witnesses),
           .faults_left_out = nemesis.left_out(),
           .locks = cell.lock_crowd().figures(),
           .killed_at_steps = nemesis.killed_at_steps(),

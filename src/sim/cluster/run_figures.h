@@ -30,6 +30,8 @@ struct RunFigures {
   uint64_t memberships = 0;  // committed after the founding one
   uint64_t restored = 0;     // cells made from a backup
   uint64_t recovered = 0;    // from the disk of a last replica
+  uint64_t witnesses = 0;
+  uint64_t witness_waits = 0;  // after the faults a majority with a witness had to wait for another replica
   uint64_t faults_left_out = 0;
   LockFigures locks;
   check::TransferOracle::Figures transfers;
@@ -57,6 +59,8 @@ inline constexpr std::array kRunNumbers = {&RunFigures::events,
                                            &RunFigures::memberships,
                                            &RunFigures::restored,
                                            &RunFigures::recovered,
+                                           &RunFigures::witnesses,
+                                           &RunFigures::witness_waits,
                                            &RunFigures::faults_left_out,
                                            &RunFigures::sites_struck};
 

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "sim/cluster/plan/witnesses.h"
 #include "sim/world/regions.h"
 
 namespace conclave::sim::mirror {
@@ -46,6 +47,9 @@ Setting draw_setting(Random& random, consensus::EngineKind engine, Duration faul
   setting.fault_pace = millis_between(random, 1000, 8000);
   setting.incident = static_cast<Incident>(random.below(static_cast<uint64_t>(Incident::closed) + 1));
   if (setting.incident == Incident::closed) setting.by_watch = false;
+  for (Plan* plan : {&setting.source, &setting.target}) {
+    if (plan->replicas > 1 && witness_stream(static_cast<uint64_t>(plan->seed))) plan->witnesses = 1;
+  }
   return setting;
 }
 

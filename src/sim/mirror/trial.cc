@@ -298,6 +298,7 @@ class Run {
     if (!heritage) return;
     Plan plan = setting_.source;
     plan.founded = false;  // their disks say who founded it
+    plan.witnesses = 0;
     restored_ = std::make_unique<TestedCell>(std::move(plan), findings_, *heritage, source_watcher_);
     restored_->cell.start_all();
     // With a watch the mirror notices a restore by nodes that went back, which new writes may hide.

@@ -51,8 +51,8 @@ class Machines::Watcher final : public replica::ReplicaObserver {
   replica::Replica& replica_;
 };
 
-Machines::Machines(World& world, size_t cells, consensus::EngineKind engine, Rules& rules)
-    : world_(world), rules_(rules), applied_(cells) {
+Machines::Machines(World& world, size_t cells, consensus::EngineKind engine, bool witnesses, Rules& rules)
+    : world_(world), witnesses_(witnesses), rules_(rules), applied_(cells) {
   for (size_t cell = 0; cell < cells; ++cell) {
     list_.push_back({.name = std::string(1, static_cast<char>('a' + cell)), .replicas = {}});
     for (size_t machine = 0; machine < kMachines; ++machine) {
@@ -82,7 +82,9 @@ void Machines::start(size_t cell, size_t machine, consensus::EngineKind engine) 
   for (size_t other = 0; other < kMachines; ++other) {
     const ReplicaId id(static_cast<uint8_t>(host_of(cell, other)));
     const auto port = [&](uint16_t number) { return state::HostPort{World::address(id.value, number).host, number}; };
-    options.consensus.members.push_back({.id = id});
+    const bool witness = witnesses_ && (other + 1) % kMachines == preferred(cell);
+    if (other == machine) options.consensus.witness = witness;
+    options.consensus.members.push_back({.id = id, .witness = witness});
     options.addresses[id] = {
         .peers = {port(kPeerPort)}, .client = port(kClientPort), .front_ends = {{kLockService, port(kLockPort)}}};
   }

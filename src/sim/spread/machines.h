@@ -23,8 +23,8 @@ inline constexpr Duration kLease = Duration::seconds(3);
 
 class Machines {
  public:
-  // Starts all replicas. Tells `rules` what they apply.
-  Machines(World& world, size_t cells, consensus::EngineKind engine, Rules& rules);
+  // Starts all replicas. Tells `rules` what they apply. `witnesses`: the replica of each cell's lowest rank is one.
+  Machines(World& world, size_t cells, consensus::EngineKind engine, bool witnesses, Rules& rules);
   ~Machines();
 
   size_t cells() const { return list_.size(); }
@@ -46,6 +46,7 @@ class Machines {
   replica::Replica* at(size_t cell, size_t machine);
 
   World& world_;
+  const bool witnesses_;
   Rules& rules_;
   std::vector<chubby::CellReplicas> list_;
   std::vector<Zxid> applied_;  // by any replica, of each cell

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <memory>
 
+#include "sim/cluster/plan/witnesses.h"
 #include "sim/spread/machines.h"
 #include "sim/spread/program.h"
 
@@ -17,7 +18,8 @@ class SpreadRun {
  public:
   SpreadRun(uint64_t seed, consensus::EngineKind engine, const std::set<std::string>& without)
       : world_(seed), random_(seed ^ 0x5BEAD), rules_(without), shared_{.rules = rules_} {
-    machines_ = std::make_unique<Machines>(world_, random_.between(2, 4), engine, rules_);
+    machines_ =
+        std::make_unique<Machines>(world_, random_.between(2, 4), engine, witness_stream(seed).has_value(), rules_);
     for (uint32_t number = 0; number <= kPrograms; ++number) {
       // Each has another home cell, by chance.
       std::vector<chubby::CellReplicas> list = machines_->list();

@@ -24,7 +24,7 @@ Plan Disaster::after() const {
   for (Fault& fault : after.faults) fault.at = fault.at - plan_.disaster_at;
   after.disaster_at = after.backup_at = Duration{0};
   after.replicas = plan_.founders;
-  after.observers = 0;
+  after.observers = after.witnesses = after.spare_witnesses = 0;
   after.spares = static_cast<int64_t>(cell_.replicas().size()) - plan_.founders;
   after.founded = false;  // their disks say who founded it
   if (plan_.other_engine) after.engine = plan_.engine == 0 ? 1 : 0;

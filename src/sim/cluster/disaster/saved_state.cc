@@ -16,6 +16,7 @@ void Saving::complain(ReplicaId id, const std::string& what) {
 std::optional<backup::HeldState> Saving::read(ReplicaId id, const backup::Extent& extent, Zxid applied) {
   const env::World env = workbench_.with(cell_.world().host(id).disk().image());
   auto held = backup::read_held_state(env.files, env.files, extent);
+  if (held && cell_.is_witness(id) && atlas_.intact(id)) complain(id, "is a state, though it is a witness");
   if (held) return *std::move(held);
   if (atlas_.intact(id) && applied != Zxid()) {
     complain(id, fmt::format("is nothing, though its disk is in order: {}", held.error().message));

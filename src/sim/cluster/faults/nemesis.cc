@@ -11,10 +11,18 @@ namespace {
 
 constexpr Duration kInitSystemPause = Duration::millis(500);  // between the end of a process and its next start
 
+std::set<ReplicaId> voting_witnesses(const Cell& cell) {
+  const std::vector<ReplicaId> witnesses = cell.membership().witnesses();
+  return {witnesses.begin(), witnesses.end()};
+}
+
 }  // namespace
 
 Nemesis::Nemesis(Cell& cell, FaultPoints& points)
-    : cell_(cell), world_(cell.world()), points_(points), atlas_(static_cast<size_t>(cell.plan().replicas)) {
+    : cell_(cell),
+      world_(cell.world()),
+      points_(points),
+      atlas_(static_cast<size_t>(cell.plan().replicas), voting_witnesses(cell)) {
   usual_links_ = world_.link(1, 2);
   cell_.when_exited([this](ReplicaId id) { on_exit(id); });
   for (const ReplicaId id : cell_.replicas()) world_.host(id).set_faults(&points_);
@@ -138,6 +146,13 @@ bool Nemesis::decide(const consensus::ReplicaSet& replicas) const {
   });
 }
 
+bool Nemesis::decide_without_witnesses(consensus::ReplicaSet replicas) const {
+  for (const ReplicaId id : cell_.replicas()) {
+    if (cell_.is_witness(id)) replicas.reset(id.value);
+  }
+  return decide(replicas);
+}
+
 // Any replica may become a voter, an observer or nothing, all at once. One that has lost its disk has to go first.
 bool Nemesis::strike_members(Random& choice) {
   const auto master = cell_.master();
@@ -148,7 +163,10 @@ bool Nemesis::strike_members(Random& choice) {
     const bool voter = choice.chance(voters, cell_.replicas().size());
     const consensus::Member* const member = cell_.membership().find(id);
     if (member != nullptr && member->disk != cell_.disk_of(id)) continue;
-    if (voter || choice.below(3) == 0) members.push_back({.id = id, .voter = voter, .disk = cell_.disk_of(id)});
+    const bool witness = cell_.is_witness(id);  // a voter or nothing
+    if (voter || (choice.below(3) == 0 && !witness)) {
+      members.push_back({.id = id, .voter = voter, .disk = cell_.disk_of(id), .witness = witness});
+    }
   }
   if (!cell_.at(*master).change_members({.members = members, .addresses = {}})) return false;
   wanted_members_ = std::move(members);
@@ -162,7 +180,7 @@ bool Nemesis::lose_disk(const Fault& fault, Random& choice) {
   if (!id || cell_.engine_checks().committed() == Index()) return false;
   consensus::ReplicaSet others;
   others.set();
-  if (!decide(others.reset(id->value))) {
+  if (!decide_without_witnesses(others.reset(id->value))) {
     if (fault.amount != 1 || !another_has_all(*id)) return false;
     cell_is_lost_ = true;
   }

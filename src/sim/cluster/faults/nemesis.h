@@ -48,6 +48,8 @@ class Nemesis {
   std::vector<consensus::Membership> memberships_needed() const;
   // Do these hold one of each, with intact disks that have a vote there?
   bool decide(const consensus::ReplicaSet& replicas) const;
+  // The same without the votes of witnesses: then one of these has every committed entry.
+  bool decide_without_witnesses(consensus::ReplicaSet replicas) const;
   const Atlas& atlas() const { return atlas_; }
   // So many disks were lost that no majority of its voters will ever meet again.
   bool cell_is_lost() const { return cell_is_lost_; }

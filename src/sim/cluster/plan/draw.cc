@@ -9,6 +9,7 @@
 #include "sim/cluster/plan/pauses.h"
 #include "sim/cluster/plan/removal.h"
 #include "sim/cluster/plan/site_faults.h"
+#include "sim/cluster/plan/witnesses.h"
 
 namespace conclave::sim {
 namespace {
@@ -451,9 +452,7 @@ class Drawing {
   Plan plan_;
 };
 
-}  // namespace
-
-Plan draw_plan(uint64_t seed, Profile profile, Duration safety) {
+Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
   Drawing drawing(seed, safety);
   switch (profile) {
     case Profile::swarm:
@@ -478,6 +477,12 @@ Plan draw_plan(uint64_t seed, Profile profile, Duration safety) {
       break;
   }
   return drawing.standard();
+}
+
+}  // namespace
+
+Plan draw_plan(uint64_t seed, Profile profile, Duration safety) {
+  return maybe_with_witnesses(seed, draw_without_witnesses(seed, profile, safety));
 }
 
 }  // namespace conclave::sim

@@ -24,6 +24,9 @@ constexpr int64_t kSecond = 1'000'000;
 constexpr std::array kSettings = {
     Setting{"seed", &Plan::seed},
     Setting{"replicas", &Plan::replicas, 1, 7},
+    Setting{"witnesses", &Plan::witnesses, 0, 3},
+    Setting{"spare-witnesses", &Plan::spare_witnesses, 0, 8},
+    Setting{"witness-log-bytes", &Plan::witness_log_bytes, 1, 1 << 30},
     Setting{"observers", &Plan::observers, 0, 4},
     Setting{"spares", &Plan::spares, 0, 8},
     Setting{"founded", &Plan::founded},
@@ -200,6 +203,9 @@ Result<> validate(const Plan& plan) {
       plan.election_timeout_min > plan.election_timeout_max) {
     return fail(ErrorKind::invalid_argument,
                 "heartbeat < promise <= election-timeout-min <= election-timeout-max does not hold");
+  }
+  if (plan.witnesses > plan.replicas / 2 || plan.spare_witnesses > plan.spares) {
+    return fail(ErrorKind::invalid_argument, "witnesses are at most half of the replicas, and spare ones are spares");
   }
   if (plan.backup_at > plan.disaster_at || plan.disaster_at > plan.safety) {
     return fail(ErrorKind::invalid_argument, "backup-at <= disaster-at <= safety does not hold");

@@ -236,5 +236,18 @@ TEST(Draw, ALeaseIsNeverAskedToBearMoreThanItAllowsFor) {
   }
 }
 
+TEST(Plan, EveryProfileHasWitnessesInSomeSeeds) {
+  for (auto number = uint8_t{0}; number <= static_cast<uint8_t>(Profile::standard); ++number) {
+    int with = 0;
+    for (uint64_t seed = 1; seed <= 100; ++seed) {
+      const Plan plan = draw_plan(seed, static_cast<Profile>(number), Duration::seconds(20));
+      EXPECT_TRUE(validate(plan)) << to_text(plan);
+      with += plan.witnesses > 0 ? 1 : 0;
+    }
+    EXPECT_GE(with, 8) << int{number};
+    EXPECT_LE(with, 25) << int{number};
+  }
+}
+
 }  // namespace
 }  // namespace conclave::sim

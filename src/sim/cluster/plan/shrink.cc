@@ -80,6 +80,9 @@ class Shrinking {
       try_plan(plan);
     };
     for (int64_t Plan::* field : {&Plan::observers,
+                                  &Plan::witnesses,
+                                  &Plan::spare_witnesses,
+                                  &Plan::witness_log_bytes,
                                   &Plan::learning,
                                   &Plan::slots_in_flight_max,
                                   &Plan::message_bytes_max,

@@ -160,7 +160,7 @@ class TransactionRun {
     std::vector<ReplicaId> run;
     const uint64_t most = random_.below(ids.size() + 1);
     for (size_t i = 0; i < ids.size(); ++i) {
-      if (i < most && tested.nemesis.decide(consensus::ReplicaSet(up).reset(ids[i].value))) {
+      if (i < most && tested.nemesis.decide_without_witnesses(consensus::ReplicaSet(up).reset(ids[i].value))) {
         up.reset(ids[i].value);
         tested.nemesis.hold_down(ids[i]);
       } else {
