@@ -21,6 +21,10 @@ cmd_bench() {
     setup_groups build bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/tenants.py" "${@:2}"
   fi
+  if [[ ${1:-} == witness ]]; then
+    setup_groups build && build_preset release conclave || return 1
+    exec "$PYTHON" "$ROOT/tools/bench/witness.py" "${@:2}"
+  fi
   if [[ ${1:-} == swarm ]]; then
     setup_groups build bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/swarm.py" "${@:2}"
