@@ -175,8 +175,8 @@ class Cluster:
         with self._lock:
             for service in services:
                 service.held_down += 1
-                if service.process:
-                    service.process.send_signal(how)
+                if service.process:  # a second SIGTERM would make it exit with a code of its own
+                    service.process.send_signal(how if service.held_down == 1 else signal.SIGKILL)
         try:
             for service in services:
                 self._end(service, None)

@@ -196,15 +196,23 @@ class Nemesis:
             self.changing.release()
 
     def change(self, wanted: dict[int, int], *arguments: str) -> None:
-        """Repeats `conclave member` until the cell lists these members. Other faults go on meanwhile."""
+        """Repeats `conclave member` until these are the voters of the cell. Other faults go on meanwhile."""
         calm_since = None
         while True:
             done = self.cluster.command("member", *arguments, "--timeout", "5")
             listed = self.cluster.command("member", "list", "--json", "--timeout", "5", machines=wanted)
-            if listed.returncode == 0 and \
-                    {entry["id"] for entry in json.loads(listed.stdout)["members"]} == set(wanted.values()):
+            members = json.loads(listed.stdout)["members"] if listed.returncode == 0 else []
+            roles = {one["id"]: one["role"] for one in members}
+            if roles == dict.fromkeys(wanted.values(), "voter"):
                 self.cluster.members = wanted
                 return
+            # A change that was interrupted leaves the newcomer as an observer: docs/membership.md.
+            if roles.keys() >= set(wanted.values()):
+                for number, role in roles.items():
+                    if number not in wanted.values() and all(roles[kept] == "voter" for kept in wanted.values()):
+                        self.cluster.command("member", "remove", str(number), "--timeout", "5")
+                    elif number in wanted.values() and role == "observer":
+                        self.cluster.command("member", "promote", str(number), "--timeout", "5")
             if self.over.is_set():
                 calm_since = calm_since or time.monotonic()
                 if time.monotonic() - calm_since > self.cluster.recovery_s():
