@@ -61,6 +61,8 @@ def measure(arguments: argparse.Namespace, witnesses: list[int]) -> None:
         if witnesses:
             show(cell, f"{arguments.nodes:,} nodes", 1, 3)
         write("all running", 1, 2)
+        if witnesses:
+            show(cell, "after these writes", 1, 3)
         cell.wait_in_step(1, 2, 3)
         cell.kill(2)
         cell.wait_in_step(1, 3)
