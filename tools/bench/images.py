@@ -46,7 +46,8 @@ def podman(*arguments: str | pathlib.Path) -> str:
 
 def one_run(system: System, image: str, rest_s: float) -> tuple[float, float]:
     """Seconds, and resident MiB."""
-    container = podman("create", "--network=host", "--read-only", f"--volume={system.volume}", image)
+    own_name = f"--add-host={socket.gethostname()}:127.0.0.1"  # Java would wait for DNS
+    container = podman("create", "--network=host", own_name, "--read-only", f"--volume={system.volume}", image)
     began = time.monotonic()
     with subprocess.Popen(["podman", "start", container], stdout=subprocess.DEVNULL):
         while not system.serves():
