@@ -188,7 +188,8 @@ def small_memory() -> str:
         client.sync("/full")
         expect(client.exists("/full").numChildren == len(made), "acknowledged nodes are missing")
         expect(len(fill(client, 100_000)) == 0, "the full tree takes writes")
-        client.delete(made[-1])
+        for path in made[-10:]:  # writes that were under way together may have passed the limit by a few of them
+            client.delete(path)
         client.create("/again", bytes(50_000))
         client.stop()
         expect_alive()
