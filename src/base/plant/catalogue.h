@@ -150,6 +150,16 @@ namespace conclave::plant {
     "who learns of members by a snapshot goes on with those that it knew", "liveness")                                 \
   X(overtaken_snapshot_installed, "", "replica/log/snapshot_transfer.cc",                                              \
     "a snapshot is installed although the log has come as far", "process")                                             \
+  X(scrub_sum_not_checked, "", "state/service/scrub/scrub.cc",                                                         \
+    "a scrub does not compare what it has read with the digest", "digests")                                            \
+  X(newborn_not_scrubbed, "", "state/service/applier.cc",                                                              \
+    "a node that is born during a scrub is missing from its sum", "digests")                                           \
+  X(damaged_snapshot_kept, "", "replica/log/snapshot_keeper.cc",                                                       \
+    "a snapshot of damaged memory is kept, and sent to peers", "memory over restarts")                                 \
+  X(outvoted_by_one, "", "replica/digests/tally.cc",                                                                   \
+    "a replica takes itself for wrong when any other one differs (V1)", "digests")                                     \
+  X(held_entry_dropped, "", "replica/digests/healing.cc",                                                              \
+    "a transaction that was committed while the replica healed is not applied (H3)", "digest")                         \
   X(client_ahead_admitted, "", "frontend/zookeeper/connection.cc",                                                     \
     "a client may go to a replica that is behind what it has seen (single system image)", "session order")             \
   X(reply_overtakes, "B50", "frontend/zookeeper/requests/pipeline.cc",                                                 \

@@ -56,6 +56,7 @@ void Applier::apply(const CreateTxn& fact) {
   if (fact.kind == NodeKind::ttl) node->extend().owner = fact.ttl_ms;
   node->acl = state_.acls.acquire(fact.acl);
   state_.changes.born(node);
+  if (!CONCLAVE_PLANT(newborn_not_scrubbed)) state_.scrub.add(node);
   state_.enter(*node, path_hash(fact.path));
   state_.list(*node, fact.path);
 

@@ -22,7 +22,7 @@ namespace conclave::state {
 
 class ChangeSet {
  public:
-  static constexpr uint32_t kMarkMax = (uint32_t{1} << 28) - 1;
+  static constexpr uint32_t kMarkMax = (uint32_t{1} << 27) - 1;
   // More than one node in so many: to write all of them anew is hardly dearer then, and the set is forgotten.
   static constexpr uint64_t kShare = 4;
 
@@ -38,8 +38,10 @@ class ChangeSet {
   bool known() const { return known_ && generation_ < kMarkMax; }
 
   void before_change(Node* node) {
-    if (known_ && node->snapshot_mark <= whole_) insert(node);
+    if (is_unchanged(*node)) insert(node);
   }
+  // As far as that is known.
+  bool is_unchanged(const Node& node) const { return known_ && node.snapshot_mark <= whole_; }
   void born(Node* node) {
     node->snapshot_mark = generation_ & kMarkMax;
     if (known_) insert(node);

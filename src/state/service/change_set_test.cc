@@ -157,7 +157,7 @@ TEST(ChangeSet, ForgetsNodesThatAreGone) {
   EXPECT_LT(changes.nodes().size(), 2000u);
 }
 
-// Marks have 28 bits. When they run out, all begin anew.
+// Marks have 27 bits. When they run out, all begin anew.
 TEST(ChangeSet, OutlivesItsMarks) {
   ChangeSet changes(ChangeSet::kMarkMax - 4);
   Tree tree;

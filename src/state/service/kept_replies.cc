@@ -75,6 +75,15 @@ void KeptReplies::restore_reply(SessionId id, uint64_t number, CallReply reply) 
   keep(id, calls_.find(id)->second, number, std::move(reply));
 }
 
+uint64_t KeptReplies::reread() const {
+  uint64_t sum = 0;
+  for (const auto& [id, calls] : calls_) {
+    sum += marks_digest(id, calls.marks);
+    for (const auto& [number, entry] : calls.replies) sum += reply_digest(id, number, *entry.reply);
+  }
+  return sum;
+}
+
 void KeptReplies::clear() {
   calls_.clear();
   digest_ = 0;

@@ -51,6 +51,8 @@ class KeptReplies {
   const Map& all() const { return calls_; }  // sorted by session
   // Sum, wrapping, over all marks and replies; 0 when nothing is numbered.
   uint64_t digest() const { return digest_; }
+  // The same, computed from the contents.
+  uint64_t reread() const;
 
  private:
   void keep(SessionId id, Calls& calls, uint64_t number, CallReply reply);

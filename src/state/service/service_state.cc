@@ -1,10 +1,13 @@
 #include "state/service/service_state.h"
 
 #include <algorithm>
+#include <fmt/format.h>
+#include <utility>
 
 #include "base/assert.h"
 #include "base/checksum.h"
 #include "base/plant.h"
+#include "base/printing/json.h"
 #include "state/service/snapshot_cursor.h"
 #include "state/tree/node_digest.h"
 #include "state/tree/path.h"
@@ -36,6 +39,46 @@ uint64_t ServiceState::digest() const {
   return xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)});
 }
 
+uint64_t ServiceState::digest_of(const Node& node) const {
+  const uint64_t hash = path_hash(Tree::path_of(&node));
+  return own_digest(node, hash, acls.hash(node.acl)) + children_digest(node, hash);
+}
+
+void ServiceState::sum_unchanged() {
+  unchanged_sum = digest_sum;
+  for (const Node* node : changes.nodes()) {
+    if (node != nullptr) unchanged_sum -= digest_of(*node);
+  }
+}
+
+void ServiceState::note_damage(std::string what) {
+  if (damage.empty()) damage = std::move(what);
+}
+
+uint64_t ServiceState::reread(const Node& node, std::string_view path) {
+  const uint64_t hash = path_hash(path);
+  const bool has_acl = acls.holds(node.acl);
+  if (!has_acl || !data_is_intact(node, hash)) {
+    note_damage(fmt::format("the node {} does not match its digest", json_string(path)));
+  }
+  return own_digest(node, hash, has_acl ? acls.hash(node.acl) : 0) + children_digest(node, hash);
+}
+
+void ServiceState::check_sum(uint64_t read, uint64_t kept) {
+  if (read != kept) note_damage("the nodes do not match their digest");
+}
+
+void ServiceState::check_tables() {
+  uint64_t sum = 0;
+  for (const auto& [id, session] : sessions.all()) sum += session_digest(id, session);
+  if (sum != sessions.digest()) note_damage("the sessions do not match their digest");
+  sum = 0;
+  for (const auto& [path, lock] : locks.all()) sum += lock_digest(path, lock);
+  if (sum != locks.digest()) note_damage("the locks do not match their digest");
+  if (calls.reread() != calls.digest()) note_damage("the kept replies do not match their digest");
+  if (!acls.intact()) note_damage("an ACL does not match its digest");
+}
+
 void ServiceState::reset_bare() {
   CONCLAVE_ASSERT(cursor == nullptr);
   changes.forget();
@@ -55,6 +98,8 @@ void ServiceState::reset_bare() {
   turned_back_ms = 0;
   digest_sum = 0;
   listed_bytes = 0;
+  scrub = {};
+  damage.clear();
 }
 
 void ServiceState::reset() {
@@ -81,16 +126,16 @@ void ServiceState::leave(const Node& node, uint64_t hash) {
   leave_children(node, hash);
 }
 void ServiceState::enter_own(const Node& node, uint64_t hash) {
-  digest_sum += own_digest(node, hash, acls.hash(node.acl));
+  add_to_sums(node, own_digest(node, hash, acls.hash(node.acl)));
 }
 void ServiceState::leave_own(const Node& node, uint64_t hash) {
-  digest_sum -= own_digest(node, hash, acls.hash(node.acl));
+  add_to_sums(node, 0 - own_digest(node, hash, acls.hash(node.acl)));
 }
 void ServiceState::enter_children(const Node& node, uint64_t hash) {
-  digest_sum += children_digest(node, hash);
+  add_to_sums(node, children_digest(node, hash));
 }
 void ServiceState::leave_children(const Node& node, uint64_t hash) {
-  digest_sum -= children_digest(node, hash);
+  add_to_sums(node, 0 - children_digest(node, hash));
 }
 
 void ServiceState::list(const Node& node, std::string_view path) {
@@ -144,13 +189,19 @@ void ServiceState::unlist(const Node& node, std::string_view path) {
 
 void ServiceState::before_change(Node* node) {
   if (cursor != nullptr && !CONCLAVE_PLANT(snapshot_not_frozen)) cursor->before_change(node);
-  if (!CONCLAVE_PLANT(change_not_noted)) changes.before_change(node);
+  if (!changes.is_unchanged(*node) || CONCLAVE_PLANT(change_not_noted)) return;
+  unchanged_sum -= digest_of(*node);
+  changes.before_change(node);
 }
 
 void ServiceState::before_erase(Node* node, std::string_view path) {
   before_change(node);
   if (cursor != nullptr) cursor->before_erase(node);
   changes.before_erase(node, path);
+  if (scrub.turn != node) return;
+  Walk walk(node);
+  walk.next();
+  scrub.turn = walk.node();
 }
 
 void ServiceState::overwrite_data(Node* node, std::string_view path, BytesView data) {

@@ -30,6 +30,16 @@ namespace conclave::state {
 
 class CopyOnUpdateCursor;
 
+// The pass of a scrub (scrub/scrub.h). Between two passes all nodes count as visited.
+struct ScrubPass {
+  Node* turn = nullptr;  // the next node in tree order; null: between two passes
+  bool mark = false;     // of the nodes that it has visited
+  uint64_t sum = 0;      // of their digests
+
+  bool has(const Node& node) const { return (node.scrub_mark != 0) == mark; }
+  void add(Node* node) const { node->scrub_mark = mark ? 1 : 0; }
+};
+
 struct ServiceState final : AclFiles {
   ServiceState() { reset(); }
 
@@ -51,10 +61,22 @@ struct ServiceState final : AclFiles {
   CopyOnUpdateCursor* cursor = nullptr;  // the snapshot under way, or null
   ChangeSet changes;                     // since a snapshot wrote all nodes
   SubtreeMeter meter;
-  uint64_t listed_bytes = 0;  // of memory, for the nodes in the lists of C3
+  uint64_t listed_bytes = 0;   // of memory, for the nodes in the lists of C3
+  uint64_t unchanged_sum = 0;  // of the digests of the nodes that are not among `changes`, if those are known
+  ScrubPass scrub;
+  std::string damage;  // the first that a check below has found
 
   uint64_t digest() const;
   uint64_t memory_bytes() const;
+
+  // The digest of a node, for which all of its data is read.
+  uint64_t reread(const Node& node, std::string_view path);
+  // Compares a sum of what reread() gave with the one that was kept.
+  void check_sum(uint64_t read, uint64_t kept);
+  // Checks everything but the nodes against its digest.
+  void check_tables();
+  // Sets unchanged_sum, after `changes` has begun anew.
+  void sum_unchanged();
 
   // A fresh cell: the root and ZooKeeper's own nodes with its ACLs, no session.
   void reset();
@@ -86,6 +108,14 @@ struct ServiceState final : AclFiles {
 
   Stat stat_of(const Node& node) const;
   BytesView acl_file(std::string_view name) const override;
+
+ private:
+  void add_to_sums(const Node& node, uint64_t digest) {
+    digest_sum += digest;
+    if (scrub.has(node)) scrub.sum += digest;
+  }
+  uint64_t digest_of(const Node& node) const;
+  void note_damage(std::string what);
 };
 
 // The fields of a node that its stat shows; `ephemeral_owner` as clients see it: 0 unless ephemeral.

@@ -23,6 +23,7 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
       scope_(scope),
       turn_(state->tree.root()),
       nodes_total_(state->tree.node_count()),
+      due_sum_(state->digest_sum - (takes_all() ? 0 : state->unchanged_sum)),
       preamble_(preamble()),
       locks_(state->locks.all()),
       calls_(state->calls.all()),
@@ -32,6 +33,7 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
   ChangeSet& changes = state->changes;
   if (takes_all()) {
     mark_ = changes.begin_whole(state->tree, state->last_zxid);
+    state->sum_unchanged();
   } else {
     mark_ = changes.begin_changed();
     changed_end_ = changes.nodes().size();
@@ -41,6 +43,7 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
     pending_.append(changes.erased());
   }
   state->cursor = this;
+  state->check_tables();
 }
 
 CopyOnUpdateCursor::~CopyOnUpdateCursor() {
@@ -146,6 +149,7 @@ void CopyOnUpdateCursor::emit(Node* node) {
   node->snapshot_mark = mark_ & ChangeSet::kMarkMax;
   ++nodes_emitted_;
   const size_t shared = move_path_to(node);
+  emitted_sum_ += state_->reread(*node, path_);
   const std::string_view suffix = std::string_view(path_).substr(shared);
   char start[2 * kVarintBytesMax];
   char* end = put_varint(start, shared);
@@ -247,6 +251,8 @@ bool CopyOnUpdateCursor::next(size_t size_hint, Bytes* out) {
   if (stage_ == Stage::end) {
     part_ = SnapshotPart::rest;
     CONCLAVE_ASSERT(!takes_all() || nodes_emitted_ == nodes_total_);
+    state_->check_sum(emitted_sum_, due_sum_);
+    intact_ = state_->damage.empty();
     emit_locks();
     emit_calls();
     emit_bytes(Record::secret, secret_);

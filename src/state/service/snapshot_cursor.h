@@ -31,6 +31,7 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   SnapshotPart part() const override { return part_; }
   uint64_t nodes_total() const override { return nodes_total_; }
   uint64_t nodes_emitted() const override { return nodes_emitted_; }
+  bool intact() const override { return intact_; }
 
   // The state is about to change `node` (C2), or to free it.
   void before_change(Node* node);
@@ -66,6 +67,9 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   SnapshotPart part_ = SnapshotPart::rest;
   uint64_t nodes_total_;
   uint64_t nodes_emitted_ = 0;
+  uint64_t emitted_sum_ = 0;  // of their digests, ...
+  uint64_t due_sum_;          // ... and what that has to come to
+  bool intact_ = true;
   // Captured at the beginning.
   Bytes preamble_;
   LockTable::Map locks_;

@@ -380,6 +380,7 @@ Result<> SnapshotLoader::finish() {
   if (!ended_) return reject(fmt::format("it stops after {} nodes, before its end", nodes_seen_));
   enter_parents();
   if (!changing_) state_->changes.begin_whole(state_->tree, zxid_);
+  state_->sum_unchanged();
   for (const uint32_t id : acls_held_) state_->acls.release(id);  // from here on only nodes hold them
   state_->last_zxid = zxid_;
   state_->last_time_ms = state_->turned_back_ms = time_ms_;

@@ -67,7 +67,8 @@ struct Node {
   uint32_t acl = 0;  // id in the table of ACLs, which the owner of the tree keeps
   uint32_t data_size = 0;
   // Tells snapshots whether they have emitted this node, and whether it changed since (state/service/change_set.h).
-  uint32_t snapshot_mark : 28 = 0;
+  uint32_t snapshot_mark : 27 = 0;
+  uint32_t scrub_mark : 1 = 0;  // tells a scrub whether its pass has visited this node
   uint32_t null_bit : 1 = 0;
   uint32_t lifetime_bits : 3 = 0;
   uint16_t name_size = 0;

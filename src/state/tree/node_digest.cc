@@ -40,6 +40,10 @@ uint64_t own_digest(const Node& node, uint64_t path_hash, uint64_t acl_hash) {
   return hash_words(words, path_hash);
 }
 
+bool data_is_intact(const Node& node, uint64_t path_hash) {
+  return node.data_is_in_room() || node.known_hash() == xxh3_64(node.data(), path_hash);
+}
+
 uint64_t children_digest(const Node& node, uint64_t path_hash) {
   const uint64_t words[] = {node.pzxid().value, static_cast<uint64_t>(node.creates()), node.child_count()};
   return hash_words(words, ~path_hash);

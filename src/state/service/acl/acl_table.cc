@@ -1,5 +1,7 @@
 #include "state/service/acl/acl_table.h"
 
+#include <algorithm>
+
 #include "base/assert.h"
 #include "base/checksum.h"
 #include "base/codec/codec.h"
@@ -93,6 +95,11 @@ std::vector<std::pair<uint32_t, std::shared_ptr<const Acl>>> AclTable::all() con
     }
   }
   return out;
+}
+
+bool AclTable::intact() const {
+  return std::ranges::all_of(all(),
+                             [this](const auto& held) { return xxh3_64(key_of(*held.second)) == hash(held.first); });
 }
 
 void AclTable::clear() {

@@ -39,6 +39,8 @@ class AclTable {
   static uint64_t memory_bytes_of(const Acl& acl);
   // By id; shares the lists.
   std::vector<std::pair<uint32_t, std::shared_ptr<const Acl>>> all() const;
+  // Every list still has its hash.
+  bool intact() const;
   void clear();
 
  private:

@@ -1,0 +1,62 @@
+#include "state/service/scrub/scrub.h"
+
+#include "base/plant.h"
+#include "state/service/scrub/walk_paths.h"
+#include "state/service/service_impl.h"
+#include "state/tree/node_digest.h"
+
+namespace conclave::state {
+namespace {
+
+constexpr uint64_t kItemBytes = 128;  // a node, session or lock, beside its path and data
+constexpr uint64_t kSkipBytes = 16;   // a node that was born during the pass: it has to overtake those that come
+
+}  // namespace
+
+Scrub::Scrub(Service& service) : state_(state_of(service)) {}
+
+ServiceState& Scrub::state_of(Service& service) {
+  return service.impl_->state;
+}
+
+const std::string& Scrub::damage() const {
+  return state_.damage;
+}
+
+uint64_t Scrub::pass_bytes() const {
+  return state_.tree.data_bytes() +
+         (state_.tree.node_count() + state_.sessions.size() + state_.locks.size()) * kItemBytes;
+}
+
+uint64_t Scrub::read(uint64_t bytes) {
+  ScrubPass& pass = state_.scrub;
+  if (pass.turn == nullptr) pass = {.turn = state_.tree.root(), .mark = !pass.mark, .sum = 0};
+  const uint64_t read = read_nodes(bytes);
+  if (pass.turn != nullptr) return read;
+  ++passes_;
+  if (!CONCLAVE_PLANT(scrub_sum_not_checked)) state_.check_sum(pass.sum, state_.digest_sum);
+  state_.check_tables();
+  return read + (state_.sessions.size() + state_.locks.size()) * kItemBytes;
+}
+
+uint64_t Scrub::read_nodes(uint64_t bytes) {
+  ScrubPass& pass = state_.scrub;
+  WalkPaths paths;
+  uint64_t read = 0;
+  Walk walk(pass.turn);
+  for (; walk.node() != nullptr && read < bytes; walk.next()) {
+    Node& node = *walk.node();
+    if (pass.has(node)) {
+      read += kSkipBytes;
+      continue;
+    }
+    const std::string_view path = paths.of(node);
+    pass.add(&node);
+    pass.sum += state_.reread(node, path);
+    read += kItemBytes + path.size() + node.data_size;
+  }
+  pass.turn = walk.node();
+  return read;
+}
+
+}  // namespace conclave::state

@@ -1,0 +1,45 @@
+// A state that is wrong as text, for a person to examine: lines of JSON (docs/digests.md). Afterwards it tells in which
+// nodes the right state differs. Passwords of sessions and the secret of the cell are left out. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/bytes.h"
+#include "state/service/service.h"
+
+namespace conclave::state {
+
+struct Node;
+struct ServiceState;
+
+class StateDump {
+ public:
+  explicit StateDump(Service& service);
+
+  // About the size of the text.
+  uint64_t bytes() const;
+  // Appends about `size_hint` bytes; false when the text is complete. REQUIRES: the state is as it was at the start.
+  bool next(size_t size_hint, Bytes* out);
+
+  struct Differences {
+    uint64_t count = 0;
+    std::vector<std::string> paths;  // the first of them
+  };
+  // The nodes that the service has now, and that the text has otherwise or lacks although they were not written since.
+  // A change of an ACL leaves no zxid, so it counts as a difference. REQUIRES: the text is complete.
+  Differences differences(size_t paths_max) const;
+
+ private:
+  void add_node(const Node& node, std::string_view path, Bytes* out);
+  void add_tables(Bytes* out) const;
+
+  const ServiceState& state_;
+  const Zxid zxid_;
+  Node* turn_;
+  absl::flat_hash_set<uint64_t> digests_;  // both of each node in the text, if it was intact; never iterated
+};
+
+}  // namespace conclave::state
