@@ -23,10 +23,11 @@ class Departure {
   // Calls `done` when nobody waits for us, at most `patience` later.
   void begin(Duration patience, Task done);
   bool begun() const { return begun_; }
+  // Asks the engine to pass the lead on, unless it did a moment ago. REQUIRES: it is the master.
+  void hand_over();
 
  private:
   void wait(Instant until, Task done);
-  void hand_over();
 
   env::World& world_;
   const Options& options_;

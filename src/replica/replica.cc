@@ -90,6 +90,8 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       laggards_(world_, keeper_, driver_, longest_silence(options_.consensus.election_timeout_max)),
       transfer_(world_, options_, *snapshots_, keeper_, laggards_, driver_, turns_,
                 [this](const storage::SnapshotFile& file) { install(file); }),
+      healing_(world_, options_, *service_, *snapshots_, driver_, roster_, keeper_, transfer_, *this),
+      digests_(world_, options_, *service_, driver_, roster_, transfer_, healing_),
       ranks_(static_cast<uint32_t>(options_.rank), options_.rank_wait),
       departure_(world_, options_, driver_, roster_, ranks_, requests_),
       signs_(world_, options_, deadlines_, turns_),
@@ -130,6 +132,7 @@ void Replica::listen() {
   world_.peers.open(env::Channel::snapshots, &transfer_);
   world_.peers.open(env::Channel::requests, &requests_);
   world_.peers.open(env::Channel::signs, &signs_);
+  world_.peers.open(env::Channel::digests, &digests_);
 }
 
 void Replica::hear_nobody() {
@@ -177,6 +180,8 @@ void Replica::tick() {
   laggards_.on_tick();
   transfer_.on_tick();
   roster_.on_tick();
+  digests_.on_tick();
+  if (healing_.active() && role_.role == consensus::Role::master) departure_.hand_over();
   serving_.review();
   turns_.end_now();
 }
@@ -206,8 +211,16 @@ void Replica::on_committed(const consensus::Entry& entry) {
   if (entry.kind == consensus::EntryKind::membership) {
     requests_.on_members(roster_.apply(entry));
     serving_.review();
-    return turns_.end_soon();
+    turns_.end_soon();
+  } else if (healing_.active()) {
+    healing_.hold(entry);
+  } else {
+    apply(entry);
   }
+  if (!healing_.active()) digests_.on_applied(entry.index);
+}
+
+void Replica::apply(const consensus::Entry& entry) {
   const auto txn = transaction_of(entry);
   if (!txn) return;
   const state::Applied applied = service_->apply(*txn);
@@ -275,8 +288,8 @@ void Replica::on_role(const consensus::RoleChange& reported) {
   // A removed replica learns of no new master, but its last one may still answer.
   const bool parted = roster_.left_out() && !leads && !follows && !was_master;
   if (!parted) requests_.on_master(leads || follows ? role.master : ReplicaId(), role.ballot.epoch());
-  if (leads) {
-    leads_since_ = now();
+  if (leads) leads_since_ = now();
+  if (leads && !healing_.active()) {  // or it hands over at the next tick
     requests_.lead(role.ballot.epoch());
     for (ReplicaObserver* observer : observers_) observer->on_mastership(role.ballot.epoch());
     signs_.lead();
@@ -306,6 +319,7 @@ void Replica::on_fatal(const Error& error) {
 }
 
 void Replica::install(const storage::SnapshotFile& file) {
+  if (healing_.active()) return healing_.on_snapshot(file);
   keeper_.abandon();
   end_mastership();
   const auto loaded = load_snapshot(*snapshots_, file, *service_);
@@ -315,12 +329,37 @@ void Replica::install(const storage::SnapshotFile& file) {
   }
   CONCLAVE_PROBE("replica.state-replaced");
   log::info("replica", "state replaced by a snapshot of a peer", {{"index", to_string(file.meta.index)}});
-  roster_.restored();
+  adopt(file);
+}
+
+// The state is that of the file now. One that heals may be behind what the engine has given out.
+void Replica::adopt(const storage::SnapshotFile& file) {
+  const bool ahead = file.meta.index > driver_.applied() || CONCLAVE_PLANT(overtaken_snapshot_installed);
+  if (ahead) roster_.restored();
   keeper_.adopted(file);
+  digests_.on_state_replaced();
   requests_.on_state_replaced();
   for (ReplicaObserver* observer : observers_) observer->on_state_replaced();
-  driver_.installed(file.meta.index, file.meta.ballot, roster_.current());
+  if (ahead) driver_.installed(file.meta.index, file.meta.ballot, roster_.current());
   turns_.end_soon();
+}
+
+void Replica::on_healing_begins() {
+  end_mastership();
+  serving_.on_healing(true);
+}
+
+void Replica::on_healed(const storage::SnapshotFile& file, const std::deque<consensus::Entry>& held) {
+  adopt(file);
+  for (const consensus::Entry& entry : held) {
+    keeper_.on_replayed(1, entry.payload.size());
+    apply(entry);
+  }
+  serving_.on_healing(false);
+}
+
+void Replica::on_healing_failed(const Error& error) {
+  if (fatal_) std::exchange(fatal_, nullptr)(error);
 }
 
 // --- witnesses

@@ -11,6 +11,8 @@
 
 #include "env/world.h"
 #include "replica/departure.h"
+#include "replica/digests/digest_check.h"
+#include "replica/digests/healing.h"
 #include "replica/leases/deadlines.h"
 #include "replica/leases/signs.h"
 #include "replica/log/driver.h"
@@ -54,7 +56,7 @@ struct ReplicaFigures {
   bool keeps_log_for_peers = false;  // in memory, although a snapshot covers it
 };
 
-class Replica final : public ReplicaPort, private DriverHandler {
+class Replica final : public ReplicaPort, private DriverHandler, private HealingHandler {
  public:
   // Recovers from the data directory. Errors name what is wrong and where; nothing is changed on disk by a refusal.
   static Result<std::unique_ptr<Replica>> open(const env::World& world, Options options);
@@ -82,6 +84,7 @@ class Replica final : public ReplicaPort, private DriverHandler {
   const state::Service& state() const override { return *service_; }
   void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) override;
   bool serving() const override { return serving_.serves(); }
+  bool healing() const override { return healing_.active(); }
   CellId cell() const override { return options_.cell; }
   bool alone() const override { return roster_.current().members.size() == 1; }
   Status status() const override;
@@ -115,12 +118,19 @@ class Replica final : public ReplicaPort, private DriverHandler {
   bool may_learn() const override { return !roster_.met().may_found(); }
   void on_log_begins() override { roster_.log_begins(); }
 
+  // HealingHandler
+  void on_healing_begins() override;
+  void on_healed(const storage::SnapshotFile& file, const std::deque<consensus::Entry>& held) override;
+  void on_healing_failed(const Error& error) override;
+
   void listen();
   void hear_nobody();
   void finish_turn();
   void tick();
   void mind_ranks();
   void install(const storage::SnapshotFile& file);
+  void adopt(const storage::SnapshotFile& file);
+  void apply(const consensus::Entry& entry);
   void end_mastership();
   void on_committed_at_witness(const consensus::Entry& entry);
   void start_log_anew(const storage::SnapshotFile& file);
@@ -140,6 +150,8 @@ class Replica final : public ReplicaPort, private DriverHandler {
   SnapshotCopies copies_;
   Laggards laggards_;
   SnapshotTransfer transfer_;
+  Healing healing_;
+  DigestCheck digests_;
   Ranks ranks_;
   Departure departure_;
   Signs signs_;

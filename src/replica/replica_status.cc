@@ -54,6 +54,7 @@ Status Replica::status() const {
       .member_change = reconfiguration_.state(),
       .waits_for = roster_.waits_for(),
       .peers = {},
+      .digests = digests_.status(),
   };
   status.outside = !status.waits_for.empty();
   if (!status.outside) status.waits_for = gap_.text(now());

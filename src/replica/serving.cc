@@ -17,10 +17,17 @@ void Serving::on_master(bool known) {
   review();
 }
 
+void Serving::on_healing(bool healing) {
+  healing_ = healing;
+  if (healing && !serves_) tell_(false);  // clients that are content with reads have to go elsewhere, too
+  review();
+}
+
 // It counts from the first sign of life that no master has heard, not from when that was noticed.
 void Serving::review() {
   if (options_.consensus.witness) return;
   const Instant now = clock_.now();
+  if (healing_) return change(false, "the state of this replica is wrong");
   if (roster_.left_out()) {
     if (!left_at_) {
       left_at_ = now;

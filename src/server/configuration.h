@@ -56,7 +56,7 @@ inline std::vector<std::vector<settings::Setting>> sections_of(Configuration& c)
           consensus_section(c.replica), http_section(c.http),
           registry_section(c.registry), log_section(c.log),
           audit_section(c.audit),       memory_section(c.memory),
-          tenants_section(c.tenants)};
+          tenants_section(c.tenants),   digests_section(c.replica)};
 }
 // What each needs of the machine, for `conclave server --check`. ports_of: those that several sections decide
 // on.

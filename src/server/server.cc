@@ -81,10 +81,12 @@ class Server {
 
   // Fail-stop: what is on disk is not known any more, so nothing is tried that could make it worse.
   void on_storage_failure(const Error& error) {
-    log::error("server", "storage failed: stopping", {{"kind", to_string(error.kind)}, {"reason", error.message}});
-    manager_.stopping("the disk failed: " + error.message);
+    const bool state_wrong = error.kind == ErrorKind::corrupt;
+    log::error("server", state_wrong ? "the state is wrong: stopping" : "storage failed: stopping",
+               {{"kind", to_string(error.kind)}, {"reason", error.message}});
+    manager_.stopping((state_wrong ? "the state is wrong: " : "the disk failed: ") + error.message);
     abandon(/*started=*/true);
-    exit_ = ServerExit::storage_failed;
+    exit_ = state_wrong ? ServerExit::state_wrong : ServerExit::storage_failed;
     world_.stop();
   }
 

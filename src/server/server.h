@@ -14,6 +14,7 @@ enum class ServerExit : int {
   cannot_start = 1,    // a port, the data directory, or what is in it
   configuration = 2,   // refused
   storage_failed = 3,  // a write or sync failed: fail-stop
+  state_wrong = 4,     // the state in memory does not match its digest: a start reads it from the disk again
   superseded = 5,      // another site has gone on without this replica
 };
 

@@ -82,6 +82,22 @@ void add_figures(std::string_view text, ReplicaReport* report) {
   }
 }
 
+// What there is to say about the checks of its state; empty: nothing.
+std::string state_note(const ReplicaReport& replica) {
+  const std::string_view state = replica.text("state"), reason = replica.text("state_reason");
+  if (state == "healing") {
+    return fmt::format("does not serve, its state is wrong: {}; waits for {}", reason,
+                       replica.text("healing_waits_for"));
+  }
+  if (state == "wrong") return fmt::format("serves a wrong state, since digests.heal is off: {}", reason);
+  if (state == "disputed") return fmt::format("its state is disputed: {}", reason);
+  const int64_t heals = replica.number("heals").value_or(0);
+  if (heals == 0) return {};
+  const std::string_view file = replica.text("wrong_state_file");
+  return fmt::format("healed {} since its start; last reason: {}{}{}",
+                     heals == 1 ? "once" : fmt::format("{} times", heals), reason, file.empty() ? "" : "; see ", file);
+}
+
 // The reason itself, of an error that says in front of it what came to nothing.
 std::string_view reason_of(std::string_view message) {
   for (const std::string_view before : {"closed without an answer: ", "TLS handshake: ", "TLS: "}) {
@@ -121,7 +137,8 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
     return report;
   }
   if (mntr->starts_with("This ZooKeeper instance is not currently serving")) {
-    report.problem = "reachable, knows no master";
+    add_figures(*mntr, &report);
+    report.problem = report.text("state") == "healing" ? state_note(report) : "reachable, knows no master";
     return report;
   }
   if (mntr->find("is not in the whitelist") != std::string::npos) {
@@ -203,6 +220,10 @@ std::string table_text(const CellReport& cell, bool wide) {
   std::string out = columns_text(rows);
   for (const ReplicaReport& replica : cell.replicas) {
     if (!replica.works()) out += fmt::format("{}: {}\n", env::to_string(replica.address), replica.problem);
+  }
+  for (const ReplicaReport& replica : cell.replicas) {
+    const std::string note = replica.serves() ? state_note(replica) : "";
+    if (!note.empty()) out += fmt::format("{}: {}\n", env::to_string(replica.address), note);
   }
   return out + cell.verdict() + "\n";
 }

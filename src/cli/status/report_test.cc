@@ -172,5 +172,23 @@ TEST(Status, AWitnessCountsForTheMajorityAndServesNobody) {
   EXPECT_THAT(table_text(waiting, false), HasSubstr("c:3: a witness: no master is known\n"));
 }
 
+TEST(StatusOfStates, SaysWhichAreWrongDisputedOrHealed) {
+  const auto with_cell = [](const env::Address& address, const std::string& cell) {
+    ReplicaReport report = read_report(address, mntr("follower", 1));
+    add_cell(cell + "conclave_state_reason\tR\n", &report);
+    return report;
+  };
+  const CellReport cell{
+      {read_report(kA,
+                   "This ZooKeeper instance is not currently serving requests\nzk_conclave_state\thealing\n"
+                   "zk_conclave_state_reason\tR\nzk_conclave_healing_waits_for\tW\n"),
+       with_cell(kB, "conclave_state\tdisputed\n"),
+       with_cell(kC, "conclave_state\tsound\nconclave_heals\t2\nconclave_wrong_state_file\tF\n")}};
+  const std::string text = table_text(cell, /*wide=*/false);
+  EXPECT_THAT(text, HasSubstr("a:1: does not serve, its state is wrong: R; waits for W\n"));
+  EXPECT_THAT(text, HasSubstr(": its state is disputed: R\n"));
+  EXPECT_THAT(text, HasSubstr(": healed 2 times since its start; last reason: R; see F\n"));
+}
+
 }  // namespace
 }  // namespace conclave::cli

@@ -324,7 +324,7 @@ void Server::long_answers_pile_up() {
 
 // A replica outside of its cell has an old tree or none, and nothing that its clients could wait for.
 bool Server::read_only_mode() const {
-  if (!hub_.settings.read_only_mode_enabled || hub_.replica.serving()) return false;
+  if (!hub_.settings.read_only_mode_enabled || hub_.replica.serving() || hub_.replica.healing()) return false;
   const replica::Status status = hub_.replica.status();
   return !status.outside && !status.witness;
 }

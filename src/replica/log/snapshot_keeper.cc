@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/plant.h"
 #include "base/probe.h"
 
 namespace conclave::replica {
@@ -20,6 +21,10 @@ constexpr Duration kIdleAfter = Duration::millis(100);
 constexpr int kShareWhenBusy = 20;
 constexpr int kShareForPeers = 2;     // when one waits for it
 constexpr uint64_t kLogForPeers = 4;  // times the log kept anyway, and as much as the state
+
+Index covered_by(Index snapshot, const Options& options) {
+  return Index(snapshot.value - std::min(snapshot.value, options.entries_kept_in_memory));
+}
 }  // namespace
 
 struct SnapshotKeeper::Job {
@@ -65,6 +70,7 @@ void SnapshotKeeper::on_replayed(uint64_t entries, uint64_t payload_bytes) {
 }
 
 bool SnapshotKeeper::due() const {
+  if (abandoned_) return false;
   if (entries_since_ < options_.snapshot_entries && bytes_since_ < options_.snapshot_bytes) return false;
   // Replicas apply the same log: they take their turns, so that a cell is never slowed by all of them at once.
   const uint64_t turn = 8 + options_.consensus.self.value % 4;
@@ -106,7 +112,7 @@ bool SnapshotKeeper::is_paid() const {
 void SnapshotKeeper::maintain() {
   give_back();
   if (job_ && job_->pause != 0 && is_paid()) step();
-  hand_out();
+  if (!abandoned_) hand_out();
   if (job_) return;
   if (!wanted_.empty() || (due() && world_.clock.now() >= retry_at_)) begin_now({});
 }
@@ -129,6 +135,7 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
     if (done) job_->waiting.push_back(std::move(done));
     return;
   }
+  if (abandoned_) return failed({ErrorKind::unavailable, "the state of this replica is being replaced"});
   auto job = std::make_unique<Job>(world_.executor);
   job->meta = {.cell = options_.cell,
                .index = driver_.applied(),
@@ -170,6 +177,9 @@ void SnapshotKeeper::step() {
                          if (!job_ || number != job_number_) return;
                          if (!written) return committed(std::unexpected(written.error()));
                          if (more) return this->written(bytes, world_.clock.now() - began);
+                         if (!job_->cursor->intact() && !CONCLAVE_PLANT(damaged_snapshot_kept)) {
+                           return committed(fail(ErrorKind::corrupt, "the state in memory does not match its digest"));
+                         }
                          job_->cursor.reset();
                          job_->writer->commit([this, number](Result<storage::SnapshotFile> file) {
                            if (job_ && number == job_number_) committed(std::move(file));
@@ -234,7 +244,7 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
     base_ = *file;
     if (job->taken_over > 0) repeated_ += job->written - job->taken_over;
     if (options_.engine_observer != nullptr) options_.engine_observer->on_snapshot(newest_);
-    covered_ = Index(newest_.value - std::min(newest_.value, options_.entries_kept_in_memory));
+    covered_ = covered_by(newest_, options_);
     trim();
   }
   for (auto& done : job->waiting) done();  // may still need the log behind it
@@ -272,6 +282,7 @@ void SnapshotKeeper::trim() {
 }
 
 void SnapshotKeeper::abandon() {
+  abandoned_ = true;
   if (!job_) return;
   ++job_number_;
   const std::unique_ptr<Job> job = std::move(job_);
@@ -281,6 +292,10 @@ void SnapshotKeeper::abandon() {
 void SnapshotKeeper::adopted(const storage::SnapshotFile& file) {
   newest_ = file.meta.index;
   base_ = file;
+  if (std::exchange(abandoned_, false)) {
+    retry_at_ = Instant{0};
+    if (newest_ <= driver_.applied()) covered_ = covered_by(newest_, options_);  // healed: the log is still there
+  }
   begin_interval();
   trim();  // who keeps getting them takes none of its own, and a life that ended may not have come to it
 }

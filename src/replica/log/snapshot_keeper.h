@@ -48,7 +48,7 @@ class SnapshotKeeper {
   // Calls `done`, in a later turn, with a snapshot that has everything applied by now: if one is being taken, with the
   // next. Nobody who writes waits for it, so it may take long.
   void take(std::move_only_function<void(Result<storage::SnapshotFile>)> done);
-  // The state is about to be replaced: gives up a snapshot under way.
+  // The state is about to be replaced: gives up a snapshot under way, and takes none until adopted().
   void abandon();
   // The state is that of a snapshot from elsewhere (start, peer).
   void adopted(const storage::SnapshotFile& file);
@@ -102,7 +102,8 @@ class SnapshotKeeper {
   Index needed_by_peers_{UINT64_MAX};
   Index newest_;
   Instant retry_at_{0};  // after a failure
-  RecentTimes times_;    // of those taken
+  bool abandoned_ = false;
+  RecentTimes times_;  // of those taken
   std::vector<Wanted> wanted_;
   std::unique_ptr<Job> job_;
   uint64_t job_number_ = 0;  // completions of an abandoned job find another number and do nothing

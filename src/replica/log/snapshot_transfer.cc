@@ -49,7 +49,13 @@ void SnapshotTransfer::on_peer_frame(ReplicaId from, BytesView frame) {
   turns_.end_soon();
 }
 
+void SnapshotTransfer::want_from(std::optional<Index> index) {
+  wanted_from_ = index;
+  outgoing_.clear();
+}
+
 void SnapshotTransfer::on_needed(ReplicaId to, Index at_least) {
+  if (wanted_from_) return;
   const auto sent = outgoing_.find(to);
   if (sent != outgoing_.end() && sent->second.file->meta.index >= at_least) return offer(to, *sent->second.file);
   const auto& files = store_.list();
@@ -78,6 +84,7 @@ void SnapshotTransfer::offer(ReplicaId to, const storage::SnapshotFile& file) {
 }
 
 void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotPull& wanted) {
+  if (wanted_from_) return;
   const auto& files = store_.list();
   const auto file = std::ranges::find(files, wanted.index, [](const auto& f) { return f.meta.index; });
   if (file == files.end() || wanted.offset >= file->size) return;  // purged meanwhile: the engine offers a newer one
@@ -97,7 +104,7 @@ void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotPull& wanted
 }
 
 void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotOffer& offered) {
-  if (offered.cell != options_.cell || offered.index <= driver_.applied()) return;
+  if (offered.cell != options_.cell || !is_of_use(offered.index)) return;
   if (incoming_) {
     // One at a time; a repeated offer of the same file prompts a pull, in case one was lost.
     if (incoming_->meta.index == offered.index && incoming_->from == from && !incoming_->writing) pull();
@@ -174,7 +181,7 @@ void SnapshotTransfer::finish() {
     }
     const Index applied = driver_.applied();
     const bool ahead =
-        file->meta.index > applied || (file->meta.index == applied && CONCLAVE_PLANT(overtaken_snapshot_installed));
+        is_of_use(file->meta.index) || (file->meta.index == applied && CONCLAVE_PLANT(overtaken_snapshot_installed));
     if (ahead) return install_(*file);
     keeper_.trim();  // we got there without it
   });

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "env/world.h"
 #include "replica/log/laggards.h"
@@ -27,6 +28,9 @@ class SnapshotTransfer final : public env::PeerReceiver {
 
   // The engine cannot bring the peer into step by the log.
   void on_needed(ReplicaId to, Index at_least);
+  // Our state is wrong: none of our snapshots is sent, and one of a peer is installed if it reaches this far, ahead of
+  // what is applied or not. Nothing: that is over.
+  void want_from(std::optional<Index> index);
   void on_tick();
   bool receiving() const { return incoming_ != nullptr; }
   size_t sending() const { return outgoing_.size(); }  // peers for which a snapshot is kept
@@ -46,6 +50,7 @@ class SnapshotTransfer final : public env::PeerReceiver {
   // --- receiver
   void on(ReplicaId from, const wire::peer::SnapshotOffer& offered);
   void on(ReplicaId from, wire::peer::SnapshotChunk& chunk);
+  bool is_of_use(Index index) const { return wanted_from_ ? index >= *wanted_from_ : index > driver_.applied(); }
   void pull();
   void finish();
 
@@ -61,6 +66,7 @@ class SnapshotTransfer final : public env::PeerReceiver {
   std::map<ReplicaId, Outgoing> outgoing_;
   std::unique_ptr<Incoming> incoming_;
   uint64_t incoming_number_ = 0;
+  std::optional<Index> wanted_from_;
 };
 
 }  // namespace conclave::replica

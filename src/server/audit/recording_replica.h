@@ -34,6 +34,7 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
     replica_.copy_state(std::move(done));
   }
   bool serving() const override { return replica_.serving(); }
+  bool healing() const override { return replica_.healing(); }
   CellId cell() const override { return replica_.cell(); }
   bool alone() const override { return replica_.alone(); }
   replica::Status status() const override { return replica_.status(); }

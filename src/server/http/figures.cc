@@ -8,7 +8,8 @@ Figures take_figures(const replica::ReplicaPort& replica, const frontend::zookee
   Figures figures;
   figures.replica = replica.status();
   figures.serving = replica.serving();
-  figures.mode = frontend::zookeeper::server_mode(figures.replica, settings.read_only_mode_enabled && !figures.serving);
+  figures.mode = frontend::zookeeper::server_mode(
+      figures.replica, settings.read_only_mode_enabled && !figures.serving && !replica.healing());
   figures.clients = clients.statistics();
   figures.reads = clients.request_times().reads.summary(now);
   figures.updates = clients.request_times().updates.summary(now);

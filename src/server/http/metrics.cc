@@ -140,6 +140,20 @@ void add_process(const Figures& figures, const ProcessUsage& process, List& list
   list.gauge("process_virtual_memory_bytes", process.virtual_bytes, "Address space in use");
 }
 
+void add_digests(const replica::DigestStatus& digests, List& list) {
+  using enum replica::DigestStatus::Verdict;
+  list.gauge("conclave_state_wrong", digests.verdict == differs || digests.verdict == healing,
+             "1: the state of this replica is wrong, and not replaced yet");
+  list.gauge("conclave_state_disputed", digests.verdict == disputed,
+             "1: its digest differs from that of another replica, and no majority says which is right");
+  list.gauge("conclave_digest_confirmed", digests.confirmed.value,
+             "Last log position at which a majority had the digest of this replica");
+  list.counter("conclave_digest_comparisons", digests.comparisons, "Digests compared with those of other replicas");
+  list.counter("digest_mismatches_count", digests.differences, "Times that the state of this replica was found wrong");
+  list.counter("conclave_heals", digests.heals, "Times that a wrong state was replaced by that of another replica");
+  list.counter("conclave_scrubs", digests.scrubs, "Times that the whole state was read and checked against its digest");
+}
+
 void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
   const replica::Status& replica = figures.replica;
   list.gauge("conclave_build_info", 1, "The build that runs",
@@ -194,6 +208,7 @@ std::vector<Metric> metrics_of(const Figures& figures, const ProcessUsage& proce
   if (!figures.replica.witness) add_state(figures, list);
   add_cell(figures, list);
   add_process(figures, process, list);
+  add_digests(figures.replica.digests, list);
   add_own(figures, process, list);
   return list.take();
 }

@@ -28,6 +28,10 @@ std::string command_links() {
 HttpAnswer readiness(const Figures& figures) {
   const std::string& waits_for = figures.replica.waits_for;
   if (frontend::zookeeper::works_as_witness(figures.replica)) return {.body = "ready: a witness\n"};
+  if (const replica::DigestStatus& digests = figures.replica.digests;
+      digests.verdict == replica::DigestStatus::Verdict::healing) {
+    return {.status = kUnavailable, .body = fmt::format("not ready: its state is wrong: {}\n", digests.why)};
+  }
   if (figures.serving && waits_for.empty()) return {.body = "ready\n"};
   return {.status = kUnavailable,
           .body = fmt::format("not ready: {}\n", waits_for.empty() ? "no master is known" : waits_for)};

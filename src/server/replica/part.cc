@@ -67,7 +67,7 @@ replica::ReplicaPort& ReplicaPart::port() {
 // A replica that cannot join its cell must not be silent about it.
 void ReplicaPart::watch_joining() {
   join_timer_ = world_.loop().schedule(settings_.join_warning, [this] {
-    if (replica_->serving()) return;
+    if (replica_->serving() || replica_->healing()) return;
     const replica::Status status = replica_->status();
     if (frontend::zookeeper::works_as_witness(status)) return;
     std::string missing;

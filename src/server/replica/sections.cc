@@ -140,6 +140,27 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
   };
 }
 
+std::vector<settings::Setting> digests_section(ReplicaSettings& s) {
+  using namespace settings;
+  replica::DigestOptions& options = s.options.digests;
+  return {
+      {"digests.compare", "", &options.compare, "",
+       "Compare digests of the state with the other replicas, and scrub it. Snapshots are checked in any case."},
+      {"digests.heal", "", &options.heal, "",
+       "A replica whose state is wrong stops serving and fetches that of another. False: it only reports it."},
+      {"digests.interval_ms", "", &options.interval, "ms", "How often a replica sends its digests to the others.", 10,
+       60'000},
+      {"digests.scrub_period_ms", "", &options.scrub_period, "ms",
+       "Time in which a scrub reads the whole state, unless that would exceed the next setting.", 10, kDay},
+      {"digests.scrub_bytes_per_second", "", &options.scrub_bytes_per_second, "bytes",
+       "Highest rate of a scrub. A node counts as its path, its data and 128 bytes.", 64 << 10, 4'096 * kMiB},
+      {"digests.patience_ms", "", &options.patience, "ms",
+       "A replica with damaged memory stops if no other one sends it the state within this time.", 100, kDay},
+      {"digests.heals_max", "", &options.heals_max, "times",
+       "How often a replica replaces its state within an hour. After that it waits, without serving.", 1, 1'000},
+  };
+}
+
 std::vector<settings::Setting> consensus_section(ReplicaSettings& s) {
   using namespace settings;
   replica::Options& options = s.options;

@@ -1,4 +1,4 @@
-// The cell, and this replica of it: sections cell, replica, tree, storage and consensus of a configuration.
+// The cell, and this replica of it: sections cell, replica, tree, storage, digests and consensus of a configuration.
 #pragma once
 
 #include <cstdint>
@@ -44,6 +44,7 @@ std::vector<settings::Setting> cell_section(CellSettings& s);
 std::vector<settings::Setting> replica_section(ReplicaSettings& s);
 std::vector<settings::Setting> tree_section(ReplicaSettings& s);
 std::vector<settings::Setting> storage_section(ReplicaSettings& s);
+std::vector<settings::Setting> digests_section(ReplicaSettings& s);
 std::vector<settings::Setting> consensus_section(ReplicaSettings& s);
 
 Places places_of(const ReplicaSettings& replica);

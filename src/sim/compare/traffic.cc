@@ -36,6 +36,7 @@ Traffic::Count Traffic::total(bool background) const {
 }
 
 void TrafficMeter::sent(ReplicaId from, ReplicaId to, BytesView frame) {
+  if (env::channel_of(frame) == env::Channel::digests) return;  // the same with every engine and load
   const Name name = name_of(from, to, frame);
   Traffic::Kind& kind = traffic_.kinds[name.kind];
   kind.background = name.background;

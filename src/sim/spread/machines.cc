@@ -34,7 +34,9 @@ class Machines::Watcher final : public replica::ReplicaObserver {
   }
   void on_mastership(std::optional<Epoch> epoch) override { machines_.masterships_ += epoch ? 1 : 0; }
   void on_state_replaced() override {}
-  void on_serving_changed(bool /*serving*/) override {}
+  void on_serving_changed(bool /*serving*/) override {
+    if (replica_.healing()) machines_.rules_.broken("digests", "a replica heals: " + replica_.status().digests.why);
+  }
 
  private:
   // As docs/formats/spread.md says, not by the library's code.

@@ -6,11 +6,11 @@
 
 namespace conclave::sim {
 
-void Channel::send(Side side, Bytes bytes) {
+void Channel::send(Side side, Bytes bytes, bool aside) {
   if (!at(side).open) return;
   at(side).outstanding += bytes.size();
   if (fabric_->listener_) fabric_->listener_(at(side).host, at(other(side)).host, id_, bytes);
-  fabric_->transmit(*this, side, {.bytes = std::move(bytes), .end = std::nullopt});
+  fabric_->transmit(*this, side, {.bytes = std::move(bytes), .end = std::nullopt, .aside = aside});
 }
 
 void Channel::end_data(Side side) {
@@ -73,7 +73,8 @@ Channel::Item Fabric::reset_by_peer() {
 void Fabric::transmit(Channel& channel, Channel::Side sender, Channel::Item item) {
   auto& from = channel.at(sender);
   const HostId to = channel.at(Channel::other(sender)).host;
-  from.last_arrival = std::max(from.last_arrival, scheduler_.now() + latency(*from.out, from.host, to, random_));
+  const Duration delay = item.aside ? from.out->options.latency_min : latency(*from.out, from.host, to, random_);
+  from.last_arrival = std::max(from.last_arrival, scheduler_.now() + delay);
   from.in_flight.push_back(std::move(item));
   scheduler_.at(from.last_arrival,
                 [shared = channel.shared_from_this(), sender] { shared->fabric_->arrive(shared, sender); });

@@ -51,7 +51,8 @@ class Channel : public std::enable_shared_from_this<Channel> {
 
   void attach(Side side, ChannelEnd* end) { at(side).end = end; }
   // Sends in order; silently lost if the other side is gone.
-  void send(Side side, Bytes bytes);
+  // `aside`: with the least latency of the link, for which no random number is drawn.
+  void send(Side side, Bytes bytes, bool aside = false);
   // The other side hears, after all that was sent, that no more comes.
   void end_data(Side side);
   // Ends this side: nothing is called on it any more. The other side hears `reason` after all that was sent.
@@ -72,6 +73,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
     Bytes bytes;
     std::optional<Error> end;
     bool data_end = false;
+    bool aside = false;
   };
   struct SideState {
     HostId host;

@@ -1,6 +1,7 @@
 #include "frontend/zookeeper/four_letter/four_letter_figures.h"
 
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 #include <string_view>
 
@@ -102,7 +103,26 @@ void write_own(const ServerView& view, const replica::Status& status, const Rows
   for (const auto& [name, value] : view.hub.settings.other_figures()) row(name, value);
 }
 
+std::string_view verdict_name(replica::DigestStatus::Verdict verdict) {
+  constexpr std::array<std::string_view, 5> kNames = {"unchecked", "sound", "disputed", "wrong", "healing"};
+  return kNames.at(static_cast<size_t>(verdict));
+}
+
+void write_digests(const replica::DigestStatus& digests, const Rows& row) {
+  row("state", verdict_name(digests.verdict));
+  row("digest_confirmed", digests.confirmed.value);
+  row("scrubs", digests.scrubs);
+  row("heals", digests.heals);
+  if (!digests.why.empty()) row("state_reason", digests.why);
+  if (!digests.waits_for.empty()) row("healing_waits_for", digests.waits_for);
+  if (!digests.kept.empty()) row("wrong_state_file", digests.kept);
+}
+
 }  // namespace
+
+void write_healing(const ServerView& view, Bytes* out) {
+  write_digests(view.hub.replica.status().digests, Rows("zk_conclave_", out));
+}
 
 std::string decimal(double value) {
   std::string text = fmt::format("{:.4f}", value);
@@ -136,6 +156,7 @@ void write_cell(const ServerView& view, Bytes* out) {
   write_own(view, status, row);
   row("applied_zxid", status.zxid.value);
   row("serving", view.hub.replica.serving() ? 1 : 0);
+  write_digests(status.digests, row);
   std::string lock_service;
   for (const replica::PeerStatus& peer : status.peers) {
     const auto at = peer.front_ends.find(kLockService);

@@ -19,5 +19,7 @@ void write_figures(const ServerView& view, Bytes* out);
 
 // The same of Conclave alone, words included, under the names that mntr had for them in the first release.
 void write_cell(const ServerView& view, Bytes* out);
+// What mntr says behind "not serving" while the state is being replaced.
+void write_healing(const ServerView& view, Bytes* out);
 
 }  // namespace conclave::frontend::zookeeper

@@ -80,6 +80,7 @@ void srvr(const ServerView& view, bool with_clients, Bytes* out) {
 void mntr(const ServerView& view, Bytes* out) {
   if (serving(view) || view.hub.replica.status().witness) return write_figures(view, out);
   *out += kNotServing;
+  if (view.hub.replica.healing()) write_healing(view, out);
 }
 
 // What ZooKeeper tells of a server of an ensemble. Nothing here goes by an election port or an algorithm: they are what

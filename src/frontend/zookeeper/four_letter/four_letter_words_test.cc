@@ -120,6 +120,7 @@ TEST_F(FrontEndTest, CellHasTheNamesAndWordsOfTheFirstRelease) {
   EXPECT_THAT(
       word("cell"),
       MatchesRegex("conclave_engine\t.*\nconclave_master\t0\nconclave_ballot\t.*\n(conclave_[a-z0-9_]+\t[0-9]+\n)+"
+                   "conclave_state\tunchecked\n(conclave_[a-z_]+\t0\n)+"
                    "zk_member_version\t0\nzk_waits_for\tnothing\nzk_member_change\tnone\n"));
   EXPECT_THAT(word("cell"), HasSubstr("conclave_lock_waiters\t7\n"));
   replica.peers.resize(2);

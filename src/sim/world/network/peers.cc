@@ -16,8 +16,8 @@ class Peers::End final : public ChannelEnd, public std::enable_shared_from_this<
       : owner_(owner), peer_(peer), let_in_by_(let_in_by), channel_(std::move(channel)), side_(side) {
     channel_->attach(side_, this);
   }
-  void send(Bytes frame) {
-    if (channel_->outstanding(side_) + frame.size() <= kQueueBytesMax) channel_->send(side_, std::move(frame));
+  void send(Bytes frame, bool aside = false) {
+    if (channel_->outstanding(side_) + frame.size() <= kQueueBytesMax) channel_->send(side_, std::move(frame), aside);
   }
   const LinkOptions& link() const { return channel_->options(side_); }
   size_t queued_bytes() const { return channel_->outstanding(side_); }
@@ -75,6 +75,8 @@ void Peers::send(ReplicaId to, Bytes frame) {
   const auto it = ends_.find(to);
   if (it == ends_.end()) return;
   mesh_.note_sent(self_, to, frame);
+  // Digests run beside all else and draw no random numbers, so that their interval does not change what a seed means.
+  if (env::channel_of(frame) == env::Channel::digests) return it->second->send(std::move(frame), /*aside=*/true);
   if (mesh_.faults().carried(self_, to, it->second->link(), frame)) it->second->send(std::move(frame));
 }
 

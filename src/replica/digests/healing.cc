@@ -1,0 +1,167 @@
+#include "replica/digests/healing.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/log.h"
+#include "base/plant.h"
+#include "base/probe.h"
+#include "base/server_number.h"
+#include "replica/digests/tally.h"
+#include "replica/log/recovery.h"
+
+namespace conclave::replica {
+namespace {
+
+constexpr Duration kAskAgain = Duration::millis(500);
+constexpr Duration kAskAnother = Duration::seconds(15);  // it may be writing the snapshot; its offer counts later too
+// Of transactions that are held, beside twice the size of the state: the larger that is, the longer it takes to come.
+constexpr uint64_t kHeldBytesMin = 128 << 20;
+constexpr uint64_t kItemBytes = 128;  // an entry or a node, beside its payload
+
+}  // namespace
+
+void Healing::begin(Cause cause, const std::string& why) {
+  active_ = true;
+  cause_ = cause;
+  why_ = why;
+  began_ = moved_ = next_ask_ = world_.clock.now();
+  source_ = ReplicaId();
+  held_bytes_max_ = kHeldBytesMin + 2 * (service_.approximate_data_bytes() + service_.node_count() * kItemBytes);
+  raise_floor(driver_.applied());
+  keeper_.abandon();
+  handler_.on_healing_begins();
+  kept_ = std::make_unique<KeptState>(world_, service_, driver_.applied(), why);
+}
+
+void Healing::hold(const consensus::Entry& entry) {
+  if (entry.index <= floor_) return;
+  held_.push_back(entry);
+  held_bytes_ += entry.payload.size() + kItemBytes;
+  while (held_bytes_ > held_bytes_max_) raise_floor(held_.front().index);
+}
+
+void Healing::raise_floor(Index floor) {
+  floor_ = floor;
+  for (; !held_.empty() && held_.front().index <= floor; held_.pop_front()) {
+    held_bytes_ -= held_.front().payload.size() + kItemBytes;
+  }
+  if (received_ && received_->meta.index < floor) received_.reset();
+  transfer_.want_from(received_ ? received_->meta.index.next() : floor);
+}
+
+void Healing::on_snapshot(const storage::SnapshotFile& file) {
+  received_ = file;
+  raise_floor(file.meta.index);
+}
+
+void Healing::on_tick(const std::vector<ReplicaId>& sources) {
+  if (given_up_) return;
+  const Instant now = world_.clock.now();
+  if (kept_->finished() && !kept_->file().empty()) kept_file_ = kept_->file();
+  const bool only_voter = voters_with_tree(roster_.current()) == std::vector{options_.consensus.self};
+  if (!kept_->finished() && (received_ || only_voter)) {
+    moved_ = now;
+    wait_for("its wrong state to be written to a file");
+  } else if (only_voter) {
+    give_up("no other voter has the state");
+  } else if (driver_.status().role == consensus::Role::master) {
+    wait_for("another replica to take the lead");
+  } else if (received_) {
+    return replace(*std::exchange(received_, std::nullopt), now);
+  } else if (transfer_.receiving()) {
+    moved_ = now;
+    wait_for("the rest of a snapshot");
+  } else if (must_rest(now)) {
+    moved_ = now;
+  } else {
+    ask(sources, now);
+  }
+  if (!given_up_ && cause_ == Cause::damaged && now - moved_ > options_.digests.patience) {
+    give_up(fmt::format("it has waited {} s for {}", options_.digests.patience.ms() / 1000, waits_for_));
+  }
+}
+
+bool Healing::must_rest(Instant now) {
+  const DigestOptions& options = options_.digests;
+  while (!loads_.empty() && now - loads_.front() >= options.heals_window) loads_.pop_front();
+  if (loads_.size() < options.heals_max) return false;
+  wait_for(fmt::format("a pause to end: its state was replaced {} times within {} s", loads_.size(),
+                       options.heals_window.ms() / 1000));
+  return true;
+}
+
+// One at a time, since it costs that replica a snapshot; and the master last.
+void Healing::ask(const std::vector<ReplicaId>& sources, Instant now) {
+  if (sources.empty()) return wait_for("a replica that vouches for its state");
+  const auto asked = std::ranges::find(sources, source_);
+  if (asked == sources.end()) {
+    const ReplicaId master = driver_.status().master;
+    source_ = sources.front() == master ? sources.back() : sources.front();
+    source_since_ = now;
+  } else if (now - source_since_ > kAskAnother) {
+    source_ = asked + 1 == sources.end() ? sources.front() : *(asked + 1);
+    source_since_ = now;
+  }
+  wait_for(fmt::format("a snapshot of replica {}", name_of(source_)));
+  if (now < next_ask_) return;
+  next_ask_ = now + kAskAgain;
+  world_.peers.send(source_, encode(wire::peer::StateWanted{floor_}));
+}
+
+void Healing::replace(const storage::SnapshotFile& file, Instant now) {
+  loads_.push_back(now);
+  const Bytes membership(service_.membership());  // it was not held back
+  const auto loaded = load_snapshot(store_, file, service_);
+  if (!loaded || file.meta.index <= driver_.applied()) service_.set_membership(membership);
+  if (!loaded) {
+    log::error("replica", "a snapshot from a peer is not usable", {{"reason", loaded.error().message}});
+    put_aside(file);
+    source_since_ = now - kAskAnother;
+    return raise_floor(file.meta.index.next());
+  }
+  for (const storage::SnapshotFile& own : std::vector(store_.list())) {
+    if (own.meta.index == file.meta.index && own.name != file.name) put_aside(own);  // a start might prefer it
+  }
+  std::exchange(kept_, nullptr)->log_differences();
+  std::deque<consensus::Entry> held = std::exchange(held_, {});
+  if (!held.empty() && CONCLAVE_PLANT(held_entry_dropped)) held.pop_back();
+  held_bytes_ = 0;
+  active_ = false;
+  waits_for_.clear();
+  ++heals_;
+  transfer_.want_from(std::nullopt);
+  CONCLAVE_PROBE("replica.healed");
+  log::info("replica", "healed: the state is that of another replica",
+            {{"index", to_string(file.meta.index)},
+             {"entries_behind_it", held.size()},
+             {"ms", (world_.clock.now() - began_).ms()}});
+  handler_.on_healed(file, held);
+}
+
+void Healing::put_aside(const storage::SnapshotFile& file) {
+  if (const auto aside = store_.quarantine(file); !aside) {
+    log::warning("replica", "cannot put a snapshot aside", {{"reason", aside.error().message}});
+  }
+}
+
+void Healing::wait_for(std::string what) {
+  if (what == waits_for_) return;
+  waits_for_ = std::move(what);
+  log::info("replica", "healing", {{"waits_for", waits_for_}});
+}
+
+void Healing::give_up(std::string_view why) {
+  given_up_ = true;
+  handler_.on_healing_failed(
+      {ErrorKind::corrupt, fmt::format("{}; {}. A start rebuilds the state from the disk", why_, why)});
+}
+
+void Healing::describe(DigestStatus* status) const {
+  status->waits_for = waits_for_;
+  status->kept = kept_file_;
+  status->heals = heals_;
+}
+
+}  // namespace conclave::replica

@@ -1,0 +1,209 @@
+#!/usr/bin/python3
+"""Bits flip in the memory of running replicas while clients write: each is noticed, kept for a look, and healed.
+
+    digests_test.py [--only NAME] [--nodes N] [--as-shipped]
+
+The servers are children of this program and allow debuggers (`replica.core_files`), so it can write to /proc/PID/mem.
+It finds a node there by its stat and its name. Without --as-shipped they compare and scrub ten times a second.
+"""
+import asyncio
+import contextlib
+import json
+import pathlib
+import re
+import struct
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+
+from cases import expect, options, run_cases
+from cell import Cell, four_letter_word, wait_for
+from crash_client import Client, ConnectionLoss, addresses, open_client
+
+NODES = {"/small": b"the data of a small node", "/stat": b"", "/large": b"large data " * 100}
+DEADLINE_S = 120
+WRITERS = 8
+WINDOW = 16
+# Offsets in a Node (src/state/tree/node.h). Its name follows, and then its data or the address of that.
+CZXID_AT, CTIME_AT, NAME_AT = 16, 32, 72
+PIECE_BYTES = 16 << 20
+
+
+def heaps(pid: int) -> Iterator[tuple[int, int]]:
+    for line in pathlib.Path(f"/proc/{pid}/maps").read_text().splitlines():
+        fields = line.split()
+        if fields[1].startswith("rw") and fields[5:] in ([], ["[heap]"]):
+            begin, end = fields[0].split("-")
+            yield int(begin, 16), int(end, 16)
+
+
+def find_node(pid: int, path: str, stat: tuple[int, ...]) -> int:
+    """The address of a node that nobody writes."""
+    name = path.rpartition("/")[2].encode()
+    pattern = re.compile(re.escape(struct.pack("<4q", *stat[:4])) + b".{24}" + re.escape(name), re.DOTALL)
+    with open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
+        for begin, end in heaps(pid):
+            for at in range(begin, end, PIECE_BYTES):
+                with contextlib.suppress(OSError):  # given back meanwhile
+                    memory.seek(at)
+                    if found := pattern.search(memory.read(min(PIECE_BYTES + 256, end - at))):
+                        return at + found.start() - CZXID_AT
+    raise LookupError(f"{path} is not in the memory of process {pid}")
+
+
+def flip(pid: int, path: str, stat: tuple[int, ...]) -> None:
+    """A bit of the node's data, or of its time of creation if it has none."""
+    node = find_node(pid, path, stat)
+    address = node + NAME_AT + len(path) - 1 if NODES[path] else node + CTIME_AT
+    with open(f"/proc/{pid}/mem", "r+b", buffering=0) as memory:
+        if path == "/large":
+            memory.seek(address)
+            (address,) = struct.unpack("<Q", memory.read(8))
+        memory.seek(address)
+        byte = memory.read(1)[0]
+        memory.seek(address)
+        memory.write(bytes([byte ^ 1]))
+
+
+def figures(cell: Cell, number: int) -> dict[str, str]:
+    answer = four_letter_word(cell.replicas[number].client_port, "cell") or ""
+    return dict(line.removeprefix("conclave_").split("\t", 1) for line in answer.splitlines() if "\t" in line)
+
+
+def status(cell: Cell) -> str:
+    return subprocess.run([cell.binary, "status", cell.hosts()], capture_output=True, text=True, timeout=60).stdout
+
+
+async def populate(cell: Cell, nodes: int) -> dict[str, tuple[int, ...]]:
+    client = await open_client(addresses(cell))
+    for path, data in NODES.items():
+        await client.create(path, data)
+    await client.create("/many")
+    for first in range(0, nodes, 500):
+        await asyncio.gather(*(client.create(f"/many/{i}", b"." * 100) for i in range(first, min(first + 500, nodes))))
+    stats = {path: await client.exists(path) for path in NODES}
+    await client.close()
+    return stats
+
+
+class Writer:
+    """Sets one node again and again, at whichever replica serves."""
+
+    def __init__(self, client: Client, path: str) -> None:
+        self.client, self.path = client, path
+        self.acknowledged = 0
+        self.stopping = False
+
+    async def run(self) -> None:
+        while not self.stopping:
+            if not self.client.connected:
+                await self.client.connect()
+            answers = await asyncio.gather(*(self.client.set(self.path, b"w" * 100) for _ in range(WINDOW)),
+                                           return_exceptions=True)
+            for answer in answers:
+                if isinstance(answer, BaseException) and not isinstance(answer, ConnectionLoss):
+                    raise answer
+                self.acknowledged += not isinstance(answer, BaseException)
+
+
+def flip_and_wait(cell: Cell, number: int, path: str, stat: tuple[int, ...]) -> str:
+    replica = cell.replicas[number]
+    role = cell.mode(number)
+    flip(replica.pid, path, stat)
+    flipped = time.monotonic()
+    wait_for(lambda: figures(cell, number).get("state_reason"), DEADLINE_S, f"replica {number} notices")
+    noticed = time.monotonic()
+    wait_for(lambda: figures(cell, number).get("heals") == "1" and cell.mode(number), DEADLINE_S,
+             f"replica {number} heals")
+    healed = time.monotonic()
+
+    log = replica.log.read_text()
+    expect("the state of this replica is wrong" in log and "its memory is damaged" in log, log)
+    expect(re.search(rf"nodes that were wrong.*count=1 .*{path}", log), log)
+    expect(f"{replica.address}: healed once since its start; last reason: its memory is damaged" in status(cell),
+           lambda: status(cell))
+    with open(replica.data_dir / figures(cell, number)["wrong_state_file"], encoding="utf-8") as file:
+        kept = next(node for node in map(json.loads, file) if node.get("path") == path)
+    if NODES[path]:
+        expect(kept["data"].encode() == bytes([NODES[path][0] ^ 1]) + NODES[path][1:], f"{kept}")
+    else:
+        expect(kept["ctime"] == stat[2] ^ 1, f"{kept}")
+    return f"{path} at a {role}: noticed after {noticed - flipped:.1f} s, served {healed - noticed:.1f} s later"
+
+
+async def flips_under_load(cell: Cell, nodes: int) -> str:
+    stats = await populate(cell, nodes)
+    writers = [Writer(await open_client(addresses(cell), timeout_ms=40000), f"/many/{i}") for i in range(WRITERS)]
+    tasks = [asyncio.create_task(writer.run()) for writer in writers]
+    began = time.monotonic()
+    left, found = set(cell.replicas), []
+    for path in NODES:  # each replica once, the master first
+        master = await asyncio.to_thread(cell.wait_serving)
+        number = master if master in left else min(left)
+        left.remove(number)
+        found.append(await asyncio.to_thread(flip_and_wait, cell, number, path, stats[path]))
+    for writer in writers:
+        writer.stopping = True
+    await asyncio.gather(*tasks)
+    rate = sum(writer.acknowledged for writer in writers) / (time.monotonic() - began)
+
+    for number in cell.replicas:
+        client = await open_client(addresses(cell, number))
+        await client.sync()
+        for path, data in NODES.items():
+            expect(await client.get(path) == (data, stats[path]), f"{path} is wrong at replica {number}")
+        for writer in writers:
+            version = (await client.exists(writer.path))[4]
+            expect(version >= writer.acknowledged > 0, f"{writer.path}: version {version} of {writer.acknowledged}")
+        await client.close()
+    for writer in writers:
+        writer.client.abort()
+    return "; ".join(found) + f"; {rate:.0f} writes a second"
+
+
+def three_replicas(settings: dict[str, object], nodes: int) -> str:
+    with Cell(settings=settings) as cell:
+        cell.start()
+        cell.wait_serving()
+        found = asyncio.run(flips_under_load(cell, nodes))
+        for number in cell.replicas:
+            wait_for(lambda: (now := figures(cell, number))["digest_confirmed"] == now["applied"], DEADLINE_S,
+                     f"a majority confirms replica {number}")
+            expect(figures(cell, number)["heals"] == "1", lambda: status(cell))
+        return found
+
+
+def one_replica(settings: dict[str, object]) -> None:
+    async def read(cell: Cell) -> bytes:
+        client = await open_client(addresses(cell))
+        data, _ = await client.get("/small")
+        await client.close()
+        return data
+
+    with Cell(replicas=1, settings=settings) as cell:
+        replica = cell.replicas[1]
+        cell.start()
+        wait_for(lambda: cell.mode(1), DEADLINE_S, "it serves")
+        flip(replica.pid, "/small", asyncio.run(populate(cell, 0))["/small"])
+        expect(replica.process.wait(DEADLINE_S) == 4, replica.log_tail)
+        expect("A start rebuilds the state from the disk" in replica.log_tail(), replica.log_tail)
+        expect(list(replica.data_dir.glob("wrong-states/*.jsonl")), "the wrong state is not kept")
+        cell.start()
+        expect(asyncio.run(read(cell)) == NODES["/small"], "the damage has survived a start")
+
+
+def main() -> int:
+    parser = options(["three", "one"], __doc__)
+    parser.add_argument("--nodes", type=int, default=2000, help="of 100 bytes, in the tree of the three replicas")
+    parser.add_argument("--as-shipped", action="store_true", help="compare and scrub at the default pace")
+    arguments = parser.parse_args()
+    settings: dict[str, object] = {"conclave.replica.core_files": "true"}
+    if not arguments.as_shipped:
+        settings |= {"conclave.digests.interval_ms": 100, "conclave.digests.scrub_period_ms": 100}
+    return run_cases({"three": lambda: three_replicas(settings, max(arguments.nodes, WRITERS)),
+                      "one": lambda: one_replica(settings)}, arguments.only)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
