@@ -10,6 +10,7 @@ MEMBERS_SEEDS=1..100    # of Multi-Paxos and of Raft: cells whose members change
 MEETINGS_SEEDS=1..30    # of both: two things at once, and again, and answers in time
 DISASTER_SEEDS=1..20    # of both: cells that lose their disks, and their next incarnations
 TRANSACTION_SEEDS=1..20 # transactions over several databases, which several cells decide
+DIGEST_SEEDS=1..12      # of each engine: replicas whose states become wrong
 GOSSIP_SEEDS=1..2000    # of groups of members that gossip, which take milliseconds each
 SPREAD_SEEDS=1..20      # of several cells as one name space
 FLOW_SEEDS=1..1000      # of flows, whose processes are killed all the time
@@ -20,6 +21,14 @@ STANDARD_SEEDS=1..20    # of five usual replicas, whose speed is measured
 EXPLORE_STATES=1000000   # of each engine, from the start
 EXPLORE_LED_STATES=3000000
 EXPLORE_ZAB_STATES=200000
+
+wrong_states() {
+  local engine
+  for engine in paxos raft zab; do
+    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile digests --seeds "$DIGEST_SEEDS" --safety 40s --repeat 10 \
+      --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 3 || return 1
+  done
+}
 
 # The figures that a run must reach: tools/sim_gate.py compares them with the JSON that the programs write.
 simulation() {
@@ -53,6 +62,7 @@ simulation() {
       --jobs "$JOBS" --no-shrink --failures "$out/failures" --json "$out/disasters-raft.json" | tail -n 6 &&
     nice "$ROOT/build/release/conclave" sim --profile transactions --seeds "$TRANSACTION_SEEDS" --safety 20s --repeat 12 --jobs "$JOBS" \
       --no-shrink --failures "$out/failures" --json "$out/transactions.json" | tail -n 6 &&
+    wrong_states "$out" &&
     nice "$ROOT/build/release/conclave" sim --profile gossip --seeds "$GOSSIP_SEEDS" --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile spread --seeds "$SPREAD_SEEDS" --repeat 15 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile flows --seeds "$FLOW_SEEDS" --safety 60s --repeat 10 | tail -n 2 &&

@@ -172,6 +172,8 @@ replica::Options Cell::options_of(ReplicaId id) const {
   options.log_bytes_in_memory = static_cast<uint64_t>(plan_.log_bytes_in_memory);
   options.snapshots_kept = static_cast<size_t>(plan_.snapshots_kept);
   options.journal_segment_bytes = static_cast<uint64_t>(plan_.journal_segment_bytes);
+  options.digests.patience = Duration::seconds(10);
+  options.digests.heals_window = Duration::seconds(20);
   for (const ReplicaId member : ids_) {
     const auto at = [&](uint16_t port) { return state::HostPort{World::address(member.value, port).host, port}; };
     options.addresses[member] = {

@@ -20,6 +20,7 @@
 #include "sim/cluster/clients/lock_crowd.h"
 #include "sim/cluster/clients/log_recorder.h"
 #include "sim/cluster/clients/recorder.h"
+#include "sim/cluster/digest_checks.h"
 #include "sim/cluster/findings.h"
 #include "sim/cluster/plan/plan.h"
 #include "sim/world/world.h"
@@ -69,6 +70,7 @@ class Cell {
   Recorder& recorder() { return recorder_; }
   EngineChecks& engine_checks() { return engine_checks_; }
   const StateChecks& state_checks() const { return state_checks_; }
+  DigestChecks& digest_checks() { return digest_checks_; }
   const LogRecorder& log() const { return log_; }
   LogRecorder& log() { return log_; }
   Findings& findings() { return findings_; }
@@ -142,6 +144,7 @@ class Cell {
   LogRecorder log_;
   EngineChecks engine_checks_;
   StateChecks state_checks_;
+  DigestChecks digest_checks_{*this};
   Recorder recorder_;
   LockCrowd crowd_;
   CellObserver* observer_ = nullptr;

@@ -72,6 +72,7 @@ class Run {
       const Instant now = cell_.world().now();
       if (now >= end) return false;
       run_for(std::min(kStep, end - now));
+      cell_.digest_checks().observe();
       resources_.observe();
       lock_waits_.observe();
       check_witnesses(cell_);
@@ -221,6 +222,7 @@ class Run {
         return false;
       }
       if (replica.status().damaged > 0) return false;
+      if (cell_.digest_checks().has_to_heal(id)) return false;
     }
     return cell_.master().has_value();
   }
@@ -238,6 +240,8 @@ class Run {
       text += fmt::format("role {} master {} ballot {} applied {} committed {} last {} damaged {}\n",
                           static_cast<int>(cell_.at(id).role().role), status.master.value, status.ballot,
                           status.applied.value, status.committed.value, status.last.value, status.damaged);
+      if (cell_.digest_checks().has_to_heal(id))
+        text += fmt::format("    its state is wrong: {}\n", status.digests.waits_for);
     }
     if (const auto master = cell_.master(); master && cell_.lock_service(*master) != nullptr) {
       const auto figures = cell_.lock_service(*master)->figures().master;

@@ -17,7 +17,9 @@ class StateChecks::Seat final : public replica::ReplicaObserver {
   }
   void on_applied(const state::Applied&) override { checks_.check(id_, replica_->state(), "after applying"); }
   void on_state_replaced() override { checks_.check(id_, replica_->state(), "after a snapshot of a peer"); }
-  void on_serving_changed(bool) override {}
+  void on_serving_changed(bool) override {
+    if (replica_->healing()) checks_.check_reason(id_, *replica_);
+  }
 
  private:
   StateChecks& checks_;

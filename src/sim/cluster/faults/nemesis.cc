@@ -68,6 +68,8 @@ void Nemesis::strike(const Fault& fault) {
     struck = remove_files(fault, choice);
   } else if (fault.kind == FaultKind::reset_peers) {
     struck = strike_network(fault, choice);
+  } else if (fault.kind == FaultKind::flip_memory || fault.kind == FaultKind::misapply) {
+    struck = strike_state(fault, choice);
   } else {
     struck = strike_client(fault, choice);
   }
@@ -242,6 +244,14 @@ bool Nemesis::strike_process(const Fault& fault, Random& choice) {
   }
 }
 
+bool Nemesis::strike_state(const Fault& fault, Random& choice) {
+  const auto id = resolve(fault.target, choice);
+  if (!id || !cell_.up(*id)) return false;
+  DigestChecks& checks = cell_.digest_checks();
+  return fault.kind == FaultKind::misapply ? checks.strike_applying(*id, choice.u64())
+                                           : checks.strike_memory(*id, choice.u64());
+}
+
 void Nemesis::crash(ReplicaId id, Crash how, uint64_t torn_bytes, Duration lasting) {
   DiskOptions& disk = world_.host(id).disk().options();
   disk.torn_writes = torn_bytes != 0;
@@ -263,7 +273,7 @@ void Nemesis::on_exit(ReplicaId id) {
     return;
   }
   // It would be back soon, and nobody the wiser.
-  if (atlas_.intact(id) && !may_end_.contains(id) && !points_fire_) {
+  if (atlas_.intact(id) && !may_end_.contains(id) && !points_fire_ && !cell_.digest_checks().may_stop(id)) {
     cell_.findings().add("atlas", fmt::format("replica {} ended by itself though nothing happened to its disk: {}",
                                               id.value, exit.error.message));
   }

@@ -24,7 +24,7 @@
 
 namespace conclave::sim {
 
-constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::reset_peers) + 1;
+constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::misapply) + 1;
 
 class Nemesis {
  public:
@@ -84,6 +84,7 @@ class Nemesis {
   bool strike_fail_over(const Fault& fault);
   bool strike_members(Random& choice);
   bool lose_disk(const Fault& fault, Random& choice);
+  bool strike_state(const Fault& fault, Random& choice);
   bool another_has_all(ReplicaId id);
   bool remove_files(const Fault& fault, Random& choice);
 

@@ -6,6 +6,7 @@
 #include "base/random.h"
 #include "frontend/chubby/gate/fail_over.h"
 #include "sim/cluster/plan/lost_in_turn.h"
+#include "sim/cluster/plan/memory_faults.h"
 #include "sim/cluster/plan/pauses.h"
 #include "sim/cluster/plan/removal.h"
 #include "sim/cluster/plan/site_faults.h"
@@ -197,6 +198,13 @@ class Drawing {
     if (one_in(2)) take_shipped_times(&plan_);
     add_site_faults(random_, &plan_);
     return with_onlooker();
+  }
+
+  Plan digests() {
+    plan_ = one_in(4) ? locks() : swarm();
+    plan_.settle_bound = Duration::seconds(60);  // two scrubs, and the patience of a replica that finds no help
+    add_memory_faults(random_, &plan_);
+    return std::move(plan_);
   }
 
   Plan standard() {
@@ -473,6 +481,8 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
       return drawing.transactions();
     case Profile::tenants:
       return drawing.tenants();
+    case Profile::digests:
+      return drawing.digests();
     case Profile::standard:
       break;
   }

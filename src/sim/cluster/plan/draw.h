@@ -19,6 +19,7 @@ enum class Profile : uint8_t {
   disasters,  // drawn as well: most disks are lost, or all, and another incarnation of the cell goes on
   transactions,  // drawn as well: several cells keep the decisions of transactions over several databases
   tenants,       // as swarm or locks, with clients that ask for more than their tenant may
+  digests,       // as swarm, and the states of replicas become wrong
   standard,      // five replicas with the settings that ship; faults are drawn. For measuring speed
 };
 

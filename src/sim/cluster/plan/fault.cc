@@ -49,6 +49,8 @@ constexpr std::array kTypes = {
     FaultType{FaultKind::lose_disk, "lose-disk"},
     FaultType{FaultKind::remove_files, "remove-files"},
     FaultType{FaultKind::reset_peers, "reset-peers"},
+    FaultType{FaultKind::flip_memory, "flip-memory"},
+    FaultType{FaultKind::misapply, "misapply"},
 };
 
 std::string_view next_word(std::string_view& line) {

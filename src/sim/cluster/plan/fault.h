@@ -67,6 +67,9 @@ enum class FaultKind : uint8_t {
   remove_files,  // somebody removes files of a replica, `amount` says which (removal.h), and it is started again
   // network
   reset_peers,  // connections between one replica and all others break, and are there again at once
+  // the state of a replica (checks/wrong_states.h)
+  flip_memory,  // a bit of its tree flips
+  misapply,     // its tree and its digest change, as by a transaction that is applied wrongly
 };
 
 struct FaultType {

@@ -76,9 +76,9 @@ TEST(Draw, EachSeedHasItsOwnKindsOfFaults) {
     kinds += here.size();
     all.insert(here.begin(), here.end());
   }
-  EXPECT_EQ(all.size(), fault_types().size() - 5) << "all but those of other profiles";
-  EXPECT_GT(kinds / kSeeds, fault_types().size() * 4 / 10);
-  EXPECT_LT(kinds / kSeeds, fault_types().size() * 6 / 10);
+  EXPECT_EQ(all.size(), fault_types().size() - 7) << "all but those of other profiles";
+  EXPECT_GT(kinds / kSeeds, all.size() * 4 / 10);
+  EXPECT_LT(kinds / kSeeds, all.size() * 6 / 10);
 }
 
 int64_t losses_in_turn(const Plan& plan) {
