@@ -18,6 +18,7 @@
 #include "server/past/part.h"
 #include "server/registry/part.h"
 #include "server/replica/part.h"
+#include "server/site/part.h"
 #include "server/tenants/part.h"
 #include "server/tls/part.h"
 
@@ -88,9 +89,10 @@ void log_exposure(const Configuration& c, const OpenPorts& open) {
 }  // namespace
 
 Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
-             std::function<void(const Error&)> failed) {
+             std::function<void(const Error&)> failed, std::function<void(const std::string& why)> superseded) {
   const auto all_figures = [this] { return figures(); };
   auto& audit = add<AuditPart>(c.audit, c.replica.id);
+  add<SitePart>(c.replica.data_directory, world, std::move(superseded));
   add<PeerTlsPart>(c.peer_tls, c.tls, peer_hosts(c.cell.members, c.replica.id), world);
   const auto refusals = std::make_shared<WriteRefusals>(world.env().clock);
   replica::Options options = replica_options(c, world.env().entropy.u64());

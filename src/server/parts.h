@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -15,9 +16,10 @@ namespace conclave::server {
 
 class Parts {
  public:
-  // `failed`: the disk does, and the server has to stop. References outlive *this.
+  // `failed`: the disk does, and the server has to stop. `superseded`: the cell goes on elsewhere, with the same
+  // effect. References outlive *this.
   Parts(const Configuration& configuration, os::World& world, ServiceManager& manager,
-        std::function<void(const Error&)> failed);
+        std::function<void(const Error&)> failed, std::function<void(const std::string& why)> superseded);
   // Backwards: each may use those before it.
   ~Parts();
   Parts(const Parts&) = delete;

@@ -25,7 +25,9 @@ class Server {
       : log_(std::move(log)),
         world_(world),
         manager_(manager),
-        parts_(configuration, world, manager, [this](const Error& error) { on_storage_failure(error); }) {}
+        parts_(
+            configuration, world, manager, [this](const Error& error) { on_storage_failure(error); },
+            [this](const std::string& why) { end_at_once(ServerExit::superseded, why); }) {}
 
   Result<> start() {
     for (const auto& part : parts_) {
@@ -38,16 +40,6 @@ class Server {
     world_.on_signal({SIGINT, SIGTERM}, [this](int signal) { on_stop_signal(signal); });
     world_.on_signal({SIGHUP}, [this](int) { reload(); });
     parts_.introduce();
-    return {};
-  }
-
-  // Before start(). docs/two-sites.md.
-  Result<> watch_succession(const std::string& data_directory) {
-    if (world_.peers() == nullptr) return {};
-    auto former = read_former_replicas(data_directory);
-    if (!former) return std::unexpected(former.error());
-    world_.peers()->set_former_replicas(*std::move(former));
-    world_.peers()->on_successor([this, data_directory](CellId cell) { on_successor(data_directory, cell); });
     return {};
   }
 
@@ -84,23 +76,15 @@ class Server {
     const bool state_wrong = error.kind == ErrorKind::corrupt;
     log::error("server", state_wrong ? "the state is wrong: stopping" : "storage failed: stopping",
                {{"kind", to_string(error.kind)}, {"reason", error.message}});
-    manager_.stopping((state_wrong ? "the state is wrong: " : "the disk failed: ") + error.message);
-    abandon(/*started=*/true);
-    exit_ = state_wrong ? ServerExit::state_wrong : ServerExit::storage_failed;
-    world_.stop();
+    end_at_once(state_wrong ? ServerExit::state_wrong : ServerExit::storage_failed,
+                (state_wrong ? "the state is wrong: " : "the disk failed: ") + error.message);
   }
 
-  // Nothing is handed over: no replica of this incarnation is to serve any more.
-  void on_successor(const std::string& data_directory, CellId successor) {
+  void end_at_once(ServerExit exit, const std::string& why) {
     if (exit_ != ServerExit::stopped) return;
-    const std::string why = superseded_by(successor);
-    log::error("server", "superseded: stopping", {{"reason", why}});
-    if (const auto marked = mark_superseded(data_directory, successor); !marked) {
-      log::error("server", "cannot mark the data directory", {{"reason", marked.error().message}});
-    }
     manager_.stopping(why);
     abandon(/*started=*/true);
-    exit_ = ServerExit::superseded;
+    exit_ = exit;
     world_.stop();
   }
 
@@ -136,15 +120,13 @@ ServerExit run_server(const Configuration& configuration, std::shared_ptr<os::Lo
     manager.status("cannot start: " + error.message);
     return ServerExit::cannot_start;
   };
-  const std::string& data_directory = configuration.replica.data_directory;
-  if (const auto why = why_superseded(data_directory)) {
+  if (const auto why = why_superseded(configuration.replica.data_directory)) {
     cannot_start(Error{ErrorKind::invalid_argument, *why});
     return ServerExit::superseded;
   }
   auto world = os::World::create(world_options(configuration));
   if (!world) return cannot_start(world.error());
   Server server(configuration, std::move(log), **world, manager);
-  if (const auto watched = server.watch_succession(data_directory); !watched) return cannot_start(watched.error());
   if (const auto started = server.start(); !started) return cannot_start(started.error());
   return server.run();
 }
