@@ -176,7 +176,10 @@ Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, cons
   }
   if (const std::string taken = address_taken(config, server, old_id); !taken.empty()) return refuse(taken);
   if (server.id != old_id) {
-    if (find(config, server.id) != nullptr) {
+    // A change that was interrupted leaves the newcomer as an observer.
+    ServerLine on_its_way = server;
+    on_its_way.observer = true;
+    if (const ServerLine* present = find(config, server.id); present != nullptr && !same(*present, on_its_way)) {
       return refuse(fmt::format("{} is a member already: give the new one a number that none has", server.id));
     }
     return checked(config,

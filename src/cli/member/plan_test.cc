@@ -142,6 +142,12 @@ TEST(MemberPlans, ReplaceByAnotherNumberIsOneChange) {
   EXPECT_THAT(plan_replace(four(), 3, spec("5=b:20;52")).error().message, HasSubstr("b:20 is the peer address of 2"));
 }
 
+TEST(MemberPlans, ReplaceGoesOnWhereItWasInterrupted) {
+  const MemberStep step = step_of(plan_replace(four(), 3, spec("4=d:40:41;d:42")));
+  EXPECT_EQ(joining(step), "server.4=d:40:41:participant;d:42");
+  EXPECT_EQ(change_of(step, 1).leaving, "3");
+}
+
 TEST(MemberPlans, ReplaceByTheSameNumberIsTwoChanges) {
   const auto plan = plan_replace(four(), 3, spec("3=c:30:31;c:32")).value();
   ASSERT_EQ(plan.steps.size(), 2u);
