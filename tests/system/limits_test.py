@@ -21,6 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cases import expect, run_chosen
 from cell import HOST, ROOT, Cell, conclave_binary, free_ports, wait_for
 from kazoo.client import KazooClient
+from kazoo.exceptions import SystemZookeeperError
 
 MIB = 1 << 20
 DEADLINE_S = 60
@@ -170,6 +171,21 @@ def page() -> None:
                    str(started))
 
 
+def old_client() -> None:
+    """Debian's kazoo does not know the error -125. With -1 in its place it keeps its session."""
+    limits = b'[t]\nsubtrees = ["/t"]\nbytes = 1000\nsessions = 1\n'
+    with with_tenants(limits, **{"conclave.clients.quota_error": "false"}) as (cell, _):
+        with kazoo(cell) as first, kazoo(cell) as second:
+            first.create("/t", ephemeral=True)
+            for refused in (first.set_async("/t", bytes(1000)), second.get_async("/t")):
+                refused.wait(DEADLINE_S)
+                expect(isinstance(refused.exception, SystemZookeeperError), repr(refused.exception))
+            multi = first.transaction()
+            multi.set_data("/t", bytes(1000))
+            expect(isinstance(multi.commit()[0], SystemZookeeperError), "a multi is not refused")
+            expect(first.exists("/t"), "the ephemeral node is gone")
+
+
 def keep_alives() -> None:
     """A request waits for twice the session's time-out: the client stays connected, and keeps its ephemeral node."""
     with with_tenants(b'[slow]\nusers = ["ip:127.0.0.0/8"]\nbytes_per_second = 10_000\n', tickTime=500) as (cell, _):
@@ -184,4 +200,5 @@ def keep_alives() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_chosen({"memory": memory, "page": page, "keep_alives": keep_alives}, __doc__))
+    sys.exit(run_chosen({"memory": memory, "page": page, "old_client": old_client,
+                         "keep_alives": keep_alives}, __doc__))

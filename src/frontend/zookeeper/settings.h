@@ -81,6 +81,7 @@ struct Settings {
   bool read_only_mode_enabled = false;            // readonlymode.enabled
   bool skip_acl = false;                          // skipACL, for reads and watches; the state has it for writes
   bool reconfig_enabled = false;                  // reconfigEnabled
+  bool quota_error = true;                        // false: system_error in its place, which old clients know
   std::string super_digest;                       // "super:" + base64 of SHA-1; empty: nobody is super
   Login login;
   std::shared_ptr<const tenants::Tenants> tenants;  // null: there are none

@@ -53,6 +53,9 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "Memory for long answers that clients have not read yet; equal answers count once. Above it, the client that "
        "has gone longest without reading is disconnected.",
        kMiB, int64_t{1} << 40},
+      {"clients.quota_error", "", &s.options.quota_error, "",
+       "Refuse requests above a quota or a limit with error -125. False: with -1, for clients that do not know that "
+       "code."},
       {"clients.four_letter_words", "4lw.commands.whitelist", &s.options.four_letter_words, "words",
        "Four-letter words that the server answers; `*`: all of them."},
       {"clients.super_digest", "DigestAuthenticationProvider.superDigest", &s.options.super_digest, "super:hash",

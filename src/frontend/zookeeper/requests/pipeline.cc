@@ -20,6 +20,14 @@ using state::kConfigPath;
 using wire::ErrorCode;
 using wire::OpCode;
 
+void avoid_quota_error(state::Outcome* outcome) {
+  if (outcome->code != state::Code::quota_exceeded) return;
+  outcome->code = state::Code::system_error;
+  for (state::OpOutcome& op : outcome->ops) {
+    if (op.code == state::Code::quota_exceeded) op.code = state::Code::system_error;
+  }
+}
+
 std::string_view no_room_for_watch(WatchLimit limit) {
   switch (limit) {
     case WatchLimit::bytes:
@@ -255,6 +263,7 @@ void Pipeline::on_complete(uint64_t number, replica::Reply reply) {
   if (closed_) return;
   PendingRequest& pending = pending_.at(number);
   pending.reply = std::move(reply);
+  if (!hub_->settings.quota_error) avoid_quota_error(&pending.reply.outcome);
   pending.ready = true;
   drain();
 }

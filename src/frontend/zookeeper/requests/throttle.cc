@@ -105,7 +105,8 @@ void Throttle::pass(BytesView message, const Turn& turn, Instant now) {
                   {"client", client_->identities.front().id},  // its address
                   {"left_out", *left_out}});
   }
-  pipeline_->on_request(message, now, wire::ErrorCode::quota_exceeded);
+  pipeline_->on_request(message, now,
+                        hub_->settings.quota_error ? wire::ErrorCode::quota_exceeded : wire::ErrorCode::system_error);
 }
 
 void Throttle::wake_at(Instant at, Instant now) {
