@@ -159,7 +159,7 @@ bool knows_cell(std::string_view mntr) {
 }
 
 void add_cell(const Result<std::string>& cell, ReplicaReport* report) {
-  if (cell && !report->mode.empty()) add_figures(*cell, report);
+  if (cell && (report->serves() || report->is_witness())) add_figures(*cell, report);
 }
 
 void add_srvr(const Result<std::string>& srvr, ReplicaReport* report) {
