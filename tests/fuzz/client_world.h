@@ -12,7 +12,6 @@
 #include "frontend/zookeeper/testing/fakes.h"
 #include "input.h"
 #include "secrets.h"
-#include "tenants/tenants.h"
 #include "wire/zookeeper/replies.h"
 #include "wire/zookeeper/requests.h"
 
@@ -59,13 +58,6 @@ inline fz::Settings settings_of(uint8_t shape) {
   out.local_sessions_upgrading_enabled = (shape & 4) != 0;
   out.read_only_mode_enabled = (shape & 8) != 0;
   out.reconfig_enabled = (shape & 16) != 0;
-  if ((shape & 0xE0) == 0xE0) {  // the bystander's tenant has no limits
-    auto all = std::make_shared<tenants::Tenants>();
-    all->define(
-        {{.name = "bystander", .users = {{"ip", "10.9.9.9"}}},
-         {.name = "others", .subtrees = {"/"}, .limits = {.operations_per_second = 2, .sessions = 2, .watches = 3}}});
-    out.tenants = std::move(all);
-  }
   out.four_letter_words = {"*"};
   return out;
 }

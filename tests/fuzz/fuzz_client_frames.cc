@@ -1,6 +1,7 @@
 // What a stranger can send to the client port: bytes in pieces of any size, on several connections. Nothing crashes,
 // nobody else is hurt, and what comes back is bounded by what was sent.
 #include "client_world.h"
+#include "tenants/tenants.h"
 
 namespace conclave::fuzz {
 namespace {
@@ -84,7 +85,16 @@ class Stranger {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace conclave::fuzz;
   Input in(data, size);
-  ClientWorld world(settings_of(in.byte()));
+  const uint8_t shape = in.byte();
+  fz::Settings settings = settings_of(shape);
+  if ((shape & 0xE0) == 0xE0) {  // the bystander's tenant has no limits
+    auto all = std::make_shared<tenants::Tenants>();
+    all->define(
+        {{.name = "bystander", .users = {{"ip", "10.9.9.9"}}},
+         {.name = "others", .subtrees = {"/"}, .limits = {.operations_per_second = 2, .sessions = 2, .watches = 3}}});
+    settings.tenants = std::move(all);
+  }
+  ClientWorld world(std::move(settings));
   Stranger(world, in).run();
   world.check_bystander();
   return 0;
