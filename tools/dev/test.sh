@@ -184,7 +184,7 @@ cmd_test() {
     phase "tests of the Python client" python_tests client-python clients/python/tests
     phase "tests of the consistency checkers" python_tests consistency-checkers tests/consistency
   fi
-  if [[ $unit$sim$system$traces == *yes* ]] && ! build_preset "$preset"; then
+  if [[ $unit$sim$system$traces == *yes* ]] && ! build_preset "$preset" $([[ $system == yes ]] && echo all conclave_planted); then
     record build 0 1 0
     finish_tests
     return 1
