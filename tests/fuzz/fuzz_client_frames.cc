@@ -88,7 +88,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const uint8_t shape = in.byte();
   fz::Settings settings = settings_of(shape);
   if ((shape & 0xE0) == 0xE0) {  // the bystander's tenant has no limits
-    auto all = std::make_shared<tenants::Tenants>();
+    auto all = std::make_shared<conclave::tenants::Tenants>();
     all->define(
         {{.name = "bystander", .users = {{"ip", "10.9.9.9"}}},
          {.name = "others", .subtrees = {"/"}, .limits = {.operations_per_second = 2, .sessions = 2, .watches = 3}}});
