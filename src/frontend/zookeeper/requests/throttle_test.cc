@@ -41,9 +41,9 @@ TEST_F(ThrottleTest, SessionsShareTheRateInOrderAndOthersDoNotWait) {
   EXPECT_EQ(answers(greedy, &greedy_xid), 101);
   ask(modest, 200);
   EXPECT_EQ(other.create("/elsewhere"), wire::ErrorCode::ok);
-  executor.advance(Duration::millis(1998));
+  executor.advance(Duration::millis(1988));  // right before a turn of the greedy one
   ask(greedy, 1, "/elsewhere");
-  executor.advance(Duration::millis(2));
+  executor.advance(Duration::millis(12));
   EXPECT_EQ(answers(greedy, &greedy_xid), 100);
   EXPECT_EQ(answers(modest, &modest_xid), 100);
   executor.advance(Duration::seconds(9));
