@@ -210,7 +210,7 @@ TEST(WatchManagerTest, ADeepPathCostsNoMoreThanWhatIsWatched) {
 
 TEST(WatchManagerTest, ListIsSorted) {
   WatchManager watches({});
-  for (WatcherId watcher : {3, 1, 2}) {
+  for (WatcherId watcher : {3u, 1u, 2u}) {
     ASSERT_TRUE(watches.add(watcher, "/b", kData));
     ASSERT_TRUE(watches.add(watcher, "/a", kData));
   }
