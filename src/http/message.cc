@@ -6,19 +6,10 @@
 #include <vector>
 
 #include "base/codec/text.h"
+#include "http/head.h"
 
 namespace conclave::http {
 namespace {
-
-std::unexpected<Error> malformed(std::string_view why) {
-  return fail(ErrorKind::invalid_argument, fmt::format("no HTTP: {}", why));
-}
-
-char lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
-constexpr std::string_view kBlanks = " \t";
 
 // %41 is A (RFC 3986, 2.1); a % without two digits is one.
 std::string decoded(std::string_view text) {
@@ -32,58 +23,12 @@ std::string decoded(std::string_view text) {
   return out;
 }
 
-struct Head {
-  std::string_view first;                         // line
-  std::map<std::string, std::string_view> lines;  // by name, in small letters; the first of each
-  size_t bytes = 0;
-  std::string_view fault;  // for which a request is refused: it is not read alike everywhere
-
-  std::string_view line(const std::string& name) const {
-    const auto found = lines.find(name);
-    return found == lines.end() ? std::string_view() : found->second;
-  }
-};
-
-// With the empty line behind it; npos: that has not come yet.
-size_t head_bytes(BytesView received) {
-  for (size_t at = received.find('\n'); at != BytesView::npos; at = received.find('\n', at + 1)) {
-    const BytesView next = received.substr(at + 1, 2);
-    if (next.starts_with('\n')) return at + 2;
-    if (next == "\r\n") return at + 3;
-  }
-  return BytesView::npos;
-}
-
-// Nothing: it is not whole yet.
-Result<std::optional<Head>> read_head(BytesView received) {
-  Head head;
-  head.bytes = head_bytes(received);
-  if (std::min(head.bytes, received.size()) > kHeadBytesMax) return fail(ErrorKind::limit, "the head is too long");
-  if (head.bytes == BytesView::npos) return std::nullopt;
-  std::string_view text = received.substr(0, head.bytes);
-  head.first = take_line(&text);
-  for (std::string_view line = take_line(&text); !line.empty(); line = take_line(&text)) {
-    const bool has_colon = line.contains(':');
-    std::string name(take_until(':', &line));
-    // Nor is there to be a space before the colon, or a line that goes on with the one before (RFC 9112, 5.1 and 5.2).
-    if (!has_colon || name.empty() || name.find_first_of(" \t") != std::string::npos) {
-      head.fault = "a line of the head has no name";
-      continue;
-    }
-    std::ranges::transform(name, name.begin(), lower);
-    const bool counts = name == "host" || name == "content-length";
-    const bool is_first = head.lines.emplace(std::move(name), trimmed(line, kBlanks)).second;
-    if (counts && !is_first) head.fault = "Host or Content-Length stands there twice";
-  }
-  return head;
-}
-
 // The chunks of a body in one piece (RFC 9112, 7.1). Nothing: they are not all there yet.
 Result<std::optional<Bytes>> join_chunks(BytesView coded) {
   std::vector<BytesView> chunks;
   while (coded.contains('\n')) {
     const std::string_view line = take_line(&coded);
-    const auto size = parse_hex<size_t>(trimmed(line.substr(0, line.find(';')), kBlanks));
+    const auto size = chunk_size(line);
     if (!size) return malformed("a chunk does not say how long it is");
     if (*size == 0) {  // lines that may follow say nothing that matters here
       Bytes body;
@@ -101,8 +46,7 @@ Result<std::optional<Bytes>> join_chunks(BytesView coded) {
 
 // Nothing: it is not whole yet.
 Result<std::optional<Bytes>> read_body(const Head& head, BytesView received, bool ended) {
-  std::string coding(head.line("transfer-encoding"));
-  std::ranges::transform(coding, coding.begin(), lower);
+  const std::string coding = in_small_letters(head.line("transfer-encoding"));
   if (coding == "chunked") return join_chunks(received);
   if (!coding.empty()) return malformed("the answer comes in a coding that was not asked for");
   const auto length = parse_number<size_t>(head.line("content-length"));
@@ -138,8 +82,7 @@ Result<std::optional<Request>> read_request(BytesView received, size_t body_max)
     std::string name = decoded(take_until('=', &pair));
     request.query[std::move(name)] = decoded(pair);
   }
-  request.host = host;
-  std::ranges::transform(request.host, request.host.begin(), lower);
+  request.host = in_small_letters(host);
   request.has_origin = (*head)->lines.contains("origin");
 
   if (!(*head)->fault.empty()) return malformed((*head)->fault);

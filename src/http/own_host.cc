@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec/text.h"
+#include "http/head.h"
 
 namespace conclave::http {
 namespace {
@@ -11,12 +12,6 @@ namespace {
 bool is_address(std::string_view host) {
   const std::string_view allowed = host.contains(':') ? "0123456789abcdef:." : "0123456789.";
   return !host.empty() && host.find_first_not_of(allowed) == std::string_view::npos;
-}
-
-std::string in_small_letters(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return out;
 }
 
 }  // namespace
