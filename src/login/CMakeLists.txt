@@ -1,2 +1,2 @@
 find_package(OpenSSL REQUIRED)
-conclave_module(login DEPS state/txn base LIBS OpenSSL::Crypto fmt::fmt)
+conclave_module(login PLANTED password_checks.cc DEPS state/txn env base LIBS OpenSSL::Crypto fmt::fmt)

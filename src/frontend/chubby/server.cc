@@ -262,11 +262,11 @@ void Server::check_user(Connection* connection, BytesView user_and_password, Ask
       is_session_password_of(replica_.state().cell_secret(), asked.session, asked.user, asked.password);
   if (showed_it_before) return proved(connection, std::move(asked));
   auto decided = [this, number = connection->number(), epoch = master_->epoch(), user, asked = std::move(asked),
-                  proved](PasswordChecks::Verdict verdict) mutable {
+                  proved](login::PasswordChecks::Verdict verdict) mutable {
     Connection* const here = still_here(number, epoch);
     if (here == nullptr) return;
-    if (verdict == PasswordChecks::Verdict::good) return proved(here, std::move(asked));
-    if (verdict == PasswordChecks::Verdict::later) {
+    if (verdict == login::PasswordChecks::Verdict::good) return proved(here, std::move(asked));
+    if (verdict == login::PasswordChecks::Verdict::later) {
       return send_elsewhere(here, "too many passwords are being tried, from this address or in all: wait a minute");
     }
     // Which of the two is for the log alone. Where there is no such user the name may be a password.

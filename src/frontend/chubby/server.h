@@ -107,7 +107,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   std::deque<uint64_t> newcomers_;                     // connections whose time for Hello is not over, by age
   uint64_t last_number_ = 0;
   size_t plain_connections_ = 0;
-  PasswordChecks passwords_;
+  login::PasswordChecks passwords_;
   Unsettled unsettled_;
   std::unique_ptr<Master> master_;  // null: this replica is not
   env::TimerId timer_ = 0;

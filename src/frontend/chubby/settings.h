@@ -12,7 +12,7 @@
 #include "audit/log.h"
 #include "base/time.h"
 #include "env/network.h"
-#include "frontend/chubby/login/password_checks.h"
+#include "login/password_checks.h"
 
 namespace conclave::tenants {
 class Tenants;
@@ -33,7 +33,7 @@ struct Limits {
 // How clients prove who they are. What a proof gives them is the same as with ZooKeeper's protocol
 // (login/identities.h).
 struct Login {
-  AccountsNow accounts;           // empty: nobody comes in by a password of the cell's
+  login::AccountsNow accounts;    // empty: nobody comes in by a password of the cell's
   env::Worker* worker = nullptr;  // checks their passwords; needed with `accounts`
   std::vector<std::string> super_users;
   std::string super_subject;

@@ -186,17 +186,17 @@ TEST_F(LoginTest, ANewMasterKnowsWhoseSessionItIs) {
 TEST_F(LoginTest, GuessesAreForgottenAfterAMinute) {
   begin();
   for (int minute = 0; minute < 3; ++minute) {
-    for (size_t i = 0; i < PasswordChecks::kGuessesMax; ++i) {
+    for (size_t i = 0; i < login::PasswordChecks::kGuessesMax; ++i) {
       const TestClient guess = come("alice:" + std::to_string(i));
       ASSERT_TRUE(hash()) << minute << ", " << i;
     }
     come("alice:one too many");
     EXPECT_FALSE(hash()) << minute;
-    advance(PasswordChecks::kGuessesWithin);
+    advance(login::PasswordChecks::kGuessesWithin);
   }
   const std::string_view hashes = kAccounts;
   const std::string other(hashes.substr(hashes.find("bob:") + 4));
-  for (size_t i = 0; i < 2 * PasswordChecks::kGuessesMax; ++i) {  // she changes it again and again
+  for (size_t i = 0; i < 2 * login::PasswordChecks::kGuessesMax; ++i) {  // she changes it again and again
     have(i % 2 == 0 ? "alice:" + other : std::string(kAccounts));
     TestClient alice = come(i % 2 == 0 ? "alice:other" : "alice:secret");
     ASSERT_TRUE(hash()) << i;
@@ -207,7 +207,7 @@ TEST_F(LoginTest, GuessesAreForgottenAfterAMinute) {
 TEST_F(LoginTest, WhoHangsUpBeforeHisTurnHasGuessedNothing) {
   begin();
   TestClient neighbour = come("alice:secret", nullptr, "10.0.0.2");  // his hash takes long
-  for (size_t i = 0; i < 2 * PasswordChecks::kGuessesMax; ++i) {
+  for (size_t i = 0; i < 2 * login::PasswordChecks::kGuessesMax; ++i) {
     TestClient hasty = come("alice:other");
     hang_up(hasty);
   }
@@ -220,7 +220,7 @@ TEST_F(LoginTest, WhoHangsUpBeforeHisTurnHasGuessedNothing) {
 
 TEST_F(LoginTest, AnAddressHasSoManyGuessesAMinute) {
   begin();
-  for (size_t i = 0; i < PasswordChecks::kGuessesMax; ++i) {
+  for (size_t i = 0; i < login::PasswordChecks::kGuessesMax; ++i) {
     TestClient guess = come("alice:" + std::to_string(i));
     ASSERT_TRUE(hash());
     EXPECT_TRUE(guess.over());
@@ -234,7 +234,7 @@ TEST_F(LoginTest, AnAddressHasSoManyGuessesAMinute) {
   ASSERT_TRUE(hash());
   EXPECT_TRUE(neighbour.welcomed());
   EXPECT_TRUE(come("alice:secret").welcomed()) << "what is known to be good is no guess";
-  advance(PasswordChecks::kGuessesWithin);
+  advance(login::PasswordChecks::kGuessesWithin);
   TestClient later = come("bob:other");
   ASSERT_TRUE(hash());
   EXPECT_TRUE(later.welcomed());
@@ -243,7 +243,7 @@ TEST_F(LoginTest, AnAddressHasSoManyGuessesAMinute) {
 // Who has one IPv6 address has 2^64 of them.
 TEST_F(LoginTest, GuessesOfAnIpv6NetworkCountTogether) {
   begin();
-  for (size_t i = 0; i < PasswordChecks::kGuessesMax; ++i) {
+  for (size_t i = 0; i < login::PasswordChecks::kGuessesMax; ++i) {
     TestClient guess = come("alice:" + std::to_string(i), nullptr, fmt::format("2001:db8:1:2::{:x}", i + 1));
     ASSERT_TRUE(hash());
     EXPECT_TRUE(guess.over());

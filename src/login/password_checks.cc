@@ -1,4 +1,4 @@
-#include "frontend/chubby/login/password_checks.h"
+#include "login/password_checks.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,7 +9,7 @@
 #include "base/plant.h"
 #include "env/subscriber.h"
 
-namespace conclave::frontend::chubby {
+namespace conclave::login {
 namespace {
 
 constexpr size_t kKeyBytes = 32;
@@ -25,7 +25,7 @@ PasswordChecks::~PasswordChecks() {
   executor_.cancel(rest_);
 }
 
-void PasswordChecks::check(uint64_t asker, Claim claim, std::shared_ptr<const login::Accounts> accounts, Done done) {
+void PasswordChecks::check(uint64_t asker, Claim claim, std::shared_ptr<const Accounts> accounts, Done done) {
   if (is_known(claim, *accounts)) return done(Verdict::good);
   claim.address = env::subscriber_of(claim.address);
   if (waiting_.size() >= kWaitingMax || !may_guess(claim.address)) return done(Verdict::later);
@@ -68,7 +68,7 @@ void PasswordChecks::decided(Waiting one, bool good, Duration took) {
   one.done(good ? Verdict::good : Verdict::wrong);
 }
 
-Bytes PasswordChecks::trace_of(const Claim& claim, const login::Accounts& accounts) {
+Bytes PasswordChecks::trace_of(const Claim& claim, const Accounts& accounts) {
   if (key_.empty()) key_ = entropy_.bytes(kKeyBytes);
   Bytes text;
   Encoder out(&text);
@@ -78,7 +78,7 @@ Bytes PasswordChecks::trace_of(const Claim& claim, const login::Accounts& accoun
   return {reinterpret_cast<const char*>(digest.data()), digest.size()};
 }
 
-bool PasswordChecks::is_known(const Claim& claim, const login::Accounts& accounts) {
+bool PasswordChecks::is_known(const Claim& claim, const Accounts& accounts) {
   const auto known = known_.find(claim.user);
   return known != known_.end() && same_secret(known->second, trace_of(claim, accounts));
 }
@@ -103,4 +103,4 @@ void PasswordChecks::take_back_guess(const std::string& address) {
   if (found != guesses_.end() && found->second.count > 0) --found->second.count;
 }
 
-}  // namespace conclave::frontend::chubby
+}  // namespace conclave::login

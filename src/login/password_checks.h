@@ -20,10 +20,10 @@
 #include "env/executor.h"
 #include "login/accounts.h"
 
-namespace conclave::frontend::chubby {
+namespace conclave::login {
 
 // Which users there are, as of now; null: none, since no file names them.
-using AccountsNow = std::function<std::shared_ptr<const login::Accounts>()>;
+using AccountsNow = std::function<std::shared_ptr<const Accounts>()>;
 
 class PasswordChecks {
  public:
@@ -49,14 +49,14 @@ class PasswordChecks {
   ~PasswordChecks();
 
   // `done` is called once, maybe from inside, but not if the asker was forgotten before its turn came.
-  void check(uint64_t asker, Claim claim, std::shared_ptr<const login::Accounts> accounts, Done done);
+  void check(uint64_t asker, Claim claim, std::shared_ptr<const Accounts> accounts, Done done);
   void forget(uint64_t asker);
 
  private:
   struct Waiting {
     uint64_t asker = 0;
     Claim claim;
-    std::shared_ptr<const login::Accounts> accounts;
+    std::shared_ptr<const Accounts> accounts;
     Done done;
   };
   struct Guesses {
@@ -67,8 +67,8 @@ class PasswordChecks {
   void start();
   void decided(Waiting one, bool good, Duration took);
   // What is kept of a good password. It changes with the user's hash.
-  Bytes trace_of(const Claim& claim, const login::Accounts& accounts);
-  bool is_known(const Claim& claim, const login::Accounts& accounts);
+  Bytes trace_of(const Claim& claim, const Accounts& accounts);
+  bool is_known(const Claim& claim, const Accounts& accounts);
   bool may_guess(const std::string& address);
   void take_back_guess(const std::string& address);
 
@@ -85,4 +85,4 @@ class PasswordChecks {
   Alive alive_;
 };
 
-}  // namespace conclave::frontend::chubby
+}  // namespace conclave::login
