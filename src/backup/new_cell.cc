@@ -11,6 +11,7 @@
 #include "base/plant.h"
 #include "consensus/paxos/parts/ballots.h"
 #include "env/faults.h"
+#include "state/keys/keyspace.h"
 #include "state/service/evaluate/evaluator.h"
 #include "storage/identity.h"
 #include "storage/journal/journal.h"
@@ -21,6 +22,13 @@ namespace {
 constexpr size_t kSliceBytes = 1 << 20;
 constexpr uint64_t kSegmentBytes = 64 << 10;  // it holds one record: a replica begins another one when it starts
 constexpr uint64_t kRoundMax = INT32_MAX;     // clients take a zxid for a signed number
+
+// Two restores of one backup must not give the same revisions either. This grows faster than a cell's revision, and
+// stays below 10^14 until 2051: Lua, in which clients are written, prints larger numbers with an exponent.
+int64_t revision_by_clock(const env::Clock& clock) {
+  constexpr int64_t kYear2020Ms = 1'577'836'800'000, kRevisionsPerMs = 100;
+  return (clock.wall_ms() - kYear2020Ms) * kRevisionsPerMs;
+}
 
 // The master of one epoch without a cell: each fact applies at once.
 class Closer {
@@ -63,6 +71,10 @@ Result<NewCell> begin_incarnation(state::Service& service, const storage::Snapsh
     const SessionId id = session.id;
     if (CONCLAVE_PLANT(former_sessions_go_on)) break;
     while (service.session(id)) closer.run(id, state::CloseSessionRequest{.expired = true});
+  }
+  if (service.keyspace().is_open()) {
+    const keys::Request restore{keys::Caller::cell(), keys::RestoreRequest{revision_by_clock(clock)}};
+    closer.run(SessionId(), state::KeysRequest{encode(restore)});
   }
   service.set_membership({});  // the founders are the members
 

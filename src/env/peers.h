@@ -31,6 +31,7 @@ enum PeerFeature : uint64_t {
   kHearsRanks = 64,            // as the master it takes the ranks of its followers
   kComparesDigests = 128,      // listens on the channel `digests`
   kKnowsWitnesses = 256,       // takes members that vote and have no tree
+  kKeepsKeys = 512,            // reads the requests, facts and snapshots of the keyspace
 };
 
 // The listener on a channel.

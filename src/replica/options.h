@@ -31,6 +31,13 @@ struct DigestOptions {
   Duration heals_window = Duration::seconds(3600);
 };
 
+// How long the keyspace keeps old versions (leases/history_bound.h).
+struct HistoryOptions {
+  Duration age_max = Duration::seconds(600);  // 0: age alone drops nothing
+  Duration age_min = Duration::seconds(60);   // younger versions stay, whatever they take
+  uint64_t bytes_max = 256 << 20;
+};
+
 struct Options {
   CellId cell;
   consensus::EngineKind engine = consensus::EngineKind::paxos;
@@ -79,6 +86,7 @@ struct Options {
   size_t rank = 0;
   Duration rank_wait = Duration::seconds(5);
   DigestOptions digests;
+  HistoryOptions history;
 
   EngineObserver* engine_observer = nullptr;  // null: nobody looks; outlives the replica
 };

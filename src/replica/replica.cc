@@ -175,6 +175,7 @@ void Replica::tick() {
     mind_ranks();
   }
   requests_.on_tick();
+  service_->sweep_keys();
   reconfiguration_.advance(time);
   if (witness_log_ == nullptr) witness_peers_.on_tick();
   laggards_.on_tick();

@@ -202,8 +202,8 @@ namespace conclave::plant {
     "an answer to the challenge of another login is taken, which somebody may have overheard", "unit tests alone")     \
   X(client_is_replica, "", "tls/replica_check.cc",                                                                     \
     "whoever has a certificate of the authority is taken for a replica", "unit tests alone")                           \
-  X(guesses_without_end, "", "frontend/chubby/login/password_checks.cc",                                               \
-    "passwords may be guessed as often as one likes", "unit tests alone")                                              \
+  X(guesses_without_end, "", "login/password_checks.cc", "passwords may be guessed as often as one likes",             \
+    "unit tests alone")                                                                                                \
   X(subtree_by_letters, "", "audit/filter.cc", "the record of /app has what is done to /apple, too",                   \
     "unit tests alone")                                                                                                \
   X(decision_not_logged, "", "commit/coordinator.cc",                                                                  \
@@ -264,7 +264,29 @@ namespace conclave::plant {
   X(log_dropped_early, "", "flow/checkpoints.cc",                                                                      \
     "journal and former checkpoint go when the next one is begun, not when it is on the disk (L4)", "line")            \
   X(read_before_checkpoint, "", "flow/machine.cc",                                                                     \
-    "a message of the next round is told before the checkpoint is taken (L3)", "line")
+    "a message of the next round is told before the checkpoint is taken (L3)", "line")                                 \
+  X(watch_resumes_at_last, "", "frontend/etcd/watches/watches.cc",                                                     \
+    "a watch that fell behind goes on at the last revision it sent (K4)", "keys")                                      \
+  X(batch_cut_in_revision, "", "frontend/etcd/watches/watches.cc",                                                     \
+    "a message to a watch that catches up ends within a revision (K4)", "keys")                                        \
+  X(deletion_at_mark_dropped, "", "state/keys/keyspace.cc",                                                            \
+    "a compaction drops the deletions of its own revision (K4)", "keys")                                               \
+  X(progress_overtakes_events, "", "frontend/etcd/watches/watches.cc",                                                 \
+    "progress is reported before the events up to it are sent (K4)", "keys")                                           \
+  X(nested_compare_sees_new, "", "state/keys/course.cc", "a nested compare sees what its transaction has put (K3)",    \
+    "keys")                                                                                                            \
+  X(revision_without_effect, "", "state/keys/planner/planner.cc",                                                      \
+    "a transaction that changes nothing takes a revision (K1)", "keys")                                                \
+  X(key_stays_with_lease, "", "state/keys/keyspace.cc", "a key that is put again stays with its former lease (K6)",    \
+    "keys")                                                                                                            \
+  X(ended_lease_kept_alive, "", "state/keys/planner/planner.cc",                                                       \
+    "a keep-alive is granted while the end of its lease is proposed (K6)", "keys")                                     \
+  X(snapshot_forgets_mark, "", "state/keys/snapshot/loader.cc", "a loaded keyspace has no compacted revision (K5)",    \
+    "keys")                                                                                                            \
+  X(restore_repeats_revisions, "", "state/keys/planner/planner.cc",                                                    \
+    "a restored cell goes on with the revisions of its backup (K7)", "keys")                                           \
+  X(range_without_barrier, "", "frontend/etcd/calls/kv_calls.cc",                                                      \
+    "a linearizable range is answered from the local state at once (K2)", "keys")
 
 #define CONCLAVE_PLANT_NAME(name, ...) name,
 enum class Plant : uint8_t { CONCLAVE_PLANTED_BUGS(CONCLAVE_PLANT_NAME) };

@@ -10,6 +10,7 @@
 #include "base/server_number.h"
 #include "replica/digests/tally.h"
 #include "replica/log/recovery.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::replica {
 namespace {
@@ -28,7 +29,8 @@ void Healing::begin(Cause cause, const std::string& why) {
   why_ = why;
   began_ = moved_ = next_ask_ = world_.clock.now();
   source_ = ReplicaId();
-  held_bytes_max_ = kHeldBytesMin + 2 * (service_.approximate_data_bytes() + service_.node_count() * kItemBytes);
+  held_bytes_max_ = kHeldBytesMin + 2 * (service_.approximate_data_bytes() + service_.node_count() * kItemBytes +
+                                         service_.keyspace().memory_bytes());
   raise_floor(driver_.applied());
   keeper_.abandon();
   handler_.on_healing_begins();

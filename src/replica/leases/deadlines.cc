@@ -4,6 +4,8 @@
 #include <variant>
 
 #include "base/plant.h"
+#include "state/keys/keyspace.h"
+#include "state/keys/request.h"
 
 namespace conclave::replica {
 
@@ -21,6 +23,7 @@ std::vector<SessionId> Deadlines::begin() {
     leases_.add(session.id, timeout_ms, now, session.caching);
   }
   for (const state::LockClaim& lost : service_.locks_lost()) on_lock_lost(lost);
+  for (const auto& [id, lease] : service_.keyspace().leases()) key_leases_.granted(id, lease.ttl_seconds);
   next_reaping_ = now + options_.container_check_interval;
   return ending;
 }
@@ -29,6 +32,7 @@ void Deadlines::end() {
   running_ = false;
   leases_.clear();
   lock_delays_.clear();
+  key_leases_.clear();
 }
 
 bool Deadlines::touch(ReplicaId replica, SessionId id) {
@@ -65,6 +69,23 @@ std::vector<std::string> Deadlines::nodes_to_reap() {
   std::vector<std::string> due = service_.due_for_reaping(clock_.wall_ms());
   due.resize(std::min(due.size(), options_.reaped_per_check_max));
   return due;
+}
+
+std::vector<state::KeysRequest> Deadlines::ends_of_key_leases() {
+  std::vector<state::KeysRequest> ends;
+  for (const int64_t lease : key_leases_.expired()) {
+    ends.push_back({encode(keys::Request{keys::Caller::cell(), keys::RevokeRequest{lease}})});
+  }
+  return ends;
+}
+
+std::optional<state::KeysRequest> Deadlines::look_at_history() {
+  const Instant now = clock_.now();
+  if (!history_.note(service_.keyspace(), now) || !running_) return std::nullopt;
+  const bool short_of_memory = service_.memory_bytes() > options_.evaluator.state_bytes_max / 10 * 9;
+  const auto revision = history_.due(service_.keyspace(), now, short_of_memory);
+  if (!revision) return std::nullopt;
+  return state::KeysRequest{encode(keys::Request{keys::Caller::cell(), keys::CompactRequest{*revision}})};
 }
 
 }  // namespace conclave::replica

@@ -1,14 +1,17 @@
 // The master's time-outs: silent sessions expire, lock-delays end, containers and nodes with a time to live are
-// removed. Each is a fact in the log, made by the caller. One mastership at a time: begin .. end. Loop thread
-// only.
+// removed; in the keyspace leases expire and old versions go. Each is a fact in the log, made by the caller. One
+// mastership at a time: begin .. end. Loop thread only.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
 #include "env/clock.h"
+#include "replica/leases/history_bound.h"
+#include "replica/leases/key_leases.h"
 #include "replica/leases/lock_delays.h"
 #include "replica/leases/session_leases.h"
 #include "replica/options.h"
@@ -43,6 +46,11 @@ class Deadlines {
   // Looked for once in options.container_check_interval.
   std::vector<std::string> nodes_to_reap();
 
+  keys::LeaseClock& key_leases() { return key_leases_; }
+  std::vector<state::KeysRequest> ends_of_key_leases();
+  // Call it at every tick, master or not. A request to compact the keyspace, if that is due and this is the master.
+  std::optional<state::KeysRequest> look_at_history();
+
   size_t sessions() const { return leases_.size(); }
 
  private:
@@ -51,6 +59,8 @@ class Deadlines {
   const state::Service& service_;
   SessionLeases leases_;
   LockDelays lock_delays_;
+  KeyLeases key_leases_{clock_};
+  HistoryBound history_{options_.history};
   Instant next_reaping_{0};
   bool running_ = false;
 };

@@ -45,6 +45,11 @@ void SessionLeases::note_request(SessionId session, Instant now) {
   if (lease != leases_.end() && !lease->second.by_word_only) touch(session, now);
 }
 
+std::optional<Instant> SessionLeases::deadline(SessionId session) const {
+  const auto lease = leases_.find(session);
+  return lease == leases_.end() ? std::nullopt : std::optional(lease->second.deadline);
+}
+
 std::vector<SessionId> SessionLeases::expire(Instant now, Duration gap_max) {
   if (!leases_.empty() && now - last_check_ > gap_max) {
     const Duration gap = now - last_check_;

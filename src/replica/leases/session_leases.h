@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <queue>
 #include <unordered_map>
 #include <vector>
@@ -36,6 +37,9 @@ class SessionLeases {
   // Sessions past their deadline, each given once, in the order of their deadlines. Call it regularly: a gap of more
   // than `gap_max` between two calls counts as standstill and moves every deadline by the gap.
   std::vector<SessionId> expire(Instant now, Duration gap_max = Duration::millis(500));
+
+  // Nothing: there is no such session, or expire() has given it.
+  std::optional<Instant> deadline(SessionId session) const;
 
   size_t size() const { return leases_.size(); }
 

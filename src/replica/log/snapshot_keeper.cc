@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/plant.h"
 #include "base/probe.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::replica {
 
@@ -98,7 +99,8 @@ bool SnapshotKeeper::holds_too_much(bool for_snapshot) const {
 void SnapshotKeeper::begin_interval() {
   entries_since_ = 0;
   bytes_since_ = 0;
-  state_bytes_ = service_.approximate_data_bytes() + service_.node_count() * kNodeBytes;
+  state_bytes_ =
+      service_.approximate_data_bytes() + service_.node_count() * kNodeBytes + service_.keyspace().memory_bytes();
 }
 
 uint64_t SnapshotKeeper::log_since() const {

@@ -21,11 +21,12 @@ struct Line {
 // Nothing: it waits behind none. What the master itself asks for does not, least of all the end of a session that has
 // expired: what is held may wait for just that. Nor does the return of its client, who may have to give up what is
 // waited for; nor the opening of a session, nor the deletion of a node that nobody has open, nor a decision that others
-// wait for.
+// wait for, nor a request to the keyspace, which has no sessions.
 inline std::optional<Line> line_of(const state::Request& request, const state::RequestTag& tag) {
   const bool waits_for_none = tag.number == 0 || std::holds_alternative<state::CreateSessionRequest>(request.body) ||
                               std::holds_alternative<state::ResumeSessionRequest>(request.body) ||
-                              std::holds_alternative<state::ReapUnopenedRequest>(request.body) || decides(request);
+                              std::holds_alternative<state::ReapUnopenedRequest>(request.body) ||
+                              std::holds_alternative<state::KeysRequest>(request.body) || decides(request);
   if (waits_for_none) return std::nullopt;
   if (request.session != SessionId()) return Line{request.session, ReplicaId()};
   const SessionId local = local_session_of(request);

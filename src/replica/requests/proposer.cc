@@ -73,7 +73,10 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
   std::optional<state::Request> with_members;  // the transaction points into it
   auto evaluated = std::holds_alternative<state::ReconfigRequest>(request.body)
                        ? evaluate_reconfig(request, tag, &with_members)
-                       : evaluator_->evaluate(request, {.time_ms = clock_.wall_ms(), .origin = tag, .admission = this});
+                       : evaluator_->evaluate(request, {.time_ms = clock_.wall_ms(),
+                                                        .origin = tag,
+                                                        .admission = this,
+                                                        .lease_clock = &deadlines_.key_leases()});
   if (const auto* const held = std::get_if<state::NotAdmitted>(&evaluated)) {
     CONCLAVE_PROBE("replica.change-held");
     deadlines_.on_request(request);
@@ -225,6 +228,7 @@ void Proposer::on_read_granted(uint64_t token, Index index) {
 }
 
 void Proposer::on_tick() {
+  std::optional<state::KeysRequest> compaction = deadlines_.look_at_history();
   if (!active()) return;
   offers_.try_again();
   if (evaluator_->epoch_nearly_exhausted()) {
@@ -240,6 +244,11 @@ void Proposer::on_tick() {
     log::info("replica", "lock-delay is over", {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
     own_request(state::EndLockDelayRequest{std::move(lost.path), lost.holder.session, lost.holder.handle}, SessionId());
   }
+  for (state::KeysRequest& end : deadlines_.ends_of_key_leases()) {
+    CONCLAVE_PROBE("replica.key-lease-expired");
+    own_request_first(std::move(end), SessionId());
+  }
+  if (compaction) own_request(*std::move(compaction), SessionId());
   refuse_who_waited_long();
   for (std::string& path : deadlines_.nodes_to_reap()) own_request(state::ReapRequest{std::move(path)}, SessionId());
   drain_backlog();
@@ -268,10 +277,14 @@ void Proposer::refuse_who_waited_long() {
 void Proposer::expire(SessionId session) {
   CONCLAVE_PROBE("replica.session-expired");
   log::info("replica", "session expired", {{"session", to_string(session)}});
-  const state::RequestBody end = state::CloseSessionRequest{.expired = true};
-  if (has_capacity()) return own_request(end, session);
-  // Many may end at once, and own much; before all else, so that its client does not come back meanwhile.
-  backlog_.push_front({.request = {.session = session, .identities = state::super_identities(), .body = end}});
+  own_request_first(state::CloseSessionRequest{.expired = true}, session);
+}
+
+// Many sessions or leases may end at once, and own much; before all else, so that no client comes back meanwhile.
+void Proposer::own_request_first(state::RequestBody body, SessionId session) {
+  if (has_capacity()) return own_request(std::move(body), session);
+  backlog_.push_front(
+      {.request = {.session = session, .identities = state::super_identities(), .body = std::move(body)}});
 }
 
 void Proposer::own_request(state::RequestBody body, SessionId session) {

@@ -118,6 +118,7 @@ class Proposer final : private state::Admission {
   void refuse_late(const state::Request& request, const state::RequestTag& tag);
   void refuse_who_waited_long();
   void expire(SessionId session);
+  void own_request_first(state::RequestBody body, SessionId session);
   void own_request(state::RequestBody body, SessionId session);
   std::string members_to_show() const;
 

@@ -4,9 +4,12 @@
 #include <utility>
 #include <variant>
 
+#include "base/log.h"
 #include "base/plant.h"
+#include "base/server_number.h"
 #include "commit/names.h"
 #include "replica/peer_words.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::replica {
 namespace {
@@ -47,10 +50,13 @@ void Requests::submit(state::Request request, Completion done) {
       done({.outcome = {.code = code, .ops = {}}, .zxid = zxid});
     });
   }
-  // Every member has to read a membership with a witness. If there is one already, all did.
-  if (const auto* change = std::get_if<state::ReconfigRequest>(&request.body);
-      change != nullptr && std::ranges::any_of(change->joining, &state::ReconfigRequest::Joining::witness) &&
-      !roster_.has_witnesses() && !roster_.all_have(env::kKnowsWitnesses)) {
+  // Every member has to read a membership with a witness, and the facts of the keyspace. If there are some, all did.
+  const auto* const change = std::get_if<state::ReconfigRequest>(&request.body);
+  const bool first_witness = change != nullptr && !roster_.has_witnesses() &&
+                             std::ranges::any_of(change->joining, &state::ReconfigRequest::Joining::witness);
+  const bool opens_keys = std::holds_alternative<state::KeysRequest>(request.body) && !service_.keyspace().is_open();
+  if ((first_witness && !roster_.all_have(env::kKnowsWitnesses)) ||
+      (opens_keys && !roster_.all_have(env::kKeepsKeys))) {
     return world_.executor.post([done = std::move(done), zxid = service_.last_zxid()]() mutable {
       done({.outcome = {.code = state::Code::unimplemented, .ops = {}}, .zxid = zxid});
     });
@@ -79,6 +85,19 @@ void Requests::lead(Epoch epoch) {
 void Requests::end() {
   proposer_.end();
   reconfiguration_.end();
+}
+
+std::expected<bool, state::Code> Requests::reconfigured(const state::ReconfigRequest& request,
+                                                        const state::RequestTag& tag, uint64_t ticket) {
+  for (const state::ReconfigRequest::Joining& joining : request.joining) {
+    const bool reads_keys =
+        !world_.peers.connected(joining.id) || (world_.peers.features(joining.id) & env::kKeepsKeys) != 0;
+    if (reads_keys || joining.id == self_ || !service_.keyspace().is_open()) continue;
+    log::warning("replica", "refuses a member whose release cannot read the keyspace of this cell: upgrade it",
+                 {{"member", name_of(joining.id)}});
+    return std::unexpected(state::Code::bad_arguments);
+  }
+  return reconfiguration_.judge(request, shown_.version(), tag, ticket, world_.clock.now());
 }
 
 // --- what the log says
@@ -168,6 +187,10 @@ void Requests::on_peer_frame(ReplicaId from, BytesView frame) {
 }
 
 void Requests::on_peer_up(ReplicaId peer) {
+  if (service_.keyspace().is_open() && (world_.peers.features(peer) & env::kKeepsKeys) == 0) {
+    log::warning("replica", "a peer runs a release without the keyspace and cannot take part in this cell: upgrade it",
+                 {{"peer", name_of(peer)}});
+  }
   if (!CONCLAVE_PLANT(request_not_sent_again)) forwarder_.on_connected(peer, world_.clock.now());
 }
 

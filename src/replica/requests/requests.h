@@ -79,9 +79,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   void take_next_ballot() override { driver_.feed(consensus::TransferLead{self_}); }
   void answer(ReplicaId origin, wire::peer::Answers answers) override;
   std::expected<bool, state::Code> reconfigured(const state::ReconfigRequest& request, const state::RequestTag& tag,
-                                                uint64_t ticket) override {
-    return reconfiguration_.judge(request, shown_.version(), tag, ticket, world_.clock.now());
-  }
+                                                uint64_t ticket) override;
   std::string member_config(std::string_view shown, Zxid at) const override { return shown_.text(shown, at); }
   bool admit(const state::Transaction& txn, uint64_t ticket) override {
     return gate_ == nullptr || gate_->admit(txn, ticket);

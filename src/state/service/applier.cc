@@ -186,6 +186,14 @@ void Applier::apply(const ReleaseLockTxn& fact) {
   outcome(OpKind::release_lock, fact.path);
 }
 
+void Applier::apply(const KeysTxn& fact) {
+  constexpr size_t kSweptVersions = 32;  // also where no replica ticks, as in a restore
+  const auto decoded = keys::decode_fact(fact.encoded);
+  CONCLAVE_ASSERT(decoded.has_value());
+  state_.keyspace.sweep(kSweptVersions);
+  outcome(OpKind::keys, encode(state_.keyspace.apply(*decoded)));
+}
+
 // Sessions that wait for the lock may try again.
 void Applier::release_lock(std::string_view path, LockHolder holder) {
   state_.locks.release(path, holder);

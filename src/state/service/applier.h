@@ -28,6 +28,7 @@ class Applier {
   void apply(const CloseSessionTxn& fact);
   void apply(const AcquireLockTxn& fact);
   void apply(const ReleaseLockTxn& fact);
+  void apply(const KeysTxn& fact);
 
   void remove(const DeleteTxn& fact);
   void release_lock(std::string_view path, LockHolder holder);

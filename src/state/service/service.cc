@@ -120,6 +120,14 @@ std::vector<std::pair<std::string_view, int64_t>> Service::promises() const {
   return out;
 }
 
+const keys::Keyspace& Service::keyspace() const {
+  return impl_->state.keyspace;
+}
+void Service::sweep_keys() {
+  constexpr size_t kVersions = 20'000;  // a few milliseconds
+  impl_->state.keyspace.sweep(kVersions);
+}
+
 const Lock* Service::lock(std::string_view path) const {
   return impl_->state.locks.find(path);
 }

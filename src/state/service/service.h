@@ -1,5 +1,5 @@
-// The whole replicated state of a cell: tree, sessions, digest. `apply` is pure, total and idempotent and runs on every
-// replica; `evaluate` (evaluator.h) runs on the master only. Loop thread only; no clock, no I/O.
+// The whole replicated state of a cell: tree, sessions, keyspace, digest. `apply` is pure, total and idempotent and
+// runs on every replica; `evaluate` (evaluator.h) runs on the master only. Loop thread only; no clock, no I/O.
 //
 // Invariants:
 //   S1  Equal sequences of applied transactions give equal digests, on every replica (B51).
@@ -30,6 +30,10 @@
 #include "state/txn/outcome.h"
 #include "state/txn/request.h"
 #include "state/txn/transaction.h"
+
+namespace conclave::keys {
+class Keyspace;
+}  // namespace conclave::keys
 
 namespace conclave::state {
 
@@ -167,11 +171,16 @@ class Service {
   const LockTable::Map& locks() const;
   size_t lock_count() const;  // of nodes that were ever locked
 
+  // --- the keyspace of the etcd v3 API: a second state, in the same snapshots and the same digest
+  const keys::Keyspace& keyspace() const;
+  // Frees some of the versions that compactions have dropped, as each apply does. Call it regularly.
+  void sweep_keys();
+
   // --- figures
   uint64_t node_count() const;
   uint64_t ephemeral_count() const;
   uint64_t approximate_data_bytes() const;
-  // What nodes, lists of rights, sessions and locks take in this process, about.
+  // What nodes, lists of rights, sessions, locks and the keyspace take in this process, about.
   uint64_t memory_bytes() const;
 
   // --- limits of subtrees. They are this replica's own, and count while it is the master; facts apply regardless.

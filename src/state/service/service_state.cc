@@ -29,13 +29,14 @@ uint64_t listed_bytes_of(const Node& node, std::string_view path) {
 
 uint64_t ServiceState::memory_bytes() const {
   return tree.memory_bytes() + listed_bytes + acls.memory_bytes() + locks.memory_bytes() +
-         sessions.size() * kSessionBytes;
+         sessions.size() * kSessionBytes + keyspace.memory_bytes();
 }
 
 uint64_t ServiceState::digest() const {
   const uint64_t secret_digest = secret.empty() ? 0 : xxh3_64(secret, /*seed=*/0x5EC4E7);
-  const uint64_t words[] = {digest_sum + locks.digest(), sessions.digest() + calls.digest() + secret_digest,
-                            last_zxid.value, static_cast<uint64_t>(last_time_ms)};
+  const uint64_t words[] = {digest_sum + locks.digest() + keyspace.digest(),
+                            sessions.digest() + calls.digest() + secret_digest, last_zxid.value,
+                            static_cast<uint64_t>(last_time_ms)};
   return xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)});
 }
 
@@ -88,6 +89,7 @@ void ServiceState::reset_bare() {
   calls.clear();
   acls.clear();
   quotas.clear();
+  keyspace.clear();
   containers.clear();
   ttls.clear();
   live_while_open.clear();
@@ -99,6 +101,7 @@ void ServiceState::reset_bare() {
   digest_sum = 0;
   listed_bytes = 0;
   scrub = {};
+  keys_scrub = {};
   damage.clear();
 }
 

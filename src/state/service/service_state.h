@@ -15,6 +15,8 @@
 #include <string_view>
 
 #include "absl/container/btree_set.h"
+#include "state/keys/keyspace.h"
+#include "state/keys/scrub.h"
 #include "state/lock/lock_table.h"
 #include "state/service/acl/acl_rules.h"
 #include "state/service/acl/acl_table.h"
@@ -49,6 +51,7 @@ struct ServiceState final : AclFiles {
   KeptReplies calls;
   AclTable acls;
   QuotaIndex quotas;
+  keys::Keyspace keyspace;
   absl::btree_set<std::string, std::less<>> containers;
   absl::btree_set<std::string, std::less<>> ttls;
   absl::btree_set<std::string, std::less<>> live_while_open;
@@ -64,7 +67,8 @@ struct ServiceState final : AclFiles {
   uint64_t listed_bytes = 0;   // of memory, for the nodes in the lists of C3
   uint64_t unchanged_sum = 0;  // of the digests of the nodes that are not among `changes`, if those are known
   ScrubPass scrub;
-  std::string damage;  // the first that a check below has found
+  keys::Scrub keys_scrub;  // behind the nodes of a pass
+  std::string damage;      // the first that a check below has found
 
   uint64_t digest() const;
   uint64_t memory_bytes() const;
@@ -75,6 +79,7 @@ struct ServiceState final : AclFiles {
   void check_sum(uint64_t read, uint64_t kept);
   // Checks everything but the nodes against its digest.
   void check_tables();
+  void note_damage(std::string what);
   // Sets unchanged_sum, after `changes` has begun anew.
   void sum_unchanged();
 
@@ -115,7 +120,6 @@ struct ServiceState final : AclFiles {
     if (scrub.has(node)) scrub.sum += digest;
   }
   uint64_t digest_of(const Node& node) const;
-  void note_damage(std::string what);
 };
 
 // The fields of a node that its stat shows; `ephemeral_owner` as clients see it: 0 unless ephemeral.

@@ -42,6 +42,7 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
     put_record(Record::changes, since, &pending_);
     pending_.append(changes.erased());
   }
+  if (state->keyspace.is_open()) keys_.emplace(state->keyspace);
   state->cursor = this;
   state->check_tables();
 }
@@ -136,6 +137,23 @@ void CopyOnUpdateCursor::emit_calls() {
     put_record(Record::calls, body, &pending_);
   }
   calls_ = {};
+}
+
+void CopyOnUpdateCursor::emit_keys(size_t size) {
+  constexpr size_t kRecordBytes = 256 << 10;  // a loader needs a record in one piece
+  Bytes body;
+  if (keys_) {
+    const bool more = keys_->next(std::min(size, kRecordBytes), &body);
+    if (!body.empty()) put_record(Record::keys, body, &pending_);
+    if (more) return;
+    if (!keys_->intact()) state_->note_damage("a key does not match its digest");
+    keys_.reset();
+  }
+  intact_ = state_->damage.empty();
+  body.clear();
+  Encoder(&body).varint(nodes_total_);
+  put_record(Record::end, body, &pending_);
+  stage_ = Stage::done;
 }
 
 void CopyOnUpdateCursor::emit_bytes(Record record, const Bytes& bytes) {
@@ -246,24 +264,21 @@ bool CopyOnUpdateCursor::next(size_t size_hint, Bytes* out) {
       fetch(size_hint, out);
       return true;
     }
-    stage_ = Stage::end;
+    stage_ = Stage::tables;
   }
-  if (stage_ == Stage::end) {
+  if (stage_ == Stage::tables) {
     part_ = SnapshotPart::rest;
     CONCLAVE_ASSERT(!takes_all() || nodes_emitted_ == nodes_total_);
     state_->check_sum(emitted_sum_, due_sum_);
-    intact_ = state_->damage.empty();
     emit_locks();
     emit_calls();
     emit_bytes(Record::secret, secret_);
     emit_bytes(Record::membership, membership_);
-    Bytes body;
-    Encoder(&body).varint(nodes_total_);
-    put_record(Record::end, body, &pending_);
-    stage_ = Stage::done;
+    stage_ = Stage::keys;
   }
+  if (stage_ == Stage::keys && (!keys_ || pending_.size() - fetched_ <= size_hint)) emit_keys(size_hint);
   fetch(size_hint, out);
-  return !pending_.empty();
+  return stage_ != Stage::done || !pending_.empty();
 }
 
 }  // namespace conclave::state

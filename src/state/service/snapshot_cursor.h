@@ -13,9 +13,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/codec/codec.h"
+#include "state/keys/snapshot/cursor.h"
 #include "state/service/service_state.h"
 #include "state/service/snapshot_format.h"
 
@@ -37,10 +39,13 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   void before_change(Node* node);
   void before_erase(Node* node);
   // The state goes away first: nothing more can be emitted.
-  void detach() { state_ = nullptr; }
+  void detach() {
+    keys_.reset();
+    state_ = nullptr;
+  }
 
  private:
-  enum class Stage { preamble, nodes, end, done };
+  enum class Stage { preamble, nodes, tables, keys, done };
 
   bool due(const Node* node) const {
     return node->snapshot_mark < mark_ && (takes_all() || node->snapshot_mark > state_->changes.whole());
@@ -55,6 +60,8 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   Bytes preamble() const;
   void emit_locks();
   void emit_calls();
+  // Some more of the keyspace; after the last of it, the end of the snapshot.
+  void emit_keys(size_t size);
   void emit_bytes(snapshot::Record record, const Bytes& bytes);
 
   ServiceState* state_;
@@ -76,6 +83,7 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   KeptReplies::Map calls_;
   Bytes secret_;
   Bytes membership_;
+  std::optional<keys::Cursor> keys_;  // nothing: the keyspace is not open, or emitted
   // Records not yet fetched, the first `fetched_` bytes of which are gone already.
   Bytes pending_;
   size_t fetched_ = 0;

@@ -27,6 +27,7 @@ enum class Record : uint8_t {
   membership = 9,
   erased = 10,   // among the nodes, as is the next
   changes = 11,  // the nodes before it were taken over from an earlier snapshot
+  keys = 12,     // some records of the keyspace
   end = 5
 };
 inline int place_of(Record type) {

@@ -13,7 +13,7 @@ namespace conclave::state {
 
 using snapshot::Record;
 
-SnapshotLoader::SnapshotLoader(ServiceState* state) : state_(state) {
+SnapshotLoader::SnapshotLoader(ServiceState* state) : state_(state), keys_(state->keyspace) {
   state_->reset_bare();
 }
 
@@ -108,6 +108,9 @@ Result<> SnapshotLoader::take(Record type, BytesView body) {
       break;
     case Record::membership:
       result = take_membership(in);
+      break;
+    case Record::keys:
+      if (auto fed = keys_.feed(body); !fed) return reject(fed.error().message);
       break;
     case Record::end:
       result = take_end(in);
@@ -378,6 +381,7 @@ Result<> SnapshotLoader::finish() {
   if (!failure_.empty()) return fail(ErrorKind::corrupt, failure_);
   CONCLAVE_ASSERT(!finished_);
   if (!ended_) return reject(fmt::format("it stops after {} nodes, before its end", nodes_seen_));
+  if (auto keys = keys_.finish(); !keys) return reject(keys.error().message);
   enter_parents();
   if (!changing_) state_->changes.begin_whole(state_->tree, zxid_);
   state_->sum_unchanged();

@@ -11,6 +11,7 @@
 
 #include "absl/container/btree_map.h"
 #include "base/codec/codec.h"
+#include "state/keys/snapshot/loader.h"
 #include "state/service/service_state.h"
 #include "state/service/snapshot_format.h"
 
@@ -50,6 +51,7 @@ class SnapshotLoader final : public Service::Loader {
   std::unexpected<Error> reject(std::string message);
 
   ServiceState* state_;
+  keys::Loader keys_;
   Bytes rest_;  // an incomplete record
   bool magic_seen_ = false;
   snapshot::Record last_ = snapshot::Record::header;

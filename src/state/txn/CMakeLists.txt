@@ -1,1 +1,1 @@
-conclave_module(state/txn APART transaction.cc DEPS commit base/printing base LIBS fmt::fmt)
+conclave_module(state/txn APART transaction.cc DEPS state/keys commit base/printing base LIBS fmt::fmt)

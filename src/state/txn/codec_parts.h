@@ -47,6 +47,7 @@ enum class Tag : uint8_t {
   reconfig = 24,  // requests only
   prepare = 25,   // requests only
   decide = 26,    // requests only
+  keys = 27,
 };
 
 void put(Encoder& out, const Acl& acl);

@@ -57,7 +57,7 @@ Result<Outcome> decode_outcome(BytesView bytes) {
   for (size_t i = 0; i < count && in.ok(); ++i) {
     OpOutcome op;
     const uint8_t kind = in.u8();
-    if (kind > static_cast<uint8_t>(OpKind::release_lock)) in.fault();
+    if (kind > static_cast<uint8_t>(OpKind::keys)) in.fault();
     op.kind = static_cast<OpKind>(kind);
     op.code = static_cast<Code>(codec::get_i32(in));
     op.path = in.string();

@@ -83,14 +83,16 @@ enum class OpKind : uint8_t {
   sync,
   acquire_lock,
   release_lock,
+  keys,
 };
 
 // Outcome of one operation, or of one part of a multi.
 struct OpOutcome {
   OpKind kind = OpKind::none;
   Code code = Code::ok;
-  std::string path;  // create: the path made, sequence number included; reconfig, to who has left by it: the members
-  Stat stat;         // create, set_data, set_acl
+  // create: the path made, sequence number included; reconfig, to who has left by it: the members; keys: the verdict
+  std::string path;
+  Stat stat;  // create, set_data, set_acl
 };
 
 struct Outcome {

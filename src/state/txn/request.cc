@@ -127,6 +127,10 @@ struct Writer {
     out.bytes(r.name);
     out.boolean(r.commit);
   }
+  void operator()(const KeysRequest& r) {
+    codec::put(out, Tag::keys);
+    out.bytes(r.encoded);
+  }
 };
 
 CreateRequest get_create(Decoder& in, Tag tag) {
@@ -321,6 +325,8 @@ RequestBody get_body(Decoder& in) {
       return get_prepare(in);
     case Tag::decide:
       return get_decide(in);
+    case Tag::keys:
+      return KeysRequest{in.string()};
     case Tag::close_session_locks:
       break;
   }

@@ -163,11 +163,17 @@ struct ReconfigRequest {
   Bytes config;                    // what the node shall show; filled in by the master
 };
 
+// A request to the keyspace, the second state beside the tree: the bytes of a keys::Request. The outcome has one part,
+// whose path holds the bytes of a keys::Verdict.
+struct KeysRequest {
+  Bytes encoded;
+};
+
 using RequestBody =
     std::variant<CreateRequest, DeleteRequest, SetDataRequest, SetAclRequest, CheckRequest, MultiRequest,
                  CreateSessionRequest, ResumeSessionRequest, CloseSessionRequest, AcquireLockRequest,
                  ReleaseLockRequest, EndLockDelayRequest, ReapRequest, ReapUnopenedRequest, EpochStartRequest,
-                 ReconfigRequest, PrepareRequest, DecideRequest>;
+                 ReconfigRequest, PrepareRequest, DecideRequest, KeysRequest>;
 
 // What must hold, by the state as it will be, for a request to be looked at: its handle is that of one instance of a
 // node (CH-31), and a compare-and-swap of one content (CH-48).

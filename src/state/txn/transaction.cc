@@ -85,6 +85,10 @@ struct Writer {
     codec::put(out, t.session);
     out.varint(t.handle);
   }
+  void operator()(const KeysTxn& t) {
+    codec::put(out, Tag::keys);
+    out.bytes(t.encoded);
+  }
   void put_delete(const DeleteTxn& t) {
     out.bytes(t.path);
     out.zigzag(t.parent_cversion);
@@ -217,6 +221,9 @@ void get_fact(Decoder& in, FactBody* fact) {
       break;
     case Tag::release_lock:
       *fact = get_release_lock(in);
+      break;
+    case Tag::keys:
+      *fact = KeysTxn{in.bytes()};
       break;
     default:
       in.fault();

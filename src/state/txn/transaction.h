@@ -93,9 +93,12 @@ struct CloseSessionTxn {
 struct EpochStartTxn {
   Bytes secret;  // the cell's, from now on; empty: it has one, or gets none
 };
+struct KeysTxn {
+  BytesView encoded;  // a keys::Fact
+};
 
 using FactBody = std::variant<EpochStartTxn, CreateTxn, DeleteTxn, SetDataTxn, SetAclTxn, CheckTxn, CreateSessionTxn,
-                              MoveSessionTxn, CloseSessionTxn, AcquireLockTxn, ReleaseLockTxn>;
+                              MoveSessionTxn, CloseSessionTxn, AcquireLockTxn, ReleaseLockTxn, KeysTxn>;
 
 struct Transaction {
   Zxid zxid;

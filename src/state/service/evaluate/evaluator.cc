@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/overloaded.h"
 #include "base/plant.h"
+#include "state/keys/planner/planner.h"
 #include "state/service/evaluate/overlay.h"
 #include "state/service/evaluate/planner.h"
 #include "state/service/evaluate/promises.h"
@@ -67,6 +68,9 @@ OpKind kind_of(const PrepareRequest&) {
 }
 OpKind kind_of(const DecideRequest&) {
   return OpKind::none;
+}
+OpKind kind_of(const KeysRequest&) {
+  return OpKind::keys;
 }
 
 Outcome failed(OpKind kind, Code code) {
@@ -160,7 +164,9 @@ struct Evaluator::Impl {
   int64_t last_time_ms;
   const Request* request_now = nullptr;  // that is being evaluated
   Admission* admission = nullptr;        // for it
+  keys::LeaseClock* lease_clock = nullptr;
   Promises promises;
+  keys::Planner keys_planner;
 
   Impl(const ServiceState& state, Epoch epoch_in, EvaluatorSettings settings_in)
       : settings(std::move(settings_in)),
@@ -168,7 +174,8 @@ struct Evaluator::Impl {
         epoch(epoch_in),
         last_proposed(state.last_zxid),
         last_time_ms(state.last_time_ms),
-        promises(state, overlay) {}
+        promises(state, overlay),
+        keys_planner(state.keyspace) {}
 
   Refusal refuse(Outcome outcome) const { return {std::move(outcome), last_proposed}; }
 
@@ -322,6 +329,22 @@ struct Evaluator::Impl {
     return ask_gate(std::move(txn));
   }
 
+  // The keyspace has limits and rights of its own, and nothing of it is cached or promised.
+  Result evaluate_one(const KeysRequest& asked, Planner&, Transaction txn) {
+    const auto request = keys::decode_request(asked.encoded);
+    if (!request) return refuse(failed(OpKind::keys, Code::bad_arguments));
+    const uint64_t room = overlay.growth().room_for_keys(settings.state_bytes_max);
+    const auto plan = keys_planner.plan(*request, {.stamp = txn.zxid.value, .room = room, .clock = lease_clock});
+    if (!plan) {
+      if (plan.error().code == keys::Code::no_space && settings.on_limit) settings.on_limit({});
+      return refuse({Code::ok, {{.kind = OpKind::keys, .path = encode(plan.error())}}});
+    }
+    overlay.begin();
+    overlay.growth().add_keys(plan->bytes);
+    txn.facts.push_back(KeysTxn{plan->fact});
+    return accept(std::move(txn));
+  }
+
   Refusal refuse_promise(Code code) {
     overlay.rollback();
     return refuse(failed(OpKind::none, code));
@@ -399,12 +422,14 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
                   .call = request.call};
   impl_->request_now = &request;
   impl_->admission = context.admission;
+  impl_->lease_clock = context.lease_clock;
   Planner planner(impl_->overlay, impl_->settings, request, txn);
   return std::visit([&](const auto& op) { return impl_->evaluate_one(op, planner, std::move(txn)); }, request.body);
 }
 
 void Evaluator::on_applied(Zxid zxid) {
   impl_->overlay.drop_through(zxid);
+  impl_->keys_planner.on_applied(zxid.value);
 }
 
 Zxid Evaluator::last_proposed() const {

@@ -11,6 +11,10 @@
 
 #include "state/service/service.h"
 
+namespace conclave::keys {
+class LeaseClock;
+}  // namespace conclave::keys
+
 namespace conclave::state {
 
 // Limits and switches that decide what is let into the log. They are the master's own: once in the log, a fact applies
@@ -63,7 +67,8 @@ struct NotAdmitted {
 struct EvaluateContext {
   int64_t time_ms = 0;  // the master's wall clock
   RequestTag origin;
-  Admission* admission = nullptr;  // null: everything is admitted
+  Admission* admission = nullptr;           // null: everything is admitted
+  keys::LeaseClock* lease_clock = nullptr;  // null: no time passes for the leases of the keyspace
 };
 
 class Evaluator {

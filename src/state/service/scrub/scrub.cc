@@ -1,5 +1,7 @@
 #include "state/service/scrub/scrub.h"
 
+#include <algorithm>
+
 #include "base/plant.h"
 #include "state/service/scrub/walk_paths.h"
 #include "state/service/service_impl.h"
@@ -24,15 +26,19 @@ const std::string& Scrub::damage() const {
 }
 
 uint64_t Scrub::pass_bytes() const {
-  return state_.tree.data_bytes() +
+  return state_.tree.data_bytes() + state_.keyspace.memory_bytes() +
          (state_.tree.node_count() + state_.sessions.size() + state_.locks.size()) * kItemBytes;
 }
 
 uint64_t Scrub::read(uint64_t bytes) {
   ScrubPass& pass = state_.scrub;
-  if (pass.turn == nullptr) pass = {.turn = state_.tree.root(), .mark = !pass.mark, .sum = 0};
-  const uint64_t read = read_nodes(bytes);
+  keys::Scrub& keys = state_.keys_scrub;
+  if (pass.turn == nullptr && !keys.under_way()) pass = {.turn = state_.tree.root(), .mark = !pass.mark, .sum = 0};
+  uint64_t read = keys.under_way() ? 0 : read_nodes(bytes);
   if (pass.turn != nullptr) return read;
+  read += keys.read(state_.keyspace, bytes - std::min(bytes, read));
+  if (!keys.damage().empty()) state_.note_damage(keys.damage());
+  if (keys.under_way()) return read;
   ++passes_;
   if (!CONCLAVE_PLANT(scrub_sum_not_checked)) state_.check_sum(pass.sum, state_.digest_sum);
   state_.check_tables();

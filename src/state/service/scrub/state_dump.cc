@@ -30,7 +30,7 @@ StateDump::StateDump(Service& service)
 }
 
 uint64_t StateDump::bytes() const {
-  return 2 * state_.tree.data_bytes() + state_.tree.node_count() * kLineBytes;
+  return 2 * state_.tree.data_bytes() + state_.tree.node_count() * kLineBytes + 2 * state_.keyspace.memory_bytes();
 }
 
 bool StateDump::next(size_t size_hint, Bytes* out) {
@@ -39,8 +39,28 @@ bool StateDump::next(size_t size_hint, Bytes* out) {
   Walk walk(turn_);
   for (; walk.node() != nullptr && out->size() < end; walk.next()) add_node(*walk.node(), paths.of(*walk.node()), out);
   turn_ = walk.node();
-  if (turn_ == nullptr) add_tables(out);
-  return turn_ != nullptr;
+  if (turn_ != nullptr || add_keys(end, out)) return true;
+  add_tables(out);
+  return false;
+}
+
+bool StateDump::add_keys(size_t end, Bytes* out) {
+  bool more = false;
+  const Bytes first = key_turn_;
+  state_.keyspace.for_each({first, keys::Span::kToTheEnd}, {}, [&](const keys::Version& version) {
+    const keys::Entry entry = version.entry();
+    if (more = out->size() > end; more) {
+      key_turn_ = entry.key;
+      return false;
+    }
+    fmt::format_to(std::back_inserter(*out),
+                   R"({{{},{},"create_revision":{},"mod_revision":{},"version":{},"lease":"{:x}"}})"
+                   "\n",
+                   json_data("key", entry.key), json_data("value", entry.value), entry.create_revision,
+                   entry.mod_revision, entry.version, entry.lease);
+    return true;
+  });
+  return more;
 }
 
 void StateDump::add_node(const Node& node, std::string_view path, Bytes* out) {

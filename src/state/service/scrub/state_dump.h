@@ -34,11 +34,14 @@ class StateDump {
 
  private:
   void add_node(const Node& node, std::string_view path, Bytes* out);
+  // False: that was the last of them.
+  bool add_keys(size_t end, Bytes* out);
   void add_tables(Bytes* out) const;
 
   const ServiceState& state_;
   const Zxid zxid_;
   Node* turn_;
+  Bytes key_turn_;
   absl::flat_hash_set<uint64_t> digests_;  // both of each node in the text, if it was intact; never iterated
 };
 

@@ -1,0 +1,95 @@
+#include "state/keys/course.h"
+
+#include <compare>
+#include <utility>
+
+#include "base/plant.h"
+
+namespace conclave::keys {
+namespace {
+
+std::strong_ordering order_of(const Entry& entry, const Compare& compare) {
+  switch (compare.target) {
+    case CompareTarget::version:
+      return entry.version <=> compare.version;
+    case CompareTarget::create:
+      return entry.create_revision <=> compare.create_revision;
+    case CompareTarget::mod:
+      return entry.mod_revision <=> compare.mod_revision;
+    case CompareTarget::value:
+      return entry.value <=> BytesView(compare.value);
+    case CompareTarget::lease:
+      return entry.lease <=> compare.lease;
+  }
+  std::unreachable();
+}
+
+bool holds_for(const Entry& entry, const Compare& compare) {
+  const std::strong_ordering order = order_of(entry, compare);
+  switch (compare.result) {
+    case CompareResult::equal:
+      return std::is_eq(order);
+    case CompareResult::greater:
+      return std::is_gt(order);
+    case CompareResult::less:
+      return std::is_lt(order);
+    case CompareResult::not_equal:
+      return std::is_neq(order);
+  }
+  std::unreachable();
+}
+
+struct Decider {
+  const View& view;
+  Effort& effort;
+  Course course = {};
+
+  // It must hold for every key of its range. Without any the numbers are 0, and no compare of values holds.
+  std::expected<bool, Code> holds(const Compare& compare) {
+    for (const Operation* const step : course.steps) {
+      const auto* const put = std::get_if<PutRequest>(&step->request);
+      if (put != nullptr && put->key == compare.key && CONCLAVE_PLANT(nested_compare_sees_new)) {
+        return holds_for({put->key, put->value, view.revision() + 1, view.revision() + 1, 1, put->lease}, compare);
+      }
+    }
+    bool any = false, all = true;
+    const size_t looked_at = view.for_each(span_of(compare), [&](const Entry& entry) {
+      any = true;
+      return all = holds_for(entry, compare);
+    });
+    if (!effort.spend(looked_at)) return std::unexpected(Code::too_much_work);
+    return any ? all : compare.target != CompareTarget::value && holds_for({}, compare);
+  }
+
+  Code follow(const TxnRequest& txn) {
+    bool succeeded = true;
+    for (auto compare = txn.compare.begin(); succeeded && compare != txn.compare.end(); ++compare) {
+      const auto held = holds(*compare);
+      if (!held) return held.error();
+      succeeded = *held;
+    }
+    course.branches.push_back(succeeded ? 1 : 0);
+    for (const Operation& operation : succeeded ? txn.success : txn.failure) {
+      if (const auto* const nested = std::get_if<TxnRequest>(&operation.request)) {
+        if (const Code code = follow(*nested); code != Code::ok) return code;
+        continue;
+      }
+      if (const auto* range = std::get_if<RangeRequest>(&operation.request); range != nullptr && range->revision != 0) {
+        if (range->revision > view.revision()) return Code::future_revision;
+        if (range->revision < view.compacted()) return Code::compacted;
+      }
+      course.steps.push_back(&operation);
+    }
+    return Code::ok;
+  }
+};
+
+}  // namespace
+
+std::expected<Course, Code> decide(const TxnRequest& txn, const View& view, Effort& effort) {
+  Decider decider{view, effort};
+  if (const Code code = decider.follow(txn); code != Code::ok) return std::unexpected(code);
+  return std::move(decider.course);
+}
+
+}  // namespace conclave::keys

@@ -1,0 +1,69 @@
+#include "state/keys/fact.h"
+
+#include <fmt/format.h>
+
+#include "state/keys/codec_parts.h"
+
+namespace conclave::keys {
+namespace {
+
+struct FactWords {
+  std::string operator()(const PutFact& put) const {
+    const std::string value = put.keeps_value ? "the same value" : fmt::format("{} bytes", put.value.size());
+    const std::string lease = put.lease == 0 ? "" : fmt::format(", lease {:x}", put.lease);
+    return fmt::format("put {} ({}, version {}{})", put.key, value, put.version, lease);
+  }
+  std::string operator()(const Span& span) const {
+    if (span.is_one_key()) return fmt::format("delete {}", span.key);
+    return fmt::format("delete from {} {}{}", span.key, span.is_open() ? "on" : "up to ",
+                       span.is_open() ? "" : span.end);
+  }
+  std::string operator()(const ChangeFact& change) const {
+    std::string writes;
+    for (const auto& write : change.writes) writes.append(writes.empty() ? "" : ", ").append(std::visit(*this, write));
+    return fmt::format("revision {}: {}", change.revision, writes);
+  }
+  std::string operator()(const CompactRequest& compact) const {
+    return fmt::format("compact to revision {}", compact.revision);
+  }
+  std::string operator()(const GrantRequest& grant) const {
+    return fmt::format("grant lease {:x} ({} s)", grant.lease, grant.ttl_seconds);
+  }
+  std::string operator()(const LeaseEndFact& end) const {
+    return fmt::format("end lease {:x} (revision {})", end.lease, end.revision);
+  }
+  std::string operator()(const UsersChange& change) const {
+    std::string words(to_string(change.kind));
+    if (!change.user.empty()) words += fmt::format(" (user {})", change.user);
+    if (!change.role.empty()) words += fmt::format(" (role {})", change.role);
+    return words;
+  }
+  std::string operator()(const AnnounceRequest& announce) const {
+    return fmt::format("replica {} is at {}", announce.member, announce.url.empty() ? "no address" : announce.url);
+  }
+  std::string operator()(const ImportRequest& import) const {
+    return fmt::format("import {} keys of revision {}", import.kvs.size(), import.revision);
+  }
+  std::string operator()(const RestoreRequest& restore) const {
+    return fmt::format("go on from revision {}", restore.revision);
+  }
+};
+
+}  // namespace
+
+void encode_fact(const Fact& fact, Bytes* out) {
+  out->clear();
+  Encoder encoder(out);
+  codec::put(encoder, fact);
+}
+
+Result<Fact> decode_fact(BytesView in) {
+  return codec::decoded<Fact>(in, "malformed fact of the keyspace");
+}
+
+std::string fact_text(BytesView encoded) {
+  const auto fact = decode_fact(encoded);
+  return fact ? "keys: " + std::visit(FactWords(), *fact) : fact.error().message;
+}
+
+}  // namespace conclave::keys

@@ -1,0 +1,48 @@
+// What the log holds of the keyspace. A deletion names its range and a lease's end its lease: every replica has the
+// same keys, so their list need not travel. docs/formats/keyspace.md has the bytes. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/result.h"
+#include "state/keys/request.h"
+
+namespace conclave::keys {
+
+struct PutFact {
+  BytesView key;
+  BytesView value;
+  bool keeps_value = false;
+  int64_t lease = 0;
+  int64_t create_revision = 0;
+  int64_t version = 0;
+};
+
+// One revision. It points into the request, or into the bytes that it was decoded from.
+struct ChangeFact {
+  int64_t revision = 0;
+  BytesView branches;                               // as in Verdict
+  std::vector<std::variant<PutFact, Span>> writes;  // every put and deletion of those branches, in order
+};
+
+struct LeaseEndFact {
+  int64_t lease = 0;
+  int64_t revision = 0;  // in which its keys go; the one before if it has none
+};
+
+// The place of an alternative is part of the format: add new ones at the end. Requests stand here with their final
+// numbers.
+using Fact = std::variant<ChangeFact, CompactRequest, GrantRequest, LeaseEndFact, UsersChange, AnnounceRequest,
+                          ImportRequest, RestoreRequest>;
+
+// Replaces `*out`.
+void encode_fact(const Fact& fact, Bytes* out);
+// Errors: corrupt.
+Result<Fact> decode_fact(BytesView in);
+// In words, without values and passwords: "revision 7: put a (3 bytes, version 2)". Keys may be any bytes.
+std::string fact_text(BytesView encoded);
+
+}  // namespace conclave::keys

@@ -1,0 +1,151 @@
+// The keyspace of the etcd v3 API: keys with their versions, leases, users. apply() runs on every replica. Loop thread
+// only; no clock, no I/O.
+//
+// It is the state right before the compacted revision (the base), and every change from that revision on (the history).
+// A compaction only moves that mark; sweep() frees what fell behind it, a little at a time.
+//
+// Invariants:
+//   Y1  The history is in the order of revisions and, within one, of its writes. It has no gap from the mark on.
+//   Y2  A lease lists exactly the keys whose newest version names it.
+//   Y3  The digest depends on base, history, leases, users and members, and not on how far the sweep has come.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+#include "state/keys/fact.h"
+#include "state/keys/users.h"
+#include "state/keys/version.h"
+
+namespace conclave::keys {
+
+class Keyspace {
+ public:
+  struct Lease {
+    int64_t ttl_seconds = 0;
+    absl::btree_set<Key*, ByName> keys;
+  };
+
+  Keyspace() = default;
+  ~Keyspace();
+  Keyspace(const Keyspace&) = delete;
+  Keyspace& operator=(const Keyspace&) = delete;
+
+  // REQUIRES: a Planner has made it for this state.
+  Verdict apply(const Fact& fact);
+  // Frees up to so many compacted versions, unless a snapshot is being taken.
+  void sweep(size_t versions);
+  // As it was before the first fact. REQUIRES: no snapshot is being taken.
+  void clear();
+
+  // Until then it is in no snapshot and no digest, so that former releases can read those.
+  bool is_open() const { return open_; }
+  int64_t revision() const { return revision_; }
+  // Revisions from this one on can be read and watched. -1: never compacted; revision() + 1: just imported.
+  int64_t compacted() const { return compacted_; }
+
+  // Calls `visit(const Version&)` for the keys that exist at that moment, in order, until it returns false. Returns how
+  // many keys it has looked at. REQUIRES: the moment is not before the base.
+  template <class Visit>
+  size_t for_each(Span span, Moment moment, Visit visit) const {
+    size_t looked_at = 0;
+    for (auto key = keys_.lower_bound(span.key); key != keys_.end() && !span.ends_before((*key)->name()); ++key) {
+      ++looked_at;
+      const Version* const version = (*key)->at(moment);
+      if ((version != nullptr && !visit(*version)) || span.is_one_key()) break;
+    }
+    return looked_at;
+  }
+  // Null: there is no such key. Versions are valid until the next sweep.
+  const Version* find(BytesView key, Moment moment = {}) const;
+
+  // --- the history, by positions that stay until the keyspace is cleared. What an apply has compacted can be read
+  // until the next sweep.
+  uint64_t first_change_of(int64_t revision) const;  // or of a later one
+  uint64_t end_of_changes() const { return swept_ + history_.size(); }
+  const Version& change(uint64_t position) const { return *history_[position - swept_].version; }
+  // What a compaction of everything would free.
+  uint64_t history_bytes() const { return totals_.bytes - totals_at(first_kept_).bytes; }
+  // The lowest revision at which a compaction leaves at most so much of that, or revision().
+  int64_t compaction_for(uint64_t history_bytes) const;
+
+  const absl::btree_map<int64_t, Lease>& leases() const { return leases_; }
+  const Users& users() const { return users_; }
+  // Where clients reach the members, by replica; also those that have left.
+  const std::map<uint8_t, std::string>& urls() const { return urls_; }
+
+  uint64_t digest() const;
+  uint64_t key_count() const { return live_count_; }
+  size_t index_size() const { return keys_.size(); }  // with deleted keys that are still in the history
+  uint64_t memory_bytes() const { return bytes_ + leases_.size() * kLeaseBytes + 4 * users_.bytes(); }
+
+ private:
+  friend class Cursor;
+  friend class Loader;
+  friend class Scrub;
+
+  // Sums over the history, so that a compaction needs only a search.
+  struct Totals {
+    uint64_t digest = 0;  // of each version, and of the one that it replaced
+    uint64_t bytes = 0;
+  };
+  struct Change {
+    Version* version;
+    Totals before;
+  };
+
+  void apply_one(const ChangeFact& fact, Verdict* verdict);
+  void apply_one(const CompactRequest& fact, Verdict* verdict);
+  void apply_one(const GrantRequest& fact, Verdict* verdict);
+  void apply_one(const LeaseEndFact& fact, Verdict* verdict);
+  void apply_one(const UsersChange& fact, Verdict* verdict);
+  void apply_one(const AnnounceRequest& fact, Verdict* verdict);
+  void apply_one(const ImportRequest& fact, Verdict* verdict);
+  void apply_one(const RestoreRequest& fact, Verdict* verdict);
+  void write(const PutFact& put, uint32_t place);
+  void write(Span deletion, uint32_t place);
+
+  // Made without a version if it is not there.
+  Key* key_named(BytesView name);
+  // Makes it the newest version of its key. Leases are the caller's business.
+  Version* add_version(Key* key, const Entry& entry, uint32_t place);
+  void add_to_history(Version* version);
+  // Y2, after `version` was added.
+  void move_to_lease(const Version& version);
+  void free_from(Version* version);
+  void free_key(Key* key);
+  void compact(int64_t revision);
+  Totals totals_at(uint64_t position) const {
+    return position == end_of_changes() ? totals_ : history_[position - swept_].before;
+  }
+  static uint64_t digest_of(int64_t lease, int64_t ttl_seconds);
+
+  bool open_ = false;
+  int64_t revision_ = 1;
+  int64_t compacted_ = -1;
+  absl::btree_set<Key*, ByName> keys_;
+  std::deque<Change> history_;
+  uint64_t swept_ = 0;       // the position of history_.front()
+  uint64_t first_kept_ = 0;  // the position of the compacted revision
+  Totals totals_;
+  absl::btree_map<int64_t, Lease> leases_;
+  Users users_;
+  std::map<uint8_t, std::string> urls_;
+
+  uint64_t live_digest_ = 0;  // the sum over the keys that exist
+  uint64_t live_count_ = 0;
+  uint64_t leases_digest_ = 0;
+  uint64_t bytes_ = 0;
+  uint32_t imports_ = 0;  // facts applied by this process
+  bool in_snapshot_ = false;
+};
+
+// What a request may still add, where the whole state may take `bytes_max`: the history gets at most half of that, so
+// that a burst of writes here leaves room for the tree. `proposed`: what is not applied yet will add.
+uint64_t room_in(const Keyspace& keyspace, uint64_t state_bytes, uint64_t proposed, uint64_t bytes_max);
+
+}  // namespace conclave::keys

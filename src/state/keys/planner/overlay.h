@@ -1,0 +1,75 @@
+// The master's view of the keyspace: what is applied, and over it what it has proposed. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "state/keys/course.h"
+#include "state/keys/keyspace.h"
+
+namespace conclave::keys {
+
+class Overlay final : public View {
+ public:
+  // Nothing but the facts made with this overlay is applied to `keyspace` from now on.
+  explicit Overlay(const Keyspace& keyspace)
+      : keyspace_(keyspace), revision_(keyspace.revision()), compacted_(keyspace.compacted()) {}
+
+  int64_t revision() const override { return revision_; }
+  int64_t compacted() const override { return compacted_; }
+  size_t for_each(Span span, Visit visit) const override;
+  // Valid until the next change.
+  std::optional<Entry> find(BytesView key) const;
+  // 0: there is no such lease.
+  int64_t ttl_seconds(int64_t lease) const;
+  std::vector<int64_t> leases() const;
+  // In no order. Valid until the next change.
+  std::vector<BytesView> keys_of(int64_t lease) const;
+  // A range that has all of them, found at once; nothing: there are none.
+  std::optional<std::pair<BytesView, BytesView>> bounds_of(int64_t lease) const;
+  const Users& users() const { return users_ ? *users_ : keyspace_.users(); }
+
+  // The changes that follow are of the fact with this number, which is higher than those before.
+  void begin(uint64_t stamp) { stamp_ = stamp; }
+  void set_revision(int64_t revision) { revision_ = revision; }
+  void set_compacted(int64_t revision) { compacted_ = revision; }
+  // Version 0 deletes.
+  void write(const Entry& entry);
+  // 0 ends it.
+  void set_lease(int64_t lease, int64_t ttl_seconds);
+  void change_users(const UsersChange& change);
+  // The facts up to this one are applied.
+  void drop_through(uint64_t stamp);
+
+ private:
+  struct PendingKey {
+    uint64_t stamp = 0;
+    KeyValue kv;  // without its key
+  };
+  struct PendingLease {
+    uint64_t stamp = 0;
+    int64_t ttl_seconds = 0;
+  };
+  using Keys = std::map<Bytes, PendingKey, std::less<>>;
+
+  static Entry entry_of(const Keys::value_type& pending);
+
+  const Keyspace& keyspace_;
+  int64_t revision_;
+  int64_t compacted_;
+  uint64_t stamp_ = 0;
+  Keys keys_;
+  std::set<std::pair<int64_t, BytesView>> leased_;  // those of keys_ that have a lease
+  std::map<int64_t, PendingLease> leases_;
+  std::deque<std::pair<uint64_t, Keys::iterator>> written_keys_;  // by stamp, once for each
+  std::deque<std::pair<uint64_t, int64_t>> written_leases_;
+  std::optional<Users> users_;  // from the first change on
+};
+
+}  // namespace conclave::keys

@@ -1,0 +1,232 @@
+#include "state/keys/planner/planner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/plant.h"
+#include "state/keys/rules.h"
+
+namespace conclave::keys {
+namespace {
+
+uint64_t bytes_of_put(size_t key_size, size_t value_size) {
+  return key_bytes(key_size) + version_bytes(value_size) + kHistoryEntryBytes;
+}
+
+bool fits_revision(const KeyValue& kv, int64_t revision) {
+  return !kv.key.empty() && kv.create_revision > 0 && kv.create_revision <= kv.mod_revision &&
+         kv.mod_revision <= revision && kv.version > 0 && kv.version <= revision;
+}
+
+}  // namespace
+
+std::expected<Planner::Plan, Verdict> Planner::plan(const Request& request, const Context& context) {
+  if (!open_ && !std::holds_alternative<AnnounceRequest>(request.body)) return refuse(Code::not_open);
+  if (const Code code = overlay_.users().admit(request.caller); code != Code::ok) return refuse(code);
+  caller_ = &request.caller;
+  context_ = context;
+  bytes_ = 0;
+  overlay_.begin(context.stamp);
+  Planned fact = std::visit([this](const auto& body) { return plan(body); }, request.body);
+  if (!fact) return std::unexpected(std::move(fact.error()));
+  encode_fact(*fact, &fact_);
+  return Plan{fact_, bytes_};
+}
+
+std::unexpected<Verdict> Planner::refuse(Code code) const {
+  return std::unexpected(Verdict{.code = code, .revision = overlay_.revision()});
+}
+
+// --- keys
+
+Planner::Planned Planner::plan(const TxnRequest& txn) {
+  if (const Code code = check_form(txn); code != Code::ok) return refuse(code);
+  if (!is_permitted(txn, overlay_.users(), *caller_)) return refuse(Code::permission_denied);
+  Effort effort(keyspace_);
+  auto course = decide(txn, overlay_, effort);
+  if (!course) return refuse(course.error());
+  const auto changes = try_out(*course, effort);
+  if (!changes) return refuse(changes.error());
+  if (!*changes && !CONCLAVE_PLANT(revision_without_effect)) {
+    return std::unexpected(Verdict{.revision = overlay_.revision(), .branches = std::move(course->branches)});
+  }
+
+  overlay_.set_revision(overlay_.revision() + 1);
+  branches_ = std::move(course->branches);
+  ChangeFact fact{.revision = overlay_.revision(), .branches = branches_};
+  for (const Operation* const step : course->steps) {
+    if (const auto* const put = std::get_if<PutRequest>(&step->request)) {
+      fact.writes.emplace_back(carry_out(*put));
+    } else if (const auto* const deletion = std::get_if<DeleteRequest>(&step->request)) {
+      std::vector<BytesView> keys;
+      overlay_.for_each(span_of(*deletion), [&](const Entry& entry) {
+        keys.push_back(entry.key);
+        return true;
+      });
+      delete_keys(keys);
+      fact.writes.emplace_back(span_of(*deletion));
+    }
+  }
+  return fact;
+}
+
+// No step writes a key that a later put names (check_form), so the state before them decides.
+std::expected<bool, Code> Planner::try_out(const Course& course, Effort& effort) {
+  bool deletes = false;
+  for (const Operation* const step : course.steps) {
+    if (const auto* const deletion = std::get_if<DeleteRequest>(&step->request)) {
+      const size_t looked_at = overlay_.for_each(span_of(*deletion), [&](const Entry&) { return deletes = true; });
+      if (!effort.spend(looked_at)) return std::unexpected(Code::too_much_work);
+    }
+    const auto* const put = std::get_if<PutRequest>(&step->request);
+    if (put == nullptr) continue;
+    size_t value_size = put->value.size();
+    if (put->ignore_value || put->ignore_lease) {
+      const auto before = overlay_.find(put->key);
+      if (!before) return std::unexpected(Code::key_not_found);
+      if (put->ignore_value) value_size = before->value.size();
+    }
+    if (put->lease != 0 && overlay_.ttl_seconds(put->lease) == 0) return std::unexpected(Code::lease_not_found);
+    if (put->lease != 0 && !may_write_keys_of(put->lease)) return std::unexpected(Code::permission_denied);
+    bytes_ += bytes_of_put(put->key.size(), value_size);
+  }
+  if (bytes_ > context_.room) return std::unexpected(Code::no_space);
+  return deletes || bytes_ > 0;
+}
+
+PutFact Planner::carry_out(const PutRequest& put) {
+  const Entry before = overlay_.find(put.key).value_or(Entry{.create_revision = overlay_.revision()});
+  const PutFact fact{.key = put.key,
+                     .value = put.value,
+                     .keeps_value = put.ignore_value,
+                     .lease = put.ignore_lease ? before.lease : put.lease,
+                     .create_revision = before.create_revision,
+                     .version = before.version + 1};
+  overlay_.write({fact.key, fact.keeps_value ? before.value : fact.value, fact.create_revision, overlay_.revision(),
+                  fact.version, fact.lease});
+  return fact;
+}
+
+void Planner::delete_keys(const std::vector<BytesView>& keys) {
+  for (const BytesView key : keys) overlay_.write({.key = key, .mod_revision = overlay_.revision()});
+  bytes_ += keys.size() * (version_bytes(0) + kHistoryEntryBytes);
+}
+
+Planner::Planned Planner::plan(const CompactRequest& compact) {
+  if (!is_root()) return refuse(Code::permission_denied);
+  if (compact.revision <= overlay_.compacted()) return refuse(Code::compacted);
+  if (compact.revision > overlay_.revision()) return refuse(Code::future_revision);
+  overlay_.set_compacted(compact.revision);
+  return compact;
+}
+
+// --- leases
+
+// Its end deletes all of them, so a lease is shared only by users who may write each other's keys.
+bool Planner::may_write_keys_of(int64_t lease) const {
+  if (is_root()) return true;
+  const auto may_write = [&](Span span) { return overlay_.users().permits(*caller_, Access::write, span); };
+  const auto bounds = overlay_.bounds_of(lease);
+  if (!bounds || may_write({bounds->first, Bytes(bounds->second) + '\0'})) return true;
+  return std::ranges::all_of(overlay_.keys_of(lease), [&](BytesView key) { return may_write({key, {}}); });
+}
+
+Planner::Planned Planner::plan(const GrantRequest& grant) {
+  if (grant.lease == 0) return refuse(Code::malformed);
+  if (grant.ttl_seconds > kTtlSecondsMax) return refuse(Code::ttl_too_large);
+  if (overlay_.ttl_seconds(grant.lease) != 0) return refuse(Code::lease_exists);
+  if (bytes_ = kLeaseBytes; bytes_ > context_.room) return refuse(Code::no_space);
+  const GrantRequest fact{grant.lease, std::max(grant.ttl_seconds, kTtlSecondsMin)};
+  overlay_.set_lease(fact.lease, fact.ttl_seconds);
+  if (context_.clock != nullptr) context_.clock->granted(fact.lease, fact.ttl_seconds);
+  return fact;
+}
+
+Planner::Planned Planner::plan(const RevokeRequest& revoke) {
+  if (overlay_.ttl_seconds(revoke.lease) == 0) return refuse(Code::lease_not_found);
+  if (!may_write_keys_of(revoke.lease)) return refuse(Code::permission_denied);
+  const std::vector<BytesView> keys = overlay_.keys_of(revoke.lease);
+  if (!keys.empty()) overlay_.set_revision(overlay_.revision() + 1);
+  delete_keys(keys);
+  overlay_.set_lease(revoke.lease, 0);
+  if (context_.clock != nullptr) context_.clock->ended(revoke.lease);
+  return LeaseEndFact{revoke.lease, overlay_.revision()};
+}
+
+Planner::Planned Planner::plan(const RenewRequest& renew) {
+  const int64_t ttl_seconds = overlay_.ttl_seconds(renew.lease);
+  if (ttl_seconds != 0 && (context_.clock == nullptr || context_.clock->renew(renew.lease))) {
+    return std::unexpected(Verdict{.revision = overlay_.revision(), .ttl_seconds = ttl_seconds});
+  }
+  const auto applied = keyspace_.leases().find(renew.lease);
+  if (applied != keyspace_.leases().end() && CONCLAVE_PLANT(ended_lease_kept_alive)) {
+    return std::unexpected(Verdict{.revision = keyspace_.revision(), .ttl_seconds = applied->second.ttl_seconds});
+  }
+  return refuse(Code::lease_not_found);
+}
+
+Planner::Planned Planner::plan(const TimeLeftRequest& asked) {
+  const int64_t ttl_seconds = overlay_.ttl_seconds(asked.lease);
+  const int64_t left = context_.clock == nullptr ? ttl_seconds : context_.clock->seconds_left(asked.lease);
+  if (ttl_seconds == 0 || left < 0) return refuse(Code::lease_not_found);
+  return std::unexpected(Verdict{.revision = overlay_.revision(), .ttl_seconds = ttl_seconds, .seconds_left = left});
+}
+
+Planner::Planned Planner::plan(const ListLeasesRequest&) {
+  std::vector<std::pair<int64_t, int64_t>> by_time;
+  for (const int64_t lease : overlay_.leases()) {
+    by_time.emplace_back(context_.clock == nullptr ? 0 : context_.clock->seconds_left(lease), lease);
+  }
+  std::ranges::sort(by_time);
+  Verdict verdict{.revision = overlay_.revision()};
+  for (const auto& [left, lease] : by_time) verdict.leases.push_back(lease);
+  return std::unexpected(std::move(verdict));
+}
+
+// --- the rest
+
+Planner::Planned Planner::plan(const UsersChange& change) {
+  if (change.kind > UsersChange::Kind::revoke_permission) return refuse(Code::malformed);
+  if (!is_root()) return refuse(Code::permission_denied);
+  if (const Code code = overlay_.users().check(change); code != Code::ok) return refuse(code);
+  overlay_.change_users(change);
+  return change;
+}
+
+Planner::Planned Planner::plan(const AnnounceRequest& announce) {
+  if (!caller_->is_cell) return refuse(Code::permission_denied);
+  open_ = true;
+  return announce;
+}
+
+Planner::Planned Planner::plan(const ImportRequest& import) {
+  if (!is_root()) return refuse(Code::permission_denied);
+  bool has_keys = false;
+  const bool goes_on = import.revision == overlay_.revision() && overlay_.compacted() > import.revision;
+  if (!goes_on) overlay_.for_each(kEverything, [&](const Entry&) { return !(has_keys = true); });
+  if (!goes_on && (has_keys || import.revision <= overlay_.revision())) return refuse(Code::import_not_first);
+  if (import.revision > kImportedRevisionMax) return refuse(Code::import_invalid);
+  for (const KeyValue& kv : import.kvs) {
+    if (!fits_revision(kv, import.revision)) return refuse(Code::import_invalid);
+    if (kv.lease != 0 && overlay_.ttl_seconds(kv.lease) == 0) return refuse(Code::lease_not_found);
+    bytes_ += bytes_of_put(kv.key.size(), kv.value.size());
+  }
+  if (bytes_ > context_.room) return refuse(Code::no_space);
+  overlay_.set_revision(import.revision);
+  overlay_.set_compacted(import.revision + 1);
+  for (const KeyValue& kv : import.kvs) {
+    if (!overlay_.find(kv.key)) overlay_.write(Entry::of(kv));
+  }
+  return import;
+}
+
+Planner::Planned Planner::plan(const RestoreRequest& restore) {
+  if (!caller_->is_cell) return refuse(Code::permission_denied);
+  const int64_t leap = std::max(overlay_.revision() + kRestoreLeap, restore.revision);
+  const int64_t revision = CONCLAVE_PLANT(restore_repeats_revisions) ? overlay_.revision() + 1 : leap;
+  overlay_.set_revision(revision);
+  overlay_.set_compacted(revision);
+  return RestoreRequest{revision};
+}
+
+}  // namespace conclave::keys

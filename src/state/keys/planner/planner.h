@@ -1,0 +1,72 @@
+// The master's part of the keyspace: turns requests into facts, for one mastership. A request that is refused or
+// changes nothing gets its verdict at once, and takes neither an entry of the log nor a revision. Loop thread only; no
+// clock.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <limits>
+
+#include "state/keys/fact.h"
+#include "state/keys/lease_clock.h"
+#include "state/keys/planner/overlay.h"
+
+namespace conclave::keys {
+
+class Planner {
+ public:
+  // So far the revision leaps at a restore.
+  static constexpr int64_t kRestoreLeap = 1'000'000'000;
+
+  struct Context {
+    uint64_t stamp = 0;                                    // of the fact, if there is one; higher than those before
+    uint64_t room = std::numeric_limits<uint64_t>::max();  // bytes that puts and leases may add
+    LeaseClock* clock = nullptr;                           // null: no time passes
+  };
+  struct Plan {
+    BytesView fact;      // valid until the next plan
+    uint64_t bytes = 0;  // of memory that it will take
+  };
+
+  explicit Planner(const Keyspace& keyspace) : keyspace_(keyspace), overlay_(keyspace), open_(keyspace.is_open()) {}
+
+  // A fact counts for later plans from now on, and must be proposed.
+  std::expected<Plan, Verdict> plan(const Request& request, const Context& context);
+  // The facts up to this one are applied.
+  void on_applied(uint64_t stamp) { overlay_.drop_through(stamp); }
+
+ private:
+  using Planned = std::expected<Fact, Verdict>;
+
+  Planned plan(const TxnRequest& txn);
+  Planned plan(const CompactRequest& compact);
+  Planned plan(const GrantRequest& grant);
+  Planned plan(const RevokeRequest& revoke);
+  Planned plan(const RenewRequest& renew);
+  Planned plan(const TimeLeftRequest& asked);
+  Planned plan(const ListLeasesRequest& asked);
+  Planned plan(const UsersChange& change);
+  Planned plan(const AnnounceRequest& announce);
+  Planned plan(const ImportRequest& import);
+  Planned plan(const RestoreRequest& restore);
+
+  // Whether the steps change anything, if they are possible. Adds to bytes_.
+  std::expected<bool, Code> try_out(const Course& course, Effort& effort);
+  PutFact carry_out(const PutRequest& put);
+  void delete_keys(const std::vector<BytesView>& keys);
+  bool may_write_keys_of(int64_t lease) const;
+  bool is_root() const { return overlay_.users().is_root(*caller_); }
+  std::unexpected<Verdict> refuse(Code code) const;
+
+  const Keyspace& keyspace_;
+  Overlay overlay_;
+  bool open_;
+  // Of the request at hand.
+  const Caller* caller_ = nullptr;
+  Context context_;
+  uint64_t bytes_ = 0;
+  Bytes branches_;
+  Bytes fact_;
+};
+
+}  // namespace conclave::keys

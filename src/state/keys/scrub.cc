@@ -1,0 +1,48 @@
+#include "state/keys/scrub.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace conclave::keys {
+
+uint64_t Scrub::read(const Keyspace& keyspace, uint64_t bytes) {
+  if (!keyspace.is_open()) return 0;
+  if (!under_way_) key_turn_.emplace();
+  under_way_ = true;
+  uint64_t read = 0;
+  if (key_turn_) {
+    auto key = keyspace.keys_.lower_bound(BytesView(*key_turn_));
+    for (; key != keyspace.keys_.end() && read < bytes; ++key) read += check(*(*key)->newest);
+    if (key != keyspace.keys_.end()) {
+      key_turn_ = Bytes((*key)->name());
+      return read;
+    }
+    key_turn_.reset();
+    change_turn_ = 0;
+    end_of_changes_ = keyspace.end_of_changes();
+  }
+  for (change_turn_ = std::max(change_turn_, keyspace.first_kept_); change_turn_ < end_of_changes_; ++change_turn_) {
+    if (read >= bytes) return read;
+    const Version* const replaced = keyspace.change(change_turn_).previous;
+    read += kHistoryEntryBytes + (replaced == nullptr ? 0 : check(*replaced));
+  }
+  check_tables(keyspace);
+  under_way_ = false;
+  return read + keyspace.leases().size() * kLeaseBytes + keyspace.users().bytes();
+}
+
+uint64_t Scrub::check(const Version& version) {
+  if (!version.is_intact()) {
+    damage_ = fmt::format("a key of revision {} does not match its digest", version.mod_revision);
+  }
+  return key_bytes(version.key->size) + version_bytes(version.value_size);
+}
+
+void Scrub::check_tables(const Keyspace& keyspace) {
+  uint64_t sum = 0;
+  for (const auto& [id, lease] : keyspace.leases()) sum += Keyspace::digest_of(id, lease.ttl_seconds);
+  if (sum != keyspace.leases_digest_) damage_ = "the leases of the keyspace do not match their digest";
+  if (!keyspace.users().is_intact()) damage_ = "the users of the keyspace do not match their digest";
+}
+
+}  // namespace conclave::keys

@@ -1,0 +1,32 @@
+// Reads the keyspace again, a slice at a time, and checks each version against the digest that it got at its birth:
+// first the newest one of every key, then those that the history has replaced. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "state/keys/keyspace.h"
+
+namespace conclave::keys {
+
+class Scrub {
+ public:
+  // Begins a pass or goes on with it, for about so many bytes; returns how many it was.
+  uint64_t read(const Keyspace& keyspace, uint64_t bytes);
+  bool under_way() const { return under_way_; }
+  // For people; empty: none was found.
+  const std::string& damage() const { return damage_; }
+
+ private:
+  uint64_t check(const Version& version);
+  void check_tables(const Keyspace& keyspace);
+
+  bool under_way_ = false;
+  std::optional<Bytes> key_turn_;  // nothing: the keys are read
+  uint64_t change_turn_ = 0;
+  uint64_t end_of_changes_ = 0;  // when the keys were read
+  std::string damage_;
+};
+
+}  // namespace conclave::keys

@@ -1,0 +1,65 @@
+#include "state/keys/snapshot/cursor.h"
+
+#include <utility>
+
+#include "base/assert.h"
+#include "state/keys/snapshot/record.h"
+
+namespace conclave::keys {
+
+Cursor::Cursor(Keyspace& keyspace)
+    : keyspace_(keyspace),
+      base_revision_(keyspace.compacted() - 1),
+      imports_(keyspace.imports_),
+      change_turn_(keyspace.first_kept_),
+      end_of_changes_(keyspace.end_of_changes()) {
+  CONCLAVE_ASSERT(keyspace.is_open() && !keyspace.in_snapshot_);
+  keyspace.in_snapshot_ = true;
+  Encoder out(&head_);
+  codec::put(out, Record::head);
+  out.zigzag(keyspace.revision());
+  out.zigzag(keyspace.compacted());
+  out.raw(keyspace.users().encoded());
+  out.varint(keyspace.urls().size());
+  for (const auto& [member, url] : keyspace.urls()) codec::put(out, AnnounceRequest{member, url});
+  for (const auto& [id, lease] : keyspace.leases()) {
+    codec::put(out, Record::lease);
+    codec::put(out, GrantRequest{id, lease.ttl_seconds});
+  }
+}
+
+bool Cursor::next(size_t size_hint, Bytes* out) {
+  const size_t end = out->size() + size_hint;
+  out->append(std::exchange(head_, {}));
+  if (key_turn_) emit_base(end, out);
+  if (key_turn_) return true;
+  for (bool first = true; change_turn_ < end_of_changes_ && (first || out->size() < end); first = false) {
+    emit(false, keyspace_.change(change_turn_++), out);
+  }
+  return change_turn_ < end_of_changes_;
+}
+
+void Cursor::emit_base(size_t end, Bytes* out) {
+  constexpr size_t kStepBytes = 16;  // a version that is passed over takes about the time of so many
+  size_t passed_over = 0;
+  auto key = keyspace_.keys_.lower_bound(BytesView(*key_turn_));
+  for (bool first = true; key != keyspace_.keys_.end() && (first || out->size() + passed_over < end); first = false) {
+    const Version* version = (*key++)->newest;
+    for (; version != nullptr &&
+           (version->mod_revision > base_revision_ || version->place > (Version::kImported | imports_));
+         version = version->previous) {
+      passed_over += kStepBytes;
+    }
+    if (version != nullptr && !version->is_deletion()) emit(true, *version, out);
+  }
+  key_turn_ = key == keyspace_.keys_.end() ? std::nullopt : std::optional(Bytes((*key)->name()));
+}
+
+void Cursor::emit(bool of_base, const Version& version, Bytes* out) {
+  intact_ = intact_ && version.is_intact();
+  Encoder encoder(out);
+  codec::put(encoder, of_base ? Record::base : Record::change);
+  put_entry(encoder, version.entry());
+}
+
+}  // namespace conclave::keys

@@ -1,0 +1,39 @@
+// Emits the keyspace as it was when the cursor was made, while facts go on being applied. Nothing has to be copied for
+// that: versions never change, and none is freed while the cursor lives. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "state/keys/keyspace.h"
+
+namespace conclave::keys {
+
+class Cursor {
+ public:
+  // REQUIRES: the keyspace is open, has no other cursor, and outlives this one.
+  explicit Cursor(Keyspace& keyspace);
+  ~Cursor() { keyspace_.in_snapshot_ = false; }
+  Cursor(const Cursor&) = delete;
+  Cursor& operator=(const Cursor&) = delete;
+
+  // Appends whole records of about `size_hint` bytes, or none. False: these were the last ones.
+  bool next(size_t size_hint, Bytes* out);
+  // Every version so far has matched its digest.
+  bool intact() const { return intact_; }
+
+ private:
+  void emit_base(size_t end, Bytes* out);
+  void emit(bool of_base, const Version& version, Bytes* out);
+
+  Keyspace& keyspace_;
+  Bytes head_;  // with the leases
+  const int64_t base_revision_;
+  const uint32_t imports_;
+  std::optional<Bytes> key_turn_ = Bytes();  // nothing: the base is emitted
+  uint64_t change_turn_;
+  const uint64_t end_of_changes_;
+  bool intact_ = true;
+};
+
+}  // namespace conclave::keys

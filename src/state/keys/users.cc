@@ -1,0 +1,215 @@
+#include "state/keys/users.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/checksum.h"
+#include "state/keys/codec_parts.h"
+#include "state/keys/operations.h"
+
+namespace conclave::keys {
+namespace {
+
+using Kind = UsersChange::Kind;
+
+auto same_span_as(const Permission& wanted) {
+  return [&wanted](const Permission& one) { return one.key == wanted.key && one.range_end == wanted.range_end; };
+}
+
+void grant(const Permission& permission, Users::Role* role) {
+  const auto known = std::ranges::find_if(*role, same_span_as(permission));
+  if (known != role->end()) {
+    known->access = permission.access;
+  } else {
+    role->insert(std::ranges::upper_bound(*role, permission.key, {}, &Permission::key), permission);
+  }
+}
+
+}  // namespace
+
+std::string_view to_string(Kind kind) {
+  constexpr std::array<std::string_view, 11> kWords{"enable authentication",
+                                                    "disable authentication",
+                                                    "add user",
+                                                    "delete user",
+                                                    "change password",
+                                                    "grant role",
+                                                    "revoke role",
+                                                    "add role",
+                                                    "delete role",
+                                                    "grant permission",
+                                                    "revoke permission"};
+  return std::to_underlying(kind) < kWords.size() ? kWords[std::to_underlying(kind)] : "unknown change of users";
+}
+
+uint64_t Users::User::mark() const {
+  return xxh3_64(password);
+}
+
+const Users::User* Users::find(std::string_view name) const {
+  const auto user = users_.find(name);
+  return user == users_.end() ? nullptr : &user->second;
+}
+
+Code Users::check(const UsersChange& change) const {
+  const bool adds = change.kind == Kind::add_user || change.kind == Kind::grant_role || change.kind == Kind::add_role ||
+                    change.kind == Kind::grant_permission;
+  const size_t added = change.user.size() + change.role.size() + change.password.size() + change.permission.key.size() +
+                       change.permission.range_end.size();
+  if (adds && bytes_ + added > kBytesMax) return Code::too_many_users;
+  if (change.kind == Kind::disable) return Code::ok;
+  if (change.kind != Kind::enable) return change.kind < Kind::add_role ? check_user(change) : check_role(change);
+  const User* const root = find(kRoot);
+  return root == nullptr ? Code::no_root_user : root->roles.contains(kRoot) ? Code::ok : Code::no_root_role;
+}
+
+Code Users::check_user(const UsersChange& change) const {
+  const User* const user = find(change.user);
+  if (change.kind == Kind::add_user) {
+    return change.user.empty() ? Code::no_user_given : user != nullptr ? Code::user_exists : Code::ok;
+  }
+  const bool ends_root = change.kind == Kind::delete_user || (change.kind == Kind::revoke_role && change.role == kRoot);
+  if (enabled_ && change.user == kRoot && ends_root) return Code::invalid_user_change;  // U1
+  if (user == nullptr) return Code::user_not_found;
+  if (change.kind == Kind::grant_role && change.role != kRoot && !roles_.contains(change.role)) {
+    return Code::role_not_found;
+  }
+  return change.kind == Kind::revoke_role && !user->roles.contains(change.role) ? Code::role_not_granted : Code::ok;
+}
+
+Code Users::check_role(const UsersChange& change) const {
+  const auto role = roles_.find(change.role);
+  if (change.kind == Kind::add_role) {
+    return change.role.empty() ? Code::no_role_given : role != roles_.end() ? Code::role_exists : Code::ok;
+  }
+  if (enabled_ && change.kind == Kind::delete_role && change.role == kRoot) return Code::invalid_user_change;  // U1
+  const Permission& permission = change.permission;
+  const Span span = span_of(permission);
+  const bool is_valid = !(span.key.empty() && span.is_one_key()) && !span.is_empty() &&
+                        permission.access >= Access::read && permission.access <= Access::read_write;
+  if (change.kind == Kind::grant_permission && !is_valid) return Code::invalid_user_change;
+  if (role == roles_.end()) return Code::role_not_found;
+  const bool lacks =
+      change.kind == Kind::revoke_permission && std::ranges::none_of(role->second, same_span_as(permission));
+  return lacks ? Code::permission_not_granted : Code::ok;
+}
+
+void Users::apply(const UsersChange& change) {
+  switch (change.kind) {
+    case Kind::enable:
+    case Kind::disable:
+      enabled_ = change.kind == Kind::enable;
+      break;
+    case Kind::add_user:
+    case Kind::change_password:
+      users_[change.user].password = change.password;
+      break;
+    case Kind::delete_user:
+      users_.erase(change.user);
+      break;
+    case Kind::grant_role:
+      users_.at(change.user).roles.insert(change.role);
+      break;
+    case Kind::revoke_role:
+      users_.at(change.user).roles.erase(change.role);
+      break;
+    case Kind::add_role:
+      roles_.try_emplace(change.role);
+      break;
+    case Kind::delete_role:
+      roles_.erase(change.role);
+      for (auto& [name, user] : users_) user.roles.erase(change.role);
+      break;
+    case Kind::grant_permission:
+      grant(change.permission, &roles_.at(change.role));
+      break;
+    case Kind::revoke_permission:
+      std::erase_if(roles_.at(change.role), same_span_as(change.permission));
+      break;
+  }
+  ++revision_;
+  note_change();
+}
+
+void Users::note_change() {
+  const Bytes all = encoded();
+  digest_ = xxh3_64(all);
+  bytes_ = all.size();
+  rights_.clear();
+}
+
+Code Users::admit(const Caller& caller) const {
+  if (!enabled_ || caller.is_cell) return Code::ok;
+  if (caller.user.empty()) return Code::no_user_given;
+  const User* const user = find(caller.user);
+  return user != nullptr && user->mark() == caller.mark ? Code::ok : Code::invalid_token;
+}
+
+bool Users::is_root(const Caller& caller) const {
+  return !enabled_ || caller.is_cell || find(caller.user)->roles.contains(kRoot);
+}
+
+bool Users::permits(const Caller& caller, Access access, Span span) const {
+  if (is_root(caller)) return true;
+  const auto [known, is_new] = rights_.try_emplace(caller.user);
+  Rights& rights = known->second;
+  if (is_new) {
+    for (const std::string& role : find(caller.user)->roles) {
+      for (const Permission& permission : roles_.at(role)) {
+        if (permission.access != Access::write) rights.read.add(span_of(permission));
+        if (permission.access != Access::read) rights.write.add(span_of(permission));
+      }
+    }
+  }
+  return (access == Access::read ? rights.read : rights.write).covers(span);
+}
+
+bool Users::is_intact() const {
+  return revision_ == 1 || xxh3_64(encoded()) == digest_;
+}
+
+Bytes Users::encoded() const {
+  Bytes all;
+  Encoder out(&all);
+  out.boolean(enabled_);
+  out.varint(revision_);
+  out.varint(roles_.size());
+  for (const auto& [name, role] : roles_) {
+    out.bytes(name);
+    out.varint(role.size());
+    for (const Permission& permission : role) codec::put(out, permission);
+  }
+  out.varint(users_.size());
+  for (const auto& [name, user] : users_) {
+    out.bytes(name);
+    out.bytes(user.password);
+    out.varint(user.roles.size());
+    for (const std::string& role : user.roles) out.bytes(role);
+  }
+  return all;
+}
+
+Users Users::decode(Decoder& in) {
+  Users users;
+  users.enabled_ = in.boolean();
+  users.revision_ = in.varint();
+  for (size_t roles = in.count(2); roles > 0 && in.ok(); --roles) {
+    Role& role = users.roles_[in.string()];
+    for (size_t n = in.count(3); n > 0 && in.ok(); --n) codec::get(in, &role.emplace_back());
+  }
+  for (size_t count = in.count(3); count > 0 && in.ok(); --count) {
+    User& user = users.users_[in.string()];
+    user.password = in.string();
+    for (size_t n = in.count(); n > 0 && in.ok(); --n) {
+      const std::string& role = *user.roles.insert(in.string()).first;
+      if (role != kRoot && !users.roles_.contains(role)) in.fault();
+    }
+  }
+  const bool is_fresh = !users.enabled_ && users.users_.empty() && users.roles_.empty();
+  if (users.revision_ == 1 && !is_fresh) in.fault();
+  if (users.revision_ != 1) users.note_change();
+  return users;
+}
+
+}  // namespace conclave::keys

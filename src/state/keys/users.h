@@ -1,0 +1,120 @@
+// Users of the keyspace, their roles, and what these may read and write. Passwords are slow hashes that the front end
+// makes and checks; here they are bytes. Pure.
+//
+//   U1  While checks are enabled the user `root` exists and has the role `root`, which may do everything.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/codec/codec.h"
+#include "state/keys/code.h"
+#include "state/keys/span.h"
+
+namespace conclave::keys {
+
+inline constexpr std::string_view kRoot = "root";
+
+enum class Access : int32_t { read, write, read_write };
+
+struct Permission {
+  Access access = Access::read;
+  Bytes key;
+  Bytes range_end;
+  friend bool operator==(const Permission&, const Permission&) = default;
+};
+
+// A request and, once it is found possible, its fact.
+struct UsersChange {
+  enum class Kind : uint8_t {
+    enable,
+    disable,
+    add_user,
+    delete_user,
+    change_password,
+    grant_role,
+    revoke_role,
+    add_role,
+    delete_role,
+    grant_permission,
+    revoke_permission,
+  };
+  Kind kind = Kind::enable;
+  std::string user;
+  std::string role;
+  std::string password;  // its hash; empty: the user cannot log in
+  Permission permission;
+};
+
+// "add user".
+std::string_view to_string(UsersChange::Kind kind);
+
+// Who asks.
+struct Caller {
+  std::string user;      // empty: the request has no token
+  uint64_t mark = 0;     // of the password with which the user logged in
+  bool is_cell = false;  // a replica itself, which may do everything
+
+  static Caller cell() { return {.user = {}, .mark = 0, .is_cell = true}; }
+};
+
+class Users {
+ public:
+  static constexpr size_t kBytesMax = 4 << 20;
+
+  struct User {
+    std::string password;
+    std::set<std::string, std::less<>> roles;
+    // Another one with every new password.
+    uint64_t mark() const;
+  };
+  using Role = std::vector<Permission>;  // sorted by key
+
+  // Why it is not possible now; ok: it is.
+  Code check(const UsersChange& change) const;
+  // REQUIRES: it is possible.
+  void apply(const UsersChange& change);
+
+  bool enabled() const { return enabled_; }
+  uint64_t revision() const { return revision_; }
+  const std::map<std::string, User, std::less<>>& users() const { return users_; }
+  const std::map<std::string, Role, std::less<>>& roles() const { return roles_; }
+  const User* find(std::string_view name) const;
+
+  // Is it a user that exists, with the present password? Anybody is admitted while checks are disabled.
+  Code admit(const Caller& caller) const;
+  // REQUIRES of both: the caller is admitted. `access`: read or write.
+  bool is_root(const Caller& caller) const;
+  bool permits(const Caller& caller, Access access, Span span) const;
+
+  uint64_t digest() const { return digest_; }
+  size_t bytes() const { return bytes_; }
+  bool is_intact() const;
+  Bytes encoded() const;
+  // Faults the decoder on what encoded() does not give.
+  static Users decode(Decoder& in);
+
+ private:
+  struct Rights {
+    SpanSet read, write;
+  };
+
+  Code check_user(const UsersChange& change) const;
+  Code check_role(const UsersChange& change) const;
+  void note_change();
+
+  bool enabled_ = false;
+  uint64_t revision_ = 1;
+  std::map<std::string, User, std::less<>> users_;
+  std::map<std::string, Role, std::less<>> roles_;
+  uint64_t digest_ = 0;  // 0: never changed
+  size_t bytes_ = 0;
+  mutable std::map<std::string, Rights, std::less<>> rights_;  // of the users who have asked since the last change
+};
+
+}  // namespace conclave::keys

@@ -1,0 +1,95 @@
+// A key and its versions, as they lie in memory: each is one allocation with its bytes behind it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+
+#include "base/bytes.h"
+#include "state/keys/operations.h"
+
+namespace conclave::keys {
+
+// A version of a key without its memory.
+struct Entry {
+  BytesView key;
+  BytesView value;
+  int64_t create_revision = 0;
+  int64_t mod_revision = 0;
+  int64_t version = 0;  // 0: a deletion, which has only key and mod_revision
+  int64_t lease = 0;
+
+  uint64_t digest() const;
+  KeyValue copy() const { return {Bytes(key), create_revision, mod_revision, version, Bytes(value), lease}; }
+  static Entry of(const KeyValue& kv) {
+    return {kv.key, kv.value, kv.create_revision, kv.mod_revision, kv.version, kv.lease};
+  }
+};
+
+// A point in the history: after a revision, or after its first few writes.
+struct Moment {
+  int64_t revision = std::numeric_limits<int64_t>::max();
+  uint32_t writes = std::numeric_limits<uint32_t>::max();
+};
+
+struct Version;
+
+struct Key {
+  Version* newest;
+  size_t size;
+
+  BytesView name() const { return {reinterpret_cast<const char*>(this + 1), size}; }
+  // Null: the key did not exist then.
+  const Version* at(Moment moment) const;
+};
+
+struct Version {
+  // In `place`, with the number of the import: it was born later than its revision says.
+  static constexpr uint32_t kImported = uint32_t{1} << 31;
+
+  Version* previous;  // null: there was none, or it is compacted
+  Key* key;
+  int64_t create_revision;
+  int64_t mod_revision;
+  int64_t version;
+  int64_t lease;
+  uint64_t digest;
+  uint32_t value_size;
+  uint32_t place;  // of its write in its revision; known only to the process that applied it
+
+  bool is_deletion() const { return version == 0; }
+  BytesView value() const { return {reinterpret_cast<const char*>(this + 1), value_size}; }
+  Entry entry() const { return {key->name(), value(), create_revision, mod_revision, version, lease}; }
+  bool is_intact() const { return entry().digest() == digest; }
+  // This one or the newest before it, as of then. Null: the key did not exist.
+  const Version* at(Moment moment) const {
+    const Version* found = this;
+    while (found != nullptr && (found->mod_revision > moment.revision ||
+                                (found->mod_revision == moment.revision && found->place >= moment.writes))) {
+      found = found->previous;
+    }
+    return found == nullptr || found->is_deletion() ? nullptr : found;
+  }
+};
+
+inline const Version* Key::at(Moment moment) const {
+  return newest->at(moment);
+}
+
+struct ByName {
+  using is_transparent = void;
+  static BytesView name(const Key* key) { return key->name(); }
+  static BytesView name(BytesView key) { return key; }
+  bool operator()(const auto& a, const auto& b) const { return name(a) < name(b); }
+};
+
+// What they take of memory, with their places in the indexes.
+constexpr uint64_t key_bytes(size_t name_size) {
+  return sizeof(Key) + name_size + 16;
+}
+constexpr uint64_t version_bytes(size_t value_size) {
+  return sizeof(Version) + value_size + value_size / 16 + 8;
+}
+inline constexpr uint64_t kHistoryEntryBytes = 24;
+inline constexpr uint64_t kLeaseBytes = 192;  // with its clock at the master
+
+}  // namespace conclave::keys
