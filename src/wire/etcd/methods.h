@@ -1,0 +1,67 @@
+// The calls of the etcd v3 API, by their paths in gRPC and in JSON over HTTP. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace conclave::wire::etcd {
+
+enum class Method : uint8_t {
+  range,
+  put,
+  delete_range,
+  txn,
+  compact,
+  import_keys,  // Conclave's own
+  watch,
+  lease_grant,
+  lease_revoke,
+  lease_keep_alive,
+  lease_time_to_live,
+  lease_list,
+  member_list,
+  member_add,
+  member_remove,
+  member_update,
+  member_promote,
+  alarm,
+  status,
+  defragment,
+  hash,
+  hash_kv,
+  snapshot,
+  move_leader,
+  downgrade,
+  auth_enable,
+  auth_disable,
+  auth_status,
+  authenticate,
+  user_add,
+  user_get,
+  user_list,
+  user_delete,
+  user_change_password,
+  user_grant_role,
+  user_revoke_role,
+  role_add,
+  role_get,
+  role_list,
+  role_delete,
+  role_grant_permission,
+  role_revoke_permission,
+};
+
+// Any number of requests and of responses, in place of one each.
+constexpr bool is_stream(Method method) {
+  return method == Method::watch || method == Method::lease_keep_alive;
+}
+
+// "/etcdserverpb.KV/Put", "/v3/kv/put".
+std::string_view grpc_path(Method method);
+std::string_view json_path(Method method);
+std::optional<Method> method_of_grpc(std::string_view path);
+// Also below /v3beta/, and those of leases below /v3/kv/.
+std::optional<Method> method_of_json(std::string_view path);
+
+}  // namespace conclave::wire::etcd

@@ -1,0 +1,60 @@
+#include "wire/etcd/relay.h"
+
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/codec/codec.h"
+#include "base/codec/frame.h"
+#include "base/codec/text.h"
+
+namespace conclave::wire::etcd {
+
+std::string proxy_line(const env::Address& client, const env::Address& server) {
+  const bool is_6 = client.host.contains(':');
+  const std::string_view to = server.host.contains(':') == is_6 ? std::string_view(server.host) : "";
+  return fmt::format("PROXY TCP{} {} {} {} {}\r\n", is_6 ? 6 : 4, client.host.substr(0, client.host.find('%')),
+                     !to.empty() ? to
+                     : is_6      ? "::"
+                                 : "0.0.0.0",
+                     client.port, server.port);
+}
+
+std::optional<std::string> client_of_proxy_line(std::string_view line) {
+  if (take_until(' ', &line) != "PROXY") return std::nullopt;
+  const std::string_view family = take_until(' ', &line), client = take_until(' ', &line);
+  if (family == "UNKNOWN") return "";
+  const bool is_address = !client.empty() && client.find_first_not_of("0123456789abcdefABCDEF.:") == client.npos;
+  return (family == "TCP4" || family == "TCP6") && is_address ? std::optional<std::string>(client) : std::nullopt;
+}
+
+void write_frame(const RelayFrame& frame, Bytes* out) {
+  FrameWriter writer(out);
+  Encoder encoder(out);
+  encoder.u8(std::to_underlying(frame.kind));
+  encoder.varint(frame.call);
+  if (frame.kind == RelayFrame::Kind::begin) {
+    encoder.boolean(frame.needs_leader);
+    encoder.bytes(frame.token);
+  } else if (frame.kind == RelayFrame::Kind::status) {
+    encoder.u8(std::to_underlying(frame.code));
+  }
+  encoder.raw(frame.bytes);
+  writer.finish();
+}
+
+Result<RelayFrame> read_frame(BytesView in) {
+  Decoder decoder(in);
+  RelayFrame frame{.kind = static_cast<RelayFrame::Kind>(decoder.u8()), .call = decoder.varint()};
+  if (frame.kind == RelayFrame::Kind::begin) {
+    frame.needs_leader = decoder.boolean();
+    frame.token = decoder.bytes();
+  } else if (frame.kind == RelayFrame::Kind::status) {
+    frame.code = static_cast<StatusCode>(decoder.u8());
+  }
+  frame.bytes = decoder.rest();
+  const bool known = frame.kind >= RelayFrame::Kind::begin && frame.kind <= RelayFrame::Kind::status;
+  if (!decoder.ok() || !known) return fail(ErrorKind::corrupt, "malformed frame of a relay");
+  return frame;
+}
+
+}  // namespace conclave::wire::etcd

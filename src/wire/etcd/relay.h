@@ -1,0 +1,55 @@
+// Calls of gRPC without HTTP/2: how `conclave etcd grpc` passes those of one client connection to a server, on the port
+// of the JSON. Messages stay the protobuf that the client has sent. docs/protocols/etcd_relay.md has the bytes. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "env/network.h"
+#include "wire/etcd/status.h"
+
+namespace conclave::wire::etcd {
+
+// What a connection begins with tells its protocol. Frames (base/codec/frame.h) follow the first one.
+inline constexpr std::string_view kRelayPreface = "CVCALLS1";
+inline constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+// Before either that or HTTP/1 may stand one line of the PROXY protocol, version 1, with the client's address.
+inline constexpr std::string_view kProxyPreface = "PROXY ";
+inline constexpr size_t kProxyLineBytesMax = 107;
+
+// Both addresses are literal.
+std::string proxy_line(const env::Address& client, const env::Address& server);
+// The client's address in a line without its end; empty: it names none. Nothing: it is no such line.
+std::optional<std::string> client_of_proxy_line(std::string_view line);
+
+inline constexpr size_t kRelayFrameBytesMax = kRequestBytesMax + 64;  // towards the server
+
+// It points into the bytes that it was decoded from.
+struct RelayFrame {
+  enum class Kind : uint8_t {
+    begin = 1,    // to the server: `bytes` is the path; `token`, `needs_leader`
+    message = 2,  // both ways: `bytes`
+    end = 3,      // to the server: no more messages come
+    cancel = 4,   // to the server: nothing more is wanted, not even a status
+    pause = 5,    // to the server: the client does not read; watches keep their events back until ...
+    resume = 6,   // ... this
+    status = 7,   // from the server, the last frame of a call: `code`, and its text in `bytes`
+  };
+  Kind kind = Kind::message;
+  uint64_t call = 0;  // chosen by the relay, and not used again on this connection
+  BytesView bytes = {};
+  BytesView token = {};
+  bool needs_leader = false;
+  StatusCode code = StatusCode::ok;
+};
+
+// Appends it with its length.
+void write_frame(const RelayFrame& frame, Bytes* out);
+// Without its length. Errors: corrupt.
+Result<RelayFrame> read_frame(BytesView in);
+
+}  // namespace conclave::wire::etcd

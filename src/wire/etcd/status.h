@@ -1,0 +1,62 @@
+// How a call ends: a code of gRPC and a text. Clients of etcd compare the texts, so those that etcd has are its own.
+// Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/bytes.h"
+#include "state/keys/code.h"
+
+namespace conclave::wire::etcd {
+
+enum class StatusCode : uint8_t {
+  ok = 0,
+  invalid_argument = 3,
+  not_found = 5,
+  permission_denied = 7,
+  resource_exhausted = 8,
+  failed_precondition = 9,
+  out_of_range = 11,
+  unimplemented = 12,
+  internal = 13,
+  unavailable = 14,
+  unauthenticated = 16,
+};
+
+struct Status {
+  StatusCode code = StatusCode::ok;
+  std::string text;
+
+  bool ok() const { return code == StatusCode::ok; }
+  friend bool operator==(const Status&, const Status&) = default;
+};
+
+inline constexpr size_t kWriteBytesMax = 3 << 19;    // of a request that changes something, as protobuf
+inline constexpr size_t kRequestBytesMax = 2 << 20;  // of any request, as protobuf
+inline constexpr size_t kJsonBytesMax = 4 << 20;     // of a request in JSON
+
+// Refusals of the front end. After timed_out a write may have been done or not; after all others it was not.
+enum class Trouble : uint8_t {
+  no_leader,
+  not_leader,
+  timed_out,
+  stopped,
+  too_many_requests,
+  too_large,
+  authentication_failed,
+  authentication_off,
+  no_permission_given,
+  bad_transferee,
+};
+
+Status status_of(keys::Code code);
+Status status_of(Trouble trouble);
+// For more than `bytes_max`.
+Status message_too_long(size_t bytes, size_t bytes_max = kRequestBytesMax);
+
+unsigned http_status(StatusCode code);
+// The body of an answer that is no success; `in_stream`: the form for the calls that stream.
+Bytes error_json(const Status& status, bool in_stream);
+
+}  // namespace conclave::wire::etcd
