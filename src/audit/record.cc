@@ -14,8 +14,11 @@ constexpr std::array<std::string_view, kOperations> kNames = {
     "multiOperation", "reconfig",     "ephemeralZNodeDeletionOnSessionCloseOrExpire",
     "openSession",    "closeSession", "authenticate",
     "acquireLock",    "releaseLock",  "backup",
+    "putKey",         "deleteKeys",   "compactKeys",
+    "importKeys",     "revokeLease",  "changeUsers",
     "exists",         "getData",      "getAcl",
-    "getChildren",    "open",
+    "getChildren",    "getKeys",      "watchKeys",
+    "open",
 };
 
 bool same_letters(std::string_view a, std::string_view b) {

@@ -28,11 +28,20 @@ enum class Operation : uint8_t {
   acquire_lock,
   release_lock,
   backup,  // the whole state was read
+  // Of the keyspace; `node` is the key, or the user or role.
+  put_key,
+  delete_keys,
+  compact_keys,
+  import_keys,
+  revoke_lease,
+  change_users,
   // What only reads, from here on.
   exists,
   get_data,
   get_acl,
   get_children,
+  get_keys,
+  watch_keys,
   open,  // a file of the lock service, whose contents may be read from then on
 };
 constexpr size_t kOperations = static_cast<size_t>(Operation::open) + 1;

@@ -1,0 +1,172 @@
+#include "frontend/etcd/calls/auth_calls.h"
+
+#include <fmt/format.h>
+#include <memory>
+#include <utility>
+
+#include "base/checksum.h"
+#include "frontend/etcd/core/tokens.h"
+
+namespace conclave::frontend::etcd {
+namespace {
+
+using Kind = keys::UsersChange::Kind;
+
+api::Status no_hashes() {
+  return {api::StatusCode::unimplemented, "conclave: passwords are hashed here, by scrypt: send the password itself"};
+}
+
+// Names of the keyspace are any bytes, those of accounts are not.
+std::string account_name(std::string_view user) {
+  return fmt::format("u{:016x}", xxh3_64(user));
+}
+
+}  // namespace
+
+AuthCalls::AuthCalls(Cell& cell)
+    : cell_(cell),
+      passwords_(cell.context().clock, cell.context().executor, cell.context().entropy,
+                 cell.context().password_worker) {}
+
+// --- logins
+
+void AuthCalls::authenticate(const CallPtr& call, api::PasswordRequest request) {
+  const size_t bytes = request.name.size() + request.password.size();
+  cell_.after_sync(call, bytes, [this, call, request = std::move(request)] { check_password(call, request); });
+}
+
+void AuthCalls::check_password(const CallPtr& call, const api::PasswordRequest& request) {
+  const keys::Users& users = cell_.keyspace().users();
+  if (!users.enabled()) return call->finish(api::Trouble::authentication_off);
+  // For a user who cannot log in the hash of root is tried under another name, which takes as long and fails.
+  const keys::Users::User* const user = users.find(request.name);
+  const bool has_password = user != nullptr && !user->password.empty();
+  const std::string name = account_name(request.name);
+  auto accounts =
+      login::Accounts::read(has_password ? name + ":" + user->password : "root:" + users.find(keys::kRoot)->password);
+  if (!accounts || cell_.context().password_worker == nullptr) return call->finish(api::Trouble::authentication_failed);
+
+  const keys::Caller caller{.user = request.name, .mark = has_password ? user->mark() : 0};
+  passwords_.check(++logins_, {.user = name, .password = request.password, .address = call->start().address},
+                   std::make_shared<const login::Accounts>(*std::move(accounts)),
+                   [this, call, caller](login::PasswordChecks::Verdict verdict) {
+                     using enum login::PasswordChecks::Verdict;
+                     const api::Status status = verdict == good    ? api::Status()
+                                                : verdict == later ? status_of(api::Trouble::too_many_requests)
+                                                                   : status_of(api::Trouble::authentication_failed);
+                     cell_.record(*call, audit::Operation::authenticate, caller.user, status);
+                     if (!status.ok()) return call->finish(status);
+                     const Context& context = cell_.context();
+                     const int64_t expires_ms = context.clock.wall_ms() + cell_.settings().token_lifetime.ms();
+                     call->reply(api::AuthenticateResponse{
+                         cell_.header(), make_token(context.replica.state().cell_secret(), caller, expires_ms)});
+                   });
+}
+
+// --- changes
+
+void AuthCalls::change(const CallPtr& call, keys::UsersChange change) {
+  std::string words = fmt::format("{} {} {}", to_string(change.kind), change.user, change.role);
+  cell_.ask(encode(keys::Request{call->caller(), std::move(change)}),
+            [this, call, words = std::move(words)](const Cell::Answer& answer) {
+              const api::Status status = status_of(answer);
+              cell_.record(*call, audit::Operation::change_users, words, status);
+              status.ok() ? call->reply(api::HeaderResponse{cell_.header()}) : call->finish(status);
+            });
+}
+
+void AuthCalls::add_user(const CallPtr& call, api::UserAddRequest request) {
+  keys::UsersChange added{.kind = Kind::add_user, .user = std::move(request.name)};
+  if (request.options && request.options->no_password) return change(call, std::move(added));
+  if (!request.hashed_password.empty()) return call->finish(no_hashes());
+  change_with_password(call, std::move(added), std::move(request.password));
+}
+
+void AuthCalls::change_password(const CallPtr& call, api::PasswordRequest request) {
+  if (!request.hashed_password.empty()) return call->finish(no_hashes());
+  change_with_password(call, {.kind = Kind::change_password, .user = std::move(request.name)},
+                       std::move(request.password));
+}
+
+// The master decides; but a hash is too costly to be made for a request that it will refuse.
+void AuthCalls::change_with_password(const CallPtr& call, keys::UsersChange change, std::string password) {
+  const size_t bytes = change.user.size() + password.size();
+  cell_.after_sync(call, bytes, [this, call, change = std::move(change), password = std::move(password)]() mutable {
+    if (!cell_.admits(*call, true)) return;
+    if (const keys::Code code = cell_.keyspace().users().check(change); code != keys::Code::ok)
+      return call->finish(code);
+    hash_and_change(call, std::move(change), std::move(password));
+  });
+}
+
+void AuthCalls::hash_and_change(const CallPtr& call, keys::UsersChange change, std::string password) {
+  constexpr size_t kHashingMax = 16;
+  const Context& context = cell_.context();
+  if (hashing_ == kHashingMax || context.password_worker == nullptr)
+    return call->finish(api::Trouble::too_many_requests);
+  ++hashing_;
+  const auto hash = std::make_shared<Result<std::string>>();
+  context.password_worker->submit(
+      [hash, password = std::move(password), salt = context.entropy.bytes(login::PasswordHash::kSaltBytes),
+       cost = context.password_cost] {
+        const auto made = login::PasswordHash::make(password, salt, cost);
+        *hash = made ? Result<std::string>(made->text()) : std::unexpected(made.error());
+      },
+      alive_.guard([this, call, hash, change = std::move(change)]() mutable {
+        --hashing_;
+        if (!*hash) return call->finish({api::StatusCode::internal, "conclave: " + hash->error().message});
+        change.password = **hash;
+        if (call->is_open()) this->change(call, std::move(change));
+      }));
+}
+
+// --- reads
+
+void AuthCalls::look_up(const CallPtr& call, std::string name) {
+  const size_t bytes = name.size();
+  cell_.after_sync(call, bytes, [this, raw = call.get(), name = std::move(name)] {
+    const keys::Users& users = cell_.keyspace().users();
+    switch (raw->method()) {
+      case api::Method::auth_status:
+        return raw->reply(api::AuthStatusResponse{cell_.header(), users.enabled(), users.revision()});
+      case api::Method::user_get:
+        return send_user(*raw, name);
+      case api::Method::role_get:
+        return send_role(*raw, name);
+      default:
+        return send_names(*raw);
+    }
+  });
+}
+
+void AuthCalls::send_user(Call& call, const std::string& name) const {
+  if (!cell_.admits(call, name != call.caller().user)) return;
+  const keys::Users::User* const user = cell_.keyspace().users().find(name);
+  if (user == nullptr) return call.finish(keys::Code::user_not_found);
+  call.reply(api::RolesResponse{cell_.header(), {user->roles.begin(), user->roles.end()}});
+}
+
+void AuthCalls::send_role(Call& call, const std::string& name) const {
+  const keys::Users& users = cell_.keyspace().users();
+  const keys::Users::User* const user = users.find(call.caller().user);
+  if (!cell_.admits(call, user == nullptr || !user->roles.contains(name))) return;
+  const auto role = users.roles().find(name);
+  if (role == users.roles().end()) return call.finish(keys::Code::role_not_found);
+  call.reply(api::RoleResponse{cell_.header(), role->second});
+}
+
+void AuthCalls::send_names(Call& call) const {
+  if (!cell_.admits(call, true)) return;
+  const auto names_of = [](const auto& named) {
+    std::vector<std::string> names;
+    names.reserve(named.size());
+    for (const auto& [name, one] : named) names.push_back(name);
+    return names;
+  };
+  const keys::Users& users = cell_.keyspace().users();
+  if (call.method() == api::Method::user_list)
+    return call.reply(api::UsersResponse{cell_.header(), names_of(users.users())});
+  call.reply(api::RolesResponse{cell_.header(), names_of(users.roles())});
+}
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,174 @@
+#include "frontend/etcd/calls/calls.h"
+
+#include <utility>
+
+#include "base/log.h"
+#include "frontend/etcd/core/tokens.h"
+
+namespace conclave::frontend::etcd {
+namespace {
+
+using api::Method;
+
+// Reads the request as the message that `take` wants, and gives it to that with its size; or ends the call. The limits
+// of size are those of the protobuf, which is never longer than the JSON.
+template <class Message, class Take>
+void with(Call& call, BytesView request, const Take& take) {
+  auto message = api::decode<Message>(call.start().format, request);
+  if (!message) return call.finish({api::StatusCode::invalid_argument, std::move(message.error().message)});
+  const bool may_be_long = call.start().format == api::Format::json && request.size() > api::kWriteBytesMax;
+  const size_t bytes = may_be_long ? api::encode(api::Format::protobuf, *message).size() : request.size();
+  if (bytes > api::kRequestBytesMax) return call.finish(api::message_too_long(bytes));
+  if constexpr (std::is_invocable_v<Take, Message, size_t>) {
+    take(*std::move(message), bytes);
+  } else {
+    take(*std::move(message));
+  }
+}
+
+}  // namespace
+
+CallPtr Calls::begin(Carrier& carrier, Call::Start start, std::string_view token) {
+  const Context& context = cell_.context();
+  if (!token.empty())
+    start.caller = caller_of_token(context.replica.state().cell_secret(), token, context.clock.wall_ms());
+  start.began = context.clock.now();
+  return std::make_shared<Call>(carrier, std::move(start));
+}
+
+void Calls::on_request(const CallPtr& call, BytesView request) {
+  if (!call->is_open() || call->has_all_requests) return;
+  ++requests_;
+  const Method method = call->method();
+  call->has_all_requests = !is_stream(method);
+  if (method == Method::watch) {
+    return with<api::WatchRequest>(*call, request, [&](auto asked) { watches_.on_request(call, std::move(asked)); });
+  }
+  const bool is_of_cluster = method >= Method::member_list && method < Method::auth_enable;
+  const bool tells_why = method == Method::status || method == Method::member_list;
+  if (const api::Status why = cell_.why_unreadable(); !why.ok() && !tells_why) return call->finish(why);
+  if (method < Method::watch) return on_keys(call, request);
+  if (method < Method::member_list) return on_lease(call, request);
+  is_of_cluster ? on_cluster(call, request) : on_auth(call, request);
+}
+
+void Calls::on_last_request(const CallPtr& call) {
+  if (std::exchange(call->has_all_requests, true) || call->method() == Method::watch) return;  // a watch goes on
+  if (call->method() == Method::lease_keep_alive) return LeaseCalls::end_if_answered(*call);
+  call->finish({api::StatusCode::invalid_argument, "conclave: the call has no request"});
+}
+
+void Calls::on_ended(const Call& call) {
+  if (call.method() == Method::watch) watches_.forget(call);
+}
+
+void Calls::note_grpc_client(const std::string& address) {
+  if (std::exchange(told_of_grpc_, true)) return;
+  log::warning("etcd", "a client speaks gRPC to the port of the JSON: `conclave etcd grpc` takes that",
+               {{"client", address}});
+}
+
+// clang-format off
+void Calls::on_keys(const CallPtr& call, BytesView request) {
+  switch (call->method()) {
+    case Method::range:
+      return with<keys::RangeRequest>(*call, request, [&](auto m, size_t n) { kv_.range(call, std::move(m), n); });
+    case Method::put:
+      return with<keys::PutRequest>(*call, request, [&](auto m, size_t n) { kv_.put(call, std::move(m), n); });
+    case Method::delete_range:
+      return with<keys::DeleteRequest>(*call, request, [&](auto m, size_t n) {
+        kv_.delete_range(call, std::move(m), n);
+      });
+    case Method::txn:
+      return with<keys::TxnRequest>(*call, request, [&](auto m, size_t n) { kv_.txn(call, std::move(m), n); });
+    case Method::compact:
+      return with<api::RevisionRequest>(*call, request, [&](auto m) { kv_.compact(call, m); });
+    default:
+      return with<keys::ImportRequest>(*call, request, [&](auto m) { kv_.import_keys(call, std::move(m)); });
+  }
+}
+
+void Calls::on_lease(const CallPtr& call, BytesView request) {
+  switch (call->method()) {
+    case Method::lease_grant:
+      return with<api::LeaseGrantRequest>(*call, request, [&](auto m) { leases_.grant(call, m); });
+    case Method::lease_revoke:
+      return with<api::LeaseId>(*call, request, [&](auto m) { leases_.revoke(call, m); });
+    case Method::lease_keep_alive:
+      return with<api::LeaseId>(*call, request, [&](auto m) { leases_.keep_alive(call, m); });
+    case Method::lease_time_to_live:
+      return with<api::TimeToLiveRequest>(*call, request, [&](auto m) { leases_.time_to_live(call, m); });
+    default:
+      return with<api::Empty>(*call, request, [&](auto) { leases_.list(call); });
+  }
+}
+
+void Calls::on_cluster(const CallPtr& call, BytesView request) {
+  switch (call->method()) {
+    case Method::member_list:
+      return with<api::MemberListRequest>(*call, request, [&](auto m) { cluster_.member_list(call, m); });
+    case Method::status:
+      return with<api::Empty>(*call, request, [&](auto) { cluster_.status(*call); });
+    case Method::alarm:
+      return with<api::AlarmRequest>(*call, request, [&](auto m) { cluster_.alarm(*call, m); });
+    case Method::defragment:
+      return with<api::Empty>(*call, request, [&](auto) { cluster_.defragment(*call); });
+    case Method::hash:
+      return with<api::Empty>(*call, request, [&](auto) { cluster_.hash(*call, {}); });
+    case Method::hash_kv:
+      return with<api::RevisionRequest>(*call, request, [&](auto m) { cluster_.hash(*call, m); });
+    case Method::move_leader:
+      return with<api::MoveLeaderRequest>(*call, request, [&](auto m) { cluster_.move_leader(call, m); });
+    default:
+      return ClusterCalls::refuse(*call);
+  }
+}
+
+void Calls::on_auth(const CallPtr& call, BytesView request) {
+  using enum keys::UsersChange::Kind;
+  const auto change = [&](keys::UsersChange one) { auth_.change(call, std::move(one)); };
+  switch (call->method()) {
+    case Method::authenticate:
+      return with<api::PasswordRequest>(*call, request, [&](auto m) { auth_.authenticate(call, std::move(m)); });
+    case Method::auth_enable:
+      return with<api::Empty>(*call, request, [&](auto) { change({.kind = enable}); });
+    case Method::auth_disable:
+      return with<api::Empty>(*call, request, [&](auto) { change({.kind = disable}); });
+    case Method::user_add:
+      return with<api::UserAddRequest>(*call, request, [&](auto m) { auth_.add_user(call, std::move(m)); });
+    case Method::user_change_password:
+      return with<api::PasswordRequest>(*call, request, [&](auto m) { auth_.change_password(call, std::move(m)); });
+    case Method::user_delete:
+      return with<api::NameRequest>(*call, request, [&](auto m) { change({.kind = delete_user, .user = m.name}); });
+    case Method::user_grant_role:
+      return with<api::GrantRoleRequest>(*call, request, [&](auto m) {
+        change({.kind = grant_role, .user = m.user, .role = m.role});
+      });
+    case Method::user_revoke_role:
+      return with<api::RevokeRoleRequest>(*call, request, [&](auto m) {
+        change({.kind = revoke_role, .user = m.name, .role = m.role});
+      });
+    case Method::role_add:
+      return with<api::NameRequest>(*call, request, [&](auto m) { change({.kind = add_role, .role = m.name}); });
+    case Method::role_delete:
+      return with<api::RoleRequest>(*call, request, [&](auto m) { change({.kind = delete_role, .role = m.role}); });
+    case Method::role_grant_permission:
+      return with<api::GrantPermissionRequest>(*call, request, [&](auto m) {
+        if (!m.perm) return call->finish(api::Trouble::no_permission_given);
+        change({.kind = grant_permission, .role = m.name, .permission = *m.perm});
+      });
+    case Method::role_revoke_permission:
+      return with<api::RevokePermissionRequest>(*call, request, [&](auto m) {
+        change({.kind = revoke_permission, .role = m.role, .permission = {.key = m.key, .range_end = m.range_end}});
+      });
+    case Method::user_get:
+      return with<api::NameRequest>(*call, request, [&](auto m) { auth_.look_up(call, std::move(m.name)); });
+    case Method::role_get:
+      return with<api::RoleRequest>(*call, request, [&](auto m) { auth_.look_up(call, std::move(m.role)); });
+    default:
+      return with<api::Empty>(*call, request, [&](auto) { auth_.look_up(call, {}); });
+  }
+}
+// clang-format on
+
+}  // namespace conclave::frontend::etcd

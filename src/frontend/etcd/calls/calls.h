@@ -1,0 +1,54 @@
+// Takes calls from the connections: reads their requests, and hands each to the part that answers it. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "frontend/etcd/calls/auth_calls.h"
+#include "frontend/etcd/calls/cluster_calls.h"
+#include "frontend/etcd/calls/kv_calls.h"
+#include "frontend/etcd/calls/lease_calls.h"
+#include "frontend/etcd/watches/watches.h"
+
+namespace conclave::frontend::etcd {
+
+class Calls {
+ public:
+  Calls(Cell& cell, Watches& watches) : cell_(cell), watches_(watches) {}
+
+  // Fills in the caller and the time.
+  CallPtr begin(Carrier& carrier, Call::Start start, std::string_view token);
+  // These three may end the call from inside. `request` is valid during the call only.
+  void on_request(const CallPtr& call, BytesView request);
+  // No more come.
+  void on_last_request(const CallPtr& call);
+  // The call has ended, by either side. Not from inside a function of the Carrier.
+  void on_ended(const Call& call);
+
+  // A client has spoken HTTP/2 to this port: the log says what to do, once.
+  void note_grpc_client(const std::string& address);
+
+  const Alive& alive() const { return alive_; }
+  const Cell& cell() const { return cell_; }
+  // Writes are taken.
+  bool is_healthy() const { return cell_.why_unavailable().ok() && !cluster_.is_full(); }
+  uint64_t requests() const { return requests_; }
+
+ private:
+  void on_keys(const CallPtr& call, BytesView request);
+  void on_lease(const CallPtr& call, BytesView request);
+  void on_cluster(const CallPtr& call, BytesView request);
+  void on_auth(const CallPtr& call, BytesView request);
+
+  Cell& cell_;
+  Watches& watches_;
+  KvCalls kv_{cell_};
+  LeaseCalls leases_{cell_};
+  ClusterCalls cluster_{cell_};
+  AuthCalls auth_{cell_};
+  uint64_t requests_ = 0;
+  bool told_of_grpc_ = false;
+  Alive alive_;
+};
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,113 @@
+#include "frontend/etcd/calls/cluster_calls.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "base/server_number.h"
+
+namespace conclave::frontend::etcd {
+
+void ClusterCalls::member_list(const CallPtr& call, const api::MemberListRequest& request) {
+  if (!request.linearizable) return send_members(*call);
+  cell_.after_sync(call, 0, [this, raw = call.get()] { send_members(*raw); });
+}
+
+void ClusterCalls::send_members(Call& call) const {
+  api::MemberListResponse response{.header = cell_.header(0)};
+  const auto& urls = cell_.keyspace().urls();
+  for (const replica::PeerStatus& peer : cell_.context().replica.status().peers) {
+    api::Member member{.id = peer.id.value, .name = name_of(peer.id), .is_learner = !peer.voter};
+    if (peer.peer_address.port != 0) member.peer_urls.push_back("tcp://" + env::to_string(peer.peer_address));
+    if (const auto url = urls.find(peer.id.value); url != urls.end() && !peer.witness) {
+      member.client_urls.push_back(url->second);
+    }
+    response.members.push_back(std::move(member));
+  }
+  call.reply(response);
+}
+
+bool ClusterCalls::is_full() const {
+  const Context& context = cell_.context();
+  const uint64_t room =
+      keys::room_in(cell_.keyspace(), context.replica.state().memory_bytes(), 0, context.state_bytes_max);
+  return room < std::min<uint64_t>(api::kWriteBytesMax, context.state_bytes_max / 32);
+}
+
+void ClusterCalls::status(Call& call) const {
+  constexpr uint64_t kEmptyBytes = 4096;  // clients divide by the size
+  const replica::Status replica = cell_.context().replica.status();
+  const auto bytes = static_cast<int64_t>(cell_.keyspace().memory_bytes() + kEmptyBytes);
+  api::StatusResponse response{.header = cell_.header(),
+                               .version = std::string(kEtcdVersion),
+                               .db_size = bytes,
+                               .leader = replica.master.value,
+                               .raft_index = replica.committed.value,
+                               .raft_term = cell_.header().raft_term,
+                               .raft_applied_index = replica.applied.value,
+                               .db_size_in_use = bytes,
+                               .is_learner = replica.standing == replica::Standing::observer};
+  if (const api::Status why = cell_.why_unavailable(); !why.ok()) response.errors.push_back(why.text);
+  if (is_full()) response.errors.push_back(fmt::format("memberID:{} alarm:NOSPACE ", replica.self.value));
+  call.reply(response);
+}
+
+// The alarm follows the memory, so there is nothing to deactivate.
+void ClusterCalls::alarm(Call& call, const api::AlarmRequest& request) const {
+  if (request.action != api::AlarmAction::get && request.action != api::AlarmAction::deactivate) return refuse(call);
+  api::AlarmResponse response{.header = cell_.header()};
+  if (request.action == api::AlarmAction::get && request.alarm != api::AlarmType::corrupt && is_full()) {
+    response.alarms.push_back({.member_id = response.header.member_id, .alarm = api::AlarmType::no_space});
+  }
+  call.reply(response);
+}
+
+void ClusterCalls::defragment(Call& call) const {
+  if (cell_.admits(call, true)) call.reply(api::Empty{});
+}
+
+void ClusterCalls::hash(Call& call, const api::RevisionRequest& request) const {
+  if (!cell_.admits(call, true)) return;
+  const keys::Keyspace& keyspace = cell_.keyspace();
+  if (request.revision > keyspace.revision()) return call.finish(keys::Code::future_revision);
+  if (request.revision > 0 && request.revision < keyspace.compacted()) return call.finish(keys::Code::compacted);
+  uint64_t sum = 1;
+  const keys::Moment moment{.revision = request.revision > 0 ? request.revision : keyspace.revision()};
+  keyspace.for_each(keys::kEverything, moment, [&](const keys::Version& version) {
+    sum += version.digest;
+    return true;
+  });
+  call.reply(api::HashResponse{.header = cell_.header(),
+                               .hash = static_cast<uint32_t>(sum ^ sum >> 32),
+                               .compact_revision = call.method() == api::Method::hash_kv ? keyspace.compacted() : 0});
+}
+
+void ClusterCalls::move_leader(const CallPtr& call, const api::MoveLeaderRequest& request) {
+  const Context& context = cell_.context();
+  if (!cell_.admits(*call, true)) return;
+  if (context.replica.status().master != context.replica.id()) return call->finish(api::Trouble::not_leader);
+  const ReplicaId to(static_cast<uint8_t>(request.target_id));
+  const bool is_replica = to.value == request.target_id;
+  if (!is_replica || (to != context.replica.id() && (!context.hand_over || !context.hand_over(to)))) {
+    return call->finish(api::Trouble::bad_transferee);
+  }
+  wait_for_master(call, to);
+}
+
+// Until the call times out.
+void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId master) {
+  if (!call->is_open()) return;
+  if (cell_.context().replica.status().master == master) return call->reply(api::Empty{});
+  cell_.context().executor.schedule(Duration::millis(20),
+                                    alive_.guard([this, call, master] { wait_for_master(call, master); }));
+}
+
+void ClusterCalls::refuse(Call& call) {
+  const api::Method method = call.method();
+  const std::string_view why = method == api::Method::snapshot    ? "`conclave backup` saves the keys with the tree"
+                               : method == api::Method::downgrade ? "there is no etcd here to downgrade"
+                               : method == api::Method::alarm     ? "alarms follow the memory, and are not set by hand"
+                                                                  : "`conclave member` changes the members";
+  call.finish({api::StatusCode::unimplemented, fmt::format("conclave: not offered by this API: {}", why)});
+}
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,38 @@
+// Members, status and maintenance, as far as they have a meaning here. Loop thread only.
+#pragma once
+
+#include <string_view>
+
+#include "frontend/etcd/core/cell.h"
+
+namespace conclave::frontend::etcd {
+
+// Clients choose paths and features by it: Kubernetes relies on progress requests from this one on.
+inline constexpr std::string_view kEtcdVersion = "3.5.13";
+inline constexpr std::string_view kEtcdClusterVersion = "3.5.0";
+
+class ClusterCalls {
+ public:
+  explicit ClusterCalls(Cell& cell) : cell_(cell) {}
+
+  void member_list(const CallPtr& call, const api::MemberListRequest& request);
+  void status(Call& call) const;
+  void alarm(Call& call, const api::AlarmRequest& request) const;
+  void defragment(Call& call) const;
+  void hash(Call& call, const api::RevisionRequest& request) const;
+  void move_leader(const CallPtr& call, const api::MoveLeaderRequest& request);
+  // Says which command does it.
+  static void refuse(Call& call);
+
+  // Puts of some size are refused now.
+  bool is_full() const;
+
+ private:
+  void send_members(Call& call) const;
+  void wait_for_master(const CallPtr& call, ReplicaId master);
+
+  Cell& cell_;
+  Alive alive_;
+};
+
+}  // namespace conclave::frontend::etcd

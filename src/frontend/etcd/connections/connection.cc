@@ -1,0 +1,89 @@
+#include "frontend/etcd/connections/connection.h"
+
+#include <utility>
+
+#include "base/codec/text.h"
+#include "frontend/etcd/connections/json_over_http.h"
+#include "frontend/etcd/connections/relayed.h"
+#include "http/server.h"
+
+namespace conclave::frontend::etcd {
+namespace {
+
+bool may_become(BytesView bytes, std::string_view preface) {
+  return bytes.size() < preface.size() && preface.starts_with(bytes);
+}
+
+}  // namespace
+
+Connection::Connection(Calls& calls, std::unique_ptr<env::Stream> stream, std::function<void()> closed)
+    : calls_(calls),
+      stream_(std::move(stream)),
+      closed_(std::move(closed)),
+      began_(calls.cell().context().clock.now()),
+      address_(stream_->peer().host) {
+  stream_->set_handler(this);
+}
+
+void Connection::on_data(BytesView bytes) {
+  if (is_closing_) return;
+  if (protocol_ != nullptr) return protocol_->on_data(bytes);
+  BytesView in = first_bytes_.append(bytes);
+  if (!take_proxy_line(&in) || may_become(in, api::kRelayPreface) || may_become(in, api::kHttp2Preface)) return;
+  if (in.starts_with(api::kHttp2Preface)) return refuse_http2();
+  if (in.starts_with('\x16')) return close();  // the handshake of TLS
+  stream_->keep();
+  if (in.starts_with(api::kRelayPreface)) {
+    in.remove_prefix(api::kRelayPreface.size());
+    protocol_ = std::make_unique<Relayed>(calls_, *stream_, address_);
+  } else {
+    protocol_ = std::make_unique<JsonOverHttp>(calls_, *stream_, address_);
+  }
+  protocol_->on_data(in);
+  Bytes().swap(first_bytes_);
+}
+
+// Only a proxy on this machine is believed: the address counts for the audit log, and for guesses of passwords.
+bool Connection::take_proxy_line(BytesView* in) {
+  if (!in->starts_with(api::kProxyPreface)) return !may_become(*in, api::kProxyPreface);
+  const bool is_whole = in->substr(0, api::kProxyLineBytesMax).contains('\n');
+  if (!is_whole && in->size() < api::kProxyLineBytesMax) return false;
+  const auto client = is_whole ? api::client_of_proxy_line(take_line(in)) : std::nullopt;
+  if (!client) {
+    close();
+    return false;
+  }
+  if (!client->empty() && http::is_loopback(stream_->peer().host)) address_ = *client;
+  return true;
+}
+
+// SETTINGS without any, and GOAWAY with the code HTTP_1_1_REQUIRED and words that clients show (RFC 9113, 6.5, 6.8).
+void Connection::refuse_http2() {
+  using namespace std::string_view_literals;
+  constexpr std::string_view kWords = "this port takes JSON; `conclave etcd grpc` takes gRPC";
+  Bytes frames("\0\0\0\4\0\0\0\0\0"sv);
+  frames.append("\0\0"sv).append(1, static_cast<char>(8 + kWords.size())).append("\7\0\0\0\0\0"sv);
+  frames.append("\0\0\0\0\0\0\0\x0d"sv).append(kWords);
+  stream_->write(std::move(frames));
+  calls_.note_grpc_client(address_);
+  close();
+}
+
+void Connection::close() {
+  if (!std::exchange(is_closing_, true)) stream_->close_after_writes();
+}
+
+void Connection::end(const api::Status& status) {
+  if (protocol_ != nullptr) protocol_->end_calls(status);
+  close();
+}
+
+bool Connection::on_tick(Instant now) {
+  return protocol_ != nullptr ? protocol_->on_tick(now) : now - began_ < calls_.cell().settings().limits.patience;
+}
+
+size_t Connection::buffered_bytes() const {
+  return stream_->unsent_bytes() + (protocol_ == nullptr ? 0 : protocol_->held_bytes());
+}
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,195 @@
+#include "frontend/etcd/connections/json_over_http.h"
+
+#include <fmt/format.h>
+#include <utility>
+
+#include "http/message.h"
+
+namespace conclave::frontend::etcd {
+namespace {
+
+using Got = http::RequestReader::Got;
+
+constexpr std::string_view kJson = "Content-Type: application/json\r\n";
+constexpr std::string_view kText = "Content-Type: text/plain; charset=utf-8\r\nX-Content-Type-Options: nosniff\r\n";
+
+}  // namespace
+
+JsonOverHttp::~JsonOverHttp() {
+  if (call_ != nullptr) abandon(*call_);
+}
+
+// --- requests
+
+void JsonOverHttp::on_data(BytesView bytes) {
+  if (is_closing_) return;
+  if (!unread_.empty()) {
+    unread_.append(bytes);
+    return read_on();
+  }
+  read(&bytes);
+  unread_ = bytes;
+}
+
+void JsonOverHttp::read_on() {
+  BytesView in = unread_;
+  read(&in);
+  unread_.erase(0, unread_.size() - in.size());
+}
+
+void JsonOverHttp::read(BytesView* in) {
+  while (!is_closing_ && (!reader_.is_between_requests() || (is_free() && !in->empty()))) {
+    if (!reading_since_ && reader_.is_between_requests()) reading_since_ = now();
+    const auto piece = reader_.next(in);
+    if (!piece) return refuse(piece.error().kind == ErrorKind::limit ? 431 : 400, piece.error().message);
+    if (piece->got == Got::nothing) break;
+    piece->got == Got::head ? on_head() : piece->got == Got::body ? on_body(piece->body) : on_end();
+  }
+  if (reader_.is_between_requests() && in->empty()) reading_since_.reset();
+  // Requests that wait for their turn stay with the client.
+  if (const bool pauses = in->size() > http::kHeadBytesMax; pauses != std::exchange(is_paused_, pauses)) {
+    pauses ? stream_.pause_reading() : stream_.resume_reading();
+  }
+}
+
+void JsonOverHttp::on_head() {
+  const http::RequestHead& head = reader_.head();
+  has_answer_ = false;
+  splitter_ = {};
+  // Any page that its user visits could make a browser send calls, whatever the content type.
+  if (head.has_origin) return refuse(403, "pages of the web cannot use this API");
+  method_ = head.method == "POST" ? api::method_of_json(head.path) : std::nullopt;
+  if (head.expects_continue) stream_.write(Bytes(http::kContinue));
+  if (!method_ || !is_stream(*method_)) return;
+  reading_since_.reset();
+  begin_call(*method_);
+}
+
+void JsonOverHttp::begin_call(api::Method method) {
+  call_ =
+      calls_.begin(*this, {.method = method, .format = api::Format::json, .address = address_, .needs_leader = true},
+                   reader_.head().authorization);
+}
+
+void JsonOverHttp::on_body(BytesView piece) {
+  if (!method_) return;
+  while (is_stream(*method_) && call_ != nullptr) {
+    const auto end = splitter_.end_in(piece);
+    if (!end) break;
+    body_.append(piece.substr(0, *end));
+    piece.remove_prefix(*end);
+    calls_.on_request(CallPtr(call_), std::exchange(body_, {}));
+  }
+  if (is_stream(*method_) && (call_ == nullptr || !splitter_.begun())) return;
+  body_.append(piece);
+  if (body_.size() <= api::kJsonBytesMax) return;
+  // The rest is passed over, since many clients read no answer before they have sent all.
+  if (call_ == nullptr) begin_call(*method_);
+  CallPtr(call_)->finish(api::message_too_long(std::exchange(body_, {}).size(), api::kJsonBytesMax));
+  method_.reset();
+}
+
+void JsonOverHttp::on_end() {
+  reading_since_.reset();
+  const Bytes body = std::exchange(body_, {});
+  if (has_answer_ && call_ == nullptr) return on_answered();
+  if (!method_) return answer_without_call();
+  if (!is_stream(*method_)) begin_call(*method_);
+  const CallPtr call = call_;
+  if (!is_stream(*method_) || !body.empty()) calls_.on_request(call, body);
+  calls_.on_last_request(call);
+}
+
+bool JsonOverHttp::on_data_end() {
+  has_all_data_ = true;
+  return is_closing_ || (call_ != nullptr && call_->method() != api::Method::watch && reader_.is_between_requests());
+}
+
+// --- answers
+
+void JsonOverHttp::answer_without_call() {
+  const http::RequestHead& head = reader_.head();
+  const bool gets = head.method == "GET" || head.method == "HEAD";
+  if (api::method_of_json(head.path)) {
+    answer(405, "Method Not Allowed\n", fmt::format("{}Allow: POST\r\n", kText));
+  } else if (gets && head.path == "/version") {
+    answer(200, fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}"}})", kEtcdVersion, kEtcdClusterVersion), kJson);
+  } else if (gets && (head.path == "/health" || head.path == "/readyz")) {
+    const bool is_healthy = calls_.is_healthy();
+    answer(is_healthy ? 200 : 503, fmt::format(R"({{"health":"{}"}})", is_healthy), kJson);
+  } else if (gets && head.path == "/livez") {
+    answer(200, "ok\n", kText);
+  } else {
+    answer(404, head.path.starts_with("/v2") ? "only the v3 API is offered here\n" : "Not Found\n", kText);
+  }
+  on_answered();
+}
+
+void JsonOverHttp::answer(unsigned status, BytesView body, std::string_view fields) {
+  Bytes out;
+  out.reserve(body.size() + 128);
+  http::write_head(reader_.head(), status, fields, body.size(), &out);
+  if (reader_.head().method != "HEAD") out.append(body);
+  stream_.write(std::move(out));
+  has_answer_ = true;
+}
+
+void JsonOverHttp::refuse(unsigned status, std::string_view why) {
+  if (call_ == nullptr || !has_answer_) {
+    Bytes out;
+    http::write_head({.is_last = true}, status, kText, why.size() + 1, &out);
+    stream_.write(std::move(out.append(why).append("\n")));
+  }
+  if (call_ != nullptr) abandon(*std::exchange(call_, nullptr));
+  is_closing_ = true;
+  stream_.close_after_writes();
+}
+
+void JsonOverHttp::send(uint64_t, Bytes message) {
+  if (!is_stream(call_->method())) return answer(200, message, kJson);
+  Bytes out;
+  if (!std::exchange(has_answer_, true)) http::write_head(reader_.head(), 200, kJson, std::nullopt, &out);
+  message.insert(0, R"({"result":)").append("}\n");
+  reader_.head().takes_chunks ? http::write_chunk(message, &out) : static_cast<void>(out.append(message));
+  stream_.write(std::move(out));
+}
+
+void JsonOverHttp::finish(uint64_t, const api::Status& status) {
+  const bool streams = is_stream(call_->method());
+  const Bytes error = status.ok() ? Bytes() : api::error_json(status, streams);
+  if (!has_answer_) {
+    answer(api::http_status(status.code), error, kJson);
+  } else if (streams && reader_.head().takes_chunks) {
+    Bytes out;
+    if (!error.empty()) http::write_chunk(error + "\n", &out);
+    stream_.write(std::move(out.append(http::kLastChunk)));
+  } else if (!error.empty()) {
+    stream_.write(error + "\n");
+  }
+  release(std::exchange(call_, nullptr));
+  if (reader_.is_between_requests()) return on_answered();
+  if (!reading_since_) reading_since_ = now();
+}
+
+// The request is read, too.
+void JsonOverHttp::on_answered() {
+  if (reader_.head().is_last || (has_all_data_ && unread_.empty())) {
+    is_closing_ = true;
+    return stream_.close_after_writes();
+  }
+  if (!unread_.empty()) calls_.cell().context().executor.post(alive_.guard([this] { read_on(); }));
+}
+
+// --- time
+
+bool JsonOverHttp::on_tick(Instant now) {
+  if (call_ != nullptr) end_if_late(*CallPtr(call_), now);
+  if (!unread_.empty() && reader_.is_between_requests() && !reading_since_) read_on();
+  return !reading_since_ || now - *reading_since_ < settings().limits.patience;
+}
+
+void JsonOverHttp::end_calls(const api::Status& status) {
+  if (call_ != nullptr) CallPtr(call_)->finish(status);
+}
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,52 @@
+// What is spoken on a connection, once its first bytes have told. Loop thread only.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "base/alive.h"
+#include "env/network.h"
+#include "frontend/etcd/calls/calls.h"
+
+namespace conclave::frontend::etcd {
+
+class Protocol : public Carrier {
+ public:
+  // References outlive it. `address`: of the client.
+  Protocol(Calls& calls, env::Stream& stream, std::string address)
+      : calls_(calls), stream_(stream), address_(std::move(address)) {}
+
+  virtual void on_data(BytesView bytes) = 0;
+  // As env::StreamHandler has it.
+  virtual bool on_data_end() { return false; }
+  // Ends the calls that have waited for too long, or all of them. False: the connection is to be dropped.
+  virtual bool on_tick(Instant now) = 0;
+  virtual void end_calls(const api::Status& status) = 0;
+  // Of requests that have not arrived whole.
+  virtual size_t held_bytes() const = 0;
+
+ protected:
+  const Settings& settings() const { return calls_.cell().settings(); }
+  bool is_congested() const { return stream_.unsent_bytes() > settings().limits.congested_bytes; }
+  void end_if_late(Call& call, Instant now) const {
+    if (!is_stream(call.method()) && now - call.start().began > settings().request_timeout) {
+      call.finish(api::Trouble::timed_out);
+    }
+  }
+  // From inside Carrier::finish.
+  void release(CallPtr call) {
+    if (call->method() != api::Method::watch) return;
+    calls_.cell().context().executor.post(
+        calls_.alive().guard([&calls = calls_, call = std::move(call)] { calls.on_ended(*call); }));
+  }
+  void abandon(Call& call) {
+    call.abandon();
+    calls_.on_ended(call);
+  }
+
+  Calls& calls_;
+  env::Stream& stream_;
+  const std::string address_;
+};
+
+}  // namespace conclave::frontend::etcd

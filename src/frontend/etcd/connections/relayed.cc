@@ -1,0 +1,81 @@
+#include "frontend/etcd/connections/relayed.h"
+
+#include <fmt/format.h>
+
+#include "base/log.h"
+
+namespace conclave::frontend::etcd {
+
+using FrameKind = api::RelayFrame::Kind;
+
+Relayed::~Relayed() {
+  for (const auto& [number, open] : open_) abandon(*open.call);
+}
+
+void Relayed::on_data(BytesView bytes) {
+  if (broken_) return;
+  const auto fed = frames_.feed(bytes, [this](BytesView message) {
+    const auto frame = api::read_frame(message);
+    broken_ = !frame || !take(*frame);
+    return !broken_;
+  });
+  if (fed && !broken_) return;
+  broken_ = true;
+  log::info("etcd", "a relay has broken the protocol", {{"from", address_}});
+  stream_.close_after_writes();
+}
+
+bool Relayed::take(const api::RelayFrame& frame) {
+  const auto open = open_.find(frame.call);
+  if (frame.kind == FrameKind::begin && open == open_.end()) {
+    begin(frame);
+    return true;
+  }
+  if (frame.kind == FrameKind::begin || frame.kind == FrameKind::status) return false;
+  if (open == open_.end()) return true;  // it has ended here
+  const CallPtr call = open->second.call;
+  if (frame.kind == FrameKind::message) {
+    calls_.on_request(call, frame.bytes);
+  } else if (frame.kind == FrameKind::end) {
+    calls_.on_last_request(call);
+  } else if (frame.kind == FrameKind::cancel) {
+    open_.erase(open);
+    abandon(*call);
+  } else {
+    open->second.paused = frame.kind == FrameKind::pause;
+  }
+  return true;
+}
+
+void Relayed::begin(const api::RelayFrame& frame) {
+  const auto method = api::method_of_grpc(frame.bytes);
+  if (!method)
+    return finish(frame.call,
+                  {api::StatusCode::unimplemented, fmt::format("unknown method {}", frame.bytes.substr(0, 200))});
+  if (open_.size() >= kCallsMax) return finish(frame.call, status_of(api::Trouble::too_many_requests));
+  Call::Start start{.number = frame.call, .method = *method, .address = address_, .needs_leader = frame.needs_leader};
+  open_.emplace_hint(open_.end(), frame.call, Open{calls_.begin(*this, std::move(start), frame.token)});
+}
+
+void Relayed::finish(uint64_t call, const api::Status& status) {
+  write({.kind = FrameKind::status, .call = call, .bytes = status.text, .code = status.code});
+  if (auto open = open_.extract(call)) release(std::move(open.mapped().call));
+}
+
+void Relayed::write(const api::RelayFrame& frame) {
+  Bytes bytes;
+  bytes.reserve(frame.bytes.size() + 15);
+  write_frame(frame, &bytes);
+  stream_.write(std::move(bytes));
+}
+
+bool Relayed::on_tick(Instant now) {
+  for (auto open = open_.begin(); open != open_.end();) end_if_late(*CallPtr((open++)->second.call), now);
+  return !broken_;
+}
+
+void Relayed::end_calls(const api::Status& status) {
+  while (!open_.empty()) CallPtr(open_.begin()->second.call)->finish(status);
+}
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,103 @@
+#include "frontend/etcd/core/cell.h"
+
+#include <utility>
+
+namespace conclave::frontend::etcd {
+namespace {
+
+Cell::Answer answer_of(const state::Outcome& outcome) {
+  if (outcome.code == state::Code::connection_loss) return std::unexpected(status_of(api::Trouble::timed_out));
+  if (outcome.code == state::Code::unimplemented) return keys::Verdict{.code = keys::Code::not_open};
+  if (outcome.code == state::Code::ok && outcome.ops.size() == 1) {
+    if (auto verdict = keys::decode_verdict(outcome.ops.front().path)) return *std::move(verdict);
+  }
+  return keys::Verdict{.code = keys::Code::malformed};
+}
+
+}  // namespace
+
+keys::Header Cell::header(int64_t revision) const {
+  const replica::ReplicaPort& replica = context_.replica;
+  return {.cluster_id = replica.cell().value,
+          .member_id = replica.id().value,
+          .revision = revision,
+          .raft_term = replica.state().last_zxid().epoch().value};
+}
+
+api::Status Cell::why_unreadable() const {
+  const bool is_open = keyspace().is_open();
+  if (context_.replica.healing() || (!is_open && !context_.replica.serving()))
+    return status_of(api::Trouble::no_leader);
+  return is_open ? api::Status() : api::status_of(keys::Code::not_open);
+}
+
+api::Status Cell::why_unavailable() const {
+  return context_.replica.serving() ? why_unreadable() : status_of(api::Trouble::no_leader);
+}
+
+bool Cell::has_room_for(size_t bytes) const {
+  const Limits& limits = settings_.limits;
+  return under_way_ == 0 || (under_way_ < limits.calls_max && bytes_under_way_ + bytes <= limits.request_bytes_max);
+}
+
+void Cell::ask(Bytes request, std::move_only_function<void(Answer)> done) {
+  if (!context_.replica.serving()) return done(std::unexpected(status_of(api::Trouble::no_leader)));
+  const size_t bytes = request.size();
+  if (!has_room_for(bytes)) return done(std::unexpected(status_of(api::Trouble::too_many_requests)));
+  ++under_way_;
+  bytes_under_way_ += bytes;
+  context_.replica.submit({.body = state::KeysRequest{std::move(request)}},
+                          alive_.guard([this, bytes, done = std::move(done)](const replica::Reply& reply) mutable {
+                            --under_way_;
+                            bytes_under_way_ -= bytes;
+                            done(answer_of(reply.outcome));
+                          }));
+}
+
+void Cell::after_sync(CallPtr call, size_t request_bytes, Task then) {
+  if (!context_.replica.serving()) return call->finish(api::Trouble::no_leader);
+  if (!has_room_for(request_bytes)) return call->finish(api::Trouble::too_many_requests);
+  ++under_way_;
+  bytes_under_way_ += request_bytes;
+  if (gathered_.empty()) context_.executor.post(alive_.guard([this] { sync_gathered(); }));
+  gathered_.push_back({std::move(call), request_bytes, std::move(then)});
+}
+
+void Cell::sync_gathered() {
+  context_.replica.sync(alive_.guard([this, all = std::exchange(gathered_, {})](const replica::Reply& reply) mutable {
+    const api::Status status =
+        reply.outcome.code == state::Code::ok ? why_unreadable() : status_of(api::Trouble::timed_out);
+    for (Waiting& one : all) {
+      --under_way_;
+      bytes_under_way_ -= one.bytes;
+      if (!status.ok()) one.call->finish(status);
+      if (one.call->is_open()) one.then();
+    }
+  }));
+}
+
+bool Cell::admits(Call& call, bool as_root) const {
+  const keys::Users& users = keyspace().users();
+  keys::Code code = users.admit(call.caller());
+  if (code == keys::Code::ok && as_root && !users.is_root(call.caller())) code = keys::Code::permission_denied;
+  if (code != keys::Code::ok) call.finish(code);
+  return code == keys::Code::ok;
+}
+
+void Cell::record(const Call& call, audit::Operation operation, std::string_view about,
+                  const api::Status& status) const {
+  audit::Log* const log = context_.audit_log;
+  if (log == nullptr || !log->wants(operation, about)) return;
+  state::Identities who{{.scheme = "ip", .id = call.start().address}};
+  if (call.caller().mark != 0) who.push_back({.scheme = "etcd", .id = call.caller().user});
+  const bool in_doubt = status == status_of(api::Trouble::timed_out);
+  log->add({.operation = operation,
+            .result = status.ok() ? audit::Result::success
+                      : in_doubt  ? audit::Result::invoked
+                                  : audit::Result::failure,
+            .who = std::move(who),
+            .node = std::string(about),
+            .reason = status.text});
+}
+
+}  // namespace conclave::frontend::etcd

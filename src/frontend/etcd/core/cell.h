@@ -1,0 +1,76 @@
+// The cell as calls use it: the local keyspace, requests to the master, and the barrier before a linearizable read.
+// Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "base/alive.h"
+#include "frontend/etcd/core/call.h"
+#include "frontend/etcd/core/context.h"
+#include "frontend/etcd/settings.h"
+#include "state/keys/keyspace.h"
+
+namespace conclave::frontend::etcd {
+
+class Cell {
+ public:
+  // The verdict, which may be a refusal; or why there is none.
+  using Answer = std::expected<keys::Verdict, api::Status>;
+
+  Cell(const Context& context, const Settings& settings) : context_(context), settings_(settings) {}
+
+  const Context& context() const { return context_; }
+  const Settings& settings() const { return settings_; }
+  const keys::Keyspace& keyspace() const { return context_.replica.state().keyspace(); }
+  keys::Header header(int64_t revision) const;
+  keys::Header header() const { return header(keyspace().revision()); }
+  // Why the local keyspace must not be read, however old it may be; ok: it may.
+  api::Status why_unreadable() const;
+  // Likewise for what needs the master.
+  api::Status why_unavailable() const;
+
+  // `request`: the bytes of a keys::Request. `done` is called when this replica has applied what the answer depends on,
+  // and after a change before it applies anything else; maybe from inside.
+  void ask(Bytes request, std::move_only_function<void(Answer)> done);
+  // `then` runs when this replica has all that was acknowledged anywhere before now, unless the call has ended by then,
+  // or is ended for the lack of that. Those of one turn of the loop share a barrier.
+  void after_sync(CallPtr call, size_t request_bytes, Task then);
+
+  // Ends the call unless the local users admit its caller; `as_root`: with that role.
+  bool admits(Call& call, bool as_root = false) const;
+
+  // To the audit log, if that wants it. `status`: with which it has ended.
+  void record(const Call& call, audit::Operation operation, std::string_view about, const api::Status& status) const;
+  bool records() const { return context_.audit_log != nullptr; }
+
+  size_t under_way() const { return under_way_; }
+
+ private:
+  struct Waiting {
+    CallPtr call;
+    size_t bytes;
+    Task then;
+  };
+
+  bool has_room_for(size_t bytes) const;
+  void sync_gathered();
+
+  const Context& context_;
+  const Settings& settings_;
+  std::vector<Waiting> gathered_;
+  size_t under_way_ = 0;
+  size_t bytes_under_way_ = 0;
+  Alive alive_;
+};
+
+// What a call ends with for this answer.
+inline api::Status status_of(const Cell::Answer& answer) {
+  return answer ? api::status_of(answer->code) : answer.error();
+}
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,29 @@
+// What the front end needs of the server around it. References and pointers outlive the front end.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <limits>
+
+#include "audit/log.h"
+#include "env/clock.h"
+#include "env/entropy.h"
+#include "env/executor.h"
+#include "login/password_hash.h"
+#include "replica/replica_port.h"
+
+namespace conclave::frontend::etcd {
+
+struct Context {
+  const env::Clock& clock;
+  env::Executor& executor;
+  env::Entropy& entropy;
+  replica::ReplicaPort& replica;
+  env::Worker* password_worker = nullptr;  // null: no password can be set or checked
+  login::Cost password_cost = {};
+  audit::Log* audit_log = nullptr;                                  // null: nothing is recorded
+  uint64_t state_bytes_max = std::numeric_limits<uint64_t>::max();  // as the evaluator has it, for the alarm
+  std::function<Result<>(ReplicaId)> hand_over = nullptr;           // of the mastership; null: not offered
+};
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,148 @@
+#include "frontend/etcd/server.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/log.h"
+#include "frontend/etcd/connections/connection.h"
+
+namespace conclave::frontend::etcd {
+
+class Server::Impl final : replica::ReplicaObserver {
+ public:
+  Impl(Context context, Settings settings) : context_(std::move(context)), settings_(std::move(settings)) {
+    if (is_on()) context_.replica.add_observer(this);
+    tick();
+  }
+  ~Impl() override {
+    context_.executor.cancel(timer_);
+    context_.replica.remove_observer(this);
+  }
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
+
+  Result<> listen(env::Network& network) {
+    for (const env::Address& address : settings_.listen) {
+      auto listener =
+          network.listen(address, [this](std::unique_ptr<env::Stream> stream) { accept(std::move(stream)); });
+      if (!listener) return std::unexpected(std::move(listener.error()));
+      listeners_.push_back(*std::move(listener));
+    }
+    return {};
+  }
+
+  void stop() {
+    listeners_.clear();
+    for (const auto& [number, connection] : connections_) connection->end(status_of(api::Trouble::stopped));
+  }
+
+  std::vector<env::Address> addresses() const {
+    std::vector<env::Address> all;
+    all.reserve(listeners_.size());
+    for (const auto& listener : listeners_) all.push_back(listener->local());
+    return all;
+  }
+
+  ServerFigures figures() const {
+    return {connections_.size(), cell_.under_way(), watches_.size(), watches_.behind(), calls_.requests()};
+  }
+
+ private:
+  static constexpr Duration kTick = Duration::millis(100);
+  static constexpr Duration kAnnouncePause = Duration::seconds(1);
+
+  void on_applied(const state::Applied& /*applied*/) override { watches_.on_applied(); }
+  void on_state_replaced() override { watches_.on_state_replaced(); }
+  void on_serving_changed(bool serving) override {
+    if (!serving) watches_.end_all();
+  }
+
+  bool is_on() const { return !settings_.listen.empty(); }
+
+  void accept(std::unique_ptr<env::Stream> stream) {
+    if (connections_.size() >= settings_.limits.connections_max) {
+      if (!std::exchange(told_of_connections_, true)) {
+        log::warning("etcd", "refuses connections: there are etcd.connections_max", {{"count", connections_.size()}});
+      }
+      return;
+    }
+    const uint64_t number = ++last_connection_;
+    connections_[number] =
+        std::make_unique<Connection>(calls_, std::move(stream), [this, number] { connections_.erase(number); });
+  }
+
+  void tick() {
+    timer_ = context_.executor.schedule(is_on() ? kTick : kAnnouncePause, [this] { tick(); });
+    const Instant now = context_.clock.now();
+    announce(now);
+    watches_.on_tick();
+    std::erase_if(connections_, [now](const auto& one) { return !one.second->on_tick(now); });
+    drop_who_buffers_most();
+  }
+
+  void drop_who_buffers_most() {
+    const auto bytes_of = [](const auto& one) { return one.second->buffered_bytes(); };
+    size_t bytes = 0;
+    for (const auto& one : connections_) bytes += bytes_of(one);
+    while (bytes > settings_.limits.unsent_bytes_max) {
+      const auto most = std::ranges::max_element(connections_, {}, bytes_of);
+      log::warning("etcd", "drops the connection with the largest buffers: together they pass etcd.unsent_bytes_max",
+                   {{"client", most->second->address()}, {"bytes", bytes_of(*most)}});
+      bytes -= bytes_of(*most);
+      connections_.erase(most);
+    }
+  }
+
+  // The first announcement of a cell opens its keyspace.
+  void announce(Instant now) {
+    const auto& urls = cell_.keyspace().urls();
+    const auto listed = urls.find(context_.replica.id().value);
+    const std::string url = is_on() ? settings_.url : "";
+    const bool is_known =
+        (listed == urls.end() ? "" : listed->second) == url && (cell_.keyspace().is_open() || !is_on());
+    if (is_known || !context_.replica.serving() || now < next_announcement_) return;
+    next_announcement_ = {INT64_MAX};
+    const keys::Request request{keys::Caller::cell(), keys::AnnounceRequest{context_.replica.id().value, url}};
+    cell_.ask(encode(request), [this, opens = !cell_.keyspace().is_open()](const Cell::Answer& answer) {
+      next_announcement_ = context_.clock.now() + kAnnouncePause;
+      if (answer && answer->code == keys::Code::not_open && !std::exchange(told_of_releases_, true)) {
+        log::info("etcd", "the API waits until every member has been seen with a release that has the keyspace");
+      } else if (answer && answer->code == keys::Code::ok && opens) {
+        log::info("etcd", "the keyspace is open; releases without it cannot read this cell's data any more");
+      }
+    });
+  }
+
+  const Context context_;
+  const Settings settings_;
+  Cell cell_{context_, settings_};
+  Watches watches_{cell_};
+  Calls calls_{cell_, watches_};
+  std::map<uint64_t, std::unique_ptr<Connection>> connections_;
+  std::vector<std::unique_ptr<env::Listener>> listeners_;
+  uint64_t last_connection_ = 0;
+  env::TimerId timer_ = 0;
+  Instant next_announcement_{INT64_MIN};
+  bool told_of_releases_ = false;
+  bool told_of_connections_ = false;
+};
+
+Server::Server(Context context, Settings settings)
+    : impl_(std::make_unique<Impl>(std::move(context), std::move(settings))) {}
+Server::~Server() = default;
+
+Result<> Server::listen(env::Network& network) {
+  return impl_->listen(network);
+}
+void Server::stop() {
+  impl_->stop();
+}
+std::vector<env::Address> Server::addresses() const {
+  return impl_->addresses();
+}
+ServerFigures Server::figures() const {
+  return impl_->figures();
+}
+
+}  // namespace conclave::frontend::etcd

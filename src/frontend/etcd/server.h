@@ -1,0 +1,43 @@
+// The etcd v3 API of one replica: its port, its connections, and its entry in the list of members. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "base/result.h"
+#include "frontend/etcd/core/context.h"
+#include "frontend/etcd/settings.h"
+
+namespace conclave::frontend::etcd {
+
+struct ServerFigures {
+  size_t connections = 0;
+  size_t under_way = 0;  // requests that wait for the cell
+  size_t watches = 0;
+  size_t watches_behind = 0;
+  uint64_t requests = 0;  // since the start
+};
+
+class Server {
+ public:
+  // Without addresses to listen on it only takes this replica's URL out of the list of members, if that has one.
+  Server(Context context, Settings settings);
+  ~Server();
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+
+  // Errors: an address cannot be bound.
+  Result<> listen(env::Network& network);
+  // Takes no more connections, and ends all calls with "server stopped".
+  void stop();
+
+  std::vector<env::Address> addresses() const;
+  ServerFigures figures() const;
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace conclave::frontend::etcd
