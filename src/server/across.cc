@@ -71,6 +71,12 @@ void fit_buffers(Configuration& c, const settings::Report& report) {
   fit("clients.watch_bytes_max", &clients.watches.bytes_max, 8);
   fit("clients.long_answers_bytes_max", &clients.long_answers_bytes_max, 16);
   fit("audit.queue_bytes_max", &c.audit.queue_bytes_max, 32);
+  frontend::etcd::Limits& etcd = c.etcd.options.limits;
+  fit("etcd.history_bytes", &replica.history.bytes_max, 16);
+  fit("etcd.answer_bytes_max", &etcd.answer_bytes_max, 32, 4 * kMiB);
+  fit("etcd.unsent_bytes_max", &etcd.unsent_bytes_max, 8, 8 * kMiB);
+  etcd.watch_bytes_max = c.memory.share(16, kMiB, etcd.watch_bytes_max);
+  etcd.request_bytes_max = c.memory.share(64, 2 * kMiB, etcd.request_bytes_max);
   constexpr size_t kCallBytes = 256 << 10, kCallsMin = 16;
   fit("chubby.calls_per_session_max", &c.locks.options.limits.calls_max, 32 * kCallBytes, kCallsMin);
   if (c.memory.tree_bytes_max != 0) replica.evaluator.state_bytes_max = c.memory.tree_bytes_max;
@@ -105,6 +111,9 @@ void check_across(Configuration& c, settings::Report& report) {
   }
   if (!c.tls.only && c.tls.port != 0 && c.tls.port == c.clients.port && c.tls.address == c.clients.address) {
     report.error("tls.port", fmt::format("{} is the port for clients without TLS, too", c.tls.port));
+  }
+  if (c.etcd.port != 0 && c.etcd.port == c.clients.port) {
+    report.error("etcd.port", fmt::format("{} is the port for ZooKeeper's clients, too", c.etcd.port));
   }
   if (c.replica.options.evaluator.skip_acl) report.warn("tree.skip_acl", "access control lists are not enforced");
 

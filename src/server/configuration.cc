@@ -29,6 +29,8 @@ void check_all(Configuration& c, const settings::FileReader& read, settings::Rep
   const settings::MemberSetting* const self = found == members.end() ? nullptr : &*found;
   const bool has_peers =
       std::ranges::any_of(members, [](const settings::MemberSetting& m) { return !m.peer_addresses.empty(); });
+  if (self != nullptr && self->witness) c.etcd.port = 0;  // one file may serve all members
+  c.tls.for_etcd = c.etcd.tls && c.etcd.port != 0;
   check(c.tls, c.peer_tls, self, report);
   check_client_address(c, report);
   check_lock_service_addresses(c, report);
@@ -36,6 +38,8 @@ void check_all(Configuration& c, const settings::FileReader& read, settings::Rep
   check(c.login, c.tls.offered() && c.tls.client_certificates != "none", report);
   check(c.peer_tls, c.tls, has_peers, report);
   check(c.http, report);
+  const bool has_host = self != nullptr && !self->peer_addresses.empty();
+  check(c.etcd, has_host ? self->peer_addresses.front().host : "127.0.0.1", c.tls.only, report);
   check(c.audit, report);
   check(c.memory, read, report);
   check_across(c, report);

@@ -9,6 +9,7 @@
 #include "env/network.h"
 #include "server/audit/settings.h"
 #include "server/clients/settings.h"
+#include "server/etcd/settings.h"
 #include "server/http/settings.h"
 #include "server/locks/settings.h"
 #include "server/log/settings.h"
@@ -36,6 +37,7 @@ struct Configuration {
   AuditSettings audit;
   MemorySettings memory;
   TenantsSettings tenants;
+  EtcdSettings etcd;
 
   // The member that this replica is. REQUIRES: checked.
   const settings::MemberSetting& self() const;
@@ -48,21 +50,32 @@ Places ports_of(const Configuration& configuration);
 
 // The settings of each part, in the order in which people read them.
 inline std::vector<std::vector<settings::Setting>> sections_of(Configuration& c) {
-  return {cell_section(c.cell),         replica_section(c.replica),
-          clients_section(c.clients),   tls_section(c.tls),
-          peer_tls_section(c.peer_tls), login_section(c.login),
-          chubby_section(c.locks),      sessions_section(c.clients, c.replica.options.touch_interval),
-          tree_section(c.replica),      storage_section(c.replica),
-          consensus_section(c.replica), http_section(c.http),
-          registry_section(c.registry), log_section(c.log),
-          audit_section(c.audit),       memory_section(c.memory),
-          tenants_section(c.tenants),   digests_section(c.replica)};
+  return {cell_section(c.cell),
+          replica_section(c.replica),
+          clients_section(c.clients),
+          tls_section(c.tls),
+          peer_tls_section(c.peer_tls),
+          login_section(c.login),
+          chubby_section(c.locks),
+          sessions_section(c.clients, c.replica.options.touch_interval),
+          tree_section(c.replica),
+          storage_section(c.replica),
+          consensus_section(c.replica),
+          http_section(c.http),
+          registry_section(c.registry),
+          log_section(c.log),
+          audit_section(c.audit),
+          memory_section(c.memory),
+          tenants_section(c.tenants),
+          digests_section(c.replica),
+          etcd_section(c.etcd, c.replica.options.history)};
 }
 // What each needs of the machine, for `conclave server --check`. ports_of: those that several sections decide
 // on.
 inline std::vector<Places> places_of(const Configuration& c) {
   return {places_of(c.replica), places_of(c.log),  places_of(c.audit),
-          ports_of(c),          places_of(c.http), places_of(c.registry, c.self())};
+          ports_of(c),          places_of(c.http), places_of(c.registry, c.self()),
+          places_of(c.etcd)};
 }
 
 // The configuration outlives the table.

@@ -7,6 +7,7 @@
 #include "base/version/version.h"
 #include "server/audit/part.h"
 #include "server/clients/part.h"
+#include "server/etcd/part.h"
 #include "server/exposure.h"
 #include "server/http/part.h"
 #include "server/locks/part.h"
@@ -106,6 +107,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   auto& clients = add<ClientsPart>(with(tenants, front_end_settings(c)), secure_addresses(c), world, replica, past,
                                    audit, tls, login, all_figures);
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
+  add<EtcdPart>(c.etcd, c.replica.options.evaluator.state_bytes_max, world, replica, audit, tls);
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);
   auto& page = add<PagePart>(c.http, page_head(c), world, replica, clients, locks, login, registry);
   add<CellPart>(world, replica, clients, past, page);

@@ -1,0 +1,59 @@
+#include "server/etcd/part.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/log.h"
+#include "state/keys/keyspace.h"
+
+namespace conclave::server {
+
+Result<> EtcdPart::start() {
+  frontend::etcd::Settings options = settings_.options;
+  auto addresses = world_.network().local_addresses(options.listen);
+  if (!addresses) return std::unexpected(addresses.error());
+  options.listen = *std::move(addresses);
+  if (!options.listen.empty()) password_worker_ = std::make_unique<os::Worker>(world_.loop(), "etcd-passwords");
+  const env::World env = world_.env();
+  server_ = std::make_unique<frontend::etcd::Server>(
+      frontend::etcd::Context{.clock = env.clock,
+                              .executor = env.executor,
+                              .entropy = env.entropy,
+                              .replica = replica_.replica(),
+                              .password_worker = password_worker_.get(),
+                              .audit_log = audit_.log(),
+                              .state_bytes_max = state_bytes_max_,
+                              .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); }},
+      std::move(options));
+  if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network()); !listening)
+    return listening;
+  for (const env::Address& address : server_->addresses()) {
+    log::info("etcd", "offers the etcd v3 API",
+              {{"at", env::to_string(address)}, {"url", settings_.options.url}, {"tls", settings_.tls ? "yes" : "no"}});
+  }
+  return {};
+}
+
+std::vector<PartFigures> EtcdPart::figures() const {
+  if (server_ == nullptr) return {};
+  const keys::Keyspace& keyspace = replica_.replica().state().keyspace();
+  if (settings_.port == 0 && !keyspace.is_open()) return {};
+  const frontend::etcd::ServerFigures figures = server_->figures();
+  return {{.help = "Of the keyspace of the etcd v3 API",
+           .figures = {{"etcd_keys", keyspace.key_count()},
+                       {"etcd_leases", keyspace.leases().size()},
+                       {"etcd_revision", static_cast<uint64_t>(keyspace.revision())},
+                       {"etcd_compacted_revision", static_cast<uint64_t>(std::max<int64_t>(keyspace.compacted(), 0))},
+                       {"etcd_bytes", keyspace.memory_bytes()},
+                       {"etcd_history_bytes", keyspace.history_bytes()}}},
+          {.help = "Of the etcd v3 API at this replica",
+           .figures = {{"etcd_connections", figures.connections},
+                       {"etcd_outstanding_requests", figures.under_way},
+                       {"etcd_watches", figures.watches},
+                       {"etcd_watches_behind", figures.watches_behind}}},
+          {.kind = PartFigures::Kind::counter,
+           .help = "Requests of the etcd v3 API to this replica",
+           .figures = {{"etcd_requests", figures.requests}}}};
+}
+
+}  // namespace conclave::server

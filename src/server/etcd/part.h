@@ -1,0 +1,45 @@
+// The etcd v3 API. The keyspace itself is the replica's, and is kept whether this replica offers the API or not.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "frontend/etcd/server.h"
+#include "os/world.h"
+#include "server/audit/part.h"
+#include "server/etcd/settings.h"
+#include "server/part.h"
+#include "server/replica/part.h"
+#include "server/tls/part.h"
+
+namespace conclave::server {
+
+class EtcdPart final : public Part {
+ public:
+  // `state_bytes_max`: as the evaluator has it. References outlive *this.
+  EtcdPart(const EtcdSettings& settings, uint64_t state_bytes_max, os::World& world, ReplicaPart& replica,
+           AuditPart& audit, TlsPart& tls)
+      : settings_(settings),
+        state_bytes_max_(state_bytes_max),
+        world_(world),
+        replica_(replica),
+        audit_(audit),
+        tls_(tls) {}
+
+  Result<> start() override;
+  void stop() override { server_->stop(); }
+  std::vector<PartFigures> figures() const override;
+
+ private:
+  const EtcdSettings& settings_;
+  const uint64_t state_bytes_max_;
+  os::World& world_;
+  ReplicaPart& replica_;
+  AuditPart& audit_;
+  TlsPart& tls_;
+  std::unique_ptr<os::Worker> password_worker_;  // null: the API is off
+  std::unique_ptr<frontend::etcd::Server> server_;
+};
+
+}  // namespace conclave::server
