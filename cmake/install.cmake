@@ -22,6 +22,7 @@ install(TARGETS conclave-sim conclave-explore conclave-scenario conclave-lab con
   conclave-mirror
   conclave-cells
   conclave-site
+  conclave-etcd
   RUNTIME DESTINATION libexec/conclave OPTIONAL)  # where src/cli/programs/programs.cc looks
 install(TARGETS conclave-rollout RUNTIME DESTINATION libexec/conclave OPTIONAL)
 install(TARGETS conclave-pod RUNTIME DESTINATION libexec/conclave OPTIONAL)

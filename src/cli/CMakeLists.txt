@@ -146,6 +146,9 @@ endforeach()
 conclave_command_program(site conclave_cli_site)
 target_sources(conclave-site PRIVATE commands/addresses.cc commands/common_options.cc commands/tls_files.cc)
 
+conclave_command_program(etcd conclave_settings)
+target_sources(conclave-etcd PRIVATE commands/addresses.cc commands/common_options.cc)
+
 conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)
 foreach(source addresses common_options named_servers subtree_arguments tls_files)
   target_sources(conclave-mirror PRIVATE commands/${source}.cc)

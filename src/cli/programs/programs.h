@@ -35,8 +35,9 @@ inline constexpr ProgramCommand kPod = {"pod", "run a replica in a container or 
 inline constexpr ProgramCommand kCells = {
     "cells", "several cells on the same machines: status, one backup of all, spread directories"};
 inline constexpr ProgramCommand kSite = {"site", "a cell over two sites: let one go on alone when the other is lost"};
-inline constexpr std::array kProgramCommands = {kSite,  kMirror, kSim,  kExplore, kScenario, kLab,   kBench,
-                                                kProxy, kTxn,    kFlow, kCells,   kRollout,  kSwarm, kPod};
+inline constexpr ProgramCommand kEtcd = {"etcd", "etcd v3 API: serve it by gRPC, and move the keys of an etcd here"};
+inline constexpr std::array kProgramCommands = {kSite, kMirror, kSim,   kExplore, kScenario, kLab, kBench, kProxy,
+                                                kTxn,  kFlow,   kCells, kRollout, kSwarm,    kPod, kEtcd};
 
 bool is_program_command(std::string_view name);
 
