@@ -74,9 +74,10 @@ struct Decider {
         if (const Code code = follow(*nested); code != Code::ok) return code;
         continue;
       }
-      if (const auto* range = std::get_if<RangeRequest>(&operation.request); range != nullptr && range->revision != 0) {
-        if (range->revision > view.revision()) return Code::future_revision;
-        if (range->revision < view.compacted()) return Code::compacted;
+      const auto* const range = std::get_if<RangeRequest>(&operation.request);
+      if (range != nullptr && range->revision != 0 && course.unreadable == Code::ok) {
+        if (range->revision < view.compacted()) course.unreadable = Code::compacted;
+        if (range->revision > view.revision()) course.unreadable = Code::future_revision;
       }
       course.steps.push_back(&operation);
     }

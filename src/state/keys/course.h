@@ -40,9 +40,11 @@ class View {
 struct Course {
   Bytes branches;                                  // as in Verdict
   absl::InlinedVector<const Operation*, 4> steps;  // the ranges, puts and deletions of those, in order
+  // Of the first range among them whose revision cannot be read. A put that is not possible goes first, as in etcd.
+  Code unreadable = Code::ok;
 };
 
-// Errors: compacted and future_revision, of a range among the steps; too_much_work. REQUIRES: check_form() is ok.
+// Errors: too_much_work. REQUIRES: check_form() is ok.
 std::expected<Course, Code> decide(const TxnRequest& txn, const View& view, Effort& effort);
 
 }  // namespace conclave::keys

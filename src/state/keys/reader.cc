@@ -175,6 +175,7 @@ Verdict judge_read(const Keyspace& keyspace, const TxnRequest& txn, const Caller
   Effort effort(keyspace);
   auto course = decide(txn, AppliedView(keyspace), effort);
   if (!course) return {.code = course.error()};
+  if (course->unreadable != Code::ok) return {.code = course->unreadable};
   return {.revision = keyspace.revision(), .branches = std::move(course->branches)};
 }
 

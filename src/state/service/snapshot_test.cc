@@ -317,7 +317,7 @@ TEST_F(Damage, NamesWhatIsWrong) {
       {magic + acl(1), "begin with a header"},
       {magic + header(1, 0, 1) + header(1, 0, 1), "a second header"},
       {start + node("/") + acl(2), "record type 2 after type 4"},
-      {start + record(static_cast<Record>(12), [](Encoder&) {}), "unknown record type 12"},
+      {start + record(static_cast<Record>(13), [](Encoder&) {}), "unknown record type 13"},
       {start + acl(1), "ACL 1 twice"},
       {start + record(Record::acl, [](Encoder& out) { out.varint(3); }), "malformed ACL 3"},
       {start + session(5) + session(5), "session 0x5 twice"},

@@ -47,6 +47,7 @@ Planner::Planned Planner::plan(const TxnRequest& txn) {
   if (!course) return refuse(course.error());
   const auto changes = try_out(*course, effort);
   if (!changes) return refuse(changes.error());
+  if (course->unreadable != Code::ok) return refuse(course->unreadable);
   if (!*changes && !CONCLAVE_PLANT(revision_without_effect)) {
     return std::unexpected(Verdict{.revision = overlay_.revision(), .branches = std::move(course->branches)});
   }
@@ -80,14 +81,14 @@ std::expected<bool, Code> Planner::try_out(const Course& course, Effort& effort)
     }
     const auto* const put = std::get_if<PutRequest>(&step->request);
     if (put == nullptr) continue;
+    if (put->lease != 0 && overlay_.ttl_seconds(put->lease) == 0) return std::unexpected(Code::lease_not_found);
+    if (put->lease != 0 && !may_write_keys_of(put->lease)) return std::unexpected(Code::permission_denied);
     size_t value_size = put->value.size();
     if (put->ignore_value || put->ignore_lease) {
       const auto before = overlay_.find(put->key);
       if (!before) return std::unexpected(Code::key_not_found);
       if (put->ignore_value) value_size = before->value.size();
     }
-    if (put->lease != 0 && overlay_.ttl_seconds(put->lease) == 0) return std::unexpected(Code::lease_not_found);
-    if (put->lease != 0 && !may_write_keys_of(put->lease)) return std::unexpected(Code::permission_denied);
     bytes_ += bytes_of_put(put->key.size(), value_size);
   }
   if (bytes_ > context_.room) return std::unexpected(Code::no_space);

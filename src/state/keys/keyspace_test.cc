@@ -1,0 +1,243 @@
+#include "state/keys/keyspace.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <optional>
+
+#include "base/random.h"
+#include "state/keys/rules.h"
+#include "state/keys/scrub.h"
+#include "state/keys/testing/master.h"
+
+namespace conclave::keys::testing {
+namespace keyspace_test {
+
+// "a=1 b=2", or the number of the code.
+std::string shown(const Keyspace& keyspace, const RangeRequest& range) {
+  const TxnRequest request = txn(range);
+  const Verdict verdict = judge_read(keyspace, request, Caller::cell());
+  if (verdict.code != Code::ok) return verdict.code == Code::compacted ? "compacted" : "refused";
+  const TxnResponse response = respond(keyspace, request, verdict, SIZE_MAX).value();
+  std::string text;
+  for (const KeyValue& kv : std::get<RangeResponse>(response.responses.at(0).response).kvs) {
+    text += (text.empty() ? "" : " ") + kv.key + "=" + kv.value;
+  }
+  return text;
+}
+
+TEST(KeyspaceTest, UntilItIsOpenedItHasNoDigestAndTakesNothing) {
+  const Keyspace keyspace;
+  EXPECT_EQ(keyspace.digest(), 0U);
+  EXPECT_EQ(keyspace.memory_bytes(), 0U);
+  EXPECT_EQ(Planner(keyspace).plan({Caller::cell(), txn(put("a"))}, {}).error().code, Code::not_open);
+}
+
+TEST(KeyspaceTest, ATransactionIsOneRevisionAndWhatChangesNothingIsNone) {
+  Master master;
+  EXPECT_EQ(master.run(txn(put("a"), put("b"))).revision, 2);
+  const Verdict nothing = master.run(txn(DeleteRequest{"x"}));
+  EXPECT_EQ(nothing.revision, 2);
+  EXPECT_FALSE(nothing.changed);
+  EXPECT_EQ(master.run(GrantRequest{7, 1}).ttl_seconds, kTtlSecondsMin);
+  EXPECT_EQ(master.run(RevokeRequest{7}).revision, 2);
+}
+
+TEST(KeyspaceTest, ComparesSeeTheStateBeforeAndRangesWhatWasDoneBeforeThem) {
+  Master master;
+  master.run(txn(put("a", "old")));
+  TxnRequest nested = txn(all_keys());
+  nested.compare.push_back({.target = CompareTarget::value, .key = "a", .value = "old"});
+  const TxnResponse response = master.ask(txn(all_keys(), put("a", "new"), nested)).value();
+  const auto& before = std::get<RangeResponse>(response.responses.at(0).response);
+  EXPECT_EQ(before.kvs.at(0).value, "old");
+  EXPECT_EQ(before.header.revision, 2);
+  const auto& inner = std::get<TxnResponse>(response.responses.at(2).response);
+  ASSERT_TRUE(inner.succeeded);
+  EXPECT_EQ(std::get<RangeResponse>(inner.responses.at(0).response).kvs.at(0).value, "new");
+}
+
+TEST(KeyspaceTest, ACompactionKeepsItsOwnRevisionWithItsDeletions) {
+  Master master;
+  master.run(txn(put("a", "1"), put("b", "1")));
+  master.run(txn(DeleteRequest{"a"}));
+  master.run(txn(put("b", "2")));
+  master.run(CompactRequest{3});
+  master.keyspace.sweep(100);
+  EXPECT_EQ(shown(master.keyspace, all_keys(2)), "compacted");
+  EXPECT_EQ(shown(master.keyspace, all_keys(3)), "b=1");
+  EXPECT_TRUE(master.keyspace.change(master.keyspace.first_change_of(3)).is_deletion());
+  Keyspace loaded;
+  ASSERT_TRUE(load(loaded, snapshot_of(master.keyspace)));
+  EXPECT_EQ(shown(loaded, all_keys(2)), "compacted");
+}
+
+TEST(KeyspaceTest, WhatIsCompactedIsFreedToTheLastByte) {
+  Master master, fresh;
+  for (int round = 0; round < 50; ++round) {
+    master.run(txn(put("gone" + std::to_string(round), Bytes(1000, 'x')), put("stays", Bytes(1000, 'x'))));
+    master.run(txn(DeleteRequest{"gone", "gonf"}));
+  }
+  master.run(txn(put("last")));
+  const uint64_t before = master.keyspace.memory_bytes(), history = master.keyspace.history_bytes();
+  const int64_t half = master.keyspace.compaction_for(history / 2);
+  master.run(CompactRequest{half});
+  EXPECT_LE(master.keyspace.history_bytes(), history / 2);
+  EXPECT_GT(master.keyspace.history_bytes(), history / 2 - 3000);
+  master.run(CompactRequest{master.keyspace.revision()});
+  master.keyspace.sweep(1000);
+  EXPECT_EQ(master.keyspace.memory_bytes(), before - history + kHistoryEntryBytes);
+  fresh.run(txn(put("stays", Bytes(1000, 'x')), put("last")));
+  EXPECT_EQ(master.keyspace.memory_bytes(), fresh.keyspace.memory_bytes() - kHistoryEntryBytes);
+}
+
+TEST(KeyspaceTest, ALeaseEndsWithTheKeysThatItHasThen) {
+  Master master(5);
+  master.run(GrantRequest{7, 10});
+  master.run(txn(put("c", "1", 7), put("a", "1", 7), put("b", "1", 7)));
+  master.run(txn(put("b", "2")));
+  master.run(RevokeRequest{7});
+  EXPECT_EQ(master.run(RenewRequest{7}).code, Code::lease_not_found);
+  master.apply_all();
+  EXPECT_EQ(shown(master.keyspace, all_keys()), "b=2");
+  EXPECT_EQ(master.keyspace.change(master.keyspace.first_change_of(4)).key->name(), "a");
+
+  master.run(GrantRequest{8, 10});
+  master.apply_all();
+  master.run(RevokeRequest{8});
+  EXPECT_EQ(master.run(RenewRequest{8}).code, Code::lease_not_found) << "while its end is only proposed";
+}
+
+TEST(KeyspaceTest, WithoutRoomOnlyDeletionsAndCompactionsPass) {
+  Master master;
+  master.run(txn(put("a")));
+  master.room = 0;
+  EXPECT_EQ(master.run(txn(put("b"))).code, Code::no_space);
+  EXPECT_EQ(master.run(GrantRequest{1, 10}).code, Code::no_space);
+  EXPECT_TRUE(master.run(txn(DeleteRequest{"a"})).changed);
+  EXPECT_EQ(master.run(CompactRequest{3}).code, Code::ok);
+}
+
+TEST(KeyspaceTest, AnImportKeepsRevisionsAndNeedsTheKeyspaceForItself) {
+  Master master;
+  EXPECT_EQ(master.run(ImportRequest{50, {{"a", 3, 51, 2, "1", 0}}}).code, Code::import_invalid);
+  EXPECT_EQ(master.run(ImportRequest{50, {{"a", 3, 40, 2, "1", 0}}}).revision, 50);
+  EXPECT_EQ(master.run(ImportRequest{50, {{"a", 3, 40, 2, "again", 0}, {"b", 5, 5, 1, "2", 0}}}).code, Code::ok);
+  EXPECT_EQ(shown(master.keyspace, all_keys()), "a=1 b=2");
+  EXPECT_EQ(shown(master.keyspace, all_keys(50)), "compacted");
+  EXPECT_EQ(master.run(txn(put("a", "3"))).revision, 51);
+  EXPECT_EQ(master.keyspace.find("a")->entry().copy(), (KeyValue{"a", 3, 51, 3, "3", 0}));
+  EXPECT_EQ(master.run(ImportRequest{51, {}}).code, Code::import_not_first);
+  EXPECT_EQ(master.run(ImportRequest{99, {}}).code, Code::import_not_first);
+}
+
+TEST(KeyspaceTest, AfterARestoreNoRevisionComesAgain) {
+  Master master;
+  master.run(txn(put("a", "1")));
+  EXPECT_EQ(master.run(RestoreRequest{5}).revision, 2 + Planner::kRestoreLeap);
+  EXPECT_EQ(shown(master.keyspace, all_keys(3)), "compacted");
+  EXPECT_EQ(shown(master.keyspace, all_keys()), "a=1");
+  EXPECT_EQ(master.run(RestoreRequest{9'000'000'000}).revision, 9'000'000'000);
+}
+
+TEST(KeyspaceTest, OneRequestDoesBoundedWork) {
+  Master master;
+  for (int i = 0; i < 1000; ++i) master.run(txn(put(std::to_string(i))));
+  RangeRequest count = all_keys();
+  count.count_only = true;
+  const TxnRequest many{.success = std::vector<Operation>(60, {count})};
+  EXPECT_TRUE(master.ask(many));
+  EXPECT_EQ(master.ask({.success = std::vector<Operation>(60, {many})}).error(), Code::too_much_work);
+  const TxnRequest wide{.success = std::vector<Operation>(30, {count})};
+  const TxnRequest wider{.success = std::vector<Operation>(30, {wide})};
+  EXPECT_EQ(check_form({.success = std::vector<Operation>(30, {wider})}), Code::too_many_operations);
+  const TxnRequest everything = txn(all_keys());
+  EXPECT_EQ(respond(master.keyspace, everything, master.run(everything), 10'000).error(), Code::answer_too_large);
+}
+
+TEST(KeyspaceTest, ALateVerdictIsAnsweredAtItsOwnRevisionOrNotAtAll) {
+  Master master;
+  master.run(txn(put("a", "1")));
+  const TxnRequest request = txn(DeleteRequest{"x"}, all_keys());
+  const Verdict verdict = master.run(request);
+  master.run(txn(put("a", "2")));
+  const TxnResponse response = respond(master.keyspace, request, verdict, SIZE_MAX).value();
+  EXPECT_EQ(std::get<RangeResponse>(response.responses.at(1).response).kvs.at(0).value, "1");
+  master.run(CompactRequest{3});
+  EXPECT_EQ(respond(master.keyspace, request, verdict, SIZE_MAX).error(), Code::compacted);
+}
+
+TEST(KeyspaceTest, NeitherLagNorSweepChangesADecisionOrTheDigest) {
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    Random random(seed);
+    Draw draw(random);
+    Master prompt, late(1 + seed % 9);
+    for (int step = 0; step < 400; ++step) {
+      const Request::Body request = draw.request(prompt.keyspace.revision());
+      prompt.run(request);
+      late.run(request);
+      ASSERT_EQ(prompt.said, late.said) << "seed " << seed << ", step " << step;
+      late.keyspace.sweep(random.below(4));
+    }
+    late.apply_all();
+    EXPECT_GT(late.keyspace.revision(), 50) << "the requests change something";
+    EXPECT_EQ(prompt.keyspace.digest(), late.keyspace.digest());
+    EXPECT_EQ(snapshot_of(prompt.keyspace), snapshot_of(late.keyspace));
+  }
+}
+
+TEST(KeyspaceTest, ASnapshotIsOfItsBeginningWhateverIsAppliedMeanwhile) {
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    Random random(seed);
+    Draw draw(random);
+    Master master;
+    for (int round = 0; round < 30; ++round) {
+      const Bytes still = snapshot_of(master.keyspace);
+      const uint64_t digest = master.keyspace.digest();
+      Bytes bytes;
+      for (Cursor cursor(master.keyspace); cursor.next(1, &bytes);) {
+        master.run(draw.request(master.keyspace.revision()));
+        master.keyspace.sweep(100);
+      }
+      ASSERT_EQ(bytes, still) << "seed " << seed << ", round " << round;
+      Keyspace loaded;
+      ASSERT_TRUE(load(loaded, bytes));
+      EXPECT_EQ(loaded.digest(), digest);
+      EXPECT_EQ(snapshot_of(loaded), bytes);
+      master.run(draw.request(master.keyspace.revision()));
+      master.keyspace.sweep(random.below(20));
+    }
+  }
+}
+
+TEST(KeyspaceTest, AFlippedBitOfAnyVersionIsFoundByScrubAndSnapshot) {
+  for (const int64_t revision : {2, 3}) {
+    Master master;
+    master.run(txn(put("a", "old"), put("b")));
+    master.run(txn(put("a", "new")));
+    const auto damage = [&] {
+      Scrub scrub;
+      do scrub.read(master.keyspace, 1);
+      while (scrub.under_way());
+      return scrub.damage();
+    };
+    EXPECT_EQ(damage(), "");
+    *const_cast<char*>(master.keyspace.find("a", {.revision = revision})->value().data()) ^= 1;
+    EXPECT_THAT(damage(), ::testing::HasSubstr("revision " + std::to_string(revision)));
+    Bytes bytes;
+    Cursor cursor(master.keyspace);
+    EXPECT_FALSE(cursor.next(1000, &bytes) || cursor.intact());
+  }
+}
+
+TEST(KeyspaceTest, TheBytesOfFactsAndSnapshotsStay) {
+  using namespace std::string_literals;
+  Master master;
+  master.run(GrantRequest{7, 10});
+  master.run(txn(put("a", "xy", 7), DeleteRequest{"b", "c"}));
+  EXPECT_EQ(master.said, "\0\4\1\1\2\0\1a\2xy\0\x0e\4\2\1\1b\1c"s);
+  EXPECT_EQ(fact_text(master.said), "keys: revision 2: put a (2 bytes, version 1, lease 7), delete from b up to c");
+  EXPECT_EQ(snapshot_of(master.keyspace), "\1\4\1\0\1\0\0\1\1\x0ahttp://a:1\2\x0e\x14\4\1a\4\4\2\2xy\x0e"s);
+}
+
+}  // namespace keyspace_test
+}  // namespace conclave::keys::testing

@@ -1,0 +1,83 @@
+// The keyspace as a part of the whole state.
+#include <gtest/gtest.h>
+
+#include "state/keys/testing/master.h"
+#include "state/service/scrub/scrub.h"
+#include "state/service/testing/support.h"
+
+namespace conclave::state::testing {
+namespace keys_test {
+
+using keys::testing::put;
+using keys::testing::txn;
+
+keys::Verdict ask(Cell& cell, keys::Request::Body body) {
+  const Outcome outcome = cell.run({.body = KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})}});
+  return keys::decode_verdict(outcome.ops.at(0).path).value();
+}
+
+void fill(Cell& cell) {
+  ask(cell, keys::AnnounceRequest{1, "http://a:1"});
+  ask(cell, keys::GrantRequest{7, 10});
+  for (const char* key : {"a", "b", "a", "c"}) ask(cell, txn(put(key, "value", 7)));
+  ask(cell, keys::CompactRequest{4});
+}
+
+TEST(KeysInServiceTest, TheyAreInTheDigestAndInASnapshotThatIsTakenWhileTheyChange) {
+  Cell cell;
+  fill(cell);
+  const uint64_t digest = cell.service.digest();
+  Bytes bytes;
+  for (const auto cursor = cell.service.begin_snapshot(); cursor->next(8, &bytes);) {
+    ask(cell, keys::CompactRequest{ask(cell, txn(put("a", "later"))).revision});
+  }
+  Service loaded;
+  ASSERT_TRUE(load(loaded, bytes, 3));
+  EXPECT_EQ(loaded.digest(), digest);
+  EXPECT_EQ(loaded.keyspace().find("a")->value(), "value");
+  EXPECT_EQ(loaded.keyspace().leases().at(7).keys.size(), 3U);
+}
+
+TEST(KeysInServiceTest, NoFlippedBitOfASnapshotGivesOtherKeys) {
+  Cell cell;
+  fill(cell);
+  const Bytes good = snapshot_of(*cell.service.begin_snapshot());
+  for (size_t bit = 0; bit < 8 * good.size(); ++bit) {
+    Bytes bytes = good;
+    bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << bit % 8));
+    Service loaded;
+    const bool loads = load(loaded, bytes).has_value();
+    EXPECT_EQ(loaded.keyspace().digest(), loads ? cell.service.keyspace().digest() : 0) << "bit " << bit;
+  }
+}
+
+TEST(KeysInServiceTest, AScrubOfTheStateReadsThem) {
+  Cell cell;
+  fill(cell);
+  Scrub scrub(cell.service);
+  while (scrub.passes() < 2) scrub.read(1);
+  EXPECT_EQ(scrub.damage(), "");
+  *const_cast<char*>(cell.service.keyspace().find("c")->value().data()) ^= 1;
+  while (scrub.passes() < 3) scrub.read(1);
+  EXPECT_EQ(scrub.damage(), "a key of revision 5 does not match its digest");
+}
+
+TEST(KeysInServiceTest, TheirHistoryLeavesHalfOfTheMemoryToTheTree) {
+  constexpr size_t kBytesMax = 1 << 20, kLag = 20;
+  Cell cell({.state_bytes_max = kBytesMax}, kLag);
+  const auto run = [&](keys::Request::Body body) {
+    cell.run({.body = KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})}});
+    return !cell.refused;
+  };
+  run(keys::AnnounceRequest{1, "http://a:1"});
+  while (run(txn(put("a", Bytes(10'000, 'x'))))) {
+  }
+  cell.apply_all();
+  EXPECT_LE(cell.service.keyspace().history_bytes(), kBytesMax / 2);
+  EXPECT_GE(cell.service.keyspace().history_bytes(), kBytesMax / 2 - 30'000);
+  cell.run({.body = CreateRequest{.path = "/n", .data = Bytes(kBytesMax / 3, 'x'), .acl = kOpen}});
+  EXPECT_FALSE(cell.refused);
+}
+
+}  // namespace keys_test
+}  // namespace conclave::state::testing
