@@ -14,7 +14,8 @@ bool HistoryBound::note(const keys::Keyspace& keyspace, Instant now) {
   // After healing the revision may be lower than it was.
   while (!marks_.empty() && marks_.back().revision > keyspace.revision()) marks_.pop_back();
   while (!marks_.empty() && marks_.front().revision <= keyspace.compacted()) marks_.pop_front();
-  if (marks_.size() == kMarksMax) marks_.pop_front();
+  if (marks_.size() == kMarksMax)
+    std::erase_if(marks_, [keep = false](const Mark&) mutable { return !(keep = !keep); });
   if (marks_.empty() || marks_.back().revision < keyspace.revision()) marks_.push_back({now, keyspace.revision()});
   return true;
 }

@@ -30,7 +30,11 @@ void SessionLeases::renegotiate(SessionId session, int64_t timeout_ms, Instant n
 }
 
 void SessionLeases::remove(SessionId session) {
+  constexpr size_t kOutdatedMax = 10'000;
   leases_.erase(session);
+  if (due_.size() <= 2 * leases_.size() + kOutdatedMax) return;
+  due_ = {};  // a lease of the keyspace may be due in centuries
+  for (const auto& [id, lease] : leases_) due_.push({lease.due, id});
 }
 
 bool SessionLeases::touch(SessionId session, Instant now) {
