@@ -40,8 +40,10 @@ Result<std::optional<Head>> read_head(BytesView received) {
       continue;
     }
     const bool counts = name == "host" || name == "content-length";
+    const bool codes = name == "transfer-encoding";
     const bool is_first = head.lines.emplace(std::move(name), trimmed(line, kBlanks)).second;
     if (counts && !is_first) head.fault = "Host or Content-Length stands there twice";
+    if (codes && !is_first) head.fault = "Transfer-Encoding stands there twice";
   }
   return head;
 }

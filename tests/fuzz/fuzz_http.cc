@@ -5,6 +5,7 @@
 #include <array>
 #include <string>
 
+#include "http/lasting.h"
 #include "http/message.h"
 #include "input.h"
 
@@ -53,6 +54,22 @@ void in_pieces(BytesView text, size_t step, const Read& read) {
   }
 }
 
+// What a connection that stays makes of `text`, when that comes `step` bytes at a time.
+Bytes pieces_of(BytesView text, size_t step) {
+  RequestReader reader;
+  Bytes unread, told;
+  for (; !text.empty(); text.remove_prefix(std::min(step, text.size()))) {
+    BytesView in = unread.append(text.substr(0, step));
+    for (auto piece = reader.next(&in); !piece || piece->got != RequestReader::Got::nothing; piece = reader.next(&in)) {
+      if (!piece) return told + "\nrefused";
+      told += piece->got == RequestReader::Got::head ? reader.head().path : Bytes(piece->body);
+      if (piece->got == RequestReader::Got::end) told += "\nend";
+    }
+    unread = Bytes(in);
+  }
+  return told;
+}
+
 }  // namespace
 }  // namespace conclave::fuzz
 
@@ -66,6 +83,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
 
   in_pieces(text, step, [](BytesView received) { return read_request(received, kBodyMax); });
   in_pieces(text, step, [](BytesView received) { return read_response(received, false, false); });
+  require(pieces_of(text, step) == pieces_of(text, text.size() + 1), "requests that follow each other read alike");
   const auto response = read_response(text, true);
   require(!response || *response, "where nothing more comes there is an answer or an error");
   if (!response) return 0;
