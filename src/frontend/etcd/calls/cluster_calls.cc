@@ -54,11 +54,10 @@ void ClusterCalls::status(Call& call) const {
 // The alarm follows the memory, so there is nothing to deactivate.
 void ClusterCalls::alarm(Call& call, const api::AlarmRequest& request) const {
   if (request.action != api::AlarmAction::get && request.action != api::AlarmAction::deactivate) return refuse(call);
-  api::AlarmResponse response{.header = cell_.header()};
-  if (request.action == api::AlarmAction::get && request.alarm != api::AlarmType::corrupt && is_full()) {
-    response.alarms.push_back({.member_id = response.header.member_id, .alarm = api::AlarmType::no_space});
-  }
-  call.reply(response);
+  const bool is_asked_for = request.action == api::AlarmAction::get && request.alarm != api::AlarmType::corrupt;
+  if (!is_asked_for || !is_full()) return call.reply(api::Empty{});
+  const keys::Header header = cell_.header();
+  call.reply(api::AlarmResponse{header, {{.member_id = header.member_id, .alarm = api::AlarmType::no_space}}});
 }
 
 void ClusterCalls::defragment(Call& call) const {

@@ -5,8 +5,11 @@
 namespace conclave::frontend::etcd {
 namespace {
 
-Cell::Answer answer_of(const state::Outcome& outcome) {
-  if (outcome.code == state::Code::connection_loss) return std::unexpected(status_of(api::Trouble::timed_out));
+// A replica that has left the cell learns of a fact that it will never apply, and cannot read the response.
+Cell::Answer answer_of(const replica::Reply& reply) {
+  const state::Outcome& outcome = reply.outcome;
+  if (outcome.code == state::Code::connection_loss || reply.last)
+    return std::unexpected(status_of(api::Trouble::timed_out));
   if (outcome.code == state::Code::unimplemented) return keys::Verdict{.code = keys::Code::not_open};
   if (outcome.code == state::Code::ok && outcome.ops.size() == 1) {
     if (auto verdict = keys::decode_verdict(outcome.ops.front().path)) return *std::move(verdict);
@@ -50,7 +53,7 @@ void Cell::ask(Bytes request, std::move_only_function<void(Answer)> done) {
                           alive_.guard([this, bytes, done = std::move(done)](const replica::Reply& reply) mutable {
                             --under_way_;
                             bytes_under_way_ -= bytes;
-                            done(answer_of(reply.outcome));
+                            done(answer_of(reply));
                           }));
 }
 

@@ -1,0 +1,175 @@
+#include "frontend/etcd/server.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "frontend/etcd/core/tokens.h"
+#include "frontend/etcd/testing/world.h"
+#include "state/keys/testing/master.h"
+
+namespace conclave::frontend::etcd::testing {
+namespace server_test {
+
+using api::Method;
+using keys::testing::put;
+using keys::testing::txn;
+using ::testing::ElementsAre;
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+Bytes post(std::string_view path, std::string_view body, std::string_view fields = "") {
+  return fmt::format("POST /v3/{} HTTP/1.1\r\n{}Content-Length: {}\r\n\r\n{}", path, fields, body.size(), body);
+}
+
+class EtcdServerTest : public ::testing::Test {
+ protected:
+  Bytes answer(BytesView request) {
+    world.feed(*http, request);
+    return std::exchange(http->received, {});
+  }
+
+  World world{{.limits = {.calls_max = 3, .unsent_bytes_max = 5 << 20}}};
+  Client client{world};
+  std::shared_ptr<env::Pipe> http = world.network.connect({"10.0.0.8", 999});
+};
+
+TEST_F(EtcdServerTest, ALinearizableReadWaitsForTheBarrierAndASerializableOneDoesNot) {
+  world.replica.hold_syncs = true;
+  const uint64_t strict = client.call(Method::range, keys::RangeRequest{.key = "a"});
+  EXPECT_EQ(client.status(client.call(Method::range, keys::RangeRequest{.key = "a", .serializable = true})), "");
+  EXPECT_EQ(client.status(strict), "open");
+  world.elsewhere(txn(put("a")));
+  world.replica.complete_syncs();
+  EXPECT_EQ(client.responses<keys::RangeResponse>(strict).at(0).count, 1);
+}
+
+TEST_F(EtcdServerTest, WritesThatPileUpAreRefusedAndThoseWithoutAnOutcomeTimeOut) {
+  world.replica.hold = true;
+  for (int i = 0; i < 3; ++i) client.call(Method::put, put("a"));
+  EXPECT_EQ(client.status(client.call(Method::put, put("b"))), "etcdserver: too many requests");
+  world.replica.fail_held(0, state::Code::connection_loss);
+  EXPECT_EQ(client.status(1), "etcdserver: request timed out");
+  world.executor.advance(Duration::seconds(8));
+  EXPECT_EQ(client.status(2), "etcdserver: request timed out");
+  world.replica.let_go();
+  EXPECT_THAT(world.audit_log.take(),
+              ElementsAre("putKey b: etcdserver: too many requests", "putKey a?", "putKey a", "putKey a"));
+  EXPECT_EQ(world.server->figures().under_way, 0U);
+}
+
+TEST_F(EtcdServerTest, AReplicaThatHasLeftDoesNotAnswerFromTheStateBeforeTheWrite) {
+  world.replica.hold = true;
+  const uint64_t call = client.call(Method::put, put("a"));
+  const Bytes verdict = encode(keys::Verdict{.revision = 9, .changed = true, .branches = "\1"});
+  world.replica.answer_held(0, {.outcome = {.ops = {{.kind = state::OpKind::keys, .path = verdict}}}, .last = true});
+  EXPECT_EQ(client.status(call), "etcdserver: request timed out");
+}
+
+TEST_F(EtcdServerTest, WithoutTheCellOnlyOldReadsAndTheStatusAreAnswered) {
+  world.replica.set_serving(false);
+  EXPECT_EQ(client.status(client.call(Method::put, put("a"))), "etcdserver: no leader");
+  EXPECT_EQ(client.status(client.call(Method::range, keys::RangeRequest{.key = "a"})), "etcdserver: no leader");
+  EXPECT_EQ(client.status(client.call(Method::range, keys::RangeRequest{.key = "a", .serializable = true})), "");
+  EXPECT_THAT(client.responses<api::StatusResponse>(client.call(Method::status, api::Empty{})).at(0).errors,
+              ElementsAre("etcdserver: no leader"));
+  EXPECT_THAT(answer("GET /health HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 503"));
+}
+
+TEST_F(EtcdServerTest, ALoginHoldsUntilItsTimeIsOverAndGuessesAreLimited) {
+  client.call(Method::user_add, api::UserAddRequest{.name = "root", .password = "secret"});
+  client.call(Method::user_grant_role, api::GrantRoleRequest{"root", "root"});
+  client.call(Method::auth_enable, api::Empty{});
+  EXPECT_THAT(world.replica.state().keyspace().users().find("root")->password, StartsWith("$scrypt$"));
+  const auto log_in = [&](std::string name, std::string password) {
+    const uint64_t call =
+        client.call(Method::authenticate, api::PasswordRequest{std::move(name), std::move(password), ""});
+    world.executor.advance(Duration::millis(1));
+    return call;
+  };
+  client.token = client.responses<api::AuthenticateResponse>(log_in("root", "secret")).at(0).token;
+  EXPECT_EQ(client.status(client.call(Method::put, put("a"))), "");
+  EXPECT_THAT(client.status(log_in("nobody", "secret")), HasSubstr("authentication failed"));
+  for (int i = 0; i < 9; ++i) EXPECT_THAT(client.status(log_in("root", "guess")), HasSubstr("authentication failed"));
+  EXPECT_EQ(client.status(log_in("root", "guess")), "etcdserver: too many requests");
+  world.clock.time = world.clock.time + Duration::seconds(3601);
+  EXPECT_EQ(client.status(client.call(Method::put, put("a"))), "etcdserver: invalid auth token");
+}
+
+TEST(TokensTest, NoChangedOneIsTaken) {
+  const std::string token = make_token("secret", {"ann", 7}, 1000);
+  EXPECT_EQ(caller_of_token("secret", "Bearer " + token, 1000).mark, 7U);
+  EXPECT_EQ(caller_of_token("another", token, 0).mark, 0U);
+  for (size_t i = 0; i + 4 < token.size(); ++i) {
+    std::string changed = token;
+    changed[i] = changed[i] == 'A' ? 'B' : 'A';
+    EXPECT_EQ(caller_of_token("secret", changed, 0).mark, 0U);
+    EXPECT_EQ(caller_of_token("secret", token.substr(0, i), 0).mark, 0U);
+  }
+}
+
+TEST_F(EtcdServerTest, RequestsThatDoNotWaitForEachOtherAreAnsweredInOrder) {
+  Bytes answers;
+  for (const char c :
+       post("kv/put", R"({"key":"YQ=="})") + post("nothing", "") + post("kv/range", R"({"key":"YQ=="})")) {
+    answers += answer({&c, 1});
+  }
+  EXPECT_THAT(answers, ::testing::ContainsRegex("200 OK.*\"revision\":\"2\".*404 Refused.*200 OK.*\"count\":\"1\"}$"));
+  EXPECT_THAT(
+      answer(post("kv/put", R"({"key":"YQ=="})") + post("kv/range", R"({"key":"YQ=="})", "Connection: close\r\n")),
+      HasSubstr(R"("version":"2")"));
+  EXPECT_TRUE(http->closed);
+}
+
+TEST_F(EtcdServerTest, AStreamTakesRequestsWhileItAnswers) {
+  EXPECT_THAT(answer("POST /v3/watch HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n{\"cre\r\n"), "");
+  EXPECT_THAT(answer("1c\r\nate_request\":{\"key\":\"YQ==\"}}\r\n"), EndsWith("\"created\":true}}\n\r\n"));
+  world.elsewhere(txn(put("a")));
+  EXPECT_THAT(answer("0\r\n\r\n"), HasSubstr("\"events\""));
+  world.server->stop();
+  EXPECT_THAT(http->received, EndsWith("\"message\":\"etcdserver: server stopped\"}}\n\r\n0\r\n\r\n"));
+}
+
+TEST_F(EtcdServerTest, ABodyThatIsTooLongIsPassedOver) {
+  EXPECT_THAT(answer(post("kv/put", Bytes(5 << 20, ' '))), HasSubstr("larger than max"));
+  EXPECT_THAT(answer(post("kv/put", R"({"key":"YQ=="})")), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_F(EtcdServerTest, PagesOfTheWebAndClientsOfGrpcAreToldWhy) {
+  EXPECT_THAT(answer(post("kv/put", R"({"key":"YQ=="})", "Origin: http://elsewhere\r\n")), StartsWith("HTTP/1.1 403"));
+  EXPECT_EQ(world.replica.state().keyspace().key_count(), 0U);
+  http = world.network.connect({"10.0.0.8", 999});
+  EXPECT_THAT(answer(api::kHttp2Preface), HasSubstr("`conclave etcd grpc`"));
+}
+
+TEST_F(EtcdServerTest, OnlyAProxyOnThisMachineNamesTheClient) {
+  for (const auto& [from, recorded] : {std::pair("10.0.0.8", "10.0.0.8"), std::pair("127.0.0.1", "10.1.1.1")}) {
+    http = world.network.connect({from, 999});
+    answer("PROXY TCP4 10.1.1.1 10.0.0.1 5 6\r\n" + post("kv/put", R"({"key":"YQ=="})"));
+    EXPECT_EQ(world.audit_log.records.back().who.at(0).id, recorded);
+  }
+}
+
+TEST_F(EtcdServerTest, WhoIsSilentInARequestOrHoldsTheMostMemoryIsDropped) {
+  const auto silent = world.network.connect({"10.0.0.7", 999}), idle = world.network.connect({"10.0.0.7", 998});
+  world.feed(*idle, "GET /version HTTP/1.1\r\n\r\n");
+  answer("POST /v3/kv/put HTTP/1.1\r\nContent-Length: 5\r\n\r\n{");
+  world.executor.advance(Duration::seconds(31));
+  EXPECT_TRUE(silent->closed && http->closed);
+  idle->unsent = 2 << 20;
+  client.pipe->unsent = 4 << 20;
+  world.executor.advance(Duration::seconds(1));
+  EXPECT_TRUE(client.pipe->closed);
+  EXPECT_FALSE(idle->closed);
+}
+
+TEST_F(EtcdServerTest, AReplicaThatOffersItNoMoreLeavesTheListOfMembers) {
+  EXPECT_EQ(world.replica.state().keyspace().urls().at(1), "http://a:2379");
+  world.server.reset();
+  const Server off({world.clock, world.executor, world.entropy, world.replica}, {});
+  world.executor.advance(Duration::seconds(1));
+  EXPECT_THAT(world.replica.state().keyspace().urls(), ::testing::IsEmpty());
+}
+
+}  // namespace server_test
+}  // namespace conclave::frontend::etcd::testing

@@ -1,0 +1,121 @@
+// For tests and fuzzers: the front end over a fake replica, and clients that speak as a relay does. Needs no test
+// framework.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "audit/testing/kept_log.h"
+#include "base/codec/frame.h"
+#include "env/testing/fakes.h"
+#include "frontend/etcd/server.h"
+#include "replica/testing/fake_replica.h"
+#include "wire/etcd/codec.h"
+#include "wire/etcd/methods.h"
+#include "wire/etcd/relay.h"
+
+namespace conclave::frontend::etcd::testing {
+
+namespace api = wire::etcd;
+
+class World final : env::Worker {
+ public:
+  explicit World(Settings settings = {}) {
+    settings.listen = {{"127.0.0.1", 2379}};
+    settings.url = "http://a:2379";
+    server = std::make_unique<Server>(
+        Context{clock, executor, entropy, replica, this, {.log_n = 1, .r = 1, .p = 1}, &audit_log},
+        std::move(settings));
+    static_cast<void>(server->listen(network));
+    replica.begin_mastership(Epoch(2));
+    replica.start_epoch();  // with the secret of the cell
+    executor.advance(Duration::seconds(2));
+  }
+
+  // As if a client of another replica had asked. Nothing that is posted runs.
+  void elsewhere(keys::Request::Body body) {
+    replica.apply(state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})});
+  }
+  void feed(env::Pipe& pipe, BytesView bytes) {
+    if (!pipe.closed) pipe.handler->on_data(bytes);
+    executor.advance({});
+  }
+
+  env::FakeClock clock;
+  env::FakeExecutor executor{&clock};
+  env::FakeEntropy entropy;
+  env::FakeNetwork network;
+  replica::FakeReplica replica{&executor};
+  audit::KeptLog audit_log;
+  std::unique_ptr<Server> server;
+
+ private:
+  void submit(Task work, Task done) override {
+    work();
+    executor.post(std::move(done));
+  }
+};
+
+class Client {
+ public:
+  explicit Client(World& world) : pipe(world.network.connect({"10.0.0.9", 999})), world_(world) {
+    world.feed(*pipe, api::kRelayPreface);
+  }
+
+  uint64_t begin(api::Method method) {
+    write({.kind = api::RelayFrame::Kind::begin, .call = ++last_, .bytes = grpc_path(method), .token = token});
+    return last_;
+  }
+  template <class Message>
+  void send(uint64_t call, const Message& message) {
+    write({.call = call, .bytes = api::encode(api::Format::protobuf, message)});
+  }
+  void write(const api::RelayFrame& frame) {
+    Bytes bytes;
+    write_frame(frame, &bytes);
+    world_.feed(*pipe, bytes);
+  }
+  template <class Message>
+  uint64_t call(api::Method method, const Message& message) {
+    send(begin(method), message);
+    return last_;
+  }
+
+  // Those that have come since the last time.
+  template <class Message>
+  std::vector<Message> responses(uint64_t call) {
+    read();
+    std::vector<Message> all;
+    for (const Bytes& bytes : std::exchange(messages_[call], {}))
+      all.push_back(api::read_protobuf<Message>(bytes).value());
+    return all;
+  }
+  // Its text; "open" if it has not ended.
+  std::string status(uint64_t call) {
+    read();
+    return statuses_.contains(call) ? statuses_[call] : "open";
+  }
+
+  const std::shared_ptr<env::Pipe> pipe;
+  std::string token;
+
+ private:
+  void read() {
+    static_cast<void>(FrameReader(INT32_MAX).feed(std::exchange(pipe->received, {}), [this](BytesView bytes) {
+      const api::RelayFrame frame = api::read_frame(bytes).value();
+      (frame.kind == api::RelayFrame::Kind::status ? statuses_[frame.call] : messages_[frame.call].emplace_back()) =
+          frame.bytes;
+      return true;
+    }));
+  }
+
+  World& world_;
+  uint64_t last_ = 0;
+  std::map<uint64_t, std::vector<Bytes>> messages_;
+  std::map<uint64_t, std::string> statuses_;
+};
+
+}  // namespace conclave::frontend::etcd::testing

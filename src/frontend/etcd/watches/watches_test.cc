@@ -1,0 +1,155 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/random.h"
+#include "frontend/etcd/testing/world.h"
+#include "frontend/etcd/watches/span_index.h"
+#include "state/keys/testing/master.h"
+
+namespace conclave::frontend::etcd::testing {
+namespace watches_test {
+
+using keys::testing::put;
+using keys::testing::txn;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using FrameKind = api::RelayFrame::Kind;
+
+class WatchesTest : public ::testing::Test {
+ protected:
+  uint64_t watch(api::WatchCreate request) {
+    return client.call(api::Method::watch, api::WatchRequest{std::move(request)});
+  }
+  // One line for each message: "a2 -b3 @3" for events, "@3" for progress.
+  std::vector<std::string> told(uint64_t call) {
+    world.executor.advance(Duration::millis(10));
+    std::vector<std::string> lines;
+    for (const auto& response : client.responses<api::WatchResponse>(call)) {
+      if (response.created && !response.canceled) continue;
+      std::string& line = lines.emplace_back();
+      for (const api::Event& event : response.events) {
+        line += fmt::format("{}{}{} ", event.kv.version == 0 ? "-" : "", event.kv.key, event.kv.mod_revision);
+      }
+      line += response.compact_revision != 0 ? fmt::format("compacted {}", response.compact_revision)
+              : response.canceled            ? response.cancel_reason
+                                             : fmt::format("@{}", response.header.revision);
+    }
+    return lines;
+  }
+
+  World world;
+  Client client{world};
+};
+
+TEST_F(WatchesTest, TheChangesOfOneTurnAreOneMessage) {
+  const uint64_t call = watch({.key = "a", .range_end = "c"});
+  world.elsewhere(txn(put("b"), put("a"), put("c")));
+  world.elsewhere(txn(keys::DeleteRequest{"a"}));
+  EXPECT_THAT(told(call), ElementsAre("b2 a2 -a3 @3"));
+}
+
+TEST_F(WatchesTest, AClientThatDoesNotReadCostsNothingAndMissesNothing) {
+  const uint64_t call = watch({.key = "a", .range_end = "c"});
+  world.elsewhere(txn(put("a")));
+  world.executor.run();
+  client.write({.kind = FrameKind::pause, .call = call});
+  for (int i = 0; i < 3; ++i) world.elsewhere(txn(put("a", Bytes(200'000, 'x')), put("b")));
+  client.send(call, api::WatchRequest{api::WatchProgress{}});
+  EXPECT_THAT(told(call), ElementsAre("a2 @2"));
+  EXPECT_EQ(world.server->figures().watches_behind, 1U);
+  client.write({.kind = FrameKind::resume, .call = call});
+  EXPECT_THAT(told(call), ElementsAre("a3 b3 a4 b4 @4", "a5 b5 @5", "@5"));
+  EXPECT_EQ(world.server->figures().watches_behind, 0U);
+}
+
+TEST_F(WatchesTest, ACompactionCancelsOnlyWhoIsBehindIt) {
+  const uint64_t level = watch({.key = "a"}), slow = watch({.key = "a"});
+  client.write({.kind = FrameKind::pause, .call = slow});
+  for (int i = 0; i < 3; ++i) world.elsewhere(txn(put("a")));
+  world.elsewhere(keys::CompactRequest{4});
+  world.elsewhere(txn(put("b")));
+  EXPECT_THAT(told(level), ElementsAre("a2 a3 a4 @4"));
+  client.write({.kind = FrameKind::resume, .call = slow});
+  EXPECT_THAT(told(slow), ElementsAre("compacted 4"));
+  EXPECT_EQ(world.server->figures().watches, 1U);
+}
+
+TEST_F(WatchesTest, AnImportCancelsThoseThatWouldMissItsKeys) {
+  const uint64_t before = watch({.key = "a"}), after = watch({.key = "a", .start_revision = 51});
+  world.elsewhere(keys::ImportRequest{50, {{"a", 3, 40, 2, "1", 0}}});
+  world.elsewhere(txn(put("a")));
+  EXPECT_THAT(told(before), ElementsAre("compacted 51"));
+  EXPECT_THAT(told(after), ElementsAre("a51 @51"));
+}
+
+TEST_F(WatchesTest, AHugeRevisionStaysWhole) {
+  for (int i = 0; i < 3000; ++i) world.elsewhere(txn(put(fmt::format("k{}", i))));
+  const uint64_t call = watch({.key = "k", .range_end = "l"});
+  world.elsewhere(txn(keys::DeleteRequest{"k", "l"}));
+  world.executor.advance({});
+  EXPECT_EQ(client.responses<api::WatchResponse>(call).at(1).events.size(), 3000U);
+}
+
+TEST_F(WatchesTest, ProgressGoesToIdleWatchesThatHaveBegun) {
+  const uint64_t idle = watch({.key = "a", .progress_notify = true}), unasked = watch({.key = "a"});
+  const uint64_t later = watch({.key = "a", .start_revision = 4, .progress_notify = true});
+  client.send(later, api::WatchRequest{api::WatchProgress{}});
+  world.elsewhere(txn(put("b")));
+  world.executor.advance(Duration::seconds(5));
+  EXPECT_THAT(told(idle), ElementsAre("@2"));
+  EXPECT_THAT(told(unasked), IsEmpty());
+  EXPECT_THAT(told(later), IsEmpty());
+  world.elsewhere(txn(put("b")));
+  world.executor.advance(Duration::millis(200));
+  EXPECT_THAT(told(later), ElementsAre("@3"));
+}
+
+TEST_F(WatchesTest, TheyEndWithTheRightToRead) {
+  using Kind = keys::UsersChange::Kind;
+  const uint64_t call = watch({.key = "a"});
+  world.elsewhere(keys::UsersChange{Kind::add_user, "root", "", "", {}});
+  world.elsewhere(keys::UsersChange{Kind::grant_role, "root", "root", "", {}});
+  world.elsewhere(txn(put("a")));
+  world.elsewhere(keys::UsersChange{.kind = Kind::enable});
+  world.elsewhere(txn(put("a")));
+  EXPECT_THAT(told(call), ElementsAre("a2 @2", ::testing::EndsWith("user name is empty")));
+}
+
+TEST_F(WatchesTest, AReplicaWithoutTheCellSendsItsWatchersAway) {
+  const uint64_t call = watch({.key = "a"});
+  world.replica.set_serving(false);
+  EXPECT_EQ(client.status(call), "etcdserver: request timed out");
+  const uint64_t next = watch({.key = "a"});
+  world.executor.advance(Duration::seconds(1));
+  EXPECT_EQ(client.status(next), "etcdserver: request timed out");
+  EXPECT_EQ(world.server->figures().watches, 0U);
+}
+
+TEST(SpanIndexTest, FindsWhatAListWouldFind) {
+  Random random(1);
+  std::vector<Bytes> names;
+  for (char c = 'a'; c <= 'z'; ++c) names.insert(names.end(), {Bytes(1, c), Bytes{c, '\0'}});
+  const auto name = [&] { return BytesView(names[random.below(names.size())]); };
+  std::vector<std::optional<SpanIndex::Node>> nodes(60);
+  SpanIndex index;
+  for (uint64_t step = 1; step <= 3000; ++step) {
+    if (auto& node = nodes[random.below(nodes.size())]; node) {
+      index.erase(&*node);
+      node.reset();
+    } else {
+      node.emplace().number = step;
+      node->span = {name(), random.chance(1, 2) ? "" : random.chance(1, 20) ? keys::Span::kToTheEnd : name()};
+      index.insert(&*node);
+    }
+    const BytesView key = name();
+    std::vector<uint64_t> found, wanted;
+    index.for_each(key, [&](const SpanIndex::Node& node) { found.push_back(node.number); });
+    for (const auto& node : nodes) {
+      if (node && node->span.contains(key)) wanted.push_back(node->number);
+    }
+    ASSERT_THAT(found, ::testing::UnorderedElementsAreArray(wanted));
+  }
+}
+
+}  // namespace watches_test
+}  // namespace conclave::frontend::etcd::testing
