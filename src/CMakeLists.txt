@@ -27,7 +27,7 @@ foreach(folder recording page state/keys commit commit/testing lessons consensus
                rollout tracker sim/rollout
                group/testing sim/group state/service tenants audit wire/apache storage consensus/factory backup migrate sim/explore replica frontend/zookeeper ensemble frontend/chubby frontend/etcd
                client/zookeeper client/chubby proxy client/group client/recipes client/flow client/blocking client/blocking/txn client/blocking/group client/blocking/flow
-               subtree mirror sim/mirror
+               subtree mirror sim/mirror relay
                frontend/dns gateway sim/cluster sim/spread sim/recording sim/scenario sim/compare measure settings server cli)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})

@@ -27,7 +27,9 @@ conclave_module(cli/flow COLD
   DEPS cli/terminal cli/chubby base/printing client/flow client/chubby flow os base LIBS fmt::fmt)
 conclave_module(cli/rollout COLD
   DEPS cli/chubby base/printing client/recipes client/chubby rollout http os env base LIBS fmt::fmt)
-conclave_module(cli/proxy COLD DEPS proxy os/log client/blocking/tls tls os env base LIBS fmt::fmt)
+conclave_module(cli/serving COLD DEPS client/blocking/tls tls os base)
+conclave_module(cli/proxy COLD DEPS cli/serving proxy os/log client/blocking/tls tls os env base LIBS fmt::fmt)
+conclave_module(cli/relay COLD DEPS cli/serving relay os/log client/blocking/tls tls os env base LIBS fmt::fmt)
 conclave_module(cli/dns COLD DEPS cli/chubby os/log frontend/dns os env base LIBS fmt::fmt)
 conclave_module(cli/agent COLD
   DEPS cli/terminal cli/chubby server settings os/log base/printing registry http wire/gossip gossip client/chubby os env base LIBS fmt::fmt
@@ -146,7 +148,7 @@ endforeach()
 conclave_command_program(site conclave_cli_site)
 target_sources(conclave-site PRIVATE commands/addresses.cc commands/common_options.cc commands/tls_files.cc)
 
-conclave_command_program(etcd conclave_settings)
+conclave_command_program(etcd conclave_cli_relay conclave_http conclave_settings)
 target_sources(conclave-etcd PRIVATE commands/addresses.cc commands/common_options.cc)
 
 conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)

@@ -87,8 +87,9 @@ class Packages:
         expect("is master" in self.sh("conclave status"), "conclave status")
         expect("server: started" in self.sh("journalctl -u conclave"), "the log in the journal")
         expect("server: started" not in self.sh("journalctl -u conclave -p warning"), "its levels")
-        enabled = self.sh("systemctl is-enabled conclave conclave-gateway conclave-agent || true").split()
-        expect(enabled == ["enabled", "disabled", "disabled"], f"enabled at boot: {enabled}")
+        units = "conclave conclave-gateway conclave-agent conclave-etcd-grpc"
+        enabled = self.sh(f"systemctl is-enabled {units} || true").split()
+        expect(enabled == ["enabled", *["disabled"] * 3], f"enabled at boot: {enabled}")
 
     def transactions(self) -> None:
         """The command names its package, which brings the client libraries of databases: a server does without."""

@@ -41,13 +41,16 @@ build_now() {
   NINJA_STATUS='[%f/%t %es] ' ninja -C "$ROOT/build/$preset" -j "$JOBS" "$@"
 }
 
-# build_server: the program `conclave` alone, for `./dev run`. Says how long the first time will take, and how far it is.
+# build_server [OPTIONS of `./dev run`]: the program `conclave` alone, and `conclave etcd` if they ask for it. Says how long
+# the first time will take, and how far it is.
 build_server() {
   local dir="$ROOT/build/release" units
+  local -a targets=(conclave)
+  [[ " $* " == *" --etcd "* ]] && targets+=(conclave-etcd)
   configure release || return 1
   if [[ ! -x $dir/conclave ]]; then
     units="$(ninja -C "$dir" -t commands conclave | grep -c -- ' -c /')"
     say "$units sources to compile on $JOBS cores: about $(((units * SECONDS_A_UNIT / JOBS + 59) / 60)) minutes, this once"
   fi
-  NINJA_STATUS='[%p  %e s] ' ninja -C "$dir" -j "$JOBS" conclave
+  NINJA_STATUS='[%p  %e s] ' ninja -C "$dir" -j "$JOBS" "${targets[@]}"
 }

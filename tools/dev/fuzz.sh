@@ -27,6 +27,7 @@ cells            30000   96
 rollout          30000  256
 swarm            10000  256
 http             60000  256
+relay             6000  256
 tls               4000  640
 sasl             36000  256
 file_nodes       36000  256

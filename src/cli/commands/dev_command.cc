@@ -20,6 +20,9 @@ void add_dev_command(CLI::App& app, int* exit_code) {
   base->check(CLI::Range(1, 65'000));
   command->add_option("--engine", options->engine, "consensus engine (default: " + options->engine + ")")
       ->check(CLI::IsMember(consensus::engine_names(), CLI::ignore_case));
+  command->add_flag(
+      "--etcd", options->etcd,
+      "offer the etcd v3 API too, from port 2379 on (198 above the base port; 500, with more than 9 replicas)");
   command->add_flag("--verbose,-v", options->verbose, "show every line of the replicas' logs");
   command->footer("Ctrl-C stops the cell. Exit codes: 0 stopped; 1 could not start, or every replica has died.");
   command->callback([options, port, base, exit_code] {

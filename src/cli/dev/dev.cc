@@ -54,6 +54,9 @@ std::optional<uint16_t> taken_port(const DevPlan& plan) {
          {plan.client_address(id), plan.peer_address(id), plan.chubby_address(id), plan.http_address(id)}) {
       if (!port_free(address)) return address.port;
     }
+    for (const env::Address& address : {plan.etcd_address(id), plan.grpc_address(id)}) {
+      if (plan.etcd && !port_free(address)) return address.port;
+    }
   }
   return std::nullopt;
 }
@@ -67,6 +70,7 @@ class Dev {
     replicas_.resize(static_cast<size_t>(plan_.replicas));
     for (int id = 1; id <= plan_.replicas; ++id) {
       if (auto started = start_replica(id); !started) return started;
+      if (auto started = plan_.etcd ? start_relay(id) : Result<>(); !started) return started;
     }
     print_welcome();
     start_laboratory(kUsualLabPort);
@@ -97,6 +101,7 @@ class Dev {
   struct Replica {
     std::unique_ptr<FILE, CloseFile> log;
     std::unique_ptr<Child> child;  // destroyed first: it writes to the log
+    std::unique_ptr<Child> relay;  // likewise; null without --etcd
     std::string mode;              // as it said last
   };
   Replica& replica(int id) { return replicas_[static_cast<size_t>(id - 1)]; }
@@ -112,6 +117,23 @@ class Dev {
                                .on_exit = [this, id](const std::string& how) { on_exit(id, how); }});
     if (!child) return std::unexpected(child.error());
     replica(id).child = *std::move(child);
+    return {};
+  }
+
+  Result<> start_relay(int id) {
+    const auto on_exit = [this, id](const std::string& how) {
+      if (stopping_) return;
+      fmt::print("`conclave etcd grpc` of replica {} has died: {}; JSON is still served at port {}\n", id, how,
+                 plan_.etcd_address(id).port);
+      fflush(stdout);
+    };
+    auto child = Child::start(
+        world_.loop(),
+        {"conclave", "etcd", "grpc", "--server", env::to_string(plan_.etcd_address(id)), "--listen",
+         env::to_string(plan_.grpc_address(id)), "--connections-max", "1000", "--log-level", plan_.log_level},
+        {.on_line = [this, id](const std::string& line) { on_line(id, line); }, .on_exit = on_exit});
+    if (!child) return std::unexpected(child.error());
+    replica(id).relay = *std::move(child);
     return {};
   }
 
@@ -148,9 +170,10 @@ class Dev {
         "Lock:     {0} lock --servers {2} /job -- echo alone\n"
         "Look:     {0} status {1}\n"
         "Console:  http://{3}/ in a browser\n"
-        "Figures:  curl http://{3}/metrics\n"
-        "Stop:     Ctrl-C\n",
+        "Figures:  curl http://{3}/metrics\n",
         program_, plan_.connect_string(), plan_.chubby_servers(), env::to_string(plan_.http_address(1)));
+    if (plan_.etcd) fmt::print("etcd API: etcdctl --endpoints {} put greeting hello\n", plan_.etcd_endpoints());
+    fmt::print("Stop:     Ctrl-C\n");
     fflush(stdout);
   }
 
@@ -281,6 +304,7 @@ int run_dev(const DevOptions& options) {
   DevPlan plan;
   plan.replicas = options.replicas;
   plan.engine = options.engine;
+  plan.etcd = options.etcd;
   plan.log_level = options.verbose ? "debug" : "info";
   auto directory = make_directory(options.data);
   if (!directory) return refuse(directory.error());

@@ -15,6 +15,7 @@ struct DevOptions {
   std::string data;                   // empty: a temporary directory, removed at the end
   std::optional<uint16_t> base_port;  // empty: the first of a few usual ones that is free
   std::string engine{to_string(consensus::kDefaultEngine)};
+  bool etcd = false;     // offer the etcd v3 API, with a `conclave etcd grpc` for each replica
   bool verbose = false;  // show every line of the replicas' logs
 };
 

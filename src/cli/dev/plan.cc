@@ -11,6 +11,9 @@ constexpr int kReplicasUsual = 9;  // so that the first replica's lock service h
 constexpr uint16_t kChubbyPortOffset = 9;
 constexpr uint16_t kChubbyPortOffsetOfMany = 200;
 constexpr uint16_t kHttpPortOffset = 300;
+constexpr uint16_t kEtcdPortOffset = 400;
+constexpr uint16_t kGrpcPortOffset = 198;
+constexpr uint16_t kGrpcPortOffsetOfMany = 500;
 constexpr size_t kLineBytesMax = 64 << 10;
 
 // A TOML string that may hold any path.
@@ -42,6 +45,15 @@ env::Address DevPlan::http_address(int id) const {
   return {"127.0.0.1", static_cast<uint16_t>(base_port + kHttpPortOffset + id - 1)};
 }
 
+env::Address DevPlan::grpc_address(int id) const {
+  const uint16_t offset = replicas <= kReplicasUsual ? kGrpcPortOffset : kGrpcPortOffsetOfMany;
+  return {"127.0.0.1", static_cast<uint16_t>(base_port + offset + id - 1)};
+}
+
+env::Address DevPlan::etcd_address(int id) const {
+  return {"127.0.0.1", static_cast<uint16_t>(base_port + kEtcdPortOffset + id - 1)};
+}
+
 std::string DevPlan::replica_directory(int id) const {
   return fmt::format("{}/replica-{}", directory, id);
 }
@@ -64,6 +76,10 @@ std::string DevPlan::config_text(int id) const {
   // So that a machine that grants few open files has nothing to warn a newcomer of.
   out += "[chubby]\nconnections_max = 1000\n\n";
   out += fmt::format("[http]\naddress = \"{}\"\nport = {}\n\n", http_address(id).host, http_address(id).port);
+  if (etcd) {
+    out += fmt::format("[etcd]\naddress = \"{}\"\nport = {}\nurl = \"http://{}\"\nconnections_max = 1000\n\n",
+                       etcd_address(id).host, etcd_address(id).port, env::to_string(grpc_address(id)));
+  }
   out += fmt::format("[consensus]\nengine = {}\n\n", in_quotes(engine));
   out += fmt::format("[log]\nlevel = {}\n", in_quotes(log_level));
   return out;
@@ -78,6 +94,12 @@ std::string DevPlan::connect_string() const {
 std::string DevPlan::chubby_servers() const {
   std::string out;
   for (int id = 1; id <= replicas; ++id) out += (id > 1 ? "," : "") + env::to_string(chubby_address(id));
+  return out;
+}
+
+std::string DevPlan::etcd_endpoints() const {
+  std::string out;
+  for (int id = 1; id <= replicas; ++id) out += (id > 1 ? "," : "") + env::to_string(grpc_address(id));
   return out;
 }
 

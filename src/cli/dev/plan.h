@@ -16,6 +16,7 @@ struct DevPlan {
   std::string directory;  // absolute
   std::string engine{to_string(consensus::kDefaultEngine)};
   std::string log_level = "info";
+  bool etcd = false;  // the etcd v3 API is on
 
   // Client ports are base_port, base_port + 1 ...; peer ports follow 100 above, those of the lock service 9 above, or
   // 200 where there are more replicas than 9, and those of HTTP 300 above.
@@ -23,6 +24,10 @@ struct DevPlan {
   env::Address peer_address(int id) const;
   env::Address chubby_address(int id) const;
   env::Address http_address(int id) const;
+  // Those of `conclave etcd grpc` are 198 above, which makes 2379 of 2181, or 500 where there are more replicas than 9.
+  // The replicas' own ports for that API are 400 above.
+  env::Address grpc_address(int id) const;
+  env::Address etcd_address(int id) const;
   std::string replica_directory(int id) const;
   std::string config_path(int id) const;
   std::string log_path(int id) const;
@@ -32,6 +37,8 @@ struct DevPlan {
   std::string connect_string() const;
   // The same, of the lock service.
   std::string chubby_servers() const;
+  // The same, of the etcd v3 API.
+  std::string etcd_endpoints() const;
 };
 
 // Cuts a stream of bytes into lines.

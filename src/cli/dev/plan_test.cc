@@ -48,6 +48,21 @@ TEST(DevPlan, EveryReplicaGetsTheEngine) {
   EXPECT_EQ(configuration.replica.options.engine, consensus::EngineKind::raft);
 }
 
+TEST(DevPlan, MemberListSendsClientsOfEtcdToTheRelays) {
+  DevPlan plan;
+  plan.directory = "/d";
+  plan.etcd = true;
+  settings::Problems problems;
+  const server::Configuration configuration =
+      server::load_toml("x", [&](const std::string&) { return plan.config_text(2); }, &problems);
+  EXPECT_THAT(problems.sorted(), IsEmpty());
+  EXPECT_EQ(configuration.etcd.port, 2582);
+  EXPECT_EQ(configuration.etcd.options.url, "http://127.0.0.1:2380");
+  EXPECT_EQ(plan.etcd_endpoints(), "127.0.0.1:2379,127.0.0.1:2380,127.0.0.1:2381");
+  plan.replicas = 10;
+  EXPECT_EQ(plan.grpc_address(1).port, 2681);
+}
+
 TEST(DevPlan, LineSplitter) {
   LineSplitter lines;
   EXPECT_THAT(lines.feed("a\nb"), ElementsAre("a"));

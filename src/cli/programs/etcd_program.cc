@@ -1,14 +1,16 @@
 // `conclave etcd`. docs/etcd.md is the manual.
+#include "cli/programs/etcd_grpc_command.h"
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
 
 namespace conclave::cli {
 namespace {
 
-void add_etcd_command(CLI::App& app, [[maybe_unused]] int* exit_code) {
+void add_etcd_command(CLI::App& app, int* exit_code) {
   CLI::App* etcd = app.add_subcommand(kEtcd.name, kEtcd.what);
   etcd->require_subcommand(1);
   etcd->footer("docs/etcd.md is the manual. Exit codes: 0 done; 1 failed; 2 bad arguments.");
+  add_etcd_grpc_command(etcd, exit_code);
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ int run(ProxyArguments arguments) {
     return refuse(env::to_string(address) + " is in --listen and in --servers, which is to name the replicas");
   }
   if (!arguments.cell_tls.authorities.empty()) program.cell_tls = arguments.cell_tls;
-  if (program.cell_tls && program.certificate.empty() && !arguments.insecure) {
+  if (program.cell_tls && program.tls.certificate.empty() && !arguments.insecure) {
     return refuse(
         "the cell is reached by TLS, and clients would reach it in the clear through this proxy: give --tls-cert, or "
         "--insecure if their network is trusted");
@@ -64,9 +64,10 @@ void add_tls_files(CLI::App* command, ProxyArguments* arguments) {
       ->envname("CONCLAVE_TLS_KEY")
       ->needs(cell_cert);
   ProxyProgram& program = arguments->program;
-  CLI::Option* const cert = add("--tls-cert", program.certificate, "serve clients by TLS alone, with this certificate");
-  add("--tls-key", program.key, "private key of that certificate, if it is in another file")->needs(cert);
-  add("--tls-client-ca", program.client_authorities, "accept only clients with a certificate of these authorities")
+  CLI::Option* const cert =
+      add("--tls-cert", program.tls.certificate, "serve clients by TLS alone, with this certificate");
+  add("--tls-key", program.tls.key, "private key of that certificate, if it is in another file")->needs(cert);
+  add("--tls-client-ca", program.tls.client_authorities, "accept only clients with a certificate of these authorities")
       ->needs(cert);
   command->add_flag("--insecure", arguments->insecure, "serve clients without TLS though the cell is reached by TLS")
       ->excludes(cert);

@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <utility>
 
-#include "client/blocking/tls/store_file.h"
-#include "os/files/secret_file.h"
 #include "os/log/log_line.h"
 #include "os/log/log_sink.h"
 #include "os/open_files.h"
@@ -23,25 +21,6 @@ constexpr Duration kFiguresEvery = Duration::seconds(60);
 constexpr Duration kStopLook = Duration::millis(20);
 constexpr int kStopLooks = 50;  // so long clients may take to leave
 
-Result<std::shared_ptr<const tls::Context>> context_for_clients(const ProxyProgram& program) {
-  tls::Credentials credentials;
-  if (program.client_authorities.empty()) credentials.client_certificates = tls::ClientCertificates::none;
-  for (const auto& [path, into] :
-       {std::pair(&program.certificate, &credentials.certificate), std::pair(&program.key, &credentials.key),
-        std::pair(&program.client_authorities, &credentials.authorities)}) {
-    if (path->empty()) continue;
-    auto file = blocking::read_store_file(*path, {});
-    if (!file) return std::unexpected(file.error());
-    *into = *std::move(file);
-  }
-  if (program.key.empty() && !tls::may_hold_key(credentials.certificate->content)) {
-    return fail(ErrorKind::invalid_argument, program.certificate + " has no private key: give --tls-key");
-  }
-  const Result<> safe = os::check_secret(program.key.empty() ? program.certificate : program.key);
-  if (!safe) return std::unexpected(safe.error());
-  return tls::Context::make(credentials);
-}
-
 class ProxyProcess {
  public:
   ProxyProcess(os::World& world, ProxyProgram program, std::shared_ptr<os::LogFile> log)
@@ -56,8 +35,8 @@ class ProxyProcess {
       settings.encryption = *std::move(encryption);
     }
     world_.network().limit_newcomers({});
-    if (!program_.certificate.empty()) {
-      auto context = context_for_clients(program_);
+    if (!program_.tls.certificate.empty()) {
+      auto context = context_for_clients(program_.tls);
       if (!context) return fail(context.error().kind, "TLS for clients: " + context.error().message);
       encrypted_.emplace(env.clock, env.executor, env.network, *std::move(context), tls::NetworkSettings());
     }
@@ -85,7 +64,7 @@ class ProxyProcess {
   void read_files_again() {
     if (auto reopened = log_->reopen(); !reopened) log::error("log", reopened.error().message);
     if (!encrypted_) return;
-    auto context = context_for_clients(program_);
+    auto context = context_for_clients(program_.tls);
     if (!context) {
       return log::error("tls", "files cannot be used: those from before count", {{"reason", context.error().message}});
     }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "cli/serving/certificate.h"
 #include "client/blocking/tls/encryption.h"
 #include "proxy/settings.h"
 
@@ -12,9 +13,7 @@ namespace conclave::cli {
 struct ProxyProgram {
   proxy::Settings settings;                      // but for the encryption
   std::optional<blocking::TlsOptions> cell_tls;  // nothing: the connection to the cell is not encrypted
-  std::string certificate;                       // for clients; empty: they connect without TLS
-  std::string key;                               // empty: in the file of the certificate
-  std::string client_authorities;                // empty: clients are not asked for certificates
+  ServingFiles tls;
   bool core_files = false;
   std::string log_file;  // empty: standard error
   std::string log_level = "info";
