@@ -104,7 +104,11 @@ void Connection::from_server(BytesView bytes) {
 void Connection::on_server_closed(const Error& reason) {
   if (state_ != State::open) return;
   const bool is_usual = !session_ && (server_side_.has_spoken || client_side_.has_ended);
-  if (!is_usual) around_.host.note_server_trouble(reason);
+  if (!is_usual) {
+    const char* const hint =
+        server_side_.has_spoken ? "" : "; is this an etcd.port, with --server-ca if it has etcd.tls?";
+    around_.host.note_server_trouble({reason.kind, reason.message + hint});
+  }
   if (session_) {
     session_->abort({api::StatusCode::unavailable, "conclave: the connection to the server is lost"});
     client_->write(session_->take_for_client(SIZE_MAX));

@@ -103,6 +103,8 @@ Session::Session(const Limits& limits, Instant now)
   nghttp2_option* options = nullptr;
   if (nghttp2_option_new(&options) != 0) throw std::bad_alloc();
   nghttp2_option_set_no_auto_ping_ack(options, 1);
+  // Clients of etcd send an :authority that HTTP forbids, such as a whole URL. No header is passed on as one.
+  nghttp2_option_set_no_http_messaging(options, 1);
   nghttp2_option_set_no_closed_streams(options, 1);
   // The library allows 33 a second, but resets are ordinary here: Go's KeepAliveOnce ends each of its calls with one.
   nghttp2_option_set_stream_reset_rate_limit(options, kResetsPerSecondMax, kResetsPerSecondMax);
@@ -248,7 +250,7 @@ Result<> Session::from_server(BytesView bytes, Instant now) {
     return is_good;
   });
   if (fed && is_good) return {};
-  return fail(ErrorKind::corrupt, "its answer is not that of a replica's etcd.port");
+  return fail(ErrorKind::corrupt, "it answers in another protocol");
 }
 
 bool Session::on_server_frame(const api::RelayFrame& frame) {
