@@ -3,6 +3,7 @@
 add_subdirectory(bench)
 add_subdirectory(etcd_load)
 add_subdirectory(groups)
+add_subdirectory(keys_load)
 conclave_module(measure/roofline DEPS measure/bench os env base LIBS fmt::fmt absl::flat_hash_map)
 conclave_module(measure/engines DEPS sim/compare consensus/factory base LIBS fmt::fmt)
 conclave_module(measure/gossip COLD DEPS sim/gossip base LIBS fmt::fmt)
