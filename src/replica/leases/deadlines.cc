@@ -82,8 +82,15 @@ std::vector<state::KeysRequest> Deadlines::ends_of_key_leases() {
 std::optional<state::KeysRequest> Deadlines::look_at_history() {
   const Instant now = clock_.now();
   if (!history_.note(service_.keyspace(), now) || !running_) return std::nullopt;
-  const bool short_of_memory = service_.memory_bytes() > options_.evaluator.state_bytes_max / 10 * 9;
-  const auto revision = history_.due(service_.keyspace(), now, short_of_memory);
+  // Puts are refused when the history has half of the limit, whatever `etcd.history_bytes` says (keys::room_in).
+  const uint64_t bytes_max = options_.evaluator.state_bytes_max;
+  const keys::Keyspace& keyspace = service_.keyspace();
+  const bool short_of_memory = service_.memory_bytes() > bytes_max / 10 * 9 || keyspace.history_bytes() > bytes_max / 4;
+  auto revision = history_.due(keyspace, now, short_of_memory);
+  // What the last revision has deleted goes only with a later one, which no client can make while puts are refused.
+  if (short_of_memory && keyspace.compacted() == keyspace.revision() && keyspace.history_bytes() > bytes_max / 32) {
+    revision = keyspace.revision() + 1;
+  }
   if (!revision) return std::nullopt;
   return state::KeysRequest{encode(keys::Request{keys::Caller::cell(), keys::CompactRequest{*revision}})};
 }

@@ -130,6 +130,23 @@ TEST(KeyspaceTest, AnImportKeepsRevisionsAndNeedsTheKeyspaceForItself) {
   EXPECT_EQ(master.run(ImportRequest{99, {}}).code, Code::import_not_first);
 }
 
+TEST(KeyspaceTest, ARevisionWithoutChangesEndsTheHistoryOrAnImport) {
+  Master master;
+  master.run(txn(put("a")));
+  master.run(txn(DeleteRequest{"a"}));
+  master.run(CompactRequest{3});
+  EXPECT_GT(master.keyspace.history_bytes(), 0U);
+  EXPECT_EQ(master.run(CompactRequest{4}, Caller()).code, Code::future_revision);
+  EXPECT_EQ(master.run(CompactRequest{4}).revision, 4);
+  EXPECT_EQ(master.keyspace.history_bytes(), 0U);
+
+  master.run(ImportRequest{50, {{"a", 3, 40, 2, "1", 0}}});
+  EXPECT_EQ(master.run(CompactRequest{51}, Caller()).revision, 51);
+  EXPECT_EQ(shown(master.keyspace, all_keys(51)), "a=1");
+  EXPECT_EQ(master.run(CompactRequest{52}, Caller()).code, Code::future_revision);
+  EXPECT_EQ(master.run(ImportRequest{51, {}}).code, Code::import_not_first);
+}
+
 TEST(KeyspaceTest, AfterARestoreNoRevisionComesAgain) {
   Master master;
   master.run(txn(put("a", "1")));

@@ -115,6 +115,12 @@ void Planner::delete_keys(const std::vector<BytesView>& keys) {
 
 Planner::Planned Planner::plan(const CompactRequest& compact) {
   if (!is_root()) return refuse(Code::permission_denied);
+  const bool ends_history = caller_->is_cell || overlay_.compacted() > overlay_.revision();
+  if (ends_history && compact.revision == overlay_.revision() + 1) {
+    overlay_.set_revision(compact.revision);
+    overlay_.set_compacted(compact.revision);
+    return RestoreRequest{compact.revision};
+  }
   if (compact.revision <= overlay_.compacted()) return refuse(Code::compacted);
   if (compact.revision > overlay_.revision()) return refuse(Code::future_revision);
   overlay_.set_compacted(compact.revision);
