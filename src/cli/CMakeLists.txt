@@ -35,7 +35,7 @@ conclave_module(cli/agent COLD
   DEPS cli/terminal cli/chubby server settings os/log base/printing registry http wire/gossip gossip client/chubby os env base LIBS fmt::fmt
   TEST_DEPS sim/world)
 conclave_module(cli/backup COLD
-  DEPS os/log cli/shell cli/status base/printing backup client/zookeeper consensus/factory state/service storage os env base
+  DEPS os/log cli/shell cli/status base/printing backup client/zookeeper consensus/factory state/keys state/service storage os env base
   LIBS fmt::fmt Threads::Threads TEST_DEPS replica sim/world)
 conclave_module(cli/cells COLD
   DEPS cli/terminal cli/backup cli/chubby cli/member cli/shell cli/status server settings base/printing backup client/chubby
@@ -45,13 +45,15 @@ conclave_module(cli/site COLD
   DEPS cli/backup cli/status server settings backup replica client/zookeeper state/txn os/log os env base LIBS fmt::fmt)
 conclave_module(cli/migrate COLD
   DEPS cli/terminal cli/backup settings os/log server cli/subtree base/printing backup client/zookeeper ensemble frontend/zookeeper migrate
-       wire/apache state/service storage sasl tls os env base
+       wire/apache state/keys state/service storage sasl tls os env base
   LIBS fmt::fmt)
 conclave_module(cli/nodes COLD DEPS settings subtree base/printing client/zookeeper state/tree base LIBS fmt::fmt)
 conclave_module(cli/subtree COLD
   DEPS cli/terminal cli/nodes cli/backup cli/status subtree base/printing client/zookeeper state/tree commit os env base LIBS fmt::fmt)
 conclave_module(cli/mirror COLD
   DEPS cli/terminal cli/subtree cli/status mirror subtree os/log base/printing client/zookeeper state/tree os env base LIBS fmt::fmt)
+conclave_module(cli/etcd_import COLD
+  DEPS cli/terminal cli/status settings base/printing wire/etcd http tls os env base LIBS fmt::fmt)
 conclave_module(cli/inspect COLD DEPS os/log base/printing consensus/factory storage state/txn os base LIBS fmt::fmt)
 conclave_module(cli/sim DEPS page recording sim/recording sim/mirror sim/cluster sim/gossip sim/flow sim/group sim/spread sim/rollout base LIBS fmt::fmt)
 conclave_module(cli/scenario DEPS recording sim/scenario consensus/factory base LIBS fmt::fmt)
@@ -150,6 +152,8 @@ target_sources(conclave-site PRIVATE commands/addresses.cc commands/common_optio
 
 conclave_command_program(etcd conclave_cli_relay conclave_http conclave_settings)
 target_sources(conclave-etcd PRIVATE commands/addresses.cc commands/common_options.cc)
+target_sources(conclave-etcd PRIVATE programs/etcd_import_command.cc commands/passwords.cc commands/tls_files.cc)
+target_link_libraries(conclave-etcd PRIVATE conclave_cli_etcd_import conclave_server)
 
 conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)
 foreach(source addresses common_options named_servers subtree_arguments tls_files)

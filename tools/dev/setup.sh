@@ -1,7 +1,7 @@
 # ./dev setup: installs the packages of packages.txt that are missing, and only those.
 
 USUAL_GROUPS=(build package test fuzz lint bench)
-ALL_GROUPS=("${USUAL_GROUPS[@]}" image containers)  # the last one brings services: only if it is asked for
+ALL_GROUPS=("${USUAL_GROUPS[@]}" image containers patroni)  # the last two bring services: only if they are asked for
 
 # Names in one group that this machine still needs, one a line.
 missing_packages() {

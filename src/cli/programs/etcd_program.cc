@@ -1,5 +1,6 @@
 // `conclave etcd`. docs/etcd.md is the manual.
 #include "cli/programs/etcd_grpc_command.h"
+#include "cli/programs/etcd_import_command.h"
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
 
@@ -11,6 +12,7 @@ void add_etcd_command(CLI::App& app, int* exit_code) {
   etcd->require_subcommand(1);
   etcd->footer("docs/etcd.md is the manual. Exit codes: 0 done; 1 failed; 2 bad arguments.");
   add_etcd_grpc_command(etcd, exit_code);
+  add_etcd_import_command(*etcd, exit_code);
 }
 
 }  // namespace
