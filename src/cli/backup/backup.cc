@@ -10,11 +10,13 @@
 #include "base/codec/text.h"
 #include "base/printing/json.h"
 #include "cli/backup/beside.h"
+#include "cli/backup/contents.h"
 #include "cli/backup/new_cell.h"
 #include "cli/backup/progress.h"
 #include "cli/backup/source.h"
 #include "os/clock.h"
 #include "os/log/log_line.h"
+#include "state/keys/keyspace.h"
 #include "storage/inspect.h"
 
 namespace conclave::cli {
@@ -114,7 +116,7 @@ Result<> save_from_directory(const SaveOptions& options) {
     fmt::print("{{{}}}\n", meta_json(options.file, held->at, written->size));
     return {};
   }
-  fmt::print("saved {}: {} nodes at transaction {:#x} of {}, {} bytes\n", options.file, held->service->node_count(),
+  fmt::print("saved {}: {} at transaction {:#x} of {}, {} bytes\n", options.file, contents_text(*held->service),
              held->at.zxid.value, os::format_utc(held->service->last_time_ms()), written->size);
   return {};
 }
@@ -125,11 +127,13 @@ Result<> verify(const std::string& file, bool json) {
   if (!meta) return std::unexpected(meta.error());
   if (json) {
     std::error_code error;
-    fmt::print("{{{},\"nodes\":{},\"sessions\":{}}}\n", meta_json(file, *meta, fs::file_size(file, error)),
-               service.node_count(), service.session_count());
+    const keys::Keyspace& keyspace = service.keyspace();
+    fmt::print("{{{},\"nodes\":{},\"sessions\":{}{}}}\n", meta_json(file, *meta, fs::file_size(file, error)),
+               service.node_count(), service.session_count(),
+               keyspace.is_open() ? fmt::format(",\"keys\":{}", keyspace.key_count()) : "");
     return {};
   }
-  fmt::print("{} is whole: {} nodes and {} sessions at transaction {:#x} of {}, taken {}\n", file, service.node_count(),
+  fmt::print("{} is whole: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(service),
              service.session_count(), meta->zxid.value, os::format_utc(service.last_time_ms()),
              os::format_utc(meta->taken_ms));
   return {};
@@ -180,7 +184,7 @@ Result<> restore(const RestoreOptions& options) {
   state::Service service;
   const auto meta = load(options.file, service);
   if (!meta) return std::unexpected(meta.error());
-  fmt::print("{}: {} nodes at transaction {:#x} of {}\n", options.file, service.node_count(), meta->zxid.value,
+  fmt::print("{}: {} at transaction {:#x} of {}\n", options.file, contents_text(service), meta->zxid.value,
              os::format_utc(service.last_time_ms()));
   return make_cell({.directory = options.data, .founders = options.founders, .engine = options.engine}, service, *meta,
                    meta->ballot);

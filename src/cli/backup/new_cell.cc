@@ -10,6 +10,7 @@
 #include "cli/backup/progress.h"
 #include "os/clock.h"
 #include "os/files/files.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::cli {
 namespace {
@@ -77,6 +78,10 @@ Result<> make_cell(const WantedCell& wanted, state::Service& service, const stor
   }
   if (auto done = beside->finish(beside->directory()); !done) return done;
   print_next_steps(wanted, cell->at.cell);
+  if (service.keyspace().is_open()) {
+    fmt::print("The etcd v3 API goes on at revision {}: watches are told `compacted`, and leases begin anew.\n",
+               service.keyspace().revision());
+  }
   return {};
 }
 

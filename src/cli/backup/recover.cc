@@ -7,6 +7,7 @@
 #include "cli/backup/source.h"
 #include "consensus/factory/factory.h"
 #include "os/log/log_line.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::cli {
 namespace {
@@ -18,6 +19,9 @@ void print_findings(const Source& source, const backup::HeldState& held, bool co
   fmt::print("  last transaction  {:#x} of {}, at index {}\n", held.at.zxid.value,
              os::format_utc(service.last_time_ms()), held.at.index.value);
   fmt::print("  nodes             {}\n", service.node_count());
+  if (const keys::Keyspace& keyspace = service.keyspace(); keyspace.is_open()) {
+    fmt::print("  keys              {}, at revision {}\n", keyspace.key_count(), keyspace.revision());
+  }
   fmt::print("  sessions          {}, which end, with their ephemeral nodes and locks\n\n", service.session_count());
 
   fmt::print("What may be missing:\n");

@@ -10,6 +10,7 @@
 #include "backup/new_cell.h"
 #include "base/printing/json.h"
 #include "cli/backup/beside.h"
+#include "cli/backup/contents.h"
 #include "cli/backup/progress.h"
 #include "cli/backup/source.h"
 #include "cli/shell/reach.h"
@@ -109,7 +110,7 @@ Result<std::string> save_cell(const LocalCell& cell, const Source& source, const
         json_string(cell.name), json_string(file), zxid.value, written->size, settled->applied, settled->dropped,
         settled->left.size());
   }
-  std::string line = fmt::format("saved {}: {} nodes at transaction {:#x}, {} bytes", file, held->service->node_count(),
+  std::string line = fmt::format("saved {}: {} at transaction {:#x}, {} bytes", file, contents_text(*held->service),
                                  zxid.value, written->size);
   if (settled->applied + settled->dropped != 0) {
     line += fmt::format("; promises: {} applied, {} dropped", settled->applied, settled->dropped);

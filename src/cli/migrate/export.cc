@@ -10,6 +10,7 @@
 #include "cli/backup/source.h"
 #include "migrate/write_apache.h"
 #include "os/files/files.h"
+#include "state/keys/keyspace.h"
 #include "storage/snapshots/snapshot_reader.h"
 
 namespace conclave::cli {
@@ -72,6 +73,9 @@ Result<> export_backup(const ApacheExportOptions& options) {
   }
   if (auto done = beside->finish(beside->directory()); !done) return done;
   print_result(options, written, service.last_zxid());
+  if (const uint64_t keys = service.keyspace().key_count(); keys > 0) {
+    fmt::print(stderr, "warning: the {} keys of the etcd v3 API are left out: ZooKeeper has no place for them\n", keys);
+  }
   return {};
 }
 

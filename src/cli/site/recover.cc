@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "base/server_number.h"
+#include "cli/backup/contents.h"
 #include "cli/backup/new_cell.h"
 #include "cli/backup/source.h"
 #include "cli/site/members.h"
@@ -53,8 +54,8 @@ void print_members(const std::vector<SiteMember>& members) {
 
 void print_losses(const backup::HeldState& held, bool lost_had_quorum) {
   const state::Service& service = *held.service;
-  fmt::print("\nThe cell goes on from transaction {:#x} of {}, with {} nodes.\n\nWhat may be lost:\n",
-             held.at.zxid.value, os::format_utc(service.last_time_ms()), service.node_count());
+  fmt::print("\nThe cell goes on from transaction {:#x} of {}, with {}.\n\nWhat may be lost:\n", held.at.zxid.value,
+             os::format_utc(service.last_time_ms()), contents_text(service));
   fmt::print("  - Every write with a later transaction than {:#x}.\n", held.at.zxid.value);
   fmt::print(
       "{}",
