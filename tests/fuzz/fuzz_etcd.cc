@@ -63,10 +63,10 @@ Bytes relayed(Input& in, int64_t revision) {
   const uint64_t call = in.below(8);
   Bytes bytes;
   if (in.flag())
-    write_frame({.kind = Kind::begin, .call = call, .bytes = grpc_path(method), .token = in.flag() ? in.bytes() : ""},
-                &bytes);
-  write_frame({.kind = in.flag() ? Kind::message : static_cast<Kind>(2 + in.below(5)), .call = call, .bytes = message},
-              &bytes);
+    api::write_frame(
+        {.kind = Kind::begin, .call = call, .bytes = grpc_path(method), .token = in.flag() ? in.bytes() : ""}, &bytes);
+  api::write_frame(
+      {.kind = in.flag() ? Kind::message : static_cast<Kind>(2 + in.below(5)), .call = call, .bytes = message}, &bytes);
   return bytes;
 }
 

@@ -14,7 +14,7 @@ requests         12000  160
 client_frames    10000  160
 client_session    7500  192
 chubby_messages   5000  192
-etcd              4000  256
+etcd              2000  256
 keys              4000  192
 proxy             3000  160
 client_replies   42000  192
