@@ -52,7 +52,11 @@ class RelayTest : public testing::Test {
   void start_grpc(int32_t window = 1 << 30) {
     start(window);
     exchange();
-    ASSERT_EQ(std::exchange(server_.pipe->received, {}), Bytes(kProxyLine) + "CVCALLS1");
+    const Bytes greeting = Bytes(kProxyLine) + "CVCALLS1";
+    ASSERT_THAT(server_.pipe->received, testing::StartsWith(greeting));
+    server_.pipe->received.erase(0, greeting.size());
+    ASSERT_THAT(at_server(), ElementsAre("begin 2"));
+    server_ends(2, api::StatusCode::unimplemented);
   }
 
   // Until neither the client nor the relay has anything to say.
@@ -230,9 +234,9 @@ TEST_F(RelayTest, PingIsAnsweredOnlyForAServerThatAnswers) {
   EXPECT_EQ(client_->pings_answered, 1U);
   executor_.advance(Duration::seconds(10));
   client_->ping();
-  EXPECT_THAT(at_server(), ElementsAre("begin 2"));
+  EXPECT_THAT(at_server(), ElementsAre("begin 4"));
   EXPECT_EQ(client_->pings_answered, 1U);
-  server_ends(2, api::StatusCode::unimplemented);
+  server_ends(4, api::StatusCode::unimplemented);
   EXPECT_EQ(client_->pings_answered, 2U);
 }
 
@@ -257,9 +261,12 @@ TEST_F(RelayTest, CallsEndAsUnavailableWhenTheServerGoes) {
   EXPECT_TRUE(client_->has_goaway && pipe_->closed);
 }
 
-TEST_F(RelayTest, ServerOfAnotherProtocolIsLeft) {
-  start_grpc();
+TEST_F(RelayTest, ClientGetsNoByteWhileTheServerIsSilentOrSpeaksAnotherProtocol) {
+  start();
+  pipe_->handler->on_data(client_->take());
+  executor_.advance(Duration::seconds(1));
   server_.pipe->handler->on_data("HTTP/1.1 400 Bad Request\r\n\r\n");
+  EXPECT_EQ(pipe_->received, "");
   EXPECT_TRUE(pipe_->closed && server_.pipe->closed);
 }
 

@@ -98,8 +98,7 @@ const nghttp2_session_callbacks* Session::callbacks() {
   return made;
 }
 
-Session::Session(const Limits& limits, Instant now)
-    : limits_(limits), frames_(kAnswerBytesMax), client_heard_(now), server_heard_(now) {
+Session::Session(const Limits& limits, Instant now) : limits_(limits), frames_(kAnswerBytesMax), client_heard_(now) {
   nghttp2_option* options = nullptr;
   if (nghttp2_option_new(&options) != 0) throw std::bad_alloc();
   nghttp2_option_set_no_auto_ping_ack(options, 1);
@@ -118,6 +117,7 @@ Session::Session(const Limits& limits, Instant now)
                                                            {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}}};
   nghttp2_submit_settings(made, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
   nghttp2_session_set_local_window_size(made, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes);
+  probe_server();
 }
 
 Session::Call* Session::find(int32_t id) {
@@ -222,13 +222,12 @@ void Session::on_stream_closed(int32_t id) {
   partial_bytes_ -= call.requests.pending_bytes();
 }
 
-// The probe is a call without a method, which the server refuses at once.
 void Session::on_ping(const nghttp2_ping& ping) {
-  if (client_heard_ - server_heard_ < kServerSignLasts || is_blocked()) {
+  if (!server_heard_ || client_heard_ - *server_heard_ < kServerSignLasts || is_blocked()) {
     nghttp2_submit_ping(http2_.get(), NGHTTP2_FLAG_ACK, ping.opaque_data);
     return;
   }
-  if (pings_.empty()) api::write_frame({.kind = FrameKind::begin, .call = last_probe_ += 2}, &for_server_);
+  if (pings_.empty()) probe_server();
   if (pings_.size() < kPingsMax) pings_.push_back(std::to_array(ping.opaque_data));
 }
 
@@ -241,16 +240,16 @@ void Session::on_tick(Instant now) {
 // --- the server speaks
 
 Result<> Session::from_server(BytesView bytes, Instant now) {
-  server_heard_ = now;
-  for (const Ping& ping : std::exchange(pings_, {})) nghttp2_submit_ping(http2_.get(), NGHTTP2_FLAG_ACK, ping.data());
   bool is_good = true;
   const auto fed = frames_.feed(bytes, [&](BytesView message) {
     const auto frame = api::read_frame(message);
     is_good = frame && on_server_frame(*frame);
     return is_good;
   });
-  if (fed && is_good) return {};
-  return fail(ErrorKind::corrupt, "it answers in another protocol");
+  if (!fed || !is_good) return fail(ErrorKind::corrupt, "it answers in another protocol");
+  server_heard_ = now;
+  for (const Ping& ping : std::exchange(pings_, {})) nghttp2_submit_ping(http2_.get(), NGHTTP2_FLAG_ACK, ping.data());
+  return {};
 }
 
 bool Session::on_server_frame(const api::RelayFrame& frame) {
@@ -334,7 +333,7 @@ void Session::on_frame_sent(const nghttp2_frame& frame) {
 
 Bytes Session::take_for_client(size_t room) {
   Bytes out;
-  is_broken_ = is_broken_ || !take_output(http2_.get(), room, &out);
+  if (server_heard_) is_broken_ = is_broken_ || !take_output(http2_.get(), room, &out);
   return out;
 }
 
@@ -346,6 +345,12 @@ bool Session::is_blocked() const {
 
 void Session::tell_server(FrameKind kind, int32_t id, BytesView bytes) {
   api::write_frame({.kind = kind, .call = static_cast<uint64_t>(id), .bytes = bytes}, &for_server_);
+}
+
+// A call without a method, which the server refuses at once.
+void Session::probe_server() {
+  last_probe_ += 2;
+  api::write_frame({.kind = FrameKind::begin, .call = last_probe_}, &for_server_);
 }
 
 void Session::leave_server(int32_t id, Call& call) {

@@ -5,6 +5,7 @@
 //   S1  The server gets whole messages only, and `cancel` for each call that ends here before its status has come.
 //   S2  The client gets the messages of a call in order, and its status behind the last of them.
 //   S3  A ping is answered only if the server has just been heard, so that keep-alive finds a server that hangs.
+//   S4  The client gets no byte before the server has been heard, so that it does not choose one that hangs.
 #pragma once
 
 #include <array>
@@ -87,6 +88,7 @@ class Session {
   bool on_server_frame(const api::RelayFrame& frame);
   void answer(int32_t id, Call& call, BytesView message);
   void finish(int32_t id, Call& call, api::Status status);
+  void probe_server();
   void leave_server(int32_t id, Call& call);
   void tell_server(api::RelayFrame::Kind kind, int32_t id, BytesView bytes = {});
   Call* find(int32_t id);
@@ -101,7 +103,7 @@ class Session {
   std::vector<Ping> pings_;  // that wait for a sign of the server
   uint64_t last_probe_ = 0;  // even: the streams of clients are odd
   Instant client_heard_;
-  Instant server_heard_;
+  std::optional<Instant> server_heard_;
   std::optional<api::Status> ending_;  // since GOAWAY
   bool is_broken_ = false;
   Http2Session http2_;

@@ -19,6 +19,9 @@ class Run {
   explicit Run(Input& in) : in_(in), client_(in.flag() ? 100 : 65'535) {}
 
   void go() {
+    Bytes probed;
+    api::write_frame({.kind = Kind::status, .call = 2}, &probed);
+    require(session_.from_server(probed, now_).has_value(), "the answer to the probe is taken");
     exchange();
     while (!in_.empty() && !is_over_) {
       in_.flag() ? client_acts() : server_acts();
