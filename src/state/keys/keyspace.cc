@@ -44,6 +44,7 @@ void Keyspace::clear() {
   CONCLAVE_ASSERT(!in_snapshot_);
   leases_.clear();
   for (Key* const key : std::exchange(keys_, {})) free_key(key);
+  census_.clear();
   history_.clear();
   users_ = {};
   urls_.clear();
@@ -154,11 +155,15 @@ Key* Keyspace::key_named(BytesView name) {
   const auto next = keys_.lower_bound(name);
   if (next != keys_.end() && (*next)->name() == name) return *next;
   bytes_ += key_bytes(name.size());
-  return *keys_.insert(next, make_with(name, Key{.newest = nullptr, .size = name.size()}));
+  Key* const key = *keys_.insert(next, make_with(name, Key{.newest = nullptr, .size = name.size()}));
+  census_.entered(name);
+  return key;
 }
 
 Version* Keyspace::add_version(Key* key, const Entry& entry, uint32_t place) {
-  if (const Version* const before = existing(key->newest)) {
+  const Version* const before = existing(key->newest);
+  if ((before == nullptr) != (entry.version == 0)) census_.changed(entry.key, before == nullptr);
+  if (before != nullptr) {
     live_digest_ -= before->digest;
     --live_count_;
   }
@@ -205,7 +210,30 @@ const Version* Keyspace::find(BytesView key, Moment moment) const {
   return found == keys_.end() ? nullptr : (*found)->at(moment);
 }
 
+size_t Keyspace::count(Span span, Moment moment, size_t* looked_at) const {
+  const Census::Counts now = census_.count(span, looked_at);
+  uint64_t position = first_change_after(moment);
+  size_t count = 0;
+  if (end_of_changes() - position > now.indexed) {
+    *looked_at += for_each(span, moment, [&count](const Version&) { return ++count != 0; });
+    return count;
+  }
+  for (count = now.existing; position < end_of_changes(); ++position, ++*looked_at) {
+    const Version& since = change(position);
+    const bool existed = existing(since.previous) != nullptr;
+    if (existed == since.is_deletion() && span.contains(since.key->name())) existed ? ++count : --count;
+  }
+  return count;
+}
+
 // --- the history
+
+uint64_t Keyspace::first_change_after(Moment moment) const {
+  const auto first = std::ranges::partition_point(history_, [&](const Change& change) {
+    return std::pair(change.version->mod_revision, change.version->place) < std::pair(moment.revision, moment.writes);
+  });
+  return swept_ + static_cast<uint64_t>(first - history_.begin());
+}
 
 uint64_t Keyspace::first_change_of(int64_t revision) const {
   auto first =
@@ -238,6 +266,7 @@ void Keyspace::sweep(size_t versions) {
     free_from(std::exchange(version->previous, nullptr));
     if (Key* const key = version->key; version->is_deletion() && key->newest == version) {
       keys_.erase(key);
+      census_.left(key->name());
       free_key(key);
     }
   }

@@ -16,7 +16,7 @@
 #include <string>
 
 #include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
+#include "state/keys/census.h"
 #include "state/keys/fact.h"
 #include "state/keys/users.h"
 #include "state/keys/version.h"
@@ -27,7 +27,7 @@ class Keyspace {
  public:
   struct Lease {
     int64_t ttl_seconds = 0;
-    absl::btree_set<Key*, ByName> keys;
+    Index keys;
   };
 
   Keyspace() = default;
@@ -60,12 +60,21 @@ class Keyspace {
     }
     return looked_at;
   }
+  // Of the keys that exist at that moment, in about the time of a search and of the changes since. Adds what it has
+  // looked at to `*looked_at`.
+  size_t count(Span span, Moment moment, size_t* looked_at) const;
+  // At how many keys for_each would look.
+  size_t extent(Span span) const {
+    size_t looked_at = 0;
+    return span.is_one_key() ? 1 : census_.count(span, &looked_at).indexed;
+  }
   // Null: there is no such key. Versions are valid until the next sweep.
   const Version* find(BytesView key, Moment moment = {}) const;
 
   // --- the history, by positions that stay until the keyspace is cleared. What an apply has compacted can be read
   // until the next sweep.
   uint64_t first_change_of(int64_t revision) const;  // or of a later one
+  uint64_t first_change_after(Moment moment) const;
   uint64_t end_of_changes() const { return swept_ + history_.size(); }
   const Version& change(uint64_t position) const { return *history_[position - swept_].version; }
   // What a compaction of everything would free.
@@ -127,7 +136,8 @@ class Keyspace {
   bool open_ = false;
   int64_t revision_ = 1;
   int64_t compacted_ = -1;
-  absl::btree_set<Key*, ByName> keys_;
+  Index keys_;
+  Census census_{keys_};
   std::deque<Change> history_;
   uint64_t swept_ = 0;       // the position of history_.front()
   uint64_t first_kept_ = 0;  // the position of the compacted revision

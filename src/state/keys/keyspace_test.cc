@@ -160,7 +160,7 @@ TEST(KeyspaceTest, OneRequestDoesBoundedWork) {
   Master master;
   for (int i = 0; i < 1000; ++i) master.run(txn(put(std::to_string(i))));
   RangeRequest count = all_keys();
-  count.count_only = true;
+  count.min_mod_revision = 9999;
   const TxnRequest many{.success = std::vector<Operation>(60, {count})};
   EXPECT_TRUE(master.ask(many));
   EXPECT_EQ(master.ask({.success = std::vector<Operation>(60, {many})}).error(), Code::too_much_work);
@@ -200,6 +200,48 @@ TEST(KeyspaceTest, NeitherLagNorSweepChangesADecisionOrTheDigest) {
     EXPECT_EQ(prompt.keyspace.digest(), late.keyspace.digest());
     EXPECT_EQ(snapshot_of(prompt.keyspace), snapshot_of(late.keyspace));
   }
+}
+
+// Thousands of keys, so that stretches of the census split and go, and the overlay purges.
+TEST(KeyspaceTest, CountsAndLargeDeletionsAreAsIfEachKeyWereLookedAt) {
+  Random random(1);
+  Master prompt, late(12);
+  const auto key = [&] { return std::to_string(100'000 + random.below(9000)); };
+  const auto run = [&](const Request::Body& request) {
+    prompt.run(request);
+    late.run(request);
+    ASSERT_EQ(prompt.said, late.said);
+  };
+  for (int step = 0; step < 1500; ++step) {
+    const uint64_t kind = random.below(100);
+    TxnRequest puts;
+    for (int i = 0; i < 40; ++i) puts.success.push_back({put(key(), "", i % 4 == 0 ? 0 : 1)});
+    run(GrantRequest{1, 10});
+    run(kind == 0  ? Request::Body(RevokeRequest{1})
+        : kind < 3 ? txn(DeleteRequest{key(), key()})
+        : kind < 9 ? Request::Body(CompactRequest{prompt.keyspace.revision() - 20})
+                   : puts);
+    prompt.keyspace.sweep(random.below(200));
+
+    const Keyspace& keyspace = prompt.keyspace;
+    const Bytes first = key(), end = random.chance(1, 5) ? Bytes(Span::kToTheEnd) : key();
+    const Moment moment{std::max(keyspace.compacted(), keyspace.revision() - static_cast<int64_t>(random.below(9))),
+                        static_cast<uint32_t>(random.below(80))};
+    size_t one_by_one = 0, looked_at = 0;
+    keyspace.for_each({first, end}, moment, [&](const Version&) { return ++one_by_one != 0; });
+    ASSERT_EQ(keyspace.count({first, end}, moment, &looked_at), one_by_one) << "step " << step;
+  }
+}
+
+TEST(KeyspaceTest, APageCostsItsKeysAndNotAllThatFollow) {
+  Master master;
+  for (int i = 0; i < 30'000; ++i) master.run(txn(put(std::to_string(i))));
+  RangeRequest page = all_keys();
+  page.limit = 1;
+  const TxnRequest pages{.success = std::vector<Operation>(30, {page})};
+  const auto response = master.ask({.success = std::vector<Operation>(30, {pages})});  // too much work otherwise
+  const auto& inner = std::get<TxnResponse>(response.value().responses.at(0).response);
+  EXPECT_EQ(std::get<RangeResponse>(inner.responses.at(0).response).count, 30'000);
 }
 
 TEST(KeyspaceTest, ASnapshotIsOfItsBeginningWhateverIsAppliedMeanwhile) {

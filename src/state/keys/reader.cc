@@ -91,13 +91,20 @@ class Responder {
     if (code_ != Code::ok) return response;
     const bool sorts = range.sort_target != SortTarget::key || range.sort_order == SortOrder::descend;
     const size_t limit = range.limit > 0 ? static_cast<size_t>(range.limit) : SIZE_MAX;
+    const Span span = span_of(range);
+    const Moment moment = range.revision > 0 ? Moment{.revision = range.revision} : now();
+    const auto has_enough = [&](size_t found) { return range.count_only || (!sorts && found > limit); };
     std::vector<const Version*> found;
-    scan(span_of(range), range.revision > 0 ? Moment{.revision = range.revision} : now(), [&](const Version& version) {
-      ++response.count;
-      if (!range.count_only && (sorts || found.size() <= limit) && passes_filters(version, range)) {
-        found.push_back(&version);
-      }
+    size_t counted = 0;
+    size_t looked_at = keyspace_.for_each(span, moment, [&](const Version& version) {
+      ++counted;
+      if (!range.count_only && passes_filters(version, range)) found.push_back(&version);
+      return !has_enough(found.size());
     });
+    if (counted > 0 && has_enough(found.size()) && !span.is_one_key())
+      counted = keyspace_.count(span, moment, &looked_at);
+    if (!effort_.spend(looked_at)) code_ = Code::too_much_work;
+    response.count = static_cast<int64_t>(counted);
     response.more = found.size() > limit;
     const size_t count = std::min(found.size(), limit);
     if (sorts) sort_first(count, range, &found);
@@ -116,13 +123,13 @@ class Responder {
 
   DeleteResponse operator()(const DeleteRequest& deletion) {
     DeleteResponse response;
-    std::vector<const Version*> found;
-    scan(span_of(deletion), now(), [&](const Version& version) {
-      ++response.deleted;
-      if (deletion.prev_kv) found.push_back(&version);
-    });
-    copy(found, true, &response.prev_kvs);
+    uint64_t position = keyspace_.first_change_after(now());
     ++writes_;
+    const uint64_t end = keyspace_.first_change_after(now());
+    response.deleted = static_cast<int64_t>(end - position);
+    std::vector<const Version*> found;
+    for (; deletion.prev_kv && position < end; ++position) found.push_back(keyspace_.change(position).previous);
+    copy(found, true, &response.prev_kvs);
     if (response.deleted > 0) revision_ = verdict_.revision;
     response.header.revision = revision_;
     return response;
@@ -130,15 +137,6 @@ class Responder {
 
  private:
   Moment now() const { return verdict_.changed ? Moment{verdict_.revision, writes_} : Moment{verdict_.revision}; }
-
-  template <class Visit>
-  void scan(Span span, Moment moment, Visit visit) {
-    const size_t looked_at = keyspace_.for_each(span, moment, [&](const Version& version) {
-      visit(version);
-      return true;
-    });
-    if (!effort_.spend(looked_at)) code_ = Code::too_much_work;
-  }
 
   bool has_room_for(const Version& version, bool with_value) {
     const size_t bytes = sizeof(KeyValue) + version.key->size + (with_value ? version.value_size : 0);

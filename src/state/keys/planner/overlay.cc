@@ -3,6 +3,17 @@
 #include <algorithm>
 
 namespace conclave::keys {
+namespace {
+
+constexpr size_t kPurgeKeysMin = 1000;
+
+}  // namespace
+
+bool Overlay::is_purged(const Version& applied) const {
+  return std::ranges::any_of(purges_, [&](const Purge& purge) {
+    return purge.lease != 0 ? applied.lease == purge.lease : Span{purge.key, purge.end}.contains(applied.key->name());
+  });
+}
 
 Entry Overlay::entry_of(const Keys::value_type& pending) {
   Entry entry = Entry::of(pending.second.kv);
@@ -23,7 +34,7 @@ size_t Overlay::for_each(Span span, Visit visit) const {
     const BytesView key = version.key->name();
     while (goes_on && pending != keys_.end() && pending->first < key) visit_pending();
     if (!goes_on) return false;
-    if (pending == keys_.end() || pending->first != key) return goes_on = visit(version.entry());
+    if (pending == keys_.end() || pending->first != key) return goes_on = is_purged(version) || visit(version.entry());
     visit_pending();
     return goes_on;
   });
@@ -36,7 +47,7 @@ std::optional<Entry> Overlay::find(BytesView key) const {
     return pending->second.kv.version == 0 ? std::nullopt : std::optional(entry_of(*pending));
   }
   const Version* const applied = keyspace_.find(key);
-  return applied == nullptr ? std::nullopt : std::optional(applied->entry());
+  return applied == nullptr || is_purged(*applied) ? std::nullopt : std::optional(applied->entry());
 }
 
 int64_t Overlay::ttl_seconds(int64_t lease) const {
@@ -56,17 +67,16 @@ std::vector<int64_t> Overlay::leases() const {
   return all;
 }
 
-std::vector<BytesView> Overlay::keys_of(int64_t lease) const {
-  std::vector<BytesView> keys;
+bool Overlay::all_keys_of(int64_t lease, absl::FunctionRef<bool(BytesView)> visit) const {
   if (const auto applied = keyspace_.leases().find(lease); applied != keyspace_.leases().end()) {
     for (const Key* const key : applied->second.keys) {
-      if (!keys_.contains(key->name())) keys.push_back(key->name());
+      if (!keys_.contains(key->name()) && !is_purged(*key->newest) && !visit(key->name())) return false;
     }
   }
   for (auto one = leased_.lower_bound({lease, {}}); one != leased_.end() && one->first == lease; ++one) {
-    keys.push_back(one->second);
+    if (!visit(one->second)) return false;
   }
-  return keys;
+  return true;
 }
 
 std::optional<std::pair<BytesView, BytesView>> Overlay::bounds_of(int64_t lease) const {
@@ -99,7 +109,44 @@ void Overlay::write(const Entry& entry) {
   pending->second = {stamp_, std::move(kv)};
 }
 
-void Overlay::set_lease(int64_t lease, int64_t ttl_seconds) {
+size_t Overlay::write_deletions(const std::vector<BytesView>& keys) {
+  for (const BytesView key : keys) write({.key = key});
+  return keys.size();
+}
+
+size_t Overlay::delete_keys(Span span) {
+  std::vector<BytesView> keys;
+  for_each(span, [&](const Entry& entry) {
+    keys.push_back(entry.key);
+    return keys.size() < kPurgeKeysMin;
+  });
+  if (keys.size() < kPurgeKeysMin) return write_deletions(keys);
+  keys.clear();
+  for (auto one = keys_.lower_bound(span.key); one != keys_.end() && !span.ends_before(one->first); ++one) {
+    keys.emplace_back(one->first);
+  }
+  purges_.push_back({stamp_, Bytes(span.key), Bytes(span.end), 0});
+  return write_deletions(keys) + keyspace_.extent(span);
+}
+
+size_t Overlay::end_lease(int64_t lease) {
+  std::vector<BytesView> keys;
+  const bool are_few = all_keys_of(lease, [&](BytesView key) {
+    keys.push_back(key);
+    return keys.size() < kPurgeKeysMin;
+  });
+  grant_lease(lease, 0);
+  if (are_few) return write_deletions(keys);
+  keys.clear();
+  for (auto one = leased_.lower_bound({lease, {}}); one != leased_.end() && one->first == lease; ++one) {
+    keys.push_back(one->second);
+  }
+  purges_.push_back({stamp_, {}, {}, lease});
+  const auto applied = keyspace_.leases().find(lease);
+  return write_deletions(keys) + (applied == keyspace_.leases().end() ? 0 : applied->second.keys.size());
+}
+
+void Overlay::grant_lease(int64_t lease, int64_t ttl_seconds) {
   leases_[lease] = {stamp_, ttl_seconds};
   written_leases_.emplace_back(stamp_, lease);
 }
@@ -110,6 +157,7 @@ void Overlay::change_users(const UsersChange& change) {
 }
 
 void Overlay::drop_through(uint64_t stamp) {
+  while (!purges_.empty() && purges_.front().stamp <= stamp) purges_.pop_front();
   for (; !written_keys_.empty() && written_keys_.front().first <= stamp; written_keys_.pop_front()) {
     const auto [written, pending] = written_keys_.front();
     if (pending->second.stamp != written) continue;  // a later fact has written it again

@@ -29,8 +29,8 @@ class Overlay final : public View {
   // 0: there is no such lease.
   int64_t ttl_seconds(int64_t lease) const;
   std::vector<int64_t> leases() const;
-  // In no order. Valid until the next change.
-  std::vector<BytesView> keys_of(int64_t lease) const;
+  // As for_each, in no order. False: `visit` has returned false.
+  bool all_keys_of(int64_t lease, absl::FunctionRef<bool(BytesView)> visit) const;
   // A range that has all of them, found at once; nothing: there are none.
   std::optional<std::pair<BytesView, BytesView>> bounds_of(int64_t lease) const;
   const Users& users() const { return users_ ? *users_ : keyspace_.users(); }
@@ -41,8 +41,10 @@ class Overlay final : public View {
   void set_compacted(int64_t revision) { compacted_ = revision; }
   // Version 0 deletes.
   void write(const Entry& entry);
-  // 0 ends it.
-  void set_lease(int64_t lease, int64_t ttl_seconds);
+  // Both return about how many keys go.
+  size_t delete_keys(Span span);
+  size_t end_lease(int64_t lease);
+  void grant_lease(int64_t lease, int64_t ttl_seconds);
   void change_users(const UsersChange& change);
   // The facts up to this one are applied.
   void drop_through(uint64_t stamp);
@@ -56,9 +58,18 @@ class Overlay final : public View {
     uint64_t stamp = 0;
     int64_t ttl_seconds = 0;
   };
+  // Very many applied keys that a fact deletes, which would take long to enter one by one: a range, or those of a
+  // lease.
+  struct Purge {
+    uint64_t stamp = 0;
+    Bytes key, end;
+    int64_t lease = 0;
+  };
   using Keys = std::map<Bytes, PendingKey, std::less<>>;
 
   static Entry entry_of(const Keys::value_type& pending);
+  bool is_purged(const Version& applied) const;
+  size_t write_deletions(const std::vector<BytesView>& keys);
 
   const Keyspace& keyspace_;
   int64_t revision_;
@@ -69,6 +80,7 @@ class Overlay final : public View {
   std::map<int64_t, PendingLease> leases_;
   std::deque<std::pair<uint64_t, Keys::iterator>> written_keys_;  // by stamp, once for each
   std::deque<std::pair<uint64_t, int64_t>> written_leases_;
+  std::deque<Purge> purges_;
   std::optional<Users> users_;  // from the first change on
 };
 

@@ -9,6 +9,8 @@
 namespace conclave::keys {
 namespace {
 
+constexpr uint64_t kDeletionBytes = version_bytes(0) + kHistoryEntryBytes;
+
 uint64_t bytes_of_put(size_t key_size, size_t value_size) {
   return key_bytes(key_size) + version_bytes(value_size) + kHistoryEntryBytes;
 }
@@ -59,12 +61,7 @@ Planner::Planned Planner::plan(const TxnRequest& txn) {
     if (const auto* const put = std::get_if<PutRequest>(&step->request)) {
       fact.writes.emplace_back(carry_out(*put));
     } else if (const auto* const deletion = std::get_if<DeleteRequest>(&step->request)) {
-      std::vector<BytesView> keys;
-      overlay_.for_each(span_of(*deletion), [&](const Entry& entry) {
-        keys.push_back(entry.key);
-        return true;
-      });
-      delete_keys(keys);
+      bytes_ += overlay_.delete_keys(span_of(*deletion)) * kDeletionBytes;
       fact.writes.emplace_back(span_of(*deletion));
     }
   }
@@ -76,8 +73,9 @@ std::expected<bool, Code> Planner::try_out(const Course& course, Effort& effort)
   bool deletes = false;
   for (const Operation* const step : course.steps) {
     if (const auto* const deletion = std::get_if<DeleteRequest>(&step->request)) {
-      const size_t looked_at = overlay_.for_each(span_of(*deletion), [&](const Entry&) { return deletes = true; });
-      if (!effort.spend(looked_at)) return std::unexpected(Code::too_much_work);
+      const size_t looked_at = overlay_.for_each(span_of(*deletion), [&](const Entry&) { return !(deletes = true); });
+      if (!effort.spend(std::max(looked_at, keyspace_.extent(span_of(*deletion)))))
+        return std::unexpected(Code::too_much_work);
     }
     const auto* const put = std::get_if<PutRequest>(&step->request);
     if (put == nullptr) continue;
@@ -108,11 +106,6 @@ PutFact Planner::carry_out(const PutRequest& put) {
   return fact;
 }
 
-void Planner::delete_keys(const std::vector<BytesView>& keys) {
-  for (const BytesView key : keys) overlay_.write({.key = key, .mod_revision = overlay_.revision()});
-  bytes_ += keys.size() * (version_bytes(0) + kHistoryEntryBytes);
-}
-
 Planner::Planned Planner::plan(const CompactRequest& compact) {
   if (!is_root()) return refuse(Code::permission_denied);
   const bool ends_history = caller_->is_cell || overlay_.compacted() > overlay_.revision();
@@ -135,7 +128,7 @@ bool Planner::may_write_keys_of(int64_t lease) const {
   const auto may_write = [&](Span span) { return overlay_.users().permits(*caller_, Access::write, span); };
   const auto bounds = overlay_.bounds_of(lease);
   if (!bounds || may_write({bounds->first, Bytes(bounds->second) + '\0'})) return true;
-  return std::ranges::all_of(overlay_.keys_of(lease), [&](BytesView key) { return may_write({key, {}}); });
+  return overlay_.all_keys_of(lease, [&](BytesView key) { return may_write({key, {}}); });
 }
 
 Planner::Planned Planner::plan(const GrantRequest& grant) {
@@ -144,7 +137,7 @@ Planner::Planned Planner::plan(const GrantRequest& grant) {
   if (overlay_.ttl_seconds(grant.lease) != 0) return refuse(Code::lease_exists);
   if (bytes_ = kLeaseBytes; bytes_ > context_.room) return refuse(Code::no_space);
   const GrantRequest fact{grant.lease, std::max(grant.ttl_seconds, kTtlSecondsMin)};
-  overlay_.set_lease(fact.lease, fact.ttl_seconds);
+  overlay_.grant_lease(fact.lease, fact.ttl_seconds);
   if (context_.clock != nullptr) context_.clock->granted(fact.lease, fact.ttl_seconds);
   return fact;
 }
@@ -152,10 +145,9 @@ Planner::Planned Planner::plan(const GrantRequest& grant) {
 Planner::Planned Planner::plan(const RevokeRequest& revoke) {
   if (overlay_.ttl_seconds(revoke.lease) == 0) return refuse(Code::lease_not_found);
   if (!may_write_keys_of(revoke.lease)) return refuse(Code::permission_denied);
-  const std::vector<BytesView> keys = overlay_.keys_of(revoke.lease);
-  if (!keys.empty()) overlay_.set_revision(overlay_.revision() + 1);
-  delete_keys(keys);
-  overlay_.set_lease(revoke.lease, 0);
+  const size_t keys = overlay_.end_lease(revoke.lease);
+  if (keys > 0) overlay_.set_revision(overlay_.revision() + 1);
+  bytes_ = keys * kDeletionBytes;
   if (context_.clock != nullptr) context_.clock->ended(revoke.lease);
   return LeaseEndFact{revoke.lease, overlay_.revision()};
 }

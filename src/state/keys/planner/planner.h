@@ -53,7 +53,6 @@ class Planner {
   // Whether the steps change anything, if they are possible. Adds to bytes_.
   std::expected<bool, Code> try_out(const Course& course, Effort& effort);
   PutFact carry_out(const PutRequest& put);
-  void delete_keys(const std::vector<BytesView>& keys);
   bool may_write_keys_of(int64_t lease) const;
   bool is_root() const { return overlay_.users().is_root(*caller_); }
   std::unexpected<Verdict> refuse(Code code) const;
