@@ -86,7 +86,8 @@ os::WorldOptions world_options(const Configuration& configuration) {
 
 int64_t connections_max(const Configuration& configuration) {
   const size_t of_locks = configuration.locks_listen() ? configuration.locks.options.limits.connections_max : 0;
-  return static_cast<int64_t>(configuration.clients.options.limits.connections_max + of_locks);
+  const size_t of_etcd = configuration.etcd.port != 0 ? configuration.etcd.options.limits.connections_max : 0;
+  return static_cast<int64_t>(configuration.clients.options.limits.connections_max + of_locks + of_etcd);
 }
 
 replica::MemberAddresses addresses_of(const Configuration& configuration) {

@@ -111,7 +111,9 @@ class Server {
 ServerExit run_server(const Configuration& configuration, std::shared_ptr<os::LogFile> log) {
   if (!configuration.replica.core_files) os::keep_memory_private();
   os::make_room_for_clients("server", connections_max(configuration),
-                            "clients.connections_max (maxCnxns) and chubby.connections_max");
+                            configuration.etcd.port == 0
+                                ? "clients.connections_max (maxCnxns) and chubby.connections_max"
+                                : "connections_max of clients (maxCnxns), chubby and etcd");
   for (const settings::MemberSetting& member : configuration.cell.members) note_number(member.id);
   const char* const socket = std::getenv("NOTIFY_SOCKET");
   ServiceManager manager(socket == nullptr ? "" : socket);
