@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <cstring>
 #include <functional>
 #include <optional>
 #include <string>
@@ -115,7 +114,7 @@ class GrpcClient {
                               nghttp2_data_source*, void* self) {
     Call& call = of(self).calls_.at(id);
     const size_t size = std::min(room, call.unsent.size() - call.sent);
-    std::memcpy(into, call.unsent.data() + call.sent, size);
+    std::copy_n(call.unsent.data() + call.sent, size, into);
     call.sent += size;
     if (call.sent == call.unsent.size() && call.has_ended) *flags |= NGHTTP2_DATA_FLAG_EOF;
     call.is_deferred = size == 0 && !call.has_ended;

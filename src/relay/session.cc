@@ -1,7 +1,6 @@
 #include "relay/session.h"
 
 #include <algorithm>
-#include <cstring>
 #include <fmt/format.h>
 #include <new>
 #include <span>
@@ -295,7 +294,7 @@ void Session::answer(int32_t id, Call& call, BytesView message) {
 size_t Session::read_answers(int32_t id, uint8_t* into, size_t room, uint32_t* flags) {
   Call& call = calls_.at(id);
   const size_t size = std::min(room, call.answers.size() - call.sent);
-  std::memcpy(into, call.answers.data() + call.sent, size);
+  std::copy_n(call.answers.data() + call.sent, size, into);
   call.sent += size;
   answer_bytes_ -= size;
   const size_t left = call.answers.size() - call.sent;
