@@ -99,7 +99,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   replica::Options options = replica_options(c, world.env().entropy.u64());
   options.evaluator.on_limit = [refusals](std::string_view tenant) { refusals->note(tenant); };
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
-  add<MemoryPart>(c.memory, world, replica, refusals);
+  add<MemoryPart>(c.memory, c.self().witness, world, replica, refusals);
   const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
   auto& past = add<PastPart>(world, replica);
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);

@@ -14,18 +14,20 @@ namespace conclave::server {
 class MemoryPart final : public Part {
  public:
   // References outlive *this.
-  MemoryPart(const MemorySettings& settings, os::World& world, ReplicaPart& replica,
+  MemoryPart(const MemorySettings& settings, bool is_witness, os::World& world, ReplicaPart& replica,
              std::shared_ptr<const WriteRefusals> refusals);
   ~MemoryPart() override { world_.loop().cancel(timer_); }
 
   Result<> start() override;
-  void begin() override { look(); }
+  void begin() override { is_witness_ ? give_back() : look(); }
   std::vector<PartFigures> figures() const override;
 
  private:
   void look();
+  void give_back();
 
   const MemorySettings& settings_;
+  const bool is_witness_;
   os::World& world_;
   ReplicaPart& replica_;
   std::shared_ptr<const WriteRefusals> refusals_;
