@@ -128,8 +128,9 @@ std::string reconfig_error_text(client::ErrorCode code) {
              "or addauth in the shell";
     case bad_arguments:
       return "the cell refused the list: each server needs ID=host:port1:port2[:role];port3 with addresses that no "
-             "other "
-             "one has, and one must be left that votes";
+             "other one has, and one must be left that votes; a cell with keys of the etcd v3 API also refuses a "
+             "server "
+             "whose release does not have that API";
     case unimplemented:
       return "the server does not change members: it is no member of a cell, or of a version that cannot";
     default:

@@ -66,7 +66,8 @@ void AuthCalls::check_password(const CallPtr& call, const api::PasswordRequest& 
 // --- changes
 
 void AuthCalls::change(const CallPtr& call, keys::UsersChange change) {
-  std::string words = fmt::format("{} {} {}", to_string(change.kind), change.user, change.role);
+  std::string words(to_string(change.kind));
+  for (const std::string* const name : {&change.user, &change.role}) words += name->empty() ? "" : " " + *name;
   cell_.ask(encode(keys::Request{call->caller(), std::move(change)}),
             [this, call, words = std::move(words)](const Cell::Answer& answer) {
               const api::Status status = status_of(answer);
