@@ -145,7 +145,8 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
                .zxid = service_.last_zxid(),
                .taken_ms = world_.clock.wall_ms()};
   job->began = world_.clock.now();
-  auto writer = store_.begin(job->meta);
+  auto writer = store_.begin(job->meta, service_.keyspace().is_open() ? storage::SnapshotVersion::with_keyspace
+                                                                      : storage::SnapshotVersion::plain);
   if (!writer) {
     log::error("replica", "cannot begin a snapshot", {{"reason", writer.error().message}});
     return failed(writer.error());

@@ -83,11 +83,11 @@ std::optional<SnapshotName> parse_snapshot_name(std::string_view name, CellId ce
   return out;
 }
 
-std::array<char, kSnapshotHeaderSize> encode_snapshot_header(const SnapshotMeta& meta) {
+std::array<char, kSnapshotHeaderSize> encode_snapshot_header(const SnapshotMeta& meta, SnapshotVersion version) {
   std::array<char, kSnapshotHeaderSize> out{};
   char* p = out.data();
   put<uint64_t>(p, kHeaderMagic);
-  put<uint32_t>(p + 8, kSnapshotVersion);
+  put<uint32_t>(p + 8, static_cast<uint32_t>(version));
   put<uint32_t>(p + 12, kSnapshotHeaderSize);
   put<uint64_t>(p + 16, meta.cell.value);
   put<uint64_t>(p + 24, 0);  // cell incarnation, reserved
@@ -106,9 +106,10 @@ Result<std::optional<SnapshotMeta>> decode_snapshot_header(BytesView bytes) {
   const char* p = bytes.data();
   if (get<uint64_t>(p) != kHeaderMagic) return std::nullopt;
   if (get<uint64_t>(p + 120) != xxh3_64(bytes.substr(0, kSnapshotHeaderSize - 8))) return std::nullopt;
-  if (const auto version = get<uint32_t>(p + 8); version != kSnapshotVersion) {
+  constexpr auto kNewest = static_cast<uint32_t>(SnapshotVersion::with_keyspace);
+  if (const auto version = get<uint32_t>(p + 8); version == 0 || version > kNewest) {
     return fail(ErrorKind::unsupported,
-                fmt::format("snapshot format version {}; this build knows version {}", version, kSnapshotVersion));
+                fmt::format("snapshot format version {}; this build knows versions up to {}", version, kNewest));
   }
   SnapshotMeta meta;
   meta.cell = CellId(get<uint64_t>(p + 16));

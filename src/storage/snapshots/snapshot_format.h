@@ -13,7 +13,6 @@
 
 namespace conclave::storage {
 
-inline constexpr uint32_t kSnapshotVersion = 1;
 inline constexpr size_t kSnapshotHeaderSize = 128;
 inline constexpr size_t kChunkHeaderSize = 48;
 inline constexpr size_t kSnapshotFooterSize = 64;
@@ -37,7 +36,8 @@ std::optional<SnapshotName> parse_snapshot_name(std::string_view name, CellId ce
 
 // --- the file
 
-std::array<char, kSnapshotHeaderSize> encode_snapshot_header(const SnapshotMeta& meta);
+std::array<char, kSnapshotHeaderSize> encode_snapshot_header(const SnapshotMeta& meta,
+                                                             SnapshotVersion version = SnapshotVersion::plain);
 // nullopt: no valid header. An error: valid, but of a version that this build does not know.
 Result<std::optional<SnapshotMeta>> decode_snapshot_header(BytesView bytes);
 // Binds chunks and footer to the file they belong to: seeds their checksums. REQUIRES: a whole header.

@@ -39,7 +39,8 @@ Result<> verify_snapshot(const SnapshotState& state, const std::string& path, co
 // How many bytes of a snapshot may be written before they are synced: a big sync would delay those of the journal.
 inline constexpr uint64_t kSnapshotSyncBytes = 8 << 20;
 
-std::unique_ptr<SnapshotWriter> make_snapshot_writer(std::shared_ptr<SnapshotState> state, const SnapshotMeta& meta);
+std::unique_ptr<SnapshotWriter> make_snapshot_writer(std::shared_ptr<SnapshotState> state, const SnapshotMeta& meta,
+                                                     SnapshotVersion version);
 // REQUIRES: the partial file of `have` bytes is there if have > 0.
 std::unique_ptr<SnapshotReceiver> make_snapshot_receiver(std::shared_ptr<SnapshotState> state, const SnapshotMeta& meta,
                                                          uint64_t size, uint64_t have);

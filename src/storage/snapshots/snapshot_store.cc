@@ -86,9 +86,9 @@ class SnapshotStoreImpl final : public SnapshotStore {
     return {};
   }
 
-  Result<std::unique_ptr<SnapshotWriter>> begin(const SnapshotMeta& meta) override {
+  Result<std::unique_ptr<SnapshotWriter>> begin(const SnapshotMeta& meta, SnapshotVersion version) override {
     if (auto ok = check_cell(meta); !ok) return std::unexpected(ok.error());
-    return make_snapshot_writer(state_, meta);
+    return make_snapshot_writer(state_, meta, version);
   }
 
   Result<std::unique_ptr<SnapshotReceiver>> receive(const SnapshotMeta& meta, uint64_t size) override {

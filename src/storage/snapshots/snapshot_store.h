@@ -31,6 +31,10 @@ struct SnapshotMeta {
   friend bool operator==(const SnapshotMeta&, const SnapshotMeta&) = default;
 };
 
+// Of the file's format. Earlier releases take chunks that they cannot read for damage, and put the file aside; a
+// version that they do not know stops them before they change anything.
+enum class SnapshotVersion : uint8_t { plain = 1, with_keyspace = 2 };
+
 struct SnapshotFile {
   SnapshotMeta meta;
   std::string name;
@@ -84,7 +88,10 @@ class SnapshotStore {
   // A file found corrupt: renamed aside, so that it is kept for the operator and never chosen again.
   virtual Result<> quarantine(const SnapshotFile& file) = 0;
 
-  virtual Result<std::unique_ptr<SnapshotWriter>> begin(const SnapshotMeta& meta) = 0;
+  virtual Result<std::unique_ptr<SnapshotWriter>> begin(const SnapshotMeta& meta, SnapshotVersion version) = 0;
+  Result<std::unique_ptr<SnapshotWriter>> begin(const SnapshotMeta& meta) {
+    return begin(meta, SnapshotVersion::plain);
+  }
   // Partial files that have no receiver, but the one that this one resumes, are removed.
   virtual Result<std::unique_ptr<SnapshotReceiver>> receive(const SnapshotMeta& meta, uint64_t size) = 0;
   // Raw bytes of a file, for sending to a peer.

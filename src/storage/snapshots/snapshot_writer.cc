@@ -23,11 +23,13 @@ constexpr uint64_t kTakenOverAtOnce = 1 << 20;
 // The worker's half. After the first error the partial file is gone and every call fails alike.
 class SnapshotOutput {
  public:
-  SnapshotOutput(env::Files& files, env::Faults& faults, std::string directory, const SnapshotMeta& meta)
+  SnapshotOutput(env::Files& files, env::Faults& faults, std::string directory, const SnapshotMeta& meta,
+                 SnapshotVersion version)
       : files_(files),
         faults_(faults),
         directory_(std::move(directory)),
         meta_(meta),
+        version_(version),
         partial_(directory_ + "/" + partial_name(meta)),
         context_(ZSTD_createCCtx(), &ZSTD_freeCCtx) {}
 
@@ -114,7 +116,7 @@ class SnapshotOutput {
     auto file = files_.open(partial_, env::Files::Open::create_or_truncate);
     if (!file) return std::unexpected(file.error());
     file_ = std::move(*file);
-    const auto header = encode_snapshot_header(meta_);
+    const auto header = encode_snapshot_header(meta_, version_);
     key_ = snapshot_key(BytesView(header.data(), header.size()));
     digest_ = key_;
     return write(BytesView(header.data(), header.size()));
@@ -166,6 +168,7 @@ class SnapshotOutput {
   env::Faults& faults_;
   const std::string directory_;
   const SnapshotMeta meta_;
+  const SnapshotVersion version_;
   const std::string partial_;
   std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context_;
   std::unique_ptr<env::File> file_;
@@ -184,9 +187,9 @@ class SnapshotOutput {
 
 class SnapshotWriterImpl final : public SnapshotWriter {
  public:
-  SnapshotWriterImpl(std::shared_ptr<SnapshotState> state, const SnapshotMeta& meta)
+  SnapshotWriterImpl(std::shared_ptr<SnapshotState> state, const SnapshotMeta& meta, SnapshotVersion version)
       : state_(std::move(state)),
-        output_(std::make_shared<SnapshotOutput>(state_->files, state_->faults, state_->directory, meta)),
+        output_(std::make_shared<SnapshotOutput>(state_->files, state_->faults, state_->directory, meta, version)),
         alive_(std::make_shared<bool>(true)) {}
 
   ~SnapshotWriterImpl() override {
@@ -227,8 +230,9 @@ class SnapshotWriterImpl final : public SnapshotWriter {
 
 }  // namespace
 
-std::unique_ptr<SnapshotWriter> make_snapshot_writer(std::shared_ptr<SnapshotState> state, const SnapshotMeta& meta) {
-  return std::make_unique<SnapshotWriterImpl>(std::move(state), meta);
+std::unique_ptr<SnapshotWriter> make_snapshot_writer(std::shared_ptr<SnapshotState> state, const SnapshotMeta& meta,
+                                                     SnapshotVersion version) {
+  return std::make_unique<SnapshotWriterImpl>(std::move(state), meta, version);
 }
 
 }  // namespace conclave::storage
