@@ -12,24 +12,20 @@ import contextlib
 import http.client
 import json
 import pathlib
-import signal
 import ssl
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from cases import Failed, expect, options, run_cases
-from cell import HOST, PR_SET_PDEATHSIG, Cell, Replica, _libc, free_ports, wait_for
+from cell import HOST, Cell, Replica, free_ports, wait_for
+from proxy_process import die_with_parent
 
 Json = dict[str, Any]
 Case = Callable[[], str | None]
 DEADLINE_S = 60
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 UNAVAILABLE = 14
-
-
-def die_with_parent() -> None:
-    _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
 class Api:

@@ -29,7 +29,8 @@ import psycopg2
 from cases import expect, run_cases
 from cell import HOST, free_ports, wait_for
 from databases import children_of
-from keys_cell import Api, KeysCell, die_with_parent, running_etcd
+from keys_cell import Api, KeysCell, running_etcd
+from proxy_process import die_with_parent
 
 TTL_S = 20  # the shortest that Patroni's manual allows
 DEADLINE_S = 120
