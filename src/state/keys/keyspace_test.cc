@@ -107,6 +107,22 @@ TEST(KeyspaceTest, ALeaseEndsWithTheKeysThatItHasThen) {
   EXPECT_EQ(master.run(RenewRequest{8}).code, Code::lease_not_found) << "while its end is only proposed";
 }
 
+// A master that stood still reads requests before it looks at its leases, and then gives them that time back.
+TEST(KeyspaceTest, ALeaseIsNotSaidToBeGoneBeforeItsEndIsProposed) {
+  struct Overdue final : LeaseClock {
+    void granted(int64_t /*lease*/, int64_t /*ttl_seconds*/) override {}
+    void ended(int64_t /*lease*/) override {}
+    bool renew(int64_t /*lease*/) override { return true; }
+    int64_t seconds_left(int64_t /*lease*/) const override { return -3; }
+  } clock;
+  Master master;
+  master.run(GrantRequest{7, 10});
+  const auto plan = Planner(master.keyspace).plan({Caller::cell(), TimeLeftRequest{7}}, {.stamp = 9, .clock = &clock});
+  ASSERT_FALSE(plan.has_value());
+  EXPECT_EQ(plan.error().code, Code::ok);
+  EXPECT_EQ(plan.error().seconds_left, 0);
+}
+
 TEST(KeyspaceTest, WithoutRoomOnlyDeletionsAndCompactionsPass) {
   Master master;
   master.run(txn(put("a")));

@@ -166,8 +166,9 @@ Planner::Planned Planner::plan(const RenewRequest& renew) {
 
 Planner::Planned Planner::plan(const TimeLeftRequest& asked) {
   const int64_t ttl_seconds = overlay_.ttl_seconds(asked.lease);
-  const int64_t left = context_.clock == nullptr ? ttl_seconds : context_.clock->seconds_left(asked.lease);
-  if (ttl_seconds == 0 || left < 0) return refuse(Code::lease_not_found);
+  if (ttl_seconds == 0) return refuse(Code::lease_not_found);
+  const int64_t left =
+      context_.clock == nullptr ? ttl_seconds : std::max<int64_t>(context_.clock->seconds_left(asked.lease), 0);
   return std::unexpected(Verdict{.revision = overlay_.revision(), .ttl_seconds = ttl_seconds, .seconds_left = left});
 }
 
