@@ -209,13 +209,13 @@ void Mastership::given_out(const Entry& entry) {
   if (entry.kind == consensus::EntryKind::membership) follow_membership();
 }
 
-void Mastership::jumped() {
+void Mastership::jumped(bool to_other_members) {
   proposed_ = std::max(proposed_, state_.log.committed());
   nothing_flies();
   for (Index i = std::max(first_own_, state_.log.committed().next()); i <= proposed_; i = i.next()) {
     if (const Entry* entry = state_.log.at(i)) flies(*entry);
   }
-  follow_membership();
+  if (to_other_members) follow_membership();  // which gives all voters more time to answer
 }
 
 // ---------------------------------------------------------------- membership

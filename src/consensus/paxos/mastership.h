@@ -47,8 +47,8 @@ class Mastership final : public consensus::Lead {
   // Goes on to the next stage if it can.
   void settle() override;
   void given_out(const Entry& entry) override;
-  // The state jumped by a snapshot.
-  void jumped();
+  // The state jumped by a snapshot. `to_other_members`: it has brought another membership.
+  void jumped(bool to_other_members);
   // Does a quorum of the membership that counts know for good that it does? Only then can it do without those that
   // left.
   bool membership_firm() const;

@@ -300,6 +300,22 @@ TEST(Membership, ASnapshotBringsIt) {  // B28
   EXPECT_EQ(b.status().membership_version, kJoint.version) << "a joint one is restored";
 }
 
+// Only new voters are given time to answer (B12).
+TEST(Membership, ASnapshotWithTheSameOneGivesAMasterWithoutAQuorumNoMoreTime) {
+  const Membership same{.version = 1, .members = {{kA}, {kB}, {kC}}};
+  One a;
+  a.lead({.ballot = {257, kA}, .committed = Index(5), .covers_from = Index(6), .covers_to = kEnd, .entries = {}});
+  for (int ms = 10; ms <= 400; ms += 10) {
+    if (ms == 300) {  // just before its patience ends
+      a.step(SnapshotInstalled{.index = Index(5), .ballot = kB1, .membership = same});
+      ASSERT_EQ(a.status().role, Role::master);
+    }
+    a.wait(10);
+    a.step(Tick{});
+  }
+  EXPECT_EQ(a.status().role, Role::follower);
+}
+
 // Who counts acceptances itself counts those of the voters that the snapshot names (members, seed 1168).
 TEST(Membership, ASnapshotChangesWhoseAcceptancesAreCounted) {
   One a({.hard_state = {.promised = kB1}}, {.learning = Learning::everyone});

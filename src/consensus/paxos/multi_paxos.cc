@@ -81,9 +81,10 @@ void MultiPaxos::persisted(uint64_t persist) {
 }
 
 void MultiPaxos::install(const consensus::SnapshotInstalled& snapshot) {
+  const uint64_t version = state_.memberships.current().version;
   state_.install(snapshot);
   learner_.recount();
-  if (mastership_) return mastership_->jumped();
+  if (mastership_) return mastership_->jumped(state_.memberships.current().version != version);
   if (follower_.master() != ReplicaId()) follower_.acknowledge_heartbeat(consensus::kNoStamp);
 }
 
