@@ -5,7 +5,8 @@ usage: sim_gate.py FOLDER
 
 The folder has what `conclave sim --json` wrote: figures.json; raft.json with `--engine raft`, zab.json with `--engine zab`; locks.json, members.json,
 meetings.json, disasters.json, transactions.json, and standard.json, whose speed is looked at, each with the `--profile` of its name;
-members-raft.json, members-zab.json, meetings-raft.json and disasters-raft.json with both. Prints every figure that falls short, and exits with 1 if one does.
+members-raft.json, members-zab.json, meetings-raft.json and disasters-raft.json with both; keys-ENGINE.json for each engine.
+Prints every figure that falls short, and exits with 1 if one does.
 """
 
 import json
@@ -72,6 +73,14 @@ AT_LEAST_TRANSACTIONS = {
     "readings_of_all": 20,
     "sites_struck": 100,
 }
+AT_LEAST_KEYS = {
+    "key_answers": 3_000,
+    "key_events": 3_000,
+    "key_progress": 200,
+    "watches_resumed": 100,
+    "watches_compacted": 30,
+    "restored": 1,
+}
 AT_MOST = {"failed": 0}
 REPEATED_SHARE_MIN = 0.1
 SIMULATED_PER_CORE_SECOND_MIN = 100
@@ -120,6 +129,8 @@ def main():
     for name in ("disasters", "disasters-raft"):
         found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_DISASTERS)]
     found += [f"profile transactions: {line}" for line in short_falls(figures("transactions"), AT_LEAST_TRANSACTIONS)]
+    for name in ("keys-paxos", "keys-raft", "keys-zab"):
+        found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_KEYS)]
     for line in found:
         print(f"simulation: {line}")
     return 1 if found else 0

@@ -11,6 +11,7 @@ MEETINGS_SEEDS=1..30    # of both: two things at once, and again, and answers in
 DISASTER_SEEDS=1..20    # of both: cells that lose their disks, and their next incarnations
 TRANSACTION_SEEDS=1..20 # transactions over several databases, which several cells decide
 DIGEST_SEEDS=1..12      # of each engine: replicas whose states become wrong
+KEYS_SEEDS=1..8         # of each engine: clients of the etcd v3 API
 GOSSIP_SEEDS=1..2000    # of groups of members that gossip, which take milliseconds each
 SPREAD_SEEDS=1..20      # of several cells as one name space
 FLOW_SEEDS=1..1000      # of flows, whose processes are killed all the time
@@ -27,6 +28,14 @@ wrong_states() {
   for engine in paxos raft zab; do
     nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile digests --seeds "$DIGEST_SEEDS" --safety 40s --repeat 10 \
       --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 3 || return 1
+  done
+}
+
+keyspaces() {
+  local engine
+  for engine in paxos raft zab; do
+    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile keys --seeds "$KEYS_SEEDS" --safety 20s --repeat 15 \
+      --jobs "$JOBS" --no-shrink --failures "$1/failures" --json "$1/keys-$engine.json" | tail -n 6 || return 1
   done
 }
 
@@ -63,6 +72,7 @@ simulation() {
     nice "$ROOT/build/release/conclave" sim --profile transactions --seeds "$TRANSACTION_SEEDS" --safety 20s --repeat 12 --jobs "$JOBS" \
       --no-shrink --failures "$out/failures" --json "$out/transactions.json" | tail -n 6 &&
     wrong_states "$out" &&
+    keyspaces "$out" &&
     nice "$ROOT/build/release/conclave" sim --profile gossip --seeds "$GOSSIP_SEEDS" --repeat 10 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile spread --seeds "$SPREAD_SEEDS" --repeat 15 | tail -n 2 &&
     nice "$ROOT/build/release/conclave" sim --profile flows --seeds "$FLOW_SEEDS" --safety 60s --repeat 10 | tail -n 2 &&

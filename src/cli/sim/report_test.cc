@@ -18,6 +18,7 @@ SeedReport sample() {
   uint64_t value = 1;
   for (const auto number : sim::kRunNumbers) report.figures.*number = value++;
   for (const auto number : sim::kLockNumbers) report.figures.locks.*number = value++;
+  for (const auto number : sim::kKeyNumbers) report.figures.keys.*number = value++;
   for (const auto number : sim::kTransferNumbers) report.figures.transfers.*number = value++;
   for (auto& most : report.figures.most) most = value++;
   report.figures.struck[3][2] = 9;

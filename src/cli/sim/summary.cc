@@ -104,6 +104,11 @@ std::string Summary::text(double wall_seconds) const {
     out += fmt::format("cells made from a backup {}, from the disk of a last replica {}\n", total_.restored,
                        total_.recovered);
   }
+  if (const sim::KeyFigures& keys = total_.keys; keys.answers > 0) {
+    out +=
+        fmt::format("etcd v3 API: answers {}, events {}, messages of progress {}; watches resumed {}, compacted {}\n",
+                    keys.answers, keys.events, keys.progress, keys.resumed, keys.compacted);
+  }
   if (total_.witnesses > 0) {
     out += fmt::format("witnesses {}; majorities with one that had to wait for another replica {}\n", total_.witnesses,
                        total_.witness_waits);
@@ -151,6 +156,7 @@ std::string Summary::json(double wall_seconds) const {
       R"("grants": {}, "files_judged": {}, "cached_reads": {}, "fail_overs_seen": {}, "datagram_leases": {}, )"
       R"("jeopardies": {}, )"
       R"("guarded_writes": {}, "guarded_refused": {}, "unguarded_lost": {}, "killed_at_least_at_each_step": {}, )"
+      R"("key_answers": {}, "key_events": {}, "key_progress": {}, "watches_resumed": {}, "watches_compacted": {}, )"
       R"("engine_steps": {}, "digests_compared": {}, "probes": {}, "probes_never_reached": {}, )"
       R"("at_most": {{{}}}}})",
       seeds_, failed(), count(Ending::unsafe), count(Ending::no_liveness), count(Ending::not_deterministic),
@@ -161,7 +167,8 @@ std::string Summary::json(double wall_seconds) const {
       total_.transfers.readings, total_.sites_struck, total_.locks.grants, total_.locks.files_judged,
       total_.locks.cached_reads, total_.locks.fail_overs_seen, total_.locks.datagram_leases, total_.locks.jeopardies,
       total_.locks.guarded_writes, total_.locks.guarded_refused, total_.locks.unguarded_lost,
-      std::ranges::min(total_.killed_at_steps), total_.engine_steps, total_.digests_compared, Probe::all().size(),
+      std::ranges::min(total_.killed_at_steps), total_.keys.answers, total_.keys.events, total_.keys.progress,
+      total_.keys.resumed, total_.keys.compacted, total_.engine_steps, total_.digests_compared, Probe::all().size(),
       probes_never_reached().size(), most);
 }
 

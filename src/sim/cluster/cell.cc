@@ -9,6 +9,7 @@
 #include "replica/replica.h"
 #include "sim/cluster/checks/state_seat.h"
 #include "sim/cluster/clients/client_program.h"
+#include "sim/cluster/keys/crowd.h"
 #include "sim/cluster/process.h"
 #include "sim/cluster/tenant_checks.h"
 #include "storage/identity.h"
@@ -94,14 +95,18 @@ Cell::Cell(const Plan& plan, Findings& findings, const Heritage& heritage)
       founders_(founders_of(plan, ids_)),
       log_(world_.scheduler(), findings),
       engine_checks_(
-          founders_, findings, [this](const consensus::Entry& entry) { log_.committed(entry); },
+          founders_, findings, [this](const consensus::Entry& entry) { on_committed(entry); },
           [this] { return world_.scheduler().now(); }, patience_of(plan),
           [this](ReplicaId id) { return up(id) ? at(id).figures().engine.distance : Duration{0}; },
           consensus::copies_a_log(static_cast<consensus::EngineKind>(plan.engine)), plan.tick),
       state_checks_(log_, findings),
       recorder_(world_.scheduler(), [this](Zxid zxid) { engine_checks_.note_acknowledged(log_.index_of(zxid)); }),
       crowd_(world_, plan, addresses_of(ids_, kLockPort), addresses_of(ids_, kClientPort), first_client_ + clients(),
-             findings, recorder_) {
+             findings, recorder_),
+      own_key_crowd_(plan.key_clients > 0 && heritage.key_crowd == nullptr
+                         ? std::make_unique<KeyCrowd>(world_, plan, ids_, findings)
+                         : nullptr),
+      key_crowd_(own_key_crowd_ != nullptr ? own_key_crowd_.get() : heritage.key_crowd) {
   for (const ReplicaId id : ids_) world_.host(id);
   for (uint32_t number = 0; number < clients(); ++number) client_host(number);
   if (heritage.log == nullptr) return;
@@ -113,7 +118,14 @@ Cell::~Cell() {
   // Processes go while all that they refer to is still there: they are destroyed with the events that would do it.
   for (const ReplicaId id : ids_) world_.host(id).crash(Crash::kill);
   for (uint32_t number = 0; number < clients() + crowd_.hosts(); ++number) client_host(number).crash(Crash::kill);
+  if (key_crowd_ != nullptr) key_crowd_->kill_clients();
   world_.scheduler().clear();
+}
+
+void Cell::on_committed(const consensus::Entry& entry) {
+  const Zxid before = log_.last();
+  log_.committed(entry);
+  if (key_crowd_ != nullptr && log_.last() != before) key_crowd_->committed(entry);
 }
 
 bool Cell::up(ReplicaId id) {
@@ -172,6 +184,9 @@ replica::Options Cell::options_of(ReplicaId id) const {
   options.log_bytes_in_memory = static_cast<uint64_t>(plan_.log_bytes_in_memory);
   options.snapshots_kept = static_cast<size_t>(plan_.snapshots_kept);
   options.journal_segment_bytes = static_cast<uint64_t>(plan_.journal_segment_bytes);
+  options.history = {.age_max = plan_.history_age_max,
+                     .age_min = plan_.history_age_min,
+                     .bytes_max = static_cast<uint64_t>(plan_.history_bytes)};
   options.digests.patience = Duration::seconds(10);
   options.digests.heals_window = Duration::seconds(20);
   for (const ReplicaId member : ids_) {
@@ -228,7 +243,7 @@ std::shared_ptr<ReplicaProcess> Cell::boot(ReplicaId id, const env::World& env) 
   settings.tenants = tenants;
   if (lock_service) lock_service->tenants = tenants;
   seats_.push_back(state_checks_.watch(id));
-  return std::make_shared<ReplicaProcess>(
+  auto made = std::make_shared<ReplicaProcess>(
       env, std::move(options), std::move(settings), std::move(lock_service),
       [this, id, tenants, seat = seats_.back().get()](replica::Replica& replica) {
         if (tenants != nullptr) replica.limit_subtrees(tenants->subtree_limits());
@@ -237,6 +252,10 @@ std::shared_ptr<ReplicaProcess> Cell::boot(ReplicaId id, const env::World& env) 
         if (observer_ != nullptr) replica.add_observer(&observer_->recovered(id, replica));
       },
       [this, id, life = world_.host(id).lives()](const Error& error) { on_exit(id, life, error); });
+  if (key_crowd_ != nullptr && made->replica() != nullptr && !is_witness(id)) {
+    made->keep(key_crowd_->serve(env, *made->replica()));
+  }
+  return made;
 }
 
 consensus::DiskId Cell::disk_of(ReplicaId id) const {

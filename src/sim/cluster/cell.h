@@ -39,6 +39,7 @@ class Server;
 namespace conclave::sim {
 
 class ClientProgram;
+class KeyCrowd;
 class ReplicaProcess;
 
 // What a cell begins with that is not the first one of its world: the first one outlives it. With a `log` it is another
@@ -51,6 +52,7 @@ struct Heritage {
   uint8_t replicas_before = 0;  // its own are numbered behind these
   Index snapshot;               // with which its replicas begin
   const LogRecorder* log = nullptr;
+  KeyCrowd* key_crowd = nullptr;  // these clients stay
 };
 
 class Cell {
@@ -121,9 +123,12 @@ class Cell {
   // The number of the first host behind those of all clients.
   uint32_t clients_end() const { return first_client_ + clients() + crowd_.hosts(); }
   LockCrowd& lock_crowd() { return crowd_; }
+  // Null: it has no etcd v3 API.
+  KeyCrowd* key_crowd() { return key_crowd_; }
   ClientProgram& client(uint32_t number);
 
  private:
+  void on_committed(const consensus::Entry& entry);
   ReplicaProcess& process(ReplicaId id);
   replica::Options options_of(ReplicaId id) const;
   // The members that the replica's configuration lists.
@@ -147,6 +152,8 @@ class Cell {
   DigestChecks digest_checks_{*this};
   Recorder recorder_;
   LockCrowd crowd_;
+  const std::unique_ptr<KeyCrowd> own_key_crowd_;
+  KeyCrowd* const key_crowd_;
   CellObserver* observer_ = nullptr;
   // Of all lives: a dead replica may still refer to its own.
   std::vector<std::unique_ptr<StateChecks::Seat>> seats_;

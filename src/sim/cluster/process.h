@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "base/result.h"
 #include "env/world.h"
@@ -41,6 +42,8 @@ class ReplicaProcess {
   // Null when there is none.
   frontend::chubby::Server* lock_service() { return lock_service_.get(); }
   const std::optional<Error>& refused() const { return refused_; }
+  // A further front end, which goes before the replica does.
+  void keep(std::shared_ptr<void> front_end) { kept_ = std::move(front_end); }
 
  private:
   Result<> start(const env::World& world, replica::Options options, frontend::zookeeper::Settings settings,
@@ -51,6 +54,7 @@ class ReplicaProcess {
   std::unique_ptr<replica::Replica> replica_;
   std::unique_ptr<frontend::zookeeper::Server> front_end_;  // destroyed before the replica, its replica
   std::unique_ptr<frontend::chubby::Server> lock_service_;
+  std::shared_ptr<void> kept_;
   std::optional<Error> refused_;
 };
 

@@ -24,6 +24,9 @@ constexpr uint64_t kSessionsOfClient = 32;  // within their time-out: of its for
 // until it hears what became of it.
 constexpr uint64_t kCopiesOfCall = 8;
 
+// A client of the etcd v3 API leaves its requests behind when it moves on, and a request outlasts its call.
+constexpr uint64_t kConnectionsOfKeyClient = 4;
+
 // What one client can have unanswered at one replica: what it asks at once, each write behind a sync of its own, its
 // first nodes and its probes; and the same again of a connection that it has lost.
 uint64_t requests_of_client(const Plan& plan) {
@@ -40,7 +43,9 @@ check::ResourceLimits limits_of(const Plan& plan) {
           .slots_in_flight = static_cast<uint64_t>(plan.slots_in_flight_max),
           .entries_kept_in_memory = static_cast<uint64_t>(plan.entries_kept_in_memory),
           .snapshots_kept = static_cast<uint64_t>(plan.snapshots_kept),
-          .requests = clients * requests_of_client(plan) + kCopiesOfCall * lock_clients * lock_service.calls_max,
+          .requests =
+              (clients + kConnectionsOfKeyClient * static_cast<uint64_t>(plan.key_clients)) * requests_of_client(plan) +
+              kCopiesOfCall * lock_clients * lock_service.calls_max,
           .sessions = (clients + lock_clients) * kSessionsOfClient,
           .requests_of_connection = front_end.outstanding_requests_max,
           .unread_bytes_of_connection = front_end.outstanding_bytes_max + 2 * front_end.frame_bytes_max,

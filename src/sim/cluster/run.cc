@@ -10,6 +10,7 @@
 #include "sim/cluster/clients/client_program.h"
 #include "sim/cluster/delay_checks.h"
 #include "sim/cluster/disaster/disaster.h"
+#include "sim/cluster/keys/crowd.h"
 #include "sim/cluster/lock_waits.h"
 #include "sim/cluster/resource_checks.h"
 #include "sim/cluster/transactions/transaction_run.h"
@@ -37,6 +38,7 @@ class Run {
   RunResult execute() {
     if (options_.listener) cell_.world().trace().listen(options_.listener);
     if (options_.observer != nullptr) options_.observer->watch(cell_);
+    if (keys_ != nullptr) keys_->start(findings_);
     cell_.start_all();
     for (uint32_t number = 0; number < cell_.clients(); ++number) cell_.start_client(number);
     cell_.lock_crowd().start_all();
@@ -76,6 +78,7 @@ class Run {
       resources_.observe();
       lock_waits_.observe();
       check_witnesses(cell_);
+      if (keys_ != nullptr) keys_->observe(cell_.master().has_value());
       if (clocks_are_steady_) cell_.lock_crowd().check_leases(cell_.log().ended_lock_sessions());
     }
     return false;
@@ -128,6 +131,7 @@ class Run {
     nemesis_.let_run(cell_.replicas());
     for (uint32_t number = 0; number < cell_.clients(); ++number) cell_.client(number).stop_asking();
     cell_.lock_crowd().stop_asking();
+    if (keys_ != nullptr) keys_->stop_writing();
     const bool agreed = run_until([this] { return quiet() && alike(); }, plan_.settle_bound * 2);
     if (!agreed && !findings_.any()) not_live(fmt::format("the replicas do not agree in time\n{}", describe()));
     if (!healthy_.empty()) healthy_.back().second = cell_.world().now();
@@ -138,7 +142,10 @@ class Run {
     for (uint32_t number = 0; number < cell_.clients(); ++number) cell_.client(number).leave();
     cell_.lock_crowd().leave();
     check::Violations left;
+    std::string left_of_keys;
     const auto at_rest = [&] {
+      if (keys_ != nullptr) left_of_keys = keys_->settle();
+      if (!left_of_keys.empty()) return false;
       for (uint32_t number = 0; number < cell_.clients(); ++number) {
         if (!cell_.client(number).gone()) return false;
       }
@@ -151,7 +158,7 @@ class Run {
     const bool rests = run_until(at_rest, longest + plan_.settle_bound);
     if (!healthy_.empty()) healthy_.back().second = cell_.world().now();
     if (rests || findings_.any()) return;
-    if (left.empty()) not_live(fmt::format("the cell does not come to rest in time\n{}", describe()));
+    if (left.empty()) not_live(fmt::format("the cell does not come to rest in time\n{}{}", left_of_keys, describe()));
     for (const check::Violation& found : left) findings_.add(found.checker, found.what);
   }
 
@@ -169,6 +176,13 @@ class Run {
       if (!cell_.client_host(number).running()) cell_.start_client(number);
     }
     cell_.lock_crowd().end_faults();
+    if (keys_ != nullptr) keys_->end_faults();
+  }
+
+  // Of the clients of the lock service and of the etcd v3 API, in words.
+  std::string others_without_progress(Instant from) {
+    return cell_.lock_crowd().without_progress_since(from) +
+           (keys_ != nullptr ? keys_->without_progress_since(from) : "");
   }
 
   // Every client is answered something that needs the master, asked for from now on.
@@ -181,7 +195,7 @@ class Run {
       for (uint32_t number = 0; number < cell_.clients(); ++number) {
         if (!progressed(number)) return false;
       }
-      return cell_.master().has_value() && cell_.lock_crowd().without_progress_since(from).empty();
+      return cell_.master().has_value() && others_without_progress(from).empty();
     };
     // A majority with a witness may have to wait for another replica, and then has to say so.
     const auto excused = [&] { return !waited_ && waits_for_full_replica(cell_) && witness_says_why(cell_); };
@@ -196,7 +210,7 @@ class Run {
     for (uint32_t number = 0; number < cell_.clients(); ++number) {
       if (!progressed(number)) waiting += fmt::format(" {}", number);
     }
-    waiting += cell_.lock_crowd().without_progress_since(from);
+    waiting += others_without_progress(from);
     not_live(fmt::format("the cell answers no write of clients{} within {} after the faults\n{}", waiting,
                          to_text(plan_.settle_bound), describe()));
     return false;
@@ -304,6 +318,7 @@ class Run {
   Findings findings_;
   FaultPoints points_;
   Cell cell_;
+  KeyCrowd* const keys_ = cell_.key_crowd();
   Nemesis nemesis_;
   DelayChecks delays_;
   ResourceChecks resources_;

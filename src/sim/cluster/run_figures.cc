@@ -1,5 +1,7 @@
 #include "sim/cluster/run_figures.h"
 
+#include "sim/cluster/keys/crowd.h"
+
 namespace conclave::sim {
 
 RunFigures figures_of(Cell& cell, const Nemesis& nemesis) {
@@ -14,6 +16,7 @@ RunFigures figures_of(Cell& cell, const Nemesis& nemesis) {
           .witnesses = static_cast<uint64_t>(cell.plan().witnesses + cell.plan().spare_witnesses),
           .faults_left_out = nemesis.left_out(),
           .locks = cell.lock_crowd().figures(),
+          .keys = cell.key_crowd() != nullptr ? cell.key_crowd()->take_figures() : KeyFigures(),
           .killed_at_steps = nemesis.killed_at_steps(),
           .struck = nemesis.struck()};
 }
@@ -22,6 +25,7 @@ void add(RunFigures& total, const RunFigures& more) {
   total.simulated = total.simulated + more.simulated;
   for (uint64_t RunFigures::* number : kRunNumbers) total.*number += more.*number;
   for (uint64_t LockFigures::* number : kLockNumbers) total.locks.*number += more.locks.*number;
+  for (const auto number : kKeyNumbers) total.keys.*number += more.keys.*number;
   for (const auto number : kTransferNumbers) total.transfers.*number += more.transfers.*number;
   for (size_t step = 0; step < total.killed_at_steps.size(); ++step) {
     total.killed_at_steps[step] += more.killed_at_steps[step];

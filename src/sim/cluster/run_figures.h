@@ -9,6 +9,7 @@
 #include "sim/cluster/clients/lock_oracles.h"
 #include "sim/cluster/faults/fault_points.h"
 #include "sim/cluster/faults/nemesis.h"
+#include "sim/cluster/keys/figures.h"
 
 namespace conclave::sim {
 
@@ -34,6 +35,7 @@ struct RunFigures {
   uint64_t witness_waits = 0;  // after the faults a majority with a witness had to wait for another replica
   uint64_t faults_left_out = 0;
   LockFigures locks;
+  KeyFigures keys;
   check::TransferOracle::Figures transfers;
   uint64_t sites_struck = 0;  // faults of databases and coordinators
   Nemesis::StepCounts killed_at_steps{};
@@ -69,6 +71,9 @@ inline constexpr std::array kLockNumbers = {
     &LockFigures::fail_overs_seen,  &LockFigures::jeopardies,     &LockFigures::expired,
     &LockFigures::calls_sent_again, &LockFigures::guarded_writes, &LockFigures::guarded_refused,
     &LockFigures::unguarded_lost,   &LockFigures::datagram_leases};
+
+inline constexpr std::array kKeyNumbers = {&KeyFigures::answers, &KeyFigures::events, &KeyFigures::progress,
+                                           &KeyFigures::resumed, &KeyFigures::compacted};
 
 inline constexpr std::array kTransferNumbers = {
     &check::TransferOracle::Figures::begun, &check::TransferOracle::Figures::committed,

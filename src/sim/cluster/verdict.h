@@ -31,7 +31,7 @@ struct RunResult {
 // By what name the checkers sign what they find.
 inline constexpr std::array kCheckers = {
     "engine",  "log",       "state", "atlas", "model", "durable", "linear",   "linearizable", "sessions", "expiry",
-    "watches", "resources", "files", "locks", "calls", "delays",  "disaster", "transfers",    "liveness"};
+    "watches", "resources", "files", "locks", "calls", "delays",  "disaster", "transfers",    "keys",     "liveness"};
 
 class CellObserver;
 

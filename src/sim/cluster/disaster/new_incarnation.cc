@@ -7,6 +7,8 @@
 
 #include "backup/new_cell.h"
 #include "replica/replica.h"
+#include "sim/cluster/keys/crowd.h"
+#include "state/keys/keyspace.h"
 #include "state/txn/transaction.h"
 #include "storage/identity.h"
 
@@ -25,6 +27,7 @@ std::vector<state::FactBody> endings_of(const state::Service& service) {
     for (std::string& path : service.ephemerals(session.id)) closing.ephemerals.push_back({.path = std::move(path)});
     facts.emplace_back(std::move(closing));
   }
+  if (service.keyspace().is_open()) facts.emplace_back(state::KeysTxn{});  // the leap of its revision
   return facts;
 }
 
@@ -72,6 +75,7 @@ std::optional<Heritage> make_incarnation(Cell& former, SavedState& saved, consen
   World& world = former.world();
   Workbench workbench(world);
   std::vector<state::FactBody> endings = endings_of(*saved.service);
+  const Zxid last_saved = saved.service->last_zxid();
   const env::World env = workbench.with();
   auto made = backup::begin_incarnation(*saved.service, saved.at, saved.promised, consensus::number_of(engine),
                                         founders, env.clock, env.entropy);
@@ -80,6 +84,7 @@ std::optional<Heritage> make_incarnation(Cell& former, SavedState& saved, consen
     return std::nullopt;
   }
   check_ended(former, *saved.service);
+  if (former.key_crowd() != nullptr) former.key_crowd()->restored(last_saved, *saved.service);
   write_down(std::move(endings), made->at.ballot.epoch(), made->at.index, env.clock.wall_ms(), saved.log.get());
   saved.log->leave_out(former.lock_crowd().strangers());
   if (made->at.zxid != saved.log->last()) {
@@ -106,7 +111,8 @@ std::optional<Heritage> make_incarnation(Cell& former, SavedState& saved, consen
                   .first_client = former.clients_end(),
                   .cell = made->at.cell,
                   .snapshot = made->at.index,
-                  .log = saved.log.get()};
+                  .log = saved.log.get(),
+                  .key_crowd = former.key_crowd()};
 }
 
 }  // namespace conclave::sim

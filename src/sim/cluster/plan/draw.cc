@@ -5,6 +5,7 @@
 
 #include "base/random.h"
 #include "frontend/chubby/gate/fail_over.h"
+#include "sim/cluster/plan/keys.h"
 #include "sim/cluster/plan/lost_in_turn.h"
 #include "sim/cluster/plan/memory_faults.h"
 #include "sim/cluster/plan/pauses.h"
@@ -85,9 +86,7 @@ class Drawing {
     plan_.spares = static_cast<int64_t>(random_.between(1, 4));
     plan_.settle_bound = Duration::seconds(60);  // one member of many may be up; clients wait 2 s for each other one
     faults();
-    std::erase_if(plan_.faults, [](const Fault& fault) {
-      return fault.kind == FaultKind::bit_rot || fault.kind == FaultKind::misdirected_write;
-    });
+    std::erase_if(plan_.faults, damages_disk);
     changes();
     plan_.founded = one_in(2);
     if (!one_in(3)) lost_disks();
@@ -167,9 +166,7 @@ class Drawing {
     plan_.founders = one_in(2) ? 1 : static_cast<int64_t>(random_.between(1, static_cast<uint64_t>(plan_.replicas)));
     if (one_in(2)) changes();
     std::erase_if(plan_.faults, [this](const Fault& fault) {
-      const bool of_members = fault.kind == FaultKind::change_members;
-      const bool rots = fault.kind == FaultKind::bit_rot || fault.kind == FaultKind::misdirected_write;
-      return fault.at < plan_.disaster_at ? of_members : rots;
+      return fault.at < plan_.disaster_at ? fault.kind == FaultKind::change_members : damages_disk(fault);
     });
     return with_onlooker();
   }
@@ -225,6 +222,9 @@ class Drawing {
     return values[random_.below(N)];
   }
   bool one_in(uint64_t n) { return random_.below(n) == 0; }
+  static bool damages_disk(const Fault& fault) {
+    return fault.kind == FaultKind::bit_rot || fault.kind == FaultKind::misdirected_write;
+  }
 
   void cell() {
     plan_.replicas = one_of(std::array<int64_t, 10>{1, 2, 3, 3, 3, 3, 4, 5, 5, 7});
@@ -483,6 +483,8 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
       return drawing.tenants();
     case Profile::digests:
       return drawing.digests();
+    case Profile::keys:
+      return with_key_clients(seed % 4 == 0 ? drawing.disasters() : drawing.swarm());
     case Profile::standard:
       break;
   }

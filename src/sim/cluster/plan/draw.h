@@ -20,6 +20,7 @@ enum class Profile : uint8_t {
   transactions,  // drawn as well: several cells keep the decisions of transactions over several databases
   tenants,       // as swarm or locks, with clients that ask for more than their tenant may
   digests,       // as swarm, and the states of replicas become wrong
+  keys,          // as swarm or disasters, with clients of the etcd v3 API
   standard,      // five replicas with the settings that ship; faults are drawn. For measuring speed
 };
 

@@ -83,6 +83,11 @@ constexpr std::array kSettings = {
     Setting{"lock-fault-pace", &Plan::lock_fault_pace, 0, 3600 * kSecond},
     Setting{"proxies", &Plan::proxies, 0, 8},
     Setting{"proxy-fault-pace", &Plan::proxy_fault_pace, 0, 3600 * kSecond},
+    Setting{"key-clients", &Plan::key_clients, 0, 100},
+    Setting{"congested-bytes", &Plan::congested_bytes, 1, 1 << 30},
+    Setting{"history-age-min", &Plan::history_age_min, 0, 3600 * kSecond},
+    Setting{"history-age-max", &Plan::history_age_max, 0, 3600 * kSecond},
+    Setting{"history-bytes", &Plan::history_bytes, 1, 1 << 30},
     Setting{"cells", &Plan::cells, 1, 3},
     Setting{"databases", &Plan::databases, 0, 8},
     Setting{"coordinators", &Plan::coordinators, 0, 8},
@@ -217,6 +222,9 @@ Result<> validate(const Plan& plan) {
   if (transactions && (plan.databases < 2 || plan.coordinators < 1 || plan.disaster_at > Duration{0})) {
     return fail(ErrorKind::invalid_argument,
                 "transactions take two databases and a coordinator at least, and there is no disaster");
+  }
+  if (plan.key_clients > 0 && (transactions || (plan.disaster_at > Duration{0} && plan.backup_at == Duration{0}))) {
+    return fail(ErrorKind::invalid_argument, "key-clients go with no databases, and with no disaster without a backup");
   }
   if (!transactions && (plan.cells > 1 || plan.coordinators > 0)) {
     return fail(ErrorKind::invalid_argument, "several cells and coordinators go with databases");

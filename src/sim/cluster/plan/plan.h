@@ -89,6 +89,13 @@ struct Plan {
   int64_t proxies = 0;                               // between these clients and the cell
   Duration proxy_fault_pace = Duration::seconds(3);  // between two strikes at them, likewise
 
+  // Clients of the etcd v3 API (keys/); 0: the replicas do not have that front end.
+  int64_t key_clients = 0;
+  int64_t congested_bytes = 1 << 20;  // unsent on a connection of theirs, above which its watches fall behind
+  Duration history_age_min = Duration::seconds(60);  // replica::HistoryOptions
+  Duration history_age_max = Duration::seconds(600);
+  int64_t history_bytes = 256 << 20;
+
   // Transactions over several databases, whose decisions are kept in the cells (transactions/); 0: there are none.
   int64_t cells = 1;  // equal ones, side by side
   int64_t databases = 0;

@@ -50,23 +50,21 @@ class Shrinking {
     }
   }
 
-  void drop_clients() {
-    for (int64_t clients = 0; clients < best_.clients; ++clients) {
+  void drop(int64_t Plan::* field, int64_t least) {
+    for (int64_t fewer = least; fewer < best_.*field; ++fewer) {
       Plan plan = best_;
-      plan.clients = clients;
+      plan.*field = fewer;
       if (try_plan(plan)) return;
     }
   }
 
+  void drop_clients() {
+    drop(&Plan::clients, 0);
+    drop(&Plan::key_clients, 0);
+  }
+
   // Of transactions, which take two databases and a coordinator at least.
   void drop_sites() {
-    const auto drop = [&](int64_t Plan::* field, int64_t least) {
-      for (int64_t fewer = least; fewer < best_.*field; ++fewer) {
-        Plan plan = best_;
-        plan.*field = fewer;
-        if (try_plan(plan)) return;
-      }
-    };
     drop(&Plan::databases, 2);
     drop(&Plan::coordinators, 1);
   }
