@@ -13,14 +13,17 @@
 
 namespace conclave::keys {
 
-// How many keys one request may look at: all of them a few times, so that no request holds up a replica for long.
+// How many versions one request may look at: all of them a few times, so that no request holds up a replica for long.
 class Effort {
  public:
-  explicit Effort(const Keyspace& keyspace) : left_(static_cast<int64_t>(4 * keyspace.index_size()) + kAlways) {}
+  explicit Effort(const Keyspace& keyspace)
+      : left_(static_cast<int64_t>(4 * (keyspace.index_size() + history_size(keyspace))) + kAlways) {}
   // False: that was too much.
   bool spend(size_t keys) { return (left_ -= static_cast<int64_t>(keys)) >= 0; }
 
  private:
+  static uint64_t history_size(const Keyspace& keyspace) { return keyspace.history_bytes() / version_bytes(0); }
+
   static constexpr int64_t kAlways = 2'000'000;
   int64_t left_;
 };

@@ -49,13 +49,13 @@ class Keyspace {
   int64_t compacted() const { return compacted_; }
 
   // Calls `visit(const Version&)` for the keys that exist at that moment, in order, until it returns false. Returns how
-  // many keys it has looked at. REQUIRES: the moment is not before the base.
+  // many versions it has looked at. REQUIRES: the moment is not before the base.
   template <class Visit>
   size_t for_each(Span span, Moment moment, Visit visit) const {
     size_t looked_at = 0;
     for (auto key = keys_.lower_bound(span.key); key != keys_.end() && !span.ends_before((*key)->name()); ++key) {
       ++looked_at;
-      const Version* const version = (*key)->at(moment);
+      const Version* const version = (*key)->newest->at(moment, &looked_at);
       if ((version != nullptr && !visit(*version)) || span.is_one_key()) break;
     }
     return looked_at;

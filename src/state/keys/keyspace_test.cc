@@ -187,6 +187,19 @@ TEST(KeyspaceTest, OneRequestDoesBoundedWork) {
   EXPECT_EQ(respond(master.keyspace, everything, master.run(everything), 10'000).error(), Code::answer_too_large);
 }
 
+TEST(KeyspaceTest, OldVersionsAndSortedValuesAreWorkToo) {
+  Master master;
+  for (int i = 0; i < 5000; ++i) master.run(txn(put("hot")));
+  for (const char* key : {"l1", "l2"}) master.run(txn(put(key, Bytes(1'000'000, 'x'))));
+  for (const RangeRequest& range : {RangeRequest{.key = "hot", .revision = 2},
+                                    RangeRequest{"l", "m", 1, 0, SortOrder::ascend, SortTarget::value, false, true}}) {
+    const TxnRequest some{.success = std::vector<Operation>(32, {range})};
+    EXPECT_TRUE(master.ask(some));
+    const auto too_many = master.ask({.success = std::vector<Operation>(32, {some})});
+    EXPECT_TRUE(!too_many && too_many.error() == Code::too_much_work);
+  }
+}
+
 TEST(KeyspaceTest, ALateVerdictIsAnsweredAtItsOwnRevisionOrNotAtAll) {
   Master master;
   master.run(txn(put("a", "1")));

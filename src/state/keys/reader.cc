@@ -11,6 +11,8 @@
 namespace conclave::keys {
 namespace {
 
+constexpr size_t kBytesOfALook = 128;  // to compare so many takes the time of looking at a key
+
 class AppliedView final : public View {
  public:
   explicit AppliedView(const Keyspace& keyspace) : keyspace_(keyspace) {}
@@ -103,7 +105,11 @@ class Responder {
     });
     if (counted > 0 && has_enough(found.size()) && !span.is_one_key())
       counted = keyspace_.count(span, moment, &looked_at);
+    if (range.sort_target == SortTarget::value) {
+      for (const Version* const version : found) looked_at += version->value_size / kBytesOfALook;
+    }
     if (!effort_.spend(looked_at)) code_ = Code::too_much_work;
+    if (code_ != Code::ok) return response;
     response.count = static_cast<int64_t>(counted);
     response.more = found.size() > limit;
     const size_t count = std::min(found.size(), limit);

@@ -9,10 +9,18 @@ constexpr size_t kPurgeKeysMin = 1000;
 
 }  // namespace
 
+void Overlay::add_purge(Purge purge) {
+  if (purge.lease != 0) {
+    purged_leases_.insert(purge.lease);
+  } else {
+    purged_spans_.add({purge.key, purge.end});
+  }
+  purges_.push_back(std::move(purge));
+}
+
 bool Overlay::is_purged(const Version& applied) const {
-  return std::ranges::any_of(purges_, [&](const Purge& purge) {
-    return purge.lease != 0 ? applied.lease == purge.lease : Span{purge.key, purge.end}.contains(applied.key->name());
-  });
+  return !purges_.empty() &&
+         (purged_leases_.contains(applied.lease) || purged_spans_.covers({applied.key->name(), {}}));
 }
 
 Entry Overlay::entry_of(const Keys::value_type& pending) {
@@ -125,7 +133,7 @@ size_t Overlay::delete_keys(Span span) {
   for (auto one = keys_.lower_bound(span.key); one != keys_.end() && !span.ends_before(one->first); ++one) {
     keys.emplace_back(one->first);
   }
-  purges_.push_back({stamp_, Bytes(span.key), Bytes(span.end), 0});
+  add_purge({stamp_, Bytes(span.key), Bytes(span.end), 0});
   return write_deletions(keys) + keyspace_.extent(span);
 }
 
@@ -141,7 +149,7 @@ size_t Overlay::end_lease(int64_t lease) {
   for (auto one = leased_.lower_bound({lease, {}}); one != leased_.end() && one->first == lease; ++one) {
     keys.push_back(one->second);
   }
-  purges_.push_back({stamp_, {}, {}, lease});
+  add_purge({stamp_, {}, {}, lease});
   const auto applied = keyspace_.leases().find(lease);
   return write_deletions(keys) + (applied == keyspace_.leases().end() ? 0 : applied->second.keys.size());
 }
@@ -157,7 +165,13 @@ void Overlay::change_users(const UsersChange& change) {
 }
 
 void Overlay::drop_through(uint64_t stamp) {
-  while (!purges_.empty() && purges_.front().stamp <= stamp) purges_.pop_front();
+  if (!purges_.empty() && purges_.front().stamp <= stamp) {
+    purged_spans_ = {};
+    purged_leases_.clear();
+    for (Purge& purge : std::exchange(purges_, {})) {
+      if (purge.stamp > stamp) add_purge(std::move(purge));
+    }
+  }
   for (; !written_keys_.empty() && written_keys_.front().first <= stamp; written_keys_.pop_front()) {
     const auto [written, pending] = written_keys_.front();
     if (pending->second.stamp != written) continue;  // a later fact has written it again

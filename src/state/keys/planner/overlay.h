@@ -68,6 +68,7 @@ class Overlay final : public View {
   using Keys = std::map<Bytes, PendingKey, std::less<>>;
 
   static Entry entry_of(const Keys::value_type& pending);
+  void add_purge(Purge purge);
   bool is_purged(const Version& applied) const;
   size_t write_deletions(const std::vector<BytesView>& keys);
 
@@ -81,6 +82,8 @@ class Overlay final : public View {
   std::deque<std::pair<uint64_t, Keys::iterator>> written_keys_;  // by stamp, once for each
   std::deque<std::pair<uint64_t, int64_t>> written_leases_;
   std::deque<Purge> purges_;
+  SpanSet purged_spans_;  // of all of these
+  std::set<int64_t> purged_leases_;
   std::optional<Users> users_;  // from the first change on
 };
 

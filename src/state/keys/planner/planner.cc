@@ -1,6 +1,7 @@
 #include "state/keys/planner/planner.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/plant.h"
@@ -71,6 +72,7 @@ Planner::Planned Planner::plan(const TxnRequest& txn) {
 // No step writes a key that a later put names (check_form), so the state before them decides.
 std::expected<bool, Code> Planner::try_out(const Course& course, Effort& effort) {
   bool deletes = false;
+  std::set<int64_t> leases;  // whose keys are checked
   for (const Operation* const step : course.steps) {
     if (const auto* const deletion = std::get_if<DeleteRequest>(&step->request)) {
       const size_t looked_at = overlay_.for_each(span_of(*deletion), [&](const Entry&) { return !(deletes = true); });
@@ -80,7 +82,8 @@ std::expected<bool, Code> Planner::try_out(const Course& course, Effort& effort)
     const auto* const put = std::get_if<PutRequest>(&step->request);
     if (put == nullptr) continue;
     if (put->lease != 0 && overlay_.ttl_seconds(put->lease) == 0) return std::unexpected(Code::lease_not_found);
-    if (put->lease != 0 && !may_write_keys_of(put->lease)) return std::unexpected(Code::permission_denied);
+    if (put->lease != 0 && !is_root() && leases.insert(put->lease).second && !may_write_keys_of(put->lease))
+      return std::unexpected(Code::permission_denied);
     size_t value_size = put->value.size();
     if (put->ignore_value || put->ignore_lease) {
       const auto before = overlay_.find(put->key);
