@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/plant.h"
 #include "base/probe.h"
+#include "state/keys/request.h"
 
 namespace conclave::replica {
 
@@ -16,6 +17,17 @@ using wire::peer::ForwardKind;
 
 namespace {
 constexpr Duration kDecisionPatience = Duration::seconds(60);  // of who waits for one about promised changes
+
+// A keep-alive that has come in time counts, although it has to wait for its answer.
+void renew_early(const state::Request& request, keys::LeaseClock& clock) {
+  constexpr size_t kRenewalBytesMax = 300;
+  const auto* const asked = std::get_if<state::KeysRequest>(&request.body);
+  if (asked == nullptr || asked->encoded.size() > kRenewalBytesMax) return;
+  const auto decoded = keys::decode_request(asked->encoded);
+  if (const auto* const renewal = decoded ? std::get_if<keys::RenewRequest>(&decoded->body) : nullptr)
+    clock.renew(renewal->lease);
+}
+
 }  // namespace
 
 void Proposer::begin(Epoch epoch, Bytes secret) {
@@ -57,6 +69,7 @@ void Proposer::take_own(ForwardKind kind, const state::RequestTag& tag, const st
 
 void Proposer::handle(TakenRequest&& taken) {
   if (!backlog_.empty() || !has_capacity()) {
+    renew_early(taken.request, deadlines_.key_leases());
     backlog_.push_back(std::move(taken));
     return;
   }
