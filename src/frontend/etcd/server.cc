@@ -13,6 +13,7 @@ class Server::Impl final : replica::ReplicaObserver {
  public:
   Impl(Context context, Settings settings) : context_(std::move(context)), settings_(std::move(settings)) {
     if (is_on()) context_.replica.add_observer(this);
+    cell_.count_unsent_by([this] { return buffered_bytes(); });
     tick();
   }
   ~Impl() override {
@@ -81,10 +82,15 @@ class Server::Impl final : replica::ReplicaObserver {
     drop_who_buffers_most();
   }
 
+  size_t buffered_bytes() const {
+    size_t bytes = 0;
+    for (const auto& [number, connection] : connections_) bytes += connection->buffered_bytes();
+    return bytes;
+  }
+
   void drop_who_buffers_most() {
     const auto bytes_of = [](const auto& one) { return one.second->buffered_bytes(); };
-    size_t bytes = 0;
-    for (const auto& one : connections_) bytes += bytes_of(one);
+    size_t bytes = buffered_bytes();
     while (bytes > settings_.limits.unsent_bytes_max) {
       const auto most = std::ranges::max_element(connections_, {}, bytes_of);
       log::warning("etcd", "drops the connection with the largest buffers: together they pass etcd.unsent_bytes_max",

@@ -163,6 +163,32 @@ TEST_F(EtcdServerTest, WhoIsSilentInARequestOrHoldsTheMostMemoryIsDropped) {
   EXPECT_FALSE(idle->closed);
 }
 
+TEST_F(EtcdServerTest, LongAnswersOfOneTurnStopAtTheLimitAndShortOnesGoOn) {
+  world.elsewhere(txn(put("long", Bytes(1'000'000, 'x')), put("short")));
+  client.pipe->stuck = world.replica.hold_syncs = true;
+  const keys::TxnRequest four{.success = std::vector<keys::Operation>(4, {keys::RangeRequest{.key = "long"}})};
+  for (int i = 0; i < 3; ++i) client.call(Method::txn, four);
+  world.replica.complete_syncs();
+  EXPECT_EQ(client.status(2), "");
+  EXPECT_EQ(client.status(3), "etcdserver: too many requests");
+  const keys::RangeRequest short_one{.key = "short", .serializable = true},
+      long_one{.key = "long", .serializable = true};
+  EXPECT_EQ(client.status(client.call(Method::range, short_one)), "");
+  client.pipe->unsent = 0;
+  EXPECT_EQ(client.status(client.call(Method::range, long_one)), "");
+}
+
+TEST_F(EtcdServerTest, AClientThatHasSaidAllGetsItsAnswersAndTheEnd) {
+  for (const std::string_view behind : {"", "\r\n", "GET /health HTTP/1.1\r\n\r\n", "GET /he"}) {
+    http = world.network.connect({"10.0.0.8", 999});
+    http->handler->on_data(post("kv/put", R"({"key":"YQ=="})").append(behind));
+    EXPECT_TRUE(http->handler->on_data_end());
+    world.executor.run();
+    EXPECT_THAT(http->received, HasSubstr(behind.contains("health") ? "\"health\"" : "\"revision\""));
+    EXPECT_TRUE(http->closed) << behind;
+  }
+}
+
 TEST_F(EtcdServerTest, AReplicaThatOffersItNoMoreLeavesTheListOfMembers) {
   EXPECT_EQ(world.replica.state().keyspace().urls().at(1), "http://a:2379");
   world.server.reset();

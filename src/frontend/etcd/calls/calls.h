@@ -29,7 +29,7 @@ class Calls {
   void note_grpc_client(const std::string& address);
 
   const Alive& alive() const { return alive_; }
-  const Cell& cell() const { return cell_; }
+  Cell& cell() const { return cell_; }
   // Writes are taken.
   bool is_healthy() const { return cell_.why_unavailable().ok() && !cluster_.is_full(); }
   uint64_t requests() const { return requests_; }

@@ -62,28 +62,41 @@ void KvCalls::read(Call& call, const keys::TxnRequest& txn) {
   const keys::Verdict verdict = keys::judge_read(cell_.keyspace(), txn, call.caller());
   if (cell_.records()) record(call, txn, verdict);
   if (verdict.code != keys::Code::ok) return call.finish(verdict.code);
-  auto response = keys::respond(cell_.keyspace(), txn, verdict, cell_.settings().limits.answer_bytes_max);
+  auto response = respond(txn, verdict);
   response ? reply(call, *std::move(response)) : call.finish(response.error());
 }
 
 void KvCalls::write(CallPtr call, keys::Request request) {
   Bytes encoded = encode(request);
-  cell_.ask(
-      std::move(encoded), [this, call = std::move(call), request = std::move(request)](Cell::Answer answer) mutable {
-        const auto& txn = std::get<keys::TxnRequest>(request.body);
-        if (cell_.records()) record(*call, txn, answer);
-        if (!answer || answer->code != keys::Code::ok) return call->finish(status_of(answer));
-        if (!call->is_open()) return;
-        auto response = keys::respond(cell_.keyspace(), txn, *answer, cell_.settings().limits.answer_bytes_max);
-        if (response) return reply(*call, *std::move(response));
-        if (response.error() == keys::Code::compacted && !answer->changed) {  // the verdict came late, and did nothing
-          CONCLAVE_PROBE("etcd.verdict-compacted");
-          return write(std::move(call), std::move(request));
-        }
-        api::Status status = api::status_of(response.error());
-        if (answer->changed) status.text += fmt::format("; the changes are made, in revision {}", answer->revision);
-        call->finish(status);
-      });
+  cell_.ask(std::move(encoded),
+            [this, call = std::move(call), request = std::move(request)](Cell::Answer answer) mutable {
+              const auto& txn = std::get<keys::TxnRequest>(request.body);
+              if (cell_.records()) record(*call, txn, answer);
+              if (!answer || answer->code != keys::Code::ok) return call->finish(status_of(answer));
+              if (!call->is_open()) return;
+              auto response = respond(txn, *answer);
+              if (response) return reply(*call, *std::move(response));
+              if (response.error() == api::status_of(keys::Code::compacted) &&
+                  !answer->changed) {  // the verdict came late, and did nothing
+                CONCLAVE_PROBE("etcd.verdict-compacted");
+                return write(std::move(call), std::move(request));
+              }
+              api::Status status = response.error();
+              if (answer->changed)
+                status.text += fmt::format("; the changes are made, in revision {}", answer->revision);
+              call->finish(status);
+            });
+}
+
+std::expected<keys::TxnResponse, api::Status> KvCalls::respond(const keys::TxnRequest& txn,
+                                                               const keys::Verdict& verdict) {
+  constexpr size_t kShortBytes = 4096;
+  const bool is_flooded = cell_.is_flooded();
+  auto response = keys::respond(cell_.keyspace(), txn, verdict,
+                                is_flooded ? kShortBytes : cell_.settings().limits.answer_bytes_max);
+  if (response) return *std::move(response);
+  const bool must_wait = is_flooded && response.error() == keys::Code::answer_too_large;
+  return std::unexpected(must_wait ? status_of(api::Trouble::too_many_requests) : api::status_of(response.error()));
 }
 
 void KvCalls::reply(Call& call, keys::TxnResponse response) const {

@@ -20,6 +20,8 @@ class KvCalls {
  private:
   void read(Call& call, const keys::TxnRequest& txn);
   void write(CallPtr call, keys::Request request);
+  // Errors: as keys::respond has them, in the words for the client.
+  std::expected<keys::TxnResponse, api::Status> respond(const keys::TxnRequest& txn, const keys::Verdict& verdict);
   // The response in the form that the method of the call has.
   void reply(Call& call, keys::TxnResponse response) const;
   void record(const Call& call, const keys::TxnRequest& txn, const Cell::Answer& answer) const;

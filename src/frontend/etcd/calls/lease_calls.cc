@@ -63,11 +63,15 @@ bool LeaseCalls::add_keys(Call& call, api::TimeToLiveResponse* response) const {
   const auto lease = keyspace.leases().find(response->id);
   if (lease == keyspace.leases().end() || response->ttl < 0) return true;
   if (!cell_.admits(call)) return false;
+  size_t bytes = 0;
+  const bool is_flooded = cell_.is_flooded();
   for (const keys::Key* const key : lease->second.keys) {
-    if (!keyspace.users().permits(call.caller(), keys::Access::read, {key->name(), {}})) {
+    bytes += sizeof(Bytes) + key->size;
+    if (!keyspace.users().permits(call.caller(), keys::Access::read, {key->name(), {}}))
       call.finish(keys::Code::permission_denied);
-      return false;
-    }
+    if (bytes > cell_.settings().limits.answer_bytes_max) call.finish(keys::Code::answer_too_large);
+    if (is_flooded) call.finish(api::Trouble::too_many_requests);
+    if (!call.is_open()) return false;
     response->keys.emplace_back(key->name());
   }
   return true;

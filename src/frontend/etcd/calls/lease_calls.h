@@ -19,7 +19,7 @@ class LeaseCalls {
   void list(const CallPtr& call);
 
  private:
-  // False: the call has ended, since its caller may not read all of them.
+  // False: the call has ended, since its caller may not read all of them, or they are too many.
   bool add_keys(Call& call, api::TimeToLiveResponse* response) const;
 
   Cell& cell_;

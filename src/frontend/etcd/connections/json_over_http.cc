@@ -35,6 +35,7 @@ void JsonOverHttp::read_on() {
   BytesView in = unread_;
   read(&in);
   unread_.erase(0, unread_.size() - in.size());
+  if (has_all_data_ && is_free() && !std::exchange(is_closing_, true)) stream_.close_after_writes();
 }
 
 void JsonOverHttp::read(BytesView* in) {
@@ -146,6 +147,7 @@ void JsonOverHttp::refuse(unsigned status, std::string_view why) {
 }
 
 void JsonOverHttp::send(uint64_t, Bytes message) {
+  calls_.cell().note_sent(message.size());
   if (!is_stream(call_->method())) return answer(200, message, kJson);
   Bytes out;
   if (!std::exchange(has_answer_, true)) http::write_head(reader_.head(), 200, kJson, std::nullopt, &out);

@@ -24,7 +24,7 @@ class JsonOverHttp final : public Protocol {
 
   void send(uint64_t call, Bytes message) override;
   void finish(uint64_t call, const api::Status& status) override;
-  bool congested(uint64_t) const override { return is_congested(); }
+  bool congested(uint64_t) const override { return is_congested() || calls_.cell().is_flooded(); }
 
  private:
   // Takes what it can off the front of `*in`.

@@ -23,9 +23,14 @@ class Relayed final : public Protocol {
   void end_calls(const api::Status& status) override;
   size_t held_bytes() const override { return frames_.pending_bytes(); }
 
-  void send(uint64_t call, Bytes message) override { write({.call = call, .bytes = message}); }
+  void send(uint64_t call, Bytes message) override {
+    calls_.cell().note_sent(message.size());
+    write({.call = call, .bytes = message});
+  }
   void finish(uint64_t call, const api::Status& status) override;
-  bool congested(uint64_t call) const override { return is_congested() || open_.at(call).paused; }
+  bool congested(uint64_t call) const override {
+    return is_congested() || open_.at(call).paused || calls_.cell().is_flooded();
+  }
 
  private:
   struct Open {

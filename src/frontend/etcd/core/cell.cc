@@ -39,8 +39,18 @@ api::Status Cell::why_unavailable() const {
 }
 
 bool Cell::has_room_for(size_t bytes) const {
+  constexpr size_t kShortBytes = 100;  // keep-alives are not refused for the long requests of others
   const Limits& limits = settings_.limits;
-  return under_way_ == 0 || (under_way_ < limits.calls_max && bytes_under_way_ + bytes <= limits.request_bytes_max);
+  const bool fits = bytes <= kShortBytes || bytes_under_way_ + bytes <= limits.request_bytes_max;
+  return under_way_ == 0 || (under_way_ < limits.calls_max && fits);
+}
+
+bool Cell::is_flooded() {
+  if (unsent_ > settings_.limits.unsent_bytes_max && !std::exchange(has_counted_, true)) {
+    unsent_ = count_unsent_();
+    context_.executor.post(alive_.guard([this] { has_counted_ = false; }));
+  }
+  return unsent_ > settings_.limits.unsent_bytes_max;
 }
 
 void Cell::ask(Bytes request, std::move_only_function<void(Answer)> done) {

@@ -48,6 +48,12 @@ class Cell {
   void record(const Call& call, audit::Operation operation, std::string_view about, const api::Status& status) const;
   bool records() const { return context_.audit_log != nullptr; }
 
+  // --- what all clients together have not read
+  void count_unsent_by(std::function<size_t()> count) { count_unsent_ = std::move(count); }
+  void note_sent(size_t bytes) { unsent_ += bytes; }
+  // It is more than the limit: only short answers may be added.
+  bool is_flooded();
+
   size_t under_way() const { return under_way_; }
 
  private:
@@ -65,6 +71,9 @@ class Cell {
   std::vector<Waiting> gathered_;
   size_t under_way_ = 0;
   size_t bytes_under_way_ = 0;
+  std::function<size_t()> count_unsent_;
+  size_t unsent_ = 0;         // at most: the last count, and all that was sent since
+  bool has_counted_ = false;  // in this turn of the loop
   Alive alive_;
 };
 

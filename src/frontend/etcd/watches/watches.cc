@@ -12,6 +12,7 @@ namespace conclave::frontend::etcd {
 namespace {
 
 constexpr size_t kDueMax = 1000;             // changes for a level watch in one turn; with more it catches up
+constexpr size_t kDueInAllMax = 400'000;     // likewise for all of them
 constexpr size_t kMessageBytes = 256 << 10;  // at which the next revision goes into the next message
 constexpr size_t kPassedOverBytes = 16;      // the work of looking at a change that is not wanted
 constexpr size_t kCatchUpBytes = 4 << 20;    // in one turn of the loop
@@ -107,6 +108,7 @@ void Watches::create(Stream& stream, api::WatchCreate request) {
   bytes_ += watch.bytes();
   watch.next = watch.asked.start_revision == 0 ? next_ : watch.asked.start_revision;
   watch.is_level = watch.next >= next_;
+  if (watch.next != next_) stream.has_all_before = 0;
   if (watch.is_level) return level_.insert(&watch);
   behind_.emplace(watch.number, &watch);
   catch_up_after({});
@@ -182,6 +184,7 @@ void Watches::distribute() {
   const int64_t first = std::exchange(next_, keyspace.revision() + 1);
   if (first == next_ || all_.size() == behind_.size()) return;
   std::vector<Watch*> told, flooded;
+  size_t due_in_all = 0;
   for (uint64_t position = keyspace.first_change_of(first); position < keyspace.end_of_changes(); ++position) {
     const keys::Version& change = keyspace.change(position);
     level_.for_each(change.key->name(), [&](SpanIndex::Node& node) {
@@ -189,7 +192,7 @@ void Watches::distribute() {
       if (change.mod_revision < watch.next || !watch.wants(change)) return;
       if (watch.due.empty()) told.push_back(&watch);
       watch.due.push_back(position);
-      if (watch.due.size() > kDueMax) flooded.push_back(&watch);
+      if (++due_in_all > kDueInAllMax || watch.due.size() > kDueMax) flooded.push_back(&watch);
     });
     for (; !flooded.empty(); flooded.pop_back()) fall_behind(*flooded.back(), first);
   }
@@ -290,7 +293,8 @@ void Watches::answer_progress(Stream& stream) {
   const auto has_all = [this](const auto& one) {
     return (one.second->is_level || CONCLAVE_PLANT(progress_overtakes_events)) && one.second->next <= next_;
   };
-  if (!std::ranges::all_of(stream.watches, has_all)) return;
+  if (stream.has_all_before != next_ && !std::ranges::all_of(stream.watches, has_all)) return;
+  stream.has_all_before = next_;
   stream.wants_progress = false;
   stream.call->send(api::WatchResponse{.header = cell_.header(), .watch_id = api::WatchResponse::kNoWatch});
 }

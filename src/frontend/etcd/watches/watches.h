@@ -44,6 +44,7 @@ class Watches {
     std::map<int64_t, std::unique_ptr<Watch>> watches;
     int64_t next_id = 0;
     bool wants_progress = false;
+    int64_t has_all_before = 0;  // the last revision for which all its watches were found level
   };
 
   void create(Stream& stream, api::WatchCreate request);

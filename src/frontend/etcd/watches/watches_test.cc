@@ -104,6 +104,25 @@ TEST_F(WatchesTest, ProgressGoesToIdleWatchesThatHaveBegun) {
   EXPECT_THAT(told(later), ElementsAre("@3"));
 }
 
+TEST_F(WatchesTest, ProgressWaitsForAWatchThatIsAddedInThePast) {
+  world.elsewhere(txn(put("b")));
+  const uint64_t call = watch({.key = "a"});
+  client.send(call, api::WatchRequest{api::WatchProgress{}});
+  client.write({.kind = FrameKind::pause, .call = call});
+  client.send(call, api::WatchRequest{api::WatchCreate{.key = "b", .start_revision = 2}});
+  client.send(call, api::WatchRequest{api::WatchProgress{}});
+  client.write({.kind = FrameKind::resume, .call = call});
+  EXPECT_THAT(told(call), ElementsAre("@2", "b2 @2", "@2"));
+}
+
+TEST_F(WatchesTest, ManyChangesForManyWatchesAreSpreadOverTurns) {
+  const uint64_t call = client.begin(api::Method::watch);
+  for (int i = 0; i < 600; ++i) client.send(call, api::WatchRequest{api::WatchCreate{.key = "k", .range_end = "l"}});
+  for (int i = 0; i < 900; ++i) world.elsewhere(txn(put(fmt::format("k{}", i))));
+  world.executor.run();
+  EXPECT_EQ(world.server->figures().watches_behind, 600U);
+}
+
 TEST_F(WatchesTest, TheyEndWithTheRightToRead) {
   using Kind = keys::UsersChange::Kind;
   const uint64_t call = watch({.key = "a"});
