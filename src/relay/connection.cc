@@ -110,7 +110,8 @@ void Connection::on_server_closed(const Error& reason) {
     around_.host.note_server_trouble({reason.kind, reason.message + hint});
   }
   if (session_) {
-    session_->abort({api::StatusCode::unavailable, "conclave: the connection to the server is lost"});
+    session_->abort(
+        {api::StatusCode::unavailable, "conclave: the connection to the server is lost; a write may have been done"});
     client_->write(session_->take_for_client(SIZE_MAX));
   }
   close();

@@ -257,7 +257,7 @@ TEST_F(RelayTest, CallsEndAsUnavailableWhenTheServerGoes) {
   exchange();
   server_.pipe->handler->on_closed({ErrorKind::closed, "gone"});
   exchange();
-  EXPECT_EQ(endings_[1], "14 conclave: the connection to the server is lost");
+  EXPECT_EQ(endings_[1], "14 conclave: the connection to the server is lost; a write may have been done");
   EXPECT_TRUE(client_->has_goaway && pipe_->closed);
 }
 
