@@ -25,7 +25,8 @@ Result<> EtcdPart::start() {
                               .state_bytes_max = state_bytes_max_,
                               .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); }},
       std::move(options));
-  if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network()); !listening)
+  if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network());
+      !listening)
     return listening;
   for (const env::Address& address : server_->addresses()) {
     log::info("etcd", "offers the etcd v3 API",

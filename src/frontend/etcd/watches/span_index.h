@@ -19,13 +19,13 @@ class SpanIndex {
 
    private:
     friend class SpanIndex;
-    Node* left = nullptr;
-    Node* right = nullptr;
-    const Node* furthest = nullptr;
+    Node* left_ = nullptr;
+    Node* right_ = nullptr;
+    const Node* furthest_ = nullptr;
   };
 
   void insert(Node* node) {
-    node->left = node->right = nullptr;
+    node->left_ = node->right_ = nullptr;
     const auto [before, behind] = split(root_, *node);
     root_ = join(join(before, refreshed(node)), behind);
   }
@@ -52,10 +52,10 @@ class SpanIndex {
   }
 
   static Node* refreshed(Node* node) {
-    node->furthest = node;
-    for (const Node* const child : {node->left, node->right}) {
-      if (child != nullptr && reaches_further(child->furthest->span, node->furthest->span)) {
-        node->furthest = child->furthest;
+    node->furthest_ = node;
+    for (const Node* const child : {node->left_, node->right_}) {
+      if (child != nullptr && reaches_further(child->furthest_->span, node->furthest_->span)) {
+        node->furthest_ = child->furthest_;
       }
     }
     return node;
@@ -63,29 +63,29 @@ class SpanIndex {
   static std::pair<Node*, Node*> split(Node* top, const Node& at) {
     if (top == nullptr) return {nullptr, nullptr};
     const bool is_before = precedes(*top, at);
-    const auto [before, behind] = split(is_before ? top->right : top->left, at);
-    (is_before ? top->right : top->left) = is_before ? before : behind;
+    const auto [before, behind] = split(is_before ? top->right_ : top->left_, at);
+    (is_before ? top->right_ : top->left_) = is_before ? before : behind;
     return is_before ? std::pair(refreshed(top), behind) : std::pair(before, refreshed(top));
   }
   static Node* join(Node* before, Node* behind) {
     if (before == nullptr || behind == nullptr) return before == nullptr ? behind : before;
     if (priority(*before) > priority(*behind)) {
-      before->right = join(before->right, behind);
+      before->right_ = join(before->right_, behind);
       return refreshed(before);
     }
-    behind->left = join(before, behind->left);
+    behind->left_ = join(before, behind->left_);
     return refreshed(behind);
   }
   static Node* without(Node* top, const Node& node) {
-    if (top == &node) return join(top->left, top->right);
-    Node*& side = precedes(node, *top) ? top->left : top->right;
+    if (top == &node) return join(top->left_, top->right_);
+    Node*& side = precedes(node, *top) ? top->left_ : top->right_;
     side = without(side, node);
     return refreshed(top);
   }
   template <class Visit>
   static void visit_below(Node* top, BytesView key, const Visit& visit) {
-    for (; top != nullptr && !top->furthest->span.ends_before(key); top = top->right) {
-      visit_below(top->left, key, visit);
+    for (; top != nullptr && !top->furthest_->span.ends_before(key); top = top->right_) {
+      visit_below(top->left_, key, visit);
       if (key < top->span.key) return;
       if (!top->span.ends_before(key)) visit(*top);
     }
