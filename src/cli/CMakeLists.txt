@@ -150,10 +150,9 @@ endforeach()
 conclave_command_program(site conclave_cli_site)
 target_sources(conclave-site PRIVATE commands/addresses.cc commands/common_options.cc commands/tls_files.cc)
 
-conclave_command_program(etcd conclave_cli_relay conclave_http conclave_settings)
+conclave_command_program(etcd conclave_cli_relay conclave_cli_etcd_import conclave_server)
 target_sources(conclave-etcd PRIVATE commands/addresses.cc commands/common_options.cc)
 target_sources(conclave-etcd PRIVATE programs/etcd_import_command.cc commands/passwords.cc commands/tls_files.cc)
-target_link_libraries(conclave-etcd PRIVATE conclave_cli_etcd_import conclave_server)
 
 conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)
 foreach(source addresses common_options named_servers subtree_arguments tls_files)
