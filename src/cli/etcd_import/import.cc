@@ -271,9 +271,10 @@ Outcome<> Import::check_copy() {
     if (page.header.revision != revision_ + 1)
       return end_with(Exit::failed, "a client has written to the cell meanwhile");
     for (const keys::KeyValue& kv : page.kvs) {
-      if (checked == digests_.size() || digests_[checked++] != digest_of(kv)) {
+      if (checked == digests_.size() || digests_[checked] != digest_of(kv)) {
         return end_with(Exit::failed, fmt::format("the cell differs from the source at key {}", shown(kv.key)));
       }
+      ++checked;
     }
     progress(checked, digests_.size());
     return {};

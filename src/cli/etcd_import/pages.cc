@@ -22,11 +22,11 @@ int64_t next_limit(const keys::RangeResponse& page) {
 
 }  // namespace
 
-keys::RangeRequest range_of(std::string prefix) {
+keys::RangeRequest range_of(const std::string& prefix) {
   const Bytes lowest(keys::Span::kToTheEnd);
   Bytes end = prefix.substr(0, prefix.find_last_not_of('\xff') + 1);
   if (!end.empty()) end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
-  return {.key = prefix.empty() ? lowest : std::move(prefix), .range_end = end.empty() ? lowest : std::move(end)};
+  return {.key = prefix.empty() ? lowest : prefix, .range_end = end.empty() ? lowest : end};
 }
 
 Outcome<Census> count_keys(Store& store, keys::RangeRequest range) {

@@ -10,7 +10,7 @@
 namespace conclave::cli::etcd_import {
 
 // All keys that begin with `prefix`, which may be empty.
-keys::RangeRequest range_of(std::string prefix);
+keys::RangeRequest range_of(const std::string& prefix);
 
 struct Census {
   int64_t revision = 0;  // the present one

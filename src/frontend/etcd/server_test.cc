@@ -1,5 +1,6 @@
 #include "frontend/etcd/server.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -79,7 +79,7 @@ void Keyspace::write(const PutFact& put, uint32_t place) {
   Key* const key = key_named(put.key);
   const Version* const before = existing(key->newest);
   CONCLAVE_ASSERT(put.version == (before == nullptr ? 1 : before->version + 1));
-  CONCLAVE_ASSERT(before != nullptr || !put.keeps_value);
+  if (put.keeps_value) CONCLAVE_ASSERT(before != nullptr);
   const BytesView value = put.keeps_value ? before->value() : put.value;
   Version* const version =
       add_version(key, {put.key, value, put.create_revision, revision_, put.version, put.lease}, place);
@@ -97,7 +97,8 @@ void Keyspace::write(Span deletion, uint32_t place) {
 }
 
 void Keyspace::apply_one(const CompactRequest& fact, Verdict*) {
-  CONCLAVE_ASSERT(fact.revision > compacted_ && fact.revision <= revision_);
+  CONCLAVE_ASSERT(fact.revision > compacted_);
+  CONCLAVE_ASSERT(fact.revision <= revision_);
   compact(fact.revision);
 }
 

@@ -139,26 +139,32 @@ void Calls::on_auth(const CallPtr& call, BytesView request) {
     case Method::user_change_password:
       return with<api::PasswordRequest>(*call, request, [&](auto m) { auth_.change_password(call, std::move(m)); });
     case Method::user_delete:
-      return with<api::NameRequest>(*call, request, [&](auto m) { change({.kind = delete_user, .user = m.name}); });
+      return with<api::NameRequest>(*call, request, [&](const auto& m) {
+        change({.kind = delete_user, .user = m.name});
+      });
     case Method::user_grant_role:
-      return with<api::GrantRoleRequest>(*call, request, [&](auto m) {
+      return with<api::GrantRoleRequest>(*call, request, [&](const auto& m) {
         change({.kind = grant_role, .user = m.user, .role = m.role});
       });
     case Method::user_revoke_role:
-      return with<api::RevokeRoleRequest>(*call, request, [&](auto m) {
+      return with<api::RevokeRoleRequest>(*call, request, [&](const auto& m) {
         change({.kind = revoke_role, .user = m.name, .role = m.role});
       });
     case Method::role_add:
-      return with<api::NameRequest>(*call, request, [&](auto m) { change({.kind = add_role, .role = m.name}); });
+      return with<api::NameRequest>(*call, request, [&](const auto& m) {
+        change({.kind = add_role, .role = m.name});
+      });
     case Method::role_delete:
-      return with<api::RoleRequest>(*call, request, [&](auto m) { change({.kind = delete_role, .role = m.role}); });
+      return with<api::RoleRequest>(*call, request, [&](const auto& m) {
+        change({.kind = delete_role, .role = m.role});
+      });
     case Method::role_grant_permission:
-      return with<api::GrantPermissionRequest>(*call, request, [&](auto m) {
+      return with<api::GrantPermissionRequest>(*call, request, [&](const auto& m) {
         if (!m.perm) return call->finish(api::Trouble::no_permission_given);
         change({.kind = grant_permission, .role = m.name, .permission = *m.perm});
       });
     case Method::role_revoke_permission:
-      return with<api::RevokePermissionRequest>(*call, request, [&](auto m) {
+      return with<api::RevokePermissionRequest>(*call, request, [&](const auto& m) {
         change({.kind = revoke_permission, .role = m.role, .permission = {.key = m.key, .range_end = m.range_end}});
       });
     case Method::user_get:

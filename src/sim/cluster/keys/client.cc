@@ -93,7 +93,7 @@ void Client::misbehave() {
 
 // --- calls with one answer
 
-std::optional<Client::Refusal> Client::refusal_of(const api::Status& status) {
+std::optional<Client::Refusal> Client::refusal_of(const api::Status& status) const {
   using keys::Code;
   if (status == api::status_of(Code::compacted)) return Refusal::compacted;
   if (status == api::status_of(Code::future_revision)) return Refusal::future;

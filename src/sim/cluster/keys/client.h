@@ -67,7 +67,7 @@ class Client {
   void call(api::Method method, const Request& request, std::function<void(const Asked&, Response)> answered,
             std::function<void(const Asked&, Refusal)> refused);
   // Nothing: it may have been carried out or not.
-  std::optional<Refusal> refusal_of(const api::Status& status);
+  std::optional<Refusal> refusal_of(const api::Status& status) const;
   template <class Response, class Request>
   void ask_alone(api::Method method, const Request& request, std::function<void(const Asked&, const Response&)> then);
   void put();

@@ -13,7 +13,8 @@ Cursor::Cursor(Keyspace& keyspace)
       imports_(keyspace.imports_),
       change_turn_(keyspace.first_kept_),
       end_of_changes_(keyspace.end_of_changes()) {
-  CONCLAVE_ASSERT(keyspace.is_open() && !keyspace.in_snapshot_);
+  CONCLAVE_ASSERT(keyspace.is_open());
+  CONCLAVE_ASSERT(!keyspace.in_snapshot_);
   keyspace.in_snapshot_ = true;
   Encoder out(&head_);
   codec::put(out, Record::head);
