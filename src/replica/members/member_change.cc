@@ -45,6 +45,15 @@ CellMembers with_what_they_said(CellMembers now, const Founding& met) {
   return now;
 }
 
+// One that is to vote and has another disk than it is listed with would never acknowledge anything. It has no vote yet,
+// so it can be removed, and the next steps add it again.
+bool is_listed_with_former_disk(const Member& listed, const WantedMembers& wanted, const Founding& met) {
+  const auto to_be = std::ranges::find(wanted.members, listed.id, &Member::id);
+  const bool is_to_vote = to_be != wanted.members.end() && to_be->voter && to_be->disk == DiskId();
+  const DiskId disk = met.disk_of(listed.id);
+  return is_to_vote && !listed.voter && listed.disk != DiskId() && disk != DiskId() && disk != listed.disk;
+}
+
 // Empty: nothing is wrong with the witnesses among these.
 std::string fault_of_witnesses(const Membership& now, const std::vector<Member>& wanted) {
   if (consensus::witnesses_decide_alone(wanted)) return "witnesses alone would be a majority";
@@ -102,6 +111,12 @@ std::optional<CellMembers> MemberChange::next_step(const CellMembers& now, const
   if (fulfilled(now, *wanted_)) {
     wanted_.reset();
     return std::nullopt;
+  }
+  CellMembers without = now;
+  const auto has_moved_on = [&](const Member& member) { return is_listed_with_former_disk(member, *wanted_, met); };
+  if (std::erase_if(without.membership.members, has_moved_on) > 0) {
+    wanted_->addresses = merged(now, *wanted_).addresses;
+    return step_to(std::move(without));
   }
   CellMembers target = merged(now, *wanted_);
   CellMembers with_newcomers = now;

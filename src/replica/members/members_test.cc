@@ -104,6 +104,21 @@ class MemberChangeTest : public testing::Test {
 const state::MemberAddress kNear{.peers = {{"near", 1}}},
     kFar{.peers = {{"far", 2}}, .client = state::HostPort{"far", 3}};
 
+// Its disk was replaced, and the master has not noticed the end of the former process.
+TEST_F(MemberChangeTest, ANewcomerThatIsListedWithItsFormerDiskIsRemovedAndAddedAgain) {
+  meet(kD, DiskId(40));
+  ASSERT_TRUE(want(kFounding, {{kA}, {kB}, {kC}, {kD}}, {{kD, kFar}}));
+  Membership now = next(next(kFounding).value()).value();
+  ASSERT_EQ(now.find(kD)->disk, DiskId(40));
+  meet(kD, DiskId(41));
+  now = next(now).value();
+  EXPECT_EQ(now.members, kFounders);
+  while (const auto step = next(now)) now = *step;
+  EXPECT_TRUE(now.is_voter(kD));
+  EXPECT_EQ(now.find(kD)->disk, DiskId(41));
+  EXPECT_EQ(addresses.at(kD), kFar);
+}
+
 TEST_F(MemberChangeTest, NewcomersFirstThenTheirDisksThenTheVotersThenThePlainOne) {
   EXPECT_FALSE(change.under_way(kFounding));
   EXPECT_FALSE(next(kFounding));
