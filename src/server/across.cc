@@ -115,6 +115,12 @@ void check_across(Configuration& c, settings::Report& report) {
   if (c.etcd.port != 0 && c.etcd.port == c.clients.port) {
     report.error("etcd.port", fmt::format("{} is the port for ZooKeeper's clients, too", c.etcd.port));
   }
+  if (const auto& history = c.replica.options.history;
+      history.age_max != Duration() && history.age_max < history.age_min) {
+    report.warn(report.given_of({"etcd.history_ms", "etcd.history_min_ms"}),
+                fmt::format("old versions stay for {} ms, since etcd.history_min_ms counts more than etcd.history_ms",
+                            history.age_min.ms()));
+  }
   if (c.replica.options.evaluator.skip_acl) report.warn("tree.skip_acl", "access control lists are not enforced");
 
   size_t& request_bytes_max = c.clients.options.limits.frame_bytes_max;

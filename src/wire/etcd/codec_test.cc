@@ -50,7 +50,7 @@ TEST(EtcdCodecTest, DepthAndLengthsAreLimited) {
     json += R"({"success":[{"request_txn":)";
     for (const char tag : {'\x22', '\x12'}) {
       const size_t size = protobuf.size();
-      protobuf = Bytes{tag, static_cast<char>(size | 0x80), static_cast<char>(size >> 7)} + protobuf;
+      protobuf.insert(0, {tag, static_cast<char>(size | 0x80), static_cast<char>(size >> 7)});
     }
   }
   EXPECT_THAT(complaint<keys::TxnRequest>(Format::json, json), HasSubstr("nested too deeply"));
