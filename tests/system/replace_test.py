@@ -20,7 +20,7 @@ from kazoo.exceptions import KazooException, NodeExistsError
 from kazoo.retry import KazooRetry
 
 from cases import Failed, options, run_cases
-from cell import HOST, Cell, conclave_binary, wait_for
+from cell import HOST, Cell, conclave_binary, free_ports, wait_for
 
 HERE = pathlib.Path(__file__).resolve().parent
 FOUNDERS, NEW = (1, 2, 3), (4, 5, 6)
@@ -160,7 +160,8 @@ def run(engine, writes):
         hosts = cell.hosts(*FOUNDERS, *NEW)
         kazoo = KazooWriter(hosts)
         kazoo.start()
-        c = CWriter(cell.directory, hosts)
+        # After its first round the C client tries every second address (ZOOKEEPER-2466): only an odd number takes it to all.
+        c = CWriter(cell.directory, f"{hosts},{HOST}:{free_ports(1)[0]}")
 
         def go_on():
             """Each client writes for a while."""
