@@ -18,7 +18,7 @@ from clean_debian import CleanDebian, Failed, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DATA, CONFIGURATION = "/var/lib/conclave", "/etc/conclave/conclave.toml"
-CLIENTS = ["python3-kazoo"]
+CLIENTS = ["python3-kazoo", "etcd-client"]
 BUILD = ["g++", "cmake", "make"]
 
 WRITE = """
@@ -176,6 +176,17 @@ class Packages:
         expect(self.sh("conclave cat /copy") == "here", "the copy")
         self.sh("rm /etc/default/conclave-mirror-a")
 
+    def etcd_api(self) -> None:
+        """Turned on with the lines that the service's own file suggests."""
+        self.sh(f"sed -n '/\\[etcd]/,/^$/s/^# *//p' /etc/default/conclave-etcd-grpc >>{CONFIGURATION}")
+        self.sh("systemctl restart conclave && systemctl enable --now conclave-etcd-grpc")
+        self.sh("until etcdctl put greeting hello; do sleep 0.2; done")
+        before = self.shown("MainPID", "conclave-etcd-grpc")
+        self.sh("systemctl reload conclave-etcd-grpc && systemctl restart conclave")
+        value = self.sh("until etcdctl get --print-value-only greeting 2>/dev/null; do sleep 0.2; done")
+        expect(value == "hello", f"after a restart of the server: {value}")
+        expect(self.shown("MainPID", "conclave-etcd-grpc") == before, "the same relay after a reload")
+
     def remove(self) -> None:
         """Data and configuration stay, and a later installation goes on with them."""
         self.apt("remove", "conclave")
@@ -207,7 +218,7 @@ def main() -> int:
             packages.install, packages.transactions, packages.reload, packages.second_cell, packages.upgrade,
             packages.restarts,
             packages.hardening, packages.library, packages.python, packages.registry, packages.mirror,
-            packages.remove, packages.purge]
+            packages.etcd_api, packages.remove, packages.purge]
         for case in cases:
             began = time.monotonic()
             try:

@@ -56,7 +56,7 @@ check_packages() {
   dpkg-deb -x "$dir"/conclave-swarm_*.deb "$root" && "$root/usr/bin/conclave" swarm --version || return 1
   command -v systemd-analyze >/dev/null || return 0
   dpkg-deb -x "$dir"/conclave-txn_*.deb "$root" || return 1
-  ! systemd-analyze verify --root="$root" conclave{,@a,-agent,-gateway,-txn}.service 2>&1 | grep -E '^[^ ]+:[0-9]+: '
+  ! systemd-analyze verify --root="$root" conclave{,@a,-agent,-etcd-grpc,-gateway,-txn}.service 2>&1 | grep -E '^[^ ]+:[0-9]+: '
 }
 
 # The clean Debian is kept in build/debian for the next time.
