@@ -77,8 +77,7 @@ bool Source::take(char* to, size_t bytes) {
   while (bytes > 0) {
     if (parts_.empty()) return false;
     const BytesView rest = parts_.front().view().substr(taken_);
-    const size_t n = std::min(rest.size(), bytes);
-    std::memcpy(to, rest.data(), n);
+    const size_t n = rest.copy(to, bytes);
     to += n;
     bytes -= n;
     taken_ += n;
