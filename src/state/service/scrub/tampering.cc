@@ -12,7 +12,8 @@ void Tampering::flip(std::string_view path, Field field, uint64_t bit) const {
   switch (field) {
     case Field::data: {
       CONCLAVE_ASSERT(node->data_size > 0);
-      char& byte = (node->data_is_in_room() ? node->room() : node->block())[bit / 8 % node->data_size];
+      char* const data = node->data_is_in_room() ? node->room() : node->block();
+      char& byte = data[bit / 8 % node->data_size];
       byte = static_cast<char>(byte ^ (1 << bit % 8));
       break;
     }
