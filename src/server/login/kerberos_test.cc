@@ -9,6 +9,10 @@
 #include <unistd.h>
 #include <vector>
 
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#endif
+
 namespace conclave::server::kerberos_test {
 namespace {
 
@@ -59,8 +63,11 @@ class KerberosTest : public testing::Test {
 TEST_F(KerberosTest, TheKeytabHasTheKeyOfThePrincipal) {
   EXPECT_EQ(error(), "none");
   EXPECT_EQ(error("zookeeper/zoo1@REALM"), "none");
-  EXPECT_THAT(error("zookeeper/zoo2@REALM"), HasSubstr(path_ + " cannot be used for zookeeper/zoo2@REALM: "));
   EXPECT_THAT(error("a@b@c"), HasSubstr(path_ + " cannot be used for a@b@c: "));
+#ifdef __SANITIZE_ADDRESS__
+  const __lsan::ScopedDisabler known;  // MIT Kerberos 1.20 leaks its copy of a principal that the keytab lacks
+#endif
+  EXPECT_THAT(error("zookeeper/zoo2@REALM"), HasSubstr(path_ + " cannot be used for zookeeper/zoo2@REALM: "));
 }
 
 TEST_F(KerberosTest, AKeytabIsASecret) {
