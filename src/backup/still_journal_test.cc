@@ -5,6 +5,7 @@
 
 #include "backup/immediate_worker.h"
 #include "sim/world/world.h"
+#include "storage/identity.h"
 #include "storage/journal/journal.h"
 #include "storage/journal/journal_recovery.h"
 

@@ -1,5 +1,6 @@
 #include "rollout/controller.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,6 @@
 #include "frontend/dns/name.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

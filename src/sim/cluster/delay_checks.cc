@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "replica/replica.h"
 #include "sim/cluster/plan/fault.h"
 #include "sim/cluster/witness_checks.h"
 

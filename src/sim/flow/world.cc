@@ -1,6 +1,7 @@
 #include "sim/flow/world.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/checksum.h"

@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "sim/cluster/plan/fault.h"
+
 namespace conclave::sim {
 
 using recording::Look;

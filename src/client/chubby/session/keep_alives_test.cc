@@ -1,6 +1,7 @@
 // KeepAlives by themselves, with a connection and datagrams that are fakes.
 #include "client/chubby/session/keep_alives.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <initializer_list>
