@@ -21,6 +21,29 @@ constexpr size_t kCopyBytes = 4096;  // a copy each in a sector of its own, so t
 constexpr size_t kHeaderBytes = 8 + 4 + 4 + 8;
 constexpr const char* kName = "identity";
 
+// The trailer follows the body, where earlier releases write zeros and read nothing.
+constexpr size_t kTrailerFieldBytes = 8 + 1;
+
+void append_trailer(const Identity& identity, Bytes* copy) {
+  if (identity.uid == CellUid() && !identity.outdated) return;
+  Bytes fields;
+  Encoder out(&fields);
+  out.fixed(identity.uid.value);
+  out.boolean(identity.outdated);
+  *copy += fields;
+  Encoder(copy).fixed(xxh3_64(fields, identity.disk.value));
+}
+
+// Returns false if the trailer is damaged.
+bool read_trailer(BytesView rest, Identity* identity) {
+  const BytesView trailer = rest.substr(0, kTrailerFieldBytes + sizeof(uint64_t));
+  if (trailer.find_first_not_of('\0') == BytesView::npos) return true;
+  Decoder in(trailer);
+  identity->uid = CellUid(in.fixed<uint64_t>());
+  identity->outdated = in.boolean();
+  return in.fixed<uint64_t>() == xxh3_64(trailer.substr(0, kTrailerFieldBytes), identity->disk.value) && in.done();
+}
+
 // nullopt: not a whole copy.
 Result<std::optional<Identity>> decode_copy(BytesView copy) {
   Decoder header(copy);
@@ -43,6 +66,7 @@ Result<std::optional<Identity>> decode_copy(BytesView copy) {
   identity.listed = in.boolean();
   identity.witness = version == kVersionWithWitnesses && in.boolean();
   if (!in.done() || identity.disk == consensus::DiskId()) return std::nullopt;
+  if (!read_trailer(header.rest(), &identity)) return std::nullopt;
   if (!founders.empty()) {
     auto membership = consensus::decode_membership(founders);
     if (!membership) return std::nullopt;
@@ -78,6 +102,7 @@ Bytes encode_identity(const Identity& identity) {
   header.fixed(static_cast<uint32_t>(body.size()));
   header.fixed(xxh3_64(body, version));
   copy += body;
+  append_trailer(identity, &copy);
   copy.resize(kCopyBytes);
   return copy + copy;
 }
@@ -122,6 +147,7 @@ Result<Identity> open_identity(env::Files& files, const std::string& directory, 
                 fmt::format("{}: belongs to replica {} of cell {:016x}, not to replica {} of cell {:016x}", path,
                             number_of(identity->replica), identity->cell.value, number_of(replica), cell.value));
   }
+  if (identity->outdated) return fail(ErrorKind::corrupt, path + ": " + kOutdatedDisk);
   if (identity->witness != witness) {
     return fail(ErrorKind::invalid_argument,
                 fmt::format("{}: this is the data of {}, but the configuration lists replica {} as {}. Correct the "

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cell_uid.h"
 #include "base/result.h"
 #include "consensus/api/membership.h"
 #include "env/entropy.h"
@@ -15,6 +16,12 @@ namespace conclave::storage {
 
 inline constexpr const char* kJournalDirectory = "journal";  // under the data directory
 
+// What an operator has to know about a disk with Identity::outdated.
+inline constexpr const char* kOutdatedDisk =
+    "this data directory is an older copy of itself, such as a restored disk snapshot, or its disk has lost synced "
+    "writes. Its vote could undo acknowledged writes. Move it away, start the replica with an empty one, and run "
+    "conclave member replace. If a majority of the replicas was restored in this way, use conclave recover";
+
 struct Identity {
   CellId cell;
   ReplicaId replica;
@@ -22,6 +29,8 @@ struct Identity {
   std::vector<consensus::Member> founders;  // the membership as of index 0; empty: it is not known that it founded any
   bool listed = false;                      // some membership has named this disk
   bool witness = false;                     // the disk of a witness, for good
+  CellUid uid;                              // of the cell whose data this is
+  bool outdated = false;                    // a peer knew that this disk had held more than it does
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 
@@ -31,8 +40,8 @@ Bytes encode_identity(const Identity& identity);
 Result<Identity> decode_identity(BytesView bytes);
 
 // Reads the file in `directory`, or draws a name and makes it if there is neither file nor journal. Makes the
-// directory. Blocking. Errors, each naming the file: corrupt (damaged, or one of identity and segments is missing),
-// invalid_argument (of another cell or replica; of a witness unless `witness`, and the reverse), io.
+// directory. Blocking. Errors, each naming the file: corrupt (damaged, or one of identity and segments is missing;
+// outdated), invalid_argument (of another cell or replica; of a witness unless `witness`, and the reverse), io.
 Result<Identity> open_identity(env::Files& files, const std::string& directory, CellId cell, ReplicaId replica,
                                env::Entropy& entropy, bool witness = false);
 // Replaces the file; durable on return. Blocking.

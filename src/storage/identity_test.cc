@@ -20,6 +20,7 @@ const Identity kFresh{// 0xD15D: a drawn name is odd
 Identity founder() {
   Identity identity = kFresh;
   identity.listed = true;
+  identity.uid = CellUid(0xCE11);
   identity.founders = {{ReplicaId(1), true, DiskId(11)}, {ReplicaId(2), true, DiskId(0xD15D)}, {ReplicaId(3), false}};
   return identity;
 }
@@ -50,6 +51,16 @@ TEST(Identity, IsDrawnOnceAndReadBackFromThenOn) {
   ASSERT_TRUE(save_identity(files, "journal", founder()));
   put(files, "journal/segment-0000000000000001", "");
   EXPECT_EQ(open(files).value(), founder());
+}
+
+TEST(Identity, TheCellIdentityChangesNoByteThatEarlierReleasesRead) {
+  Identity released = founder();
+  released.uid = CellUid();
+  const Bytes without = encode_identity(released);
+  const size_t header_and_body = 24 + static_cast<uint8_t>(without[12]);
+  EXPECT_EQ(encode_identity(founder()).substr(0, header_and_body), without.substr(0, header_and_body));
+  EXPECT_EQ(without.find_first_not_of('\0', header_and_body), 4096U);
+  EXPECT_EQ(decode_identity(without).value(), released);
 }
 
 TEST(Identity, OneDamagedCopyIsEnoughTwoAreNot) {
