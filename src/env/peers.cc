@@ -20,4 +20,12 @@ void PeerNetwork::tell_down(ReplicaId peer) const {
   }
 }
 
+Bytes PeerNetwork::credentials_for(ReplicaId peer) const {
+  return admission_ == nullptr ? Bytes() : admission_->credentials_for(peer);
+}
+
+std::string PeerNetwork::objection_to(ReplicaId peer, BytesView credentials) const {
+  return admission_ == nullptr ? std::string() : admission_->objection_to(peer, credentials);
+}
+
 }  // namespace conclave::env

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <string>
 
 #include "base/bytes.h"
 #include "base/ids.h"
@@ -45,6 +46,17 @@ class PeerReceiver {
   virtual void on_peer_down(ReplicaId /*peer*/) {}
 };
 
+// Takes part in the handshake with every peer. The network carries the credentials without reading them.
+class PeerAdmission {
+ public:
+  virtual ~PeerAdmission() = default;
+  virtual Bytes credentials_for(ReplicaId peer) const = 0;
+  // Returns why the peer must not connect, in words for both sides, or an empty string. It is called for every attempt
+  // of a replica of this CellId, also for one that fails for another reason. `credentials` is empty if the peer's
+  // release sends none. It must not change the connections.
+  virtual std::string objection_to(ReplicaId peer, BytesView credentials) = 0;
+};
+
 class PeerNetwork {
  public:
   virtual ~PeerNetwork() = default;
@@ -54,12 +66,16 @@ class PeerNetwork {
   // What comes on the channel goes to `receiver` from now on, which outlives the network. Those of all channels hear of
   // peers that come and go, in the order of Channel. A frame for a channel that nobody has opened is dropped.
   void open(Channel channel, PeerReceiver* receiver) { receivers_[static_cast<size_t>(channel)] = receiver; }
+  // `admission` outlives the network, as receivers do. Without one, every member is admitted.
+  void admit_by(PeerAdmission* admission) { admission_ = admission; }
   // Connects with the peers. Call it when the channels are open.
   virtual void start() = 0;
   // Queues a frame; dropped if the peer is not connected or its queue is over its bound. What is sent during one turn
   // of the loop leaves in one system call.
   virtual void send(ReplicaId to, Bytes frame) = 0;
   virtual bool connected(ReplicaId peer) const = 0;
+  // Closes the connection to the peer, which is then tried again like a broken one. May call on_peer_down.
+  virtual void disconnect(ReplicaId /*peer*/) {}
   // PeerFeatures of the peer's build, as it said when it last connected.
   virtual uint64_t features(ReplicaId /*peer*/) const { return ~uint64_t{0}; }
 
@@ -67,9 +83,12 @@ class PeerNetwork {
   void deliver(ReplicaId from, BytesView frame) const;
   void tell_up(ReplicaId peer) const;
   void tell_down(ReplicaId peer) const;
+  Bytes credentials_for(ReplicaId peer) const;
+  std::string objection_to(ReplicaId peer, BytesView credentials) const;
 
  private:
   std::array<PeerReceiver*, kChannels> receivers_{};
+  PeerAdmission* admission_ = nullptr;
 };
 
 }  // namespace conclave::env

@@ -32,6 +32,7 @@ Bytes encode(const Hello& hello) {
   fields.bytes(BytesView(hello.reason).substr(0, 1024));
   fields.u8(static_cast<uint8_t>(hello.engine));
   fields.fixed(hello.members);
+  if (!hello.credentials.empty()) fields.bytes(hello.credentials);
   Bytes out(kMagic);
   Encoder envelope(&out);
   envelope.fixed(static_cast<uint32_t>(body.size()));
@@ -70,6 +71,7 @@ Result<std::optional<DecodedHello>> decode_hello(BytesView bytes) {
   hello.reason = body.string();
   if (!body.rest().empty()) hello.engine = engine_number(body.u8());
   if (!body.rest().empty()) hello.members = body.fixed<uint64_t>();
+  if (!body.rest().empty()) hello.credentials = body.bytes();
   // What follows comes from a newer version and is ignored.
   if (!body.ok() || status > static_cast<uint8_t>(Hello::Status::knock)) {
     return fail(ErrorKind::corrupt, "handshake is malformed");

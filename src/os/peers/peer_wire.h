@@ -36,6 +36,7 @@ struct Hello {
   std::string reason;                  // of a refusal; of a knock: PORT HOST where its sender is
   EngineNumber engine = kFirstEngine;  // what the sender runs
   uint64_t members = 0;                // version of the members that the sender knows
+  Bytes credentials;                   // of env::PeerAdmission
 };
 
 Bytes encode(const Hello& hello);

@@ -91,6 +91,12 @@ bool Peers::connected(ReplicaId id) const {
   return it != peers_.end() && it->second.link != nullptr;
 }
 
+void Peers::disconnect(ReplicaId id) {
+  if (!connected(id)) return;
+  take_down(id);
+  dial_later(id, options_.backoff_min);
+}
+
 uint64_t Peers::features(ReplicaId id) const {
   const auto it = peers_.find(id);
   return it != peers_.end() ? it->second.features : 0;
@@ -261,6 +267,7 @@ Hello Peers::hello_to(ReplicaId peer, Hello::Status status) const {
   hello.incarnation = incarnation_;
   hello.features = options_.features;
   hello.members = members_;
+  hello.credentials = credentials_for(peer);
   return hello;
 }
 
@@ -313,6 +320,8 @@ std::string Peers::objection(const Hello& hello, ReplicaId expected) const {
 
 void Peers::on_hello(PeerLink& link, const Hello& hello) {
   if (on_successor_ && succeeds(hello.cell, options_.cell)) on_successor_(hello.cell);
+  const bool is_for_us = hello.cell == options_.cell && hello.to == options_.self && hello.from != options_.self;
+  const std::string not_admitted = is_for_us ? objection_to(hello.from, hello.credentials) : std::string();
   const bool answer = link.dialled();
   if (!answer && hello.status == Hello::Status::knock) {
     on_knock(link, hello);
@@ -329,7 +338,8 @@ void Peers::on_hello(PeerLink& link, const Hello& hello) {
     return dial_failed(id, Error{ErrorKind::unavailable, "refused: " + hello.reason});
   }
   const bool right_kind = hello.status == (answer ? Hello::Status::welcome : Hello::Status::hello);
-  const std::string wrong = right_kind ? objection(hello, link.peer()) : "handshake out of order";
+  std::string wrong = right_kind ? not_admitted : "handshake out of order";
+  if (wrong.empty()) wrong = objection(hello, link.peer());
   if (wrong.empty()) {
     if (!answer) link.send_hello(hello_to(hello.from, Hello::Status::welcome));
     return adopt(link, hello.from, hello);

@@ -58,6 +58,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   void start() override;
   void send(ReplicaId to, Bytes frame) override;
   bool connected(ReplicaId peer) const override;
+  void disconnect(ReplicaId peer) override;
   uint64_t features(ReplicaId peer) const override;
 
   // Where this peer is now, as somebody says by another way: tried in turn with where the members have it. Without TLS

@@ -6,7 +6,7 @@
 
 namespace conclave::wire::peer {
 
-using MemberMessages = Vocabulary<env::Channel::members, 2, Introduction, Rank>;
+using MemberMessages = Vocabulary<env::Channel::members, 2, Introduction, Rank, Credentials>;
 
 static void put(Encoder& out, const Introduction& introduction) {
   out.fixed(introduction.call);
@@ -78,6 +78,26 @@ static void get(Decoder& in, Rank& rank) {
   rank.rank = in.fixed<uint32_t>();
 }
 
+static void put(Encoder& out, const Credentials& credentials) {
+  out.fixed(credentials.cell.value);
+  out.fixed(credentials.founders);
+  out.fixed(credentials.disk.value);
+  out.fixed(credentials.holds.value);
+  out.fixed(credentials.receiver_disk.value);
+  out.fixed(credentials.receiver_held.value);
+}
+static void get(Decoder& in, Credentials& credentials) {
+  credentials.cell = CellUid(in.fixed<uint64_t>());
+  credentials.founders = in.fixed<uint64_t>();
+  credentials.disk = consensus::DiskId(in.fixed<uint64_t>());
+  credentials.holds = Index(in.fixed<uint64_t>());
+  credentials.receiver_disk = consensus::DiskId(in.fixed<uint64_t>());
+  credentials.receiver_held = Index(in.fixed<uint64_t>());
+}
+
+Bytes encode(const Credentials& message) {
+  return MemberMessages::encode(message);
+}
 Bytes encode(const Rank& message) {
   return MemberMessages::encode(message);
 }

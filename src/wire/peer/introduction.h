@@ -1,4 +1,5 @@
-// Introduces a replica to others whose membership does not list it, and tells the master its rank.
+// Introduces a replica to others whose membership does not list it, tells the master its rank, and shows
+// peers which cell its data belongs to.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/cell_uid.h"
 #include "base/codec/front_ends.h"
 #include "base/ids.h"
 #include "base/result.h"
@@ -35,10 +37,24 @@ struct Rank {
   uint32_t rank = 0;
 };
 
-using MemberMessage = std::variant<Introduction, Rank>;
+// Which cell the sender's data belongs to, and how far the logs of both replicas have reached (ADR 26). It is part of
+// the handshake, and is repeated as a frame to peers whose handshake had one.
+struct Credentials {
+  static constexpr uint8_t kType = 17;
+  CellUid cell;
+  uint64_t founders = 0;  // a hash of the founders' disks; 0: the sender does not know them
+  consensus::DiskId disk;
+  Index holds;                      // the sender's disk has the committed log up to here
+  consensus::DiskId receiver_disk;  // the receiver's disk, as the sender last knew it
+  Index receiver_held;              // that disk has had the committed log up to here
+  friend bool operator==(const Credentials&, const Credentials&) = default;
+};
+
+using MemberMessage = std::variant<Introduction, Rank, Credentials>;
 
 Bytes encode(const Introduction& message);
 Bytes encode(const Rank& message);
+Bytes encode(const Credentials& message);
 // Errors: unsupported (version), corrupt (anything else that is not a whole message of the channel).
 Result<MemberMessage> decode_member_message(BytesView frame);
 

@@ -6,6 +6,7 @@ namespace conclave::sim {
 namespace {
 
 constexpr uint64_t kConnectMinUs = 500, kConnectMaxUs = 20'000;  // until the next attempt to connect succeeds
+constexpr Duration kPauseAfterRefusal = Duration::seconds(1);
 
 }  // namespace
 
@@ -58,11 +59,14 @@ void Peers::set_peers(env::PeerTable table) {
   for (const auto& [peer, end] : ends_) {
     if (!table_.replicas.contains(peer) && end->let_in_by() <= table_.version) parted.push_back(peer);
   }
-  for (const ReplicaId peer : parted) {
-    ends_.at(peer)->close();
-    down(peer);
-  }
+  for (const ReplicaId peer : parted) disconnect(peer);
   mesh_.renewed(*this);
+}
+
+void Peers::disconnect(ReplicaId peer) {
+  if (!connected(peer)) return;
+  ends_.at(peer)->close();
+  down(peer);
 }
 
 void Peers::start() {
@@ -167,12 +171,24 @@ void PeerMesh::connect(ReplicaId low, ReplicaId high) {
     try_connect(low, high);
     return;
   }
+  if (!admit_each_other(a, b)) {
+    trace_.record(scheduler_.now(), "peer refused", low.value, high.value);
+    scheduler_.after(kPauseAfterRefusal, [this, low, high] { try_connect(low, high); });
+    return;
+  }
   auto channel = fabric_.open(host_of(low), host_of(high));
   const auto a_life = a.life_;
   const auto b_life = b.life_;
   a.up(b, channel, Channel::Side::first);
   if (a_life->alive && b_life->alive) b.up(a, channel, Channel::Side::second);
   trace_.record(scheduler_.now(), "peers connected", low.value, high.value);
+}
+
+// Both sides see the other's credentials, as a refusal carries them too.
+bool PeerMesh::admit_each_other(const Peers& a, const Peers& b) {
+  const bool a_admits = a.objection_to(b.self_, b.credentials_for(a.self_)).empty();
+  const bool b_admits = b.objection_to(a.self_, a.credentials_for(b.self_)).empty();
+  return a_admits && b_admits;
 }
 
 void PeerMesh::deliver_stray(ReplicaId from, ReplicaId to, Bytes frame) {

@@ -52,6 +52,7 @@ class PeerMesh {
  private:
   void deliver_stray(ReplicaId from, ReplicaId to, Bytes frame);
   void connect(ReplicaId low, ReplicaId high);
+  static bool admit_each_other(const Peers& a, const Peers& b);
 
   Scheduler& scheduler_;
   Trace& trace_;
@@ -74,6 +75,7 @@ class Peers final : public env::PeerNetwork {
   void start() override;
   void send(ReplicaId to, Bytes frame) override;
   bool connected(ReplicaId peer) const override { return ends_.contains(peer); }
+  void disconnect(ReplicaId peer) override;
   uint64_t features(ReplicaId /*peer*/) const override { return features_; }
   // As if the others were of a release that has these alone.
   void set_features(uint64_t features) { features_ = features; }
