@@ -180,6 +180,15 @@ void Reconfiguration::watch_progress(Instant now) {
   if (now - progress_at_ >= patience_) give_up(state(), Code::new_config_no_quorum);
 }
 
+void Reconfiguration::on_foreign_peer(ReplicaId peer) {
+  const std::vector<ReplicaId> newcomers = change_.newcomers(members_.current());
+  if (std::ranges::find(newcomers, peer) == newcomers.end()) return;
+  give_up(fmt::format("replica {} has the data of another cell: stop it, move its data directory away, start it with "
+                      "an empty one, and add or promote it again",
+                      number_of(peer)),
+          Code::bad_arguments);
+}
+
 void Reconfiguration::give_up(std::string why, Code code) {
   failure_ = std::move(why);
   change_.forget();

@@ -33,6 +33,8 @@ class Reconfiguration {
   Result<> want(WantedMembers wanted, Instant now);
   // Takes the next step, if there is one. Call it at every tick, and when a membership was applied.
   void advance(Instant now);
+  // Gives the change up if it waits for this peer, which has the data of another cell.
+  void on_foreign_peer(ReplicaId peer);
 
   // Does a request wait, which will be the one to publish the members?
   bool request_waits() const { return asked_ && !asked_->verdict; }

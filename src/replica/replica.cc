@@ -15,6 +15,21 @@ namespace conclave::replica {
 namespace {
 
 constexpr Duration kReportIntervalMax = Duration::millis(100);
+constexpr Duration kLeftoverCheck = Duration::seconds(2);
+
+// A cell of one whose configuration lists three voters or more is either about to grow, or was left on the machine by
+// an installation. In the second case it would be a second master beside that of the configured cell.
+bool may_be_leftover(const Founding& founding, const consensus::Recovered& log) {
+  if (founding.founders().size() != 1 || std::ranges::count_if(founding.configured(), &consensus::Member::voter) < 3) {
+    return false;
+  }
+  size_t members = log.membership.members.size();
+  for (const consensus::Entry& entry : log.entries) {
+    if (entry.kind != consensus::EntryKind::membership) continue;
+    if (const auto next = decode_members(entry.payload.view())) members = next->membership.members.size();
+  }
+  return members <= 1;
+}
 
 std::string_view role_name(consensus::Role role) {
   switch (role) {
@@ -54,12 +69,14 @@ Result<std::unique_ptr<Replica>> Replica::open(const env::World& world, Options 
   options.consensus.disk_was_listed = identity.listed;
   options.consensus.members = founding.founders();
   if (options.engine_observer != nullptr) options.engine_observer->on_recovered(recovered->log, recovered->snapshot);
+  const bool leftover = may_be_leftover(founding, recovered->log);
   const consensus::Recovered start{.snapshot_index = recovered->log.snapshot_index,
                                    .snapshot_ballot = recovered->log.snapshot_ballot};
   auto engine = consensus::make_engine(options.engine, options.consensus, std::exchange(recovered->log, start));
   std::unique_ptr<Replica> replica(
       new Replica(world, std::move(options), std::move(*recovered), std::move(founding), std::move(engine)));
   replica->recovery_ = recovery;
+  replica->may_be_leftover_ = leftover;
   return replica;
 }
 
@@ -77,9 +94,12 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
             driver_.feed(consensus::Founded{founders});
             turns_.end_soon();
           },
-          [this](const Error& error) { on_fatal(error); }),
+          [this](const Error& error) {
+            error.kind == ErrorKind::invalid_argument ? on_foreign_data(error) : on_fatal(error);
+          }),
       driver_(world_, turns_, std::move(engine), std::move(recovered.journal), recovered.log.snapshot_index,
               recovered.log.snapshot_ballot, *this, options_.engine_observer),
+      admission_(world_, options_.consensus.self, roster_, driver_, *this),
       reconfiguration_(options_.consensus.self, roster_.members(), roster_.met(), driver_, options_.newcomer_patience,
                        [this](uint64_t ticket) { release(ticket); }),
       deadlines_(world_.clock, options_, *service_),
@@ -108,6 +128,9 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
                                                 [this](const storage::SnapshotFile& file) { start_log_anew(file); });
   }
   roster_.on_rank([this](ReplicaId peer, uint32_t rank) { ranks_.heard(peer, rank, now()); });
+  roster_.on_credentials([this](ReplicaId peer, const wire::peer::Credentials& credentials) {
+    admission_.on_credentials(peer, credentials);
+  });
   if (!snapshots_->list().empty()) keeper_.adopted(snapshots_->list().front());
   keeper_.on_replayed(driver_.applied().value - recovered.snapshot.value, recovered.applied_bytes);
 }
@@ -119,9 +142,29 @@ Replica::~Replica() {
 void Replica::start(std::move_only_function<void(Error)> fatal) {
   fatal_ = std::move(fatal);
   roster_.start();
+  note_cell();
   listen();
+  world_.peers.admit_by(&admission_);
+  if (may_be_leftover_) roster_.probe_configured(true);
   world_.peers.start();
-  tick();
+  if (!may_be_leftover_) return tick();
+  // Without ticks it holds no election, so it accepts no write before the configured peers have had time to object.
+  world_.executor.schedule(kLeftoverCheck, [this, alive = alive_] {
+    if (!*alive || !fatal_) return;
+    roster_.probe_configured(false);
+    tick();
+  });
+}
+
+void Replica::stop(Duration patience, Task done) {
+  admission_.on_shutdown();
+  departure_.begin(patience, std::move(done));
+}
+
+// A witness has no state to derive the identity from, so it takes that of its master.
+void Replica::note_cell() {
+  roster_.note_cell(witness_log_ == nullptr ? cell_uid(options_.cell, service_->cell_secret())
+                                            : admission_.uid_of(role_.master));
 }
 
 void Replica::listen() {
@@ -181,6 +224,8 @@ void Replica::tick() {
   laggards_.on_tick();
   transfer_.on_tick();
   roster_.on_tick();
+  if (roster_.cell_uid() == CellUid()) note_cell();
+  admission_.on_tick();
   digests_.on_tick();
   if (healing_.active() && role_.role == consensus::Role::master) departure_.hand_over();
   serving_.review();
@@ -336,6 +381,7 @@ void Replica::install(const storage::SnapshotFile& file) {
 // The state is that of the file now. One that heals may be behind what the engine has given out.
 void Replica::adopt(const storage::SnapshotFile& file) {
   const bool ahead = file.meta.index > driver_.applied() || CONCLAVE_PLANT(overtaken_snapshot_installed);
+  note_cell();
   if (ahead) roster_.restored();
   keeper_.adopted(file);
   digests_.on_state_replaced();
@@ -361,6 +407,16 @@ void Replica::on_healed(const storage::SnapshotFile& file, const std::deque<cons
 
 void Replica::on_healing_failed(const Error& error) {
   if (fatal_) std::exchange(fatal_, nullptr)(error);
+}
+
+void Replica::on_foreign_data(const Error& error) {
+  hear_nobody();
+  if (fatal_) std::exchange(fatal_, nullptr)(error);
+}
+
+void Replica::on_outdated_disk(const Error& error) {
+  hear_nobody();
+  roster_.mark_outdated([this, error] { on_foreign_data(error); });
 }
 
 // --- witnesses

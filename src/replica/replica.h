@@ -21,6 +21,7 @@
 #include "replica/log/snapshot_copies.h"
 #include "replica/log/snapshot_keeper.h"
 #include "replica/log/snapshot_transfer.h"
+#include "replica/members/admission.h"
 #include "replica/members/roster.h"
 #include "replica/options.h"
 #include "replica/ranks.h"
@@ -56,17 +57,18 @@ struct ReplicaFigures {
   bool keeps_log_for_peers = false;  // in memory, although a snapshot covers it
 };
 
-class Replica final : public ReplicaPort, private DriverHandler, private HealingHandler {
+class Replica final : public ReplicaPort, private DriverHandler, private HealingHandler, private AdmissionHandler {
  public:
   // Recovers from the data directory. Errors name what is wrong and where; nothing is changed on disk by a refusal.
   static Result<std::unique_ptr<Replica>> open(const env::World& world, Options options);
   ~Replica() override;
 
-  // Joins the cell. `fatal` is called once if the disk fails: the process must then stop.
+  // Joins the cell. `fatal` is called once if the disk fails, or (invalid_argument) if the data turns out not to
+  // belong to the running cell: the process must then stop.
   void start(std::move_only_function<void(Error)> fatal);
   // Hands the lead to another replica if we have it, then calls `done`: at most `patience` later. Clients get
   // connection_loss for what is still unanswered then.
-  void stop(Duration patience, Task done) { departure_.begin(patience, std::move(done)); }
+  void stop(Duration patience, Task done);
 
   void add_observer(ReplicaObserver* observer) override { observers_.push_back(observer); }
   void remove_observer(ReplicaObserver* observer) override { std::erase(observers_, observer); }
@@ -123,6 +125,12 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   void on_healed(const storage::SnapshotFile& file, const std::deque<consensus::Entry>& held) override;
   void on_healing_failed(const Error& error) override;
 
+  // AdmissionHandler
+  void on_foreign_peer(ReplicaId peer) override { reconfiguration_.on_foreign_peer(peer); }
+  void on_foreign_data(const Error& error) override;
+  void on_outdated_disk(const Error& error) override;
+
+  void note_cell();
   void listen();
   void hear_nobody();
   void finish_turn();
@@ -143,6 +151,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   std::unique_ptr<storage::SnapshotStore> snapshots_;
   Roster roster_;
   Driver driver_;
+  Admission admission_;
   Reconfiguration reconfiguration_;
   Deadlines deadlines_;
   Requests requests_;
@@ -164,7 +173,8 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
 
   consensus::RoleChange role_;
   bool master_known_ = false;
-  Duration recovery_{0};  // from the disk
+  Duration recovery_{0};          // from the disk
+  bool may_be_leftover_ = false;  // a cell of one, configured as a member of a larger cell
   uint64_t elections_ = 0;
   Instant leads_since_{0};  // valid while it is the master
   Instant next_report_{0};  // of signs of life

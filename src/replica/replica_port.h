@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/cell_uid.h"
 #include "base/codec/front_ends.h"
 #include "base/ids.h"
 #include "base/recent_times.h"
@@ -108,6 +109,7 @@ struct Status {
   bool witness = false;
   uint64_t witness_log_bytes = 0;  // of the committed entries in that log
   DigestStatus digests;
+  CellUid cell_uid;
 };
 
 // The digest of the state after this transaction, to compare servers.

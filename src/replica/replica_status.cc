@@ -55,7 +55,11 @@ Status Replica::status() const {
       .waits_for = roster_.waits_for(),
       .peers = {},
       .digests = digests_.status(),
+      .cell_uid = roster_.cell_uid(),
   };
+  if (std::string foreign = master_known_ ? "" : admission_.waits_for(); !foreign.empty()) {
+    status.waits_for = std::move(foreign);
+  }
   status.outside = !status.waits_for.empty();
   if (!status.outside) status.waits_for = gap_.text(now());
   status.witness = witness_log_ != nullptr;

@@ -73,6 +73,10 @@ class Server {
 
   // Fail-stop: what is on disk is not known any more, so nothing is tried that could make it worse.
   void on_storage_failure(const Error& error) {
+    if (error.kind == ErrorKind::invalid_argument) {
+      log::error("server", "wrong data directory: stopping", {{"reason", error.message}});
+      return end_at_once(ServerExit::superseded, error.message);
+    }
     const bool state_wrong = error.kind == ErrorKind::corrupt;
     log::error("server", state_wrong ? "the state is wrong: stopping" : "storage failed: stopping",
                {{"kind", to_string(error.kind)}, {"reason", error.message}});

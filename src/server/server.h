@@ -15,7 +15,7 @@ enum class ServerExit : int {
   configuration = 2,   // refused
   storage_failed = 3,  // a write or sync failed: fail-stop
   state_wrong = 4,     // the state in memory does not match its digest: a start reads it from the disk again
-  superseded = 5,      // another site has gone on without this replica
+  superseded = 5,      // the cell runs without this data: it is superseded, outdated or of another cell
 };
 
 // Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. SIGHUP reopens the log.

@@ -136,7 +136,7 @@ void add_server_command(CLI::App& app, int* exit_code) {
   command->footer(
       "--json goes with --settings. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 the configuration "
       "is refused; 3 the disk failed and the replica stopped; 4 its state was wrong, and a start rebuilds it; 5 "
-      "another site has gone on without it. SIGHUP reopens the log file.");
+      "its data is superseded, outdated or of another cell. SIGHUP reopens the log file.");
   command->callback([arguments, exit_code] { *exit_code = run(*arguments); });
 }
 

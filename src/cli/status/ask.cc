@@ -33,7 +33,8 @@ Result<CellReport> ask_replicas(const std::vector<env::Address>& addresses, cons
   for (size_t i = 0; i < answers.size(); ++i) {
     ask(i, "srvr", &answers[i].srvr, nothing);
     ask(i, "mntr", &answers[i].mntr, [&, i] {
-      if (answers[i].mntr && knows_cell(*answers[i].mntr)) ask(i, "cell", &answers[i].cell, nothing);
+      const Result<std::string>& mntr = answers[i].mntr;
+      if (mntr && (knows_cell(*mntr) || is_not_serving(*mntr))) ask(i, "cell", &answers[i].cell, nothing);
     });
   }
   (*world)->run();

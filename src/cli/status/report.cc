@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <set>
 #include <utility>
 
 #include "base/codec/text.h"
@@ -11,6 +12,8 @@
 
 namespace conclave::cli {
 namespace {
+
+constexpr std::string_view kNotServingLine = "This ZooKeeper instance is not currently serving";
 
 struct Column {
   std::string_view title;
@@ -62,6 +65,7 @@ constexpr Column kColumns[] = {
     {"NODES", figure<"znode_count">},
     {"SESSIONS", figure<"global_sessions">, true},
     {"CLIENTS", figure<"num_alive_connections">},
+    {"CELL", figure<"cell_identity">, true},
 };
 
 bool plain_integer(std::string_view text) {
@@ -136,7 +140,7 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
     report.problem = "not reachable: " + mntr.error().message;
     return report;
   }
-  if (mntr->starts_with("This ZooKeeper instance is not currently serving")) {
+  if (mntr->starts_with(kNotServingLine)) {
     add_figures(*mntr, &report);
     report.problem = report.text("state") == "healing" ? state_note(report) : "reachable, knows no master";
     return report;
@@ -159,7 +163,16 @@ bool knows_cell(std::string_view mntr) {
 }
 
 void add_cell(const Result<std::string>& cell, ReplicaReport* report) {
-  if (cell && (report->serves() || report->is_witness())) add_figures(*cell, report);
+  if (!cell) return;
+  if (report->serves() || report->is_witness()) return add_figures(*cell, report);
+  ReplicaReport told;
+  add_figures(*cell, &told);
+  const std::string_view reason = told.text("waits_for");
+  if (!reason.empty() && reason != "nothing") report->problem += fmt::format(": {}", reason);
+}
+
+bool is_not_serving(std::string_view mntr) {
+  return mntr.starts_with(kNotServingLine);
 }
 
 void add_srvr(const Result<std::string>& srvr, ReplicaReport* report) {
@@ -180,7 +193,15 @@ std::vector<const ReplicaReport*> CellReport::leaders() const {
   return out;
 }
 
+bool CellReport::spans_cells() const {
+  std::set<std::string_view> identities;
+  for (const ReplicaReport& replica : replicas) identities.insert(replica.text("cell_identity"));
+  identities.erase("");
+  return identities.size() > 1;
+}
+
 bool CellReport::healthy() const {
+  if (spans_cells()) return false;
   const auto leading = leaders();
   if (leading.empty()) return master_elsewhere;
   if (leading.size() > 1) return false;
@@ -197,6 +218,7 @@ bool CellReport::healthy() const {
 }
 
 std::string CellReport::verdict() const {
+  if (spans_cells()) return "these replicas belong to different cells: --wide shows the identity of each";
   const auto leading = leaders();
   if (leading.empty()) return master_elsewhere ? "there is a master, which was not asked" : "no master";
   if (leading.size() > 1) {

@@ -35,6 +35,8 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
 // Does who gave this answer to mntr know the word cell? Replicas of the first release told its lines in mntr, and
 // ZooKeeper has none of them.
 bool knows_cell(std::string_view mntr);
+// Is this answer to mntr that of a server that does not serve? The word cell may then give the reason.
+bool is_not_serving(std::string_view mntr);
 // Adds what only cell tells.
 void add_cell(const Result<std::string>& cell, ReplicaReport* report);
 // Adds what only srvr tells: the zxid.
@@ -45,6 +47,8 @@ struct CellReport {
   bool master_elsewhere = false;  // the cell has one, which is none of them
 
   std::vector<const ReplicaReport*> leaders() const;
+  // Returns true if the replicas report more than one cell identity.
+  bool spans_cells() const;
   // One master, and it or we see a majority of the cell.
   bool healthy() const;
   // One sentence: who is master, or what is wrong.

@@ -50,6 +50,19 @@ TEST(Status, ReadsBothReleases) {
   EXPECT_TRUE(down.figures.empty());
 }
 
+TEST(Status, ReplicasOfDifferentCellsAreNotHealthy) {
+  const std::string ours = "conclave_cell_identity\t0000-0000-0000-0001\n";
+  const std::string leader = mntr("leader", 3, ours + "zk_synced_followers\t2\n");
+  EXPECT_TRUE(three(leader, mntr("follower", 3, ours), mntr("follower", 3)).healthy()) << "during an upgrade";
+  const CellReport mixed = three(leader, mntr("follower", 3, ours), mntr("follower", 3, "conclave_cell_identity\t9\n"));
+  EXPECT_FALSE(mixed.healthy());
+  EXPECT_THAT(mixed.verdict(), HasSubstr("different cells"));
+
+  ReplicaReport refused = read_report(kA, "This ZooKeeper instance is not currently serving requests\n");
+  add_cell("zk_waits_for\tits data is of another cell\n", &refused);
+  EXPECT_EQ(refused.problem, "reachable, knows no master: its data is of another cell");
+}
+
 TEST(Status, EveryReasonNotToServe) {
   EXPECT_EQ(read_report(kA, kDown).problem, "not reachable: connection refused");
   EXPECT_EQ(read_report(kA, "This ZooKeeper instance is not currently serving requests\n").problem,
@@ -126,8 +139,10 @@ TEST(Status, ATableFitsTheScreen) {
             "a:1 is master\n");
   EXPECT_THAT(
       table_text(cell, true),
-      HasSubstr("REPLICA  ROLE      ENGINE  BALLOT  COMMITTED  APPLIED  ZXID  LAG  SNAPSHOT  NODES  SESSIONS  CLIENTS\n"
-                "a:1      master    raft    7.1     -          120      -     0    -         5      2         -\n"));
+      HasSubstr("REPLICA  ROLE      ENGINE  BALLOT  COMMITTED  APPLIED  ZXID  LAG  SNAPSHOT  NODES  SESSIONS  CLIENTS"
+                "  CELL\n"
+                "a:1      master    raft    7.1     -          120      -     0    -         5      2         -      "
+                "  -\n"));
 }
 
 TEST(Status, AFollowerAloneIsPartOfAHealthyCell) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/cell_uid.h"
 #include "base/codec/codec.h"
 #include "base/log.h"
 #include "base/probe.h"
@@ -134,6 +135,14 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
                                          options.consensus.self, world.entropy, options.consensus.witness);
   if (!identity) return std::unexpected(identity.error());
   recovered.identity = *std::move(identity);
+  const CellUid of_snapshot = cell_uid(options.cell, recovered.service->cell_secret());
+  if (are_different_cells(recovered.identity.uid, of_snapshot)) {
+    return fail(ErrorKind::invalid_argument,
+                "the journal and the snapshots belong to different cells (cell identities " +
+                    uid_text(recovered.identity.uid) + " and " + uid_text(of_snapshot) +
+                    "). Check replica.data_directory and replica.journal_directory, or empty both and run conclave "
+                    "member replace");
+  }
 
   recovered.snapshot = recovered.log.snapshot_index;
   const auto replay = [&](const consensus::Entry& entry) {

@@ -196,8 +196,13 @@ TEST(Cell, TheLogIsNotKeptForALaggardWithoutEnd) {
   });
   const Instant began = cell.world.now();
   miss(cell, 100);
-  const consensus::EngineStatus engine = cell.at(cell.wait_for_master()).figures().engine;
-  EXPECT_NEAR(static_cast<double>(engine.last - engine.first_in_memory), 17'000 / 2100.0, 2);
+  const auto kept = [&] {
+    const consensus::EngineStatus engine = cell.at(cell.wait_for_master()).figures().engine;
+    return engine.last - engine.first_in_memory;
+  };
+  EXPECT_LE(kept(), 17'000U / 2100 + 2);  // how many exactly depends on the time since the last tick
+  cell.world.run_for(Duration::millis(50));
+  EXPECT_LE(kept(), 1U);
   EXPECT_LT(cell.world.now() - began, Duration::seconds(5)) << "long before it is given up for silence";
 }
 

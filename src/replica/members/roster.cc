@@ -109,6 +109,9 @@ void Roster::on_peer_frame(ReplicaId from, BytesView frame) {
   const auto message = heard(from, wire::peer::decode_member_message(frame));
   if (!message) return;
   if (const auto* rank = std::get_if<wire::peer::Rank>(&*message)) return on_rank_(from, rank->rank);
+  if (const auto* credentials = std::get_if<wire::peer::Credentials>(&*message)) {
+    return on_credentials_(from, *credentials);
+  }
   on_introduction(from, std::get<wire::peer::Introduction>(*message));
   turns_.end_soon();
 }
@@ -165,6 +168,27 @@ void Roster::note_listed() {
   save_identity([] {});
 }
 
+void Roster::note_cell(CellUid uid) {
+  if (uid == CellUid() || uid == identity_.uid) return;
+  if (identity_.uid != CellUid()) {
+    return on_failure_({ErrorKind::invalid_argument,
+                        "the state belongs to another cell than the disk (cell identity " + uid_text(uid) + ", not " +
+                            uid_text(identity_.uid) + "). Empty the data directory and run conclave member replace"});
+  }
+  identity_.uid = uid;
+  save_identity([uid] { log::info("replica", "recorded the identity of the cell", {{"identity", uid_text(uid)}}); });
+}
+
+void Roster::mark_outdated(Task then) {
+  identity_.outdated = true;
+  save_identity(std::move(then));
+}
+
+void Roster::probe_configured(bool on) {
+  probing_ = on;
+  renew_peers();
+}
+
 void Roster::save_identity(Task then) {
   auto saved = std::make_shared<Result<>>();
   world_.journal_worker.submit(
@@ -193,7 +217,7 @@ void Roster::renew_peers() {
   };
   for (const consensus::Member& member : current().members) add(member.id, members_.all().addresses);
   for (const ReplicaId id : current().outgoing) add(id, members_.all().addresses);
-  if (!known) {
+  if (!known || probing_) {
     for (const auto& [id, address] : options_.addresses) add(id, options_.addresses);
     for (const consensus::Member& member : founding_.configured()) add(member.id, options_.addresses);
   }

@@ -22,7 +22,7 @@ namespace conclave::replica {
 class Roster final : public env::PeerReceiver {
  public:
   // `on_founded`: this replica knows now, and its disk too, that it is a founder. `on_failure`: its disk cannot keep
-  // that.
+  // that, or (invalid_argument) belongs to another cell than the state.
   Roster(const env::World& world, Turns& turns, const Options& options, storage::Identity identity, Founding founding,
          state::Service& service, std::function<void(const std::vector<consensus::Member>&)> on_founded,
          std::function<void(const Error&)> on_failure);
@@ -30,6 +30,19 @@ class Roster final : public env::PeerReceiver {
 
   // Receives the ranks that peers send.
   void on_rank(std::function<void(ReplicaId, uint32_t)> listener) { on_rank_ = std::move(listener); }
+
+  // Receives the credentials that peers send.
+  void on_credentials(std::function<void(ReplicaId, const wire::peer::Credentials&)> listener) {
+    on_credentials_ = std::move(listener);
+  }
+
+  CellUid cell_uid() const { return identity_.uid; }
+  // Records on the disk which cell the data belongs to; 0 changes nothing. Another cell than before is a failure.
+  void note_cell(CellUid uid);
+  // Records that this disk must not be used again, then calls `then`.
+  void mark_outdated(Task then);
+  // While this is on, the replicas of the configuration are peers, even if the cell does not list them.
+  void probe_configured(bool on);
 
   const Members& members() const { return members_; }
   const consensus::Membership& current() const { return members_.current(); }
@@ -83,11 +96,13 @@ class Roster final : public env::PeerReceiver {
   storage::Identity identity_;  // as the disk has it, or will when what is under way is done
   Founding founding_;
   Members members_;
+  bool probing_ = false;
   bool compared_ = false;                 // with the configuration
   std::map<ReplicaId, Instant> leavers_;  // no members any more, and to be parted from then
   const std::function<void(const std::vector<consensus::Member>&)> on_founded_;
   const std::function<void(const Error&)> on_failure_;
   std::function<void(ReplicaId, uint32_t)> on_rank_;
+  std::function<void(ReplicaId, const wire::peer::Credentials&)> on_credentials_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

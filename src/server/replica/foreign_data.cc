@@ -1,18 +1,46 @@
 #include "server/replica/foreign_data.h"
 
+#include <filesystem>
 #include <fmt/format.h>
+#include <system_error>
 
 #include "base/server_number.h"
 #include "os/read_file.h"
 #include "settings/load.h"
 #include "storage/identity.h"
+#include "storage/peer_progress.h"
 
 namespace conclave::server {
+namespace {
+
+Result<storage::Identity> identity_on_disk(const ReplicaSettings& replica) {
+  const auto bytes = os::read_whole_file(fmt::format("{}/{}/identity", replica.journal(), storage::kJournalDirectory));
+  return bytes ? storage::decode_identity(*bytes) : std::unexpected(bytes.error());
+}
+
+}  // namespace
+
+std::string cause_of_outdated_data(const ReplicaSettings& replica) {
+  const auto found = identity_on_disk(replica);
+  return found && found->outdated ? fmt::format("{}: {}", replica.journal(), storage::kOutdatedDisk) : std::string();
+}
+
+std::string warning_of_lone_cell(const CellSettings& cell, const ReplicaSettings& replica) {
+  const auto found = identity_on_disk(replica);
+  if (!found || found->founders.size() != 1 || cell.members.size() <= 1) return {};
+  std::error_code error;
+  if (std::filesystem::exists(fmt::format("{}/{}", replica.data_directory, storage::kPeerProgressFile), error))
+    return {};
+  return fmt::format(
+      "{} was bootstrapped as a cell of one replica and has no record of other members, but the configuration lists "
+      "{}. The members in the data count, not those in this file. To join an existing cell or to bootstrap a new one, "
+      "move the directory away first. To keep its data, add the other replicas with conclave member add",
+      replica.data_directory, cell.members.size());
+}
 
 std::string cause_of_foreign_data(const CellSettings& cell, const ReplicaSettings& replica) {
   const std::string& journal = replica.journal();
-  const auto bytes = os::read_whole_file(fmt::format("{}/{}/identity", journal, storage::kJournalDirectory));
-  const auto found = bytes ? storage::decode_identity(*bytes) : std::unexpected(bytes.error());
+  const auto found = identity_on_disk(replica);
   if (!found) return {};
 
   CellSettings first = cell;

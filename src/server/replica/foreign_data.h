@@ -11,4 +11,11 @@ namespace conclave::server {
 // than the configuration says. Empty: it does not, or there is no data.
 std::string cause_of_foreign_data(const CellSettings& cell, const ReplicaSettings& replica);
 
+// Returns what to do if a peer has found the disk to be an older copy of itself, or an empty string.
+std::string cause_of_outdated_data(const ReplicaSettings& replica);
+
+// Returns a warning if the data directory holds a cell of one replica while the configuration lists more members, or an
+// empty string.
+std::string warning_of_lone_cell(const CellSettings& cell, const ReplicaSettings& replica);
+
 }  // namespace conclave::server

@@ -154,6 +154,7 @@ void write_cell(const ServerView& view, Bytes* out) {
   const Rows row("conclave_", out);
   row("engine", status.engine);
   write_own(view, status, row);
+  if (status.cell_uid != CellUid()) row("cell_identity", uid_text(status.cell_uid));
   row("applied_zxid", status.zxid.value);
   row("serving", view.hub.replica.serving() ? 1 : 0);
   write_digests(status.digests, row);
