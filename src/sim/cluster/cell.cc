@@ -9,6 +9,7 @@
 #include "replica/replica.h"
 #include "sim/cluster/checks/state_seat.h"
 #include "sim/cluster/clients/client_program.h"
+#include "sim/cluster/foreign_disk.h"
 #include "sim/cluster/keys/crowd.h"
 #include "sim/cluster/process.h"
 #include "sim/cluster/tenant_checks.h"
@@ -211,6 +212,10 @@ std::vector<consensus::Member> Cell::configured(ReplicaId id) const {
 void Cell::start(ReplicaId id) {
   exits_.erase(id);
   Host& host = world_.host(id);
+  if (const auto own = own_disks_.extract(id); !own.empty()) {
+    host.crash(Crash::power_cut);
+    host.disk().restore(own.mapped());
+  }
   if (started_.insert(id).second) {
     host.boot([this, id](const env::World& env) { return boot(id, env); });
   } else {
@@ -218,7 +223,28 @@ void Cell::start(ReplicaId id) {
   }
 }
 
+void Cell::start_on_foreign_disk(ReplicaId id, uint64_t seed) {
+  Host& host = world_.host(id);
+  host.crash(Crash::power_cut);
+  own_disks_[id] = host.disk().image();
+  host.disk().restore(make_foreign_disk(world_, options_of(id), ids_, seed));
+  host.restart();
+}
+
+std::shared_ptr<ReplicaProcess> Cell::boot_on_foreign_disk(ReplicaId id, const env::World& env) {
+  frontend::zookeeper::Settings settings;
+  settings.listen = {World::address(id.value, kClientPort)};
+  foreign_watches_.push_back(std::make_unique<ForeignWatch>(id, findings_));
+  return std::make_shared<ReplicaProcess>(
+      env, options_of(id), std::move(settings), std::nullopt,
+      [watch = foreign_watches_.back().get()](replica::Replica& replica) { replica.add_observer(watch); },
+      [&host = world_.host(id), life = world_.host(id).lives()](const Error& /*error*/) {
+        if (host.lives() == life) host.crash(Crash::kill);
+      });
+}
+
 std::shared_ptr<ReplicaProcess> Cell::boot(ReplicaId id, const env::World& env) {
+  if (own_disks_.contains(id)) return boot_on_foreign_disk(id, env);
   ++recoveries_;
   if (world_.host(id).disk().files().empty()) name_disk(id, env);
   replica::Options options = options_of(id);

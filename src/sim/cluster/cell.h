@@ -39,6 +39,7 @@ class Server;
 namespace conclave::sim {
 
 class ClientProgram;
+class ForeignWatch;
 class KeyCrowd;
 class ReplicaProcess;
 
@@ -91,10 +92,13 @@ class Cell {
   bool has_vote(ReplicaId id, const consensus::Membership& membership) const;
   // The process dies, and the replica has a new disk, empty and in order, from now on.
   void lose_disk(ReplicaId id);
+  // The machine loses power, and boots with the disk of another cell of the same name. To the checks and the nemesis
+  // the replica is not running then; start() gives it its own disk back. REQUIRES: running, and not a witness.
+  void start_on_foreign_disk(ReplicaId id, uint64_t seed);
   // The first start and every other. REQUIRES: not running.
   void start(ReplicaId id);
   void start_all();
-  bool running(ReplicaId id) { return world_.host(id).running(); }
+  bool running(ReplicaId id) { return world_.host(id).running() && !own_disks_.contains(id); }
   // Running, recovered and joined. REQUIRES of at(): so.
   bool up(ReplicaId id);
   replica::Replica& at(ReplicaId id);
@@ -134,6 +138,7 @@ class Cell {
   // The members that the replica's configuration lists.
   std::vector<consensus::Member> configured(ReplicaId id) const;
   std::shared_ptr<ReplicaProcess> boot(ReplicaId id, const env::World& env);
+  std::shared_ptr<ReplicaProcess> boot_on_foreign_disk(ReplicaId id, const env::World& env);
   void name_disk(ReplicaId id, const env::World& env);
   void on_exit(ReplicaId id, uint64_t life, const Error& error);
 
@@ -146,6 +151,7 @@ class Cell {
   std::vector<ReplicaId> ids_;
   std::vector<consensus::Member> founders_;
   std::map<ReplicaId, uint64_t> disks_lost_;
+  std::map<ReplicaId, DiskImage> own_disks_;  // of the replicas that have a foreign one now
   LogRecorder log_;
   EngineChecks engine_checks_;
   StateChecks state_checks_;
@@ -158,6 +164,7 @@ class Cell {
   // Of all lives: a dead replica may still refer to its own.
   std::vector<std::unique_ptr<StateChecks::Seat>> seats_;
   std::vector<std::unique_ptr<TwoEngineObservers>> engine_observers_;
+  std::vector<std::unique_ptr<ForeignWatch>> foreign_watches_;
   std::map<ReplicaId, Exit> exits_;
   std::function<void(ReplicaId)> on_exit_;
   std::set<ReplicaId> started_;  // ever

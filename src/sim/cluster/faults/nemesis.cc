@@ -64,6 +64,8 @@ void Nemesis::strike(const Fault& fault) {
     struck = strike_members(choice);
   } else if (fault.kind == FaultKind::lose_disk) {
     struck = lose_disk(fault, choice);
+  } else if (fault.kind == FaultKind::foreign_disk) {
+    struck = mount_foreign_disk(fault, choice);
   } else if (fault.kind == FaultKind::remove_files) {
     struck = remove_files(fault, choice);
   } else if (fault.kind == FaultKind::reset_peers) {

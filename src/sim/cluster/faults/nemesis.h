@@ -24,7 +24,7 @@
 
 namespace conclave::sim {
 
-constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::misapply) + 1;
+constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::foreign_disk) + 1;
 
 class Nemesis {
  public:
@@ -86,6 +86,7 @@ class Nemesis {
   bool lose_disk(const Fault& fault, Random& choice);
   bool strike_state(const Fault& fault, Random& choice);
   bool another_has_all(ReplicaId id);
+  bool mount_foreign_disk(const Fault& fault, Random& choice);
   bool remove_files(const Fault& fault, Random& choice);
 
   void crash(ReplicaId id, Crash how, uint64_t torn_bytes, Duration lasting);

@@ -75,6 +75,14 @@ bool Nemesis::remove_files(const Fault& fault, Random& choice) {
   return true;
 }
 
+bool Nemesis::mount_foreign_disk(const Fault& fault, Random& choice) {
+  const auto id = resolve(fault.target, choice);
+  if (!id || cell_.is_witness(*id) || cell_.replicas().size() < 2) return false;
+  cell_.start_on_foreign_disk(*id, choice.u64());
+  restart_after(*id, fault.lasting);
+  return true;
+}
+
 void Nemesis::damage(ReplicaId id) {
   atlas_.damage(id);
   cell_.engine_checks().note_damaged(id);

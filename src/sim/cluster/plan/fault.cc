@@ -51,6 +51,7 @@ constexpr std::array kTypes = {
     FaultType{FaultKind::reset_peers, "reset-peers"},
     FaultType{FaultKind::flip_memory, "flip-memory"},
     FaultType{FaultKind::misapply, "misapply"},
+    FaultType{FaultKind::foreign_disk, "foreign-disk"},
 };
 
 std::string_view next_word(std::string_view& line) {

@@ -70,6 +70,8 @@ enum class FaultKind : uint8_t {
   // the state of a replica (checks/wrong_states.h)
   flip_memory,  // a bit of its tree flips
   misapply,     // its tree and its digest change, as by a transaction that is applied wrongly
+  // the operator: a replica runs on the disk of another cell of the same name, and has its own again after `lasting`
+  foreign_disk,
 };
 
 struct FaultType {
