@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks Python files with mypy and flake8; functions need annotations.
+"""Checks Python files with flake8, and those that are not tests with mypy; their functions need annotations.
 
 usage: lint_python.py [ROOT]
 
@@ -31,12 +31,17 @@ def checked_files(root: Path, older: set[str]) -> list[str]:
     return sorted({name for name in names if name and Path(name).name not in older and is_python(root / name)})
 
 
+def is_test(path: Path) -> bool:
+    return "tests" in path.parts or path.name.endswith("_test.py")
+
+
 def passes(root: Path, files: list[str]) -> bool:
     """A run of mypy for each folder, since two may have files of one name, and for each script."""
     runs = defaultdict(list)
     for name in files:
         path = Path(name)
-        runs[path.parent if path.suffix else path].append(name)
+        if not is_test(path):
+            runs[path.parent if path.suffix else path].append(name)
     commands = [["flake8", f"--config={CONFIG}", *files]]
     commands += [["mypy", f"--config-file={CONFIG}", "--cache-dir=build/mypy", "--no-error-summary", *names]
                  for names in runs.values()]

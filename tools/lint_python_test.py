@@ -35,6 +35,10 @@ class LintPython(unittest.TestCase):
         self.assertTrue(lint_python.passes(self.root, ["a.py"]))
         self.write("b/run", "def f(x):\n    return x\n")
         self.assertFalse(lint_python.passes(self.root, ["a.py", "b/run"]))
+        self.write("c_test.py", "def f(x):\n    return x\n")
+        self.assertTrue(lint_python.passes(self.root, ["c_test.py"]), "tests need no annotations")
+        self.write("c_test.py", "import os\n")
+        self.assertFalse(lint_python.passes(self.root, ["c_test.py"]), "but they are linted")
 
 
 if __name__ == "__main__":
