@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "env/world.h"
+#include "replica/admission/admission.h"
 #include "replica/departure.h"
 #include "replica/digests/digest_check.h"
 #include "replica/digests/healing.h"
@@ -21,7 +22,6 @@
 #include "replica/log/snapshot_copies.h"
 #include "replica/log/snapshot_keeper.h"
 #include "replica/log/snapshot_transfer.h"
-#include "replica/members/admission.h"
 #include "replica/members/roster.h"
 #include "replica/options.h"
 #include "replica/ranks.h"

@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/cell_uid.h"
 #include "base/codec/front_ends.h"
+#include "base/crypto/cell_uid.h"
 #include "base/ids.h"
 #include "base/recent_times.h"
 #include "base/result.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/cell_uid.h"
+#include "base/crypto/cell_uid.h"
 #include "base/result.h"
 #include "consensus/api/membership.h"
 #include "env/entropy.h"

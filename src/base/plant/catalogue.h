@@ -144,7 +144,7 @@ namespace conclave::plant {
     "watches")                                                                                                         \
   X(request_not_sent_again, "", "replica/requests/requests.cc",                                                        \
     "requests that a broken connection swallowed wait for their time-out", "delays")                                   \
-  X(name_taken_for_identity, "", "replica/members/admission.cc",                                                       \
+  X(name_taken_for_identity, "", "replica/admission/admission.cc",                                                     \
     "a replica with the data of another cell of the same name is admitted", "identity")                                \
   X(founds_a_second_time, "B38", "replica/members/founding.cc",                                                        \
     "who has learnt the log of a cell founds it anew with others that lost their disks (N2)", "log agreement")         \

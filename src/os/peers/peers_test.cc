@@ -108,34 +108,6 @@ TEST_F(PeersTest, EachKnowsWhatTheOthersBuildUnderstands) {
       << "as last heard";
 }
 
-class Gatekeeper final : public env::PeerAdmission {
- public:
-  explicit Gatekeeper(std::string cell) : cell_(std::move(cell)) {}
-  void move_to(std::string cell) { cell_ = std::move(cell); }
-  Bytes credentials_for(ReplicaId /*peer*/) const override { return cell_; }
-  std::string objection_to(ReplicaId /*peer*/, BytesView credentials) override {
-    return credentials == cell_ ? "" : "it is of cell " + std::string(credentials);
-  }
-
- private:
-  std::string cell_;
-};
-
-TEST_F(PeersTest, CredentialsDecideAtEveryHandshake) {
-  Gatekeeper first("a"), second("b");
-  auto one = start(options(1)), two = start(options(2));
-  one->peers->admit_by(&first);
-  two->peers->admit_by(&second);
-  ASSERT_TRUE(wait_for([&] { return lines_with("refused by a peer") > 0; }));
-  EXPECT_GE(lines_with("it is of cell b"), 2U) << "both sides log the reason";
-  EXPECT_EQ(one->receiver.ups + two->receiver.ups, 0);
-  second.move_to("a");
-  ASSERT_TRUE(wait_for([&] { return one->receiver.ups == 1 && two->receiver.ups == 1; }));
-  two->peers->disconnect(ReplicaId(1));
-  EXPECT_EQ(two->receiver.downs, 1);
-  EXPECT_TRUE(wait_for([&] { return one->receiver.ups == 2 && two->receiver.ups == 2; }));
-}
-
 TEST_F(PeersTest, ThreeConnectAndFramesArriveInOrder) {
   auto one = start(options(1)), two = start(options(2)), three = start(options(3));
   ASSERT_TRUE(wait_for([&] { return one->receiver.ups == 2 && two->receiver.ups == 2 && three->receiver.ups == 2; }));

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "base/cell_uid.h"
 #include "base/codec/codec.h"
+#include "base/crypto/cell_uid.h"
 #include "base/log.h"
 #include "base/probe.h"
 #include "replica/log/committed_entry.h"

@@ -75,6 +75,13 @@ std::vector<env::Address> addresses_of(const std::vector<ReplicaId>& replicas, u
   return addresses;
 }
 
+void put_in_empty_disk(Disk& disk) {
+  disk.wipe();
+  disk.release();
+  disk.clear_faults();
+  disk.options().capacity_bytes = DiskOptions().capacity_bytes;
+}
+
 // By a clock as slow as is allowed for.
 Duration patience_of(const Plan& plan) {
   const int64_t us = plan.election_timeout_max.us;
@@ -223,15 +230,16 @@ void Cell::start(ReplicaId id) {
   }
 }
 
-void Cell::start_on_foreign_disk(ReplicaId id, uint64_t seed) {
+void Cell::start_on_foreign_disk(ReplicaId id) {
   Host& host = world_.host(id);
   host.crash(Crash::power_cut);
   own_disks_[id] = host.disk().image();
-  host.disk().restore(make_foreign_disk(world_, options_of(id), ids_, seed));
+  put_in_empty_disk(host.disk());
   host.restart();
 }
 
 std::shared_ptr<ReplicaProcess> Cell::boot_on_foreign_disk(ReplicaId id, const env::World& env) {
+  make_foreign_disk(env, options_of(id), ids_);
   frontend::zookeeper::Settings settings;
   settings.listen = {World::address(id.value, kClientPort)};
   foreign_watches_.push_back(std::make_unique<ForeignWatch>(id, findings_));
@@ -298,11 +306,7 @@ bool Cell::has_vote(ReplicaId id, const consensus::Membership& membership) const
 
 void Cell::lose_disk(ReplicaId id) {
   world_.host(id).crash(Crash::power_cut);
-  Disk& disk = world_.host(id).disk();
-  disk.wipe();
-  disk.release();
-  disk.clear_faults();
-  disk.options().capacity_bytes = DiskOptions().capacity_bytes;
+  put_in_empty_disk(world_.host(id).disk());
   engine_checks_.note_set_back(id);
   ++disks_lost_[id];
 }

@@ -94,7 +94,7 @@ class Cell {
   void lose_disk(ReplicaId id);
   // The machine loses power, and boots with the disk of another cell of the same name. To the checks and the nemesis
   // the replica is not running then; start() gives it its own disk back. REQUIRES: running, and not a witness.
-  void start_on_foreign_disk(ReplicaId id, uint64_t seed);
+  void start_on_foreign_disk(ReplicaId id);
   // The first start and every other. REQUIRES: not running.
   void start(ReplicaId id);
   void start_all();

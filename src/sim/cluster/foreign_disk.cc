@@ -3,15 +3,11 @@
 #include "backup/new_cell.h"
 #include "base/assert.h"
 #include "base/random.h"
-#include "sim/cluster/disaster/workbench.h"
 
 namespace conclave::sim {
 
-DiskImage make_foreign_disk(World& world, const replica::Options& options, const std::vector<ReplicaId>& members,
-                            uint64_t seed) {
-  Random random(seed);
-  Workbench workbench(world);
-  const env::World env = workbench.with();
+void make_foreign_disk(const env::World& env, const replica::Options& options, const std::vector<ReplicaId>& members) {
+  Random random(env.entropy.u64());
   state::Service service;
   auto cell = backup::begin_incarnation(service, {.index = Index(random.below(200))}, {},
                                         consensus::number_of(options.engine), members, env.clock, env.entropy);
@@ -20,7 +16,6 @@ DiskImage make_foreign_disk(World& world, const replica::Options& options, const
   if (random.chance(1, 2)) cell->at.ballot.round = 1;
   const auto written = backup::make_data_directory(env.files, *cell, options.consensus.self, service, env.clock, {});
   CONCLAVE_ASSERT(written.has_value());
-  return workbench.disk();
 }
 
 void ForeignWatch::on_master_known(bool known) {

@@ -4,17 +4,16 @@
 
 #include <vector>
 
+#include "env/world.h"
 #include "replica/options.h"
 #include "replica/replica_port.h"
 #include "sim/cluster/findings.h"
-#include "sim/world/world.h"
 
 namespace conclave::sim {
 
-// The disk is that of the replica `options.consensus.self`, which is a full replica. Its cell has the voters `members`
-// and an empty tree. `seed` decides its identity, and whether its ballot is below or above those of the simulated cell.
-DiskImage make_foreign_disk(World& world, const replica::Options& options, const std::vector<ReplicaId>& members,
-                            uint64_t seed);
+// Fills the empty disk of `env` for the full replica `options.consensus.self`. Its cell has the voters `members`, an
+// empty tree, and a ballot that is either below or above those of the simulated cell.
+void make_foreign_disk(const env::World& env, const replica::Options& options, const std::vector<ReplicaId>& members);
 
 // No other replica of the foreign cell exists, so any master that this one knows was elected with our replicas.
 class ForeignWatch final : public replica::ReplicaObserver {

@@ -78,7 +78,7 @@ bool Nemesis::remove_files(const Fault& fault, Random& choice) {
 bool Nemesis::mount_foreign_disk(const Fault& fault, Random& choice) {
   const auto id = resolve(fault.target, choice);
   if (!id || cell_.is_witness(*id) || cell_.replicas().size() < 2) return false;
-  cell_.start_on_foreign_disk(*id, choice.u64());
+  cell_.start_on_foreign_disk(*id);
   restart_after(*id, fault.lasting);
   return true;
 }

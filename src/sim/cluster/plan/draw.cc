@@ -5,6 +5,7 @@
 
 #include "base/random.h"
 #include "frontend/chubby/gate/fail_over.h"
+#include "sim/cluster/plan/foreign_disks.h"
 #include "sim/cluster/plan/keys.h"
 #include "sim/cluster/plan/lost_in_turn.h"
 #include "sim/cluster/plan/memory_faults.h"
@@ -92,9 +93,7 @@ class Drawing {
     if (!one_in(3)) lost_disks();
     if (!one_in(3)) lost_behind_the_others();
     if (one_in(2)) take_shipped_times(&plan_);
-    plan_ = maybe_lost_in_turn(random_, with_onlooker());
-    if (one_in(2)) foreign_disks();
-    return std::move(plan_);
+    return maybe_with_foreign_disks(random_, maybe_lost_in_turn(random_, with_onlooker()));
   }
 
   // Snapshots end where segments do, whatever may be a threshold is the same as another one, two things happen at once
@@ -215,7 +214,6 @@ class Drawing {
   }
 
  private:
-  // Milliseconds.
   Duration between_ms(uint64_t low, uint64_t high) {
     return Duration::micros(static_cast<int64_t>(random_.between(low * 1000, high * 1000)));
   }
@@ -417,14 +415,6 @@ class Drawing {
       const Fault next = fault(at, FaultKind::lose_disk);
       plan_.faults.insert(std::ranges::upper_bound(plan_.faults, at, {}, &Fault::at), next);
       at = at + Duration::micros(static_cast<int64_t>(random_.between(1, static_cast<uint64_t>(pace.us) * 2)));
-    }
-  }
-
-  void foreign_disks() {
-    for (uint64_t n = random_.between(1, 4); n > 0; --n) {
-      const auto at = Duration::micros(static_cast<int64_t>(random_.below(static_cast<uint64_t>(plan_.safety.us))));
-      const Fault next = fault(at, FaultKind::foreign_disk);
-      plan_.faults.insert(std::ranges::upper_bound(plan_.faults, at, {}, &Fault::at), next);
     }
   }
 

@@ -1,4 +1,4 @@
-#include "base/cell_uid.h"
+#include "base/crypto/cell_uid.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "replica/members/peer_marks.h"
+#include "replica/admission/peer_marks.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "replica/members/admission.h"
+#include "replica/admission/admission.h"
 
 #include <algorithm>
 #include <fmt/format.h>

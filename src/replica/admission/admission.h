@@ -16,8 +16,8 @@
 #include <string>
 
 #include "env/world.h"
+#include "replica/admission/peer_marks.h"
 #include "replica/log/driver.h"
-#include "replica/members/peer_marks.h"
 #include "replica/members/roster.h"
 #include "wire/peer/introduction.h"
 
