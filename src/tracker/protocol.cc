@@ -9,6 +9,7 @@ namespace conclave::tracker {
 namespace {
 
 constexpr size_t kSiteBytesMax = 63;
+constexpr size_t kPeerIdBytes = 20;
 constexpr size_t kV4Bytes = 4;
 constexpr size_t kV6Bytes = 16;
 constexpr size_t kPortBytes = 2;
@@ -45,6 +46,7 @@ Result<Announce> read_announce(const std::map<std::string, std::string>& query, 
 
   Announce announce{.info_hash = Bytes(value("info_hash")),
                     .endpoint = address + static_cast<char>(*port >> 8) + static_cast<char>(*port & 0xff),
+                    .peer_id = Bytes(value("peer_id").substr(0, kPeerIdBytes)),
                     .site = std::string(value("site")),
                     .complete = *left == 0,
                     .stopped = value("event") == "stopped",

@@ -14,6 +14,10 @@ void draw(Random& random, std::vector<const Endpoint*> candidates, size_t count,
   }
 }
 
+bool is_same_peer(const Bytes& id, const Announce& announce) {
+  return !id.empty() && id == announce.peer_id;
+}
+
 }  // namespace
 
 void Tracker::allow(const std::set<Bytes>& info_hashes) {
@@ -26,13 +30,17 @@ Result<Answer> Tracker::announce(Instant now, const Announce& announce) {
   if (found == swarms_.end()) return fail(ErrorKind::not_found, "this tracker has no such release");
   Swarm& swarm = found->second;
   swarm.erase(announce.endpoint);
+  for (auto& [endpoint, peer] : swarm) {
+    if (is_same_peer(peer.id, announce)) peer.counted = false;
+  }
   Answer answer{.peers = {}, .counts = count_living(now, &swarm)};
   if (announce.stopped) return answer;
   if (swarm.size() >= kSwarmMax) return fail(ErrorKind::limit, "the swarm is full");
 
   answer.peers = choose(swarm, announce);
   if (!announce.complete && swarm.size() < kPeersMax) answer.interval = kShortInterval;
-  swarm[announce.endpoint] = {.site = announce.site, .complete = announce.complete, .heard = now};
+  swarm[announce.endpoint] = {
+      .id = announce.peer_id, .site = announce.site, .complete = announce.complete, .heard = now};
   ++(announce.complete ? answer.counts.complete : answer.counts.fetching);
   return answer;
 }
@@ -46,7 +54,7 @@ Counts Tracker::count_living(Instant now, Swarm* swarm) {
   Counts counts;
   std::erase_if(*swarm, [&](const auto& peer) {
     if (now - peer.second.heard >= kSilenceMax) return true;
-    ++(peer.second.complete ? counts.complete : counts.fetching);
+    if (peer.second.counted) ++(peer.second.complete ? counts.complete : counts.fetching);
     return false;
   });
   return counts;
@@ -55,6 +63,7 @@ Counts Tracker::count_living(Instant now, Swarm* swarm) {
 std::vector<Endpoint> Tracker::choose(const Swarm& swarm, const Announce& announce) {
   std::vector<const Endpoint*> near, far;
   for (const auto& [endpoint, peer] : swarm) {
+    if (is_same_peer(peer.id, announce)) continue;
     if (!announce.complete || !peer.complete) (peer.site == announce.site ? near : far).push_back(&endpoint);
   }
   const size_t wanted = std::min(announce.wanted, kPeersMax);

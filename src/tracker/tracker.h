@@ -7,6 +7,7 @@
 //   K2  Peers of the same site come first, but kOtherSitesMin places go to other sites if these have peers: a site
 //       that knew only itself would never get the content.
 //   K3  Only swarms that were allowed are tracked, each with up to kSwarmMax peers.
+//   K4  A peer that announces several addresses with one id is listed under each of them, and counted once.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +36,7 @@ using Endpoint = Bytes;
 struct Announce {
   Bytes info_hash;
   Endpoint endpoint;
+  Bytes peer_id = {};  // empty: the endpoint alone identifies the peer
   std::string site;
   bool complete = false;
   bool stopped = false;
@@ -67,8 +69,10 @@ class Tracker {
 
  private:
   struct Peer {
+    Bytes id;
     std::string site;
     bool complete = false;
+    bool counted = true;  // false: the same peer has announced another address since
     Instant heard;
   };
   using Swarm = std::map<Endpoint, Peer>;

@@ -43,6 +43,20 @@ TEST_F(TrackerTest, K1_CompletePeersAreNotToldOfEachOther) {
   EXPECT_EQ(tracker.count(now, "swarm"), answer.counts);
 }
 
+TEST_F(TrackerTest, K4_APeerWithTwoAddressesCountsOnce) {
+  const auto from = [&](const char* address, const char* left) {
+    const Bytes info_hash(kInfoHashBytes, 'h');
+    tracker.allow({info_hash});
+    const std::map<std::string, std::string> query = {
+        {"info_hash", info_hash}, {"peer_id", "twenty bytes of an id"}, {"port", "1"}, {"left", left}};
+    return *tracker.announce(now, *read_announce(query, address));
+  };
+  from("abcd", "1");
+  EXPECT_EQ(from("abce", "1").peers, Peers{});
+  EXPECT_EQ(from("abcd", "0").counts, (Counts{.complete = 1}));
+  EXPECT_EQ(from("abce", "0").counts, (Counts{.complete = 1}));
+}
+
 TEST_F(TrackerTest, BT_04_K2_TheSameSiteComesFirstButNotAlone) {
   for (int i = 0; i < 100; ++i) {
     announce(fmt::format("near {}", i), "near");
