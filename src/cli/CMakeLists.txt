@@ -26,7 +26,7 @@ conclave_module(cli/group COLD
 conclave_module(cli/flow COLD
   DEPS cli/terminal cli/chubby base/printing client/flow client/chubby flow os base LIBS fmt::fmt)
 conclave_module(cli/rollout COLD
-  DEPS cli/chubby base/printing client/recipes client/chubby rollout http os env base LIBS fmt::fmt)
+  DEPS cli/chubby base/printing client/rollout client/chubby rollout os env base LIBS fmt::fmt)
 conclave_module(cli/serving COLD DEPS client/blocking/tls tls os base)
 conclave_module(cli/proxy COLD DEPS cli/serving proxy os/log client/blocking/tls tls os env base LIBS fmt::fmt)
 conclave_module(cli/relay COLD DEPS cli/serving relay os/log client/blocking/tls tls os env base LIBS fmt::fmt)

@@ -33,9 +33,16 @@ class RolloutController : public testing::Test {
   std::string a_canary() {
     return std::ranges::find_if(health(), [](const auto& one) { return is_in_stage(one.first, "2", 20); })->first;
   }
+  void all_report(const char* version) {
+    seen.reports.clear();
+    for (const auto& [machine, healthy] : health()) {
+      seen.reports.push_back({.machine = machine, .revision = seen.revision, .version = version, .ready = {"1", "2"}});
+    }
+  }
+  Report& report_of(const std::string& machine) { return *std::ranges::find(seen.reports, machine, &Report::machine); }
 
   std::optional<Controller> controller;
-  Observation seen{.health = std::map<std::string, bool>()};
+  Observation seen{.health = std::map<std::string, bool>(), .revision = "r"};
   Decision last;
   Instant now;
 };
@@ -72,8 +79,11 @@ TEST_F(RolloutController, R4_ItGoesBackWhenAMachineThatSwitchedFallsIll) {
   health()[a_canary()] = false;
   EXPECT_EQ(run(10), "");
   EXPECT_EQ(run(1), "1");
-  EXPECT_EQ(last.verdict, Verdict::gone_back);
+  EXPECT_EQ(last.cause, Verdict::switched_ill);
   EXPECT_EQ(last.switched.ill, std::vector{a_canary()});
+  run(1);
+  EXPECT_EQ(last.verdict, Verdict::gone_back);
+  EXPECT_EQ(last.stragglers.size(), 100U);  // none of them reports
 }
 
 TEST_F(RolloutController, R4_AMachineThatIsNoLongerListedIsIll) {
@@ -150,9 +160,156 @@ TEST_F(RolloutController, R3_NoMachineSwitchesWhileOthersAreFetching) {
 }
 
 TEST_F(RolloutController, AStageWithoutNewMachinesIsSkipped) {
-  std::erase_if(health(), [](const auto& one) { return is_in_stage(one.first, "2", 20); });
-  begin("1", {20, 50, 100});
-  EXPECT_EQ(run(1), "2 50 1");
+  std::erase_if(health(), [](auto& one) { return is_in_stage(one.first, "2", 20) != is_in_stage(one.first, "2", 10); });
+  begin("2 10 1", {10, 20, 50, 100});
+  EXPECT_EQ(run(31), "2 50 1");
+}
+
+TEST_F(RolloutController, ASmallFleetBeginsWithOneMachine) {
+  for (const bool watched : {true, false}) {
+    for (int number = 2; number < 300; ++number) {
+      const std::string version = std::to_string(number);
+      const std::vector<std::string> names = {"web-0", "web-1", "web-2"};
+      const auto inside = [&](unsigned percent) {
+        return std::ranges::count_if(names, [&](const auto& name) { return is_in_stage(name, version, percent); });
+      };
+      health().clear();
+      seen.reports.clear();
+      for (const std::string& name : names) {
+        if (watched) health()[name] = true;
+        seen.reports.push_back({.machine = name, .ready = {version}});
+      }
+      controller = *Controller::begin({.version = version, .hold = Duration::seconds(1)}, {.version = "1"});
+      for (int i = 0; i < 5 && (i == 0 || inside(controller->target().percent) == 0); ++i) run(3);
+      const auto first = inside(controller->target().percent);
+      ASSERT_TRUE(first == 1 || first == 2) << to_string(controller->target());
+    }
+  }
+}
+
+TEST_F(RolloutController, APlanWithoutACanaryGetsNone) {
+  begin("1", {100});
+  EXPECT_EQ(run(1), "2 100 1");
+}
+
+TEST_F(RolloutController, R4_AStageNeedsAHealthyMachine) {
+  for (auto& [machine, healthy] : health()) healthy = false;
+  begin("1", {20, 100});
+  EXPECT_EQ(run(1), "2 20 1");
+  EXPECT_EQ(run(11), "1");
+  EXPECT_EQ(last.cause, Verdict::none_healthy);
+
+  // A release that fixes a broken fleet continues.
+  begin("1", {20, 100});
+  EXPECT_EQ(run(1), "2 20 1");
+  health()[a_canary()] = true;
+  EXPECT_EQ(run(31), "2 100 1");
+}
+
+TEST_F(RolloutController, R4_TheHoldBeginsWhenTheMachinesUseTheVersion) {
+  begin("2 20 1");
+  all_report("1");
+  EXPECT_EQ(run(35), "");
+  EXPECT_EQ(last.verdict, Verdict::switching);
+  all_report("2");
+  EXPECT_EQ(run(29), "");
+  EXPECT_EQ(run(1), "2 100 1");
+}
+
+TEST_F(RolloutController, R4_AFailingOrHangingCommandRollsBackThoughTheServiceIsHealthy) {
+  for (const bool fails : {true, false}) {
+    begin("2 20 1");
+    all_report("2");
+    report_of(a_canary()).version = "";
+    report_of(a_canary()).failing = fails;
+    EXPECT_EQ(run(fails ? 10 : 40), "");
+    EXPECT_EQ(run(1), "1");
+    EXPECT_EQ(last.cause, fails ? Verdict::switch_failed : Verdict::switching);
+  }
+}
+
+TEST_F(RolloutController, R3_AMachineWithoutTheContentHoldsUpAnUnwatchedRollOut) {
+  begin("2 0 1");
+  all_report("1");
+  health().clear();
+  report_of("m7") = {.machine = "m7", .revision = "r", .version = "1", .ready = {"1"}, .error = "no room"};
+  EXPECT_EQ(run(100), "");
+  EXPECT_EQ(last.stragglers, (std::vector<Straggler>{{"m7", Standing::lacking, "no room"}}));
+  seen.reports.clear();
+  EXPECT_EQ(run(100), "");
+  EXPECT_EQ(last.lacking, 100U);
+}
+
+TEST_F(RolloutController, R3_CopiesOfMachinesThatReportDoNotCountForOthers) {
+  begin("2 0 1");
+  all_report("1");
+  seen.reports.pop_back();
+  seen.downloads = {.complete = 99};
+  EXPECT_EQ(run(100), "");
+  seen.downloads = {.complete = 100};
+  EXPECT_EQ(run(1), "2 20 1");
+}
+
+TEST_F(RolloutController, TheToleranceDoesNotCoverTheOnlyCanary) {
+  const std::string canary = a_canary();
+  std::erase_if(health(), [&](const auto& one) { return one.first != canary && is_in_stage(one.first, "2", 20); });
+  begin("2 20 1", {20, 100}, 5);
+  all_report("1");
+  report_of(canary).ready = {"1"};
+  EXPECT_EQ(run(100), "");
+  EXPECT_EQ(last.verdict, Verdict::fetching);
+}
+
+TEST_F(RolloutController, R4_IfNamesDifferAnyIllMachineCountsAsSwitched) {
+  begin("2 20 1");
+  all_report("2");
+  for (Report& report : seen.reports) report.machine += "-follower";
+  std::ranges::find_if(health(), [](const auto& one) { return !is_in_stage(one.first, "2", 20); })->second = false;
+  EXPECT_EQ(run(11), "1");
+}
+
+TEST_F(RolloutController, R5_ARollbackEndsWhenTheMachinesConfirmIt) {
+  begin("2 20 1");
+  all_report("1");
+  controller->cancel();
+  EXPECT_EQ(run(1), "1");
+  seen.revision = "after the rollback";
+  run(5);
+  EXPECT_EQ(last.verdict, Verdict::confirming);  // they may have switched since they reported
+  all_report("1");
+  run(1);
+  EXPECT_EQ(last.verdict, Verdict::gone_back);
+  EXPECT_EQ(last.confirmed, 100U);
+}
+
+TEST_F(RolloutController, R5_ARollbackFailsIfOneMachineStaysOnTheBadVersion) {
+  begin("2 20 1", {20, 100}, 5);
+  controller->cancel();
+  EXPECT_EQ(run(1), "1");
+  all_report("1");
+  report_of("m7") = {.machine = "m7", .revision = "r", .version = "2", .failing = true, .error = "no such node"};
+  run(11);
+  EXPECT_EQ(last.verdict, Verdict::unconfirmed);
+  EXPECT_EQ(last.stragglers, (std::vector<Straggler>{{"m7", Standing::lacking, "no such node"}}));
+}
+
+TEST_F(RolloutController, R5_TheFirstVersionWaitsForDownloadsButNotForErrors) {
+  begin("");
+  seen.reports = {{.machine = "m1", .revision = "r"}};
+  EXPECT_EQ(run(1), "2");
+  run(1000);
+  EXPECT_EQ(last.verdict, Verdict::confirming);
+  seen.reports.front().failing = true;
+  run(10);
+  EXPECT_EQ(last.verdict, Verdict::unconfirmed);
+}
+
+TEST_F(RolloutController, R5_TwoMachinesWithOneNameBothHaveToConfirm) {
+  begin("2");
+  all_report("2");
+  seen.reports.push_back({.machine = "m7", .revision = "r", .version = "1"});
+  run(1);
+  EXPECT_EQ(last.verdict, Verdict::confirming);
 }
 
 TEST(RolloutStages, Rise) {

@@ -39,8 +39,8 @@ fuzzer(group wire/group group)
 fuzzer(flow wire/flow flow)
 fuzzer(cells client/chubby)
 fuzzer(rollout rollout tracker)
-fuzzer(swarm os base/printing)  # with the two sources that parse, not all of the command
-target_sources(fuzz_swarm PRIVATE ${CMAKE_SOURCE_DIR}/src/cli/swarm/manifest.cc ${CMAKE_SOURCE_DIR}/src/cli/rollout/answers.cc)
+fuzzer(swarm os)  # with the two sources that parse, not all of the command
+target_sources(fuzz_swarm PRIVATE ${CMAKE_SOURCE_DIR}/src/cli/swarm/manifest.cc ${CMAKE_SOURCE_DIR}/src/client/rollout/answers.cc)
 target_link_libraries(fuzz_swarm PRIVATE conclave::torrent)
 fuzzer(http http)
 fuzzer(etcd frontend/etcd)

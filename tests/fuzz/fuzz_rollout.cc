@@ -1,5 +1,5 @@
-// What a roll-out and a tracker read: the file `current`, a list of stages, and announces. What is accepted survives
-// writing and reading, names no path, and gets an answer that keeps K1.
+// What a roll-out and a tracker read: the file `current`, a list of stages, reports, and announces. What is accepted
+// survives writing and reading, names no path, and gets an answer that keeps K1.
 #include <array>
 #include <map>
 #include <set>
@@ -7,6 +7,7 @@
 
 #include "input.h"
 #include "rollout/controller.h"
+#include "rollout/report.h"
 #include "rollout/target.h"
 #include "tracker/protocol.h"
 
@@ -16,6 +17,9 @@ namespace {
 void read_target(BytesView text) {
   if (const auto stages = rollout::parse_stages(text)) {
     require(!stages->empty() && stages->back() <= rollout::kEveryMachine, "stages are percentages");
+  }
+  if (const auto report = rollout::parse_report(text)) {
+    require(rollout::parse_report(to_string(*report)) == *report, "a report survives writing");
   }
   const auto target = rollout::parse_target(text);
   if (!target) return;

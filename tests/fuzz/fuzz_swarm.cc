@@ -2,11 +2,12 @@
 // of the content's directory, and trackers that are added leave its identity alone.
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <fmt/format.h>
 #include <string>
 
-#include "cli/rollout/answers.h"
 #include "cli/swarm/manifest.h"
+#include "client/rollout/answers.h"
 #include "input.h"
 
 namespace conclave::fuzz {
@@ -39,16 +40,16 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace conclave::fuzz;
   Input in(data, size);
   const Bytes text = in.flag() ? torrent(in) : Bytes(in.take_rest());
-  (void)cli::read_health(text);
-  (void)cli::read_seed_status(text);
+  (void)rollout::read_health(text);
+  (void)rollout::read_seed_status(text);
   const auto manifest = cli::read_manifest(text);
   if (!manifest) return 0;
   for (const cli::Manifest::File& file : manifest->files) {
-    require(
-        file.path.is_relative() && *file.path.lexically_normal().begin() == manifest->name && manifest->name != "..",
-        "every file is inside the content");
+    const std::filesystem::path path = file.path;
+    require(path.is_relative() && *path.lexically_normal().begin() == manifest->name && manifest->name != "..",
+            "every file is inside the content");
   }
-  const auto again = cli::read_manifest(with_trackers(*manifest, {"http://10.0.0.1/announce"}));
+  const auto again = cli::read_manifest(cli::with_trackers(*manifest, {"http://10.0.0.1/announce"}));
   require(again && again->id == manifest->id, "trackers do not change the content");
   return 0;
 }

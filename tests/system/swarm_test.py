@@ -6,8 +6,10 @@ Transmission. All run in a network namespace of their own, which has no way out.
 
 Prints the cases and `N passed, M failed`.
 """
+import base64
 import contextlib
 import functools
+import hashlib
 import http.server
 import json
 import os
@@ -43,9 +45,9 @@ class Process:
     def says(self, text: str, times: int = 1) -> None:
         wait_for(lambda: self.said().count(text) >= times, DEADLINE_S, lambda: f"{text!r} in\n{self.said()}")
 
-    def ends(self, code: int, text: str = "") -> str:
+    def ends(self, code: int | None, text: str = "") -> str:
         wait_for(lambda: self.process.poll() is not None, DEADLINE_S, lambda: f"the end of\n{self.said()}")
-        expect(self.process.returncode == code and text in self.said(),
+        expect(code in (None, self.process.returncode) and text in self.said(),
                f"{self.process.args!r} has ended with {self.process.returncode}, not {code} {text!r}:\n{self.said()}")
         return self.said()
 
@@ -326,6 +328,150 @@ def case_rollout(site: Site) -> str:
     return said.splitlines()[-1].split("  ")[1]
 
 
+def released(site: Site, name: str, *options: object) -> tuple[Process, pathlib.Path, pathlib.Path]:
+    """Publishes versions 1 and 2. Returns a follower that uses version 1, and the two files."""
+    old, new = site.file("1/app", 1000, b"good"), site.file("2/app", MIB, b"bad")
+    for put in (site.put(old, "1"), site.put(new, "2")):
+        put.ends(0)
+    follower = site.follow(name, *options)
+    wait_for(lambda: name in site.conclave("ls", f"{site.releases}/_reports").ends(None), DEADLINE_S, follower.said)
+    site.rollout("1").ends(0, "confirmed by 1 machine")
+    expect(site.uses(name, old), "the roll-out has ended before the switch")
+    return follower, old, new
+
+
+def case_rollback_without_manifest(site: Site) -> None:
+    """R4, R5: a failing command rolls back, also after the former manifest was deleted and the follower restarted."""
+    site.seed()
+    command = ["--", "sh", "-c", 'head -c 4 "$CONCLAVE_CONTENT" | grep -q good']
+    follower, old, _ = released(site, "web", *command)
+    site.conclave("rm", f"{site.releases}/1").ends(0)
+    follower.process.terminate()
+    follower.ends(0)
+    follower = site.follow("web", *command)
+    wait_for(lambda: "1 of 1 followers" in site.rollout().ends(0), DEADLINE_S, follower.said)
+    said = site.rollout("2", "--unwatched", "--stages", "100", "--hold", "1m", "--patience", "3s").ends(1)
+    expect("gone back to 1" in said and "web (the command for 2 has ended with 1)" in said, said)
+    expect(site.uses("web", old), "the machine is still on the bad version")
+
+    # Without the saved manifest it cannot roll back, and the command says so.
+    site.conclave("put", f"{site.releases}/current", "2 100 1").ends(0)
+    follower.says("to 2", times=2)
+    follower.process.terminate()
+    follower.ends(0)
+    (site.directory / "web/manifests/1").unlink()
+    follower = site.follow("web")
+    wait_for(lambda: "1 of 1 followers" in site.rollout().ends(0), DEADLINE_S, follower.said)
+    site.rollout("--back", "--patience", "500ms").ends(1, "the rollback to 1 is incomplete")
+    machine, = json.loads(site.rollout("--json").ends(0))["machines"]
+    expect((machine["name"], machine["target"], machine["version"]) == ("web", "1", "2"), str(machine))
+    expect("no such node" in machine["error"], str(machine))
+
+
+def case_deleted_content(site: Site) -> None:
+    """R1, R2: a content that is deleted, while it is fetched or afterwards, is fetched again before it is used."""
+    site.seed()
+    follower, _, new = released(site, "web", "--download-limit", "400kB")
+
+    def delete() -> None:
+        wait_for(lambda: len(list(site.directory.glob("web/contents/*/app"))) == 2, DEADLINE_S, follower.said)
+        part = max(site.directory.glob("web/contents/*/app"), key=lambda path: path.stat().st_mtime_ns)
+        part.parent.rename(tempfile.mkdtemp(dir=site.directory))
+
+    fetching = site.rollout("2", "--unwatched", "--stages", "0", "--hold", "100ms")
+    delete()
+    fetching.ends(0)
+    follower.says("verifying them again")
+    delete()
+    site.rollout("2", "--unwatched", "--stages", "0,100", "--hold", "100ms").ends(0, "confirmed by 1 machine")
+    expect(site.uses("web", new), follower.said())
+
+
+def case_full_disk(site: Site) -> None:
+    """R5: a version that no machine has room for is not reported as rolled out."""
+    site.seed()
+    site.put(site.file("large", MIB), "1").ends(0)
+    small = site.directory / "small"
+    small.mkdir()
+    follower = site.start("unshare", "--mount", "sh", "-c", 'mount -t tmpfs -o size=256k none "$0" && exec "$@"', small,
+                          f"{conclave_binary()}-swarm", "follow", site.releases, "--into", small, "--name", "web",
+                          "--listen", ADDRESS)
+    wait_for(lambda: "web" in site.conclave("ls", f"{site.releases}/_reports").ends(None), DEADLINE_S, follower.said)
+    site.rollout("1", "--patience", "500ms").ends(1, "has no room for")
+    site.put(site.file("larger", 2 * MIB), "2").ends(0)
+    site.rollout("2", "--unwatched", "--hold", "100ms").says("has no room")
+    site.rollout().ends(0, "2 for 0 % of the machines")
+
+
+def case_read_only_follower(site: Site) -> None:
+    """A follower that may not report still switches, and reports once the documented permission is set."""
+    site.seed()
+    path = site.file("app", 1000)
+    site.put(path, "1").ends(0)
+    owner = ["--user", "publisher:secret"]
+    digest = base64.b64encode(hashlib.sha1(b"publisher:secret").digest()).decode()
+    site.conclave("put", "-p", "/acl/publishers", f"digest:publisher:{digest}").ends(0)
+    site.conclave("acl", site.releases, "set", "--write", "publishers").ends(0)
+    follower = site.follow("a")
+    follower.says("cannot report")
+    site.rollout("1", *owner).ends(0, "confirmed by 0 machines")
+    follower.says("switched")
+    site.conclave("put", "-p", f"{site.releases}/_reports/x", "", *owner).ends(0)
+    site.conclave("acl", f"{site.releases}/_reports", "set", "--write", "", *owner).ends(0)
+    site.follow("b")
+    wait_for(lambda: "1 of 1 followers" in site.rollout().ends(0), DEADLINE_S, "the report of b")
+
+
+def case_damaged_seed(site: Site) -> None:
+    """`put` repairs a seed's copy, even if the damage has not changed the file's size or modification time."""
+    site.seed()
+    path = site.file("app", 200_000)
+    site.put(path, "1").ends(0)
+    copy, = site.directory.glob("seed/contents/*/app")
+    before = copy.stat()
+    with copy.open("r+b") as file:
+        file.write(b"damaged")
+    os.utime(copy, ns=(before.st_atime_ns, before.st_mtime_ns))
+    site.put(path, "1").ends(0, "every seed has 1")
+    expect(copy.read_bytes() == path.read_bytes(), "the seed still has the damage")
+    site.put(path, "2", "--url", f"http://{ADDRESS}/app?token=1").ends(2, "private address")
+    site.put(path.parent / "seed", "2", "--url", f"http://{ADDRESS}/seed?token=1").ends(2, "single file")
+
+
+def case_routes(site: Site) -> None:
+    """A follower with the default --listen fetches through a static route, and after its address has changed."""
+    holder = site.start("unshare", "--net", "sleep", 2 * DEADLINE_S).process
+    wait_for(lambda: os.readlink(f"/proc/{holder.pid}/ns/net") != os.readlink("/proc/self/ns/net"), DEADLINE_S,
+             "a namespace")
+    inside = ["nsenter", "--target", str(holder.pid), "--net"]
+
+    def ip(on: list[str], *commands: str) -> None:
+        subprocess.run([*on, "ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+
+    ip([], f"link add near type veth peer name eth0 netns {holder.pid}", "address add 10.78.0.1/24 dev near",
+       "link set near up")
+    route = f"route add {ADDRESS} via 10.78.0.1"
+    ip(inside, "link set lo up", "address add 10.78.0.5/24 dev eth0", "link set eth0 up", route,
+       "link add eth1 type veth peer name unused", "address add 192.168.0.5/24 dev eth1", "link set unused up",
+       "link set eth1 up", "route add default via 192.168.0.1")
+    peer, client, locks = (f"{ADDRESS}:{port}" for port in free_ports(3))
+    settings = site.directory / "cell.toml"
+    settings.write_text(f'[cell]\nname = "routes"\n[[cell.members]]\nid = 1\npeer = "{peer}"\nclient = "{client}"\n'
+                        f'chubby = "{locks}"\n[replica]\nid = 1\ndata_directory = "{site.directory}/cell"\n')
+    site.conclave("server", "--config", settings)
+    servers = ["--servers", locks]
+    site.seed(*servers)
+    site.put(site.file("app", 1000), "1", *servers).ends(0)
+    follower = site.start(*inside, f"{conclave_binary()}-swarm", "follow", site.releases, "--into",
+                          site.directory / "a", "--name", "a", *servers)
+    site.conclave("put", f"{site.releases}/current", "1", *servers).ends(0)
+    follower.says("switched")
+    ip(inside, "address del 10.78.0.5/24 dev eth0", "address add 10.78.0.6/24 dev eth0", route)
+    site.put(site.file("next", 1000), "2", *servers).ends(0)
+    site.conclave("put", f"{site.releases}/current", "2", *servers).ends(0)
+    follower.says("switched", times=2)
+
+
 def run_case(case: Callable[[Site], str | None]) -> str | None:
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="conclave-swarm-"))
@@ -347,13 +493,15 @@ def enter_own_network() -> None:
 def main() -> int:
     cases = {case.__name__.removeprefix("case_"): functools.partial(run_case, case) for case in
              (case_put_and_get, case_wrong_bytes, case_killed_follower, case_hanging_command, case_lost_cell,
-              case_rollout, case_other_clients)}
+              case_rollout, case_rollback_without_manifest, case_full_disk, case_read_only_follower, case_damaged_seed,
+              case_deleted_content, case_routes, case_other_clients)}
     arguments = options(cases, __doc__).parse_args()
     enter_own_network()
     with started_cell() as cell, ThreadPoolExecutor() as pool:
         os.environ["CONCLAVE_SERVERS"] = servers_of(cell)
-        if not arguments.only:  # Transmission waits ten seconds before it asks for a piece
-            cases["other_clients"] = functools.partial(pool.submit(cases["other_clients"]).result)
+        if not arguments.only:  # these mostly wait: Transmission, for one, ten seconds before it asks for a piece
+            for name in ("other_clients", "routes", "deleted_content", "rollback_without_manifest"):
+                cases[name] = functools.partial(pool.submit(cases[name]).result)
         return run_cases(cases, arguments.only)
 
 

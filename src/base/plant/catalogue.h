@@ -236,8 +236,15 @@ namespace conclave::plant {
     "whole")                                                                                                           \
   X(stage_drawn_anew, "", "rollout/target.cc", "each stage draws its machines anew, so some go back and forth (T1)",   \
     "staged")                                                                                                          \
-  X(dead_machine_forgotten, "", "rollout/controller.cc",                                                               \
-    "a machine that the registry no longer lists is not missed (R4)", "stops")                                         \
+  X(dead_machine_forgotten, "", "rollout/fleet.cc", "a machine that the registry no longer lists is not missed (R4)",  \
+    "stops")                                                                                                           \
+  X(fetched_taken_for_running, "", "rollout/fleet.cc", "a machine that has fetched a version counts as using it (R5)", \
+    "reported")                                                                                                        \
+  X(rollback_not_confirmed, "", "rollout/controller.cc", "a rollback is reported as soon as it is written (R5)",       \
+    "reported")                                                                                                        \
+  X(canary_skipped, "", "rollout/controller.cc", "the first stage of a small fleet may switch all machines", "staged") \
+  X(deleted_content_linked, "", "client/rollout/follow.cc",                                                            \
+    "the link moves to a content that was deleted after it was verified (R1)", "verified")                             \
   X(causes_not_awaited, "", "group/log.cc", "a message is held and delivered before what it comes after", "causes")    \
   X(safe_before_all_hold, "", "group/member.cc", "a `safe` message is delivered as soon as it is held here", "safe")   \
   X(stop_not_heeded, "", "group/member.cc",                                                                            \

@@ -6,8 +6,7 @@
 #include "cli/commands/cell_arguments.h"
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
-#include "cli/rollout/by_hand.h"
-#include "cli/rollout/rollout.h"
+#include "cli/rollout/commands.h"
 #include "cli/rollout/units.h"
 #include "cli/terminal/print_text.h"
 #include "registry/service.h"
@@ -18,20 +17,19 @@ namespace {
 constexpr uint16_t kAgentPort = 7980;
 
 struct Arguments {
-  RolloutOptions options;
+  rollout::ControlOptions options;
   std::string stages = "0,1,10,50,100";
   std::string hold = "10m";
   std::string patience = "1m";
   std::string agent = "127.0.0.1";
-  bool back = false;
 };
 
-Result<RolloutOptions> rollout_options(const Arguments& arguments, bool has_service) {
+Result<rollout::ControlOptions> rollout_options(const Arguments& arguments, bool has_service) {
   const auto refuse = [](std::string_view what, const Error& error) {
     return fail(ErrorKind::invalid_argument, fmt::format("{}: {}", what, error.message));
   };
-  RolloutOptions options = arguments.options;
-  if (const auto good = rollout::check_version(options.plan.version); !good) {
+  rollout::ControlOptions options = arguments.options;
+  if (const auto good = rollout::check_version(options.plan.version); !good && !options.back) {
     return refuse(fmt::format("`{}`", options.plan.version), good.error());
   }
   if (const auto good = registry::check_name(options.service, registry::kServiceNameMax); has_service && !good) {
@@ -43,26 +41,36 @@ Result<RolloutOptions> rollout_options(const Arguments& arguments, bool has_serv
   if (!hold) return refuse("--hold", hold.error());
   const auto patience = parse_time(arguments.patience);
   if (!patience) return refuse("--patience", patience.error());
-  const auto agent = one_address("--agent", arguments.agent, kAgentPort);
-  if (!agent) return std::unexpected(agent.error());
   options.plan.stages = *stages;
   options.plan.hold = *hold;
   options.plan.patience = *patience;
+  if (options.back) {
+    options.plan.hold = Duration();  // so `patience` alone limits the wait for confirmations
+    return options;
+  }
+  const auto agent = one_address("--agent", arguments.agent, kAgentPort);
+  if (!agent) return std::unexpected(agent.error());
   options.agent = *agent;
   return options;
 }
 
 int run_rollout(const CLI::App& command, const Arguments& arguments, const CellArguments& cell) {
-  const std::string& directory = arguments.options.directory;
-  if (command.count("version") == 0) {
-    return run_with(cell, [&](CellRun& run) { (arguments.back ? go_back : show_rollout)(run, directory); });
+  const bool shows = command.count("version") == 0 && !arguments.options.back;
+  if (shows && command.count("--patience") > 0) {
+    print_text(stderr, "conclave rollout: --patience needs a version or --back\n");
+    return kExitUsage;
+  }
+  CellOptions session;
+  if (shows) {
+    if (const int code = cell_options(cell, &session); code != 0) return code;
+    return run_on_cell(std::move(session),
+                       [&](CellRun& run) { return show_rollout(run, arguments.options.directory); });
   }
   const auto options = rollout_options(arguments, command.count("--service") > 0);
   if (!options) {
     print_text(stderr, fmt::format("conclave rollout: {}\n", options.error().message));
     return kExitUsage;
   }
-  CellOptions session;
   if (const int code = cell_options(cell, &session); code != 0) return code;
   return run_on_cell(std::move(session), [&](CellRun& run) { return start_rollout(run, *options); });
 }
@@ -70,10 +78,10 @@ int run_rollout(const CLI::App& command, const Arguments& arguments, const CellA
 void add_rollout_command(CLI::App& app, int* exit_code) {
   CLI::App* command = app.add_subcommand(kRollout.name, kRollout.what);
   const auto arguments = std::make_shared<Arguments>();
-  RolloutOptions& options = arguments->options;
+  rollout::ControlOptions& options = arguments->options;
   command->add_option("directory", options.directory, "of the releases, in the cell")->required()->type_name("NODE");
   CLI::Option* const version =
-      command->add_option("version", options.plan.version, "to roll out; without one, show where things stand")
+      command->add_option("version", options.plan.version, "to roll out; without one, show what the machines report")
           ->type_name("VERSION");
   const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
     return command->add_option(name, value, help)->type_name(type)->capture_default_str()->needs(version);
@@ -85,17 +93,19 @@ void add_rollout_command(CLI::App& app, int* exit_code) {
       ->needs(version)
       ->excludes(service);
   add("--patience", arguments->patience, "TIME",
-      "go back when machines that switched have been ill more often than the others for this long");
-  add("--tolerance", options.plan.tolerance, "PERCENT", "of the machines that may be ill, or lack the content")
+      "how long machines may fail to switch, or fail health checks more often than the others")
+      ->remove_needs(version);
+  add("--tolerance", options.plan.tolerance, "PERCENT", "of the machines that may be ill, or lack the version")
       ->check(CLI::Range(0, 99));
   add("--agent", arguments->agent, "HOST[:PORT]", "the agent of the registry to ask")
       ->option_text("HOST[:PORT]")
       ->envname("CONCLAVE_AGENT")
       ->remove_needs(version);
-  command->add_flag("--back", arguments->back, "undo the roll-out that is under way")->excludes(version);
+  command->add_flag("--back", options.back, "undo the roll-out that is under way")->excludes(version);
   const auto cell = add_cell_arguments(command);
   command->footer(
-      "Exit codes: 0 done; 1 gone back, refused or interrupted; 2 bad arguments; 3 the cell or the agent did not "
+      "Exit codes: 0 done; 1 rolled back, not confirmed by the machines, refused or interrupted; 2 bad arguments; 3 "
+      "the cell or the agent did not "
       "answer.");
   command->callback([=] { *exit_code = run_rollout(*command, *arguments, *cell); });
 }

@@ -12,8 +12,10 @@
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
 #include "cli/rollout/units.h"
+#include "cli/swarm/addresses.h"
 #include "cli/swarm/commands.h"
 #include "cli/terminal/print_text.h"
+#include "client/rollout/text.h"
 #include "env/address.h"
 #include "registry/service.h"
 #include "rollout/target.h"
@@ -91,7 +93,7 @@ Result<> check_urls(const char* option, const std::vector<std::string>& urls) {
 void show_hashing(uint64_t done, uint64_t all) {
   if (isatty(STDERR_FILENO) == 0) return;
   fmt::print(stderr, "\r\033[K");
-  if (done < all) fmt::print(stderr, "hashing: {} of {}", size_text(done), size_text(all));
+  if (done < all) fmt::print(stderr, "hashing: {} of {}", rollout::size_text(done), rollout::size_text(all));
 }
 
 using Start = std::function<std::shared_ptr<void>(CellRun&)>;
@@ -168,6 +170,10 @@ void add_put(CLI::App* swarm, int* exit_code) {
     std::error_code error;
     options->path = std::filesystem::canonical(arguments->path, error);
     if (error) return misused(arguments->path, error.message());
+    for (const std::string& url : *urls) {
+      const auto good = check_web_seed(url, std::filesystem::is_directory(options->path, error));
+      if (!good) return misused("--url", good.error().message);
+    }
     auto manifest = make_manifest(options->path, *urls, show_hashing);
     if (!manifest) return std::unexpected(manifest.error());
     options->manifest = *std::move(manifest);

@@ -1,7 +1,6 @@
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "cli/rollout/answers.h"
+#include "cli/rollout/state_text.h"
 #include "cli/rollout/units.h"
 
 namespace conclave::cli::rollout_test {
@@ -18,30 +17,18 @@ TEST(RolloutUnits, ANumberNeedsItsUnit) {
   for (const char* text : {"100", "10M", "10Mb", "0MB", "3GB"}) EXPECT_FALSE(parse_rate(text)) << text;
 }
 
-std::string services(int silence_ms, const char* state) {
-  return fmt::format(
-      R"({{"silence_ms":{},"services":[{{"member":"a","state":"alive","healthy":false}},)"
-      R"({{"member":"a","state":"alive","healthy":true}},{{"member":"b","state":"{}","healthy":true}}]}})",
-      silence_ms, state);
-}
-
-TEST(RolloutAnswers, AMachineIsHealthyIfAllItsInstancesAre) {
-  EXPECT_EQ(read_health(services(0, "alive")), (std::map<std::string, bool>{{"a", false}, {"b", true}}));
-}
-
-TEST(RolloutAnswers, AnAgentThatIsCutOffSaysNothingOfHealth) {
-  EXPECT_TRUE(read_health(services(500, "suspected")));
-  EXPECT_TRUE(read_health(services(60'000, "alive")));
-  EXPECT_EQ(read_health(services(60'000, "suspected")).error().kind, ErrorKind::unavailable);
-}
-
-TEST(RolloutAnswers, OtherAnswersAreRefused) {
-  for (const char* text : {"", "<html>", "[]", R"({"silence_ms":0,"services":[1]})", R"({"services":[]})"}) {
-    EXPECT_FALSE(read_health(text)) << text;
-    EXPECT_FALSE(read_seed_status(text)) << text;
-  }
-  const SeedStatus status{.info_hash = "ab", .held = true, .complete = 3, .fetching = 4};
-  EXPECT_EQ(read_seed_status(write_seed_status(status)), status);
+TEST(RolloutState, ShowsWhatTheMachinesReport) {
+  const rollout::Target target{.version = "1"};
+  const std::vector<rollout::Report> reports = {{.machine = "a", .version = "1", .ready = {"1"}},
+                                                {.machine = "b", .version = "2", .error = "no \x1b[2Jroom"}};
+  EXPECT_EQ(state_text(target, {}), "1 for all machines\n");
+  const std::string text = state_text(target, reports);
+  EXPECT_TRUE(text.starts_with("1 for all machines\n1 of 2 followers report their target version\n")) << text;
+  EXPECT_TRUE(text.contains("[2Jroom") && !text.contains('\x1b')) << text;
+  EXPECT_EQ(state_json(target, {reports.front()}),
+            R"({"version":"1","percent":100,"former":null,"machines":[)"
+            R"({"name":"a","target":"1","version":"1","fetched":["1"],"error":null}]})"
+            "\n");
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <climits>
-#include <fmt/format.h>
 #include <optional>
 #include <span>
 
@@ -57,22 +56,6 @@ Result<uint64_t> parse_rate(std::string_view text) {
                 "expected a rate up to 2GB with its unit, such as 100Mbit, 10MB or 512KiB");
   }
   return *rate;
-}
-
-std::string time_text(Duration time) {
-  const int64_t ms = time.ms();
-  if (ms % 60'000 == 0 && ms > 0) return fmt::format("{} min", ms / 60'000);
-  return ms % 1000 == 0 ? fmt::format("{} s", ms / 1000) : fmt::format("{:.1f} s", static_cast<double>(ms) / 1000);
-}
-
-std::string size_text(uint64_t bytes) {
-  if (bytes < 1024) return fmt::format("{} bytes", bytes);
-  auto size = static_cast<double>(bytes) / 1024;
-  for (const char* unit : {"KiB", "MiB", "GiB"}) {
-    if (size < 1024) return fmt::format("{:.1f} {}", size, unit);
-    size /= 1024;
-  }
-  return fmt::format("{:.1f} TiB", size);
 }
 
 }  // namespace conclave::cli

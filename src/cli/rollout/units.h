@@ -1,8 +1,7 @@
-// Times, rates and sizes as people write them. Pure.
+// Times and rates as people write them. Pure.
 #pragma once
 
 #include <cstdint>
-#include <string>
 #include <string_view>
 
 #include "base/result.h"
@@ -15,8 +14,5 @@ Result<Duration> parse_time(std::string_view text);
 // Bytes a second, of "100Mbit", "10MB", "512KiB" and the like, with "/s" or without. A bare "10M" or "10Mb" is
 // refused: people mean bits by it as often as bytes.
 Result<uint64_t> parse_rate(std::string_view text);
-
-std::string time_text(Duration time);
-std::string size_text(uint64_t bytes);
 
 }  // namespace conclave::cli

@@ -10,8 +10,8 @@ namespace conclave::cli {
 SimExit run_rollout_trials(const SimOptions& options) {
   sim::rollout::Trial all;
   const SimExit ending = run_trials(
-      options, "rollouts",
-      [&](uint64_t seed) { return sim::rollout::run_trial(seed, options.safety, options.without); },
+      options, fmt::format("rollouts --engine {}", consensus::to_string(options.engine)),
+      [&](uint64_t seed) { return sim::rollout::run_trial(seed, options.safety, options.engine, options.without); },
       [&](const sim::rollout::Trial& trial) {
         all.faults += trial.faults;
         all.switches += trial.switches;

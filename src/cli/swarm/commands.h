@@ -53,7 +53,7 @@ struct FollowOptions {
   std::vector<std::string> command;  // may be empty
   PeerOptions peer;
 };
-std::shared_ptr<void> start_follow(CellRun& run, FollowOptions options);
+std::shared_ptr<void> start_follow(CellRun& run, const FollowOptions& options);
 
 // Says why, and ends the run with kCellRefused.
 inline void give_up(Run& run, std::string_view why) {

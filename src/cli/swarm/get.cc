@@ -2,11 +2,12 @@
 #include <csignal>
 #include <fmt/format.h>
 
-#include "cli/rollout/seeds.h"
-#include "cli/rollout/units.h"
+#include "cli/rollout/terminal.h"
 #include "cli/swarm/commands.h"
-#include "cli/swarm/holdings.h"
-#include "cli/swarm/manifests.h"
+#include "cli/swarm/directory.h"
+#include "client/rollout/nodes.h"
+#include "client/rollout/seeds.h"
+#include "client/rollout/text.h"
 
 namespace conclave::cli {
 namespace {
@@ -37,11 +38,11 @@ class GetCommand {
   GetCommand(CellRun& run, GetOptions options)
       : run_(run),
         options_(std::move(options)),
-        report_(run),
-        file_(run, node_in(options_.release.directory, options_.release.version), [this] { on_cell(); }),
-        seeds_(run, options_.release.directory, [this] { on_cell(); }) {
+        terminal_(run),
+        file_(terminal_, rollout::node_in(options_.release.directory, options_.release.version), [this] { on_cell(); }),
+        seeds_(terminal_, options_.release.directory, [this] { on_cell(); }) {
     run_.world().on_signal({SIGINT, SIGTERM}, [this](int) { give_up(run_, "interrupted" + what_stays()); });
-    outlive_sessions(run, report_, [this] { seeds_.directory().look(); });
+    terminal_.outlive_sessions([this] { seeds_.directory().look(); });
   }
 
  private:
@@ -59,7 +60,9 @@ class GetCommand {
     if (!destination) return give_up(run_, destination.error().message);
     destination_ = *destination;
 
-    auto holdings = Holdings::open(run_, report_, store_path(), options_.peer, [this] { on_progress(); });
+    auto parts = open_directory(run_, store_path(), options_.peer);
+    if (!parts) return give_up(run_, parts.error().message);
+    auto holdings = rollout::Holdings::open(terminal_, *std::move(parts), [this] { on_progress(); });
     if (!holdings) return give_up(run_, holdings.error().message);
     holdings_ = *std::move(holdings);
     holdings_->transfers().set_trackers(seeds_.trackers());
@@ -71,22 +74,22 @@ class GetCommand {
     const std::string& id = manifest_->id;
     if (!holdings_->holds(id)) return run_.finish(kCellRefused);  // the reason has been reported
     if (holdings_->is_ready(id)) return put_in_place();
-    const Progress& progress = holdings_->transfers().progress(id);
+    const rollout::Progress& progress = holdings_->transfers().progress(id);
     if (progress.complete || progress.stalled < options_.patience) return;
-    give_up(run_, fmt::format("no progress for {}{}{}{}", time_text(options_.patience),
+    give_up(run_, fmt::format("no progress for {}{}{}{}", rollout::time_text(options_.patience),
                               progress.problem.empty() ? "" : ": ", progress.problem, what_stays()));
   }
 
   void put_in_place() {
     holdings_->release(manifest_->id);
     std::error_code error;
-    fs::rename(holdings_->store().folder_of(manifest_->id) / manifest_->name, destination_, error);
+    fs::rename(holdings_->store().path_of(*manifest_), destination_, error);
     if (error) return give_up(run_, fmt::format("{}: {}{}", destination_.string(), error.message(), what_stays()));
     fs::remove_all(store_path(), error);
     if (const auto synced = sync_directory(destination_.parent_path()); !synced) {
       return give_up(run_, synced.error().message);
     }
-    report_.tell("saved", options_.release.version, "saved as " + destination_.string());
+    terminal_.tell("saved", options_.release.version, "saved as " + destination_.string());
     run_.finish(kCellDone);
   }
 
@@ -99,12 +102,12 @@ class GetCommand {
 
   CellRun& run_;
   const GetOptions options_;
-  Report report_;
-  WatchedFile file_;
-  Seeds seeds_;
+  Terminal terminal_;
+  rollout::WatchedFile file_;
+  rollout::Seeds seeds_;
   std::shared_ptr<const Manifest> manifest_;
   fs::path destination_;
-  std::unique_ptr<Holdings> holdings_;
+  std::unique_ptr<rollout::Holdings> holdings_;
 };
 
 }  // namespace

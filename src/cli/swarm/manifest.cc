@@ -131,7 +131,7 @@ Result<Manifest> read_manifest(Bytes torrent) {
     if (manifest.files.empty()) manifest.name = path.begin()->string();
     if (*path.begin() != manifest.name) return fail(ErrorKind::corrupt, "the manifest has no single top directory");
     manifest.is_directory = manifest.is_directory || path != manifest.name;
-    manifest.files.push_back({.path = path,
+    manifest.files.push_back({.path = path.string(),
                               .size = static_cast<uint64_t>(files.file_size(index)),
                               .executable = static_cast<bool>(flags & lt::file_storage::flag_executable)});
     manifest.size += manifest.files.back().size;

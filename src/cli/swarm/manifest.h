@@ -1,4 +1,4 @@
-// The manifest of a content: a .torrent file (BEP 3), small enough to be a file of the cell.
+// Reads and writes manifests, with libtorrent.
 #pragma once
 
 #include <cstdint>
@@ -9,26 +9,11 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "client/rollout/contents/manifest.h"
 
 namespace conclave::cli {
 
-struct Manifest {
-  struct File {
-    std::filesystem::path path;  // relative; it begins with `name`
-    uint64_t size = 0;
-    bool executable = false;
-  };
-
-  Bytes torrent;
-  std::string id;                  // the info hash in 40 hexadecimal digits: equal for equal contents
-  std::vector<Bytes> info_hashes;  // that peers announce; a torrent of both versions of BitTorrent has two
-  std::string name;                // of the file or the directory
-  bool is_directory = false;
-  uint64_t size = 0;
-  std::vector<File> files;
-  std::vector<std::string> urls;  // of web servers (BEP 19)
-  std::vector<std::string> trackers;
-};
+using rollout::Manifest;
 
 // Of any version of BitTorrent. No path in the result leads out of the directory that it is put in.
 Result<Manifest> read_manifest(Bytes torrent);

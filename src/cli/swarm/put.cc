@@ -4,10 +4,11 @@
 #include <fmt/format.h>
 
 #include "cli/chubby/parents.h"
-#include "cli/rollout/report.h"
-#include "cli/rollout/seeds.h"
-#include "cli/rollout/units.h"
+#include "cli/rollout/terminal.h"
 #include "cli/swarm/commands.h"
+#include "client/rollout/nodes.h"
+#include "client/rollout/seeds.h"
+#include "client/rollout/text.h"
 
 namespace conclave::cli {
 namespace {
@@ -17,9 +18,9 @@ class PutCommand {
   PutCommand(CellRun& run, PutOptions options)
       : run_(run),
         options_(std::move(options)),
-        node_(node_in(options_.release.directory, version())),
-        report_(run),
-        seeds_(run, options_.release.directory, [this] { on_seeds(); }) {
+        node_(rollout::node_in(options_.release.directory, version())),
+        terminal_(run),
+        seeds_(terminal_, options_.release.directory, [this] { on_seeds(); }) {
     run_.world().on_signal({SIGINT, SIGTERM}, [this](int) { give_up(run_, "interrupted; the same command goes on"); });
   }
 
@@ -33,10 +34,10 @@ class PutCommand {
   void on_seeds() {
     if (transfers_) transfers_->set_trackers(seeds_.trackers());
     if (std::exchange(begun_, true)) return;
-    const WatchedDirectory& listed = seeds_.directory();
+    const rollout::WatchedDirectory& listed = seeds_.directory();
     if (listed.error() && !listed.is_missing()) return run_.fail(listed.name(), *listed.error());
     if (options_.upload && !seeds_.addresses().empty()) {
-      auto transfers = Transfers::start(run_.executor(), options_.peer, [] {});
+      auto transfers = start_transfers(run_.executor(), options_.peer, [] {});
       if (!transfers) return give_up(run_, transfers.error().message);
       transfers_ = *std::move(transfers);
       transfers_->set_trackers(seeds_.trackers());
@@ -58,7 +59,7 @@ class PutCommand {
     run_.service().open(node_, {.mode = {.write = true}, .creation = chubby::Creation::if_missing, .contents = torrent},
                         [this, torrent](const chubby::Outcome<chubby::Opened>& opened) {
                           if (!opened) return run_.fail(node_, opened.error());
-                          if (opened->created) return on_written();
+                          if (opened->created) return on_written(opened->stat);
                           replace_sources(opened->handle, torrent);
                         });
   }
@@ -73,44 +74,50 @@ class PutCommand {
       run_.service().set_contents(file, torrent, there->stat.content_generation,
                                   [this](const chubby::Outcome<chubby::Stat>& written) {
                                     if (!written) return run_.fail(node_, written.error());
-                                    on_written();
+                                    on_written(*written);
                                   });
     });
   }
 
-  void on_written() {
+  void on_written(const chubby::Stat& stat) {
+    generation_ = stat.content_generation;
     const Manifest& manifest = options_.manifest;
-    report_.tell(
-        "written", version(),
-        fmt::format("{} describes {}: {}, info hash {}", node_, manifest.name, size_text(manifest.size), manifest.id));
+    terminal_.tell("written", version(),
+                   fmt::format("{} describes {}: {}, info hash {}", node_, manifest.name,
+                               rollout::size_text(manifest.size), manifest.id));
     if (!transfers_) return run_.finish(kCellDone);
-    transfers_->offer(manifest, options_.path.parent_path());
+    transfers_->offer(manifest, options_.path.parent_path().string());
     progressed_ = told_ = now();
     ask_seeds();
   }
 
   void ask_seeds() {
-    seeds_.ask(version(), [this](const Seeds::Statuses& statuses) {
+    seeds_.ask(version(), [this](const rollout::Seeds::Statuses& statuses) {
       const auto lacking = std::ranges::find_if(statuses, [this](const auto& seed) {
-        return !seed.second || !seed.second->held || seed.second->info_hash != options_.manifest.id;
+        // A seed verifies its copy again when it sees the new manifest; until then `held` says nothing about damage.
+        return !seed.second || !seed.second->held || seed.second->info_hash != options_.manifest.id ||
+               seed.second->generation.value_or(generation_) < generation_;
       });
       if (!statuses.empty() && lacking == statuses.end()) {
-        report_.tell("uploaded", version(), fmt::format("every seed has {}", version()));
+        terminal_.tell("uploaded", version(), fmt::format("every seed has {}", version()));
         return run_.finish(kCellDone);
       }
-      const Progress& progress = transfers_->progress(options_.manifest.id);
+      const rollout::Progress& progress = transfers_->progress(options_.manifest.id);
       if (std::exchange(uploaded_, progress.uploaded) != progress.uploaded) progressed_ = now();
+      uint64_t verified = 0;
+      for (const auto& [seed, status] : statuses) verified += status ? status->verified_bytes : 0;
+      if (std::exchange(verified_, verified) != verified) progressed_ = now();
       if (now() - progressed_ >= options_.patience) {
         const std::string why =
             statuses.empty()  ? "the seeds are gone"
             : lacking->second ? fmt::format("the seed at {} does not fetch it; see its log", lacking->first)
                               : fmt::format("the seed at {}: {}", lacking->first, lacking->second.error().message);
         return give_up(run_, fmt::format("no progress for {}: {}. The manifest stays, and the same command goes on",
-                                         time_text(options_.patience), why));
+                                         rollout::time_text(options_.patience), why));
       }
       if (now() - told_ >= kTellEvery) {
         told_ = now();
-        report_.tell("progress", version(), fmt::format("{}: {} uploaded", version(), size_text(uploaded_)));
+        terminal_.tell("progress", version(), fmt::format("{}: {} uploaded", version(), rollout::size_text(uploaded_)));
       }
       run_.executor().schedule(kAskEvery, [this] { ask_seeds(); });
     });
@@ -119,11 +126,13 @@ class PutCommand {
   CellRun& run_;
   const PutOptions options_;
   const std::string node_;
-  Report report_;
-  std::unique_ptr<Transfers> transfers_;  // null: nothing is uploaded
-  Seeds seeds_;
+  Terminal terminal_;
+  std::unique_ptr<rollout::Transfers> transfers_;  // null: nothing is uploaded
+  rollout::Seeds seeds_;
   bool begun_ = false;
+  uint64_t generation_ = 0;  // of the manifest's file
   uint64_t uploaded_ = 0;
+  uint64_t verified_ = 0;  // bytes, at all seeds
   Instant progressed_;
   Instant told_;
 };

@@ -2,12 +2,15 @@
 #include <arpa/inet.h>
 #include <csignal>
 #include <fmt/format.h>
+#include <map>
 
 #include "cli/chubby/parents.h"
-#include "cli/rollout/seeds.h"
+#include "cli/rollout/terminal.h"
 #include "cli/swarm/commands.h"
-#include "cli/swarm/holdings.h"
-#include "cli/swarm/manifests.h"
+#include "cli/swarm/directory.h"
+#include "client/rollout/contents/manifests.h"
+#include "client/rollout/nodes.h"
+#include "client/rollout/seeds.h"
 #include "http/server.h"
 #include "os/open_files.h"
 #include "rollout/target.h"
@@ -28,15 +31,17 @@ class SeedCommand {
   SeedCommand(CellRun& run, SeedOptions options)
       : run_(run),
         options_(std::move(options)),
-        report_(run),
+        terminal_(run),
         tracker_(run.world().env().entropy.u64()),
-        listing_(run, options_.directory, [this] { on_listing(); }),
-        seeds_(run, options_.directory, [this] { update(); }),
-        manifests_(run, report_, options_.directory, [this] { update(); }) {}
+        listing_(terminal_, options_.directory, [this] { on_listing(); }),
+        seeds_(terminal_, options_.directory, [this] { update(); }),
+        manifests_(terminal_, options_.directory, read_manifest, [this] { update(); }) {}
 
   Result<> begin() {
     os::make_room_for_clients("swarm", kRequestsMax, "the number of machines for each seed");
-    auto holdings = Holdings::open(run_, report_, options_.into, options_.peer, [this] { update(); });
+    auto parts = open_directory(run_, options_.into, options_.peer);
+    if (!parts) return std::unexpected(std::move(parts.error()));
+    auto holdings = rollout::Holdings::open(terminal_, *std::move(parts), [this] { update(); });
     if (!holdings) return std::unexpected(std::move(holdings.error()));
     holdings_ = *std::move(holdings);
     auto server = http::Server::listen(
@@ -46,7 +51,7 @@ class SeedCommand {
     server_ = *std::move(server);
 
     run_.world().on_signal({SIGINT, SIGTERM}, [this](int) { leave(); });
-    outlive_sessions(run_, report_, [this] {
+    terminal_.outlive_sessions([this] {
       listing_.look();
       seeds_.directory().look();
       manifests_.look();
@@ -63,7 +68,7 @@ class SeedCommand {
   static constexpr Duration kManifestDelay = Duration::seconds(2);
 
   void on_listing() {
-    if (!listing_.is_missing()) report_error(report_, listing_);
+    if (!listing_.is_missing()) listing_.report_error();
     if (listing_.error()) return;
     std::set<std::string> versions;
     for (const chubby::DirectoryEntry& entry : *listing_.value()) {
@@ -80,7 +85,12 @@ class SeedCommand {
     holdings_->transfers().set_trackers(seeds_.trackers());
     std::set<std::string> unlisted = holdings_->ids();
     std::set<Bytes> swarms;
+    std::erase_if(fetched_, [this](const auto& one) { return !manifests_.usable().contains(one.first); });
     for (const auto& [version, manifest] : manifests_.usable()) {
+      // `put` writes the manifest even if the content is known. That is the request to verify and repair it.
+      const chubby::Stat& stat = manifests_.stat(version);
+      const bool was_put = rollout::revision_of(std::exchange(fetched_[version], stat)) != rollout::revision_of(stat);
+      if (was_put && holdings_->holds(manifest->id)) holdings_->repair(manifest->id);
       holdings_->fetch(version, manifest);
       unlisted.erase(manifest->id);
       seen_.insert(manifest->id);
@@ -103,7 +113,7 @@ class SeedCommand {
   void join() {
     joins_ = true;
     const std::string name = env::to_string(server_->address());
-    const std::string path = node_in(seeds_.directory().name(), name);
+    const std::string path = rollout::node_in(seeds_.directory().name(), name);
     const auto failed = [this](const std::string& what, const chubby::CallError& error) {
       if (error.code != chubby::CallCode::session_expired) run_.fail(what, error);  // or the next session joins
     };
@@ -119,8 +129,8 @@ class SeedCommand {
             if (!opened) return failed(path, opened.error());
             const chubby::HandleId former = std::exchange(file_, opened->handle);
             if (former != chubby::HandleId()) run_.service().close(former, nullptr);
-            report_.tell("registered", "",
-                         fmt::format("registered as {}; the tracker is http://{}/announce", path, name));
+            terminal_.tell("registered", "",
+                           fmt::format("registered as {}; the tracker is http://{}/announce", path, name));
           });
     });
   }
@@ -147,34 +157,40 @@ class SeedCommand {
       const Bytes& info_hash = request.query.at("info_hash");
       return http::Response{.body = write_scrape(info_hash, tracker_.count(now, info_hash))};
     }
-    if (request.path.starts_with(kVersionsPath)) {
-      const auto found = manifests_.usable().find(request.path.substr(kVersionsPath.size()));
+    if (request.path.starts_with(rollout::kVersionsPath)) {
+      const auto found = manifests_.usable().find(request.path.substr(rollout::kVersionsPath.size()));
       if (found == manifests_.usable().end()) return http::Response{.status = 404, .body = "no such version\n"};
       const Manifest& manifest = *found->second;
+      const bool holds = holdings_->holds(manifest.id);
+      const auto fetched = fetched_.find(found->first);
       const tracker::Counts counts = tracker_.count(now, manifest.info_hashes.front());
       return http::Response{.type = "application/json",
-                            .body = write_seed_status({.info_hash = manifest.id,
-                                                       .held = holdings_->is_ready(manifest.id),
-                                                       .complete = counts.complete,
-                                                       .fetching = counts.fetching})};
+                            .body = rollout::write_seed_status(
+                                {.info_hash = manifest.id,
+                                 .held = fetched != fetched_.end() && holdings_->is_ready(manifest.id),
+                                 .complete = counts.complete,
+                                 .fetching = counts.fetching,
+                                 .generation = fetched == fetched_.end() ? 0 : fetched->second.content_generation,
+                                 .verified_bytes = holds ? holdings_->transfers().progress(manifest.id).done : 0})};
     }
     return http::Response{.status = 404, .body = "GET /announce, /scrape?info_hash=HASH, /versions/VERSION\n"};
   }
 
   CellRun& run_;
   const SeedOptions options_;
-  Report report_;
+  Terminal terminal_;
   tracker::Tracker tracker_;
-  WatchedDirectory listing_;
-  Seeds seeds_;
-  Manifests manifests_;
-  std::unique_ptr<Holdings> holdings_;
+  rollout::WatchedDirectory listing_;
+  rollout::Seeds seeds_;
+  rollout::Manifests manifests_;
+  std::unique_ptr<rollout::Holdings> holdings_;
   std::unique_ptr<http::Server> server_;
   chubby::HandleId file_;  // in `seeds`
   bool joins_ = false;     // it has that file, or has asked for it
   bool leaving_ = false;
-  std::set<std::string> seen_;   // ids of manifests, in this session
-  bool session_is_new_ = false;  // the directory has not been listed in it
+  std::map<std::string, chubby::Stat> fetched_;  // by version: the manifest's file when its content was last verified
+  std::set<std::string> seen_;                   // ids of manifests, in this session
+  bool session_is_new_ = false;                  // the directory has not been listed in it
 };
 
 }  // namespace

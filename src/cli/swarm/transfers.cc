@@ -11,12 +11,18 @@
 #include <libtorrent/torrent_info.hpp>
 #include <libtorrent/torrent_status.hpp>
 #include <map>
+#include <set>
+#include <vector>
 
 #include "base/alive.h"
+#include "cli/swarm/addresses.h"
+#include "env/address.h"
 
 namespace conclave::cli {
 namespace {
 
+using rollout::Manifest;
+using rollout::Progress;
 using Setting = lt::settings_pack;
 
 constexpr Duration kTick = Duration::seconds(1);
@@ -28,9 +34,9 @@ Setting settings_of(const PeerOptions& options) {
   Setting settings;
   settings.set_str(Setting::user_agent, "conclave-swarm");
   settings.set_int(Setting::alert_mask, lt::alert_category::error | lt::alert_category::status);
-  for (const int off : {Setting::enable_dht, Setting::enable_lsd, Setting::enable_upnp, Setting::enable_natpmp,
-                        Setting::enable_incoming_utp, Setting::enable_outgoing_utp, Setting::enable_ip_notifier,
-                        Setting::listen_system_port_fallback}) {
+  for (const int off :
+       {Setting::enable_dht, Setting::enable_lsd, Setting::enable_upnp, Setting::enable_natpmp,
+        Setting::enable_incoming_utp, Setting::enable_outgoing_utp, Setting::listen_system_port_fallback}) {
     settings.set_bool(off, false);
   }
   settings.set_str(Setting::dht_bootstrap_nodes, "");
@@ -87,14 +93,19 @@ std::string problem_of(const lt::alert* alert) {
     const std::string_view reason = tracker->failure_reason();
     return fmt::format("{}: {}", tracker->tracker_url(), reason.empty() ? tracker->error.message() : reason);
   }
-  return lt::alert_cast<lt::hash_failed_alert>(alert) != nullptr ? "a source sends other bytes than the manifest has"
-                                                                 : "";
+  return lt::alert_cast<lt::hash_failed_alert>(alert) != nullptr
+             ? "a source sends other bytes than the manifest has; `put` the version again to repair the seeds"
+             : "";
 }
 
-class Session final : public Transfers {
+class Session final : public rollout::Transfers {
  public:
   Session(env::Executor& executor, const PeerOptions& options, std::function<void()> changed)
-      : executor_(executor), site_(options.site), changed_(std::move(changed)), session_(parameters_of(options)) {
+      : executor_(executor),
+        listen_(options.listen),
+        site_(options.site),
+        changed_(std::move(changed)),
+        session_(parameters_of(options)) {
     session_.set_peer_class_filter(one_class_for_all());
   }
   ~Session() override {
@@ -119,7 +130,7 @@ class Session final : public Transfers {
     return {};
   }
 
-  void fetch(const Manifest& manifest, const std::filesystem::path& directory) override {
+  void fetch(const Manifest& manifest, const std::string& directory) override {
     const auto known = torrents_.find(manifest.id);
     if (known == torrents_.end()) return add(manifest, directory, {});
     std::vector<std::string>& urls = known->second.parameters.url_seeds;
@@ -130,7 +141,7 @@ class Session final : public Transfers {
     }
   }
 
-  void offer(const Manifest& manifest, const std::filesystem::path& directory) override {
+  void offer(const Manifest& manifest, const std::string& directory) override {
     add(manifest, directory, lt::torrent_flags::seed_mode | lt::torrent_flags::upload_mode);
   }
 
@@ -144,6 +155,7 @@ class Session final : public Transfers {
       for (std::string& url : trackers) url += "?site=" + site_;
     }
     if (std::exchange(trackers_, trackers) == trackers) return;
+    follow_routes();
     for (const auto& [id, torrent] : torrents_) {
       if (!torrent.handle.is_valid()) continue;
       const std::vector<std::string>& own = trackers_of(torrent);
@@ -167,11 +179,11 @@ class Session final : public Transfers {
     return trackers_.empty() ? torrent.trackers : trackers_;
   }
 
-  void add(const Manifest& manifest, const std::filesystem::path& directory, lt::torrent_flags_t flags) {
+  void add(const Manifest& manifest, const std::string& directory, lt::torrent_flags_t flags) {
     Torrent& torrent = torrents_[manifest.id];
     lt::add_torrent_params& parameters = torrent.parameters;
     parameters.ti = std::make_shared<lt::torrent_info>(lt::span<const char>(manifest.torrent), lt::from_span);
-    parameters.save_path = directory.string();
+    parameters.save_path = directory;
     parameters.url_seeds = manifest.urls;
     parameters.flags = flags | lt::torrent_flags::update_subscribe | lt::torrent_flags::override_trackers |
                        lt::torrent_flags::override_web_seeds | lt::torrent_flags::duplicate_is_error;
@@ -193,8 +205,32 @@ class Session final : public Transfers {
     (void)session_.is_listening();  // waits for the thread that also writes the files
   }
 
+  // With a wildcard address, libtorrent uses an interface without a default route only for its own subnet, whatever
+  // other routes it has. It uses an address that is named explicitly for all destinations.
+  void follow_routes() {
+    if (!env::is_every_address(listen_.host)) return;
+    std::set<std::string> urls(trackers_.begin(), trackers_.end());
+    for (const auto& [id, torrent] : torrents_) urls.insert(trackers_of(torrent).begin(), trackers_of(torrent).end());
+    std::set<std::string> sources;
+    for (const std::string& url : urls) {
+      const auto source = source_address_for(url);
+      if (source && source->contains(':') == listen_.host.contains(':')) sources.insert(*source);
+    }
+    if (std::exchange(sources_, sources) == sources) return;
+    std::string interfaces = env::to_string(listen_);
+    for (const std::string& source : sources)
+      interfaces += "," + env::to_string({.host = source, .port = listen_.port});
+    Setting settings;
+    settings.set_str(Setting::listen_interfaces, interfaces);
+    session_.apply_settings(std::move(settings));
+    for (const auto& [id, torrent] : torrents_) {
+      if (torrent.handle.is_valid()) torrent.handle.force_reannounce(0, -1, lt::torrent_handle::ignore_min_interval);
+    }
+  }
+
   void tick() {
     timer_ = executor_.schedule(kTick, [this] { tick(); });
+    follow_routes();
     for (auto& [id, torrent] : torrents_) {
       if (torrent.progress.complete || torrent.checking) continue;
       torrent.progress.stalled = torrent.progress.stalled + kTick;
@@ -252,10 +288,12 @@ class Session final : public Transfers {
   }
 
   env::Executor& executor_;
+  const env::Address listen_;
   const std::string site_;
   const std::function<void()> changed_;
   lt::session session_;
   std::vector<std::string> trackers_;
+  std::set<std::string> sources_;            // local addresses from which the trackers are reached
   std::map<std::string, Torrent> torrents_;  // by Manifest::id
   env::TimerId timer_ = 0;
   Alive alive_;
@@ -263,8 +301,8 @@ class Session final : public Transfers {
 
 }  // namespace
 
-Result<std::unique_ptr<Transfers>> Transfers::start(env::Executor& executor, const PeerOptions& options,
-                                                    std::function<void()> changed) {
+Result<std::unique_ptr<rollout::Transfers>> start_transfers(env::Executor& executor, const PeerOptions& options,
+                                                            std::function<void()> changed) {
   auto session = std::make_unique<Session>(executor, options, std::move(changed));
   if (auto begun = session->begin(options.listen); !begun) return std::unexpected(std::move(begun.error()));
   return session;

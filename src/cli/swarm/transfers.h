@@ -6,14 +6,12 @@
 #pragma once
 
 #include <cstdint>
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "base/result.h"
-#include "cli/swarm/manifest.h"
+#include "client/rollout/contents/transfers.h"
 #include "env/executor.h"
 #include "env/network.h"
 
@@ -26,34 +24,8 @@ struct PeerOptions {
   uint64_t download_limit = 0;
 };
 
-struct Progress {
-  uint64_t done = 0;  // bytes that are there; the last ones may not be verified yet
-  uint64_t uploaded = 0;
-  int peers = 0;
-  bool complete = false;  // every piece is verified
-  Duration stalled;       // since the last progress
-  std::string problem;    // the last one
-};
-
-class Transfers {
- public:
-  // `changed` is called each second, and when a content is complete. Errors: it cannot listen.
-  static Result<std::unique_ptr<Transfers>> start(env::Executor& executor, const PeerOptions& options,
-                                                  std::function<void()> changed);
-  // Tells the trackers that it leaves, and waits up to a second for that.
-  virtual ~Transfers() = default;
-
-  // Checks what `directory` has of the content, and fetches the rest; after a stall it begins again. If the content was
-  // added before, only its web servers are taken over.
-  virtual void fetch(const Manifest& manifest, const std::filesystem::path& directory) = 0;
-  // Serves files that are there, and never writes to them.
-  virtual void offer(const Manifest& manifest, const std::filesystem::path& directory) = 0;
-  // When it returns, the files are not touched any more.
-  virtual void remove(const std::string& id) = 0;
-  // For all contents. With none, each uses those of its manifest.
-  virtual void set_trackers(const std::vector<std::string>& urls) = 0;
-  // REQUIRES: it was added.
-  virtual const Progress& progress(const std::string& id) const = 0;
-};
+// `changed` and the errors: as for rollout::Transfers::Start.
+Result<std::unique_ptr<rollout::Transfers>> start_transfers(env::Executor& executor, const PeerOptions& options,
+                                                            std::function<void()> changed);
 
 }  // namespace conclave::cli

@@ -1,138 +1,144 @@
 #include "sim/rollout/host.h"
 
+#include <utility>
+
+#include "sim/rollout/process.h"
+
 namespace conclave::sim::rollout {
 
-Host::Host(Record& record, std::string name, std::string site, const std::string& version)
-    : record_(record),
-      site_(std::move(site)),
-      machine_{.name = std::move(name), .keep = record.random.below(2), .stored = {version}, .linked = version},
-      disk_{{version, {.written = ~Pieces(), .durable = ~Pieces()}}},
-      running_(version) {}
+// The follower's command.
+class Host::Loading final : public shipped::Command {
+ public:
+  Loading(Host& host, env::Executor& executor, std::function<void(int)> on_exit) {
+    host.command_life_ = host.host_.lives();
+    executor.schedule(host.record_.some_time(10, 1000), alive_.guard([this, &host, on_exit = std::move(on_exit)] {
+      host.command_life_ = 0;
+      // A command that is told to end may still have done its work.
+      on_exit(ended_ && host.record_.random.chance(1, 2) ? 143 : host.load());
+    }));
+  }
+  void end(Duration /*timeout*/) override { ended_ = true; }
 
-Pieces Host::serves(const std::string& content) const {
-  return is_connected() && machine_.fetching.contains(content) ? disk_.at(content).written : Pieces();
+ private:
+  bool ended_ = false;
+  Alive alive_;
+};
+
+struct Host::Running {
+  Running(Host& host, size_t keep)
+      : process(host.record_, host.host_, host.name_,
+                [&host](std::string_view event, std::string_view /*text*/) {
+                  if (event == "switched") host.on_switch();
+                }),
+        follower(process, {.directory = kDirectory,
+                           .machine = host.name_,
+                           .keep = keep,
+                           .start_command =
+                               [this, &host](const std::string& /*version*/, const std::string& /*path*/,
+                                             std::function<void(int)> on_exit) {
+                                 if (process.is_alive()) host.require_verified("runs its command for");
+                                 return std::make_unique<Loading>(host, process.executor(), std::move(on_exit));
+                               },
+                           .parse_manifest = parse_torrent}) {}
+
+  Process process;
+  shipped::Follower follower;
+};
+
+Host::Host(Record& record, Swarm& swarm, const Qualities& qualities, sim::Host& host, std::string name,
+           std::string site)
+    : record_(record), qualities_(qualities), host_(host), name_(std::move(name)) {
+  host_.disk().options().survive_percent = static_cast<uint32_t>(record.random.below(2) * 50);
+  (void)StoreFiles(host_.env(), host_.disk()).make_directories("contents");
+  host_.boot([this, &swarm, site = std::move(site), keep = record.random.below(2)](const env::World& env) {
+    auto running = std::make_shared<Running>(*this, keep);
+    const auto start_transfers = [&](std::function<void()> changed) {
+      return std::make_unique<Peer>(record_, swarm, host_, site, std::move(changed));
+    };
+    // The host owns the worker.
+    (void)running->follower.begin({.files = std::make_unique<StoreFiles>(env, host_.disk()),
+                                   .worker = {std::shared_ptr<void>(), &env.snapshot_worker},
+                                   .start_transfers = start_transfers});
+    return running;
+  });
 }
 
-void Host::lose_power(int64_t until) {
-  down_until_ = until;
-  for (auto& [content, copy] : disk_) copy.written &= copy.durable | Pieces(record_.random.u64());
-  machine_.fetching.clear();
-  machine_.verified.clear();
-  machine_.command_runs = false;
-  transfers_.clear();
-  wish_ = {};
+std::string Host::linked() const {
+  const std::string link = peek(host_.disk(), shipped::Store::kLinkName).value_or("");
+  const size_t digit = link.find_first_of("0123456789");
+  return digit == std::string::npos ? "" : link.substr(digit, link.rfind('/') - digit);
+}
+
+bool Host::is_whole(const std::string& version, bool durable) const {
+  return peek(host_.disk(), content_file(content_id(version)), durable) == content_id(version);
+}
+
+bool Host::uses(const std::string& version) const {
+  return linked() == version && (running_ == version || running_.empty());
+}
+
+void Host::lose_power(Instant until) {
+  host_.crash(Crash::power_cut);
+  power_at_ = until;
   running_.clear();
 }
 
-void Host::step(const conclave::rollout::Target& target, std::deque<Seed>& seeds, const Serves& serves) {
-  if (!is_up()) return;
-  if (running_.empty()) run(machine_.linked);  // as the machine boots
-  if (is_connected() && wish_.target != target && record_.random.chance(2, 3)) {
-    wish_ = {.target = target, .contents = {{target.version, target.version}}};
-    if (target.is_under_way()) wish_.contents[target.former] = target.former;
-  }
-  for (const std::string& content : machine_.fetching) {
-    if (is_connected() && record_.second >= transfers_[content].announce_at) announce(content, seeds, false);
-    transfer(content, serves);
-  }
-  if (machine_.command_runs && record_.second >= command_ends_at_) {
-    machine_.command_runs = false;
-    machine_.command_is_due = record_.random.chance(1, 8);  // it has failed
-    if (!machine_.command_is_due) run(machine_.linked);
-  }
-  carry_out(next_steps(wish_, machine_), seeds);
-  if (const auto linked = disk_.find(machine_.linked); linked == disk_.end() || !linked->second.written.all()) {
-    record_.violate("whole", fmt::format("{} has its link at {}, which is not whole", name(), machine_.linked));
+void Host::stop_follower(Instant until, bool kill) {
+  restart_at_ = until;
+  if (kill || !host_.running() || host_.paused()) return host_.crash(Crash::kill);
+  host_.process<Running>().follower.leave();
+}
+
+void Host::damage_content() {
+  const shipped::Target& target = record_.target;
+  const std::string& version = target.is_under_way() && record_.random.chance(1, 4) ? target.former : target.version;
+  const std::string id = content_id(version);
+  damaged_.insert(version);
+  // A follower cannot tell a write into a file that it is still fetching from its own.
+  if (is_whole(version, true) && record_.random.chance(1, 2)) {
+    host_.disk().corrupt(disk_name(content_file(id)), 0, 1);
+  } else {
+    host_.disk().remove(disk_name("contents/" + id));
   }
 }
 
-void Host::announce(const std::string& content, std::deque<Seed>& seeds, bool stopped) {
-  Transfer& transfer = transfers_[content];
-  transfer.peers.clear();
-  Duration interval = tracker::kInterval;
-  for (Seed& seed : seeds) {
-    const tracker::Answer answer = !seed.is_up() ? tracker::Answer{.interval = tracker::kShortInterval}
-                                                 : seed.announce({.info_hash = content,
-                                                                  .endpoint = name(),
-                                                                  .site = site_,
-                                                                  .complete = disk_[content].written.all(),
-                                                                  .stopped = stopped});
-    transfer.peers.insert(transfer.peers.end(), answer.peers.begin(), answer.peers.end());
-    interval = std::min(interval, answer.interval);
-  }
-  transfer.announce_at = record_.second + interval.ms() / 1000;
-}
-
-void Host::transfer(const std::string& content, const Serves& serves) {
-  Copy& copy = disk_[content];
-  if (copy.written.all()) {
-    if (machine_.verified.contains(content) || record_.random.chance(1, 2)) return;  // a sync takes time
-    copy.durable = copy.written;
-    machine_.verified.insert(content);
-    return;
-  }
-  Transfer& transfer = transfers_[content];
-  if (!is_connected() || transfer.peers.empty()) return;
-  const size_t first = record_.random.below(transfer.peers.size());
-  for (size_t i = 0; i < transfer.peers.size(); ++i) {
-    const Pieces lacking = serves(transfer.peers[(first + i) % transfer.peers.size()], content) & ~copy.written;
-    if (lacking.none()) continue;
-    size_t piece = record_.random.below(lacking.size());
-    while (!lacking[piece]) piece = (piece + 1) % lacking.size();
-    copy.written.set(piece);
-    fetched_at_ = record_.second;
-    if (copy.written.all()) transfer.announce_at = 0;
-    return;
+void Host::step() {
+  if (!has_power()) return;
+  if (!host_.running() && record_.now() >= restart_at_) host_.restart();
+  std::erase_if(damaged_, [this](const std::string& version) { return is_whole(version, true); });
+  const std::string version = linked();
+  if (version.empty() && last_linked_.empty()) return;
+  if (!is_whole(version, false)) {
+    if (damaged_.contains(version)) return;
+    record_.violate("whole", fmt::format("{} has its link at {}, which is not whole", name_, version));
+  } else if (running_.empty() && qualities_.at(version) != Quality::fails_to_load) {
+    running_ = version;
+    running_since_ = record_.now();
   }
 }
 
-void Host::carry_out(const conclave::rollout::Steps& steps, std::deque<Seed>& seeds) {
-  for (const std::string& content : steps.release) {
-    if (is_connected()) announce(content, seeds, true);
-    transfers_.erase(content);
-    machine_.fetching.erase(content);
-    machine_.verified.erase(content);
+void Host::on_switch() {
+  require_verified("switches to");
+  if (command_life_ == host_.lives()) record_.violate("whole", name_ + " moves its link while its command runs");
+  const std::string from = std::exchange(last_linked_, linked());
+  if (record_.target.is_under_way() && from == record_.target.version && from != last_linked_) {
+    record_.violate("staged", fmt::format("{} returns to {} at `{}`", name_, last_linked_, to_string(record_.target)));
   }
-  for (const std::string& content : steps.remove) {
-    disk_.erase(content);
-    std::erase(machine_.stored, content);
-  }
-  for (const std::string& content : steps.fetch) {
-    if (disk_.try_emplace(content).second) machine_.stored.insert(machine_.stored.begin(), content);
-    machine_.fetching.insert(content);
-  }
-  if (steps.stop_command) machine_.command_runs = false;
-  if (steps.link) link(*steps.link);
-  if (steps.run_command) {
-    require_verified(machine_.linked, "runs its command for");
-    machine_.command_runs = true;
-    command_ends_at_ = record_.later(1, 2);
-  }
-}
-
-void Host::link(const std::string& content) {
-  require_verified(content, "switches to");
-  if (machine_.command_runs) record_.violate("whole", name() + " moves its link while its command runs");
-  if (wish_.target.is_under_way() && machine_.linked == wish_.target.version) {
-    record_.violate("staged", fmt::format("{} goes back to {} at `{}`", name(), content, to_string(wish_.target)));
-  }
-  machine_.command_is_due = true;
-  machine_.linked = content;
-  std::erase(machine_.stored, content);
-  machine_.stored.insert(machine_.stored.begin(), content);
   ++record_.trial.switches;
-  record_.note(name() + content);
 }
 
-void Host::require_verified(const std::string& content, std::string_view doing) {
-  const auto copy = disk_.find(content);
-  if (copy != disk_.end() && copy->second.durable.all()) return;
-  record_.violate("verified", fmt::format("{} {} {}, of which not all is on its disk", name(), doing, content));
+int Host::load() {
+  const std::string version = linked();
+  if (!is_whole(version, false) || qualities_.at(version) == Quality::fails_to_load) return 1;
+  if (!record_.calm && record_.random.chance(1, 8)) return 1;
+  running_ = version;
+  running_since_ = record_.now();
+  return 0;
 }
 
-void Host::run(const std::string& content) {
-  running_ = content;
-  running_since_ = record_.second;
+void Host::require_verified(std::string_view doing) {
+  if (is_whole(linked(), true)) return;
+  record_.violate("verified", fmt::format("{} {} {}, of which not all is on its disk", name_, doing, linked()));
 }
 
 }  // namespace conclave::sim::rollout

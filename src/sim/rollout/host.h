@@ -1,75 +1,65 @@
-// A machine: the shipped follower, a disk that loses what was not synced, and a service that runs what the link names.
-// In the place of libtorrent it copies one piece a second from a peer that a tracker has named.
+// A machine: the shipped follower on a simulated disk, and a service that loads the linked content when the follower's
+// command succeeds or the machine boots.
 #pragma once
 
-#include <bitset>
-#include <deque>
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
-#include <vector>
 
-#include "rollout/follower.h"
+#include "client/rollout/follow.h"
+#include "sim/rollout/peer.h"
 #include "sim/rollout/record.h"
-#include "sim/rollout/seed.h"
 
 namespace conclave::sim::rollout {
 
-using Pieces = std::bitset<8>;
+enum class Quality { good, fails_its_check, kills_the_agent, fails_to_load };
+using Qualities = std::map<std::string, Quality>;  // by version
 
-// A content has the name of its version here.
 class Host {
  public:
-  // The pieces of a content that the peer of this name serves now.
-  using Serves = std::function<Pieces(const std::string& peer, const std::string& content)>;
+  Host(Record& record, Swarm& swarm, const Qualities& qualities, sim::Host& host, std::string name, std::string site);
 
-  // It runs `version`.
-  Host(Record& record, std::string name, std::string site, const std::string& version);
-
-  const std::string& name() const { return machine_.name; }
-  bool is_up() const { return record_.second >= down_until_; }
-  // What its service runs, and since when.
+  const std::string& name() const { return name_; }
+  sim::Host& machine() const { return host_; }
+  bool has_power() const { return record_.now() >= power_at_; }
+  // What its service runs, and since when; empty: nothing.
   const std::string& running() const { return running_; }
-  int64_t running_since() const { return running_since_; }
-  // When it last fetched a piece.
-  int64_t fetched_at() const { return fetched_at_; }
-  Pieces serves(const std::string& content) const;
+  Instant running_since() const { return running_since_; }
+  // Whether the link names this version, and the service runs it or will when it starts.
+  bool uses(const std::string& version) const;
 
-  void lose_power(int64_t until);
-  void cut_off(int64_t until) { cut_off_until_ = until; }
-  // Each second. `target`: what the cell says.
-  void step(const conclave::rollout::Target& target, std::deque<Seed>& seeds, const Serves& serves);
+  void lose_power(Instant until);
+  // The follower is killed, or gets SIGTERM; the service goes on.
+  void stop_follower(Instant until, bool kill);
+  // Deletes one of the contents, or changes a byte of it.
+  void damage_content();
+  // Called each second: restarts the follower and the service, and checks the link.
+  void step();
 
  private:
-  struct Copy {
-    Pieces written;
-    Pieces durable;
-  };
-  struct Transfer {
-    std::vector<std::string> peers;
-    int64_t announce_at = 0;
-  };
+  struct Running;
+  class Loading;
 
-  bool is_connected() const { return is_up() && record_.second >= cut_off_until_; }
-  void announce(const std::string& content, std::deque<Seed>& seeds, bool stopped);
-  void transfer(const std::string& content, const Serves& serves);
-  void carry_out(const conclave::rollout::Steps& steps, std::deque<Seed>& seeds);
-  void link(const std::string& content);
-  void require_verified(const std::string& content, std::string_view doing);
-  void run(const std::string& content);
+  std::string linked() const;
+  bool is_whole(const std::string& version, bool durable) const;
+  void on_switch();
+  int load();
+  void require_verified(std::string_view doing);
 
   Record& record_;
-  const std::string site_;
-  conclave::rollout::Machine machine_;
-  conclave::rollout::Wish wish_;
-  std::map<std::string, Copy> disk_;
-  std::map<std::string, Transfer> transfers_;
+  const Qualities& qualities_;
+  sim::Host& host_;
+  const std::string name_;
+  std::string last_linked_;
+  std::set<std::string> damaged_;  // versions, by a fault, and not yet repaired
   std::string running_;
-  int64_t running_since_ = -1000;
-  int64_t fetched_at_ = 0;
-  int64_t command_ends_at_ = 0;
-  int64_t down_until_ = 0;
-  int64_t cut_off_until_ = 0;
+  Instant running_since_;
+  Instant power_at_;
+  Instant restart_at_;
+  uint64_t command_life_ = 0;  // the life of the process whose command runs; 0: none
 };
 
 }  // namespace conclave::sim::rollout

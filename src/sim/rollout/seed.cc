@@ -1,27 +1,80 @@
 #include "sim/rollout/seed.h"
 
-namespace conclave::sim::rollout {
+#include <memory>
 
-void Seed::add(const std::string& content) {
-  contents_.insert(content);
-  tracker_.allow(contents_);
-  announce_at_ = 0;
+#include "client/rollout/answers.h"
+#include "http/server.h"
+#include "sim/rollout/process.h"
+
+namespace conclave::sim::rollout {
+namespace {
+
+constexpr uint16_t kTrackerPort = 6969;
+
+}  // namespace
+
+struct Seed::Running {
+  explicit Running(Seed& seed)
+      : process(seed.record_, seed.host_, seed.name_, [](std::string_view, std::string_view) {}),
+        server(*http::Server::listen(process.executor(), process.network(), World::address(seed.host(), kTrackerPort),
+                                     [&seed](const http::Request& request) { return seed.answer(request); })) {
+    process.outlive_sessions([this, &seed] { join(seed.name_); });
+    join(seed.name_);
+  }
+
+  void join(const std::string& name) {
+    const std::string seeds = fmt::format("{}/{}", kDirectory, shipped::kSeedsName);
+    process.service().open(seeds, {.creation = chubby::Creation::if_missing, .directory = true},
+                           [this, path = seeds + "/" + name](const chubby::Outcome<chubby::Opened>& /*directory*/) {
+                             process.service().open(path, {.creation = chubby::Creation::if_missing, .ephemeral = true},
+                                                    [](const chubby::Outcome<chubby::Opened>& /*file*/) {});
+                           });
+  }
+
+  Process process;
+  std::unique_ptr<http::Server> server;
+};
+
+Seed::Seed(Record& record, sim::Host& host)
+    : record_(record),
+      host_(host),
+      name_(env::to_string(World::address(host.id().value, kTrackerPort))),
+      url_(fmt::format("http://{}/announce", name_)),
+      tracker_(record.random.u64()) {
+  host_.boot([this](const env::World& /*env*/) { return std::make_shared<Running>(*this); });
 }
 
-void Seed::crash(int64_t until) {
-  down_until_ = until;
+void Seed::add(const std::string& version, const std::string& id) {
+  ids_[version] = id;
+  contents_.insert(id);
+  tracker_.allow(contents_);
+  announce_at_ = {};
+  step();
+}
+
+void Seed::crash(Instant until) {
+  host_.crash(Crash::power_cut);
+  restart_at_ = until;
   tracker_ = tracker::Tracker(record_.random.u64());
   tracker_.allow(contents_);
   heard_.clear();
-  announce_at_ = 0;
+  announce_at_ = {};
 }
 
 void Seed::step() {
-  if (!is_up() || record_.second < announce_at_) return;
-  announce_at_ = record_.second + tracker::kInterval.ms() / 1000;
+  if (!host_.running() && record_.now() >= restart_at_) host_.restart();
+  if (!host_.running() || record_.now() < announce_at_) return;
+  announce_at_ = record_.now() + tracker::kInterval;
   for (const std::string& content : contents_) {
-    announce({.info_hash = content, .endpoint = name_, .site = "0", .complete = true});
+    announce({.info_hash = content, .endpoint = std::to_string(host()), .site = "0", .complete = true});
   }
+}
+
+http::Response Seed::answer(const http::Request& request) {
+  const std::string& id = ids_.at(request.path.substr(shipped::kVersionsPath.size()));
+  const tracker::Counts counts = tracker_.count(record_.now(), id);
+  return {.body = shipped::write_seed_status(
+              {.info_hash = id, .held = true, .complete = counts.complete, .fetching = counts.fetching})};
 }
 
 tracker::Answer Seed::announce(const tracker::Announce& announce) {

@@ -1,11 +1,13 @@
-// A seed: it has every content, and runs the shipped tracker, whose answers are checked here.
+// A seed: it has every content, registers in the cell, answers the controller, and runs the shipped tracker, whose
+// answers are checked here.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
+#include "http/message.h"
 #include "sim/rollout/record.h"
 #include "tracker/tracker.h"
 
@@ -13,34 +15,40 @@ namespace conclave::sim::rollout {
 
 class Seed {
  public:
-  Seed(Record& record, std::string name) : record_(record), name_(std::move(name)), tracker_(record.random.u64()) {}
+  Seed(Record& record, sim::Host& host);
 
-  const std::string& name() const { return name_; }
-  bool is_up() const { return record_.second >= down_until_; }
-  void add(const std::string& content);
+  uint32_t host() const { return host_.id().value; }
+  // Of its tracker, as followers learn it from the cell.
+  const std::string& url() const { return url_; }
+  void add(const std::string& version, const std::string& id);
   // Its tracker forgets all peers.
-  void crash(int64_t until);
-  // Each second.
+  void crash(Instant until);
+  // Called each second.
   void step();
 
-  // REQUIRES, for both: is_up().
+  // REQUIRES: its host runs.
   tracker::Answer announce(const tracker::Announce& announce);
-  tracker::Counts count(const std::string& content) { return tracker_.count(record_.now(), content); }
 
  private:
+  struct Running;
   struct Heard {
     tracker::Announce announce;
     Instant at;
   };
   void check_answer(const tracker::Announce& announce, const tracker::Answer& answer);
 
+  http::Response answer(const http::Request& request);
+
   Record& record_;
-  const std::string name_;
+  sim::Host& host_;
+  const std::string name_;  // its address
+  const std::string url_;
   tracker::Tracker tracker_;
+  std::map<std::string, std::string> ids_;  // by version
   std::set<std::string> contents_;
   std::map<std::string, std::map<tracker::Endpoint, Heard>> heard_;  // by content
-  int64_t down_until_ = 0;
-  int64_t announce_at_ = 0;
+  Instant restart_at_;
+  Instant announce_at_;
 };
 
 }  // namespace conclave::sim::rollout

@@ -1,0 +1,15 @@
+// The state of a directory of releases as `conclave rollout` prints it. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "rollout/report.h"
+#include "rollout/target.h"
+
+namespace conclave::cli {
+
+std::string state_text(const rollout::Target& target, const std::vector<rollout::Report>& reports);
+std::string state_json(const rollout::Target& target, const std::vector<rollout::Report>& reports);
+
+}  // namespace conclave::cli
