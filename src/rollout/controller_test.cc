@@ -273,6 +273,7 @@ TEST_F(RolloutController, R5_ARollbackEndsWhenTheMachinesConfirmIt) {
   all_report("1");
   controller->cancel();
   EXPECT_EQ(run(1), "1");
+  EXPECT_EQ(last.verdict, Verdict::confirming);
   seen.revision = "after the rollback";
   run(5);
   EXPECT_EQ(last.verdict, Verdict::confirming);  // they may have switched since they reported
