@@ -53,13 +53,15 @@ Result<std::unique_ptr<env::DatagramSocket>> Multicast::join(const env::Address&
   if (found.empty() || !is_multicast(found.front())) {
     return fail(ErrorKind::invalid_argument, doing + ": not a multicast address");
   }
-  const SocketAddress& address = found.front();
+  SocketAddress address = found.front();
   const unsigned interface = interface_of(host);
   if (interface == 0) {
     return fail(ErrorKind::invalid_argument, doing + ": no interface of this machine has the address " + host);
   }
 
   const int family = address.storage.ss_family;
+  // A link-local group such as ff02::77 exists once per interface, and bind() has to be told which one is meant.
+  if (family == AF_INET6) reinterpret_cast<sockaddr_in6&>(address.storage).sin6_scope_id = interface;
   const int level = family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP;
   Fd fd(socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const int on = 1;

@@ -35,6 +35,19 @@ TEST(Multicast, AllThatListenHearWhatOneSends) {
   for (const Hearer& hearer : hearers) EXPECT_EQ(hearer.heard, std::vector<std::string>{"hello"});
 }
 
+TEST(Multicast, JoinsIpv6GroupsOfEveryScope) {
+  Loop loop;
+  Multicast multicast(loop);
+  const auto join = [&](const std::string& group) {
+    return multicast.join({.host = group, .port = free_port()}, "::1", {});
+  };
+  if (const auto global = join("ff0e::77"); !global) GTEST_SKIP() << "no IPv6 here: " << global.error().message;
+  for (const char* group : {"ff01::77", "ff02::77", "ff05::77"}) {
+    const auto socket = join(group);
+    EXPECT_TRUE(socket) << socket.error().message;
+  }
+}
+
 TEST(Multicast, OtherAddressesAreRefused) {
   Loop loop;
   Multicast multicast(loop);
