@@ -15,7 +15,7 @@ constexpr Duration kSweepInterval = Duration::millis(100);
 // A sweep that is late by more than this shows that the process stood still.
 constexpr Duration kStoodStill = Duration::millis(300);
 constexpr size_t kSecretBytes = 16;
-// With a group that a lost client leaves.
+// For leaving a group on behalf of a lost client. Time without a cell does not count.
 constexpr Duration kLeavePatience = Duration::seconds(5);
 
 std::string hexadecimal(BytesView bytes) {
@@ -131,8 +131,9 @@ void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
   }
   const uint64_t number = ++last_session_;
   auto& session = sessions_[number];
-  session = std::make_unique<Session>(number, hexadecimal(entropy_.bytes(kSecretBytes)),
-                                      open_cell_(std::move(credentials)), settings_);
+  session =
+      std::make_unique<Session>(number, hexadecimal(entropy_.bytes(kSecretBytes)), open_cell_(credentials), settings_);
+  session->credentials = std::move(credentials);
   session->heard(clock_.now());
   session->attach(&stream);
   stream.session = number;
@@ -199,7 +200,6 @@ void Gateway::on_end(Session& session) {
 void Gateway::let_go(uint64_t number, const Failure& why) {
   const auto at = sessions_.find(number);
   if (at == sessions_.end()) return;
-  end_groups(number, {.code = api::SESSION_EXPIRED, .message = why.message});
   std::unique_ptr<Session> session = std::move(at->second);
   sessions_.erase(at);
   log::info("gateway", "session let go", {{"session", number}, {"reason", why.message}});
@@ -218,13 +218,14 @@ void Gateway::let_go(uint64_t number, const Failure& why) {
 
 // --- process groups
 
-void Gateway::offer_groups(env::Network& network, std::string host) {
+void Gateway::offer_groups(env::Network& network, std::string host, uint64_t machine) {
+  machine_ = machine;
   group_network_ = &network;
   group_host_ = std::move(host);
 }
 
 void Gateway::on_group_request(GroupStream& stream, const api::GroupRequest& request) {
-  if (const auto at = groups_.find(&stream); at != groups_.end()) return at->second->on_request(request);
+  if (const auto at = groups_.find(&stream); at != groups_.end()) return at->second.client->on_request(request);
   if (request.has_join()) return join_group(stream, request.join());
   const Failure failure{.code = api::BAD_STREAM, .message = "a stream of a group begins with a join"};
   stream.close(&failure);
@@ -243,40 +244,57 @@ void Gateway::join_group(GroupStream& stream, const api::GroupJoin& join) {
     return refuse(api::BAD_ARGUMENT, "a group is named /groups/NAME, or NAME: '" + path + "'");
   }
   if (join.name().size() > group::kNameMax) return refuse(api::BAD_ARGUMENT, "the name is too long");
+  if (groups_.size() + leaving_.size() >= settings_.sessions_max) {
+    return refuse(api::TOO_MANY_SESSIONS,
+                  fmt::format("{} clients are in process groups, as many as --sessions of the gateway allows",
+                              settings_.sessions_max));
+  }
   stream.session = session->number();
-  auto client = std::make_unique<GroupClient>(
-      group::Participant::World{.service = session->service(),
-                                .network = *group_network_,
-                                .executor = executor_,
-                                .clock = clock_,
-                                .entropy = entropy_},
-      group::Participant::Settings{
-          .path = path, .name = join.name(), .address = {.host = group_host_, .port = 0}, .listens = join.listens()},
-      stream);
+  std::unique_ptr<CellSession> cell = open_cell_(session->credentials);
+  auto client = std::make_unique<GroupClient>(group::Participant::World{.service = cell->service(),
+                                                                        .network = *group_network_,
+                                                                        .executor = executor_,
+                                                                        .clock = clock_,
+                                                                        .entropy = entropy_},
+                                              group::Participant::Settings{.path = path,
+                                                                           .name = join.name(),
+                                                                           .address = {.host = group_host_, .port = 0},
+                                                                           .listens = join.listens(),
+                                                                           .machine = machine_},
+                                              stream);
   if (auto begun = client->begin(); !begun) return refuse(api::BAD_ARGUMENT, begun.error().message);
-  groups_.emplace(&stream, std::move(client));
+  groups_.emplace(&stream, Membership{.cell = std::move(cell), .client = std::move(client), .until = {}});
   stream.read_on();
 }
 
 void Gateway::on_group_done(GroupStream& stream) {
-  const auto at = groups_.find(&stream);
-  if (at == groups_.end()) return;
-  at->second->lose_client();
-  leaving_.push_back(
-      {.session = stream.session, .client = std::move(at->second), .until = clock_.now() + kLeavePatience});
-  groups_.erase(at);
+  if (groups_.contains(&stream)) leave_group(stream);
 }
 
-void Gateway::end_groups(uint64_t session, const Failure& why) {
-  std::erase_if(leaving_, [&](const Leaving& leaving) { return leaving.session == session; });
+// A member that merely vanished would stay in the view, and if it was the last one, block all later ones.
+void Gateway::leave_group(GroupStream& stream) {
+  Membership& membership = leaving_.emplace_back(std::move(groups_.extract(&stream).mapped()));
+  membership.until = clock_.now() + kLeavePatience;
+  membership.client->lose_client();
+}
+
+void Gateway::end_groups(std::optional<uint64_t> session, const Failure& why) {
   for (auto it = groups_.begin(); it != groups_.end();) {
-    GroupStream& stream = *it->first;
-    if (stream.session != session) {
-      ++it;
-      continue;
-    }
-    it = groups_.erase(it);
+    GroupStream& stream = *(it++)->first;
+    if (session && stream.session != *session) continue;
+    leave_group(stream);
     stream.close(&why);
+  }
+}
+
+void Gateway::sweep_groups(Instant now) {
+  for (auto next = leaving_.begin(); next != leaving_.end();) {
+    const auto it = next++;
+    if (it->client == nullptr) continue;
+    if (it->cell->service().session_state() != chubby::SessionState::safe) it->until = now + kLeavePatience;
+    if (!it->client->has_left() && now < it->until) continue;
+    it->client.reset();
+    it->cell->end([this, it] { leaving_.erase(it); });
   }
 }
 
@@ -290,20 +308,23 @@ void Gateway::sweep() {
   const Instant now = clock_.now();
   const Duration late = now - swept_ - kSweepInterval;
   swept_ = now;
-  std::erase_if(leaving_, [&](const Leaving& it) { return it.client->has_left() || now >= it.until; });
+  sweep_groups(now);
   for (auto at = sessions_.begin(); at != sessions_.end();) {
     Session& session = *(at++)->second;
     if (late > kStoodStill) session.forgive(late);
     // One that is being opened ends by the patience of the client library.
-    if (session.opened && session.silent(now)) {
-      let_go(session.number(), {.code = api::SESSION_EXPIRED, .message = "its client was not heard from"});
-    }
+    if (!session.opened || !session.silent(now)) continue;
+    const Failure why{.code = api::SESSION_EXPIRED, .message = "its client was not heard from"};
+    // Without a cell the client gets no lease, and stops asking for one after its grace period.
+    if (session.lease(now) > Duration()) end_groups(session.number(), why);
+    let_go(session.number(), why);
   }
   arm_sweep();
 }
 
 void Gateway::stop() {
   stopping_ = true;
+  end_groups(std::nullopt, {.code = api::SESSION_EXPIRED, .message = "the gateway stops"});
   while (!sessions_.empty()) {
     let_go(sessions_.begin()->first, {.code = api::STOPPING, .message = "the gateway stops"});
   }

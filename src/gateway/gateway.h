@@ -12,14 +12,17 @@
 //   G4  A session is identified only by its token, which has 128 unpredictable bits. It has one stream at a time, the
 //       newest.
 //   G5  The Settings limit everything; requests beyond a limit are refused.
+//   G6  A client in a process group has another session with the cell for that, which holds none of its locks. So the
+//       group continues when the client's session expires because the cell is unreachable.
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "env/clock.h"
 #include "env/entropy.h"
@@ -60,14 +63,16 @@ class Gateway {
   void on_stream_lost(ClientStream& stream);
 
   // --- process groups (docs/recipes/groups.md)
-  // Clients can take part in them. Other members reach them at this host.
-  void offer_groups(env::Network& network, std::string host);
+  // Clients can take part in them. Other members reach them at this host. `machine`: os::network_namespace_id().
+  void offer_groups(env::Network& network, std::string host, uint64_t machine);
   void on_group_request(GroupStream& stream, const api::GroupRequest& request);
   // It is about to be destroyed.
   void on_group_done(GroupStream& stream);
 
   // Tells every client that its session is over here, and lets all of them go.
   void stop();
+  // Whether members are still leaving their groups for clients that are gone.
+  bool is_leaving_groups() const { return !leaving_.empty(); }
 
   size_t sessions() const { return sessions_.size(); }
 
@@ -88,9 +93,13 @@ class Gateway {
   void resume(ClientStream& stream, Session& session);
   void on_keep_alive(ClientStream& stream, Session& session, const api::KeepAlive& request);
   void on_end(Session& session);
+  // Its process groups are not affected.
   void let_go(uint64_t number, const Failure& why);
   void join_group(GroupStream& stream, const api::GroupJoin& join);
-  void end_groups(uint64_t session, const Failure& why);
+  // Of one session, or of all.
+  void end_groups(std::optional<uint64_t> session, const Failure& why);
+  void leave_group(GroupStream& stream);
+  void sweep_groups(Instant now);
   void sweep();
   void arm_sweep();
 
@@ -106,14 +115,14 @@ class Gateway {
   std::map<uint64_t, std::unique_ptr<Session>> ending_;
   env::Network* group_network_ = nullptr;  // null: there are no groups here
   std::string group_host_;
-  // Each ends before its session.
-  std::map<GroupStream*, std::unique_ptr<GroupClient>> groups_;
-  struct Leaving {
-    uint64_t session = 0;
-    std::unique_ptr<GroupClient> client;
-    Instant until;
+  uint64_t machine_ = 0;
+  struct Membership {
+    std::unique_ptr<CellSession> cell;    // G6
+    std::unique_ptr<GroupClient> client;  // null: it has left, and the session with the cell is being ended
+    Instant until;                        // while it leaves
   };
-  std::vector<Leaving> leaving_;  // whose clients are gone
+  std::map<GroupStream*, Membership> groups_;
+  std::list<Membership> leaving_;  // whose clients are gone
   Instant swept_{0};
   env::TimerId sweep_timer_ = 0;
 };

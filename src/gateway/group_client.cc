@@ -123,7 +123,6 @@ void GroupClient::take(const api::GroupState& state) {
 
 void GroupClient::on_life(group::MemberId self) {
   self_ = self;
-  states_.clear();
 }
 
 void GroupClient::on_state(std::deque<Blob> parts, uint64_t order) {

@@ -12,6 +12,7 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/time.h"
 #include "gateway/call_table.h"
@@ -72,7 +73,8 @@ class Session {
   // What may be granted at `now`; 0: nothing (S1).
   Duration lease(Instant now) const;
 
-  bool opened = false;  // the cell has it
+  bool opened = false;                          // the cell has it
+  std::vector<chubby::Credential> credentials;  // for the sessions of its process groups
 
  private:
   const uint64_t number_;

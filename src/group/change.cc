@@ -95,8 +95,20 @@ void Member::mend(Place to, Batch* batch) {
   }
 }
 
+// A full member must not win the race against the members that expel it: the group would be left with a hung program.
+bool Member::defers_to_others() const {
+  if (takes_more_) return false;
+  const auto members = static_cast<Place>(size());
+  for (Place place = 0; place < members; ++place) {
+    const bool is_heard = (unheard_ >> place & 1) == 0;
+    if (!stays(place) && is_heard && !is_full(place) && !report(place).leaves) return true;
+  }
+  return false;
+}
+
 // Once all that stay hold the cut.
 void Member::propose() {
+  if (defers_to_others()) return;
   Progress cut = held_;
   std::vector<Place> staying;
   const auto members = static_cast<Place>(size());

@@ -166,7 +166,8 @@ std::optional<MemberId> Member::slow_one() const {
 // --- what it tells the others
 
 Report Member::own_report() const {
-  return {.held = held_, .stopped = stopped_, .leaves = leaves_, .unheard = unheard_, .newcomer = followers_.ready()};
+  const auto unheard = static_cast<Places>(takes_more_ ? unheard_ : unheard_ | 1U << self_);
+  return {.held = held_, .stopped = stopped_, .leaves = leaves_, .unheard = unheard, .newcomer = followers_.ready()};
 }
 
 void Member::beat() {

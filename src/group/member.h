@@ -86,7 +86,7 @@ class Member {
   // All hear again what this member holds, and that it lives.
   void beat();
   void leave() { leaves_ = true; }
-  // Whether more of others' messages are taken. While they are not, this member holds up the others.
+  // Whether more messages are accepted. While they are not, this member is *full*: it blocks the others, and says so.
   void take_more(bool more) { takes_more_ = more; }
 
   // What has come of the events since the last call: at the end of each turn.
@@ -111,6 +111,8 @@ class Member {
   uint64_t unheld_bytes() const { return own_.bytes(); }
   // The member without which all would hold most of these.
   std::optional<MemberId> slow_one() const;
+  // Whether that member accepts no more messages, because its program is too far behind.
+  bool is_full(Place place) const { return place == self_ ? !takes_more_ : (report(place).unheard >> place & 1) != 0; }
   // Of all members, that somebody may still need.
   size_t messages_kept() const { return log_.size(); }
   // The number of its last message.
@@ -151,6 +153,7 @@ class Member {
   void mend(Place to, Batch* batch);
   template <class Part>
   bool is_giver(Part part) const;
+  bool defers_to_others() const;
   void propose();
   std::optional<std::vector<Identity>> newcomers(const Progress& cut) const;
   void begin(const View& next);

@@ -44,7 +44,9 @@ struct Report {
   Progress held;
   bool stopped = false;  // it sends, delivers and orders nothing more in this view
   bool leaves = false;   // it wants to be in no further view
-  Places unheard = 0;    // members that it believes to be gone, or cannot reach
+  // Members that it believes to be gone, or cannot reach. Its own bit means that it is full (Member::take_more);
+  // older releases ignore that bit.
+  Places unheard = 0;
   // A newcomer that follows this member, wants to take part, and holds so much.
   struct Newcomer {
     Identity who;

@@ -31,6 +31,7 @@ class Newcomer {
   void ready() { ready_ = true; }
 
   Output take_output();
+  const Progress& held() const { return held_; }
 
  private:
   friend class Fold;

@@ -44,6 +44,10 @@ View next_view(const View& view, const std::vector<Place>& stay, const std::vect
   return next;
 }
 
+bool share_a_member(const View& a, const View& b) {
+  return std::ranges::any_of(a.members, [&](const Listed& listed) { return b.place(listed.who.id).has_value(); });
+}
+
 Progress cut_between(const View& view, const View& next) {
   Progress cut;
   for (size_t place = 0; place < view.members.size(); ++place) {

@@ -41,6 +41,9 @@ inline constexpr size_t kFormerMax = 32;
 // messages; `join` come as the youngest.
 View next_view(const View& view, const std::vector<Place>& stay, const std::vector<Identity>& join,
                const Progress& cut);
+// Whether a member is in both views. If one is, the group has kept its state from one to the other; if none is, the
+// group may have restarted with an empty state in between.
+bool share_a_member(const View& a, const View& b);
 // What the members of `view` deliver before they go on to `next`, which follows it.
 Progress cut_between(const View& view, const View& next);
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/plant.h"
+
 namespace conclave::group {
 
 Duration Watch::patience(const Peer& peer) const {
@@ -27,22 +29,41 @@ void Watch::refused(MemberId who) {
   if (const auto it = peers_.find(who); it != peers_.end()) it->second.refused = true;
 }
 
-bool Watch::is_slow(const Member& member, MemberId id, Peer& peer, Instant now) const {
-  const bool keeps_up = member.unheld_bytes() < kWindowBytes / 2 || member.slow_one() != id;
-  if (keeps_up || member.view().members.size() <= timing_.members_min) {
-    peer.slow_since.reset();
-    return false;
+void Watch::find_slow(const Member& member, Instant now) {
+  blocker_.reset();
+  auto remaining = 1 + static_cast<size_t>(std::ranges::count_if(peers_, [&](const auto& entry) {
+                     return !entry.second.too_slow && !is_gone(entry.second, now);
+                   }));
+  const auto far_behind = member.unheld_bytes() < kWindowBytes / 2 ? std::nullopt : member.slow_one();
+  // The youngest first, so that all members choose the same ones.
+  for (auto place = static_cast<Place>(member.view().members.size()); place-- > 0;) {
+    const MemberId id = member.view().members[place].who.id;
+    if (id == member.id()) continue;
+    Peer& peer = peers_.at(id);
+    const bool is_full = member.is_full(place) && !member.is_full(member.place()) && !CONCLAVE_PLANT(hung_member_kept);
+    if (peer.too_slow || is_gone(peer, now) || (!is_full && far_behind != id)) {
+      peer.slow_since.reset();
+      continue;
+    }
+    if (!peer.slow_since) peer.slow_since = now;
+    if (now - *peer.slow_since < timing_.slow) continue;
+    if (remaining > timing_.members_min) {
+      peer.too_slow = true;
+      --remaining;
+    } else {
+      blocker_ = id;
+    }
   }
-  if (!peer.slow_since) peer.slow_since = now;
-  return now - *peer.slow_since >= timing_.slow;
 }
 
 Duration Watch::delay(const Member& member) const {
   const auto stay = member.staying();
   const auto older = static_cast<Places>(stay & ((1U << member.place()) - 1));
-  const auto silent =
-      std::ranges::count_if(peers_, [](const auto& entry) { return entry.second.suspected && !entry.second.refused; });
-  return timing_.turn * std::popcount(older) + timing_.silence / 2 * std::max<int64_t>(0, silent - 1);
+  const auto expelled = std::ranges::count_if(peers_, [&](const auto& entry) {
+    return (stay >> *member.view().place(entry.first) & 1) == 0 && !entry.second.refused;
+  });
+  const Duration if_full = expelled > 0 && member.is_full(member.place()) ? timing_.silence : Duration();
+  return timing_.turn * std::popcount(older) + timing_.silence / 2 * std::max<int64_t>(0, expelled - 1) + if_full;
 }
 
 void Watch::forgive(Duration late, Instant now) {
@@ -67,17 +88,18 @@ Instant Watch::look(Member& member, Instant now) {
       const MemberId id = listed.who.id;
       if (id == member.id()) continue;
       const auto known = peers_.find(id);
-      peers.emplace(id, known != peers_.end() ? known->second : Peer{.heard = now});
+      Peer peer = known != peers_.end() ? known->second : Peer{.heard = now};
+      peer.too_slow = false;
+      peers.emplace(id, peer);
     }
     peers_ = std::move(peers);
     due_since_.reset();
   }
   Instant next = now + timing_.beat;
-  for (auto& [id, peer] : peers_) {
-    const Instant gone_at = peer.heard + patience(peer);
-    peer.suspected = peer.refused || now >= gone_at;
-    if (!peer.suspected) next = std::min(next, gone_at);
-    member.suspect(id, peer.suspected || is_slow(member, id, peer, now));
+  find_slow(member, now);
+  for (const auto& [id, peer] : peers_) {
+    if (!is_gone(peer, now)) next = std::min(next, peer.heard + patience(peer));
+    member.suspect(id, is_gone(peer, now) || peer.too_slow);
   }
   if (now - beat_at_ >= timing_.beat) {
     member.beat();

@@ -2,12 +2,13 @@
 // view. Pure.
 //
 // The oldest of those who stay acts at once, the others one after the other, in case those before them are gone too.
-// Who would leave out several that are merely silent waits longer: they may be the larger part.
+// A member that would expel several that may still run waits longer: they may be the larger part.
 //
 // A process that did not run for a while, on a busy machine or since it was stopped, could not hear the others: that
 // time says nothing about them.
 //
-// A member that alone holds up the others for long is left out as well: it joins again once it keeps up.
+// A member that blocks the others for Timing::slow is expelled as well, and joins again once it keeps up. It blocks
+// them if it reports that it is full, or if it alone lacks half a window of this member's messages.
 #pragma once
 
 #include <array>
@@ -32,6 +33,8 @@ class Watch {
 
   // What the time tells the member. Repeat it at the returned time, after events too.
   Instant tick(Member& member, Instant now);
+  // A member that blocks the group and is not expelled, because fewer than Timing::members_min would remain.
+  std::optional<MemberId> blocker() const { return blocker_; }
 
  private:
   struct Peer {
@@ -39,10 +42,11 @@ class Watch {
     gossip::Slowness slowness;
     bool refused = false;
     std::optional<Instant> slow_since = {};
-    bool suspected = false;
+    bool too_slow = false;  // until the next view: a stopped member catches up, however hung its program is
   };
   Duration patience(const Peer& peer) const;
-  bool is_slow(const Member& member, MemberId id, Peer& peer, Instant now) const;
+  bool is_gone(const Peer& peer, Instant now) const { return peer.refused || now >= peer.heard + patience(peer); }
+  void find_slow(const Member& member, Instant now);
   Duration delay(const Member& member) const;
   void forgive(Duration late, Instant now);
   Instant look(Member& member, Instant now);
@@ -51,6 +55,7 @@ class Watch {
   uint64_t view_ = 0;
   std::map<MemberId, Peer> peers_;  // the other members of the view
   std::optional<Instant> next_;     // when tick() has to be repeated
+  std::optional<MemberId> blocker_;
   Instant beat_at_;
   std::optional<Instant> due_since_;
   Instant turn_at_;

@@ -95,5 +95,35 @@ TEST_F(Watched, OneThatHoldsUpTheOthersIsLeftOut) {
   EXPECT_FALSE(file_.place(MemberId(2)));
 }
 
+class WatchedHung : public Watched, public testing::WithParamInterface<size_t> {};
+INSTANTIATE_TEST_SUITE_P(Places, WatchedHung, testing::Values(0, 1, 2));
+
+TEST_P(WatchedHung, IsExpelledAlthoughOneSmallMessageWaits) {
+  const size_t hung = GetParam();
+  Member& sender = *members_[(hung + 1) % 3];
+  run(Duration::seconds(1));
+  members_[hung]->take_more(false);
+  sender.multicast(Order::safe, Blob(std::string("x")));
+  run(Duration::millis(900));
+  EXPECT_EQ(file_.number, 1U);
+  run(Duration::millis(300));
+  EXPECT_EQ(file_.members.size(), 2U);
+  EXPECT_FALSE(file_.place(MemberId(hung)));
+  EXPECT_EQ(sender.unheld_bytes(), 0U);
+}
+
+TEST_F(Watched, MembersThatAreAllFullExpelNobody) {
+  for (const auto& member : members_) member->take_more(false);
+  run(Duration::seconds(5));
+  EXPECT_EQ(file_.number, 1U);
+}
+
+TEST_F(Watched, AHungMemberThatMustStayIsNamed) {
+  for (const size_t id : {1U, 2U}) members_[id]->take_more(false);
+  run(Duration::seconds(5));
+  EXPECT_EQ(file_.members.size(), 2U);
+  EXPECT_EQ(watches_[0]->blocker(), MemberId(1));
+}
+
 }  // namespace
 }  // namespace conclave::group

@@ -709,6 +709,34 @@ def lost_member(cell, gateway):
         session.group("alone", Words(), timeout_s=DEADLINE_S).multicast(b"a", timeout_s=DEADLINE_S)
 
 
+def groups_without_cell(cell, gateway):
+    """Members behind a gateway continue when the cell is away until their sessions have expired. A gateway that is told
+    to stop leaves the group for them."""
+    with Gateway(cell, grace_s=0.5) as own:
+        watched = [Watched(own), Watched(own)]
+        members = [it.session.group("lasting", Words(), timeout_s=DEADLINE_S) for it in watched]
+        replicas = [replica.pid for replica in cell.replicas.values()]
+        try:
+            for pid in replicas:
+                os.kill(pid, signal.SIGSTOP)
+            wait_for(lambda: all(it.session.state == conclave.State.EXPIRED for it in watched), DEADLINE_S, "the expiry")
+            while "session let go" not in own.until(""):
+                pass
+            for member in members:
+                member.multicast(b"a", timeout_s=DEADLINE_S)
+        finally:
+            for pid in replicas:
+                os.kill(pid, signal.SIGCONT)
+        cell.wait_serving()
+        with conclave.Session(gateway.target) as session:
+            newcomer = Words()
+            session.group("lasting", newcomer, timeout_s=DEADLINE_S).leave()
+            expect(newcomer.words == [b"a", b"a"], f"{newcomer.words}")
+            own.process.terminate()
+            expect(own.process.wait(DEADLINE_S) == 0, "its exit code")
+            session.group("lasting", Words(), timeout_s=DEADLINE_S)
+
+
 class Large(Words):
     """Has a state of which a gateway would not keep as much in messages."""
 
@@ -748,7 +776,7 @@ def leases(cell, gateway):
 
 CASES = {case.__name__: case for case in
          (leases, files, long_lists, rights, events, locks, once, crowds, cuts, refusals, program, election, groups,
-          lost_member, large_state, survives, stops)}
+          lost_member, groups_without_cell, large_state, survives, stops)}
 
 
 def main():

@@ -192,6 +192,10 @@ def case_groups(cell: Cell) -> None:
     expect("web-1 at 127.0.0.1:" in shown and "since view 3" in shown and key not in shown, shown)
     code, _, errors = cell.run("group", "forget", "prices", servers=cell.locks())
     expect(code == 1 and "has ended" in errors and "--yes" in errors, f"{code}: {errors}")
+    # A session that holds the lock of the file may be a member on another machine: the command waits for it to end.
+    forget = f"{conclave_binary()} group forget --yes prices"
+    _, _, errors = cell.run("lock", "--shared", "/groups/prices", "--", "sh", "-c", f"timeout 2 {forget}", servers=cell.locks())
+    expect("waiting for the sessions" in errors and "view    7" in cell.good("group", "show", "prices", servers=cell.locks()), errors)
     cell.good("group", "forget", "--yes", "prices", servers=cell.locks())
     left = json.loads(cell.good("group", "show", "--json", "prices", servers=cell.locks()))
     expect(left["view"] == 8 and left["members"] == [], f"{left}")

@@ -259,6 +259,16 @@ namespace conclave::plant {
   X(newcomer_without_cut, "", "group/change.cc", "a newcomer takes part before it has the state", "states")            \
   X(complains_at_once, "", "group/feed/listener.cc", "a listener complains without a pause, whoever else does",        \
     "silence")                                                                                                         \
+  X(deliveries_fed_twice, "", "client/group/feeding.cc", "after a view change a listener gets messages twice",         \
+    "heard")                                                                                                           \
+  X(earlier_state_sent, "", "client/group/state/transfer.cc", "a slow save() answers a later request for the state",   \
+    "states")                                                                                                          \
+  X(hung_member_kept, "", "group/watch.cc", "a hung member is expelled only if 2 MiB of one sender wait for it",       \
+    "blocked")                                                                                                         \
+  X(hung_donor_awaited, "", "client/group/joining.cc", "a newcomer waits for ever for the state of a hung member",     \
+    "blocked")                                                                                                         \
+  X(old_state_restarts_group, "", "client/group/restart.cc",                                                           \
+    "an expelled member restarts the group with its old state", "states")                                              \
   X(mirror_follows_a_restore, "", "mirror/brake.cc", "a source that went back to a backup is copied (M4)", "kept")     \
   X(mirror_trusts_an_empty_read, "", "mirror/mirror.cc", "a source without the subtree empties the copy (M4)", "kept") \
   X(mirror_forgets_what_it_missed, "", "mirror/mirror.cc", "what changed during an outage is not copied", "order")     \

@@ -10,6 +10,7 @@
 #include "gateway/client_session.h"
 #include "os/log/log_line.h"
 #include "os/log/log_sink.h"
+#include "os/network/namespace.h"
 #include "os/open_files.h"
 #include "os/private_memory.h"
 #include "os/world.h"
@@ -19,6 +20,8 @@ namespace {
 
 // So long calls under way may take when the gateway is told to stop.
 constexpr Duration kStopPatience = Duration::millis(500);
+// And so long its members may take to leave their process groups.
+constexpr Duration kGroupsPatience = Duration::seconds(2);
 // A gateway has many sessions, most of them small.
 constexpr size_t kCacheEntriesMax = 1'000;
 constexpr size_t kCacheBytesMax = 1 << 20;
@@ -39,6 +42,12 @@ chubby::Options client_options(const GatewayProgram& program) {
 GatewayExit cannot_start(const std::string& why) {
   log::error("gateway", "cannot start", {{"reason", why}});
   return GatewayExit::cannot_start;
+}
+
+void stop_when_groups_are_left(os::World& world, const gateway::Gateway& gateway, Instant until) {
+  if (!gateway.is_leaving_groups() || world.env().clock.now() >= until) return world.stop();
+  world.loop().schedule(Duration::millis(20),
+                        [&world, &gateway, until] { stop_when_groups_are_left(world, gateway, until); });
 }
 
 }  // namespace
@@ -75,7 +84,7 @@ GatewayExit run_gateway(const GatewayProgram& program) {
                                                         std::move(with));
       },
       program.settings);
-  gateway.offer_groups(env.network, program.groups_host);
+  gateway.offer_groups(env.network, program.groups_host, os::network_namespace_id());
   auto server = GrpcServer::start(program.listening, env.executor, gateway);
   if (!server) return cannot_start(server.error().message);
 
@@ -92,7 +101,8 @@ GatewayExit run_gateway(const GatewayProgram& program) {
     log::info("gateway", "stops", {{"signal", signal}, {"sessions", gateway.sessions()}});
     gateway.stop();
     // It waits for calls, which end on the loop.
-    env.snapshot_worker.submit([&] { (*server)->shut_down(kStopPatience); }, [&] { world.stop(); });
+    env.snapshot_worker.submit([&] { (*server)->shut_down(kStopPatience); },
+                               [&] { stop_when_groups_are_left(world, gateway, env.clock.now() + kGroupsPatience); });
   });
   world.on_signal({SIGHUP}, [&](int) {
     if (auto reopened = (*file)->reopen(); !reopened) {

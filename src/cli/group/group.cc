@@ -8,9 +8,12 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/alive.h"
 #include "cli/group/look.h"
 #include "cli/terminal/print_text.h"
+#include "client/group/member_lock.h"
 #include "group/record.h"
+#include "os/network/namespace.h"
 
 namespace conclave::cli {
 namespace {
@@ -80,6 +83,35 @@ class Listing : public std::enable_shared_from_this<Listing> {
   size_t read_ = 0;
   std::vector<ListedGroup> groups_;
   int code_ = kCellDone;
+};
+
+// Waits until no member holds the lock of the group. The session of a crashed member lasts until its lease is over.
+class Unlocking {
+ public:
+  static constexpr Duration kPause = Duration::millis(500);
+  static constexpr int kProbesMax = 28;  // longer than the default lease
+
+  Unlocking(Run& run, const std::string& name, bool* is_held)
+      : run_(run), name_(name), is_held_(is_held), lock_(run.service(), run.executor(), group::path_of(name)) {}
+
+  void probe() {
+    lock_.probe([this](const Outcome<bool>& is_held) {
+      if (!is_held) return run_.fail(name_, is_held.error());
+      run_.reached();
+      *is_held_ = *is_held;
+      if (!*is_held || ++probes_ == kProbesMax) return run_.finish(kCellDone);
+      if (probes_ == 1) run_.complain(name_ + ": waiting for the sessions of its members to expire");
+      run_.executor().schedule(kPause, alive_.guard([this] { probe(); }));
+    });
+  }
+
+ private:
+  Run& run_;
+  const std::string name_;
+  bool* const is_held_;
+  group::MemberLock lock_;
+  int probes_ = 0;
+  Alive alive_;
 };
 
 // Whether the user wants it after all that was said.
@@ -167,10 +199,11 @@ int forget_group(const CellOptions& cell, const ForgetGroupOptions& options) {
       run.reached();
       key = run.world().env().entropy.bytes(group::kKeyBytes);
       read = std::move(one);
-      *look = std::make_unique<Look>(run.world().env(), read->view, [&](std::vector<FoundMember> found) {
-        members = std::move(found);
-        run.finish(kCellDone);
-      });
+      *look = std::make_unique<Look>(run.world().env(), os::network_namespace_id(), read->view,
+                                     [&](std::vector<FoundMember> found) {
+                                       members = std::move(found);
+                                       run.finish(kCellDone);
+                                     });
     });
     return look;
   });
@@ -189,6 +222,21 @@ int forget_group(const CellOptions& cell, const ForgetGroupOptions& options) {
   if (!options.force && lives) {
     say("the group lives. End that process first, or use --force. Nothing was changed\n");
     return kCellRefused;
+  }
+  const auto has_ended_here = [](const FoundMember& one) { return one.is_local && one.presence == Presence::ended; };
+  if (!options.force && !std::ranges::all_of(members, has_ended_here)) {
+    bool is_held = false;
+    const int probed = run_on_cell(cell, [&](CellRun& run) {
+      auto unlocking = std::make_shared<Unlocking>(run, read->name, &is_held);
+      unlocking->probe();
+      return unlocking;
+    });
+    if (probed != kCellDone) return probed;
+    if (is_held) {
+      say("a member is still running: its session holds the lock of the group (see `conclave locks`). End that process "
+          "first, or use --force. Nothing was changed\n");
+      return kCellRefused;
+    }
   }
   say("the next process begins the group anew, with an empty state: what only these members know is lost. One that "
       "lives after all goes on beside the new group, until it hears of it and gives up its own state\n");

@@ -3,18 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "group/machine.h"
 #include "wire/seal/cipher.h"
 
 namespace conclave::cli {
 
-Look::Look(const env::World& world, const group::View& view, std::function<void(std::vector<FoundMember>)> done)
+Look::Look(const env::World& world, uint64_t machine, const group::View& view,
+           std::function<void(std::vector<FoundMember>)> done)
     : executor_(world.executor),
+      self_(group::make_member_id(machine, world.entropy.u64())),
       view_(view),
       done_(std::move(done)),
       timer_(executor_.schedule(kPatience, [this] { finish(); })),
       links_(world.network, world.executor, world.clock, *this) {
-  links_.begin({.id = group::MemberId(world.entropy.u64()), .name = {}, .address = {}},
-               world.entropy.bytes(wire::seal::kNonceBytes));
+  links_.begin({.id = self_, .name = {}, .address = {}}, world.entropy.bytes(wire::seal::kNonceBytes));
   links_.add_key(view_);
   std::vector<group::Identity> members;
   members.reserve(view_.members.size());
@@ -47,7 +49,11 @@ void Look::finish() {
   members.reserve(view_.members.size());
   for (const group::Listed& listed : view_.members) {
     const auto it = found_.find(listed.who.id);
-    members.push_back({.who = listed.who, .presence = it == found_.end() ? Presence::silent : it->second});
+    const bool is_local = group::on_same_machine(listed.who.id, self_);
+    Presence presence = it == found_.end() ? Presence::silent : it->second;
+    if (presence == Presence::ended && !is_local && group::is_loopback_address(listed.who.address))
+      presence = Presence::elsewhere;
+    members.push_back({.who = listed.who, .presence = presence, .is_local = is_local});
   }
   std::exchange(done_, nullptr)(std::move(members));
 }

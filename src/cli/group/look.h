@@ -2,8 +2,10 @@
 // the place of a member tells so; who cannot read the message closes the stream; a member keeps it. Loop thread only.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "cli/group/text.h"
@@ -18,7 +20,9 @@ class Look final : group::Links::Events {
   static constexpr Duration kPatience = Duration::millis(1'500);
 
   // `done` is called once, within kPatience, in the order of the view; it may destroy *this.
-  Look(const env::World& world, const group::View& view, std::function<void(std::vector<FoundMember>)> done);
+  // `machine`: os::network_namespace_id().
+  Look(const env::World& world, uint64_t machine, const group::View& view,
+       std::function<void(std::vector<FoundMember>)> done);
   ~Look() override;
   Look(const Look&) = delete;
   Look& operator=(const Look&) = delete;
@@ -28,13 +32,14 @@ class Look final : group::Links::Events {
   void on_connected(group::MemberId to) override;
   void on_disconnected(group::MemberId to) override { end(to); }
   void on_left(group::MemberId /*from*/) override {}
-  void on_gone(group::MemberId who, bool /*replaced*/) override { end(who); }
+  void on_gone(group::MemberId who, std::optional<group::MemberId> /*successor*/) override { end(who); }
   void on_key_missing() override {}
 
   void end(group::MemberId who);
   void finish();
 
   env::Executor& executor_;
+  const group::MemberId self_;
   const group::View view_;
   std::function<void(std::vector<FoundMember>)> done_;
   std::map<group::MemberId, Presence> found_;

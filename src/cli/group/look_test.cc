@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 #include <memory>
+#include <optional>
 
+#include "group/machine.h"
 #include "group/record.h"
 #include "sim/world/world.h"
 
@@ -40,7 +42,7 @@ class Process final : group::Links::Events {
   void on_connected(MemberId /*to*/) override {}
   void on_disconnected(MemberId /*to*/) override {}
   void on_left(MemberId /*from*/) override {}
-  void on_gone(MemberId /*who*/, bool /*replaced*/) override {}
+  void on_gone(MemberId /*who*/, std::optional<MemberId> /*successor*/) override {}
   void on_key_missing() override {}
 
   group::Links links_;
@@ -51,16 +53,17 @@ class LookTest : public testing::Test {
   std::unique_ptr<Process> process(uint32_t host, MemberId id, std::optional<MemberId> former = {}) {
     return std::make_unique<Process>(world_.client(host).env(), Identity{.id = id, .name = {}, .address = {}}, former);
   }
-  std::vector<Presence> look(uint32_t members) {
+  std::vector<Presence> look(uint32_t members) { return look(view(members)); }
+  std::vector<Presence> look(const group::View& view) {
     std::vector<Presence> out;
-    const Look look(world_.client(0).env(), view(members), [&](const std::vector<FoundMember>& found) {
+    const Look look(world_.client(0).env(), 0, view, [&](const std::vector<FoundMember>& found) {
       for (const FoundMember& one : found) out.push_back(one.presence);
     });
     const Instant begun = world_.now();
     EXPECT_TRUE(world_.run_until([&] { return !out.empty(); }, Look::kPatience + Duration::millis(1)));
     took_ = world_.now() - begun;
     world_.run_for(Look::kPatience);  // members are dialled on
-    EXPECT_EQ(out.size(), members) << "it tells once";
+    EXPECT_EQ(out.size(), view.members.size()) << "it tells once";
     return out;
   }
 
@@ -91,6 +94,13 @@ TEST_F(LookTest, WhoHasThePlaceOfAMemberIsNotThatMember) {
 TEST_F(LookTest, WhereNothingListensTheMemberHasEnded) {
   for (const uint32_t host : {1U, 2U}) world_.client(host);
   EXPECT_EQ(look(2), (std::vector{Presence::ended, Presence::ended}));
+}
+
+TEST_F(LookTest, ALoopbackAddressSaysNothingOfAnotherMachine) {
+  group::View two = view(2);
+  two.members[0].who.address = "127.0.0.1:7400";
+  two.members[1].who = {.id = group::make_member_id(group::kMachineBits, 2), .name = {}, .address = "127.0.0.1:7401"};
+  EXPECT_EQ(look(two), (std::vector{Presence::ended, Presence::elsewhere}));
 }
 
 TEST_F(LookTest, SilenceIsNoEnd) {

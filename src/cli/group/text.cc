@@ -28,6 +28,8 @@ std::string_view words(Presence presence) {
       return "has ended";
     case Presence::silent:
       return "no answer: it has ended, or cannot be reached from here";
+    case Presence::elsewhere:
+      return "has ended, unless it runs on another machine: a loopback address cannot be checked from here";
     case Presence::lives:
       break;
   }

@@ -27,10 +27,12 @@ enum class Presence {
   ended,   // its process has ended, or another one has its place
   silent,  // no answer: it has ended, or cannot be reached
   lives,
+  elsewhere,  // it has a loopback address, and may be on another machine
 };
 struct FoundMember {
   group::Identity who;
   Presence presence = Presence::silent;
+  bool is_local = false;  // it ran on this machine, so its address means the same here
 };
 // A line for each, with what was found.
 std::string presence_text(const std::vector<FoundMember>& members);

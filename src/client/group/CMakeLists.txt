@@ -1,1 +1,1 @@
-conclave_module(client/group DEPS wire/group wire/seal group client/chubby env base)
+conclave_module(client/group PLANTED feeding.cc joining.cc restart.cc state/transfer.cc DEPS wire/group wire/seal group client/chubby env base)

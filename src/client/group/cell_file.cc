@@ -35,6 +35,7 @@ CellFile::~CellFile() {
 
 void CellFile::read() {
   wanted_ = true;
+  again_ = busy_;
   there_.reset();
   begin();
 }
@@ -47,7 +48,7 @@ void CellFile::write(View view) {
 }
 
 void CellFile::forget() {
-  wanted_ = false;
+  wanted_ = again_ = false;
   proposal_.reset();
 }
 
@@ -57,17 +58,22 @@ void CellFile::begin() {
   if (handle_ == chubby::HandleId()) return open();
   if (!there_) return look();
   if (proposal_ && proposal_->number > there_->number) return put();
-  busy_ = false;
-  wanted_ = false;
   proposal_.reset();
-  listener_.on_view(*there_);
+  answer(View(*there_));
 }
 
-// With another master, or after the end of the session, the cell may be one that was made from a backup.
+void CellFile::answer(const View& there) {
+  busy_ = wanted_ = false;
+  listener_.on_view(there);
+  if (again_ && !busy_) read();
+}
+
+// Members watch the file, so that those of a group that was forgotten stop confirming messages. With another master
+// the cell may be one that was made from a backup.
 chubby::OpenOptions CellFile::options() {
-  return {.mode = {.read = true, .write = true}, .on_event = alive_.guard([this](const chubby::Event& event) {
-            if (event.kind == chubby::EventKind::fail_over || event.kind == chubby::EventKind::handle_invalid) read();
-          })};
+  return {.mode = {.read = true, .write = true},
+          .events = {.contents = true},
+          .on_event = alive_.guard([this](const chubby::Event& /*contents, fail-over, or invalid*/) { read(); })};
 }
 
 void CellFile::open() {
@@ -78,8 +84,7 @@ void CellFile::open() {
     }
     if (!is_missing(opened.error().code)) return on_failure(opened.error());
     if (proposal_) return create();
-    busy_ = wanted_ = false;
-    listener_.on_view(View());
+    answer(View());
   }));
 }
 
@@ -101,6 +106,7 @@ void CellFile::create() {
 }
 
 void CellFile::look() {
+  again_ = false;
   service_.get_contents(handle_, alive_.guard([this](const chubby::Outcome<chubby::Contents>& contents) {
     if (!contents) return on_failure(contents.error());
     auto view = parse_view(contents->contents);

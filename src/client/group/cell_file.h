@@ -17,8 +17,8 @@ namespace conclave::group {
 class CellFile {
  public:
   struct Listener {
-    // The view that is there, after each read() and write(), and when it may be another one without having been written
-    // over. Number 0: there is no file.
+    // The view that is there, after each read() and write(), when another process has written one, and when the cell
+    // may have been restored from a backup. Number 0: there is no file.
     std::function<void(const View& there)> on_view;
     // Why there is no answer yet, for a person. `hopeless`: and asking again will not change that.
     std::function<void(const std::string& why, bool hopeless)> on_trouble;
@@ -36,10 +36,13 @@ class CellFile {
   void write(View view);
   // Neither is of interest any more; a write under way may still take effect.
   void forget();
+  // In on_view(): whether read() was called after this answer was requested. Then another answer follows.
+  bool reads_again() const { return again_; }
 
  private:
   chubby::OpenOptions options();
   void begin();
+  void answer(const View& there);
   void open();
   void create();
   void look();
@@ -56,6 +59,7 @@ class CellFile {
   std::optional<View> proposal_;
   bool wanted_ = false;  // an answer
   bool busy_ = false;    // a call is under way, or the next attempt waits
+  bool again_ = false;   // read() was called while it was busy
   env::TimerId timer_ = 0;
   std::optional<View> there_;  // as it was read or written last, and
   uint64_t generation_ = 0;

@@ -33,10 +33,11 @@ void Connection::on_data(BytesView bytes) {
   if (!waits_for_key_) read();
 }
 
-void Connection::look_again() {
+void Connection::look_again(bool is_final) {
   if (!waits_for_key_) return;
+  const uint64_t before = messages_;
   read();
-  if (waits_for_key_) close();
+  if (is_final && waits_for_key_ && messages_ == before) close();
 }
 
 void Connection::read() {
@@ -57,6 +58,7 @@ bool Connection::read(Incoming& incoming) {
     }
     incoming_.erase(std::next(incoming_.begin()), incoming_.end());
     waits_for_key_ = false;
+    ++messages_;
     peer = (*received)->from;
     stream_->keep();
     owner_.on_message(*this, (*received)->from, incoming.to, std::move((*received)->message));

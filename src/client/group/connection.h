@@ -1,6 +1,7 @@
 // One stream of a member: sealed messages in both directions. Loop thread only.
 #pragma once
 
+#include <cstdint>
 #include <list>
 #include <memory>
 #include <optional>
@@ -30,8 +31,8 @@ class Connection final : env::StreamHandler {
   Connection(Owner& owner, wire::group::Keys& keys, std::unique_ptr<env::Stream> stream,
              const std::vector<MemberId>& ids);
 
-  // There are more keys. If that of its next message is not among them the connection closes.
-  void look_again();
+  // There are more keys. `is_final`: if that of its next message is not among them, the connection closes.
+  void look_again(bool is_final);
   // `view`: for the first message: one whose key the other side has (wire/group/stream.h). `self` is the same each
   // time.
   void send(MemberId self, MemberId to, uint64_t view, const Message& message);
@@ -63,6 +64,7 @@ class Connection final : env::StreamHandler {
   std::unique_ptr<env::Stream> stream_;
   bool closed_ = false;
   bool waits_for_key_ = false;
+  uint64_t messages_ = 0;  // received
 };
 
 }  // namespace conclave::group

@@ -4,25 +4,29 @@
 #include <utility>
 #include <variant>
 
+#include "base/plant.h"
+
 namespace conclave::group {
 
-Feeding::Feeding(const Member& member, Links& links, Transfer& transfer, Broadcast* broadcast)
-    : member_(member), links_(links), transfer_(transfer), broadcast_(broadcast) {
+Feeding::Feeding(const Member& member, const feed::Options& options, Links& links, Transfer& transfer,
+                 Broadcast* broadcast)
+    : member_(member), options_(options), links_(links), transfer_(transfer), broadcast_(broadcast) {
   if (broadcast_ != nullptr) begin();
 }
 
-// The first that listens gets the state, so nothing of before is needed.
+// The first that listens gets the state, so nothing of before is needed. REQUIRES: the member has no deliveries in its
+// output. Its position includes them already, and note() would count them again.
 void Feeding::begin() {
   order_ = member_.delivered().order;
   delivered_.clear();
-  parent_.emplace(member_.id(), feed::Options{.datagrams = broadcast_ != nullptr}, order_, member_.id().value);
+  parent_.emplace(member_.id(), options_, order_, member_.id().value);
   view_ = member_.view().number;
   parent_->begin(member_.view());
 }
 
 void Feeding::receive(MemberId from, const Listen& listen) {
-  if (!parent_) begin();
-  parent_->receive(from, listen);
+  if (!parent_ && CONCLAVE_PLANT(deliveries_fed_twice)) begin();
+  requests_.insert_or_assign(from, listen);
 }
 
 void Feeding::receive(MemberId from, const Complaint& complaint) {
@@ -35,6 +39,7 @@ void Feeding::hear(Instant now, const Message& message) {
 }
 
 void Feeding::left(MemberId listener) {
+  requests_.erase(listener);
   states_.erase(listener);
   if (!parent_) return;
   parent_->gone(listener);
@@ -69,14 +74,20 @@ void Feeding::pass_settled() {
   }
 }
 
-void Feeding::settle(Instant now, std::vector<Delivery>* deliveries) {
-  if (!parent_) return;
-  for (const Delivery& delivery : *deliveries) note(delivery);
-  pass_settled();
+Instant Feeding::settle(Instant now, std::vector<Delivery>* deliveries) {
+  Instant next{std::numeric_limits<int64_t>::max()};
+  if (parent_) {
+    for (const Delivery& delivery : *deliveries) note(delivery);
+    pass_settled();
+  } else if (requests_.empty()) {
+    return next;
+  } else {
+    begin();
+  }
+  for (const auto& [listener, listen] : std::exchange(requests_, {})) parent_->receive(listener, listen);
   parent_->set_source(member_.place() == 0);
 
   feed::Output output;
-  Instant next{std::numeric_limits<int64_t>::max()};
   parent_->take_output(now, &output, &next);
   for (const MemberId listener : output.save) {
     const Progress at = member_.delivered();
@@ -84,7 +95,7 @@ void Feeding::settle(Instant now, std::vector<Delivery>* deliveries) {
     states_.insert_or_assign(listener, State{.at = at, .parts = {}});
     deliveries->emplace_back(Save{.newcomer = listener, .at = at});
   }
-  for (const Envelope& envelope : output.send) links_.send(envelope.to, envelope.message);
+  for (const Envelope& envelope : output.send) links_.feed(envelope.to, envelope.message);
   for (const Message& message : output.tell) broadcast_->tell(message);
   for (auto it = states_.begin(); it != states_.end();) {
     auto& [listener, state] = *it;
@@ -95,6 +106,7 @@ void Feeding::settle(Instant now, std::vector<Delivery>* deliveries) {
     transfer_.add(listener, *std::move(state.parts));
     it = states_.erase(it);
   }
+  return next;
 }
 
 }  // namespace conclave::group

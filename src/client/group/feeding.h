@@ -8,7 +8,7 @@
 
 #include "client/group/broadcast.h"
 #include "client/group/links.h"
-#include "client/group/transfer.h"
+#include "client/group/state/transfer.h"
 #include "group/feed/parent.h"
 #include "group/member.h"
 
@@ -16,8 +16,8 @@ namespace conclave::group {
 
 class Feeding {
  public:
-  // All outlive *this. `broadcast`: null, or what all that listen hear at once.
-  Feeding(const Member& member, Links& links, Transfer& transfer, Broadcast* broadcast);
+  // All outlive *this. `broadcast` is null unless `options.datagrams` is set.
+  Feeding(const Member& member, const feed::Options& options, Links& links, Transfer& transfer, Broadcast* broadcast);
 
   // From a process that listens, or wants to.
   void receive(MemberId from, const Listen& listen);
@@ -29,8 +29,8 @@ class Feeding {
   bool saved(MemberId listener, std::deque<Blob>* parts);
 
   // The end of a turn: tells the listeners what no view can leave out any more. `deliveries`, which go to the program
-  // next, get a Save for each that needs the state.
-  void settle(Instant now, std::vector<Delivery>* deliveries);
+  // next, get a Save for each that needs the state. Returns when the next turn is due at the latest.
+  Instant settle(Instant now, std::vector<Delivery>* deliveries);
 
  private:
   struct State {
@@ -42,14 +42,16 @@ class Feeding {
   void pass_settled();
 
   const Member& member_;
+  const feed::Options options_;
   Links& links_;
   Transfer& transfer_;
   Broadcast* const broadcast_;
-  std::optional<feed::Parent> parent_;  // as long as anybody may listen
-  uint64_t view_ = 0;                   // that the program knows
-  uint64_t order_ = 0;                  // position of the last in delivered_
-  std::deque<Settled> delivered_;       // that are not settled yet
-  std::map<MemberId, State> states_;    // that may hold what is not settled yet
+  std::map<MemberId, Listen> requests_;  // of this turn
+  std::optional<feed::Parent> parent_;   // as long as anybody may listen
+  uint64_t view_ = 0;                    // that the program knows
+  uint64_t order_ = 0;                   // position of the last in delivered_
+  std::deque<Settled> delivered_;        // that are not settled yet
+  std::map<MemberId, State> states_;     // that may hold what is not settled yet
 };
 
 }  // namespace conclave::group

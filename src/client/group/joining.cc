@@ -1,136 +1,165 @@
 #include "client/group/joining.h"
 
-#include <algorithm>
 #include <fmt/format.h>
-#include <iterator>
 #include <utility>
 #include <variant>
 
 #include "base/overloaded.h"
+#include "base/plant.h"
+#include "group/machine.h"
 
 namespace conclave::group {
 namespace {
 
-constexpr Duration kRoundPause = Duration::millis(200);  // before all members are asked again
-constexpr Duration kLook = Duration::seconds(1);         // at the file, while it follows
-constexpr size_t kNearBytes = 1 << 20;                   // a program that is no further behind has caught up
+constexpr Duration kLook = Duration::seconds(1);           // at the file and at the donor, while it follows
+constexpr Duration kBacklogPause = Duration::millis(200);  // until it looks at the program's backlog again
+constexpr Duration kRefusedPause = Duration::seconds(2);
 
 }  // namespace
 
-Joining::Joining(Identity self, Duration patience, env::Executor& executor, Links& links, CellFile& file,
-                 Program& program, Say say)
-    : self_(std::move(self)),
-      patience_(patience),
-      executor_(executor),
-      links_(links),
-      file_(file),
-      program_(program),
-      say_(std::move(say)) {}
+Joining::Joining(Identity self, Past past, Context context, MemberLock& lock)
+    : self_(std::move(self)), past_(past), context_(std::move(context)), lock_(lock), donors_(context_.timeout) {}
 
 void Joining::after(Duration time, Task task) {
-  executor_.cancel(timer_);
-  timer_ = executor_.schedule(time, std::move(task));
+  context_.executor.cancel(timer_);
+  timer_ = context_.executor.schedule(time, std::move(task));
+}
+
+void Joining::read_after(Duration time) {
+  after(time, [this] { context_.file.read(); });
+}
+
+void Joining::pause(Duration time, const std::string& why) {
+  is_paused_ = true;
+  leader_.reset();
+  context_.links.reach({});
+  context_.say(why);
+  after(time, [this] {
+    is_paused_ = false;
+    context_.file.read();
+  });
 }
 
 void Joining::on_file(const View& there) {
   if (joined_ || lost_) return;
-  const bool is_member = there.place(self_.id).has_value();
-  if (follows()) {
-    // It may be in the next view, and the member that would have told it is gone.
-    if (is_member) return take(Began{there});
-    lost_ = !leader_ || !there.place(*leader_);
-    if (lost_) return;
-    const bool is_full = there.members.size() == kMembersMax;
-    say_(is_full ? fmt::format("the group has {} members, which is the most: one has to leave first", kMembersMax)
-                 : "");
-    return after(kLook, [this] { file_.read(); });
-  }
+  if (follows()) return on_file_while_following(there);
   if (leader_ && there.number == view_.number) return;  // which is being asked
   begins_group_ = false;
-  if (is_member) {
-    program_.on_deliveries({there});
+  if (there.place(self_.id)) {
+    context_.program.on_deliveries({there});
     joined_ = there;
     return;
   }
-  if (there.number != view_.number) replaced_.clear();
+  lost_ = has_state();  // another process has restarted the group that this one was about to inherit
+  if (lost_) return;
+  if (there.number != view_.number) {
+    replaced_.clear();
+    unlocked_since_.reset();
+  }
   view_ = there;
-  asked_ = 0;
   for (const Listed& listed : view_.members) {
     if (listed.who.address != self_.address) continue;
-    replaced_.insert(listed.who.id);
-    links_.replace(listed.who.id);
+    replaced_.emplace(listed.who.id, self_.id);
+    context_.links.replace(listed.who.id);
   }
+  if (is_paused_) return;
+  if (!context_.program_has_caught_up()) return pause(kBacklogPause, kProgramIsBehind);
+  candidates_ = donors_.in_order(view_);
   ask_next();
 }
 
 // --- whom to follow
 
+// Each attempt has a stream of its own, so that nothing of an earlier one can arrive.
 void Joining::ask_next() {
-  const std::vector<Listed>& members = view_.members;
-  while (asked_ < members.size()) {
-    const Identity& who = members[members.size() - ++asked_].who;
-    if (replaced_.contains(who.id)) continue;
-    leader_ = who.id;
-    links_.reach({who});
-    return after(patience_, [this] { ask_next(); });
-  }
   leader_.reset();
-  links_.reach({});
-  if (replaced_.size() == members.size()) return begin_group();
-  wait_for_members();
-}
-
-void Joining::begin_group() {
-  executor_.cancel(timer_);
-  begins_group_ = true;
-  file_.write(next_view(view_, {}, {self_}, view_.progress()));
-}
-
-void Joining::wait_for_members() {
-  std::string silent;
-  for (const Listed& listed : view_.members) {
-    if (replaced_.contains(listed.who.id)) continue;
-    silent += fmt::format("{}{} ({})", silent.empty() ? "" : ", ", listed.who.address, listed.who.name);
-  }
-  say_(fmt::format(
-      "no member of view {} answers. The state may be at {}. If all of them are lost, `conclave group forget` "
-      "lets the group begin anew, without it",
-      view_.number, silent));
-  after(kRoundPause, [this] { file_.read(); });
+  context_.links.reach({});
+  std::erase_if(candidates_, [&](const Identity& who) { return replaced_.contains(who.id); });
+  if (candidates_.empty()) return replaced_.size() == view_.members.size() ? restart_group() : wait_for_members();
+  leader_ = candidates_.front().id;
+  context_.links.reach({candidates_.front()});
+  candidates_.pop_front();
+  after(context_.timeout, [this] { ask_next(); });
 }
 
 void Joining::on_connected(MemberId to) {
-  if (to == leader_ && !follows()) links_.send(to, Follow{self_});
+  if (to != leader_ || follows()) return;
+  context_.links.send(to, Follow{self_});
+  after(context_.timeout, [this] { ask_next(); });
 }
 
-void Joining::on_gone(MemberId who, bool replaced) {
+void Joining::on_gone(MemberId who, std::optional<MemberId> successor) {
   if (who != leader_ || follows()) return;
-  if (replaced) replaced_.insert(who);
+  if (successor) replaced_.emplace(who, *successor);
   ask_next();
 }
 
 void Joining::on_disconnected(MemberId to) {
-  if (to != leader_ || !follows()) return;
+  if (to != leader_) return;
+  if (!follows()) return ask_next();
   leader_.reset();
-  file_.read();
+  context_.file.read();
+}
+
+// Another member may be able to connect, but a view needs all of them to.
+void Joining::refused() {
+  const Identity& member = view_.members[*view_.place(*leader_)].who;
+  pause(kRefusedPause,
+        fmt::format("the member at {} cannot connect to this process at {}. {}", member.address, self_.address,
+                    is_loopback_address(self_.address)
+                        ? "That is a loopback address: give one that other machines can reach (gateway: --groups)"
+                        : "Check that address, and the firewalls in between"));
 }
 
 // --- following
+
+void Joining::on_file_while_following(const View& there) {
+  // It may be in the next view, and the member that would have told it is gone.
+  if (there.place(self_.id)) return take(Began{there});
+  if (leader_ && there.place(*leader_)) return;
+  if (context_.file.reads_again()) return;  // this answer may be older than the end of the stream
+  if (there.members.empty() && has_state()) {
+    if (leader_ && !std::exchange(saw_end_, true)) return;  // its last messages may be in flight
+    if (!leader_ && inherit(there)) return;
+  }
+  lost_ = true;
+}
+
+void Joining::look() {
+  const bool is_late = !has_state() && leader_ && context_.clock.now() - part_at_ >= donors_.timeout();
+  if (is_late && view_.members.size() > 1 && !CONCLAVE_PLANT(hung_donor_awaited)) {
+    donors_.timed_out(*leader_);
+    newcomer_.reset();
+    intake_.reset();
+    candidates_ = donors_.in_order(view_);
+    return ask_next();
+  }
+  if (is_late) {
+    context_.say(fmt::format("the only member, at {}, has not sent its state yet: its service is slow or hangs",
+                             view_.members.front().who.address));
+  } else if (view_.members.size() == kMembersMax) {
+    context_.say(fmt::format("the group has {} members, which is the most: one has to leave first", kMembersMax));
+  } else {
+    context_.say({});
+  }
+  context_.file.read();
+  after(kLook, [this] { look(); });
+}
 
 void Joining::on_message(MemberId from, Message message) {
   if (joined_ || lost_) return;
   const bool from_leader = from == leader_;
   std::visit(Overloaded{
+                 [&](const Full&) {
+                   if (from_leader && !follows()) refused();
+                 },
                  [&](const Begins& begins) {
-                   if (!from_leader || follows()) return;
-                   say_({});
-                   view_ = begins.view;
-                   order_ = begins.at.order;
-                   newcomer_.emplace(self_.id).receive(begins);
-                   after(kLook, [this] { file_.read(); });
+                   if (from_leader) take(begins);
                  },
                  [&](Part& part) {
-                   if (from_leader && follows()) take(std::move(part));
+                   if (!from_leader || !follows()) return;
+                   part_at_ = context_.clock.now();
+                   intake_->take(std::move(part));
                  },
                  [&](Passed& passed) {
                    if (from_leader && follows()) newcomer_->receive(std::move(passed));
@@ -144,6 +173,18 @@ void Joining::on_message(MemberId from, Message message) {
              message);
 }
 
+void Joining::take(const Begins& begins) {
+  lost_ = follows();  // the first one answered an earlier request, and the parts of the two states may be mixed
+  if (lost_) return;
+  context_.say({});
+  view_ = begins.view;
+  replaced_.clear();
+  intake_.emplace(context_.program, begins.at.order);
+  part_at_ = context_.clock.now();
+  newcomer_.emplace(self_.id).receive(begins);
+  after(kLook, [this] { look(); });
+}
+
 void Joining::take(const Began& began) {
   if (began.view.number != view_.number + 1) {
     lost_ = began.view.number > view_.number;
@@ -154,29 +195,18 @@ void Joining::take(const Began& began) {
   settle();
 }
 
-void Joining::take(Part part) {
-  state_.push_back(std::move(part.bytes));
-  if (!part.last) return;
-  has_state_ = true;
-  program_.on_state(std::exchange(state_, {}), order_);
-  if (!held_back_.empty()) program_.on_deliveries(std::exchange(held_back_, {}));
-}
-
 void Joining::settle() {
   if (!follows() || joined_ || lost_) return;
-  if (is_loaded_ && program_.backlog() <= kNearBytes) newcomer_->ready();
+  if (is_loaded_ && context_.program_has_caught_up()) newcomer_->ready();
   Newcomer::Output output = newcomer_->take_output();
-  if (!output.deliver.empty()) deliver(std::move(output.deliver));
+  intake_->deliver(std::move(output.deliver));
   if (output.joined) {
     joined_ = std::move(output.joined);
+  } else if (intake_->overflows(context_.backlog_max)) {
+    lost_ = true;
   } else if (output.send && leader_) {
-    links_.send(*leader_, *output.send);
+    context_.links.send(*leader_, *output.send);
   }
-}
-
-void Joining::deliver(std::vector<Delivery> deliveries) {
-  if (has_state_) return program_.on_deliveries(std::move(deliveries));
-  std::ranges::move(deliveries, std::back_inserter(held_back_));
 }
 
 }  // namespace conclave::group

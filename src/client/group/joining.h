@@ -1,42 +1,49 @@
-// How a process comes into a group: it reads the file of the cell, and then begins the group, or follows one of its
+// How a process comes into a group: it reads the file of the cell, and then starts the group, or follows one of its
 // members until a view has it. Loop thread only.
 //
-// An empty process cannot tell whether the others are dead or only cut off from here. So it begins a group anew only if
-// all had left, or if there are new processes at the very addresses of all members: then none of the old ones is.
+// A new process cannot tell whether the others are dead or only cut off from here. So it restarts a group only if all
+// members have left, or if new processes have the addresses of all of them. An equal address proves that a member has
+// ended only on the member's own machine (group/machine.h); otherwise its lock has to be gone too (member_lock.h).
 #pragma once
 
 #include <cstdint>
 #include <deque>
-#include <functional>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
-#include <vector>
 
-#include "client/group/cell_file.h"
-#include "client/group/links.h"
-#include "client/group/program.h"
-#include "env/executor.h"
+#include "base/alive.h"
+#include "client/group/context.h"
+#include "client/group/member_lock.h"
+#include "client/group/state/donors.h"
+#include "client/group/state/intake.h"
 #include "group/newcomer.h"
 
 namespace conclave::group {
 
 class Joining {
  public:
-  using Say = std::function<void(const std::string& why)>;
+  // What earlier lives of the process have left in its program.
+  enum class Past : uint8_t {
+    none,
+    loaded,  // a state, but it has never been a member
+    member,
+  };
 
-  // `patience`: with a member that is asked and does not answer. All others outlive *this, and file.read() has begun.
-  Joining(Identity self, Duration patience, env::Executor& executor, Links& links, CellFile& file, Program& program,
-          Say say);
-  ~Joining() { executor_.cancel(timer_); }
+  // The lock outlives *this, and context.file.read() has begun.
+  Joining(Identity self, Past past, Context context, MemberLock& lock);
+  ~Joining() { context_.executor.cancel(timer_); }
   Joining(const Joining&) = delete;
   Joining& operator=(const Joining&) = delete;
+
+  // Asks no member for this long. REQUIRES: it follows none.
+  void pause(Duration time, const std::string& why);
 
   void on_file(const View& there);
   void on_message(MemberId from, Message message);
   void on_connected(MemberId to);
   void on_disconnected(MemberId to);
-  void on_gone(MemberId who, bool replaced);
+  void on_gone(MemberId who, std::optional<MemberId> successor);
   void loaded() { is_loaded_ = true; }
   // The end of a turn.
   void settle();
@@ -47,41 +54,53 @@ class Joining {
   bool lost() const { return lost_; }
   // The file may name it any moment.
   bool begins_group() const { return begins_group_; }
+  // The program was given a state.
+  bool has_state() const { return intake_ && intake_->has_state(); }
 
  private:
   bool follows() const { return newcomer_.has_value(); }
-  void begin_group();
-  void ask_next();
-  void wait_for_members();
-  void take(const Began& began);
-  void take(Part part);
-  void deliver(std::vector<Delivery> deliveries);
   void after(Duration time, Task task);
+  void read_after(Duration time);
+
+  // --- joining.cc: whom to follow, and following
+  void ask_next();
+  void on_file_while_following(const View& there);
+  void take(const Begins& begins);
+  void take(const Began& began);
+  void refused();
+  void look();
+
+  // --- restart.cc: there is no member to follow
+  void wait_for_members();
+  void restart_group();
+  void on_probe(bool is_held);
+  bool inherit(const View& empty);
+  void write_first_view();
 
   const Identity self_;
-  const Duration patience_;
-  env::Executor& executor_;
-  Links& links_;
-  CellFile& file_;
-  Program& program_;
-  const Say say_;
+  const Past past_;
+  const Context context_;
+  MemberLock& lock_;
 
-  View view_;                       // of the file; later that of the member that it follows
-  size_t asked_ = 0;                // of its members, from the youngest
-  std::set<MemberId> replaced_;     // of them, by a new process at the same address
-  std::optional<MemberId> leader_;  // that is asked, or that it follows
+  View view_;  // of the file; later that of the member that it follows
+  Donors donors_;
+  std::deque<Identity> candidates_;        // that it has not asked yet in this round
+  std::map<MemberId, MemberId> replaced_;  // members, and the new processes at their addresses
+  std::optional<MemberId> leader_;         // that is asked, or that it follows
+  bool is_paused_ = false;
+  std::optional<Instant> unlocked_since_;  // no member of view_ held the lock then, or since
   bool begins_group_ = false;
 
   std::optional<Newcomer> newcomer_;
-  uint64_t order_ = 0;  // before the state
-  std::deque<Blob> state_;
-  bool has_state_ = false;
-  std::vector<Delivery> held_back_;  // until it has
+  std::optional<Intake> intake_;
+  Instant part_at_;  // when it began to follow, or got the latest part of the state
   bool is_loaded_ = false;
+  bool saw_end_ = false;  // all members have left while it followed
 
   std::optional<View> joined_;
   bool lost_ = false;
   env::TimerId timer_ = 0;
+  Alive alive_;
 };
 
 }  // namespace conclave::group

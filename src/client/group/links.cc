@@ -15,6 +15,7 @@ constexpr Duration kSound = Duration::seconds(1);  // a stream that lived so lon
 constexpr size_t kGuestsMax = 64;                  // beyond that the one that has said nothing for longest goes
 
 constexpr size_t kFormerIdsMax = 4;
+constexpr size_t kBehindBytesMax = 64 << 20;  // unsent, to a newcomer or a listener
 
 }  // namespace
 
@@ -43,13 +44,16 @@ void Links::begin(const Identity& self, BytesView nonce) {
   keys_.emplace(nonce);
 }
 
-void Links::add_key(const View& view) {
+void Links::add_key(const View& view, bool is_final) {
   keys_->add(view);
   view_ = std::max(view_, view.number);
-  for (auto& [id, dialled] : dialled_) {
-    if (dialled.connection != nullptr) dialled.connection->look_again();
+  // A message that is read now may change both lists. No connection is destroyed before the next turn.
+  std::vector<Connection*> connections;
+  for (const auto& [id, dialled] : dialled_) {
+    if (dialled.connection != nullptr) connections.push_back(dialled.connection.get());
   }
-  for (const auto& guest : guests_) guest->look_again();
+  for (const auto& guest : guests_) connections.push_back(guest.get());
+  for (Connection* const connection : connections) connection->look_again(is_final);
 }
 
 void Links::replace(MemberId former) {
@@ -129,7 +133,7 @@ void Links::on_dialled(MemberId to, Result<std::unique_ptr<env::Stream>> stream)
   Dialled& dialled = it->second;
   if (!stream) {
     dial_later(dialled);
-    if (stream.error().kind == ErrorKind::not_found) events_.on_gone(to, false);
+    if (stream.error().kind == ErrorKind::not_found) events_.on_gone(to, std::nullopt);
     return;
   }
   dialled.since = clock_.now();
@@ -162,6 +166,11 @@ void Links::send(MemberId to, const Message& message) {
   connection->send(self_.id, to, view_, message);
 }
 
+void Links::feed(MemberId to, const Message& message) {
+  send(to, message);
+  if (unsent_bytes(to) > kBehindBytesMax) drop(to);
+}
+
 size_t Links::unsent_bytes(MemberId to) {
   const Connection* const connection = find(to);
   return connection == nullptr ? 0 : connection->unsent_bytes();
@@ -173,7 +182,7 @@ void Links::on_message(Connection& connection, MemberId from, MemberId to, Messa
     return connection.close();
   }
   for (auto& [id, dialled] : dialled_) {
-    if (dialled.connection.get() == &connection && id != from) return events_.on_gone(id, true);
+    if (dialled.connection.get() == &connection && id != from) return events_.on_gone(id, from);
   }
   events_.on_message(from, std::move(message));
 }

@@ -37,8 +37,8 @@ class Links final : public Connection::Owner {
     virtual void on_disconnected(MemberId to) = 0;
     // One that had come from it.
     virtual void on_left(MemberId from) = 0;
-    // Its process has ended: nothing listens at its address. `replaced`: but a new process does.
-    virtual void on_gone(MemberId who, bool replaced) = 0;
+    // Its process has ended: nothing listens at its address. `successor`: but this new process does.
+    virtual void on_gone(MemberId who, std::optional<MemberId> successor) = 0;
     // A newer view than that of the last add_key() must be in the file of the cell.
     virtual void on_key_missing() = 0;
   };
@@ -56,8 +56,9 @@ class Links final : public Connection::Owner {
   void begin(const Identity& self, BytesView nonce);
   // Who asks for this member, which had the address before, is told that it is gone.
   void replace(MemberId former);
-  // The newest view, whose key others have.
-  void add_key(const View& view);
+  // The newest view, whose key others have. `is_final`: the file was read after the last on_key_missing(), so streams
+  // that still lack their key will never get it.
+  void add_key(const View& view, bool is_final = false);
 
   // From now on there are streams to these; all other dialled ones end when what is queued has been sent.
   void reach(const std::vector<Identity>& whom);
@@ -66,6 +67,8 @@ class Links final : public Connection::Owner {
   bool reaches(MemberId who) const;
   // Lost if there is no stream.
   void send(MemberId to, const Message& message);
+  // The same, to a newcomer or a listener. One that is too far behind is dropped, and has to ask again.
+  void feed(MemberId to, const Message& message);
   // A datagram to all that listen, by the newest key; and one that was received.
   Result<Bytes> seal(const Message& message) { return wire::group::seal_datagram(self_.id, message, view_, *keys_); }
   Result<wire::group::Received> open(BytesView datagram) { return wire::group::open_datagram(datagram, *keys_); }

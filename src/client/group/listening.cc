@@ -1,10 +1,6 @@
 #include "client/group/listening.h"
 
 #include <algorithm>
-#include <fmt/format.h>
-#include <iterator>
-#include <utility>
-#include <variant>
 
 #include "base/overloaded.h"
 
@@ -17,187 +13,274 @@ constexpr Duration kDatagramPatience = Duration::seconds(1);
 
 }  // namespace
 
-Listening::Listening(Identity self, Duration patience, const World& world, Say say)
+Listening::Listening(Identity self, Context context, const feed::Options& options, Transfer& transfer,
+                     Broadcast* broadcast)
     : self_(std::move(self)),
-      patience_(patience),
-      world_(world),
-      say_(std::move(say)),
-      by_datagrams_(world.broadcast != nullptr) {}
+      context_(std::move(context)),
+      options_(options),
+      transfer_(transfer),
+      broadcast_(broadcast),
+      donors_(context_.timeout),
+      due_(context_.clock.now()),
+      by_datagrams_(options.datagrams) {}
 
 void Listening::after(Duration time, Task task) {
-  world_.executor.cancel(timer_);
-  timer_ = world_.executor.schedule(time, std::move(task));
+  context_.executor.cancel(timer_);
+  timer_ = context_.executor.schedule(time, std::move(task));
 }
 
 // --- a parent
 
-// The youngest member has the least to do.
 void Listening::on_file(const View& there) {
-  if (parent_) return;
-  candidates_.clear();
-  for (const Listed& listed : there.members) candidates_.push_front(listed.who);
+  if (file_ && file_->number == there.number) return;
+  file_ = there;
+  candidates_ = donors_.in_order(there);
+  if (!parent_) return try_next();
+  if (!expelled_at_ && there.counted(parent_->id) && !there.place(parent_->id)) expelled_at_ = context_.clock.now();
+}
+
+// It does not wait for the file: the cell may be away while the members are still the same.
+void Listening::look_for_parent() {
+  candidates_ = donors_.in_order(*file_);
+  context_.file.read();
   try_next();
 }
 
+// Each attempt has a stream of its own, with one request: the first Begins on it is the answer.
 void Listening::try_next() {
-  is_heard_ = false;
-  if (candidates_.empty()) {
-    parent_.reset();
-    world_.links.reach({});
-    say_("no member of the group answers, nor is there another process to listen to");
-    return after(kLookAgain, [this] { world_.file.read(); });
+  leave_parent();
+  is_behind_ = is_behind_ && !context_.program_has_caught_up();
+  if (is_behind_ || candidates_.empty()) {
+    context_.say(is_behind_ ? kProgramIsBehind
+                            : "no member of the group answers, nor is there another process to listen to");
+    return after(kLookAgain, [this] { look_for_parent(); });
   }
-  const Identity who = std::move(candidates_.front());
+  parent_ = std::move(candidates_.front());
   candidates_.pop_front();
-  parent_ = who.id;
-  world_.links.reach({who});
-  after(patience_, [this] {
+  context_.links.reach({*parent_});
+  after(context_.timeout, [this] {
     if (!is_heard_) try_next();
   });
 }
 
-void Listening::on_connected(MemberId to) {
-  if (to == parent_) ask(to);
+// Its children look for other parents. They would hear heartbeats and nothing else, and one of them could become the
+// parent of this process.
+void Listening::leave_parent() {
+  parent_.reset();
+  is_heard_ = false;
+  expelled_at_.reset();
+  context_.links.reach({});
+  drop_children();
+  if (!has_state()) forget_state();
 }
 
-void Listening::ask(MemberId parent) {
-  asked_at_ = world_.clock.now();
-  if (listener_) listener_->set_parent(parent);
+void Listening::reconnect() {
+  candidates_ = donors_.in_order(*file_);
+  candidates_.push_front(*parent_);
+  try_next();
+}
+
+void Listening::replace_parent() {
+  candidates_ = donors_.in_order(*file_);
+  std::ranges::stable_partition(candidates_, [&](const Identity& who) { return !is_parent(who.id); });
+  context_.file.read();
+  try_next();
+}
+
+void Listening::check_parent(Instant now) {
+  if (!is_heard_) return;
+  // A member that is expelled and cut off from the cell does not know it, and goes on sending heartbeats.
+  if (now - std::min(heard_at_, expelled_at_.value_or(now)) > context_.timeout) return replace_parent();
+  if (intake_ && intake_->overflows(context_.backlog_max)) {
+    is_behind_ = true;
+    return replace_parent();
+  }
+  if (!has_state() && now - part_at_ >= donors_.timeout()) {
+    if (file_->members.size() == 1 && file_->place(parent_->id)) {
+      return context_.say("the only member has not sent its state yet: its service is slow or hangs");
+    }
+    donors_.timed_out(parent_->id);
+    return replace_parent();
+  }
+  if (has_state() && by_datagrams_ && !hears_datagrams_ && now - asked_at_ > kDatagramPatience) {
+    by_datagrams_ = false;
+    reconnect();
+  }
+}
+
+void Listening::on_connected(MemberId to) {
+  if (!is_parent(to)) return;
+  asked_at_ = part_at_ = context_.clock.now();
   Listen listen{.who = self_, .has = {}, .by_datagrams = by_datagrams_};
-  if (has_state_) listen.has = listener_->last();
-  world_.links.send(parent, std::move(listen));
+  if (has_state()) {
+    listener_->set_parent(to);
+    listen.has = listener_->last();
+  }
+  context_.links.send(to, std::move(listen));
 }
 
 void Listening::on_disconnected(MemberId to) {
-  if (to != parent_) return;
-  parent_.reset();
-  world_.file.read();
+  if (!is_parent(to)) return;
+  if (is_heard_) return reconnect();
+  try_next();
 }
 
 void Listening::on_gone(MemberId who) {
-  if (who == parent_ && !is_heard_) try_next();
+  if (is_parent(who)) try_next();
 }
 
 void Listening::on_left(MemberId child) {
   if (listener_) listener_->as_parent().gone(child);
-  world_.transfer.remove(child);
 }
 
 // --- messages
 
 void Listening::on_message(MemberId from, Message message) {
-  const bool from_parent = from == parent_;
-  if (from_parent) heard_at_ = world_.clock.now();
-  if (from_parent && !std::exchange(is_heard_, true)) say_({});
+  const Instant now = context_.clock.now();
+  const bool from_parent = is_parent(from) && is_heard_;
+  if (is_parent(from)) heard_at_ = now;
   std::visit(Overloaded{
                  [&](const Full& full) {
-                   if (!from_parent) return;
-                   // Any of them, so that they get about equally many.
-                   std::vector<Identity> children = full.children;
-                   while (!children.empty()) {
-                     const auto any =
-                         children.begin() + static_cast<std::ptrdiff_t>(world_.entropy.u64() % children.size());
-                     if (any->id != self_.id) candidates_.push_front(*any);
-                     children.erase(any);
-                   }
-                   try_next();
+                   if (is_parent(from)) take(full);
                  },
                  [&](const Begins& begins) {
-                   if (from_parent) take(begins);
+                   if (is_parent(from)) take(begins);
                  },
                  [&](Part& part) {
-                   if (from_parent && listener_ && !has_state_) take(std::move(part));
+                   if (!from_parent || has_state()) return;
+                   part_at_ = now;
+                   intake_->take(std::move(part));
+                   if (!has_state()) return;
+                   donors_ = Donors(context_.timeout);
+                   context_.say({});
                  },
                  [&](const Stretch& stretch) {
-                   if (from_parent && listener_) listener_->receive(world_.clock.now(), stretch);
+                   if (from_parent) listener_->receive(now, stretch);
                  },
                  [&](const Began& began) {
-                   if (from_parent && listener_) listener_->receive(began);
+                   if (from_parent) listener_->receive(began);
                  },
                  [&](const Listen& listen) {
-                   if (has_state_) listener_->as_parent().receive(from, listen);
+                   if (has_state() && is_heard_) return listener_->as_parent().receive(from, listen);
+                   context_.links.drop(from);
                  },
                  [&](const Complaint& complaint) {
-                   if (has_state_) listener_->as_parent().mend(from, complaint);
+                   if (has_state()) listener_->as_parent().mend(from, complaint);
                  },
                  [](const auto& /*between members*/) {},
              },
              message);
 }
 
-// Those that listen to this one look for another parent: what they lack may be gone.
 void Listening::hear(MemberId from, Message message) {
   hears_datagrams_ = true;
-  if (!listener_) return;
-  if (const auto* stretch = std::get_if<Stretch>(&message)) listener_->receive(world_.clock.now(), *stretch);
+  if (!is_heard_) return;
+  if (const auto* stretch = std::get_if<Stretch>(&message)) listener_->receive(context_.clock.now(), *stretch);
   if (const auto* complaint = std::get_if<Complaint>(&message)) {
-    listener_->receive(world_.clock.now(), from, *complaint);
+    listener_->receive(context_.clock.now(), from, *complaint);
   }
 }
 
+// It tries the children in random order, so that they get about equally many.
+void Listening::take(const Full& full) {
+  std::vector<Identity> children = full.children;
+  while (!children.empty()) {
+    const auto any = children.begin() + static_cast<std::ptrdiff_t>(context_.entropy.u64() % children.size());
+    if (donors_.has_timed_out(any->id)) {
+      candidates_.push_back(*any);
+    } else if (any->id != self_.id) {
+      candidates_.push_front(*any);
+    }
+    children.erase(any);
+  }
+  try_next();
+}
+
+// A position beyond the one that it asked for announces a state. At any other one it keeps its own state, whether or
+// not one follows.
 void Listening::take(const Begins& begins) {
-  if (has_state_ && begins.at.order == listener_->last()) return listener_->receive(Began{begins.view});
-  if (listener_) {
-    for (const MemberId child : listener_->as_parent().children()) world_.links.drop(child);
+  is_heard_ = true;
+  context_.say({});
+  if (has_state() && begins.at.order <= listener_->last()) {
+    if (share_a_member(view_, begins.view)) return listener_->receive(Began{begins.view});
+    // Positions continue when a group restarts, but its state does not.
+    forget_state();
+    return reconnect();
   }
-  listener_.emplace(self_, *parent_, feed::Options{.datagrams = world_.broadcast != nullptr}, begins.view,
-                    begins.at.order, world_.entropy.u64());
+  forget_state();
+  listener_.emplace(self_, parent_->id, options_, begins.view, begins.at.order, context_.entropy.u64());
+  intake_.emplace(context_.program, begins.at.order).deliver({begins.view});
+  part_at_ = context_.clock.now();
   view_ = begins.view;
-  state_.clear();
-  state_at_ = begins.at.order;
-  held_back_ = {begins.view};
-  has_state_ = false;
 }
 
-void Listening::take(Part part) {
-  state_.push_back(std::move(part.bytes));
-  if (!part.last) return;
-  has_state_ = true;
-  world_.program.on_state(std::exchange(state_, {}), state_at_);
-  world_.program.on_deliveries(std::exchange(held_back_, {}));
-}
-
-Delivery Listening::delivery_of(const feed::Listener::Heard& heard) const {
-  Item item{.sender = view_.place(heard.message.sender).value_or(0),
-            .order = Order::total,
-            .number = heard.position,
-            .needs = {},
-            .content = heard.message.content};
-  return Delivered{.sender = heard.message.sender, .item = std::move(item)};
-}
-
-void Listening::deliver(std::vector<Delivery> deliveries) {
-  if (has_state_) return world_.program.on_deliveries(std::move(deliveries));
-  std::ranges::move(deliveries, std::back_inserter(held_back_));
-}
-
-Instant Listening::settle() {
-  const Instant now = world_.clock.now();
-  if (parent_ && is_heard_ && now - heard_at_ > patience_) on_disconnected(*parent_);
-  if (parent_ && by_datagrams_ && !hears_datagrams_ && now - asked_at_ > kDatagramPatience) {
-    by_datagrams_ = false;
-    ask(*parent_);
+void Listening::drop_children() {
+  if (!listener_) return;
+  for (const MemberId child : listener_->as_parent().children()) {
+    listener_->as_parent().gone(child);
+    transfer_.remove(child);
+    context_.links.drop(child);
   }
-  if (!listener_) return now + kLookAgain;
-  feed::Listener::Output output = listener_->take_output(now);
+}
+
+void Listening::forget_state() {
+  drop_children();
+  listener_.reset();
+  intake_.reset();
+}
+
+// False: the sender of a message is not in the view that the program knows. The listener has missed the view in which
+// it was a member, and only a new state can bridge that.
+bool Listening::deliver(std::vector<std::variant<feed::Listener::Heard, View>> heard) {
   std::vector<Delivery> deliveries;
-  for (auto& it : output.deliver) {
+  for (auto& it : heard) {
     if (auto* view = std::get_if<View>(&it)) {
       view_ = *view;
       deliveries.emplace_back(std::move(*view));
-    } else {
-      deliveries.push_back(delivery_of(std::get<feed::Listener::Heard>(it)));
+      continue;
     }
+    auto& [position, message] = std::get<feed::Listener::Heard>(it);
+    const auto sender = view_.place(message.sender);
+    if (!sender) return false;
+    Item item{.sender = *sender,
+              .order = Order::total,
+              .number = position,
+              .needs = {},
+              .content = std::move(message.content)};
+    deliveries.emplace_back(Delivered{.sender = message.sender, .item = std::move(item)});
+  }
+  intake_->deliver(std::move(deliveries));
+  return true;
+}
+
+Instant Listening::settle() {
+  const Instant now = context_.clock.now();
+  // Time in which this process did not run says nothing about its parent.
+  if (now > due_) {
+    heard_at_ = std::min(now, heard_at_ + (now - due_));
+    part_at_ = std::min(now, part_at_ + (now - due_));
+  }
+  check_parent(now);
+  due_ = now + kLookAgain;
+  if (!listener_) return due_;
+  feed::Listener::Output output = listener_->take_output(now);
+  if (!deliver(std::move(output.deliver))) {
+    forget_state();
+    if (parent_) reconnect();
+    return due_;
   }
   for (const MemberId child : output.save) {
     const Progress at{.numbers = {}, .order = listener_->last()};
-    world_.links.send(child, Begins{.view = view_, .at = at});
-    deliveries.emplace_back(Save{.newcomer = child, .at = at});
+    transfer_.expect(child);
+    context_.links.send(child, Begins{.view = view_, .at = at});
+    intake_->deliver({Save{.newcomer = child, .at = at}});
   }
-  if (!deliveries.empty()) deliver(std::move(deliveries));
-  for (const Envelope& envelope : output.send) world_.links.send(envelope.to, envelope.message);
-  for (const Message& message : output.tell) world_.broadcast->tell(message);
-  return listener_->deadline();
+  for (const Envelope& envelope : output.send) context_.links.feed(envelope.to, envelope.message);
+  if (is_heard_) {
+    for (const Message& message : output.tell) broadcast_->tell(message);
+  }
+  due_ = listener_->deadline();
+  return due_;
 }
 
 }  // namespace conclave::group

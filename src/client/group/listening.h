@@ -1,43 +1,29 @@
 // A process that follows the order of a group without taking part (group/feed): it finds a parent, a member or another
-// listener, and can be one itself. Loop thread only.
+// listener, and can be one itself. Its program gets each message once and in order. Where that is impossible it gets
+// a new state instead. Loop thread only.
 #pragma once
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <optional>
-#include <string>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "client/group/broadcast.h"
-#include "client/group/cell_file.h"
-#include "client/group/links.h"
-#include "client/group/program.h"
-#include "client/group/transfer.h"
-#include "env/clock.h"
-#include "env/entropy.h"
-#include "env/executor.h"
+#include "client/group/context.h"
+#include "client/group/state/donors.h"
+#include "client/group/state/intake.h"
+#include "client/group/state/transfer.h"
 #include "group/feed/listener.h"
 
 namespace conclave::group {
 
 class Listening {
  public:
-  struct World {
-    env::Executor& executor;
-    const env::Clock& clock;
-    env::Entropy& entropy;
-    Links& links;
-    CellFile& file;
-    Transfer& transfer;
-    Program& program;
-    Broadcast* broadcast;  // null: it gets all from its parent
-  };
-  using Say = std::function<void(const std::string& why)>;
-
-  // All that `world` names outlives *this, and file.read() has begun. `patience`: with a process that does not answer.
-  Listening(Identity self, Duration patience, const World& world, Say say);
-  ~Listening() { world_.executor.cancel(timer_); }
+  // All outlive *this, and context.file.read() has begun. `broadcast` is null unless `options.datagrams` is set.
+  Listening(Identity self, Context context, const feed::Options& options, Transfer& transfer, Broadcast* broadcast);
+  ~Listening() { context_.executor.cancel(timer_); }
   Listening(const Listening&) = delete;
   Listening& operator=(const Listening&) = delete;
 
@@ -46,33 +32,47 @@ class Listening {
   void on_connected(MemberId to);
   // That was told to all.
   void hear(MemberId from, Message message);
-  // Its parent is gone.
   void on_disconnected(MemberId to);
   // Nothing listens where this one was.
   void on_gone(MemberId who);
   void on_left(MemberId child);
-  void saved(MemberId child, std::deque<Blob> parts) { world_.transfer.add(child, std::move(parts)); }
   // The end of a turn; when the next one is due.
   Instant settle();
+  bool has_parent() const { return is_heard_; }
 
  private:
-  void try_next();
-  void ask(MemberId parent);
+  bool is_parent(MemberId id) const { return parent_ && parent_->id == id; }
+  bool has_state() const { return intake_ && intake_->has_state(); }
   void after(Duration time, Task task);
+
+  void look_for_parent();
+  void try_next();
+  void leave_parent();
+  void reconnect();
+  void replace_parent();
+  void check_parent(Instant now);
+
+  void take(const Full& full);
   void take(const Begins& begins);
-  void take(Part part);
-  void deliver(std::vector<Delivery> deliveries);
-  Delivery delivery_of(const feed::Listener::Heard& heard) const;
+  void drop_children();
+  void forget_state();
+  bool deliver(std::vector<std::variant<feed::Listener::Heard, View>> heard);
 
   const Identity self_;
-  const Duration patience_;
-  const World world_;
-  const Say say_;
+  const Context context_;
+  const feed::Options options_;
+  Transfer& transfer_;
+  Broadcast* const broadcast_;
 
+  std::optional<View> file_;  // as it was read last
+  Donors donors_;
   std::deque<Identity> candidates_;  // for a parent, the next one first
-  std::optional<MemberId> parent_;
-  bool is_heard_ = false;  // the parent has answered,
-  Instant heard_at_;       // last
+  std::optional<Identity> parent_;
+  bool is_heard_ = false;               // the parent has answered,
+  Instant heard_at_;                    // last
+  std::optional<Instant> expelled_at_;  // when the file showed that the parent is no member any more
+  bool is_behind_ = false;              // it has no parent until the program has handled its backlog
+  Instant due_;                         // when settle() should have been called at the latest
   env::TimerId timer_ = 0;
 
   // Datagrams may not come through: until one has, and for how long it has waited.
@@ -80,12 +80,10 @@ class Listening {
   bool by_datagrams_;
   Instant asked_at_;
 
-  std::optional<feed::Listener> listener_;  // from the state on
+  std::optional<feed::Listener> listener_;  // from the announcement of a state on,
+  std::optional<Intake> intake_;            // both
+  Instant part_at_;                         // of that announcement, or of the latest part
   View view_;                               // that the program knows
-  std::deque<Blob> state_;                  // until its last part is here,
-  uint64_t state_at_ = 0;                   // position
-  bool has_state_ = false;
-  std::vector<Delivery> held_back_;  // the messages behind it wait
 };
 
 }  // namespace conclave::group

@@ -19,7 +19,8 @@ class Program {
   virtual void on_life(MemberId self) = 0;
   // Replaces the program's state; `order` messages had a place in the order before. The answer is loaded().
   virtual void on_state(std::deque<Blob> parts, uint64_t order) = 0;
-  // One after the other, behind the state. A Save wants the state behind those before it: the answer is saved().
+  // One after the other, behind the state. A Save wants the state behind those before it. The answer is saved(), for
+  // every Save and in their order, even if another life has begun.
   virtual void on_deliveries(std::vector<Delivery> deliveries) = 0;
   virtual void on_member() = 0;
   // The end of a turn of a member.
@@ -28,7 +29,7 @@ class Program {
   virtual void on_out(uint64_t counted) = 0;
   // It cannot go on, and why, for a person. Empty: it can again. `hopeless`: the cell refuses it.
   virtual void on_waiting(const std::string& why, bool hopeless) = 0;
-  // Bytes of deliveries that it has not handled yet.
+  // Bytes of states and deliveries that it has not handled yet.
   virtual size_t backlog() const = 0;
 };
 

@@ -23,7 +23,7 @@ class History {
     bytes_ += message.content.size() + kOverheadBytes;
     messages_.push_back(std::move(message));
     ++last_;
-    while (bytes_ > bytes_max_) {
+    while (bytes_ > bytes_max_ && messages_.size() > 1) {
       bytes_ -= messages_.front().content.size() + kOverheadBytes;
       messages_.pop_front();
     }

@@ -30,12 +30,22 @@ void Listener::receive(Instant now, const Stretch& stretch) {
   parent_.receive(stretch);
   uint64_t position = stretch.first;
   for (const Settled& message : stretch.messages) {
-    if (position > last() && waiting_.size() < kWaitingMax) waiting_.try_emplace(position, message);
+    // A member that outlived `conclave group forget` may still send messages of an older view for these positions.
+    const bool is_new = position > last() && message.view >= view_.number;
+    if (is_new && (position == last() + 1 || has_room())) keep(position, message);
     ++position;
   }
   known_ = std::max(known_, position - 1);
   deliver();
   look_for_gap(now);
+}
+
+bool Listener::has_room() const {
+  return waiting_.size() < kWaitingMax && waiting_bytes_ < options_.history_bytes;
+}
+
+void Listener::keep(uint64_t position, const Settled& message) {
+  if (waiting_.try_emplace(position, message).second) waiting_bytes_ += message.content.size();
 }
 
 void Listener::receive(const Began& began) {
@@ -58,6 +68,7 @@ void Listener::deliver() {
     // Its view is on the way.
     if (next->second.view > view_.number && views_.empty()) return;
     output_.deliver.emplace_back(Heard{.position = next->first, .message = next->second});
+    waiting_bytes_ -= next->second.content.size();
     parent_.add(std::move(next->second));
     waiting_.erase(next);
   }
@@ -93,7 +104,7 @@ void Listener::receive(Instant now, MemberId from, const Complaint& complaint) {
 void Listener::complain(Instant now) {
   const Complaint complaint{.from = self_.id, .parent = parent_id_, .first = gap_->first, .last = gap_->last};
   ++complaints_;
-  if (++gap_->complaints <= kComplaintsToAll) {
+  if (++gap_->complaints <= kComplaintsToAll && options_.datagrams) {
     output_.tell.emplace_back(complaint);
   } else {
     output_.send.push_back({parent_id_, complaint});

@@ -3,7 +3,7 @@
 //
 // Where the network carries datagrams to all, each message is sent once. Who sees a gap, or hears that there is more,
 // waits for a random time and complains to all, unless it hears that complaint from another one (RM-03). The third
-// complaint about one gap goes to the parent. Pure.
+// complaint about one gap goes to the parent; without datagrams the first one does. Pure.
 #pragma once
 
 #include <cstdint>
@@ -54,6 +54,8 @@ class Listener {
     int complaints = 0;
     Instant next;
   };
+  bool has_room() const;
+  void keep(uint64_t position, const Settled& message);
   void deliver();
   void look_for_gap(Instant now);
   void complain(Instant now);
@@ -67,7 +69,8 @@ class Listener {
   View view_;
   std::deque<View> views_;               // that begin later
   std::map<uint64_t, Settled> waiting_;  // by position: came too early
-  uint64_t known_;                       // the last position that there is
+  size_t waiting_bytes_ = 0;
+  uint64_t known_;  // the last position that there is
   std::optional<Gap> gap_;
   uint64_t complaints_ = 0;
   Instant deadline_;

@@ -148,6 +148,22 @@ TEST_F(Listening, RM_03_OneComplaintSilencesTheOthers) {
   EXPECT_LT(complaints(), 80U);  // those that had begun before they could hear of the first
 }
 
+TEST_F(Listening, WithoutDatagramsAGapIsReportedToTheParent) {
+  Listener listener({}, kHead, Options{}, view_, 0, 1);
+  listener.receive(now_, Stretch{.first = 3, .messages = {}});
+  const Listener::Output output = listener.take_output(now_ + Duration::seconds(1));
+  EXPECT_TRUE(output.tell.empty());
+  ASSERT_EQ(output.send.size(), 1U);
+  EXPECT_EQ(output.send[0].to, kHead);
+}
+
+TEST_F(Listening, AMessageOfAnOlderViewIsIgnored) {
+  view_.number = 5;
+  Listener listener({}, kHead, Options{}, view_, 0, 1);
+  listener.receive(now_, Stretch{.first = 1, .messages = {{.sender = kHead, .view = 3, .content = {}}}});
+  EXPECT_EQ(listener.last(), 0U);
+}
+
 TEST_F(Listening, RM_04_AParentHasFewChildrenAndNamesThemToOthers) {
   start(16, 0);
   const Identity late{.id = MemberId(99), .name = {}, .address = "late:1"};

@@ -16,6 +16,7 @@ void Parent::receive(MemberId from, const Listen& listen) {
     answers_.push_back({from, std::move(full)});
     return;
   }
+  std::erase(save_, from);  // it answered a complaint on the child's former stream
   Child child{.who = listen.who, .view = view_.number, .by_datagrams = listen.by_datagrams};
   if (listen.has && *listen.has + 1 >= history_.first() && *listen.has <= history_.last()) {
     child.sent = *listen.has;

@@ -38,7 +38,10 @@ class Parent {
   void receive(const Stretch& stretch);
   // Of a child, on its stream.
   void mend(MemberId child, const Complaint& complaint);
-  void gone(MemberId child) { children_.erase(child); }
+  void gone(MemberId child) {
+    children_.erase(child);
+    std::erase(save_, child);
+  }
 
   // At the end of each turn. `next`: when there is more to do.
   void take_output(Instant now, Output* out, Instant* next);

@@ -41,7 +41,7 @@ void add_group_command(CLI::App& app, int* exit_code) {
   const auto options = std::make_shared<ForgetGroupOptions>();
   forget->add_option("name", options->name, "of the group")->required()->type_name("NAME");
   forget->add_flag("--yes", options->yes, "do not ask for confirmation");
-  forget->add_flag("--force,-f", options->force, "even if a member still answers at its address");
+  forget->add_flag("--force,-f", options->force, "even if a member still answers at its address, or has a session");
   forget->callback([=, cell = add_cell(forget)] {
     CellOptions found;
     *exit_code = cell_options(*cell, &found);

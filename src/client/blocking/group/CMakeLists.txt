@@ -1,2 +1,2 @@
 # conclave::group
-conclave_module(client/blocking/group DEPS client/group group client/blocking env base LIBS fmt::fmt Threads::Threads TEST_DEPS sim/world)
+conclave_module(client/blocking/group DEPS client/group group client/blocking os env base LIBS fmt::fmt Threads::Threads TEST_DEPS sim/world)

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "env/address.h"
+#include "os/network/namespace.h"
 
 namespace conclave::group {
 namespace {
@@ -113,7 +114,8 @@ Result<> Attendance::begin_on_loop(const std::string& path, const env::Address& 
                                                           .address = address,
                                                           .timing = options_.timing,
                                                           .listens = options_.listens,
-                                                          .multicast = env::parse_address(options_.multicast)},
+                                                          .multicast = env::parse_address(options_.multicast),
+                                                          .machine = os::network_namespace_id()},
                                     static_cast<Program&>(*this));
   core_->add(shared_from_this());
   auto begun = participant_->begin();

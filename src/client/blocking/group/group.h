@@ -44,7 +44,7 @@ enum class CallCode {
   would_deadlock,     // a call of the service must not wait for the next one: use send()
   left,               // after leave(), or the client is gone
   bad_argument,
-  refused,  // by the cell
+  refused,  // by the cell; or the group ended while this process joined, and its service has an outdated state
 };
 std::string_view to_string(CallCode code);
 
@@ -86,8 +86,9 @@ class Service {
 
 struct Options {
   std::string name = {};  // for people and for messages; need not be unique
-  // HOST:PORT to listen on, at which the others reach this process. Port 0 picks one. To begin anew after the end of
-  // all members a group wants processes at their very addresses, so give it a fixed port.
+  // HOST:PORT to listen on, at which the others reach this process. The default works only if all processes are on one
+  // machine. Port 0 picks one. To begin anew after the end of all members a group wants processes at their very
+  // addresses, so give it a fixed port.
   std::string address = "127.0.0.1:0";
   // Follows the order without taking part: gets the state, and then every message with `total` or `safe`, a little
   // later than the members. It holds nobody up, so there may be any number of such processes. They send nothing.

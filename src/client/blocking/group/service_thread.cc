@@ -44,6 +44,12 @@ ServiceThread::~ServiceThread() {
 
 // --- the loop
 
+void ServiceThread::load(std::deque<Blob> parts, uint64_t order) {
+  size_t bytes = 0;
+  for (const Blob& part : parts) bytes += part.size();
+  add(State{.parts = std::move(parts), .order = order, .bytes = bytes}, bytes);
+}
+
 void ServiceThread::deliver(std::vector<Delivery> deliveries) {
   size_t bytes = 0;
   for (const Delivery& delivery : deliveries) bytes += bytes_of(delivery);
@@ -96,6 +102,7 @@ void ServiceThread::handle(Job& job) {
                    position_ = state.order;
                    Source source(std::move(state.parts));
                    service_.load(source);
+                   settle(state.bytes);
                    events_.on_loaded(life_.self);
                  },
                  [&](const std::vector<Delivery>& deliveries) {

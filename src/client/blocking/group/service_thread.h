@@ -46,7 +46,7 @@ class ServiceThread {
   // --- from the loop; see client/group/program.h
   // `sent`: how many messages were sent in former lives.
   void begin_life(MemberId self, uint64_t sent) { add(Life{.self = self, .sent = sent}, 0); }
-  void load(std::deque<Blob> parts, uint64_t order) { add(State{.parts = std::move(parts), .order = order}, 0); }
+  void load(std::deque<Blob> parts, uint64_t order);
   void deliver(std::vector<Delivery> deliveries);
   void leave() { add(Left{}, 0); }
   size_t backlog() const { return backlog_; }
@@ -61,6 +61,7 @@ class ServiceThread {
   struct State {
     std::deque<Blob> parts;
     uint64_t order = 0;
+    size_t bytes = 0;
   };
   struct Left {};
   using Job = std::variant<Life, State, std::vector<Delivery>, Left>;

@@ -1,6 +1,9 @@
-#include "client/group/transfer.h"
+#include "client/group/state/transfer.h"
 
+#include <iterator>
 #include <utility>
+
+#include "base/plant.h"
 
 namespace conclave::group {
 namespace {
@@ -10,6 +13,30 @@ constexpr int kPartsMax = 4;                          // to each in a turn: a mi
 constexpr Duration kFullPause = Duration::millis(1);  // while none takes more
 
 }  // namespace
+
+void Transfer::expect(MemberId newcomer) {
+  states_.erase(newcomer);
+  Requests& requests = requests_[newcomer];
+  ++requests.unanswered;
+  requests.wanted = true;
+}
+
+bool Transfer::answered(MemberId newcomer) {
+  const auto it = requests_.find(newcomer);
+  if (it == requests_.end()) return false;
+  if (--it->second.unanswered > 0) return CONCLAVE_PLANT(earlier_state_sent);
+  return requests_.extract(it).mapped().wanted;
+}
+
+void Transfer::remove(MemberId newcomer) {
+  states_.erase(newcomer);
+  if (const auto it = requests_.find(newcomer); it != requests_.end()) it->second.wanted = false;
+}
+
+void Transfer::clear() {
+  states_.clear();
+  for (auto& [newcomer, requests] : requests_) requests.wanted = false;
+}
 
 void Transfer::add(MemberId newcomer, std::deque<Blob> parts) {
   if (parts.empty()) parts.emplace_back();
