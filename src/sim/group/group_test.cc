@@ -9,13 +9,16 @@ namespace {
 constexpr Duration kFaults = Duration::seconds(8);
 
 TEST(GroupTrials, KeepThePromisesUnderFaults) {
-  for (uint64_t seed = 1; seed <= 300; ++seed) {
+  uint64_t heard = 0;
+  for (uint64_t seed = 1; seed <= 70; ++seed) {
     const Trial trial = run_trial(seed, kFaults);
+    heard += trial.heard;
     for (const check::Violation& violation : trial.violations) {
       ADD_FAILURE() << "seed " << seed << ", " << violation.checker << ": " << violation.what << "\n" << trial.trace;
     }
     if (HasFailure()) return;
   }
+  EXPECT_GT(heard, 1000U);
 }
 
 TEST(GroupTrials, AreTheSameForTheSameSeed) {

@@ -4,209 +4,160 @@
 #include <utility>
 #include <variant>
 
-#include "base/overloaded.h"
+#include "base/codec/codec.h"
+#include "sim/group/cell.h"
 
 namespace conclave::sim::group {
-
-using conclave::group::Began;
-using conclave::group::Begins;
-using conclave::group::Delivery;
-using conclave::group::Follow;
-using conclave::group::Listed;
-using conclave::group::Member;
-using conclave::group::Message;
-using conclave::group::Newcomer;
-using conclave::group::Output;
-using conclave::group::Part;
-using conclave::group::Passed;
-using conclave::group::Save;
-using conclave::group::Timing;
-
 namespace {
-constexpr Duration kIdle = Duration::millis(100);
-constexpr size_t kPartBytes = 40;
+
+// Every part is the same, so that the parts of two states cannot be mixed unnoticed. A state takes several turns.
+constexpr size_t kParts = 10;
+constexpr size_t kMessageOverheadBytes = 64;
+
 }  // namespace
 
-// --- events
-
-void Process::follow(MemberId member) {
-  newcomer_.emplace(self_.id);
-  followed_ = member;
-  around_.send(self_.id, member, Follow{self_});
+Process::Process(const env::World& env, const Settings& settings, size_t hosts, const std::set<std::string>& rejected,
+                 Rules& rules)
+    : executor_(env.executor),
+      rules_(rules),
+      listens_(settings.listens),
+      random_(env.entropy.u64()),
+      network_(env.network, env.executor, hosts, rejected),
+      client_(env.clock, env.executor, env.network, env.entropy, Cell::client_options()),
+      participant_({.service = client_,
+                    .network = network_,
+                    .executor = env.executor,
+                    .clock = env.clock,
+                    .entropy = env.entropy,
+                    .multicast = &network_},
+                   settings, *this) {
+  if (const auto begun = participant_.begin(); !begun) rules_.violated("live", "{}", begun.error().message);
 }
 
-void Process::receive(MemberId from, Message message) {
-  events_.emplace_back([this, from, message = std::move(message)]() mutable { take(from, std::move(message)); });
+Process::~Process() {
+  rules_.ends(id_);
 }
 
-void Process::connected(MemberId to) {
-  events_.emplace_back([this, to] {
-    if (member_) member_->connected(to);
-  });
-}
-
-void Process::disconnected(MemberId to) {
-  events_.emplace_back([this, to] {
-    if (member_) member_->disconnected(to);
-  });
-}
-
-void Process::refused(MemberId who) {
-  events_.emplace_back([this, who] {
-    if (watch_) watch_->refused(who);
-  });
-}
-
-// It may be a member without knowing it.
-void Process::lost() {
-  if (newcomer_) ask({});
-}
-
-void Process::in_file(const View& there) {
-  events_.emplace_back([this, there] {
-    asks_ = false;
-    if (next_) ask(*std::exchange(next_, std::nullopt));
-    if (member_) {
-      member_->in_file(there);
-    } else if (newcomer_ && loaded_ && there.place(self_.id)) {
-      newcomer_->receive(Began{there});
-      step_newcomer();
-    } else {
-      around_.ended(self_.id);
-    }
-  });
-}
-
-void Process::multicast(Order order, Bytes content) {
-  events_.emplace_back([this, order, content = std::move(content)] {
-    if (!member_ || leaves_ || ended_) return;
-    around_.rules().sends(self_.id, member_->number() + 1, order, content);
-    member_->multicast(order, Blob(content));
+void Process::multicast(Order order, size_t bytes) {
+  executor_.post([this, order, bytes] {
+    if (member() == nullptr || leaves_) return;
+    Bytes content = std::to_string(member()->number() + 1);
+    content.resize(content.size() + bytes, '.');
+    rules_.sends(id_, member()->number() + 1, order, content);
+    participant_.multicast(order, Blob(std::move(content)));
+    participant_.turn();
   });
 }
 
 void Process::leave() {
-  leaves_ = true;
-  around_.rules().leaves(self_.id);
-  events_.emplace_back([this] {
-    if (member_) member_->leave();
+  executor_.post([this] {
+    if (member() == nullptr) return;
+    leaves_ = true;
+    rules_.leaves(id_);
+    participant_.leave();
   });
 }
 
-void Process::take_more(bool more) {
-  events_.emplace_back([this, more] {
-    if (member_) member_->take_more(more);
+// --- the service
+
+void Process::hang(bool hangs) {
+  hangs_ = hangs;
+  work();
+}
+
+void Process::add(Job job) {
+  backlog_ += job.bytes;
+  jobs_.push_back(std::move(job));
+  work();
+}
+
+void Process::work() {
+  if (hangs_ || jobs_.empty() || std::exchange(is_working_, true)) return;
+  executor_.schedule(jobs_.front().time.value_or(save_time_), [this] {
+    is_working_ = false;
+    Job job = std::move(jobs_.front());
+    jobs_.pop_front();
+    backlog_ -= job.bytes;
+    if (job.done) job.done();
+    work();
   });
 }
 
-Instant Process::turn() {
-  for (Task& event : std::exchange(events_, {})) event();
-  if (!member_ || ended_) return around_.now() + kIdle;
-  const Instant next = watch_->tick(*member_, around_.now());
-  carry_out(member_->take_output());
-  return events_.empty() ? next : around_.now();
-}
-
-void Process::take(MemberId from, Message message) {
-  if (!member_) return take_as_newcomer(from, std::move(message));
-  watch_->heard(from, around_.now());
-  member_->receive(from, std::move(message));
-}
-
-// --- as a newcomer
-
-void Process::take_as_newcomer(MemberId from, Message message) {
-  if (!newcomer_) return;
-  std::visit(Overloaded{
-                 [&](const Begins& begins) { newcomer_->receive(begins); },
-                 [&](const Part& part) {
-                   state_ += part.bytes.view();
-                   if (!part.last) return;
-                   program_.load(state_);
-                   loaded_ = true;
-                   newcomer_->ready();
-                 },
-                 [&](Passed& passed) { newcomer_->receive(std::move(passed)); },
-                 [&](const Began& began) {
-                   if (from == followed_ || began.view.place(self_.id)) newcomer_->receive(began);
-                 },
-                 [](const auto& /*for members*/) {},
-             },
-             message);
-  step_newcomer();
-}
-
-void Process::step_newcomer() {
-  Newcomer::Output output = newcomer_->take_output();
-  std::ranges::move(output.deliver, std::back_inserter(waiting_));
-  if (loaded_) {
-    for (const Delivery& delivery : std::exchange(waiting_, {})) deliver(delivery);
-  }
-  if (output.send) around_.send(self_.id, *followed_, *output.send);
-  if (!output.joined) return;
-  newcomer_.reset();
-  take_part(*output.joined);
-}
-
-void Process::take_part(const View& view) {
-  if (!newcomer_ && !followed_) around_.rules().enters(self_.id, view, program_);
-  followed_.reset();
-  member_.emplace(self_.id, view);
-  watch_.emplace(Timing{});
-  for (const Listed& listed : view.members) {
-    if (around_.has_stream(self_.id, listed.who.id)) member_->connected(listed.who.id);
-  }
-}
-
-// --- as a member
-
-void Process::carry_out(Output output) {
-  around_.rules().holds(self_.id, member_->view().number, member_->held());
-  for (auto& [to, message] : output.send) around_.send(self_.id, to, std::move(message));
-  for (const Delivery& delivery : output.deliver) deliver(delivery);
-  if (output.propose) output.propose->key = "key of view " + std::to_string(output.propose->number);
-  if (output.propose || output.read) ask({std::move(output.propose)});
-  if (output.out) {
-    ended_ = true;
-    around_.rules().is_out(self_.id);
-    around_.ended(self_.id);
-  }
-}
-
-// One question at a time; of those that wait the last one counts.
-void Process::ask(Question question) {
-  if (std::exchange(asks_, true)) {
-    next_ = std::move(question);
+void Process::handle(const Delivered& message) {
+  const conclave::group::Item& item = message.item;
+  state_.deliver(view_.members.at(item.sender).who.id, item);
+  if (is_ordered(item.order)) ++position_;
+  if (listens_) {
+    rules_.hears(id_, position_, state_);
   } else {
-    around_.ask_cell(self_.id, std::move(question.write));
+    rules_.delivers(id_, message, state_);
   }
+  if (hangs_ || !jobs_.empty())
+    add({.bytes = kMessageOverheadBytes + item.content.size(), .time = Duration(), .done = {}});
 }
 
-void Process::deliver(const Delivery& delivery) {
-  std::visit(Overloaded{
-                 [&](const Delivered& message) {
-                   program_.deliver(message);
-                   around_.rules().delivers(self_.id, message, program_);
-                 },
-                 [&](const View& view) {
-                   around_.rules().enters(self_.id, view, program_);
-                   for (const Listed& listed : view.members) {
-                     if (newcomers_.erase(listed.who.id) > 0) connected(listed.who.id);
-                   }
-                 },
-                 [&](const Save& wanted) { save(wanted); },
-             },
-             delivery);
+void Process::handle(const View& view) {
+  view_ = view;
+  position_ = std::max(position_, view.order);
+  if (listens_) return rules_.hears(id_, position_, state_);
+  if (!std::exchange(has_state_, true)) rules_.founds(id_, view, state_);
+  rules_.enters(id_, view, state_);
 }
 
-void Process::save(const Save& wanted) {
-  newcomers_.insert(wanted.newcomer);
-  around_.rules().saves(self_.id, wanted.newcomer);
-  const Bytes state = program_.save();
-  for (size_t at = 0; at < state.size(); at += kPartBytes) {
-    const bool last = at + kPartBytes >= state.size();
-    around_.send(self_.id, wanted.newcomer, Part{.bytes = Blob(state.substr(at, kPartBytes)), .last = last});
+void Process::handle(const conclave::group::Save& save) {
+  Bytes part;
+  Encoder encoder(&part);
+  encoder.fixed(rules_.saves(id_));
+  encoder.fixed(state_.in_order);
+  encoder.fixed(state_.all);
+  add({.bytes = 0, .time = std::nullopt, .done = [this, to = save.newcomer, part = Blob(std::move(part))] {
+         participant_.saved(to, std::deque<Blob>(kParts, part));
+       }});
+}
+
+// --- from the participant
+
+void Process::on_life(MemberId self) {
+  rules_.ends(std::exchange(id_, self));
+  has_state_ = false;
+  position_ = 0;
+}
+
+void Process::on_state(std::deque<Blob> parts, uint64_t order) {
+  const auto is_like_first = [&](const Blob& part) { return part.view() == parts.front().view(); };
+  if (parts.size() != kParts || !std::ranges::all_of(parts, is_like_first)) {
+    rules_.violated("states", "{} loads {} parts that are not one state", name_of(id_), parts.size());
   }
+  Decoder decoder(parts.front().view());
+  rules_.loads(id_, decoder.fixed<uint64_t>(), order);
+  state_.in_order = decoder.fixed<uint64_t>();
+  state_.all = decoder.fixed<uint64_t>();
+  position_ = order;
+  has_state_ = true;
+  ++loads_;
+  add({.bytes = 0, .time = Duration::micros(static_cast<int64_t>(random_.below(5'000))), .done = [this, life = id_] {
+         participant_.loaded(life);
+         participant_.turn();
+       }});
+}
+
+void Process::on_deliveries(std::vector<conclave::group::Delivery> deliveries) {
+  if (member() != nullptr) on_turn(*member());
+  for (const auto& delivery : deliveries) std::visit([this](const auto& it) { handle(it); }, delivery);
+}
+
+void Process::on_turn(const conclave::group::Member& member) {
+  rules_.holds(id_, member.view().number, member.held());
+}
+
+void Process::on_out(uint64_t /*counted*/) {
+  rules_.is_out(id_);
+  has_left_ = leaves_;
+}
+
+void Process::on_waiting(const std::string& why, bool hopeless) {
+  waits_for_ = why;
+  is_refused_ = hopeless;
 }
 
 }  // namespace conclave::sim::group

@@ -1,105 +1,104 @@
-// A process of a group in virtual time: a Newcomer, then a Member with its Watch, and the program that they work for.
-// What happens to it waits until its next turn, so a process that was stopped gets it all at once.
+// A process of a simulated group: the shipped client/group and client/chubby, and a program that shows the rules what
+// it is told. Its service may hang or be slow. That delays its answers and grows its backlog; the rules still see each
+// delivery at once.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
+#include "base/random.h"
 #include "base/task.h"
-#include "base/time.h"
-#include "group/member.h"
-#include "group/newcomer.h"
-#include "group/watch.h"
-#include "sim/group/program.h"
+#include "client/chubby/client.h"
+#include "client/group/participant.h"
+#include "env/world.h"
+#include "sim/group/network.h"
 #include "sim/group/rules.h"
+#include "sim/group/state.h"
 
 namespace conclave::sim::group {
 
-// What a process finds around it.
-class Surroundings {
+using Settings = conclave::group::Participant::Settings;
+
+class Process final : conclave::group::Program {
  public:
-  virtual ~Surroundings() = default;
-  virtual Instant now() const = 0;
-  virtual Rules& rules() = 0;
-  // Over the stream to it, if there is one.
-  virtual void send(MemberId from, MemberId to, conclave::group::Message message) = 0;
-  virtual bool has_stream(MemberId from, MemberId to) const = 0;
-  // Writes the view, if there is one; the answer is an event of the process.
-  virtual void ask_cell(MemberId who, std::optional<View> write) = 0;
-  // It takes part no more.
-  virtual void ended(MemberId who) = 0;
-};
+  // `hosts`, `rejected`: network.h.
+  Process(const env::World& env, const Settings& settings, size_t hosts, const std::set<std::string>& rejected,
+          Rules& rules);
+  ~Process() override;
 
-class Process {
- public:
-  Process(Surroundings& around, const conclave::group::Identity& self) : around_(around), self_(self) {}
-
-  // It is in the first view.
-  void found(const View& view) { take_part(view); }
-  // It follows a member of the group. There are streams in both directions.
-  void follow(MemberId member);
-
-  // --- events, which wait for the next turn
-  void receive(MemberId from, conclave::group::Message message);
-  void connected(MemberId to);
-  void disconnected(MemberId to);
-  void refused(MemberId who);
-  // Of a newcomer: it hears nothing of the member that it follows.
-  void lost();
-  void in_file(const View& there);
-  void multicast(Order order, Bytes content);
+  // --- both take effect in the next turn, if it is a member then
+  void multicast(Order order, size_t bytes);
   void leave();
-  void take_more(bool more);
 
-  // What happened to it, and what comes of that. The time by which it wants another turn.
-  Instant turn();
+  // --- faults of the service
+  void hang(bool hangs);
+  void set_save_time(Duration time) { save_time_ = time; }
 
-  MemberId id() const { return self_.id; }
-  // Null: it is a newcomer, or has ended.
-  const conclave::group::Member* member() const { return member_ && !ended_ ? &*member_ : nullptr; }
-  const conclave::group::Watch& watch() const { return *watch_; }
-  std::optional<MemberId> followed() const { return followed_; }
-  bool ready() const { return loaded_; }
+  MemberId id() const { return id_; }
+  bool listens() const { return listens_; }
+  // Null: it is a newcomer or a listener, or has left.
+  const conclave::group::Member* member() const { return participant_.member(); }
   bool leaves() const { return leaves_; }
-  const Program& program() const { return program_; }
+  bool has_left() const { return has_left_; }
+  const State& state() const { return state_; }
+  uint64_t position() const { return position_; }
+  uint64_t loads() const { return loads_; }
+  const std::string& waits_for() const { return waits_for_; }
+  // The process cannot join, and its program would be told so.
+  bool is_refused() const { return is_refused_; }
+  uint64_t calls_to_cell() const { return client_.figures().calls_sent; }
 
  private:
-  // To the cell: writes the view, if there is one.
-  struct Question {
-    std::optional<View> write;
+  struct Job {
+    size_t bytes = 0;
+    std::optional<Duration> time;  // nothing: as long as a save() takes when it begins
+    Task done;
   };
+  void add(Job job);
+  void work();
 
-  void take(MemberId from, conclave::group::Message message);
-  void take_as_newcomer(MemberId from, conclave::group::Message message);
-  void step_newcomer();
-  void take_part(const View& view);
-  void carry_out(conclave::group::Output output);
-  void deliver(const conclave::group::Delivery& delivery);
-  void save(const conclave::group::Save& wanted);
-  void ask(Question question);
+  void handle(const Delivered& message);
+  void handle(const View& view);
+  void handle(const conclave::group::Save& save);
 
-  Surroundings& around_;
-  const conclave::group::Identity self_;
-  std::vector<Task> events_;
-  Program program_;
-  bool ended_ = false;
+  void on_life(MemberId self) override;
+  void on_state(std::deque<Blob> parts, uint64_t order) override;
+  void on_deliveries(std::vector<conclave::group::Delivery> deliveries) override;
+  void on_member() override {}
+  void on_turn(const conclave::group::Member& member) override;
+  void on_out(uint64_t counted) override;
+  void on_waiting(const std::string& why, bool hopeless) override;
+  size_t backlog() const override { return backlog_; }
 
-  // Until it is a member.
-  std::optional<conclave::group::Newcomer> newcomer_;
-  std::optional<MemberId> followed_;
-  Bytes state_;  // so much has arrived
-  bool loaded_ = false;
-  std::vector<conclave::group::Delivery> waiting_;  // for the state
+  env::Executor& executor_;
+  Rules& rules_;
+  const bool listens_;
+  Random random_;
 
-  // From then on.
-  std::optional<conclave::group::Member> member_;
-  std::optional<conclave::group::Watch> watch_;
+  MemberId id_;
+  State state_;
+  View view_;
+  uint64_t position_ = 0;   // counted as client/blocking/group and the gateway do
+  bool has_state_ = false;  // in this life
+  uint64_t loads_ = 0;
   bool leaves_ = false;
-  std::set<MemberId> newcomers_;  // that it has given the state
-  bool asks_ = false;             // the cell
-  std::optional<Question> next_;  // once that is answered
+  bool has_left_ = false;
+  std::string waits_for_;
+  bool is_refused_ = false;
+
+  std::deque<Job> jobs_;  // of the service
+  size_t backlog_ = 0;
+  bool hangs_ = false;
+  bool is_working_ = false;
+  Duration save_time_;
+
+  Network network_;
+  chubby::Client client_;
+  conclave::group::Participant participant_;
 };
 
 }  // namespace conclave::sim::group

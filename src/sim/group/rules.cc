@@ -7,21 +7,45 @@ namespace conclave::sim::group {
 using conclave::group::Item;
 using conclave::group::Listed;
 
+namespace {
+
+// The key does not travel between members.
+bool same_but_for_key(const View& written, View told) {
+  told.key = written.key;
+  return told == written;
+}
+
+}  // namespace
+
 std::string name_of(MemberId who) {
-  return fmt::format("{}.{:03x}", who.value & 0xFF, who.value >> 52);
+  return fmt::format("{:04x}", who.value & 0xFFFF);
 }
 
 void Rules::add(const std::string& rule, std::string what) {
   const bool said = std::ranges::find(violations_, rule, &check::Violation::checker) != violations_.end();
   if (said || without_.contains(rule)) return;
-  violations_.push_back({.checker = rule, .what = fmt::format("at {} ms: {}", now_.us / 1000, what)});
+  violations_.push_back({.checker = rule, .what = fmt::format("at {} ms: {}", clock_.now().us / 1000, what)});
+}
+
+void Rules::in_file(const View& there) {
+  const auto known = written_.find(there.number);
+  if (known == written_.end()) return writes(there);
+  if (known->second != there) violated("views", "there are two views {}", there.number);
 }
 
 void Rules::writes(const View& next) {
-  const View& view = written_.rbegin()->second;
+  const View& view = newest();
+  const auto has_state = [&](const Listed& member) {
+    return view.place(member.who.id) || seen_.contains(member.who.id);
+  };
+  const bool restarts = !next.members.empty() && std::ranges::none_of(next.members, has_state);
   if (next.number != view.number + 1) violated("views", "view {} is written over view {}", next.number, view.number);
   for (const Listed& sender : view.members) {
     const MemberId id = sender.who.id;
+    if (restarts) {
+      if (!ended_.contains(id)) violated("views", "view {} restarts the group while {} runs", next.number, name_of(id));
+      continue;
+    }
     if (next.members.empty() && !leaving_.contains(id)) {
       violated("views", "view {} has no members, and {} has not left", next.number, name_of(id));
     }
@@ -38,6 +62,7 @@ void Rules::writes(const View& next) {
   }
   note(next.number);
   written_.emplace(next.number, next);
+  if (on_view_) on_view_(next);
 }
 
 void Rules::sends(MemberId who, uint64_t number, Order order, BytesView content) {
@@ -57,7 +82,7 @@ void Rules::holds(MemberId who, uint64_t view, const Progress& held) {
   seen.held = held;
 }
 
-void Rules::delivers(MemberId who, const Delivered& message, const Program& program) {
+void Rules::delivers(MemberId who, const Delivered& message, const State& state) {
   Seen& seen = seen_[who];
   const Item& item = message.item;
   const auto what = [&] { return fmt::format("message {} of {}", item.number, name_of(message.sender)); };
@@ -89,7 +114,8 @@ void Rules::delivers(MemberId who, const Delivered& message, const Program& prog
       violated("order", "{} delivers {} at position {}, where others had message {} of {}", name_of(who), what(),
                place.second, known.second, name_of(known.first));
     }
-    if (all_in_order_ && states_.try_emplace(place, program.digest()).first->second != program.digest()) {
+    passed_.emplace(seen.position, state.in_order);
+    if (all_in_order_ && states_.try_emplace(place, state).first->second != state) {
       violated("states", "{} has another state than others after position {}", name_of(who), place.second);
     }
   }
@@ -120,11 +146,28 @@ bool Rules::all_hold(uint64_t view, MemberId sender, uint64_t number) const {
   });
 }
 
-void Rules::enters(MemberId who, const View& view, const Program& program) {
+void Rules::founds(MemberId who, const View& view, const State& state) {
+  if (state != State())
+    violated("states", "{} restarts the group in view {} with an old state", name_of(who), view.number);
+  Seen& seen = seen_[who];
+  for (const Listed& former : view.former) seen.numbers[former.who.id] = former.number;
+  seen.position = view.order;
+  passed_.emplace(seen.position, state.in_order);
+}
+
+void Rules::hears(MemberId who, uint64_t position, const State& state) {
+  ++heard_;
+  note(position ^ who.value);
+  seen_[who].position = position;
+  if (passed_.contains({position, state.in_order})) return;
+  violated("heard", "listener {} has at position {} a state that no member had there", name_of(who), position);
+}
+
+void Rules::enters(MemberId who, const View& view, const State& state) {
   Seen& seen = seen_[who];
   note(view.number ^ who.value);
   const auto written = written_.find(view.number);
-  if (written == written_.end() || written->second != view) {
+  if (written == written_.end() || !same_but_for_key(written->second, view)) {
     violated("views", "{} is in a view {} that is not the one of the cell", name_of(who), view.number);
     return;
   }
@@ -142,20 +185,27 @@ void Rules::enters(MemberId who, const View& view, const Program& program) {
     violated("together", "{} goes on to view {} from position {}, not {}", name_of(who), view.number, seen.position,
              view.order);
   }
-  if (beginnings_.try_emplace(view.number, program.digest()).first->second != program.digest()) {
+  if (beginnings_.try_emplace(view.number, state).first->second != state) {
     violated("states", "{} begins view {} with another state than others", name_of(who), view.number);
   }
 }
 
 void Rules::is_out(MemberId who) {
-  const View& newest = written_.rbegin()->second;
-  if (newest.place(who)) violated("together", "{} is out, and a member of view {}", name_of(who), newest.number);
+  if (newest().place(who)) violated("together", "{} is out, and a member of view {}", name_of(who), newest().number);
 }
 
-void Rules::saves(MemberId from, MemberId newcomer) {
-  const Seen& seen = seen_[from];
-  seen_[newcomer].numbers = seen.numbers;
-  seen_[newcomer].position = seen.position;
+uint64_t Rules::saves(MemberId who) {
+  saved_.push_back(seen_[who]);
+  return saved_.size() - 1;
+}
+
+void Rules::loads(MemberId who, uint64_t saved, uint64_t position) {
+  const Seen& seen = saved_.at(saved);
+  if (seen.position != position) {
+    violated("states", "{} gets the state of position {} as that of {}", name_of(who), seen.position, position);
+  }
+  seen_[who].numbers = seen.numbers;
+  seen_[who].position = seen.position;
 }
 
 uint64_t Rules::delivered(MemberId who, MemberId sender) const {

@@ -2,6 +2,7 @@
 // programs see, and what members say that they hold, none of their code.
 //
 //   views     V1  views are numbered without gaps, all have the same one of a number, and a group ends when all leave
+//                 or restarts when all have ended
 //   together  V2  those who go on to a view have delivered what it counts, no more and no less
 //   once      V3  a message is delivered once, unchanged, and was sent
 //   senders   V4  the messages of one member in the order sent
@@ -9,14 +10,18 @@
 //   order     V6  the order has one message at each position
 //   safe      V7  a `safe` message is delivered when all members of this view, or all of the next, hold it
 //   kept      V8  what a member has delivered that stays is counted, and what anybody has delivered that was `safe`
-//   states        equal states at the beginning of a view; and at equal positions, if all messages are in the order
+//   states        equal states at the beginning of a view; and at equal positions, if all messages are in the order;
+//                 a state that is loaded is whole, and of the position that it is given for; a group restarts empty
+//   heard         a listener has at each position the state that members had there: so it hears each message once and
+//                 in order, with its sender, or loads a state
 //
-// The trial (trial.h) adds those that need an end: alone (V9), history, silence, live.
+// ending.h adds those that need an end: alone (V9), history, silence, live, blocked.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <fmt/format.h>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -26,7 +31,8 @@
 #include "base/time.h"
 #include "group/member.h"
 #include "sim/check/history/history.h"
-#include "sim/group/program.h"
+#include "sim/group/state.h"
+#include "sim/world/scheduler.h"
 
 namespace conclave::sim::group {
 
@@ -36,36 +42,47 @@ using conclave::group::Order;
 using conclave::group::Progress;
 using conclave::group::View;
 
-inline constexpr std::array kRules = {"views", "together", "once",  "senders", "causes",  "order", "safe",
-                                      "kept",  "states",   "alone", "history", "silence", "live"};
+inline constexpr std::array kRules = {"views",  "together", "once",  "senders", "causes",  "order", "safe",   "kept",
+                                      "states", "heard",    "alone", "history", "silence", "live",  "blocked"};
 
 class Rules {
  public:
   // `without`: rules that are not looked at. `all_in_order`: there are only `total` and `safe` messages.
-  Rules(const Instant& now, std::set<std::string> without, bool all_in_order)
-      : now_(now), without_(std::move(without)), all_in_order_(all_in_order) {}
+  Rules(const Scheduler& clock, std::set<std::string> without, bool all_in_order)
+      : clock_(clock), without_(std::move(without)), all_in_order_(all_in_order) {}
 
   // --- in the cell's file
-  void begins(const View& first) { written_.emplace(first.number, first); }
-  void writes(const View& next);
+  // It may be one that was there before.
+  void in_file(const View& there);
+  // Number 0 before the first one.
+  const View& newest() const { return written_.rbegin()->second; }
+  void on_view(std::function<void(const View&)> listener) { on_view_ = std::move(listener); }
 
   // --- at a process
   void leaves(MemberId who) { leaving_.insert(who); }
   void sends(MemberId who, uint64_t number, Order order, BytesView content);
   void holds(MemberId who, uint64_t view, const Progress& held);
-  // `program`: after that.
-  void delivers(MemberId who, const Delivered& message, const Program& program);
-  void enters(MemberId who, const View& view, const Program& program);
+  // `state`: after that.
+  void delivers(MemberId who, const Delivered& message, const State& state);
+  // It enters a view without having loaded a state; enters() follows.
+  void founds(MemberId who, const View& view, const State& state);
+  void enters(MemberId who, const View& view, const State& state);
+  // Of a listener, after each message and view.
+  void hears(MemberId who, uint64_t position, const State& state);
   // It takes part no more.
   void is_out(MemberId who);
-  // The newcomer gets the state that the member has now.
-  void saves(MemberId from, MemberId newcomer);
+  // Its process has ended, or goes on under another id.
+  void ends(MemberId who) { ended_.insert(who); }
+  // Returns a number for the state that it has now, which travels with that state.
+  uint64_t saves(MemberId who);
+  void loads(MemberId who, uint64_t saved, uint64_t position);
 
   // Of the sender's messages, the last that `who` has delivered.
   uint64_t delivered(MemberId who, MemberId sender) const;
   // All messages that were sent, and how often one was delivered anywhere.
   uint64_t sent() const { return sent_count_; }
   uint64_t deliveries() const { return deliveries_; }
+  uint64_t heard() const { return heard_; }
   // Of all that was seen.
   uint64_t digest() const { return digest_; }
 
@@ -88,30 +105,36 @@ class Rules {
     std::map<MemberId, uint64_t> after;  // what its sender had delivered
   };
 
+  void writes(const View& next);
   void add(const std::string& rule, std::string what);
-  void note(uint64_t what) { digest_ = (digest_ ^ what) * 0x9E3779B97F4A7C15 + static_cast<uint64_t>(now_.us); }
+  void note(uint64_t what) { digest_ = (digest_ ^ what) * 0x9E3779B97F4A7C15 + static_cast<uint64_t>(clock_.now().us); }
   bool holds(const Seen& seen, uint64_t view, MemberId sender, uint64_t number) const;
   bool all_hold(uint64_t view, MemberId sender, uint64_t number) const;
 
-  const Instant& now_;
+  const Scheduler& clock_;
   const std::set<std::string> without_;
   const bool all_in_order_;
 
-  std::map<uint64_t, View> written_;
+  std::map<uint64_t, View> written_ = {{0, View()}};
+  std::function<void(const View&)> on_view_;
   std::map<MemberId, Seen> seen_;
   std::map<MemberId, std::vector<Sent>> sent_;
   std::set<MemberId> leaving_;
-  std::map<MemberId, uint64_t> safe_;                                             // the last that anybody has delivered
+  std::set<MemberId> ended_;
+  std::vector<Seen> saved_;
+  std::set<std::pair<uint64_t, uint64_t>> passed_;  // by any member: position, and State::in_order
+  std::map<MemberId, uint64_t> safe_;               // the last that anybody has delivered
   std::map<std::pair<uint64_t, uint64_t>, std::pair<MemberId, uint64_t>> order_;  // by view and position
-  std::map<std::pair<uint64_t, uint64_t>, uint64_t> states_;                      // by the same
-  std::map<uint64_t, uint64_t> beginnings_;                                       // states, by view
+  std::map<std::pair<uint64_t, uint64_t>, State> states_;                         // by the same
+  std::map<uint64_t, State> beginnings_;                                          // states, by view
   uint64_t sent_count_ = 0;
   uint64_t deliveries_ = 0;
+  uint64_t heard_ = 0;
   uint64_t digest_ = 0;
   check::Violations violations_;
 };
 
-// By the number of its host and a part of its id.
+// A part of its id, as the trace has it.
 std::string name_of(MemberId who);
 
 }  // namespace conclave::sim::group

@@ -1,29 +1,18 @@
-// The program whose state the processes of a simulated group keep together: a map that messages in the order write to,
-// and hashes of all that was delivered.
+// The state that the processes of a simulated group keep together: hashes of all that was delivered.
 #pragma once
 
 #include <cstdint>
-#include <map>
 
-#include "base/bytes.h"
 #include "group/member.h"
 
 namespace conclave::sim::group {
 
-class Program {
- public:
-  void deliver(const conclave::group::Delivered& message);
+struct State {
+  uint64_t in_order = 0;  // of the messages in the order, one after the other; this is all that a listener keeps up
+  uint64_t all = 0;       // of all messages, in whatever order
+  friend bool operator==(const State&, const State&) = default;
 
-  Bytes save() const;
-  void load(BytesView bytes);
-
-  // Equal for equal states.
-  uint64_t digest() const;
-
- private:
-  std::map<uint8_t, uint64_t> values_;
-  uint64_t in_order_ = 0;  // a hash of the messages in the order, one after the other
-  uint64_t all_ = 0;       // of all messages, in whatever order
+  void deliver(conclave::group::MemberId sender, const conclave::group::Item& item);
 };
 
 // A hash of what a message says, and of whom it is.

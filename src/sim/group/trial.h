@@ -1,11 +1,5 @@
-// A small group under faults drawn from a seed. The promises of group/member.h are held against all that happens
-// (rules.h), and these against the end:
-//
-//   live     Once the faults have ended all living processes are soon in one view.
-//   kept     V8: what they have sent is delivered by all of them.
-//   silence  Then members tell each other that they live, and nothing else,
-//   history  keep no messages,
-//   alone    V9: and ask the cell for nothing. Whoever is left when all others die at once goes on with all there was.
+// A small group of the shipped client/group, with listeners and a cell, under faults drawn from a seed. The promises of
+// group/member.h are checked against all that happens (rules.h), and then the group has to recover (ending.h).
 #pragma once
 
 #include <cstdint>
@@ -26,6 +20,7 @@ struct Trial {
   uint64_t views = 0;
   uint64_t sent = 0;        // messages of the programs
   uint64_t deliveries = 0;  // of these, anywhere
+  uint64_t heard = 0;       // messages and views that listeners got
   uint64_t digest = 0;      // of all that was seen: equal for equal seeds
   std::string trace;        // a line for each fault and each view
 };
