@@ -248,12 +248,12 @@ namespace conclave::plant {
   X(causes_not_awaited, "", "group/log.cc", "a message is held and delivered before what it comes after", "causes")    \
   X(safe_before_all_hold, "", "group/member.cc", "a `safe` message is delivered as soon as it is held here", "safe")   \
   X(stop_not_heeded, "", "group/member.cc",                                                                            \
-    "a member goes on while another one has stopped, and counts what that one still takes", "safe")                    \
+    "a member goes on while another one has stopped, and counts what that one still takes", "kept")                    \
   X(stop_not_told, "", "group/member.cc",                                                                              \
     "a member goes on acknowledging after its stop, to those whom it leaves out", "safe")                              \
   X(history_not_kept, "", "group/member.cc",                                                                           \
     "a message is forgotten when it is delivered here, though others may lack it", "live")                             \
-  X(old_report_counted, "", "group/member.cc", "what a member said in the former view counts in this one", "safe")     \
+  X(old_report_counted, "", "group/member.cc", "what a member said in the former view counts in this one", "together") \
   X(cut_of_proposer, "", "group/change.cc", "the next view counts only what its proposer holds", "kept")               \
   X(cut_not_awaited, "", "group/change.cc", "the next view is written before all hold what it counts", "together")     \
   X(newcomer_without_cut, "", "group/change.cc", "a newcomer takes part before it has the state", "states")            \

@@ -178,6 +178,19 @@ bool Ending::hang_one() {
   return within(kSettledWithin, "live", "the end of the hang", [this] { return unsettled(); }) && all_deliver();
 }
 
+// Its last message reaches all members but one. Among other faults a group that hangs on that is soon set free by
+// chance.
+bool Ending::kill_sender() {
+  const std::vector<size_t> members = machines_.survivors();
+  if (members.size() < 3 || machines_.conditions().all_in_order) return true;
+  trace_(fmt::format("{} is killed while its last message has not reached {}", members[0], members[1]));
+  machines_.world().cut(Machines::host_of(members[0]), Machines::host_of(members[1]));
+  machines_.at(members[0])->multicast(Order::fifo, 10);
+  machines_.world().run_for(Duration::millis(30));
+  machines_.kill(members[0], Crash::power_cut);
+  return within(kAloneWithin, "live", "the death of a sender", [this] { return unsettled(); }) && all_deliver();
+}
+
 void Ending::leave_one() {
   const std::vector<size_t> members = machines_.survivors();
   const size_t left = members[random_.below(members.size())];
@@ -194,6 +207,7 @@ void Ending::check() {
   if (!all_deliver()) return;
   rest();
   if (random_.chance(1, 2) && !hang_one()) return;
+  if (random_.chance(1, 2) && !kill_sender()) return;
   if (!machines_.survivors().empty()) leave_one();
 }
 

@@ -1,6 +1,6 @@
 // The end of a trial, when the faults are over: the rules that say what has to happen in time.
 //
-//   live     All processes that take part are soon in one view.
+//   live     All processes that take part are soon in one view, also after a sender has died in the middle.
 //   kept     V8: what they have sent is delivered by all of them.
 //   heard    Every listener gets as far as the members.
 //   silence  Then processes send heartbeats and nothing else,
@@ -39,6 +39,7 @@ class Ending {
   bool all_deliver();
   void rest();
   bool hang_one();
+  bool kill_sender();
   void leave_one();
 
   Machines& machines_;

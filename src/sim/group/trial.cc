@@ -1,5 +1,6 @@
 #include "sim/group/trial.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 #include <vector>
@@ -29,6 +30,9 @@ enum class Fault : uint8_t {
   slow_save,
   flood,
   leave,
+  late_view,
+  late_head,
+  broken_transfer,
   reject
 };
 constexpr uint64_t kFaultKinds = static_cast<uint64_t>(Fault::reject) + 1;
@@ -163,6 +167,12 @@ class Run {
         if (is_last(machine)) return;
         trace("{} leaves", machine);
         return process->leave();
+      case Fault::late_view:
+        return delay_view();
+      case Fault::late_head:
+        return expel_head();
+      case Fault::broken_transfer:
+        return break_transfer(machine);
       case Fault::reject:
         return reject(machine, other, time);
     }
@@ -227,6 +237,52 @@ class Run {
       if (!cell.running()) cell.restart();
     });
   }
+
+  // A member is paused with messages in flight. The youngest member learns late of the view without it, when the
+  // listeners have restarted and ask it already.
+  void delay_view() {
+    const std::vector<size_t> members = machines_.survivors();
+    if (members.size() < 3) return;
+    const size_t youngest = std::ranges::max(members, {}, [this](size_t machine) { return place_of(machine); });
+    const size_t paused = members[random_.below(members.size())];
+    if (paused == youngest) return;
+    trace("{} is paused, {} hears late from the cell, and the listeners will restart", paused, youngest);
+    machines_.host(paused).pause_for(Duration::seconds(1));
+    world_.clog(Cell::kHost, Machines::host_of(youngest), Duration::millis(1'400));
+    for (const size_t machine : members) machines_.at(machine)->multicast(Order::safe, 10);
+    for (size_t machine = machines_.conditions().members; machine < machines_.size(); ++machine)
+      machines_.kill(machine);
+    world_.run_for(Duration::millis(800));
+    for (size_t machine = machines_.conditions().members; machine < machines_.size(); ++machine)
+      machines_.start(machine);
+  }
+
+  // The head is expelled while it is paused, and sends again before anybody has heard of the new view.
+  void expel_head() {
+    const std::vector<size_t> members = machines_.survivors();
+    if (members.empty()) return;
+    const size_t head = std::ranges::min(members, {}, [this](size_t machine) { return place_of(machine); });
+    trace("{} is paused, and all members hear late from the cell", head);
+    machines_.host(head).pause_for(Duration::millis(700));
+    machines_.at(head)->multicast(Order::safe, 10);
+    for (const size_t machine : members) world_.clog(Cell::kHost, Machines::host_of(machine), Duration::seconds(1));
+    world_.run_for(Duration::millis(800));
+  }
+
+  // A new process loses its streams while it waits for the state, and asks again.
+  void break_transfer(size_t machine) {
+    if (is_last(machine)) return;
+    trace("save() takes 500 ms everywhere; {} is restarted, and its streams will break", machine);
+    for (const size_t member : machines_.survivors()) machines_.at(member)->set_save_time(Duration::millis(500));
+    machines_.start(machine);
+    world_.scheduler().after(up_to(random_, 600), [this, machine] {
+      for (size_t other = 0; other < machines_.size(); ++other) {
+        world_.reset_connections(Machines::host_of(machine), Machines::host_of(other));
+      }
+    });
+  }
+
+  size_t place_of(size_t machine) { return rules_.newest().place(machines_.at(machine)->id()).value_or(0); }
 
   // One process, or every other one, is made to believe that this one has ended.
   void reject(size_t machine, size_t one, Duration time) {
