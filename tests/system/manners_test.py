@@ -193,9 +193,10 @@ def case_groups(cell: Cell) -> None:
     code, _, errors = cell.run("group", "forget", "prices", servers=cell.locks())
     expect(code == 1 and "has ended" in errors and "--yes" in errors, f"{code}: {errors}")
     # A session that holds the lock of the file may be a member on another machine: the command waits for it to end.
-    forget = f"{conclave_binary()} group forget --yes prices"
-    _, _, errors = cell.run("lock", "--shared", "/groups/prices", "--", "sh", "-c", f"timeout 2 {forget}", servers=cell.locks())
-    expect("waiting for the sessions" in errors and "view    7" in cell.good("group", "show", "prices", servers=cell.locks()), errors)
+    forget = ("timeout", "2", str(conclave_binary()), "group", "forget", "--yes", "prices")
+    _, _, errors = cell.run("lock", "--shared", "/groups/prices", "--", *forget, servers=cell.locks())
+    expect("waiting for the sessions" in errors, errors)
+    expect("view    7" in cell.good("group", "show", "prices", servers=cell.locks()), "the group was forgotten")
     cell.good("group", "forget", "--yes", "prices", servers=cell.locks())
     left = json.loads(cell.good("group", "show", "--json", "prices", servers=cell.locks()))
     expect(left["view"] == 8 and left["members"] == [], f"{left}")

@@ -151,7 +151,8 @@ class Group:
             self._changed.wait_for(lambda: self._waits[number] is not None or self._over, timeout_s)
             delivered = self._waits.pop(number)
             if delivered is None:
-                raise self._over or TimeoutError("the message may still be delivered" + (f": {self._waiting}" if self._waiting else ""))
+                reason = f": {self._waiting}" if self._waiting else ""
+                raise self._over or TimeoutError("the message may still be delivered" + reason)
             if not delivered:
                 raise GroupOut()
 
