@@ -5,7 +5,8 @@ usage: sim_gate.py FOLDER
 
 The folder has what `conclave sim --json` wrote: figures.json; raft.json with `--engine raft`, zab.json with `--engine zab`; locks.json, members.json,
 meetings.json, disasters.json, transactions.json, and standard.json, whose speed is looked at, each with the `--profile` of its name;
-members-raft.json, members-zab.json, meetings-raft.json and disasters-raft.json with both; keys-ENGINE.json for each engine.
+members-raft.json, members-zab.json, meetings-raft.json and disasters-raft.json with both; keys-ENGINE.json and
+archives-ENGINE.json for each engine.
 Prints every figure that falls short, and exits with 1 if one does.
 """
 
@@ -66,6 +67,11 @@ AT_LEAST_DISASTERS = {
     "restored": 5,
     "recovered": 5,
     "linear_checked": 5_000,
+}
+AT_LEAST_ARCHIVES = {
+    "archive_restores": 500,
+    "archive_gaps": 5,
+    "archiver_faults": 5,
 }
 AT_LEAST_TRANSACTIONS = {
     "transfers_committed": 500,
@@ -128,6 +134,8 @@ def main():
         found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_MEETINGS)]
     for name in ("disasters", "disasters-raft"):
         found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_DISASTERS)]
+    for name in ("archives-paxos", "archives-raft", "archives-zab"):
+        found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_ARCHIVES)]
     found += [f"profile transactions: {line}" for line in short_falls(figures("transactions"), AT_LEAST_TRANSACTIONS)]
     for name in ("keys-paxos", "keys-raft", "keys-zab"):
         found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_KEYS)]

@@ -329,7 +329,9 @@ spec:
                   file=/backups/$(date -u +%Y-%m-%dT%H%M%SZ).backup
                   conclave backup save "$file"
                   conclave backup verify "$file"
-                  find /backups -maxdepth 1 -name '*.backup' -mtime +30 -exec rm {} \;
+                  ls -t /backups/*.backup | tail -n +4 | while read -r old; do
+                    find "$old" -mtime +30 -exec rm {} \;
+                  done
               env:
                 - {name: CONCLAVE_SERVERS, value: "conclave:2181"}
               resources:

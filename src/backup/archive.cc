@@ -2,133 +2,194 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
+#include "backup/archive_writer.h"
 #include "backup/held_state.h"
-#include "backup/still_journal.h"
-#include "env/whole_file.h"
-#include "storage/identity.h"
-#include "storage/inspect.h"
-#include "storage/journal/journal_scan.h"
+#include "backup/history.h"
+#include "base/plant.h"
+#include "consensus/factory/factory.h"
 
 namespace conclave::backup {
 namespace {
 
-constexpr size_t kCopiedAtOnce = 1 << 20;
+constexpr uint64_t kBatchBytesMax = 4 << 20;
+constexpr size_t kGapsPerUpdateMax = 4;
 
-std::string path_of(uint64_t segment) {
-  return std::string(storage::kJournalDirectory) + "/" + storage::segment_name(segment);
+// The undecided entries that directly follow the index `end`.
+std::vector<consensus::Entry> undecided_after(Index end, const LogEnd& log,
+                                              const std::vector<storage::SnapshotFile>& snapshots) {
+  // In a log that was copied from a leader, entries that follow another one than the snapshot's are void.
+  if (log.committed < end && log.ballot_at_start && consensus::copies_a_log(log.header.engine) &&
+      (snapshots.empty() || snapshots.back().meta.ballot != *log.ballot_at_start)) {
+    return {};
+  }
+  std::vector<consensus::Entry> entries;
+  for (const consensus::Entry& entry : log.undecided) {
+    if (entry.index == end + entries.size() + 1) entries.push_back(entry);
+  }
+  return entries;
+}
+
+// The best snapshot to continue from is the oldest one that the log follows, because it leaves the smallest gap.
+std::vector<storage::SnapshotFile> best_first(std::vector<storage::SnapshotFile> snapshots, Index log_resumes) {
+  const auto followed =
+      std::ranges::find_if(snapshots, [&](const auto& file) { return file.meta.index.next() >= log_resumes; });
+  std::reverse(snapshots.begin(), followed);
+  std::ranges::rotate(snapshots, followed);
+  return snapshots;
 }
 
 }  // namespace
 
-// Where the live segments end, but for those that are covered.
-class Archive::Ends final : public storage::JournalScanVisitor {
- public:
-  void on_segment(const storage::SegmentSeen& seen) override {
-    const bool counts = seen.standing == storage::SegmentStanding::live && !seen.covered_through;
-    if (counts) segments[seen.number].header = seen.header;
+Result<ArchiveUpdate> Archive::update(const Directory& source) {
+  update_ = {};
+  batch_.clear();
+  if (auto extended = extend(source); !extended) {
+    archived_.reset();
+    return std::unexpected(extended.error());
   }
-  void on_batch(const storage::BatchSeen& batch) override {
-    const auto segment = segments.find(batch.mark.segment);
-    if (segment != segments.end()) segment->second.end = batch.mark.end();
-  }
-
-  std::map<uint64_t, Segment> segments;
-};
-
-Result<uint64_t> Archive::update() {
-  bytes_ = 0;
-  Ends ends;
-  StillJournal still(journal_);
-  const auto scanned = storage::scan_journal(still, storage::kJournalDirectory, covered_, storage::AtFatal::stop, ends);
-  if (!scanned) return std::unexpected(scanned.error());
-  if (ends.segments.empty()) return fail(ErrorKind::not_found, "the journal is empty");
-  if (auto begun = begin(ends.segments.begin()->second); !begun) return std::unexpected(begun.error());
-  for (const auto& [number, segment] : ends.segments) {
-    const uint64_t done = copied_.contains(number) ? copied_.at(number) : 0;
-    if (segment.end <= done) continue;
-    if (done == 0) {
-      if (auto follows = check_follows(number, segment); !follows) return std::unexpected(follows.error());
-    }
-    if (auto copied = copy(journal_, path_of(number), done, segment.end); !copied) {
-      return std::unexpected(copied.error());
-    }
-    copied_[number] = segment.end;
-  }
-  const Index before_newest = ends.segments.rbegin()->second.header.last_before;
-  if (before_newest != Index()) covered_ = std::max(covered_, before_newest.next());
-  return bytes_;
+  return std::move(update_);
 }
 
-// The newest snapshot, and the segments that follow it: `oldest` is the first one that there is.
-Result<> Archive::begin(const Segment& oldest) {
-  for (const char* directory : {kSnapshotDirectory, storage::kJournalDirectory}) {
-    if (auto made = to_.make_directory(directory); !made) return made;
-  }
-  const auto archived = to_.list(storage::kJournalDirectory);
-  if (!archived) return std::unexpected(archived.error());
-  if (std::ranges::any_of(*archived, [](const auto& name) { return storage::parse_segment_name(name).has_value(); })) {
+Result<> Archive::load() {
+  if (is_data_directory(files_)) return fail(ErrorKind::invalid_argument, "this is a data directory, not an archive");
+  const auto snapshots = complete_snapshots(files_);
+  if (!snapshots) return std::unexpected(snapshots.error());
+  const auto log = read_log(files_, Index(INT64_MAX), [](const consensus::Entry&) { return true; });
+  if (!log && log.error().kind == ErrorKind::not_found) {
+    if (!snapshots->empty()) {
+      return fail(ErrorKind::invalid_argument, "this is not an archive: it has snapshots but no journal");
+    }
+    archived_.emplace();
+    end_ = Index();
     return {};
   }
-  const auto snapshots = storage::list_snapshots(files_, kSnapshotDirectory);
-  if (!snapshots) return std::unexpected(snapshots.error());
-  const storage::SnapshotDirectoryEntry* newest = nullptr;  // they are sorted, and the index stands first in a name
-  for (const storage::SnapshotDirectoryEntry& file : *snapshots) {
-    if (file.kind == storage::SnapshotNameKind::complete) newest = &file;
+  if (!log && log.error().kind != ErrorKind::corrupt) return std::unexpected(log.error());
+  // Earlier releases went on after a gap without a snapshot. Whatever was appended to that could not be restored.
+  const auto ends_well = [&] {
+    if (log->header.number >= kFirstArchiveSegment) return log->damage.empty();
+    const auto history = read_history(files_, files_, CheckSnapshots::needed);
+    return history && history->complete;
+  };
+  if (!log || !ends_well()) {
+    return fail(ErrorKind::invalid_argument,
+                "the archive is damaged or incomplete at its end (see conclave backup verify). It is unchanged; keep "
+                "it, and start a new one in another directory");
   }
-  if (newest == nullptr) {
-    if (oldest.header.previous == 0) return {};
-    return fail(ErrorKind::corrupt, "there is no snapshot, and the log does not begin at its beginning");
-  }
-  const Index index = storage::parse_snapshot_name(newest->name, CellId())->meta.index;
-  if (oldest.header.last_before > index) return fail(ErrorKind::corrupt, "the log does not go back to a snapshot");
-  return copy(files_, std::string(kSnapshotDirectory) + "/" + newest->name, 0, newest->size);
+  end_ = std::max(log->committed, snapshots->empty() ? Index() : snapshots->back().meta.index);
+  auto surveyed = survey({files_, files_}, end_);
+  if (!surveyed) return std::unexpected(surveyed.error());
+  archived_ = *std::move(surveyed);
+  return sync_archive(files_, archived_->log);
 }
 
-// Is the segment in the archive already, or the one before it?
-Result<> Archive::check_follows(uint64_t number, const Segment& segment) const {
-  const auto archived = to_.list(storage::kJournalDirectory);
-  if (!archived) return std::unexpected(archived.error());
-  std::optional<uint64_t> newest;
-  bool follows = false;
-  for (const std::string& name : *archived) {
-    const auto there = storage::parse_segment_name(name);
-    if (!there) continue;
-    newest = there;
-    follows = follows || *there == number || *there == segment.header.previous;
+Result<> Archive::extend(const Directory& source) {
+  if (auto full = refuse_witness(source.journal); !full) return full;
+  if (auto loaded = archived_ ? Result<>() : load(); !loaded) return loaded;
+  const auto offered = survey(source, end_);
+  if (!offered) return fail(offered.error().kind, "cannot read the replica's data: " + offered.error().message);
+  const LogEnd& log = offered->log;
+  if (log.committed == Index() && offered->snapshots.empty()) {
+    return fail(ErrorKind::unavailable, "the replica has no state yet");
   }
-  if (!newest) return {};
-  auto reader = storage::SegmentReader::open(to_, path_of(*newest), *newest);
-  if (!reader) return std::unexpected(reader.error());
-  const auto known = reader->header();
-  if (!known) return std::unexpected(known.error());
-  if (known->header && (known->header->cell != segment.header.cell || known->header->replica != segment.header.replica))
-    return fail(ErrorKind::invalid_argument, "it is the archive of another replica");
-  if (follows) return {};
-  return fail(
-      ErrorKind::limit,
-      "the replica has removed the log that would come next: leave this archive as it is and begin another one");
+  source_header_ = log.header;
+  promised_ = std::max(log.last_batch.hard_state.promised, archived_->log.last_batch.hard_state.promised);
+  update_.source_removed = offered->membership && offered->membership->find(log.header.replica) == nullptr &&
+                           is_data_directory(source.journal);
+
+  if (end_ == Index()) {
+    const auto begun = continue_from(source, best_first(offered->snapshots, Index(UINT64_MAX)));
+    if (!begun) return std::unexpected(begun.error());
+  } else {
+    if (auto same = check_continues({files_, files_}, *archived_, source, *offered); !same) return same;
+    if (log.committed < end_ || (log.committed == end_ && log.undecided.empty())) return {};
+  }
+  while (update_.gaps.size() < kGapsPerUpdateMax) {
+    const auto resumes = copy_log(source);
+    if (!resumes) return std::unexpected(resumes.error());
+    if (*resumes == Index()) return {};
+    const Index missing = end_.next();
+    const auto snapshots = complete_snapshots(source.files);
+    if (!snapshots) return std::unexpected(snapshots.error());
+    if (log.header.previous == 0 && CONCLAVE_PLANT(new_disk_overwrites_archive)) archived_->log = {};
+    if (CONCLAVE_PLANT(archive_gap_ignored)) {
+      end_ = resumes->prev();
+      continue;
+    }
+    const auto continued = continue_from(source, best_first(*snapshots, *resumes));
+    if (!continued) return std::unexpected(continued.error());
+    if (!*continued) {
+      return fail(ErrorKind::unavailable,
+                  fmt::format("the replica's log lacks index {}, and it has no intact snapshot after that. Archive "
+                              "from another replica",
+                              missing.value));
+    }
+    update_.gaps.push_back({.first = missing, .last = end_});
+  }
+  return fail(ErrorKind::unavailable, "the replica deletes its log faster than it can be archived");
 }
 
-Result<> Archive::copy(env::Files& source, const std::string& path, uint64_t from, uint64_t end) {
-  auto original = source.open(path, env::Files::Open::read_only);
-  if (!original) return std::unexpected(original.error());
-  const std::string target = from == 0 ? path + ".copying" : path;
-  auto file = to_.open(target, from == 0 ? env::Files::Open::create_or_truncate : env::Files::Open::read_write);
-  if (!file) return std::unexpected(file.error());
-  for (uint64_t at = from; at < end;) {
-    const auto piece = (*original)->read_at(at, static_cast<size_t>(std::min<uint64_t>(end - at, kCopiedAtOnce)));
-    if (!piece) return std::unexpected(piece.error());
-    // Else what was read may be of another file: the replica uses them again.
-    const auto there = source.exists(path);
-    if (!there) return std::unexpected(there.error());
-    if (!*there || piece->empty()) return fail(ErrorKind::unavailable, path + ": the replica has just removed it");
-    if (auto written = (*file)->write_at(at, *piece); !written) return written;
-    at += piece->size();
-    bytes_ += piece->size();
+Result<Index> Archive::copy_log(const Directory& source) {
+  Index resumes;
+  Result<> written;
+  const auto log = read_log(source.journal, end_, [&](const consensus::Entry& entry) {
+    if (entry.index != end_.next()) {
+      resumes = entry.index;
+      return false;
+    }
+    add(entry);
+    archived_->fingerprints.add(entry);
+    end_ = entry.index;
+    if (batch_.sectors() * storage::kSectorBytes >= std::min(kBatchBytesMax, segment_bytes_)) written = flush();
+    return written.has_value();
+  });
+  if (!written) return std::unexpected(written.error());
+  if (!log) return fail(log.error().kind, "cannot read the replica's data: " + log.error().message);
+  if (resumes == Index() && log->committed > end_) resumes = log->committed.next();
+
+  // Most undecided entries were acknowledged, so `conclave recover` wants them. The next batch replaces them.
+  auto undecided = undecided_after(end_, *log, archived_->snapshots);
+  const bool has_them = std::ranges::mismatch(undecided, archived_->log.undecided).in1 == undecided.end();
+  if (batch_.empty() && has_them) return resumes;
+  for (const consensus::Entry& entry : undecided) add(entry);
+  if (auto flushed = flush(); !flushed) return std::unexpected(flushed.error());
+  archived_->log.undecided = std::move(undecided);
+  return resumes;
+}
+
+Result<bool> Archive::continue_from(const Directory& source, const std::vector<storage::SnapshotFile>& snapshots) {
+  for (const storage::SnapshotFile& file : snapshots) {
+    if (file.meta.index <= end_) continue;
+    // The journal names the cell, so it comes before the first snapshot.
+    if (auto begun = end_ == Index() ? flush() : Result<>(); !begun) return std::unexpected(begun.error());
+    if (const auto copied = copy_snapshot(source.files, file, source_header_.cell, files_); !copied) {
+      if (copied.error().kind == ErrorKind::corrupt) continue;
+      return std::unexpected(copied.error());
+    }
+    update_.bytes += file.size;
+    archived_->snapshots.push_back(file);
+    end_ = file.meta.index;
+    if (auto flushed = flush(); !flushed) return std::unexpected(flushed.error());
+    return true;
   }
-  if (auto synced = (*file)->sync(); !synced || from != 0) return synced;
-  return env::put_in_place(to_, target, path);
+  return false;
+}
+
+// Every batch begins by voiding the undecided entries of the previous one.
+void Archive::add(const consensus::Entry& entry) {
+  if (batch_.empty()) batch_.add_truncation(archived_->log.committed.next());
+  batch_.add_entry(entry);
+}
+
+Result<> Archive::flush() {
+  if (batch_.empty()) batch_.add_truncation(archived_->log.committed.next());
+  const consensus::HardState state{.promised = promised_, .committed = end_};
+  auto written = append_batch(files_, source_header_, state, segment_bytes_, batch_, &archived_->log);
+  update_.bytes += batch_.bytes().size();
+  archived_->log.undecided.clear();
+  batch_.clear();
+  return written;
 }
 
 }  // namespace conclave::backup

@@ -1,9 +1,10 @@
 #include "backup/held_state.h"
 
 #include <algorithm>
+#include <ranges>
 #include <vector>
 
-#include "backup/still_journal.h"
+#include "backup/committed_log.h"
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/plant.h"
@@ -12,16 +13,9 @@
 #include "state/txn/transaction.h"
 #include "storage/identity.h"
 #include "storage/inspect.h"
-#include "storage/journal/journal_recovery.h"
 
 namespace conclave::backup {
 namespace {
-
-// The primary-order rule (S2 of state/service).
-bool takes_effect(Zxid zxid, Zxid last) {
-  if (zxid.epoch() == last.epoch()) return zxid.value == last.value + 1;
-  return zxid.epoch() > last.epoch() && zxid.counter() == 1;
-}
 
 // Applies entries one after the other until there is one beyond the extent. One without effect does not count: its
 // stamp may be that of a clock which was ahead.
@@ -67,20 +61,11 @@ class Replayer {
 
 // The newest snapshot that is whole and not beyond the extent; none: the log begins at the beginning.
 Result<> load_newest_snapshot(env::Files& files, const Extent& extent, HeldState* held) {
-  const auto there = files.exists(kSnapshotDirectory);
-  if (!there) return std::unexpected(there.error());
-  if (!*there) return {};
-  const auto files_there = storage::list_snapshots(files, kSnapshotDirectory);
-  if (!files_there) return std::unexpected(files_there.error());
-  std::vector<std::string> names;
-  for (const storage::SnapshotDirectoryEntry& file : *files_there) {
-    if (file.kind == storage::SnapshotNameKind::complete) names.push_back(file.name);
-  }
-  std::ranges::sort(names, std::ranges::greater());  // the index stands first
-  for (const std::string& name : names) {
-    const auto named = storage::parse_snapshot_name(name, CellId());
-    if (!named || !extent.holds(named->meta.zxid, INT64_MIN) || named->meta.zxid > extent.snapshot_max) continue;
-    const auto meta = load_state(files, std::string(kSnapshotDirectory) + "/" + name, *held->service);
+  const auto snapshots = complete_snapshots(files);
+  if (!snapshots) return std::unexpected(snapshots.error());
+  for (const storage::SnapshotFile& file : std::views::reverse(*snapshots)) {
+    if (!extent.holds(file.meta.zxid, INT64_MIN) || file.meta.zxid > extent.snapshot_max) continue;
+    const auto meta = load_state(files, snapshot_path(file), *held->service);
     if (!meta) {
       log::warning("backup", "passes over a snapshot that cannot be read", {{"reason", meta.error().message}});
     } else if (extent.holds(meta->zxid, held->service->last_time_ms())) {
@@ -93,6 +78,35 @@ Result<> load_newest_snapshot(env::Files& files, const Extent& extent, HeldState
 }
 
 }  // namespace
+
+Result<std::vector<storage::SnapshotFile>> complete_snapshots(env::Files& files) {
+  std::vector<storage::SnapshotFile> snapshots;
+  const auto there = files.exists(kSnapshotDirectory);
+  if (!there) return std::unexpected(there.error());
+  if (!*there) return snapshots;
+  const auto listed = storage::list_snapshots(files, kSnapshotDirectory);
+  if (!listed) return std::unexpected(listed.error());
+  for (const storage::SnapshotDirectoryEntry& file : *listed) {  // sorted by name, which begins with the index
+    const auto named = storage::parse_snapshot_name(file.name, CellId());
+    if (named && named->kind == storage::SnapshotNameKind::complete) {
+      snapshots.push_back({.meta = named->meta, .name = file.name, .size = file.size});
+    }
+  }
+  return snapshots;
+}
+
+std::string snapshot_path(const storage::SnapshotFile& file) {
+  return std::string(kSnapshotDirectory) + "/" + file.name;
+}
+
+bool takes_effect(Zxid zxid, Zxid last) {
+  if (zxid.epoch() == last.epoch()) return zxid.value == last.value + 1;
+  return zxid.epoch() > last.epoch() && zxid.counter() == 1;
+}
+
+bool is_data_directory(env::Files& journal) {
+  return journal.exists(std::string(storage::kJournalDirectory) + "/identity").value_or(false);
+}
 
 // Without a readable identity the journal decides: that of a witness lacks its beginning, or is a whole log.
 Result<> refuse_witness(env::Files& journal) {
@@ -119,34 +133,29 @@ Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const 
   HeldState held;
   held.service = std::make_unique<state::Service>();
   if (auto loaded = load_newest_snapshot(files, extent, &held); !loaded) return std::unexpected(loaded.error());
-  const auto there = journal.exists(storage::kJournalDirectory);
-  if (!there) return std::unexpected(there.error());
-  if (!*there) return fail(ErrorKind::not_found, "there is no journal");
 
   Replayer replayer(extent, &held);
-  const auto replay = [&replayer](const consensus::Entry& entry) { return replayer.take(entry); };
-  StillJournal still(journal);
-  const auto read =
-      storage::recover_journal(still, storage::kJournalDirectory, held.at.index, {.take = replay, .bytes_kept = 0});
+  const auto replay = [&](const consensus::Entry& entry) {
+    if (entry.index == held.at.index.next()) return replayer.take(entry);
+    ++held.left_out;
+    return true;
+  };
+  const Index snapshot = held.at.index;
+  const auto read = read_log(journal, snapshot, replay);
   if (!read) return std::unexpected(read.error());
-  if (read->segments.empty()) return fail(ErrorKind::not_found, "the journal is empty");
-  const storage::SegmentHeader& header = read->segments.back().header;
-  held.at.cell = header.cell;
-  held.replica = header.replica;
-  held.engine = header.engine;
-  held.promised = read->hard_state.promised;
-  held.committed = std::max(read->hard_state.committed, held.at.index);
+  for (const std::string& damage : read->damage) log::warning("journal", "damage found: " + damage);
+  held.at.cell = read->header.cell;
+  held.replica = read->header.replica;
+  held.engine = read->header.engine;
+  held.promised = read->last_batch.hard_state.promised;
+  held.committed = std::max(read->committed, held.at.index);
 
   // In a log that was copied from a leader, entries that follow another one than the snapshot's are void.
-  const bool follows =
-      !consensus::copies_a_log(held.engine) || !read->at_snapshot || *read->at_snapshot == held.at.ballot;
-  const bool goes_on = extent.undecided && follows && !CONCLAVE_PLANT(undecided_left_out);
-  for (const consensus::Entry& entry : read->entries) {
-    if (!entry.ballot || (entry.index > held.committed && !goes_on)) continue;
-    if (entry.index != held.at.index.next()) {
-      ++held.left_out;
-    } else if (!replayer.take(entry)) {
-      break;
+  const bool follows = !consensus::copies_a_log(held.engine) || held.at.index > snapshot || !read->ballot_at_start ||
+                       *read->ballot_at_start == held.at.ballot;
+  if (extent.undecided && follows && !CONCLAVE_PLANT(undecided_left_out)) {
+    for (const consensus::Entry& entry : read->undecided) {
+      if (!replay(entry)) break;
     }
   }
   if (replayer.ended()) held.left_out = 0;

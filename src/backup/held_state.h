@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/engine_number.h"
 #include "base/result.h"
@@ -48,6 +49,16 @@ Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const 
 
 // Reads a snapshot, or a backup, which is one, from end to end into `service`.
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service);
+
+// The finished files in the snapshot directory, oldest first. They are not read, so their cell is not set.
+Result<std::vector<storage::SnapshotFile>> complete_snapshots(env::Files& files);
+std::string snapshot_path(const storage::SnapshotFile& file);
+
+// The primary-order rule (S2 of state/service): does the transaction `zxid` apply after the transaction `last`?
+bool takes_effect(Zxid zxid, Zxid last);
+
+// Tells a replica's data from an archive, which has no file `identity`.
+bool is_data_directory(env::Files& journal);
 
 // Error: unsupported, if the directory with the journal is that of a witness. read_held_state checks it too.
 Result<> refuse_witness(env::Files& journal);

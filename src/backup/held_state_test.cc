@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <vector>
 
+#include "backup/history.h"
 #include "backup/immediate_worker.h"
 #include "backup/new_cell.h"
 #include "env/faults.h"
@@ -102,6 +103,34 @@ TEST_F(HeldStateTest, EndsWithTheLastTransactionAskedFor) {
   EXPECT_EQ(saved({.zxid_max = zxids[3]}), "4");
   EXPECT_EQ(held->at.zxid, zxids[3]);
   EXPECT_TRUE(held->whole);
+}
+
+TEST_F(HeldStateTest, APointThatTheLogHasNotReachedIsRefused) {
+  write_journal(5);
+  const auto restores = [&](const Extent& moment) { return read_state_at(env.files, env.files, moment).has_value(); };
+  EXPECT_TRUE(restores({.zxid_max = zxids[4]}));
+  EXPECT_FALSE(restores({.zxid_max = zxids[5]}));
+  EXPECT_TRUE(restores({.time_ms_max = times_ms[4]}));
+  EXPECT_FALSE(restores({.time_ms_max = times_ms[4] + 1}));
+  EXPECT_TRUE(restores({.time_ms_max = times_ms[0] - 1000})) << "the time of the snapshot";
+  EXPECT_FALSE(restores({.time_ms_max = times_ms[0] - 1001}));
+}
+
+TEST_F(HeldStateTest, ATimeThatOccurredTwiceIsRefused) {
+  for (const int64_t now_ms : {20'000, 12'000, 30'000}) {  // after 10'000
+    cell.now_ms = now_ms;
+    cell.client(state::SetDataRequest{.path = "/n", .data = std::to_string(now_ms)});
+    log(cell.last_transaction);
+  }
+  write_journal(12);
+  const auto at = [&](int64_t ms) {
+    const auto state = read_state_at(env.files, env.files, {.time_ms_max = ms});
+    return state ? Bytes(state->service->get("/n", {{"super", ""}})->data) : "refused";
+  };
+  EXPECT_EQ(at(11'999), "9");
+  EXPECT_EQ(at(12'000), "refused");
+  EXPECT_EQ(at(19'999), "refused");
+  EXPECT_EQ(at(20'000), "12000");
 }
 
 TEST_F(HeldStateTest, EndsWithTheLastTransactionOfATime) {

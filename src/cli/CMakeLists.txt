@@ -35,7 +35,7 @@ conclave_module(cli/agent COLD
   DEPS cli/terminal cli/chubby server settings os/log base/printing registry http wire/gossip gossip client/chubby os env base LIBS fmt::fmt
   TEST_DEPS sim/world)
 conclave_module(cli/backup COLD
-  DEPS os/log cli/shell cli/status base/printing backup client/zookeeper consensus/factory state/keys state/service storage os env base
+  DEPS os/log cli/shell cli/status server base/printing backup client/zookeeper consensus/factory consensus/api state/keys state/service storage os env base
   LIBS fmt::fmt Threads::Threads TEST_DEPS replica sim/world)
 conclave_module(cli/cells COLD
   DEPS cli/terminal cli/backup cli/chubby cli/member cli/shell cli/status server settings base/printing backup client/chubby

@@ -9,6 +9,8 @@ restore: the same with a backup that was saved while clients wrote, and no disk 
 one moment, and every one that was acknowledged before the backup began. An archive of the log has every other moment.
 network: the same with a backup that a server gave, for which nobody looked at a disk. Only the super user gets one; a
 server that does not answer is passed over; a command that is interrupted leaves nothing.
+archive: a running archiver outlives the replacement of its replica's disk, and what `verify` names is restored.
+stale: the directory of a removed member, or one that a recovered cell has left behind, is neither saved nor archived.
 refuse: what is no backup, or damaged, is refused by name, and nothing is made. Before that nobody writes but one write
 after the other, each of which must be in a backup that begins right behind it.
 
@@ -207,6 +209,97 @@ def restore(engine: str) -> None:
         cell.check_clients()
 
 
+def archive(engine: str) -> None:
+    with Losing(engine) as cell:
+        cell.write()
+        number = cell.followers()[0]
+        replica, kept, then = cell.replicas[number], cell.directory / "archive", cell.directory / "then"
+
+        def spans() -> list[dict]:
+            done = subprocess.run([cell.binary, "backup", "verify", "--json", kept], capture_output=True, check=False)
+            return json.loads(done.stdout)["restorable"] if done.returncode == 0 else []
+
+        def archived(path: str) -> int:
+            client = KazooClient(hosts=cell.hosts(), timeout=10)
+            client.start(timeout=DEADLINE_S)
+            zxid = client.create(path, include_data=True)[1].czxid
+            client.stop()
+            client.close()
+            wait_for(lambda: any(int(span["last_transaction"], 16) >= zxid for span in spans()), DEADLINE_S,
+                     f"{path} is archived", 0.3)
+            return zxid
+
+        with subprocess.Popen([cell.binary, "backup", "archive", kept, "--from", replica.data_dir, "--every", "1"],
+                              stdout=subprocess.DEVNULL) as archiver:
+            try:
+                wait_for(spans, DEADLINE_S, "the archive begins", 0.1)
+                before = archived("/before")
+                for writer in cell.writers:
+                    writer.client.stop()
+                    writer.client.close()
+                cell.kill(number)
+                shutil.rmtree(replica.data_dir)
+                replica.data_dir.mkdir()
+                cell.configure(replica)
+                cell.start(number)
+                cell.wait_serving()
+                after = archived("/after")
+                expect(archiver.poll() is None, "the archiver has ended")
+            finally:
+                archiver.kill()
+
+        named = spans()
+        times = [moment for span in named for times in span["times"] for moment in times.values()]
+        for moment in [hex(before), hex(after), *times]:
+            said = cell.conclave("backup", "save", then, "--from", kept, "--until", moment)
+            expect(moment in said, f"not the state at {moment}: {said}")
+            then.unlink()
+        for moment in [hex(after + 1000), "2999-01-01T00:00:00Z", "2001-01-01T00:00:00Z"]:
+            said = cell.conclave("backup", "save", then, "--from", kept, "--until", moment, code=1)
+            expect(times[-1] in said and not then.exists(), f"it does not say what can be restored: {said}")
+        cell.conclave("backup", "save", then, "--from", kept, "--until", "", code=2)
+        cell.stop(number)
+        said = cell.conclave("backup", "archive", replica.data_dir, "--from", kept, code=1)
+        expect("its own directory" in said, f"a data directory is taken for an archive: {said}")
+
+        segment = min((kept / "journal").glob("segment-*"))
+        content = bytearray(segment.read_bytes())
+        content[4096 + 10] ^= 1
+        segment.write_bytes(content)
+        expect(segment.name in cell.conclave("backup", "verify", kept, code=1), "the damaged file is not named")
+
+
+def stale(engine: str) -> None:
+    with Losing(engine) as cell:
+        cell.start()
+        cell.wait_serving()
+        leaver, stayer = cell.followers()
+        backup, kept = cell.directory / "kept" / "one.backup", cell.directory / "archive"
+
+        def refused(directory: pathlib.Path, why: str) -> None:
+            for command in (["save", backup], ["archive", kept]):
+                said = cell.conclave("backup", *command, "--from", directory, code=1)
+                expect(why in said and not backup.exists(), f"{command} does not say `{why}`: {said}")
+
+        cell.conclave("member", "remove", "--servers", cell.hosts(stayer), leaver)
+        refused(cell.replicas[leaver].data_dir, "not a member")
+        cell.kill()
+
+        old = cell.replicas[stayer].data_dir
+        said = cell.conclave("backup", "save", backup.with_name("last.backup"), "--from", old)
+        expect("warning: no replica is running" in said, f"a stopped replica is saved without a warning: {said}")
+        printed = cell.conclave("recover", "--from", old, "--data", old / "recovered", "--yes")
+        cell.begin_again(cell.replicas[stayer], incarnation_in(printed), old / "recovered")
+        wait_for(lambda: cell.mode(stayer) == "standalone", DEADLINE_S, "the recovered replica serves")
+        refused(old, str(old / "recovered"))
+        cell.kill()
+        said = cell.conclave("backup", "archive", kept, "--from", old / "recovered", code=1)
+        expect("another cell or incarnation" in said, f"one archive has two incarnations: {said}")
+        (old / "SUPERSEDED").touch()
+        refused(old, "SUPERSEDED")
+        cell.conclave("backup", "save", backup, "--from", old, "--force")
+
+
 def network(engine: str) -> None:
     with Losing(engine) as cell:
         cell.write()
@@ -307,7 +400,8 @@ def refuse(engine: str) -> None:
         expect(not list(cell.directory.glob("*.unfinished")), "something unfinished is left")
 
 
-CASES = {"recover": recover, "restore": restore, "network": network, "refuse": refuse}
+CASES = {"recover": recover, "restore": restore, "archive": archive, "stale": stale, "network": network,
+         "refuse": refuse}
 
 
 def main() -> int:

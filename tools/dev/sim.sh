@@ -9,6 +9,7 @@ ZAB_SEEDS=1..12         # of cells whose engine is Zab, and of those whose membe
 MEMBERS_SEEDS=1..108    # of Multi-Paxos and of Raft: cells whose members change
 MEETINGS_SEEDS=1..30    # of both: two things at once, and again, and answers in time
 DISASTER_SEEDS=1..20    # of both: cells that lose their disks, and their next incarnations
+ARCHIVE_SEEDS=1..8      # of each engine: archives of the log, and restores from them
 TRANSACTION_SEEDS=1..20 # transactions over several databases, which several cells decide
 DIGEST_SEEDS=1..12      # of each engine: replicas whose states become wrong
 KEYS_SEEDS=1..8         # of each engine: clients of the etcd v3 API
@@ -28,6 +29,14 @@ wrong_states() {
   for engine in paxos raft zab; do
     nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile digests --seeds "$DIGEST_SEEDS" --safety 40s --repeat 10 \
       --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 3 || return 1
+  done
+}
+
+archived_cells() {
+  local engine
+  for engine in paxos raft zab; do
+    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile archives --seeds "$ARCHIVE_SEEDS" --safety 30s --repeat 25 \
+      --jobs "$JOBS" --no-shrink --failures "$1/failures" --json "$1/archives-$engine.json" | tail -n 4 || return 1
   done
 }
 
@@ -71,6 +80,7 @@ simulation() {
       --jobs "$JOBS" --no-shrink --failures "$out/failures" --json "$out/disasters-raft.json" | tail -n 6 &&
     nice "$ROOT/build/release/conclave" sim --profile transactions --seeds "$TRANSACTION_SEEDS" --safety 20s --repeat 12 --jobs "$JOBS" \
       --no-shrink --failures "$out/failures" --json "$out/transactions.json" | tail -n 6 &&
+    archived_cells "$out" &&
     wrong_states "$out" &&
     keyspaces "$out" &&
     nice "$ROOT/build/release/conclave" sim --profile gossip --seeds "$GOSSIP_SEEDS" --repeat 10 | tail -n 2 &&

@@ -117,6 +117,12 @@ namespace conclave::plant {
     "a backup up to a moment has the first transaction behind it too", "disaster")                                     \
   X(undecided_left_out, "", "backup/held_state.cc",                                                                    \
     "what a last replica had accepted is left out unless it knew that it was decided", "disaster")                     \
+  X(new_disk_overwrites_archive, "", "backup/archive.cc",                                                              \
+    "the journal of a replaced disk begins at the first segment, and overwrites that of the archive", "archive")       \
+  X(archive_gap_ignored, "", "backup/archive.cc",                                                                      \
+    "after a catch-up by snapshot the archive continues with the log alone", "archive")                                \
+  X(earlier_state_restored, "", "backup/history.cc",                                                                   \
+    "a transaction that the log does not have is restored as an earlier state", "archive")                             \
   X(former_sessions_go_on, "", "backup/new_cell.cc", "sessions of before are open in the new incarnation of a cell",   \
     "disaster")                                                                                                        \
   X(epochs_not_ahead, "", "backup/new_cell.cc",                                                                        \

@@ -1,44 +1,120 @@
 #include "cli/backup/archive.h"
 
 #include <chrono>
+#include <cstdio>
+#include <filesystem>
 #include <fmt/format.h>
+#include <memory>
+#include <optional>
+#include <system_error>
 #include <thread>
+#include <utility>
 
 #include "backup/archive.h"
 #include "cli/backup/source.h"
+#include "cli/backup/staleness.h"
 
 namespace conclave::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kRetryPause{200};
 constexpr int kRetriesMax = 10;
+constexpr std::chrono::minutes kOutageMax{10};  // with --every: time to replace a disk and to catch up
 
-Result<> archive(const ArchiveOptions& options) {
+bool is_permanent(const Error& error) {
+  return error.kind == ErrorKind::invalid_argument || error.kind == ErrorKind::unsupported ||
+         error.kind == ErrorKind::no_space;
+}
+
+// The directory is opened for each round, because its disk may have been replaced. A stopped replica must be able to
+// start meanwhile.
+Result<Source> open_replica(const ArchiveOptions& options) {
   auto source = Source::open(options.from, options.journal);
-  if (!source) return std::unexpected(source.error());
+  if (!source) return source;
+  source->unlock();
+  if (const auto why = why_replaced(*source)) {
+    return fail(ErrorKind::invalid_argument,
+                *why + ". The archive is unchanged; start a new one from the data directory of the new cell");
+  }
+  return source;
+}
+
+Result<std::unique_ptr<os::Files>> open_archive(const ArchiveOptions& options) {
   auto files = os::Files::open_directory(options.to);
-  if (!files) return std::unexpected(files.error());
-  if (auto locked = (*files)->lock(); !locked) return locked;
-  source->yield_to_replica();
-  backup::Archive archive(source->data(), source->journal(), **files);
-  for (int attempt = 1;;) {
-    const auto copied = archive.update();
-    if (!copied) {
-      const bool passes = copied.error().kind != ErrorKind::limit && copied.error().kind != ErrorKind::invalid_argument;
-      if (!passes || attempt++ == kRetriesMax) {
-        return fail(copied.error().kind, options.to + ": " + copied.error().message);
+  if (!files) return files;
+  std::error_code ignored;
+  if (backup::is_data_directory(**files) || std::filesystem::equivalent(options.to, options.from, ignored)) {
+    return fail(ErrorKind::invalid_argument,
+                options.to + ": this is a data directory or the source itself. The archive needs its own directory");
+  }
+  if (auto locked = (*files)->lock(); !locked) return std::unexpected(locked.error());
+  return files;
+}
+
+class Archiver {
+ public:
+  Archiver(const ArchiveOptions& options, env::Files& files) : options_(options), archive_(files) {}
+
+  Result<> run() {
+    auto last_success = std::chrono::steady_clock::now();
+    for (;; std::this_thread::sleep_for(std::chrono::seconds(options_.every_s))) {
+      auto done = round();
+      for (int attempt = 1; !done && !is_permanent(done.error()) && attempt < kRetriesMax; ++attempt) {
+        std::this_thread::sleep_for(kRetryPause);
+        done = round();
       }
-      std::this_thread::sleep_for(kRetryPause);
-      continue;
+      const auto now = std::chrono::steady_clock::now();
+      if (done) last_success = now;
+      if (options_.every_s == 0 || (!done && (is_permanent(done.error()) || now - last_success > kOutageMax))) {
+        return done;
+      }
+      if (!done) warn_once(fmt::format("{}. Retrying for up to {} minutes", done.error().message, kOutageMax.count()));
     }
-    attempt = 1;
-    if (*copied > 0) {
-      fmt::print("archived {} bytes\n", *copied);
+  }
+
+ private:
+  Result<> round() {
+    const auto source = open_replica(options_);
+    if (!source) return std::unexpected(source.error());
+    source->yield_to_replica();
+    const auto update = archive_.update({source->data(), source->journal()});
+    if (!update) return fail(update.error().kind, options_.to + ": " + update.error().message);
+    for (const backup::ArchiveUpdate::Gap& gap : update->gaps) {
+      warn(
+          fmt::format("the archive has a gap: the replica does not have the log entries {} to {}, so the archive "
+                      "continues from a snapshot. `conclave backup verify` lists the times that can be restored",
+                      gap.first.value, gap.last.value));
+    }
+    if (update->bytes > 0) {
+      fmt::print("archived {} bytes\n", update->bytes);
       std::fflush(stdout);
     }
-    if (options.every_s == 0) return {};
-    std::this_thread::sleep_for(std::chrono::seconds(options.every_s));
+    // Not permanent: `member replace` removes a replica and adds it again.
+    if (update->source_removed) {
+      return fail(ErrorKind::unavailable, removed_replica_text(*source) + ". Continue the archive from a member");
+    }
+    warn_once(why_maybe_stale(*source));
+    return {};
   }
+
+  static void warn(const std::string& text) { fmt::print(stderr, "conclave backup archive: warning: {}\n", text); }
+  void warn_once(std::optional<std::string> text) {
+    if (text && text != warning_) warn(*text);
+    warning_ = std::move(text);
+  }
+
+  const ArchiveOptions& options_;
+  backup::Archive archive_;
+  std::optional<std::string> warning_;  // of the previous round
+};
+
+Result<> archive(const ArchiveOptions& options) {
+  const auto source = open_replica(options);
+  if (!source) return std::unexpected(source.error());
+  const auto files = open_archive(options);
+  if (!files) return std::unexpected(files.error());
+  if (options.every_s == 0) source->wait_until_written();
+  return Archiver(options, **files).run();
 }
 
 }  // namespace

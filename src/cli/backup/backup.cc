@@ -11,9 +11,11 @@
 #include "base/printing/json.h"
 #include "cli/backup/beside.h"
 #include "cli/backup/contents.h"
+#include "cli/backup/history.h"
 #include "cli/backup/new_cell.h"
 #include "cli/backup/progress.h"
 #include "cli/backup/source.h"
+#include "cli/backup/staleness.h"
 #include "os/clock.h"
 #include "os/log/log_line.h"
 #include "state/keys/keyspace.h"
@@ -34,7 +36,11 @@ Result<Place> find(const std::string& file) {
   std::error_code error;
   const fs::file_status status = fs::status(file, error);
   if (status.type() == fs::file_type::not_found) return fail(ErrorKind::not_found, file + ": there is no such file");
-  if (status.type() == fs::file_type::directory) return fail(ErrorKind::invalid_argument, file + ": a directory");
+  if (status.type() == fs::file_type::directory) {
+    return fail(
+        ErrorKind::invalid_argument,
+        file + ": a directory. To restore an archive, first make a backup of it with conclave backup save --from");
+  }
   if (status.type() != fs::file_type::regular) return fail(ErrorKind::invalid_argument, file + ": not a regular file");
   if (fs::file_size(file, error) == 0) return fail(ErrorKind::corrupt, file + ": empty");
   const fs::path full = fs::canonical(file, error);
@@ -89,16 +95,19 @@ Result<> save_from_cell(const SaveOptions& options) {
   return {};
 }
 
-Result<> save_from_directory(const SaveOptions& options) {
-  const auto extent = parse_moment(options.until);
-  if (!extent) return std::unexpected(extent.error());
-  auto beside = begin_file(options.file);
-  if (!beside) return std::unexpected(beside.error());
-  const auto source = Source::open(options.from, options.journal);
-  if (!source) return std::unexpected(source.error());
-  source->yield_to_replica();
-  auto held = source->read(*extent);
-  if (!held) return std::unexpected(held.error());
+Result<backup::HeldState> read_until(const Source& source, const backup::Extent& moment, const std::string& text) {
+  source.wait_until_written();
+  auto held = source.read_at(moment);
+  if (held || held.error().kind != ErrorKind::limit) return held;
+  const auto history = source.history(backup::CheckSnapshots::needed);
+  if (!history) return std::unexpected(history.error());
+  return fail(ErrorKind::limit, fmt::format("{} ({}). Omit --until to save the newest state, or choose from:\n{}",
+                                            held.error().message, text, spans_text(*history)));
+}
+
+Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& options) {
+  auto held = source.read({});
+  if (!held) return held;
   if (!held->whole) {
     return fail(ErrorKind::corrupt,
                 fmt::format("{}: the log has no index {}: it is damaged, or the log does not go back so far. Save from "
@@ -106,6 +115,29 @@ Result<> save_from_directory(const SaveOptions& options) {
                             options.from, held->at.index.next().value));
   }
   if (held->at.index == Index()) return fail(ErrorKind::not_found, options.from + ": this replica has no state yet");
+  std::error_code ignored;
+  auto why = why_stale(source, *held, fs::absolute(options.file, ignored).parent_path().string());
+  if (why && !options.force) {
+    return fail(
+        ErrorKind::unavailable,
+        *why + ". Nothing was saved. Back up a current member of the cell, or give --force to save this old state");
+  }
+  if (!why) why = why_maybe_stale(source);
+  if (why) fmt::print(stderr, "conclave backup save: warning: {}\n", *why);
+  return held;
+}
+
+Result<> save_from_directory(const SaveOptions& options) {
+  const auto moment = parse_moment(options.until);
+  if (!moment) return std::unexpected(moment.error());
+  auto beside = begin_file(options.file);
+  if (!beside) return std::unexpected(beside.error());
+  auto source = Source::open(options.from, options.journal);
+  if (!source) return std::unexpected(source.error());
+  if (!backup::is_data_directory(source->journal())) source->unlock();  // an archive may grow while it is read
+  source->yield_to_replica();
+  auto held = options.until.empty() ? read_newest(*source, options) : read_until(*source, *moment, options.until);
+  if (!held) return std::unexpected(held.error());
   auto files = os::Files::open_directory(beside->directory());
   if (!files) return std::unexpected(files.error());
   held->at.taken_ms = os::Clock().wall_ms();
@@ -122,11 +154,12 @@ Result<> save_from_directory(const SaveOptions& options) {
 }
 
 Result<> verify(const std::string& file, bool json) {
+  std::error_code error;
+  if (fs::is_directory(file, error)) return verify_history(file, json);
   state::Service service;
   const auto meta = load(file, service);
   if (!meta) return std::unexpected(meta.error());
   if (json) {
-    std::error_code error;
     const keys::Keyspace& keyspace = service.keyspace();
     fmt::print("{{{},\"nodes\":{},\"sessions\":{}{}}}\n", meta_json(file, *meta, fs::file_size(file, error)),
                service.node_count(), service.session_count(),
@@ -209,7 +242,9 @@ Result<backup::Extent> parse_moment(const std::string& text) {
   std::optional<int64_t> ms;
   if (rest == "Z") ms = 999;  // all of that second
   if (rest.size() == 5 && rest.front() == '.' && rest.back() == 'Z') ms = parse_number<int64_t>(rest.substr(1, 3), 0);
-  if (ms) return backup::Extent{.time_ms_max = timegm(&time) * 1000 + *ms};
+  const int day = time.tm_mday, second = time.tm_sec;
+  const int64_t seconds = timegm(&time);  // it turns 31 February into a day of March
+  if (ms && time.tm_mday == day && time.tm_sec == second) return backup::Extent{.time_ms_max = seconds * 1000 + *ms};
   return fail(ErrorKind::invalid_argument,
               text + ": neither a transaction (0x3000012a7) nor a time in UTC (2026-12-21T04:05:06Z)");
 }

@@ -17,6 +17,7 @@ struct SaveOptions {
   std::string from;     // data directory of a replica, which may run; empty: `cell` is asked
   std::string journal;  // where its journal is, if apart
   std::string until;    // see parse_moment; empty: now
+  bool force = false;   // also from a directory that the cell has left behind
   RunningCell cell;
   bool json = false;
 };

@@ -15,9 +15,9 @@ TEST(Moment, IsATransactionOrATime) {
 }
 
 TEST(Moment, OtherTextIsRefused) {
-  for (const char* text :
-       {"0x", "0xg", "12", "yesterday", "1970-01-02", "1970-01-02T00:00:01", "1970-01-02T00:00:01.2Z",
-        "1970-01-02T00:00:01+01", "1970-01-02T00:00:01.x50Z", "1970-01-02T00:00:01.-50Z"}) {
+  for (const char* text : {"0x", "0xg", "12", "yesterday", "1970-01-02", "1970-01-02T00:00:01",
+                           "1970-01-02T00:00:01.2Z", "1970-01-02T00:00:01+01", "1970-01-02T00:00:01.x50Z",
+                           "1970-01-02T00:00:01.-50Z", "2026-02-31T00:00:00Z", "2026-02-01T00:00:61Z"}) {
     EXPECT_FALSE(parse_moment(text)) << text;
   }
 }

@@ -22,6 +22,30 @@ constexpr std::chrono::milliseconds kPause{100};
 constexpr int kAttemptsMax = 10;
 constexpr int kLowPriority = 10;  // as of nice: a tenth of what others get
 
+// A running replica may delete a file that is being read, which looks like damage.
+template <class Read, class IsGood>
+auto read_repeatedly(const Source& source, const Read& read, const IsGood& is_good) {
+  auto result = read();
+  for (int attempt = 1; !(result && is_good(*result)) && source.in_use() && attempt < kAttemptsMax; ++attempt) {
+    std::this_thread::sleep_for(kPause);
+    result = read();
+  }
+  if (!result) result.error().message.insert(0, source.directory() + ": ");
+  return result;
+}
+
+// All segments of a journal are open while it is read, and an archive may have thousands.
+void raise_open_files_limit() {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+bool is_whole(const backup::HeldState& held) {
+  return held.whole;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<os::Files>> open_existing_directory(const std::string& path) {
@@ -34,6 +58,7 @@ Result<std::unique_ptr<os::Files>> open_existing_directory(const std::string& pa
 }
 
 Result<Source> Source::open(const std::string& data, const std::string& journal) {
+  raise_open_files_limit();
   Source source;
   source.directory_ = data;
   auto files = open_existing_directory(data);
@@ -52,17 +77,23 @@ Result<Source> Source::open(const std::string& data, const std::string& journal)
   return source;
 }
 
-Result<backup::HeldState> Source::read(const backup::Extent& extent) const {
+void Source::wait_until_written() const {
   if (in_use_) std::this_thread::sleep_for(kUntilWritten);
-  for (int attempt = 1;; ++attempt) {
-    auto held = backup::read_held_state(*data_, journal(), extent);
-    if ((!held || !held->whole) && in_use_ && attempt < kAttemptsMax) {
-      std::this_thread::sleep_for(kPause);
-      continue;
-    }
-    if (!held) return fail(held.error().kind, directory_ + ": " + held.error().message);
-    return held;
-  }
+}
+
+Result<backup::HeldState> Source::read(const backup::Extent& extent) const {
+  wait_until_written();
+  return read_repeatedly(*this, [&] { return backup::read_held_state(data(), journal(), extent); }, is_whole);
+}
+
+Result<backup::HeldState> Source::read_at(const backup::Extent& moment) const {
+  return read_repeatedly(*this, [&] { return backup::read_state_at(data(), journal(), moment); }, is_whole);
+}
+
+Result<backup::History> Source::history(backup::CheckSnapshots check) const {
+  return read_repeatedly(
+      *this, [&] { return backup::read_history(data(), journal(), check); },
+      [](const backup::History& history) { return history.complete && history.damage.empty(); });
 }
 
 void Source::yield_to_replica() const {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "backup/held_state.h"
+#include "backup/history.h"
 #include "os/fd.h"
 #include "os/files/files.h"
 
@@ -18,12 +19,19 @@ class Source {
   const std::string& directory() const { return directory_; }
   // A replica runs on it. None begins to as long as *this lives, if there was none.
   bool in_use() const { return in_use_; }
-  // If one does, it goes first from now on: it serves clients.
+  // Lets a replica, or an archiver, start on the directory again.
+  void unlock() { lock_ = os::Fd(); }
+  // Waits until a running replica has recorded which of its present entries are committed.
+  void wait_until_written() const;
+  // If a replica runs, it goes first from now on: it serves clients.
   void yield_to_replica() const;
   env::Files& data() const { return *data_; }
   env::Files& journal() const { return journal_ ? *journal_ : *data_; }
   // Again and again while a replica runs, which may remove what is being read.
   Result<backup::HeldState> read(const backup::Extent& extent) const;
+  // Likewise, see backup/history.h.
+  Result<backup::HeldState> read_at(const backup::Extent& moment) const;
+  Result<backup::History> history(backup::CheckSnapshots check) const;
   // The number in the file `myid`; else that of the replica.
   int64_t number(ReplicaId replica) const;
 

@@ -54,6 +54,9 @@ void add_save(CLI::App* backup, int* exit_code) {
           ->check([](const std::string& directory) { return directory.empty() ? "it is empty" : ""; });
   command->add_option("--journal", options->journal, kJournalHelp)->needs(from);
   command->add_option("--until", options->until, "the state after a transaction (0x...) or at a time in UTC")
+      ->needs(from)
+      ->check([](const std::string& moment) { return moment.empty() ? "it is empty" : ""; });
+  command->add_flag("--force", options->force, "save even if the cell has left this data directory behind")
       ->needs(from);
   add_json_option(command, &options->json);
   command->callback([options, servers, tls, exit_code] {
@@ -119,9 +122,9 @@ void add_backup_command(CLI::App& app, int* exit_code) {
   add_save(command, exit_code);
   add_archive(command, exit_code);
 
-  CLI::App* verify = command->add_subcommand("verify", "check every byte of a backup");
+  CLI::App* verify = command->add_subcommand("verify", "check a backup, or an archive and which times it can restore");
   const auto file = std::make_shared<std::string>();
-  verify->add_option("file", *file, "the backup")->required();
+  verify->add_option("file", *file, "the backup, or the archive directory")->required();
   const auto json = std::make_shared<bool>(false);
   add_json_option(verify, json.get());
   verify->callback([file, json, exit_code] { *exit_code = run_backup_verify(*file, *json); });

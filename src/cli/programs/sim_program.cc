@@ -70,6 +70,7 @@ int run(SimArguments& arguments, const CLI::App& command) {
                     : arguments.profile == "tenants"      ? sim::Profile::tenants
                     : arguments.profile == "digests"      ? sim::Profile::digests
                     : arguments.profile == "keys"         ? sim::Profile::keys
+                    : arguments.profile == "archives"     ? sim::Profile::archives
                     : arguments.profile == "busy"         ? sim::Profile::busy
                     : arguments.profile == "disasters"    ? sim::Profile::disasters
                     : arguments.profile == "transactions" ? sim::Profile::transactions
@@ -128,10 +129,11 @@ void add_sim_command(CLI::App& app, int* exit_code) {
                    "no cell but a group of members that gossip; flows, programs that survive kills; groups, process "
                    "groups whose views a cell decides; mirrors, a copy of a subtree of another cell"
                    "; spread, several cells as one name space; rollouts, fleets that get good and bad releases"
-                   "; digests, replicas whose states become wrong; keys, the etcd v3 API")
+                   "; digests, replicas whose states become wrong; keys, the etcd v3 API"
+                   "; archives, the log is archived and restored")
       ->check(CLI::IsMember({"swarm", "locks", "proxies", "members", "meetings", "busy", "disasters", "transactions",
                              "standard", "gossip", "flows", "groups", "mirrors", "spread", "rollouts", "tenants",
-                             "digests", "keys"}))
+                             "digests", "keys", "archives"}))
       ->capture_default_str();
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->check(CLI::IsMember(consensus::engine_names()))

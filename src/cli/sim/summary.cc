@@ -104,6 +104,10 @@ std::string Summary::text(double wall_seconds) const {
     out += fmt::format("cells made from a backup {}, from the disk of a last replica {}\n", total_.restored,
                        total_.recovered);
   }
+  if (total_.archive_restores > 0) {
+    out += fmt::format("archives: points restored {}, gaps {}, updates ended by a crash or a disk error {}\n",
+                       total_.archive_restores, total_.archive_gaps, total_.archiver_faults);
+  }
   if (const sim::KeyFigures& keys = total_.keys; keys.answers > 0) {
     out +=
         fmt::format("etcd v3 API: answers {}, events {}, messages of progress {}; watches resumed {}, compacted {}\n",
@@ -158,6 +162,7 @@ std::string Summary::json(double wall_seconds) const {
       R"("guarded_writes": {}, "guarded_refused": {}, "unguarded_lost": {}, "killed_at_least_at_each_step": {}, )"
       R"("key_answers": {}, "key_events": {}, "key_progress": {}, "watches_resumed": {}, "watches_compacted": {}, )"
       R"("engine_steps": {}, "digests_compared": {}, "probes": {}, "probes_never_reached": {}, )"
+      R"("archive_restores": {}, "archive_gaps": {}, "archiver_faults": {}, )"
       R"("at_most": {{{}}}}})",
       seeds_, failed(), count(Ending::unsafe), count(Ending::no_liveness), count(Ending::not_deterministic),
       count(Ending::crashed), count(Ending::hung), repeated_, simulated_hours(), wall_seconds, core_seconds(),
@@ -169,7 +174,7 @@ std::string Summary::json(double wall_seconds) const {
       total_.locks.guarded_writes, total_.locks.guarded_refused, total_.locks.unguarded_lost,
       std::ranges::min(total_.killed_at_steps), total_.keys.answers, total_.keys.events, total_.keys.progress,
       total_.keys.resumed, total_.keys.compacted, total_.engine_steps, total_.digests_compared, Probe::all().size(),
-      probes_never_reached().size(), most);
+      probes_never_reached().size(), total_.archive_restores, total_.archive_gaps, total_.archiver_faults, most);
 }
 
 }  // namespace conclave::cli

@@ -9,6 +9,7 @@
 #include "sim/cluster/cell.h"
 #include "sim/cluster/clients/client_program.h"
 #include "sim/cluster/delay_checks.h"
+#include "sim/cluster/disaster/archiver.h"
 #include "sim/cluster/disaster/disaster.h"
 #include "sim/cluster/keys/crowd.h"
 #include "sim/cluster/lock_waits.h"
@@ -33,7 +34,8 @@ class Run {
         nemesis_(cell_, points_),
         delays_(cell_, nemesis_),
         resources_(cell_),
-        lock_waits_(cell_) {}
+        lock_waits_(cell_),
+        archiver_(cell_, nemesis_.atlas()) {}
 
   RunResult execute() {
     if (options_.listener) cell_.world().trace().listen(options_.listener);
@@ -63,6 +65,7 @@ class Run {
 
   Cell& cell() { return cell_; }
   Nemesis& nemesis() { return nemesis_; }
+  Archiver& archiver() { return archiver_; }
 
  private:
   // Until `reached`, at most `limit`; also ends when something was found. True: reached.
@@ -284,6 +287,7 @@ class Run {
   void not_live(std::string what) { liveness_.push_back({.checker = "liveness", .what = std::move(what)}); }
 
   RunResult verdict() {
+    archiver_.finish();
     RunResult result;
     result.figures = figures();
     for (uint32_t number = 0; number < cell_.clients(); ++number) {
@@ -307,6 +311,7 @@ class Run {
     figures.most = resources_.most();
     figures.points = points_.counts();
     figures.witness_waits = waited_ ? 1 : 0;
+    archiver_.count(&figures);
     return figures;
   }
 
@@ -323,6 +328,7 @@ class Run {
   DelayChecks delays_;
   ResourceChecks resources_;
   LockWaits lock_waits_;
+  Archiver archiver_;
   bool waited_ = false;  // for a full replica outside of the core, which was started then
   check::Violations liveness_;
   std::vector<std::pair<Instant, Instant>> healthy_;
@@ -332,7 +338,7 @@ class Run {
 RunResult run_through_disaster(const Plan& plan, const RunOptions& options) {
   const Plan before = Disaster::before(plan);
   Run first(before, options);
-  Disaster disaster(plan, first.cell(), first.nemesis());
+  Disaster disaster(plan, first.cell(), first.nemesis(), first.archiver());
   RunResult result = first.execute();
   if (result.verdict != Verdict::passed) return result;
   if (const std::optional<Heritage> heritage = disaster.strike()) {
@@ -340,7 +346,8 @@ RunResult run_through_disaster(const Plan& plan, const RunOptions& options) {
     Run second(after, options, *heritage);
     RunResult next = second.execute();
     if (next.verdict == Verdict::passed) disaster.check_former_clients();
-    ++(plan.backup_at > Duration{0} ? next.figures.restored : next.figures.recovered);
+    const bool restored = plan.backup_at > Duration{0} || plan.archive_every > Duration{0};
+    ++(restored ? next.figures.restored : next.figures.recovered);
     add(next.figures, result.figures);
     result = std::move(next);
   }

@@ -28,9 +28,12 @@ struct RunFigures {
   uint64_t skipped_by_primary_order = 0;
   uint64_t recoveries = 0;  // starts of a replica from its disk, the first ones included
   uint64_t masters = 0;
-  uint64_t memberships = 0;  // committed after the founding one
-  uint64_t restored = 0;     // cells made from a backup
-  uint64_t recovered = 0;    // from the disk of a last replica
+  uint64_t memberships = 0;       // committed after the founding one
+  uint64_t restored = 0;          // cells made from a backup
+  uint64_t recovered = 0;         // from the disk of a last replica
+  uint64_t archive_restores = 0;  // points in time restored from an archive and checked
+  uint64_t archive_gaps = 0;
+  uint64_t archiver_faults = 0;  // updates that a crash or a disk error ended
   uint64_t witnesses = 0;
   uint64_t witness_waits = 0;  // after the faults a majority with a witness had to wait for another replica
   uint64_t faults_left_out = 0;
@@ -61,6 +64,9 @@ inline constexpr std::array kRunNumbers = {&RunFigures::events,
                                            &RunFigures::memberships,
                                            &RunFigures::restored,
                                            &RunFigures::recovered,
+                                           &RunFigures::archive_restores,
+                                           &RunFigures::archive_gaps,
+                                           &RunFigures::archiver_faults,
                                            &RunFigures::witnesses,
                                            &RunFigures::witness_waits,
                                            &RunFigures::faults_left_out,

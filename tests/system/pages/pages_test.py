@@ -55,8 +55,8 @@ def backup(page: Page, machines: list[Machine]) -> None:
     page.take("ini")  # the timer
     page.take("")  # its begin
     page.type(one, endless="conclave backup archive")
-    now = one.type("date --utc +%FT%TZ")
-    page.type(one, instead={"2026-12-21T04:05:06Z": now}, asks="conclave recover")
+    newest = page.type(one).split()[-1]
+    page.type(one, instead={"2026-12-21T04:05:06Z": newest}, asks="conclave recover")
     one.type("rm -r /var/lib/conclave/recovered && systemctl stop conclave")
     begin_again(machines, page.type(one, asks="conclave recover"))
     begin_again(machines, page.type(one))

@@ -56,7 +56,9 @@ spec:
                   file=/backups/$(date -u +%Y-%m-%dT%H%M%SZ).backup
                   conclave backup save "$file"
                   conclave backup verify "$file"
-                  find /backups -maxdepth 1 -name '*.backup' -mtime +{{ .Values.backup.keepDays }} -exec rm {} \;
+                  ls -t /backups/*.backup | tail -n +4 | while read -r old; do
+                    find "$old" -mtime +{{ .Values.backup.keepDays }} -exec rm {} \;
+                  done
               env: {{- include "conclave.access" (list . (include "conclave.name" .)) | nindent 16 }}
               resources: {{- toYaml .Values.resources | nindent 16 }}
               volumeMounts:

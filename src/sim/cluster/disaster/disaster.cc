@@ -7,8 +7,13 @@
 
 namespace conclave::sim {
 
-Disaster::Disaster(const Plan& plan, Cell& cell, Nemesis& nemesis)
-    : plan_(plan), cell_(cell), nemesis_(nemesis), saving_(cell, nemesis.atlas()), taker_(cell, saving_) {}
+Disaster::Disaster(const Plan& plan, Cell& cell, Nemesis& nemesis, Archiver& archiver)
+    : plan_(plan),
+      cell_(cell),
+      nemesis_(nemesis),
+      archiver_(archiver),
+      saving_(cell, nemesis.atlas()),
+      taker_(cell, saving_) {}
 
 Plan Disaster::before(const Plan& plan) {
   Plan before = plan;
@@ -22,7 +27,7 @@ Plan Disaster::after() const {
   after.safety = plan_.safety - plan_.disaster_at;
   std::erase_if(after.faults, [&](const Fault& fault) { return fault.at < plan_.disaster_at; });
   for (Fault& fault : after.faults) fault.at = fault.at - plan_.disaster_at;
-  after.disaster_at = after.backup_at = Duration{0};
+  after.disaster_at = after.backup_at = after.archive_every = Duration{0};
   after.replicas = plan_.founders;
   after.observers = after.witnesses = after.spare_witnesses = 0;
   after.spares = static_cast<int64_t>(cell_.replicas().size()) - plan_.founders;
@@ -34,7 +39,11 @@ Plan Disaster::after() const {
 std::optional<Heritage> Disaster::strike() {
   nemesis_.stop();
   for (const ReplicaId id : cell_.replicas()) nemesis_.hold_down(id);
-  saved_ = plan_.backup_at > Duration{0} ? taker_.take() : last_replica();
+  if (plan_.archive_every > Duration{0}) {
+    if (const auto held = archiver_.restore_any()) saved_ = saving_.through_file(*held);
+  } else {
+    saved_ = plan_.backup_at > Duration{0} ? taker_.take() : last_replica();
+  }
   if (!saved_ || cell_.findings().any()) return std::nullopt;
   clients_ = std::make_unique<FormerClients>(cell_);
   std::vector<ReplicaId> founders;

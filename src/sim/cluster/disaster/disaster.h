@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "sim/cluster/disaster/archiver.h"
 #include "sim/cluster/disaster/backup_taker.h"
 #include "sim/cluster/disaster/former_clients.h"
 #include "sim/cluster/faults/nemesis.h"
@@ -14,7 +15,7 @@ namespace conclave::sim {
 class Disaster {
  public:
   // Before anything runs. `plan` has the disaster, and both incarnations.
-  Disaster(const Plan& plan, Cell& cell, Nemesis& nemesis);
+  Disaster(const Plan& plan, Cell& cell, Nemesis& nemesis, Archiver& archiver);
 
   // The part of the plan that comes before the disaster, and the one behind it.
   static Plan before(const Plan& plan);
@@ -31,6 +32,7 @@ class Disaster {
   const Plan& plan_;
   Cell& cell_;
   Nemesis& nemesis_;
+  Archiver& archiver_;
   Saving saving_;
   BackupTaker taker_;
   std::optional<SavedState> saved_;

@@ -35,15 +35,17 @@ std::optional<SavedState> Saving::save(ReplicaId id, const backup::Extent& exten
   if (!held->whole || held->at.zxid == Zxid()) return std::nullopt;
   check_history(id, *held);
   check_extent(id, *held, extent, applied);
+  return through_file(*held);
+}
 
-  // Into a file and out of it, as the backup goes.
+std::optional<SavedState> Saving::through_file(const backup::HeldState& held) {
   const env::World env = workbench_.with();
-  const auto file = backup::write_state(env.files, "backup", held->at, *held->service, {});
+  const auto file = backup::write_state(env.files, "backup", held.at, *held.service, {});
   auto service = std::make_unique<state::Service>();
   const auto at = file ? backup::load_state(env.files, "backup/" + file->name, *service)
                        : Result<storage::SnapshotMeta>(std::unexpected(file.error()));
-  if (!at || service->digest() != held->service->digest()) {
-    complain(id, fmt::format("is not what its file holds: {}", at ? "another state" : at.error().message));
+  if (!at || service->digest() != held.service->digest()) {
+    complain(held.replica, fmt::format("is not what its file holds: {}", at ? "another state" : at.error().message));
     return std::nullopt;
   }
   auto log = std::make_unique<LogRecorder>(cell_.log());

@@ -32,6 +32,8 @@ class Saving {
   // `applied`: by the replica when the backup was begun. Nothing: there is no state, or damage or a short log is in the
   // way, as the command says.
   std::optional<SavedState> save(ReplicaId id, const backup::Extent& extent, Zxid applied);
+  // Writes the state to a backup file and reads it back, as `backup save` and `backup restore` do.
+  std::optional<SavedState> through_file(const backup::HeldState& held);
   // `undecided`: also what the replica did not know to be decided.
   std::optional<SavedState> last_replica(ReplicaId id, bool undecided);
 

@@ -5,6 +5,7 @@
 
 #include "base/random.h"
 #include "frontend/chubby/gate/fail_over.h"
+#include "sim/cluster/plan/archives.h"
 #include "sim/cluster/plan/foreign_disks.h"
 #include "sim/cluster/plan/keys.h"
 #include "sim/cluster/plan/lost_in_turn.h"
@@ -222,9 +223,6 @@ class Drawing {
     return values[random_.below(N)];
   }
   bool one_in(uint64_t n) { return random_.below(n) == 0; }
-  static bool damages_disk(const Fault& fault) {
-    return fault.kind == FaultKind::bit_rot || fault.kind == FaultKind::misdirected_write;
-  }
 
   void cell() {
     plan_.replicas = one_of(std::array<int64_t, 10>{1, 2, 3, 3, 3, 3, 4, 5, 5, 7});
@@ -485,6 +483,8 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
       return drawing.digests();
     case Profile::keys:
       return with_key_clients(seed % 4 == 0 ? drawing.disasters() : drawing.swarm());
+    case Profile::archives:
+      return with_archive(seed % 4 == 0 ? drawing.disasters() : seed % 4 == 1 ? drawing.swarm() : drawing.members());
     case Profile::standard:
       break;
   }

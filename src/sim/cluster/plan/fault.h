@@ -109,4 +109,8 @@ Result<Fault> parse_fault(std::string_view line);
 std::string to_text(Duration duration);
 Result<Duration> parse_duration(std::string_view text);
 
+inline bool damages_disk(const Fault& fault) {
+  return fault.kind == FaultKind::bit_rot || fault.kind == FaultKind::misdirected_write;
+}
+
 }  // namespace conclave::sim

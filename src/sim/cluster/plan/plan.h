@@ -122,6 +122,11 @@ struct Plan {
   bool undecided = true;     // with one disk left: also what it did not know to be decided
   int64_t founders = 1;      // of the other incarnation; the replicas behind them begin empty
   bool other_engine = false;
+
+  // An archive of the log is updated at this interval on average, under faults of its own; 0: there is none. After a
+  // disaster the next incarnation is restored from it.
+  Duration archive_every{0};
+
   std::vector<Fault> faults;  // by time
 
   bool has_lock_service() const { return lock_service || lock_clients > 0 || databases > 0 || onlooker; }
