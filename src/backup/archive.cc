@@ -81,12 +81,13 @@ Result<> Archive::load() {
   auto surveyed = survey({files_, files_}, end_);
   if (!surveyed) return std::unexpected(surveyed.error());
   archived_ = *std::move(surveyed);
-  return sync_archive(files_, archived_->log);
+  return {};
 }
 
 Result<> Archive::extend(const Directory& source) {
   if (auto full = refuse_witness(source.journal); !full) return full;
-  if (auto loaded = archived_ ? Result<>() : load(); !loaded) return loaded;
+  const bool is_first = !archived_;
+  if (auto loaded = is_first ? load() : Result<>(); !loaded) return loaded;
   const auto offered = survey(source, end_);
   if (!offered) return fail(offered.error().kind, "cannot read the replica's data: " + offered.error().message);
   const LogEnd& log = offered->log;
@@ -98,12 +99,15 @@ Result<> Archive::extend(const Directory& source) {
   update_.source_removed = offered->membership && offered->membership->find(log.header.replica) == nullptr &&
                            is_data_directory(source.journal);
 
+  if (end_ != Index()) {
+    if (auto same = check_continues({files_, files_}, *archived_, source, *offered); !same) return same;
+  }
+  if (auto settled = is_first ? settle_archive(files_, archived_->log) : Result<>(); !settled) return settled;
   if (end_ == Index()) {
     const auto begun = continue_from(source, best_first(offered->snapshots, Index(UINT64_MAX)));
     if (!begun) return std::unexpected(begun.error());
-  } else {
-    if (auto same = check_continues({files_, files_}, *archived_, source, *offered); !same) return same;
-    if (log.committed < end_ || (log.committed == end_ && log.undecided.empty())) return {};
+  } else if (log.committed < end_ || (log.committed == end_ && log.undecided.empty())) {
+    return {};
   }
   while (update_.gaps.size() < kGapsPerUpdateMax) {
     const auto resumes = copy_log(source);

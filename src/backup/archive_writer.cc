@@ -35,22 +35,22 @@ Result<> write_segment(env::Files& archive, const storage::SegmentHeader& header
   return env::put_in_place(archive, temporary, segment_path(header.number));
 }
 
-Result<> cut_off(env::File& file, uint64_t size) {
-  if (auto cut = file.resize(size); !cut) return cut;
-  return file.sync();
-}
-
 Result<> extend_segment(env::Files& archive, uint64_t number, uint64_t offset, BytesView batch) {
   auto file = archive.open(segment_path(number), env::Files::Open::read_write);
   if (!file) return std::unexpected(file.error());
-  const auto size = (*file)->size();
-  if (!size) return std::unexpected(size.error());
-  // The sectors of a torn batch carry the same stamps as those of the new one, so they must not mix.
-  if (auto cut = *size > offset ? cut_off(**file, offset) : Result<>(); !cut) return cut;
-  auto written = (*file)->write_and_sync(offset, batch);
-  // After a failed sync the page cache may show a batch that the disk does not have.
-  if (!written) (void)cut_off(**file, offset);
-  return written;
+  return (*file)->write_and_sync(offset, batch);
+}
+
+// After a failed sync the page cache may show a batch that the disk does not have, and only writing it again helps.
+// The sectors of a torn batch after it carry the same stamps as those of the next one, so they must not mix.
+Result<> rewrite_last_batch(env::Files& archive, const storage::BatchMark& last) {
+  auto file = archive.open(segment_path(last.segment), env::Files::Open::read_write);
+  if (!file) return std::unexpected(file.error());
+  const auto bytes = (*file)->read_at(last.start, last.end() - last.start);
+  if (!bytes) return std::unexpected(bytes.error());
+  if (auto written = (*file)->write_at(last.start, *bytes); !written) return written;
+  if (auto cut = (*file)->resize(last.end()); !cut) return cut;
+  return (*file)->sync();
 }
 
 Result<> copy_file(env::Files& source, const std::string& path, env::Files& archive, const std::string& to) {
@@ -69,10 +69,10 @@ Result<> copy_file(env::Files& source, const std::string& path, env::Files& arch
 
 }  // namespace
 
-Result<> sync_archive(env::Files& archive, const LogEnd& end) {
-  auto file = archive.open(segment_path(end.header.number), env::Files::Open::read_write);
-  if (!file) return std::unexpected(file.error());
-  if (auto synced = (*file)->sync(); !synced) return synced;
+Result<> settle_archive(env::Files& archive, const LogEnd& end) {
+  if (end.header.number >= kFirstArchiveSegment) {
+    if (auto rewritten = rewrite_last_batch(archive, end.last_batch); !rewritten) return rewritten;
+  }
   for (const char* directory : {storage::kJournalDirectory, kSnapshotDirectory}) {
     if (auto synced = archive.sync_directory(directory); !synced && synced.error().kind != ErrorKind::not_found) {
       return synced;

@@ -1,5 +1,5 @@
 // Adds batches and snapshots to the files of an archive (docs/formats/archive.md). Each addition is durable on return,
-// and complete or invisible after a crash. Nothing that the archive holds is overwritten. Blocking.
+// and complete or invisible after a crash. Nothing that the archive holds is changed. Blocking.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +17,9 @@ namespace conclave::backup {
 // made.
 inline constexpr uint64_t kFirstArchiveSegment = uint64_t{1} << 62;
 
-// Makes durable what a killed archiver may have left in the page cache. `end` is that of the archive's journal.
-Result<> sync_archive(env::Files& archive, const LogEnd& end);
+// Makes durable what an archiver that failed may have left in the page cache, and cuts off a torn batch. Call it after
+// reading `end` from the archive's journal, before anything is appended.
+Result<> settle_archive(env::Files& archive, const LogEnd& end);
 
 // Appends `batch` to the journal that ends at `end`, and advances `end`. A default LogEnd begins a journal. `source`
 // names the cell, replica and engine. After an error `end` has to be read again.

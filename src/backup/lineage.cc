@@ -21,7 +21,7 @@ std::unexpected<Error> foreign(std::string_view why) {
                           why));
 }
 
-// The cell's first master draws the secret at random, and every later state has it.
+// The cell's first master draws the secret at random, and every later state has it. Empty: no transaction yet.
 Result<Bytes> secret_of(const Directory& directory, const Survey& surveyed) {
   for (const storage::SnapshotFile& file : std::views::reverse(surveyed.snapshots)) {
     state::Service service;
@@ -31,7 +31,7 @@ Result<Bytes> secret_of(const Directory& directory, const Survey& surveyed) {
   }
   const auto held = read_held_state(directory.files, directory.journal, {});
   if (!held) return std::unexpected(held.error());
-  if (held->service->cell_secret().empty()) {
+  if (held->service->cell_secret().empty() && !held->whole) {
     return fail(ErrorKind::unavailable, "cannot compare the replica with the archive: one has no readable state");
   }
   return Bytes(held->service->cell_secret());
@@ -119,8 +119,9 @@ Result<> check_continues(const Directory& archive, const Survey& archived, const
   if (!their_secret) return std::unexpected(their_secret.error());
   const auto our_secret = secret_of(archive, archived);
   if (!our_secret) return std::unexpected(our_secret.error());
-  if (*our_secret != *their_secret) return foreign("it belongs to another cell with the same name");
-  return {};
+  if (our_secret->empty() || *our_secret == *their_secret) return {};
+  if (their_secret->empty()) return fail(ErrorKind::unavailable, "the replica has no state yet");
+  return foreign("it belongs to another cell with the same name");
 }
 
 }  // namespace conclave::backup

@@ -1,5 +1,6 @@
 #include "sim/cluster/disaster/archiver.h"
 
+#include <array>
 #include <fmt/format.h>
 #include <utility>
 
@@ -44,12 +45,10 @@ void Archiver::update() {
 
   std::optional<Index> committed;
   if (updated) {
-    unsynced_ = false;
     gaps_ += updated->gaps.size();
     const auto journal = storage::recover_journal(source.files, storage::kJournalDirectory, Index());
     committed = journal ? journal->hard_state.committed : Index();
   } else if (faulty) {
-    unsynced_ = true;
     const ErrorKind kind = updated.error().kind;
     if (!host().running() || kind == ErrorKind::io || kind == ErrorKind::no_space) ++faults_;
   } else if (atlas_.intact(source_)) {
@@ -65,15 +64,16 @@ void Archiver::update() {
 
 bool Archiver::plan_fault() {
   if (!random_.chance(1, 3)) return false;
-  const uint64_t call = random_.between(1, random_.chance(1, 2) ? 4 : 20);
-  // A sync that fails cannot be repeated, so an error that struck what an earlier process left unsynced would lose it.
-  if (!unsynced_ && random_.chance(1, 3)) {
-    host().disk().inject({.on = kChangingOperations,
-                          .effect = random_.chance(1, 2) ? DiskEffect::io_error : DiskEffect::no_space,
-                          .nth = call});
-  } else {
-    host().crash_at_disk_operation(call, random_.chance(1, 2) ? Crash::kill : Crash::power_cut);
-  }
+  const uint64_t call = random_.between(1, random_.chance(1, 2) ? 7 : 25);
+  constexpr std::array kEffects = {DiskEffect::io_error, DiskEffect::no_space,  DiskEffect::kill,
+                                   DiskEffect::kill,     DiskEffect::power_cut, DiskEffect::power_cut};
+  const DiskEffect effect = kEffects.at(random_.below(kEffects.size()));
+  // The virtual disk may drop a rename for good if the process dies in the sync of its directory. A kill cannot do
+  // that.
+  constexpr DiskOperations kKillable = {DiskOperation::create, DiskOperation::write,  DiskOperation::resize,
+                                        DiskOperation::sync,   DiskOperation::rename, DiskOperation::make_directory};
+  host().disk().inject(
+      {.on = effect == DiskEffect::kill ? kKillable : kChangingOperations, .effect = effect, .nth = call});
   return true;
 }
 

@@ -42,7 +42,6 @@ class Archiver {
   bool active_ = false;
   ReplicaId source_;
   std::unique_ptr<backup::Archive> archive_;  // null: the process starts at the next update
-  bool unsynced_ = false;                     // a process that failed may have left data in the page cache
   uint64_t gaps_ = 0;
   uint64_t faults_ = 0;
 };
