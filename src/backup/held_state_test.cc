@@ -129,8 +129,8 @@ TEST_F(HeldStateTest, ATimeThatOccurredTwiceIsRefused) {
   };
   EXPECT_EQ(at(11'999), "9");
   EXPECT_EQ(at(12'000), "refused");
-  EXPECT_EQ(at(19'999), "refused");
-  EXPECT_EQ(at(20'000), "12000");
+  EXPECT_EQ(at(20'000), "refused");
+  EXPECT_EQ(at(20'001), "12000");
 }
 
 TEST_F(HeldStateTest, EndsWithTheLastTransactionOfATime) {

@@ -56,7 +56,7 @@ class HistoryReader {
   void add_point(Zxid zxid, int64_t time_ms) {
     if (!history_.spans.empty()) {
       const int64_t previous_ms = history_.spans.back().times.front().last_ms;
-      if (time_ms < previous_ms) repeated_.push_back({time_ms, previous_ms - 1});
+      if (time_ms < previous_ms) repeated_.push_back({time_ms, previous_ms});
     }
     if (std::exchange(after_gap_, false)) history_.spans.push_back({zxid, zxid, {{time_ms, time_ms}}});
     history_.spans.back().last = last_ = zxid;

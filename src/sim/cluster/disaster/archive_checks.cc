@@ -95,13 +95,13 @@ std::optional<backup::HeldState> ArchiveChecks::check_transaction(env::Files& ar
 }
 
 void ArchiveChecks::check_time(env::Files& archive, int64_t time_ms) {
-  const auto span = std::ranges::find_if(named_, [&](const backup::Span& candidate) {
+  const bool named = std::ranges::any_of(named_, [&](const backup::Span& candidate) {
     return std::ranges::any_of(candidate.times, [&](const backup::TimeRange& range) {
       return range.first_ms <= time_ms && time_ms <= range.last_ms;
     });
   });
   const auto held = backup::read_state_at(archive, archive, {.time_ms_max = time_ms});
-  if (held.has_value() != (span != named_.end())) {
+  if (held.has_value() != named) {
     return complain(fmt::format("verify {} the time {}, and its restore gives: {} (R1)",
                                 held ? "does not name" : "names", time_ms, held ? "a state" : held.error().message));
   }
@@ -110,7 +110,8 @@ void ArchiveChecks::check_time(env::Files& archive, int64_t time_ms) {
   // The state is the one of that time if all earlier transactions are in it and no later one is. The last millisecond
   // of a span may have further transactions. Nobody knows what the clock did in a gap.
   const Zxid restored = held->service->last_zxid();
-  const bool last_ms = held->service->last_time_ms() == time_ms && restored == span->last;
+  const bool last_ms = held->service->last_time_ms() == time_ms &&
+                       std::ranges::find(named_, restored, &backup::Span::last) != named_.end();
   Zxid previous;
   for (const check::Transaction& txn : cell_.log().log()) {
     const bool is_next = std::exchange(previous, txn.zxid) == restored;
