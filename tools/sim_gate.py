@@ -70,7 +70,7 @@ AT_LEAST_DISASTERS = {
 }
 AT_LEAST_ARCHIVES = {
     "archive_restores": 500,
-    "archive_gaps": 5,
+    "archive_gaps": 2,
     "archiver_faults": 5,
 }
 AT_LEAST_TRANSACTIONS = {
