@@ -108,12 +108,16 @@ bool is_data_directory(env::Files& journal) {
   return journal.exists(std::string(storage::kJournalDirectory) + "/identity").value_or(false);
 }
 
-// Without a readable identity the journal decides: that of a witness lacks its beginning, or is a whole log.
-Result<> refuse_witness(env::Files& journal) {
+Result<storage::Identity> read_identity(env::Files& journal) {
   const auto file = journal.open(std::string(storage::kJournalDirectory) + "/identity", env::Files::Open::read_only);
   const auto size = file ? (*file)->size() : std::unexpected(file.error());
   const auto bytes = size ? (*file)->read_at(0, *size) : std::unexpected(size.error());
-  const auto identity = bytes ? storage::decode_identity(*bytes) : std::unexpected(bytes.error());
+  return bytes ? storage::decode_identity(*bytes) : std::unexpected(bytes.error());
+}
+
+// Without a readable identity the journal decides: that of a witness lacks its beginning, or is a whole log.
+Result<> refuse_witness(env::Files& journal) {
+  const auto identity = read_identity(journal);
   if (!identity || !identity->witness) return {};
   return fail(ErrorKind::unsupported, "this is the data of a witness, which has no tree: use that of a full replica");
 }

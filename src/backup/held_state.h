@@ -13,6 +13,7 @@
 #include "consensus/api/ballot.h"
 #include "env/files.h"
 #include "state/service/service.h"
+#include "storage/identity.h"
 #include "storage/snapshots/snapshot_store.h"
 
 namespace conclave::backup {
@@ -59,6 +60,9 @@ bool takes_effect(Zxid zxid, Zxid last);
 
 // Tells a replica's data from an archive, which has no file `identity`.
 bool is_data_directory(env::Files& journal);
+
+// Reads the identity file of a data directory.
+Result<storage::Identity> read_identity(env::Files& journal);
 
 // Error: unsupported, if the directory with the journal is that of a witness. read_held_state checks it too.
 Result<> refuse_witness(env::Files& journal);

@@ -55,9 +55,12 @@ def ends(cell, number, code, *words):
            f"exit code {replica.process.returncode}:\n{said}")
 
 
+def conclave(*words):
+    return subprocess.run([conclave_binary(), *words], capture_output=True, text=True, timeout=30, check=False)
+
+
 def check(cell, number):
-    command = [conclave_binary(), "server", "--zoo-cfg", cell.replicas[number].config, "--check"]
-    return subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+    return conclave("server", "--zoo-cfg", cell.replicas[number].config, "--check")
 
 
 def former_cell():
@@ -69,6 +72,12 @@ def former_cell():
         write(cell, "/present")
         identity = one_identity(cell)
         expect(identity != one_identity(former), "two cells have one identity")
+        backup = cell.directory / "one.backup"
+        mixed = f"{cell.hosts(1)},{former.hosts(2)}"
+        expect("different cells" in conclave("backup", "save", backup, "--servers", mixed).stderr, "saved either cell")
+        expect(conclave("status", "--servers", mixed).returncode != 0, "two cells are healthy as one")
+        conclave("backup", "save", backup, "--servers", cell.hosts())
+        expect(identity in conclave("backup", "verify", backup).stdout, "the backup does not name its cell")
         former.stop()
         for number in (3, 1):  # the one that connects to the others, and the one that they connect to
             cell.stop(number)
@@ -80,14 +89,12 @@ def former_cell():
         expect("different cells with the same name" in cell.replicas[2].log.read_text(), "the peers log no reason")
         expect(write(cell) == {"present", "zookeeper"}, "the tree has changed")
 
-        member = [conclave_binary(), "member", "--servers", cell.hosts(1, 2)]
-        subprocess.run([*member[:2], "remove", *member[2:], "3"], check=True, capture_output=True, timeout=60)
+        expect(conclave("member", "remove", "--servers", cell.hosts(1, 2), "3").returncode == 0, "member remove")
         third = cell.replicas[3]
         third.config.write_text(third.config.read_text().replace("server.2=", "#server.2="))  # one peer is not believed
         start_with(cell, 3, former.replicas[3].data_dir)
         line = f"3={HOST}:{third.peer_ports[0]}:{third.peer_ports[1]};{third.address}"
-        added = subprocess.run([*member[:2], "add", *member[2:], line], capture_output=True, text=True, timeout=30,
-                               check=False)
+        added = conclave("member", "add", "--servers", cell.hosts(1, 2), line)
         expect(added.returncode != 0 and "has the data of another cell" in added.stderr, f"member add: {added}")
 
 
@@ -125,6 +132,8 @@ def older_copy():
         ends(cell, 2, WRONG_DATA, "older copy", "conclave member replace")
         checked = check(cell, 2)
         expect(checked.returncode == 2 and "older copy" in checked.stderr, f"--check: {checked}")
+        saved = conclave("backup", "save", cell.directory / "old.backup", "--from", cell.replicas[2].data_dir)
+        expect(saved.returncode == 1 and "older copy" in saved.stderr, f"backup save: {saved}")
         cell.stop()
         cell.start(2)
         ends(cell, 2, 1, "older copy")

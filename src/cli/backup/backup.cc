@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/codec/text.h"
+#include "base/crypto/cell_uid.h"
 #include "base/printing/json.h"
 #include "cli/backup/beside.h"
 #include "cli/backup/contents.h"
@@ -159,16 +160,18 @@ Result<> verify(const std::string& file, bool json) {
   state::Service service;
   const auto meta = load(file, service);
   if (!meta) return std::unexpected(meta.error());
+  const std::string cell = uid_text(cell_uid(meta->cell, service.cell_secret()));
   if (json) {
     const keys::Keyspace& keyspace = service.keyspace();
-    fmt::print("{{{},\"nodes\":{},\"sessions\":{}{}}}\n", meta_json(file, *meta, fs::file_size(file, error)),
-               service.node_count(), service.session_count(),
-               keyspace.is_open() ? fmt::format(",\"keys\":{}", keyspace.key_count()) : "");
+    fmt::print("{{{},\"nodes\":{},\"sessions\":{}{},\"cell_identity\":\"{}\"}}\n",
+               meta_json(file, *meta, fs::file_size(file, error)), service.node_count(), service.session_count(),
+               keyspace.is_open() ? fmt::format(",\"keys\":{}", keyspace.key_count()) : "", cell);
     return {};
   }
   fmt::print("{} is whole: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(service),
              service.session_count(), meta->zxid.value, os::format_utc(service.last_time_ms()),
              os::format_utc(meta->taken_ms));
+  fmt::print("cell identity: {}\n", cell);
   return {};
 }
 

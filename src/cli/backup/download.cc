@@ -12,6 +12,7 @@
 #include "cli/backup/progress.h"
 #include "cli/shell/reach.h"
 #include "cli/shell/session_access.h"
+#include "cli/status/ask.h"
 #include "client/zookeeper/four_letter.h"
 #include "os/world.h"
 
@@ -170,6 +171,11 @@ std::vector<env::Address> followers_first(const std::vector<env::Address>& serve
 Result<Download> download_backup(const RunningCell& cell, os::Files& files, const std::string& name) {
   std::vector<env::Address> servers = cell.servers;
   if (servers.size() > 1) {
+    if (const auto reports = ask_replicas(servers, cell.tls, kWordPatience); reports && reports->spans_cells()) {
+      return fail(ErrorKind::invalid_argument,
+                  "the servers belong to different cells, so nothing was saved. conclave status --wide shows the cell "
+                  "identity of each; list the servers of one cell only");
+    }
     const auto answers = ask_srvr(servers, cell.tls);
     if (!answers) return std::unexpected(answers.error());
     servers = followers_first(servers, *answers);

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <vector>
 
+#include "base/crypto/cell_uid.h"
 #include "base/printing/json.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/source.h"
@@ -37,14 +38,14 @@ std::string span_json(const backup::Span& span) {
 }
 
 void print_history_json(const std::string& directory, const backup::History& history,
-                        const std::vector<std::string>& problems) {
+                        const std::vector<std::string>& problems, CellUid cell) {
   std::vector<std::string> spans, quoted;
   spans.reserve(history.spans.size());
   quoted.reserve(problems.size());
   for (const backup::Span& span : history.spans) spans.push_back(span_json(span));
   for (const std::string& problem : problems) quoted.push_back(json_string(problem));
-  fmt::print("{{\"archive\":{},\"restorable\":[{}],\"problems\":[{}]}}\n", json_string(directory),
-             fmt::join(spans, ","), fmt::join(quoted, ","));
+  fmt::print("{{\"archive\":{},\"restorable\":[{}],\"problems\":[{}],\"cell_identity\":\"{}\"}}\n",
+             json_string(directory), fmt::join(spans, ","), fmt::join(quoted, ","), uid_text(cell));
 }
 
 }  // namespace
@@ -67,15 +68,18 @@ Result<> verify_history(const std::string& directory, bool json) {
   if (!history->complete) problems.emplace_back("the log ends with entries that cannot be restored, after a gap");
   if (history->spans.empty()) problems.emplace_back("there is no transaction that can be restored");
   std::string contents;
+  CellUid cell;
   if (problems.empty()) {
     const auto newest = source->read_at({.zxid_max = history->spans.back().last});
     if (!newest) return std::unexpected(newest.error());
     contents = contents_text(*newest->service);
+    cell = cell_uid(newest->at.cell, newest->service->cell_secret());
   }
   if (json) {
-    print_history_json(directory, *history, problems);
+    print_history_json(directory, *history, problems, cell);
   } else if (problems.empty()) {
     fmt::print("{} is whole, with {} at its end. It can restore:\n{}\n", directory, contents, spans_text(*history));
+    fmt::print("cell identity: {}\n", uid_text(cell));
   } else {
     fmt::print("{} is not whole. It can restore:\n{}\n", directory, spans_text(*history));
   }

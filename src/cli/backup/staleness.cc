@@ -58,6 +58,9 @@ std::optional<std::string> why_unchanged(const Source& source, const backup::Hel
 
 std::optional<std::string> why_replaced(const Source& source) {
   if (auto why = server::why_superseded(source.directory())) return why;
+  if (const auto identity = backup::read_identity(source.journal()); identity && identity->outdated) {
+    return fmt::format("{} is an older copy of a replica's disk, and the cell has refused it", source.directory());
+  }
   if (source.in_use()) return std::nullopt;
   const auto successor = running_successor(source.directory(), incarnation_number(source), 1);
   if (!successor) return std::nullopt;

@@ -10,7 +10,7 @@
 
 namespace conclave::cli {
 
-// The directory is marked SUPERSEDED, or a later incarnation of the cell runs in a directory below it.
+// The directory is marked SUPERSEDED or outdated, or a later incarnation of the cell runs in a directory below it.
 std::optional<std::string> why_replaced(const Source& source);
 
 // That, or its replica was removed from the cell, or it is stopped and a backup in the directory `backups` has had this
