@@ -24,20 +24,18 @@ Summary summary(const Checkpoint& checkpoint, uint64_t round) {
 
 }  // namespace
 
-void Checkpoints::begin(std::vector<Summary> on_disk, CheckpointId next, int64_t now_ms) {
+void Checkpoints::begin(std::vector<Summary> on_disk, CheckpointId next) {
   saving_.clear();
   on_disk_ = std::move(on_disk);
   next_ = next;
   position_ = on_disk_.empty() ? Index() : on_disk_.back().position;
-  time_ms_ = now_ms;
 }
 
-Checkpoint Checkpoints::take(Program& program, uint64_t round, int64_t now_ms) {
+Checkpoint Checkpoints::take(Program& program, uint64_t round) {
   Checkpoint out = program.checkpoint(next_);
   ++next_.number;
   saving_.push_back(summary(out, round));
   position_ = out.state.position;
-  time_ms_ = now_ms;
   return out;
 }
 

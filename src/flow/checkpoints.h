@@ -21,9 +21,9 @@ class Checkpoints {
  public:
   // The process has the state of the newest one in `on_disk`, or that of inputs behind it. Others, and those that are
   // being written, are void. Those that it takes now are numbered from `next`.
-  void begin(std::vector<Summary> on_disk, CheckpointId next, int64_t now_ms);
+  void begin(std::vector<Summary> on_disk, CheckpointId next);
 
-  Checkpoint take(Program& program, uint64_t round, int64_t now_ms);
+  Checkpoint take(Program& program, uint64_t round);
   // It is on the disk. False: it is void.
   bool saved(CheckpointId checkpoint);
   // Those that are older are needed no more.
@@ -36,7 +36,6 @@ class Checkpoints {
   bool is_saving() const { return !saving_.empty(); }
   // Of the last one that was taken.
   Index position() const { return position_; }
-  int64_t time_ms() const { return time_ms_; }
 
   // If it has changed.
   std::optional<Needed> take_needed();
@@ -46,7 +45,6 @@ class Checkpoints {
   std::vector<Summary> saving_;
   std::vector<Summary> on_disk_;
   Index position_;
-  int64_t time_ms_ = 0;
   std::optional<Needed> told_;
 };
 

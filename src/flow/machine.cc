@@ -1,7 +1,6 @@
 #include "flow/machine.h"
 
 #include <algorithm>
-#include <iterator>
 #include <limits>
 #include <string>
 #include <utility>
@@ -11,6 +10,15 @@
 #include "base/plant.h"
 
 namespace conclave::flow {
+namespace {
+
+// Approximates the size of an input in the journal, where an empty message takes space too.
+uint64_t journal_bytes(const Input& input) {
+  constexpr uint64_t kRecordBytes = 64;
+  return kRecordBytes + input.from.size() + input.bytes.size();
+}
+
+}  // namespace
 
 Machine::Machine(Config config, Process& process)
     : config_(std::move(config)),
@@ -24,17 +32,17 @@ void Machine::load(const Checkpoint& checkpoint) {
   if (!is_own(checkpoint)) return;
   program_.load(checkpoint);
   const Summary on_disk{.id = checkpoint.id, .position = checkpoint.state.position};
-  checkpoints_.begin({on_disk}, {.era = checkpoint.id.era, .number = checkpoint.id.number + 1}, 0);
+  checkpoints_.begin({on_disk}, {.era = checkpoint.id.era, .number = checkpoint.id.number + 1});
 }
 
 Result<> Machine::replay(const Input& input) {
-  log_bytes_ += input.bytes.size();
+  log_bytes_ += journal_bytes(input);
   return program_.replay(input);
 }
 
 void Machine::handle(int64_t now_ms, Event event) {
-  now_ms_ = std::max(now_ms_, now_ms);
-  if (phase_ == Phase::ended) return;
+  timers_.advance(now_ms);
+  if (phase_ == Phase::ended || (phase_ == Phase::stopping && !std::holds_alternative<Saved>(event))) return;
   std::visit([&](const auto& one) { take(one); }, event);
 }
 
@@ -52,7 +60,7 @@ int64_t Machine::wake_ms() const {
   constexpr int64_t kNever = std::numeric_limits<int64_t>::max();
   if (phase_ != Phase::running) return kNever;
   int64_t wake = next_round_ms().value_or(kNever);
-  if (accepts() && !program_.due().empty()) wake = std::min(wake, program_.due().begin()->first);
+  if (accepts()) wake = std::min(wake, timers_.next_ms().value_or(kNever));
   return wake;
 }
 
@@ -107,13 +115,17 @@ void Machine::take(const Posted& event) {
 
 // Alarms that are set meanwhile have to wait for the next one.
 void Machine::take(Tick /*event*/) {
-  if (phase_ != Phase::running) return;
-  const auto& alarms = program_.due();
-  const std::vector<Program::Due> due(alarms.begin(), alarms.lower_bound({now_ms_ + 1, 0}));
-  for (const auto& [due_ms, number] : due) {
-    if (!accepts()) return;
+  for (const uint64_t newest = timers_.newest(); accepts() && timers_.is_due(newest);) {
+    const uint64_t number = timers_.take_next();
     tell(Input::Kind::alarm, config_.name, number, state().alarms.at(number).bytes);
   }
+}
+
+// The previous checkpoint and the journal stay until the next start, for `conclave flow replay`.
+void Machine::take(Stop /*event*/) {
+  phase_ = Phase::stopping;
+  output_.propose.reset();
+  if (is_logged() && state().position > checkpoints_.position()) take_checkpoint();
 }
 
 // --- the program
@@ -125,10 +137,15 @@ bool Machine::is_own(const Checkpoint& checkpoint) {
 }
 
 Index Machine::tell(Input::Kind kind, std::string_view from, uint64_t number, Blob bytes) {
-  Input input = program_.tell(kind, from, number, now_ms_, std::move(bytes));
+  Input input = program_.tell(kind, from, number, timers_.flow_time_ms(), std::move(bytes));
   const Index position = input.position;
+  if (const auto& misuse = program_.misuse()) {
+    end(*misuse);  // the input is neither logged nor acknowledged, so a corrected program gets it again
+    return position;
+  }
+  timers_.add_new(state());
   if (config_.keep == Keep::log) {
-    log_bytes_ += input.bytes.size();
+    log_bytes_ += journal_bytes(input);
     output_.log.push_back(std::move(input));
   }
   if (program_.take_wish_to_save()) save_as_asked();

@@ -31,6 +31,7 @@
 #include "flow/program.h"
 #include "flow/record.h"
 #include "flow/state.h"
+#include "flow/timers.h"
 
 namespace conclave::flow {
 
@@ -87,8 +88,11 @@ struct Loaded {  // what Output::load asked for
   Checkpoint checkpoint;
 };
 struct Tick {};  // at wake_ms(). Earlier ones do nothing
+// An orderly stop: the program gets no more inputs. Under Keep::log a checkpoint is taken, so that the next start has
+// nothing to replay and may run another version of the program. See has_stopped().
+struct Stop {};
 
-using Event = std::variant<Chosen, Connected, Disconnected, Received, Posted, Taken, Synced, Saved, Loaded, Tick>;
+using Event = std::variant<Chosen, Connected, Disconnected, Received, Posted, Taken, Synced, Saved, Loaded, Tick, Stop>;
 
 // --- output
 
@@ -126,14 +130,18 @@ class Machine {
   void load(const Checkpoint& checkpoint);
   [[nodiscard]] Result<> replay(const Input& input);
 
-  // `now_ms`: since 1970; a clock that goes back stands still here.
+  // `now_ms` and wake_ms() are on the monotonic clock.
   void handle(int64_t now_ms, Event event);
+  // The wall clock reads `ahead_ms` more than the monotonic clock. It is used for Context::now_ms(), not for timers.
+  void see_wall_clock(int64_t ahead_ms) { timers_.see_wall_clock(ahead_ms); }
   [[nodiscard]] Output finish_turn();
 
   int64_t wake_ms() const;                                      // when it wants a Tick
   bool is_running() const { return phase_ == Phase::running; }  // it has its state, and takes part
   // Whether it should be given something from outside now: no process of the flow keeps too much.
   bool accepts() const { return is_running() && !peers_.any_is_full(); }
+  // Whether the process may exit after Stop.
+  bool has_stopped() const { return phase_ == Phase::stopping && !(is_logged() && checkpoints_.is_saving()); }
   Posts posts() const;
   const State& state() const { return program_.state(); }
   const Record& record() const { return record_; }
@@ -143,6 +151,7 @@ class Machine {
     joining,  // until the record has this process, with this life
     loading,  // of the checkpoint in the line
     running,
+    stopping,
     ended,  // by a failure
   };
 
@@ -157,6 +166,8 @@ class Machine {
   void take(Saved event);
   void take(const Loaded& event);
   void take(Tick event);
+  void take(Stop event);
+  bool is_logged() const { return config_.keep == Keep::log; }
   void greeted(const Hello& hello);
   void receive(const Name& from, const Data& data);
   Index tell(Input::Kind kind, std::string_view from, uint64_t number, Blob bytes);
@@ -180,7 +191,7 @@ class Machine {
   Peers peers_;
   Checkpoints checkpoints_;
   Phase phase_ = Phase::joining;
-  int64_t now_ms_ = 0;
+  Timers timers_;
   Record record_;           // as it was chosen last
   uint32_t era_ = 0;        // of the state that the program has, or that is being loaded
   uint64_t round_ = 0;      // in which it took a checkpoint last, in this era

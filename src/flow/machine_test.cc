@@ -24,6 +24,8 @@ struct Puppet : Process {
     const std::string_view what = take_until(' ', &rest);
     if (what == "save") return context.save();
     if (what == "later") return context.after(Duration::millis(10), Bytes(rest));
+    if (what == "large") return context.send(rest, Bytes(kMessageBytesMax + 1, 'x'));
+    if (what == "empty") return context.send(rest, {});
     if (what == "count") return context.send("b", std::to_string(calls));
     if (what == "draw") return context.send(rest, std::to_string(context.random()) + std::to_string(context.now_ms()));
     if (!rest.empty()) context.send(what == "out" ? kOutside : what, Bytes(rest));
@@ -33,6 +35,7 @@ struct Puppet : Process {
 };
 
 constexpr int64_t kNow = 1'000'000;
+constexpr int64_t kHourMs = 3'600'000;
 
 // Process a of a flow, and what its disk would have.
 struct Subject {
@@ -153,7 +156,7 @@ TEST(FlowMachine, CK_04_AfterACrashItGoesOnWhereItWas) {
 }
 
 TEST(FlowMachine, L4_ACheckpointTakesThePlaceOfTheJournalWhenItIsOnTheDisk) {
-  Subject a(Keep::log, 1, {.log_bytes_max = 10});
+  Subject a(Keep::log, 1, {.log_bytes_max = 200});
   a.begin();
   a.meet();
   a.hear(1, "b hello");
@@ -174,6 +177,47 @@ TEST(FlowMachine, L4_ACheckpointTakesThePlaceOfTheJournalWhenItIsOnTheDisk) {
   again.turn(Chosen{a.record});
   again.turn(Chosen{again.record});
   EXPECT_EQ(texts(again.meet()), Texts({"1hello"}));
+}
+
+TEST(FlowMachine, L4_EmptyInputsCountTowardsACheckpoint) {
+  Subject a(Keep::log, 1, {.log_bytes_max = 10'000});
+  a.begin();
+  size_t checkpoints = 0;
+  for (int i = 0; i < 200; ++i) checkpoints += a.post("").save.size();
+  EXPECT_EQ(checkpoints, 1u);
+}
+
+TEST(FlowMachine, AnOrderlyStopLeavesNothingToReplay) {
+  Subject a(Keep::log);
+  a.begin();
+  a.meet();
+  a.hear(1, "b one");
+  const Output output = a.turn(Stop{});
+  ASSERT_EQ(output.save.size(), 1u);
+  a.hear(2, "b two");
+  a.post("b three");
+  EXPECT_EQ(output.save[0].state.position, a.journal.back().position);
+  EXPECT_FALSE(a.machine.has_stopped());
+  EXPECT_FALSE(a.turn(Saved{output.save[0].id}).needed) << "the journal stays, for a replay in a debugger";
+  EXPECT_TRUE(a.machine.has_stopped());
+
+  Subject again(Keep::log, 2);
+  again.machine.load(output.save[0]);
+  EXPECT_TRUE(again.turn(Stop{}).save.empty()) << "nothing has happened since";
+  EXPECT_TRUE(again.machine.has_stopped());
+}
+
+TEST(FlowMachine, AnInvalidMessageEndsTheProcessAndItsCauseIsNotLogged) {
+  for (const auto& [order, complaint] : {std::pair("large b", "1048577 bytes"), std::pair("large a", "1048577 bytes"),
+                                         std::pair("empty b.c", "invalid name \"b.c\"")}) {
+    Subject a(Keep::log);
+    a.begin();
+    const Output output = a.post(order);
+    ASSERT_TRUE(output.failure) << order;
+    EXPECT_TRUE(output.failure->message.contains(complaint)) << output.failure->message;
+    EXPECT_EQ(a.journal.size(), 1u);
+    EXPECT_TRUE(a.turn(Stop{}).save.empty());
+  }
 }
 
 // Time and random numbers come from the context; whoever takes something else is found out, and where.
@@ -346,6 +390,48 @@ TEST(FlowMachine, L6_NothingNewComesInWhileAnybodyKeepsTooMuch) {
   EXPECT_TRUE(a.machine.accepts());
   a.turn(Received{"b", Full{.is_full = true}});
   EXPECT_FALSE(a.machine.accepts());
+}
+
+TEST(FlowMachine, L6_EmptyMessagesCountToo) {
+  Subject a(Keep::log, 1, {.kept_bytes_max = 1000});
+  a.begin();
+  for (int i = 0; i < 100; ++i) a.post("empty b");
+  EXPECT_FALSE(a.machine.accepts());
+}
+
+TEST(FlowMachine, AStepOfTheWallClockDoesNotMoveAnAlarm) {
+  for (const int64_t step_ms : {-kHourMs, kHourMs}) {
+    Subject a(Keep::log);
+    a.machine.see_wall_clock(10 * kHourMs);
+    a.begin();
+    a.post("later ring");
+    a.machine.see_wall_clock(10 * kHourMs + step_ms);
+    a.now_ms += 9;
+    EXPECT_TRUE(a.turn(Tick{}).log.empty()) << step_ms;
+    a.now_ms += 1;
+    ASSERT_EQ(a.turn(Tick{}).log.size(), 1u) << step_ms;
+    EXPECT_EQ(a.journal.back().time_ms, a.now_ms + 10 * kHourMs + (step_ms > 0 ? step_ms : 0));
+  }
+}
+
+TEST(FlowMachine, AnAlarmRingsAfterARestartWithTheWallClockSetBack) {
+  Subject a(Keep::log);
+  a.machine.see_wall_clock(kHourMs);
+  a.begin();
+  a.post("later ring");
+  Subject again(Keep::log, 2);
+  for (const Input& input : a.journal) ASSERT_TRUE(again.machine.replay(input));
+  again.turn(Chosen{a.record});
+  again.turn(Chosen{again.record});
+  EXPECT_EQ(again.machine.wake_ms(), kNow + 10);
+}
+
+TEST(FlowMachine, OneProcessTooManyIsRefusedBeforeItSpoilsTheRecord) {
+  Record record;
+  for (size_t i = 0; i < kProcessesMax; ++i) record.processes.push_back({.name = "p" + std::to_string(100 + i)});
+  const Output output = Subject(Keep::log).turn(Chosen{record});
+  ASSERT_TRUE(output.failure);
+  EXPECT_EQ(output.failure->kind, ErrorKind::limit);
 }
 
 TEST(FlowMachine, TheDiskOfAnotherProcessIsRefused) {

@@ -27,11 +27,12 @@ struct Message {
 class Context {
  public:
   // To a process of this flow, which may not have begun yet, or to kOutside. Arrives once, after all that this process
-  // sent there before. Not to the process itself. REQUIRES, here and below: at most 1 MiB.
+  // sent there before. Not to the process itself. A message has at most 1 MiB, here and below; a larger one or an
+  // invalid name ends the process with an error.
   virtual void send(std::string_view to, Bytes bytes) = 0;
   // This comes to the process itself, not before `delay` has passed.
   virtual void after(Duration delay, Bytes bytes) = 0;
-  // When the message came, since 1970. Never goes back.
+  // When the message came, since 1970. If the wall clock is set back, this keeps running instead.
   virtual int64_t now_ms() const = 0;
   // Not for secrets.
   virtual uint64_t random() = 0;

@@ -1,15 +1,23 @@
 #include "flow/program.h"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <string>
 #include <utility>
 
-#include "base/assert.h"
 #include "base/checksum.h"
 #include "base/plant.h"
 #include "flow/record.h"
 
 namespace conclave::flow {
+namespace {
+
+size_t kept_size(BytesView message) {
+  constexpr size_t kBookkeepingBytes = 32;
+  return kBookkeepingBytes + message.size();
+}
+
+}  // namespace
 
 Input Program::tell(Input::Kind kind, std::string_view from, uint64_t number, int64_t time_ms, Blob bytes) {
   Input input{.position = state_.position.next(),
@@ -30,10 +38,11 @@ Result<> Program::replay(const Input& input) {
   };
   if (!follows(input)) return wrong(" does not follow what is there");
   run(input);
+  if (misuse_) return std::unexpected(*misuse_);
   if (did_ == input.did) return {};
   return wrong(
-      ": told it again, the program did something else than then. It depends on something that flow::Context does not "
-      "give");
+      ": told it again, the program did something else than then. If the program was changed, start the previous "
+      "version and stop it in order first. Otherwise it depends on something that flow::Context does not give");
 }
 
 bool Program::follows(const Input& input) const {
@@ -46,12 +55,10 @@ void Program::load(const Checkpoint& checkpoint) {
   state_ = checkpoint.state;
   process_.load(checkpoint.program.view());
   wants_save_ = false;
-  due_.clear();
-  for (const auto& [number, alarm] : state_.alarms) due_.emplace(alarm.due_ms, number);
   kept_bytes_ = 0;
   for (auto& [peer, link] : state_.links) {
     if (CONCLAVE_PLANT(numbered_anew)) ++link.sent;
-    for (const Link::Kept& one : link.kept) kept_bytes_ += one.bytes.size();
+    for (const Link::Kept& one : link.kept) kept_bytes_ += kept_size(one.bytes.view());
   }
 }
 
@@ -60,7 +67,7 @@ void Program::forget(std::string_view peer, uint64_t number) {
   if (found == state_.links.end()) return;
   Link& link = found->second;
   while (!link.kept.empty() && link.acknowledged() < number) {
-    kept_bytes_ -= link.kept.front().bytes.size();
+    kept_bytes_ -= kept_size(link.kept.front().bytes.view());
     link.kept.pop_front();
   }
 }
@@ -85,13 +92,23 @@ void Program::run(const Input& input) {
       state_.links[input.from].received = input.number;
       break;
     case Input::Kind::alarm:
-      if (const auto alarm = state_.alarms.find(input.number); alarm != state_.alarms.end()) {
-        due_.erase({alarm->second.due_ms, alarm->first});
-        state_.alarms.erase(alarm);
-      }
+      state_.alarms.erase(input.number);
       break;
   }
   process_.receive({.from = input.from, .bytes = input.bytes.view()}, *this);
+}
+
+void Program::refuse(std::string_view what) {
+  if (misuse_) return;
+  misuse_ = Error{ErrorKind::invalid_argument,
+                  fmt::format("the program of `{}` {} at input {}. Correct it and start it again: nothing is lost",
+                              state_.name, what, state_.position.value)};
+}
+
+bool Program::fits(BytesView message) {
+  if (message.size() <= kMessageBytesMax) return true;
+  refuse(fmt::format("sent a message of {} bytes (the limit is {})", message.size(), kMessageBytesMax));
+  return false;
 }
 
 void Program::note(std::string_view to, BytesView bytes) {
@@ -100,21 +117,23 @@ void Program::note(std::string_view to, BytesView bytes) {
 
 void Program::send(std::string_view to, Bytes bytes) {
   if (to == state_.name) return after({}, std::move(bytes));
-  CONCLAVE_ASSERT(to == kOutside || is_name(to));
-  CONCLAVE_ASSERT(bytes.size() <= kMessageBytesMax);
+  if (to != kOutside && !is_name(to)) {
+    return refuse(fmt::format("sent a message to the invalid name {:?} (up to {} letters, digits, '-' and '_')",
+                              to.substr(0, 2 * kNameBytesMax), kNameBytesMax));
+  }
+  if (!fits(bytes)) return;
   note(to, bytes);
-  kept_bytes_ += bytes.size();
+  kept_bytes_ += kept_size(bytes);
   Link& link = state_.links[Name(to)];
   ++link.sent;
   link.kept.push_back({.cause = state_.position, .bytes = Blob(std::move(bytes))});
 }
 
 void Program::after(Duration delay, Bytes bytes) {
-  CONCLAVE_ASSERT(bytes.size() <= kMessageBytesMax);
+  if (!fits(bytes)) return;
   note(std::to_string(delay.us), bytes);
-  const int64_t due_ms = state_.time_ms + std::max<int64_t>((delay.us + 999) / 1000, 0);
+  const int64_t due_ms = state_.time_ms + (delay.us > 0 ? (delay.us - 1) / 1000 + 1 : 0);
   state_.alarms.emplace(++state_.alarms_set, Alarm{.due_ms = due_ms, .bytes = Blob(std::move(bytes))});
-  due_.emplace(due_ms, state_.alarms_set);
 }
 
 uint64_t Program::random() {

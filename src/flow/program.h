@@ -3,7 +3,6 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -31,16 +30,18 @@ class Program final : private Context {
 
   const State& state() const { return state_; }
   const Link& link(std::string_view peer) const;
+  // Includes the bookkeeping for each message, so that empty ones count too.
   size_t kept_bytes() const { return kept_bytes_; }
-  // The next alarm, by the time when it is due and its number.
-  using Due = std::pair<int64_t, uint64_t>;
-  const std::set<Due>& due() const { return due_; }
+  // Set once the program has passed an invalid argument to its Context. Its state must not be used afterwards.
+  const std::optional<Error>& misuse() const { return misuse_; }
   // The program has called Context::save() since the last time.
   bool take_wish_to_save() { return std::exchange(wants_save_, false); }
 
  private:
   bool follows(const Input& input) const;
   void run(const Input& input);
+  bool fits(BytesView message);
+  void refuse(std::string_view what);
   void note(std::string_view to, BytesView bytes);
 
   // Context, during a call
@@ -52,7 +53,7 @@ class Program final : private Context {
 
   Process& process_;
   State state_;
-  std::set<Due> due_;  // alarms of state_
+  std::optional<Error> misuse_;
   size_t kept_bytes_ = 0;
   bool wants_save_ = false;
 

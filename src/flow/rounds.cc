@@ -54,6 +54,10 @@ void Machine::take(const Chosen& event) {
     return end({ErrorKind::corrupt, "the record of the flow does not know the process `" + config_.name +
                                         "`, which has run before: it was removed, or comes from a backup"});
   }
+  if (own == nullptr && there.processes.size() >= kProcessesMax) {
+    return end({ErrorKind::limit, "the process `" + config_.name + "` cannot join: the flow already has " +
+                                      std::to_string(kProcessesMax) + " processes, which is the limit"});
+  }
   record_ = there;
   for (const Entry& one : record_.processes) peers_.replaced(one.name, one.life);
   if (own != nullptr && own->life == config_.life && own->address == config_.address) {
@@ -61,7 +65,7 @@ void Machine::take(const Chosen& event) {
   } else if (own == nullptr && config_.keep != Keep::log && !checkpoints_.is_saving() &&
              checkpoints_.on_disk().empty()) {
     // Whoever goes back may have to go back to the beginning.
-    checkpoints_.begin({}, {.era = there.era, .number = 0}, now_ms_);
+    checkpoints_.begin({}, {.era = there.era, .number = 0});
     take_checkpoint();
   }
   output_.propose = wanted_record();
@@ -95,14 +99,15 @@ void Machine::take(const Loaded& event) {
   const Summary& line = record_.find(config_.name)->checkpoints.front();
   if (event.checkpoint.id != line.id || !is_own(event.checkpoint)) return;
   program_.load(event.checkpoint);
-  checkpoints_.begin({line}, {.era = era_, .number = 1}, now_ms_);
+  checkpoints_.begin({line}, {.era = era_, .number = 1});
   round_ = 0;
   run();
 }
 
 void Machine::run() {
   phase_ = Phase::running;
-  round_ms_ = now_ms_;
+  timers_.restart(state());
+  round_ms_ = timers_.now_ms();
   if (auto same = peers_.begin(config_.life, era_); !same) return end(same.error());
   if (state().position == Index()) tell(Input::Kind::begin, config_.name, config_.seed, {});
 }
@@ -110,7 +115,7 @@ void Machine::run() {
 void Machine::take(Saved event) {
   if (!checkpoints_.saved(event.checkpoint)) return;
   if (config_.keep != Keep::log) {
-    output_.propose = wanted_record();
+    if (phase_ != Phase::stopping) output_.propose = wanted_record();
     return;
   }
   checkpoints_.drop_before(event.checkpoint);
@@ -119,7 +124,7 @@ void Machine::take(Saved event) {
 
 void Machine::take_checkpoint() {
   log_bytes_ = 0;
-  output_.save.push_back(checkpoints_.take(program_, round_, now_ms_));
+  output_.save.push_back(checkpoints_.take(program_, round_));
 }
 
 // One at a time: while the record has not heard of the last one the moment passes.
@@ -132,14 +137,14 @@ void Machine::save_as_asked() {
 void Machine::join_round(uint64_t round) {
   if (phase_ != Phase::running || config_.keep == Keep::log || round <= round_) return;
   round_ = round;
-  round_ms_ = now_ms_;
+  round_ms_ = timers_.now_ms();
   take_checkpoint();
 }
 
 void Machine::take_due_checkpoint() {
   if (config_.keep == Keep::log) {
-    if (log_bytes_ >= config_.log_bytes_max && !checkpoints_.is_saving()) take_checkpoint();
-  } else if (const auto due_ms = next_round_ms(); due_ms && *due_ms <= now_ms_) {
+    if (log_bytes_ > 0 && log_bytes_ >= config_.log_bytes_max && !checkpoints_.is_saving()) take_checkpoint();
+  } else if (const auto due_ms = next_round_ms(); due_ms && *due_ms <= timers_.now_ms()) {
     join_round(round_ + 1);
   }
 }

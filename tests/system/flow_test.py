@@ -2,7 +2,7 @@
 """Flows at a real cell of three: the example, four processes that count the words of a book while one of them is killed
 each second, for each way to keep; and what people are told who start a process twice.
 
-    flow_test.py [--only NAME] [--seconds 3]
+    flow_test.py [--only NAME] [--seconds 3] [--long]
 
 Prints the cases and `N passed, M failed`.
 """
@@ -10,13 +10,17 @@ import contextlib
 import functools
 import os
 import pathlib
+import subprocess
 import sys
 import tempfile
 from collections.abc import Mapping
 
 from cases import expect, options, run_cases
-from cell import ROOT, Cell, wait_for
+from cell import ROOT, Cell, conclave_binary, wait_for
 from chubby_test import DEADLINE_S, Commands, Program
+
+sys.path.insert(0, str(ROOT / "tools" / "bench"))
+from hosts import Host, connect
 
 KEEPS = ("log", "line", "own")
 BOOK = "one two three\nfour five\nsix\n"
@@ -84,18 +88,49 @@ def people(cell: Cell) -> None:
         expect("all go back to the line" in commands.good("flow", "line", "lines"), "the line")
 
 
+def two_machines() -> None:
+    """The example listens on the default address, 127.0.0.1. A process on a second machine is refused."""
+    with contextlib.ExitStack() as stack:
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="conclave-flow-")), "words")
+        folder.mkdir()
+        (folder / "book").write_text(BOOK)
+        first, second = hosts = [stack.enter_context(contextlib.closing(Host(number))) for number in (1, 2)]
+        connect(hosts)
+        servers = f"{first.address}:2190"
+        (folder / "cell.toml").write_text(
+            f'[[cell.members]]\nid = 1\npeer = "{first.address}:2888"\nclient = "{first.address}:2181"\n'
+            f'chubby = "{servers}"\n[replica]\nid = 1\ndata_directory = "{folder}/cell"\n')
+        stack.enter_context(Program(first.command(conclave_binary(), "server", "--config", folder / "cell.toml"), os.environ))
+
+        def start(host: Host, name: str) -> Program:
+            command = host.command(build_folder() / "flow_words", "process", name, servers, folder, 1, "log")
+            return stack.enter_context(Program(command, os.environ))
+
+        def record() -> bytes:
+            command = first.command(conclave_binary(), "cat", "/flows/words", "--servers", servers)
+            return subprocess.run(command, capture_output=True, timeout=60, check=False).stdout
+
+        split = start(first, "split")
+        wait_for(lambda: b"process split" in record(), DEADLINE_S, "the record")
+        left = start(second, "left")
+        expect(left.code(2 * DEADLINE_S) == 1 and "`split` listens on 127.0.0.1" in left.error_text(), left.error_text)
+        expect(split.process.poll() is None and b"process left" not in record(), "the newcomer has disturbed the flow")
+
+
 CASES = {f"killed, {keep}": keep for keep in KEEPS}
 
 
 def main() -> int:
-    parser = options([*CASES, "people"], __doc__)
+    parser = options([*CASES, "people", "two_machines"], __doc__)
     parser.add_argument("--seconds", type=int, default=3, help="that each book lasts")
+    parser.add_argument("--long", action="store_true", help="also on two machines, which needs root and 20 s")
     arguments = parser.parse_args()
     with Cell() as cell:
         cell.start()
         cell.wait_serving()
         cases = {name: functools.partial(killed, cell, arguments.seconds, keep) for name, keep in CASES.items()}
-        return run_cases(cases | {"people": functools.partial(people, cell)}, arguments.only, cell.evidence)
+        more = {"people": functools.partial(people, cell)} | ({"two_machines": two_machines} if arguments.long else {})
+        return run_cases(cases | more, arguments.only, cell.evidence)
 
 
 if __name__ == "__main__":

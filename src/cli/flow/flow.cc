@@ -45,7 +45,7 @@ int show_history(const std::string& directory, const ReplayRange& range, bool js
     return complain(directory + ": there is no such directory", kUnreadable);
   const auto files = os::Files::open_directory(directory);
   if (!files) return complain(files.error().message, kUnreadable);
-  const auto history = flow::read_history(**files);
+  const auto history = flow::read_history(**files, Index(range.until));
   if (!history) return complain(directory + ": " + history.error().message, kUnreadable);
   const auto command = flow::read_command(**files);
   if (!command) return complain(command.error().message, kUnreadable);

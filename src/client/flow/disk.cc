@@ -15,7 +15,6 @@ namespace {
 // Of a journal whose entries are inputs of a flow (docs/formats/journal.md). No engine of a cell has this number.
 constexpr EngineNumber kOfFlows{64};
 constexpr ReplicaId kSelf(1);
-constexpr uint64_t kSegmentBytes = uint64_t{8} << 20;
 constexpr consensus::Ballot kBallot = {.round = 1, .replica = kSelf};
 
 std::string title(EngineNumber number) {
@@ -30,11 +29,12 @@ struct Job {
 
 }  // namespace
 
-Result<std::unique_ptr<Disk>> Disk::open(const env::World& world, const std::string& flow, const Name& name) {
+Result<std::unique_ptr<Disk>> Disk::open(const env::World& world, const std::string& flow, const Name& name,
+                                         uint64_t segment_bytes) {
   if (auto locked = world.files.lock(); !locked) return std::unexpected(locked.error());
   auto owner = open_owner(world.files, world.entropy, flow, name);
   if (!owner) return std::unexpected(owner.error());
-  return std::unique_ptr<Disk>(new Disk(world, *std::move(owner)));
+  return std::unique_ptr<Disk>(new Disk(world, *std::move(owner), segment_bytes));
 }
 
 bool Disk::has_run() const {
@@ -53,7 +53,7 @@ Result<Disk::Recovered> Disk::recover() {
                               .replica = kSelf,
                               .engine = kOfFlows,
                               .engine_title = title,
-                              .segment_bytes = kSegmentBytes,
+                              .segment_bytes = segment_bytes_,
                               .spare_segments_max = 1},
                              behind);
   if (!opened) return std::unexpected(opened.error());

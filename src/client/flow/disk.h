@@ -25,6 +25,7 @@ namespace conclave::flow {
 class Disk {
  public:
   static constexpr uint64_t kBytesWaitingMax = uint64_t{8} << 20;
+  static constexpr uint64_t kSegmentBytes = uint64_t{8} << 20;  // of each file of the journal
 
   // Under Keep::log, what a start begins with.
   struct Recovered {
@@ -34,7 +35,8 @@ class Disk {
 
   // Locks the directory for as long as the object lives. Errors: another process runs there, or the directory belongs
   // to another process of a flow.
-  static Result<std::unique_ptr<Disk>> open(const env::World& world, const std::string& flow, const Name& name);
+  static Result<std::unique_ptr<Disk>> open(const env::World& world, const std::string& flow, const Name& name,
+                                            uint64_t segment_bytes = kSegmentBytes);
 
   const Owner& owner() const { return owner_; }
   // Whether there is more than the checkpoint with which processes begin.
@@ -54,11 +56,13 @@ class Disk {
   bool is_behind() const;
 
  private:
-  Disk(const env::World& world, Owner owner) : world_(world), owner_(std::move(owner)) {}
+  Disk(const env::World& world, Owner owner, uint64_t segment_bytes)
+      : world_(world), owner_(std::move(owner)), segment_bytes_(segment_bytes) {}
   void fail_with(Error error);
 
   const env::World world_;
   const Owner owner_;
+  const uint64_t segment_bytes_;
   std::unique_ptr<storage::Journal> journal_;
   std::move_only_function<void(Error)> failed_;
   Alive alive_;

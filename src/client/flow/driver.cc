@@ -23,7 +23,9 @@ Driver::Driver(Parts parts, Config config)
     : parts_(std::move(parts)),
       executor_(parts_.world.executor),
       config_(std::move(config)),
-      streams_(executor_, parts_.world.network, parts_.world.entropy, *this, parts_.disk.owner().flow, config_.name) {
+      streams_(executor_, parts_.world.network, parts_.world.entropy, *this, parts_.disk.owner().flow, config_.name),
+      reachability_(parts_.world, parts_.cell, config_, parts_.network,
+                    [this](Error error) { fail_with(std::move(error)); }) {
   config_.seed = parts_.world.entropy.u64();
   config_.key = parts_.world.entropy.bytes(wire::seal::kKeyBytes);
 }
@@ -74,16 +76,29 @@ void Driver::on_record(const chubby::Outcome<chubby::Contents>& there) {
     if (!parsed) return fail_with({parsed.error().kind, parts_.disk.owner().flow + ": " + parsed.error().message});
     record = *std::move(parsed);
   }
+  if (!reachability_.admits(record)) return;
   generation_ = there->stat.content_generation;
   streams_.follow(record);
   handle(Chosen{std::move(record)});
 }
 
+void Driver::stop(Task done) {
+  stopped_ = std::move(done);
+  handle(Stop{});
+}
+
 // --- turns
+
+void Driver::step(Event event) {
+  const int64_t wall_ms = parts_.world.clock.wall_ms();  // first: a pause between the two must not count as a step
+  const int64_t monotonic_ms = now_ms();
+  machine_->see_wall_clock(wall_ms - monotonic_ms);
+  machine_->handle(monotonic_ms, std::move(event));
+}
 
 void Driver::handle(Event event) {
   if (has_failed_) return;
-  machine_->handle(parts_.world.clock.wall_ms(), std::move(event));
+  step(std::move(event));
   turn_soon();
 }
 
@@ -95,8 +110,7 @@ void Driver::turn_soon() {
 void Driver::turn() {
   has_turn_ = false;
   if (has_failed_) return;
-  const int64_t now_ms = parts_.world.clock.wall_ms();
-  if (machine_->wake_ms() <= now_ms) machine_->handle(now_ms, Tick{});
+  if (machine_->wake_ms() <= now_ms()) step(Tick{});
   const bool has_more_posts = take_posts();
   const auto alive = alive_.watch();
   carry_out(machine_->finish_turn());
@@ -105,6 +119,7 @@ void Driver::turn() {
     settled_ = settled;
     if (parts_.outside != nullptr) parts_.outside->settled(settled);
   }
+  if (stopped_ && machine_->has_stopped()) return std::exchange(stopped_, nullptr)();
   set_timer(has_more_posts);
 }
 
@@ -116,7 +131,7 @@ bool Driver::take_posts() {
     const uint64_t number = machine_->posts().counted + 1;
     std::optional<Bytes> bytes = parts_.outside->post(number);
     if (!bytes) return false;
-    machine_->handle(parts_.world.clock.wall_ms(), Posted{.number = number, .bytes = Blob(*std::move(bytes))});
+    step(Posted{.number = number, .bytes = Blob(*std::move(bytes))});
   }
   return true;
 }
@@ -151,7 +166,7 @@ void Driver::carry_out(Output output) {
 void Driver::set_timer(bool has_more_posts) {
   if (has_more_posts) return turn_soon();
   executor_.cancel(timer_);
-  const int64_t until_ms = machine_->wake_ms() - parts_.world.clock.wall_ms();
+  const int64_t until_ms = machine_->wake_ms() - now_ms();
   const Duration latest = parts_.outside == nullptr ? kWakeMax : kAskAgain;
   timer_ = executor_.schedule(Duration::millis(std::clamp<int64_t>(until_ms, 0, latest.ms())), [this] {
     timer_ = 0;

@@ -9,25 +9,17 @@
 
 #include "base/alive.h"
 #include "base/result.h"
+#include "base/task.h"
 #include "client/chubby/types.h"
+#include "client/flow/cell.h"
 #include "client/flow/disk.h"
 #include "client/flow/outside.h"
+#include "client/flow/reachability.h"
 #include "client/flow/streams.h"
 #include "env/world.h"
 #include "flow/machine.h"
 
 namespace conclave::flow {
-
-// The cell, as a driver needs it: a Seat, perhaps on another loop. Answers come on the driver's.
-class Cell {
- public:
-  virtual ~Cell() = default;
-  // Driver::on_record() follows each of the two, and whenever others have written.
-  virtual void read() = 0;
-  // `over`: the generation of the contents that it replaces, if they are still there.
-  virtual void write(Bytes record, uint64_t over) = 0;
-  virtual void check(std::string sequencer, std::move_only_function<void(bool)> done) = 0;
-};
 
 class Driver final : Streams::Events {
  public:
@@ -40,6 +32,7 @@ class Driver final : Streams::Events {
     Process& program;
     Outside* outside;  // null: there is nobody
     std::move_only_function<void(Error)> failed;
+    std::string network = {};  // Seat::Taker::network
   };
 
   // `config`: without address, place, seed and key.
@@ -54,10 +47,14 @@ class Driver final : Streams::Events {
   void on_record(const chubby::Outcome<chubby::Contents>& there);
   // There may be something to post.
   void wake() { turn_soon(); }
+  // Stops in order (flow::Stop), then calls `done`, or `failed` instead. Once. REQUIRES: begin() has succeeded.
+  void stop(Task done);
 
   const Machine& machine() const { return *machine_; }
 
  private:
+  int64_t now_ms() const { return parts_.world.clock.now().us / 1000; }
+  void step(Event event);
   void handle(Event event);
   void turn_soon();
   void turn();
@@ -79,6 +76,8 @@ class Driver final : Streams::Events {
   Config config_;
   std::unique_ptr<Machine> machine_;
   Streams streams_;
+  Reachability reachability_;
+  Task stopped_;
   uint64_t generation_ = 0;  // of the record that the machine knows
   uint64_t settled_ = 0;     // that the outside was told of
   bool has_turn_ = false;

@@ -7,6 +7,7 @@
 
 #include "base/codec/text.h"
 #include "client/chubby/fake.h"
+#include "client/flow/lifecycle.h"
 #include "client/flow/seat.h"
 #include "sim/world/world.h"
 
@@ -71,56 +72,54 @@ class Runner final : Cell {
   struct Options {
     Name name;
     std::string address;
+    std::string network;
     Keep keep = Keep::log;
     Outside* outside = nullptr;
   };
-  Runner(const env::World& world, chubby::LockService& service, Options options, std::vector<std::string>& failures)
-      : world_(world),
-        options_(std::move(options)),
-        program_(options_.name),
-        failures_(failures),
-        disk_(Disk::open(world, kFlow, options_.name)) {
-    if (!disk_) {
-      fail_with(disk_.error());
-      return;
-    }
-    seat_ = std::make_unique<Seat>(
-        service, Seat::Taker{.flow = kFlow, .name = options_.name, .place = (*disk_)->owner().place, .where = "there"},
-        Seat::Hear{.taken = [this](const Result<uint64_t>& life) { life ? begin(*life) : fail_with(life.error()); },
-                   .lost = [this] { fail_with({ErrorKind::closed, "lost the lock"}); },
-                   .record = [this](const chubby::Outcome<chubby::Contents>& there) { driver_->on_record(there); }});
-    seat_->take();
+  Runner(const env::World& world, chubby::LockService& service, const Options& options,
+         std::vector<std::string>& failures)
+      : program_(options.name),
+        lifecycle_({.world = world,
+                    .cell = *this,
+                    .program = program_,
+                    .outside = options.outside,
+                    .wake = [] {},
+                    .ended =
+                        [&failures, name = options.name](const Result<Lifecycle::End>& how) {
+                          if (!how) failures.push_back(name + ": " + how.error().message);
+                        }},
+                   {.flow = kFlow,
+                    .config = {.name = options.name,
+                               .keep = options.keep,
+                               .checkpoint_every = Duration::millis(100),
+                               .log_bytes_max = 2000},
+                    .address = options.address,
+                    .network = options.network}),
+        seat_(service,
+              {.flow = kFlow,
+               .name = options.name,
+               .place = lifecycle_.open().value(),
+               .where = "there",
+               .network = options.network},
+              {.taken = [this](const Result<uint64_t>& life) { lifecycle_.on_taken(life); },
+               .lost = [this] { lifecycle_.on_lost(); },
+               .record = [this](const chubby::Outcome<chubby::Contents>& there) { lifecycle_.on_record(there); }}) {
+    seat_.take();
   }
 
  private:
-  void begin(uint64_t life) {
-    driver_ = std::make_unique<Driver>(Driver::Parts{.world = world_,
-                                                     .disk = **disk_,
-                                                     .cell = *this,
-                                                     .program = program_,
-                                                     .outside = options_.outside,
-                                                     .failed = [this](const Error& error) { fail_with(error); }},
-                                       Config{.name = options_.name,
-                                              .life = life,
-                                              .keep = options_.keep,
-                                              .checkpoint_every = Duration::millis(100),
-                                              .log_bytes_max = 200});
-    if (auto begun = driver_->begin(options_.address); !begun) fail_with(begun.error());
-  }
-  void fail_with(const Error& error) { failures_.push_back(options_.name + ": " + error.message); }
-  void read() override { seat_->read(); }
-  void write(Bytes record, uint64_t over) override { seat_->write(std::move(record), over); }
+  void read() override { seat_.read(); }
+  void write(Bytes record, uint64_t over) override { seat_.write(std::move(record), over); }
   void check(std::string sequencer, std::move_only_function<void(bool)> done) override {
-    seat_->check(sequencer, std::move(done));
+    seat_.check(sequencer, std::move(done));
+  }
+  void network_of(Name name, uint64_t life, std::move_only_function<void(std::string)> done) override {
+    seat_.network_of(name, life, std::move(done));
   }
 
-  const env::World world_;
-  const Options options_;
   Program program_;
-  std::vector<std::string>& failures_;
-  Result<std::unique_ptr<Disk>> disk_;
-  std::unique_ptr<Seat> seat_;
-  std::unique_ptr<Driver> driver_;
+  Lifecycle lifecycle_;
+  Seat seat_;
 };
 
 class DriverTest : public testing::TestWithParam<Keep> {
@@ -132,12 +131,14 @@ class DriverTest : public testing::TestWithParam<Keep> {
     world.run_for(Duration::millis(1));  // the processes go before the sessions
   }
   // On host 1 to 4, again after each crash. The session of a life that has ended stays, with its lock.
-  void boot(uint32_t host, const Name& name) {
-    world.host(host).boot([this, host, name](const env::World& env) {
+  void boot(uint32_t host, const Name& name, std::string address = "") {
+    if (address.empty()) address = env::to_string(sim::World::address(host, kPort));
+    world.host(host).boot([this, host, name, address](const env::World& env) {
       sessions.push_back(std::make_unique<chubby::Fake>(cell, env.executor));
       return std::make_shared<Runner>(env, *sessions.back(),
                                       Runner::Options{.name = name,
-                                                      .address = env::to_string(sim::World::address(host, kPort)),
+                                                      .address = address,
+                                                      .network = std::to_string(host),
                                                       .keep = GetParam(),
                                                       .outside = name == "a"   ? static_cast<Outside*>(&source)
                                                                  : name == "d" ? &sink
@@ -216,6 +217,49 @@ TEST_P(DriverTest, ASlowProgramIsNotToldAllBeforeAnythingElseHappens) {
   boot(1, "a");
   EXPECT_TRUE(world.run_until([this] { return source.last_when_settled > 0; }, Duration::seconds(10)));
   EXPECT_LT(source.last_when_settled, kPosts);
+}
+
+TEST_P(DriverTest, TheFlowContinuesWhenTheWallClockIsSetBack) {
+  for (uint32_t host = 1; host <= 4; ++host) boot(host, Name(1, static_cast<char>('a' + host - 1)));
+  source.there = kPosts / 2;
+  world.run_for(Duration::seconds(1));
+  for (uint32_t host = 1; host <= 4; ++host) world.host(host).jump_wall_clock(Duration::seconds(-3600));
+  source.there = kPosts;
+  EXPECT_TRUE(world.run_until([this] { return !sink.taken.empty(); }, Duration::seconds(5)));
+}
+
+// `a` never accepts a connection, so its address does not matter.
+TEST_P(DriverTest, ALoopbackAddressThatAnotherMachineWouldDialIsRefused) {
+  boot(1, "a", "127.0.0.1:0");
+  boot(2, "c");
+  world.run_for(Duration::seconds(1));
+  boot(3, "b", "127.0.0.1:0");
+  world.run_for(Duration::seconds(1));
+  boot(4, "d", "0.0.0.0:0");
+  world.run_for(Reachability::kTimeout * 2);
+  EXPECT_THAT(failures, testing::ElementsAre(testing::ContainsRegex("^b: .*`b` listens on 127.0.0.1:"),
+                                             testing::ContainsRegex("^d: .*`d` listens on 0.0.0.0:")));
+  EXPECT_EQ(parse_record(cell.contents(kFlow).value()).value().processes.size(), 2u);
+}
+
+TEST_P(DriverTest, OfTwoThatStartTogetherOnLoopbackAddressesOneIsRefused) {
+  boot(1, "a", "127.0.0.1:0");
+  boot(2, "b", "127.0.0.1:0");
+  world.run_for(Reachability::kTimeout * 2);
+  EXPECT_THAT(failures, testing::ElementsAre(testing::HasSubstr("run on different machines")));
+}
+
+// As after a reboot, which makes the machine look like another one.
+TEST_P(DriverTest, TheLockOfAKilledProcessOnAnotherMachineOnlyDelaysTheStart) {
+  boot(1, "b", "127.0.0.1:0");
+  world.run_for(Duration::seconds(1));
+  world.host(1).crash();
+  boot(2, "a", "127.0.0.1:0");
+  world.run_for(Duration::seconds(12));
+  sessions.front()->expire();
+  world.run_for(Reachability::kTimeout);
+  EXPECT_THAT(failures, testing::IsEmpty());
+  EXPECT_NE(parse_record(cell.contents(kFlow).value()).value().find("a"), nullptr);
 }
 
 INSTANTIATE_TEST_SUITE_P(All, DriverTest, testing::Values(Keep::log, Keep::line, Keep::own),

@@ -37,6 +37,33 @@ class Inputs final : public storage::JournalInspector {
   std::map<Index, Result<Input>> found_;
 };
 
+Result<std::vector<Input>> inputs_after(env::Files& files, const std::optional<Checkpoint>& checkpoint) {
+  Inputs inputs(checkpoint ? checkpoint->state.position : Index());
+  const auto read = storage::inspect_journal(files, kJournalDirectory, inputs);
+  if (!read) return std::unexpected(read.error());
+  auto found = inputs.take();
+  if (!found) return found;
+  if (auto whole = check_inputs(checkpoint, *found); !whole) return std::unexpected(whole.error());
+  return found;
+}
+
+// Moves the start of `history` to the previous checkpoint, or to the first input. False: the journal does not reach.
+bool extend_backwards(env::Files& files, History* history) {
+  if (!history->checkpoint) return false;
+  const auto ids = list_checkpoints(files).value_or(std::vector<CheckpointId>());
+  std::optional<Checkpoint> previous;
+  if (const auto id = std::ranges::upper_bound(ids, history->checkpoint->id, std::greater()); id != ids.end()) {
+    auto read = read_checkpoint(files, *id);
+    if (!read) return false;
+    previous = *std::move(read);
+  }
+  auto inputs = inputs_after(files, previous);
+  if (!inputs || inputs->empty()) return false;
+  history->checkpoint = std::move(previous);
+  history->inputs = *std::move(inputs);
+  return true;
+}
+
 }  // namespace
 
 Result<std::vector<CheckpointId>> list_checkpoints(env::Files& files) {
@@ -88,7 +115,7 @@ Result<> check_inputs(const std::optional<Checkpoint>& checkpoint, const std::ve
   return {};
 }
 
-Result<History> read_history(env::Files& files) {
+Result<History> read_history(env::Files& files, Index until) {
   auto owner = read_owner(files);
   if (!owner) return std::unexpected(owner.error());
   const auto has_journal = files.exists(kJournalDirectory);
@@ -96,13 +123,12 @@ Result<History> read_history(env::Files& files) {
   if (!*has_journal) return fail(ErrorKind::not_found, "no journal: only a flow that is kept by `log` has one");
   auto checkpoint = newest_checkpoint(files);
   if (!checkpoint) return std::unexpected(checkpoint.error());
-  Inputs inputs(*checkpoint ? (*checkpoint)->state.position : Index());
-  const auto read = storage::inspect_journal(files, kJournalDirectory, inputs);
-  if (!read) return std::unexpected(read.error());
-  auto found = inputs.take();
-  if (!found) return std::unexpected(found.error());
-  if (auto whole = check_inputs(*checkpoint, *found); !whole) return std::unexpected(whole.error());
-  return History{.owner = *std::move(owner), .checkpoint = *std::move(checkpoint), .inputs = *std::move(found)};
+  auto inputs = inputs_after(files, *checkpoint);
+  if (!inputs) return std::unexpected(inputs.error());
+  History history{.owner = *std::move(owner), .checkpoint = *std::move(checkpoint), .inputs = *std::move(inputs)};
+  while ((history.inputs.empty() || !check_until(history, until)) && extend_backwards(files, &history)) {
+  }
+  return history;
 }
 
 Result<> check_until(const History& history, Index until) {

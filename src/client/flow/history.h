@@ -23,14 +23,15 @@ Result<std::optional<Checkpoint>> newest_checkpoint(env::Files& files);
 // Whether the inputs go on behind the checkpoint without a gap.
 Result<> check_inputs(const std::optional<Checkpoint>& checkpoint, const std::vector<Input>& inputs);
 
-// Of a process that is not running, or has been copied: what a start under Keep::log would begin with.
+// What can be replayed under Keep::log, of a process that is not running or has been copied.
 struct History {
   Owner owner;
   std::optional<Checkpoint> checkpoint;
   std::vector<Input> inputs;  // behind it
 };
+// Begins at the newest checkpoint before input `until` (0: the last input), or as early as the journal still allows.
 // Errors: not_found: there is no journal, as under Keep::line and Keep::own.
-Result<History> read_history(env::Files& files);
+Result<History> read_history(env::Files& files, Index until = {});
 // Errors: invalid_argument: `until` is none of the inputs. 0 stands for all of them.
 Result<> check_until(const History& history, Index until);
 

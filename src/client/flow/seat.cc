@@ -5,6 +5,7 @@
 
 #include "base/codec/text.h"
 #include "flow/record.h"
+#include "wire/chubby/sequencer.h"
 
 namespace conclave::flow {
 
@@ -13,6 +14,7 @@ using namespace chubby;
 namespace {
 
 constexpr int kTriesMax = 3;
+constexpr std::string_view kNetworkKey = "network ";
 
 }  // namespace
 
@@ -27,7 +29,8 @@ Seat::~Seat() {
 }
 
 std::string Seat::mark() const {
-  return fmt::format("{:016x} {}\n", taker_.place, taker_.where);
+  const std::string holder = fmt::format("{:016x} {}\n", taker_.place, taker_.where);
+  return taker_.network.empty() ? holder : fmt::format("{}{}{}\n", holder, kNetworkKey, taker_.network);
 }
 
 // The record first: it makes the directory.
@@ -88,7 +91,7 @@ void Seat::look_who_has_it() {
     take_until(' ', &holder);
     told(fail(ErrorKind::unavailable,
               fmt::format("the process `{}` of {} runs at {}, with another directory, or did until some seconds ago",
-                          taker_.name, taker_.flow, trimmed(holder, "\n"))));
+                          taker_.name, taker_.flow, take_line(&holder))));
   }));
 }
 
@@ -107,6 +110,29 @@ void Seat::check(std::string_view sequencer, std::move_only_function<void(bool)>
   service_.check_sequencer(sequencer, alive_.guard([done = std::move(done)](const Outcome<bool>& valid) mutable {
     done(valid.value_or(false));
   }));
+}
+
+void Seat::network_of(const Name& name, uint64_t life, std::move_only_function<void(std::string)> done) {
+  const std::string path = lock_path(taker_.flow, name);
+  auto on_contents = [done = std::move(done)](BytesView mark) mutable {
+    take_line(&mark);
+    const std::string_view line = take_line(&mark);
+    done(std::string(line.starts_with(kNetworkKey) ? line.substr(kNetworkKey.size()) : ""));
+  };
+  auto on_checked = [this, path, on_contents = std::move(on_contents)](bool is_held) mutable {
+    if (!is_held) return on_contents("");
+    auto on_opened = [this, on_contents = std::move(on_contents)](const Outcome<Opened>& opened) mutable {
+      if (!opened) return on_contents("");
+      auto on_read = [this, file = opened->handle,
+                      on_contents = std::move(on_contents)](const Outcome<Contents>& read) mutable {
+        service_.close(file, nullptr);
+        on_contents(read ? BytesView(read->contents) : BytesView());
+      };
+      service_.get_contents(opened->handle, alive_.guard(std::move(on_read)));
+    };
+    service_.open(path, {}, alive_.guard(std::move(on_opened)));
+  };
+  check(Sequencer{.path = path, .exclusive = true, .generation = life}.text(), std::move(on_checked));
 }
 
 }  // namespace conclave::flow

@@ -26,6 +26,9 @@ class Seat {
     Name name;           // of this process
     uint64_t place = 0;  // its directory: Owner::place
     std::string where;   // it runs, for people
+    // Equal for processes that share a loopback interface: one boot of a machine, one network namespace. Empty:
+    // unknown.
+    std::string network = {};
   };
   struct Hear {
     // Once, what became of take(): the generation of the lock. Errors: unavailable: the name has another process.
@@ -46,6 +49,8 @@ class Seat {
   void read() { record_.read(); }
   void write(Bytes record, uint64_t over) { record_.write(std::move(record), over); }
   void check(std::string_view sequencer, std::move_only_function<void(bool)> done);
+  // Calls back with Taker::network of that life of a process; empty if it does not hold its lock, or does not say.
+  void network_of(const Name& name, uint64_t life, std::move_only_function<void(std::string)> done);
 
  private:
   void open();

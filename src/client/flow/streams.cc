@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kConnectTimeout = Duration::seconds(2);
 constexpr Duration kPauseMin = Duration::millis(20);
 constexpr int kDoublingsMax = 5;
+constexpr int kFailuresUntilWarning = 20;  // take about ten seconds, which is more than a restart does
 constexpr size_t kStrangersMax = 2 * kProcessesMax;
 
 }  // namespace
@@ -71,12 +72,20 @@ void Streams::dial(const Name& peer) {
       alive_.guard([this, peer, attempt = std::weak_ptr(dialled.attempt)](Result<std::unique_ptr<env::Stream>> stream) {
         if (attempt.expired()) return;  // there is a later one
         dialled_[peer].attempt.reset();
-        if (!stream) return dial_later(peer);
+        if (!stream) return on_unreachable(peer, stream.error());
         auto& made = strangers_.emplace_back(
             std::make_unique<SealedStream>(static_cast<SealedStream::Owner&>(*this), *sealing_, *std::move(stream),
                                            /*is_dialled=*/true, entropy_.bytes(SealedStream::kGreetingBytes)));
         made->name = peer;
       }));
+}
+
+void Streams::on_unreachable(const Name& peer, const Error& reason) {
+  if (const Dialled& dialled = dialled_[peer]; dialled.failures == kFailuresUntilWarning) {
+    log::warning("flow", "cannot connect to a process of the flow; its messages wait",
+                 {{"process", peer}, {"address", dialled.address}, {"reason", reason.message}});
+  }
+  dial_later(peer);
 }
 
 void Streams::dial_later(const Name& peer) {

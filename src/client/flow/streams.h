@@ -69,6 +69,7 @@ class Streams final : SealedStream::Owner {
   void seal_with(const Bytes& key);
   void accept(std::unique_ptr<env::Stream> stream);
   void dial(const Name& peer);
+  void on_unreachable(const Name& peer, const Error& reason);
   void dial_later(const Name& peer);
   // A stranger says who it is.
   bool ask_in(SealedStream& stream, PeerMessage message);

@@ -28,14 +28,15 @@ namespace conclave::flow {
 struct Options {
   // Of this process alone, on a disk that keeps what is synced. It is made if it is not there.
   std::string directory = {};
-  // HOST:PORT to listen on, at which the other processes reach this one. Port 0 picks one.
+  // HOST:PORT to listen on, at which the other processes reach this one. Port 0 picks one. The default works only
+  // if all processes run on one machine.
   std::string address = "127.0.0.1:0";
   // What is written, and so what a crash costs. The same for all processes of a flow.
   Keep keep = Keep::log;
   // The way into the flow and out of it, if this process has one. What it sends to kOutside is dropped without.
   Outside* outside = nullptr;
 
-  // Two ways to end run().
+  // Two ways to end run() in order. Under `log` that takes a checkpoint, after which the program may be changed.
   std::stop_token stop = {};
   // Signals, such as SIGTERM, that do so while it runs; for one run() of a program. Not needed for the result: without
   // them the program ends at once, as by kill -9.
@@ -54,7 +55,8 @@ struct Options {
 // With CONCLAVE_FLOW_REPLAY in the environment it repeats instead what the process did (`conclave flow replay`).
 //
 // Errors: another process has the directory or the name; something that was on the disk is not there any more; the
-// program did something else in a replay than then; the disk fails. What the flow has is safe then, too.
+// program did something else in a replay than then; the disk fails; the program sent an invalid message; a loopback
+// address is used across machines. What the flow has is safe then, too.
 [[nodiscard]] Result<> run(const blocking::Client& client, std::string_view flow, std::string_view name,
                            Process& process, const Options& options);
 

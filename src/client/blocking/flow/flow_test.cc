@@ -22,12 +22,13 @@ using testing::HasSubstr;
 struct Sum : Process {
   void receive(const Message& message, Context& context) override {
     sum += parse_number<uint64_t>(message.bytes).value_or(0);
-    context.send(kOutside, std::to_string(sum));
+    context.send(kOutside, prefix + std::to_string(sum));
   }
   Bytes save() override { return std::to_string(sum); }
   void load(BytesView state) override { sum = parse_number<uint64_t>(state).value_or(0); }
 
   uint64_t sum = 0;
+  std::string prefix;  // differs between versions of the program
 };
 
 // Gives 1 to `last`, and waits for what comes back.
@@ -71,9 +72,11 @@ class FlowTest : public blocking::BlockingTest {
   FlowTest() { std::filesystem::remove_all(directory); }
   ~FlowTest() override { std::filesystem::remove_all(directory); }
 
-  std::future<Result<>> start(const blocking::Client& client, Ends& ends, std::stop_token stop) {
-    return std::async(std::launch::async, [this, &client, &ends, stop = std::move(stop)] {
+  std::future<Result<>> start(const blocking::Client& client, Ends& ends, std::stop_token stop,
+                              const std::string& prefix = "") {
+    return std::async(std::launch::async, [this, &client, &ends, prefix, stop = std::move(stop)] {
       Sum sum;
+      sum.prefix = prefix;
       return run(client, "/flows/sums", "sum", sum, {.directory = directory, .outside = &ends, .stop = stop});
     });
   }
@@ -95,19 +98,33 @@ TEST_F(FlowTest, GoesOnWhereItWasAfterAStopAndAfterTheEndOfItsSession) {
 
   std::stop_source second;
   running = start(*b, ends, second.get_token());
-  ends.give(5);
-  EXPECT_EQ(ends.wait_for(5), "15");
+  ends.give(6);
+  EXPECT_EQ(ends.wait_for(6), "21");
   second.request_stop();
   EXPECT_TRUE(running.get());
 
+  // The last life can be replayed, although it has ended with a checkpoint.
   Sum again;
-  const auto same = replay({.directory = directory, .until = Index(4)}, "/flows/sums", "sum", again);
+  const auto same = replay({.directory = directory, .until = Index(6)}, "/flows/sums", "sum", again);
   ASSERT_TRUE(same);
   EXPECT_TRUE(*same);
-  EXPECT_EQ(again.sum, 6u) << "the beginning is input 1";
+  EXPECT_EQ(again.sum, 15u) << "the beginning is input 1";
   EXPECT_FALSE(replay({.directory = directory, .until = {}}, "/flows/sums", "another", again));
   const auto beyond = replay({.directory = directory, .until = Index(4711)}, "/flows/sums", "sum", again);
-  EXPECT_THAT(beyond.value().error().message, HasSubstr("there are inputs 1 to 6"));
+  EXPECT_THAT(beyond.value().error().message, HasSubstr("there are inputs 6 to 7"));
+}
+
+TEST_F(FlowTest, TheProgramMayBeChangedAfterAnOrderlyStop) {
+  Ends ends;
+  for (const uint64_t version : {1u, 2u}) {
+    std::stop_source stop;
+    auto running = start(*a, ends, stop.get_token(), std::to_string(version) + ": ");
+    ends.give(version);
+    EXPECT_EQ(ends.wait_for(version), version == 1 ? "1: 1" : "2: 3");
+    stop.request_stop();
+    const auto ended = running.get();
+    EXPECT_TRUE(ended) << ended.error().message;
+  }
 }
 
 TEST_F(FlowTest, ASecondProcessIsRefused) {

@@ -1,7 +1,10 @@
 #include "client/blocking/flow/life.h"
 
+#include <filesystem>
 #include <fmt/format.h>
+#include <fstream>
 #include <mutex>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -18,6 +21,15 @@ std::string this_process() {
   return fmt::format("{}, pid {}", host, getpid());
 }
 
+// Host names cannot tell: containers and cloned machines may share one.
+std::string this_network() {
+  std::string boot;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> boot;
+  std::error_code error;
+  const std::filesystem::path space = std::filesystem::read_symlink("/proc/thread-self/ns/net", error);
+  return boot.empty() || error ? "" : fmt::format("{} {}", boot, space.string());
+}
+
 }  // namespace
 
 // The side of the client's loop. It tells the other one by tasks, until the Life lets go of it.
@@ -27,28 +39,17 @@ class Life::Session final : public blocking::Tenant {
 
   void begin(chubby::LockService& service) {
     if (service.session_state() == chubby::SessionState::expired) service.restart();
-    seat_ = std::make_unique<Seat>(
-        service, taker_,
-        Seat::Hear{.taken =
-                       [this](Result<uint64_t> life) {
-                         tell([life = std::move(life)](Life& one) {
-                           if (life) return one.begin(*life);
-                           if (life.error().kind != ErrorKind::closed) return one.end(std::unexpected(life.error()));
-                           one.end(End{.why = life.error().message});
-                         });
-                       },
-                   .lost =
-                       [this] {
-                         tell([](Life& one) {
-                           one.end(fail(ErrorKind::closed, "another process has taken the name `" + one.name_ + "`"));
-                         });
-                       },
-                   .record =
-                       [this](const chubby::Outcome<chubby::Contents>& there) {
-                         tell([there](Life& one) {
-                           if (one.driver_ != nullptr) one.driver_->on_record(there);
-                         });
-                       }});
+    seat_ =
+        std::make_unique<Seat>(service, taker_,
+                               Seat::Hear{.taken =
+                                              [this](Result<uint64_t> life) {
+                                                tell([life = std::move(life)](Lifecycle& one) { one.on_taken(life); });
+                                              },
+                                          .lost = [this] { tell([](Lifecycle& one) { one.on_lost(); }); },
+                                          .record =
+                                              [this](const chubby::Outcome<chubby::Contents>& there) {
+                                                tell([there](Lifecycle& one) { one.on_record(there); });
+                                              }});
     seat_->take();
   }
   // Nothing is told afterwards.
@@ -56,18 +57,18 @@ class Life::Session final : public blocking::Tenant {
   Seat* seat() const { return seat_.get(); }
   template <class Tell>
   void tell(Tell tell) {
-    loop_.post([&life = life_, tell = std::move(tell)]() mutable { tell(life); });
+    loop_.post([&life = life_, tell = std::move(tell)]() mutable { tell(*life.lifecycle_); });
   }
 
  private:
   void on_session(chubby::SessionEvent event) override {
     if (event != chubby::SessionEvent::expired || seat_ == nullptr) return;
-    tell([](Life& one) { one.end(End{.why = "the session with the cell is over"}); });
+    tell([](Lifecycle& one) { one.on_expired(); });
   }
   void on_end() override {
     if (seat_ == nullptr) return;
     seat_.reset();
-    tell([](Life& one) { one.end(fail(ErrorKind::closed, "the client of the cell was destroyed")); });
+    tell([](Lifecycle& one) { one.fail_with({ErrorKind::closed, "the client of the cell was destroyed"}); });
   }
 
   Life& life_;
@@ -83,9 +84,7 @@ class Life::Waker {
   void wake() {
     const std::lock_guard lock(mutex_);
     if (life_ == nullptr) return;
-    life_->world_->loop().post([&life = *life_] {
-      if (life.driver_ != nullptr) life.driver_->wake();
-    });
+    life_->world_->loop().post([&life = *life_] { life.lifecycle_->wake(); });
   }
   void end() {
     const std::lock_guard lock(mutex_);
@@ -106,24 +105,42 @@ Life::~Life() {
   if (session_ != nullptr) {
     core_->run([this] { session_->end(); });
   }
-  driver_.reset();
+  lifecycle_.reset();
 }
 
 Result<Life::End> Life::run() {
   auto world = os::World::create({.data_directory = options_.directory});
   if (!world) return std::unexpected(world.error());
   world_ = *std::move(world);
-  auto disk = Disk::open(world_->env(), flow_, name_);
-  if (!disk) return fail(disk.error().kind, fmt::format("the process `{}`: {}", name_, disk.error().message));
-  disk_ = *std::move(disk);
+  waker_ = std::make_shared<Waker>(*this);
+  const std::string network = this_network();
+  lifecycle_ = std::make_unique<Lifecycle>(Lifecycle::Parts{.world = world_->env(),
+                                                            .cell = *this,
+                                                            .program = process_,
+                                                            .outside = options_.outside,
+                                                            .wake = [waker = waker_] { waker->wake(); },
+                                                            .ended =
+                                                                [this](Result<End> how) {
+                                                                  end_ = std::move(how);
+                                                                  world_->stop();
+                                                                }},
+                                           Lifecycle::Settings{.flow = flow_,
+                                                               .config = {.name = name_,
+                                                                          .keep = options_.keep,
+                                                                          .checkpoint_every = options_.checkpoint_every,
+                                                                          .log_bytes_max = options_.log_bytes_max},
+                                                               .address = options_.address,
+                                                               .network = network});
+  const auto place = lifecycle_->open();
+  if (!place) return std::unexpected(place.error());
   if (auto left = write_command(world_->env().files, this_command()); !left) return std::unexpected(left.error());
 
-  const auto stop = [this] { end(End{.is_stopped = true}); };
+  const auto stop = [this] { lifecycle_->stop(); };
   if (!options_.stop_signals.empty()) world_->on_signal(options_.stop_signals, [stop](int) { stop(); });
   const std::stop_callback stopping(options_.stop, [this, stop] { world_->loop().post(stop); });
   log::debug("flow", "begins", {{"process", name_}});
   session_ = std::make_shared<Session>(
-      *this, Seat::Taker{.flow = flow_, .name = name_, .place = disk_->owner().place, .where = this_process()});
+      *this, Seat::Taker{.flow = flow_, .name = name_, .place = *place, .where = this_process(), .network = network});
   const bool has_client = core_->run([this] {
     if (core_->service() == nullptr) return;
     core_->add(session_);
@@ -131,35 +148,7 @@ Result<Life::End> Life::run() {
   });
   if (!has_client) return fail(ErrorKind::closed, "the client of the cell was destroyed");
   world_->run();
-  if (*end_) (*end_)->has_run = driver_ != nullptr;
   return *std::move(end_);
-}
-
-void Life::begin(uint64_t life) {
-  if (end_) return;
-  log::debug("flow", "has the lock", {{"life", life}});
-  driver_ =
-      std::make_unique<Driver>(Driver::Parts{.world = world_->env(),
-                                             .disk = *disk_,
-                                             .cell = *this,
-                                             .program = process_,
-                                             .outside = options_.outside,
-                                             .failed = [this](Error error) { end(std::unexpected(std::move(error))); }},
-                               Config{.name = name_,
-                                      .life = life,
-                                      .keep = options_.keep,
-                                      .checkpoint_every = options_.checkpoint_every,
-                                      .log_bytes_max = options_.log_bytes_max});
-  if (options_.outside != nullptr) {
-    waker_ = std::make_shared<Waker>(*this);
-    options_.outside->begin([waker = waker_] { waker->wake(); });
-  }
-  if (auto begun = driver_->begin(options_.address); !begun) end(std::unexpected(std::move(begun.error())));
-}
-
-void Life::end(Result<End> how) {
-  if (!end_) end_ = std::move(how);
-  world_->stop();
 }
 
 // --- on the client's loop
@@ -180,8 +169,18 @@ void Life::check(std::string sequencer, std::move_only_function<void(bool)> done
   core_->post([session = session_, sequencer = std::move(sequencer), done = std::move(done)]() mutable {
     if (session->seat() == nullptr) return;
     session->seat()->check(sequencer, [session = session.get(), done = std::move(done)](bool is_valid) mutable {
-      session->tell([done = std::move(done), is_valid](Life&) mutable { done(is_valid); });
+      session->tell([done = std::move(done), is_valid](Lifecycle&) mutable { done(is_valid); });
     });
+  });
+}
+
+void Life::network_of(Name name, uint64_t life, std::move_only_function<void(std::string)> done) {
+  core_->post([session = session_, name = std::move(name), life, done = std::move(done)]() mutable {
+    if (session->seat() == nullptr) return;
+    auto answer = [session = session.get(), done = std::move(done)](std::string network) mutable {
+      session->tell([done = std::move(done), network = std::move(network)](Lifecycle&) mutable { done(network); });
+    };
+    session->seat()->network_of(name, life, std::move(answer));
   });
 }
 

@@ -4,23 +4,20 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
 #include "client/blocking/client.h"
 #include "client/blocking/flow/flow.h"
-#include "client/flow/driver.h"
+#include "client/flow/lifecycle.h"
 #include "os/world.h"
 
 namespace conclave::flow {
 
 class Life final : Cell {
  public:
-  struct End {
-    bool is_stopped = false;  // as asked for
-    bool has_run = false;
-    std::string why = {};  // there is no session with the cell
-  };
+  using End = Lifecycle::End;
 
   Life(const blocking::Client& client, std::string flow, Name name, Process& process, const Options& options);
   ~Life() override;
@@ -37,9 +34,7 @@ class Life final : Cell {
   void read() override;
   void write(Bytes record, uint64_t over) override;
   void check(std::string sequencer, std::move_only_function<void(bool)> done) override;
-
-  void begin(uint64_t life);
-  void end(Result<End> how);
+  void network_of(Name name, uint64_t life, std::move_only_function<void(std::string)> done) override;
 
   const std::shared_ptr<blocking::Core> core_;
   const std::string flow_;
@@ -47,8 +42,7 @@ class Life final : Cell {
   Process& process_;
   const Options& options_;
   std::unique_ptr<os::World> world_;
-  std::unique_ptr<Disk> disk_;
-  std::unique_ptr<Driver> driver_;
+  std::unique_ptr<Lifecycle> lifecycle_;
   std::shared_ptr<Session> session_;
   std::shared_ptr<Waker> waker_;
   std::optional<Result<End>> end_;

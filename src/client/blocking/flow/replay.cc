@@ -60,7 +60,7 @@ std::optional<Result<>> replay(const Replay& what, std::string_view flow, std::s
                     owner->name, owner->flow));
     return std::nullopt;
   }
-  const auto history = read_history(**files);
+  const auto history = read_history(**files, what.until);
   if (!history) return fail(history.error().kind, what.directory + ": " + history.error().message);
   if (const auto there = check_until(*history, what.until); !there) {
     return fail(there.error().kind, what.directory + ": " + there.error().message);
