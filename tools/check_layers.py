@@ -28,7 +28,7 @@ FILES_MAX = 30
 TEST_EXTRA = ["sim/world", "consensus/testing"]
 
 # Who may include a plug, besides itself. "*" rows always may.
-PLUGS = {"os": ["client/blocking", "measure", "server", "cli"], "sim/world": ["sim/cluster", "sim/recording", "sim/scenario", "sim/compare", "sim/group", "sim/mirror", "sim/spread", "sim/rollout", "measure"]}
+PLUGS = {"os": ["client/blocking", "measure", "server", "cli"], "sim/world": ["sim/cluster", "sim/recording", "sim/scenario", "sim/compare", "sim/flow", "sim/group", "sim/mirror", "sim/spread", "sim/rollout", "measure"]}
 
 # Headers that reach past env/ into the real world.
 REAL_WORLD = re.compile(

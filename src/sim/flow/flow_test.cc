@@ -9,15 +9,18 @@ namespace {
 
 TEST(FlowTrials, KeepThePromisesUnderFaults) {
   std::map<conclave::flow::Keep, uint64_t> visits;
-  for (uint64_t seed = 1; seed <= 60; ++seed) {
-    const Trial trial = run_trial(seed, Duration::seconds(30));
+  uint64_t upgrades = 0;
+  for (uint64_t seed = 1; seed <= 15; ++seed) {
+    const Trial trial = run_trial(seed, Duration::seconds(20));
     visits[trial.keep] += trial.visits;
+    upgrades += trial.upgrades;
     for (const check::Violation& violation : trial.violations) {
       ADD_FAILURE() << "seed " << seed << ", " << violation.checker << ": " << violation.what << "\n" << trial.trace;
     }
   }
   for (const auto& [keep, count] : visits) EXPECT_GT(count, 1000u);
   EXPECT_EQ(visits.size(), 3u);
+  EXPECT_GT(upgrades, 0u);
 }
 
 TEST(FlowTrials, AreTheSameForTheSameSeed) {

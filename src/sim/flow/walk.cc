@@ -107,7 +107,7 @@ void Walk::send(const Name& to, const Token& token, Context& context) {
   Token walking = token;
   walking.kind = Kind::walks;
   Bytes bytes = walking.bytes();
-  Encoder(&bytes).fixed(mood_);
+  Encoder(&bytes).fixed(mood_ + version_);
   bytes.append(context.random() % plan_.bytes_max, 'x');
   if (to != name_ && to != kOutside) {
     uint64_t& sent = ways_[to].sent;

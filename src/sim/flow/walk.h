@@ -41,7 +41,8 @@ class Walk final : public conclave::flow::Process {
     friend bool operator==(const Way&, const Way&) = default;
   };
 
-  Walk(const Plan& plan, Name name) : plan_(plan), name_(std::move(name)) {}
+  // All versions compute the same result, but send different bytes.
+  Walk(const Plan& plan, Name name, uint64_t version = 0) : plan_(plan), name_(std::move(name)), version_(version) {}
 
   void begin(conclave::flow::Context& context) override;
   void receive(const conclave::flow::Message& message, conclave::flow::Context& context) override;
@@ -61,6 +62,7 @@ class Walk final : public conclave::flow::Process {
 
   const Plan& plan_;
   const Name name_;
+  const uint64_t version_;
   Tally tally_;
   std::map<Name, Way> ways_;
   uint64_t mood_ = 0;  // of all that was ever drawn and heard
