@@ -49,6 +49,8 @@ Effects effects_of(const Comparison& c) {
       effects.loses_data |= !there->second.data.empty();
       is_explained = copy->written > c.shown.zxid;
     }
+    // Whether an ephemeral node of the lock service is copied depends on its children, and on the source's release.
+    if (const auto node = c.source.find(original); node != c.source.end() && node->second.ephemeral) continue;
     if (!is_explained && effects.unexplained.empty()) effects.unexplained = path;
   }
   return effects;

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "mirror/acl/readers.h"
 #include "mirror/options.h"
 #include "subtree/nodes.h"
 
@@ -28,8 +29,6 @@ std::string moved(std::string_view path, std::string_view from, std::string_view
 
 // Bytes that the change takes in a transaction, at most.
 size_t request_bytes(std::string_view path, const std::optional<Copy>& copy);
-// Whether the access list lets that identity read.
-bool lets_read(const client::Acl& acl, const client::AclEntry& reader);
 
 // Turns nodes of the source into those of the copy. Ephemeral nodes stay out. A copy may be read by those who may read
 // the original, and be changed by `writers` alone. Errors: a node cannot be copied, and why.
@@ -41,7 +40,8 @@ struct Copier {
 
   const Options& options;
   const client::Acl& writers;
-  size_t room = 0;  // bytes for changes in one transaction
+  size_t room = 0;                       // bytes for changes in one transaction
+  const GroupMembers* groups = nullptr;  // of the source; null: it has none
 };
 
 }  // namespace conclave::mirror

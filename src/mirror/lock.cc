@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "mirror/session.h"
 #include "subtree/reader.h"
 
 namespace conclave::mirror {
@@ -57,7 +58,7 @@ void Lock::on_directory(const client::NodeData& directory, const std::vector<std
   }
   if (std::ranges::find(names, name) != names.end()) return read_record();
   change({client::SetOperation{std::string(kDirectory), directory.data, directory.stat.version},
-          client::CreateOperation{record_path(options_.into), to_text(Record()), {.acl = acl_of_record()}}},
+          client::CreateOperation{record_path(options_.into), padded_text(Record()), {.acl = acl_of_record()}}},
          [this] { read_record(); });
 }
 
@@ -83,12 +84,16 @@ void Lock::on_acl(const client::Acl& acl) {
 
 // Also while another process has the lock: a standby without the rights to take over is to fail now.
 void Lock::take(bool is_ours) {
+  // The status must not say `following` before this process has seen both sides.
+  if (Record& record = taken_.record; !record.origins.empty() && record.trouble.kind == Trouble::Kind::none) {
+    record.trouble = Trouble::waiting("comparing the source and the copy");
+  }
   std::vector<client::Operation> operations;
   if (!is_ours) {
     operations.emplace_back(client::CreateOperation{
         writer_path(options_.into), options_.process, {.mode = client::CreateMode::ephemeral, .acl = acl_of_record()}});
   }
-  operations.emplace_back(client::SetOperation{record_path(options_.into), to_text(taken_.record), taken_.version});
+  operations.emplace_back(client::SetOperation{record_path(options_.into), padded_text(taken_.record), taken_.version});
   client_.multi(operations, answer<client::MultiOutcome>([this](const client::MultiOutcome& outcome) {
                   if (outcome.error == ErrorCode::node_exists) return stand_by();
                   if (outcome.error != ErrorCode::ok) return on_error(outcome.error);
@@ -113,6 +118,7 @@ void Lock::on_error(ErrorCode error) {
   using enum ErrorCode;
   if (error == no_node || error == node_exists || error == bad_version) return look();
   if (subtree::is_lost(error)) return finish(fail(ErrorKind::unavailable, std::string(to_string(error))));
+  if (is_full(error)) return finish(fail(ErrorKind::limit, std::string(kTargetIsFull)));
   const std::string path = record_path(options_.into);
   if (error != no_auth) return finish(fail(ErrorKind::invalid_argument, fmt::format("{}: {}", path, to_string(error))));
   finish(fail(ErrorKind::invalid_argument,

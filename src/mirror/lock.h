@@ -20,7 +20,7 @@ class Lock {
     int32_t version = 0;  // of the record
     client::Acl writers;  // the identities that made the record
   };
-  // Once. Errors: unavailable, if another attempt may succeed; any other is final.
+  // Once. Errors: unavailable, if another attempt may succeed; limit, if the target is full; any other is final.
   using Done = std::function<void(Result<Taken>)>;
 
   // `on_standby` is told the process that has the lock.

@@ -1,5 +1,6 @@
 #include "mirror/mirror.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
@@ -18,6 +19,15 @@ std::string names_of(const std::vector<env::Address>& servers) {
   std::string names;
   for (const env::Address& server : servers) names += (names.empty() ? "" : ",") + env::to_string(server);
   return names;
+}
+
+void warn_of_hidden_readers(const subtree::TreeNodes& nodes) {
+  const auto found = std::ranges::find_if(nodes, [](const auto& entry) { return has_hidden_reader(entry.second.acl); });
+  if (found == nodes.end()) return;
+  log::warning("mirror",
+               "`digest` readers cannot read the copy: the source shows their hashes only if --from-auth has the admin "
+               "permission on the node",
+               {{"first_node", found->first}});
 }
 
 }  // namespace
@@ -88,7 +98,8 @@ void Mirror::on_state(const std::set<std::string>& changed) {
   source_changed_ |= !changed.empty();
   if (following_ && !changed.empty()) {
     const auto top = source_->nodes().find(options_.path);
-    const bool has_top = top != source_->nodes().end() && top->second.created == position_.origins.front().created;
+    const bool has_top = subtree::is_lasting(source_->nodes(), options_.path) &&
+                         top->second.created == position_.origins.front().created;
     auto changes = copier().changes(source_->nodes(), changed);
     if (has_top && changes) {
       backlog_.add(*std::move(changes), source_->zxid(), room_);
@@ -108,8 +119,7 @@ void Mirror::stop_following() {
 void Mirror::compare() {
   may_compare_ = source_changed_ = false;
   const bool is_accepted = target_.take_acceptance() && target_.record().trouble.kind == Trouble::Kind::held;
-  const auto top = source_->nodes().find(options_.path);
-  if (top == source_->nodes().end() || top->second.ephemeral) {
+  if (!subtree::is_lasting(source_->nodes(), options_.path)) {
     trouble_ = Trouble::waiting(fmt::format("the source has no lasting node {}", options_.path));
     if (!CONCLAVE_PLANT(mirror_trusts_an_empty_read)) return;
     room_ = options_.request_bytes_max;
@@ -124,7 +134,7 @@ void Mirror::compare() {
   }
   // Until the last transaction of a change, the record that is written is the former one.
   const size_t beside = kRequestBytes + record_path(options_.into).size() + source_name_.size() +
-                        std::max(to_text(position_).size(), to_text(target_.record()).size());
+                        std::max(padded_text(position_).size(), padded_text(target_.record()).size());
   room_ = options_.request_bytes_max - std::min(options_.request_bytes_max, beside);
   auto differences = copier().differences(source_->nodes(), target_.nodes());
   if (!differences) {
@@ -144,6 +154,7 @@ void Mirror::compare() {
             {{"nodes", source_->nodes().size()},
              {"differences", differences->size()},
              {"zxid", fmt::format("{:#x}", position_.zxid.value)}});
+  warn_of_hidden_readers(source_->nodes());
   following_ = true;
   write(*std::move(differences), position_.zxid, /*always=*/true);
 }
@@ -171,7 +182,7 @@ void Mirror::note_trouble() {
 }
 
 Copier Mirror::copier() const {
-  return {.options = options_, .writers = target_.writers(), .room = room_};
+  return {.options = options_, .writers = target_.writers(), .room = room_, .groups = &source_->groups()};
 }
 
 }  // namespace conclave::mirror

@@ -9,7 +9,8 @@
 //   M4  Nothing is deleted or overwritten because a read was empty, cut short or refused, or because the source went
 //       back to an earlier state.
 //
-// It compares source and copy whenever it has not seen one of them for a time, and from then on passes on changes.
+// It compares source and copy whenever it has not seen one of them for a time, or another client has changed the copy,
+// and from then on passes on changes.
 #pragma once
 
 #include <functional>

@@ -69,11 +69,12 @@ TEST(MirrorPlan, NoReaderSeesDataThatItCouldNotReadAtTheSource) {
 class MirrorCopier : public testing::Test {
  protected:
   Result<Changes> differences() const {
-    return Copier{.options = options, .writers = writers, .room = 1000}.differences(source, target);
+    return Copier{.options = options, .writers = writers, .room = 1000, .groups = &groups}.differences(source, target);
   }
 
   Options options = {.path = "/from", .into = "/to", .request_bytes_max = 1200};
   client::Acl writers = {kWriter};
+  GroupMembers groups;
   subtree::TreeNodes source = {{"/from", {.acl = {client::AclEntry()}}}};
   subtree::TreeNodes target = {{"/to", {.acl = {kAnyone, kWriter}}}};
 };
@@ -94,6 +95,39 @@ TEST_F(MirrorCopier, ASecretIsNotGivenToTheCommonIdentity) {
   EXPECT_THAT(differences().error().message, HasSubstr("not everybody may read /from/secret"));
   options.target.auth = {"digest:mirror:own"};
   EXPECT_THAT(differences()->at("/to/secret")->acl, ElementsAre(kAnn, kWriter));
+}
+
+TEST_F(MirrorCopier, AGroupIsReplacedByItsMembersAtTheSource) {
+  options.target.auth = {"digest:mirror:own"};
+  groups["payroll"] = members_of("# staff\r\n sasl:ann \r\naclfile:other\nip:nowhere\nnonsense\n\nsasl:bob\nsasl:ann");
+  groups["editors"] = members_of("sasl:eve");
+  const auto group = [](int32_t permissions, const char* name) {
+    return client::AclEntry{.permissions = permissions, .scheme = "aclfile", .id = name};
+  };
+  source["/from/closed"] = {.acl = {group(1, "payroll"), group(2, "editors")}};
+  source["/from/missing"] = {.acl = {group(1, "nobody")}};
+  source["/from/open"] = {.acl = {kAnyone, group(31, "editors")}};
+  const Changes changes = differences().value();
+  EXPECT_THAT(changes.at("/to/closed")->acl, ElementsAre(kAnn, kBob, kWriter));
+  EXPECT_THAT(changes.at("/to/missing")->acl, ElementsAre(kWriter));
+  EXPECT_THAT(changes.at("/to/open")->acl, ElementsAre(kAnyone, kWriter));
+}
+
+TEST_F(MirrorCopier, AnEphemeralDirectoryIsCopiedWhileItHasAPermanentChild) {
+  const Copier copier{.options = options, .writers = writers, .room = 1000};
+  source["/from/d"] = source["/from/d/e"] = {.acl = {kAnyone}, .ephemeral = true};
+  source["/from/d-beside"] = target["/to/d-beside"] = {.acl = {kAnyone, kWriter}};
+  EXPECT_FALSE(differences()->contains("/to/d"));
+  source["/from/d/file"] = {.acl = {kAnyone}};
+  EXPECT_TRUE(differences()->at("/to/d"));
+  EXPECT_TRUE(copier.changes(source, {"/from/d/file"})->at("/to/d"));
+  source.erase("/from/d/file");
+  EXPECT_FALSE(copier.changes(source, {"/from/d/file"})->at("/to/d"));
+}
+
+TEST_F(MirrorCopier, ASpreadDirectoryIsRefusedEvenIfItsMarkerWasCopiedBefore) {
+  source["/from"].is_marker = true;
+  EXPECT_THAT(differences().error().message, HasSubstr("/from is a spread directory"));
 }
 
 TEST_F(MirrorCopier, ANodeThatLeavesNoRoomForTheFenceIsNamed) {

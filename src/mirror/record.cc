@@ -75,6 +75,15 @@ std::string to_text(const Record& record) {
   return text;
 }
 
+std::string padded_text(const Record& record) {
+  Record longest = record;
+  longest.trouble = Trouble::waiting(kTargetIsFull);
+  const size_t size = to_text(longest).size();
+  std::string text = to_text(record);
+  if (text.size() < size) text.append(size - text.size() - 1, ' ').push_back('\n');
+  return text;
+}
+
 Result<Record> parse_record(std::string_view text) {
   const std::string_view title = take_line(&text);
   if (!title.starts_with(kTitle)) return fail(ErrorKind::corrupt, "it is not the record of a mirror");

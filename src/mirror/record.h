@@ -42,6 +42,8 @@ struct Trouble {
   friend bool operator==(const Trouble&, const Trouble&) = default;
 };
 
+inline constexpr std::string_view kTargetIsFull = "the target has reached a memory limit or quota";
+
 struct Record {
   std::string source;  // its addresses, for people
   // The top of the source's subtree, then those of the subtrees that it is a copy of. Empty: no copy is complete yet.
@@ -55,6 +57,9 @@ struct Record {
 };
 
 std::string to_text(const Record& record);
+// The text as it is stored: blanks reserve room for the reason kTargetIsFull, since a full cell refuses a write that
+// grows.
+std::string padded_text(const Record& record);
 // Errors: corrupt; unsupported, for a later format. Lines with unknown keys are passed over.
 Result<Record> parse_record(std::string_view text);
 

@@ -25,6 +25,16 @@ TEST(MirrorRecord, HasTheFormatOfTheManual) {
   EXPECT_EQ(parse_record(text + "of a later release\n").value(), record);
 }
 
+TEST(MirrorRecord, DoesNotGrowWhenItReportsAFullTarget) {
+  for (const Trouble& trouble : {Trouble(), Trouble::waiting("short"), Trouble::held(std::string(100, 'x'))}) {
+    Record record{.source = "a:2181", .trouble = trouble};
+    const std::string before = padded_text(record);
+    EXPECT_EQ(parse_record(before).value(), record);
+    record.trouble = Trouble::waiting(kTargetIsFull);
+    EXPECT_LE(padded_text(record).size(), before.size());
+  }
+}
+
 TEST(MirrorRecord, OtherTextsAreRefused) {
   EXPECT_EQ(parse_record("").error().kind, ErrorKind::corrupt);
   EXPECT_EQ(parse_record("conclave mirror 2\n").error().kind, ErrorKind::unsupported);

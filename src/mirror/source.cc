@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "mirror/acl/groups.h"
 #include "mirror/session.h"
 #include "subtree/reader.h"
 
@@ -18,12 +19,17 @@ constexpr Duration kRefusedPauseMax = Duration::seconds(16);
 // A watch does not report new access lists, and nothing reports a right that is lost with a change of a group's file.
 constexpr Duration kWatchLife = Duration::seconds(600);
 constexpr Duration kFollowLife = Duration::seconds(3600);
+// A copy that has had no state of the source for this long does not count as following, whatever the cause.
+constexpr Duration kStaleAfter = Duration::seconds(30);
 
 }  // namespace
 
 struct Source::Connection {
   std::unique_ptr<client::Client> client;
   std::unique_ptr<subtree::Reader> reader;  // null: the records of the source's own mirrors are being read
+  std::unique_ptr<Groups> groups;           // is set together with `reader`
+  bool has_read_all = false;
+  std::set<std::string> changed;  // since the last state that was reported
   std::vector<Origin> upstream;
   size_t records_missing = 0;
   std::optional<Instant> since;  // connected
@@ -86,6 +92,8 @@ void Source::read_upstream(const client::Outcome<client::Children>& mirrors) {
 }
 
 void Source::read() {
+  connection_->groups =
+      std::make_unique<Groups>(*connection_->client, connection_->alive.guard([this] { on_groups(); }));
   connection_->reader = std::make_unique<subtree::Reader>(*connection_->client, world_.executor,
                                                           connection_->alive.guard([this] { on_read(); }));
   connection_->reader->start({.subtrees = {options_.path},
@@ -94,27 +102,60 @@ void Source::read() {
 }
 
 void Source::on_read() {
-  subtree::Reader& reader = *connection_->reader;
-  if (!reader.failure()) {
-    exact_at_ = world_.clock.now();
-    pause_ = kRefusedPauseMin;
-    trouble_ = {};
-    return listener_.on_state(reader.take_changed());
+  const subtree::Reader& reader = *connection_->reader;
+  if (!reader.failure()) return on_exact();
+  on_refused(
+      *reader.failure(),
+      fmt::format("may not read {} at the source: give credentials with --from-auth, or leave it out with --except",
+                  reader.refused()));
+}
+
+void Source::on_groups() {
+  if (const auto failure = connection_->groups->failure()) {
+    return on_refused(
+        failure->error,
+        fmt::format("may not read the group {} at the source, whose members may read nodes of the subtree: "
+                    "give credentials with --from-auth, or leave those nodes out with --except",
+                    failure->path));
   }
+  if (connection_->reader->exact()) on_exact();
+}
+
+// A state is reported once the groups that it names are known. A group that changes, changes the nodes that name it.
+void Source::on_exact() {
+  Connection& connection = *connection_;
+  Groups& groups = *connection.groups;
+  if (!std::exchange(connection.has_read_all, true)) {
+    for (const auto& [path, node] : nodes()) groups.require(node.acl);
+  }
+  for (const std::string& path : connection.reader->take_changed()) {
+    if (const auto node = nodes().find(path); node != nodes().end()) groups.require(node->second.acl);
+    connection.changed.insert(path);
+  }
+  if (!groups.ready()) return;
+  if (const std::set<std::string> changed = groups.take_changed(); !changed.empty()) {
+    const auto has_changed = [&](const std::string& name) { return changed.contains(name); };
+    for (const auto& [path, node] : nodes()) {
+      if (std::ranges::any_of(reading_groups(node.acl), has_changed)) connection.changed.insert(path);
+    }
+  }
+  exact_at_ = world_.clock.now();
+  pause_ = kRefusedPauseMin;
+  trouble_ = {};
+  listener_.on_state(std::exchange(connection.changed, {}));
+}
+
+void Source::on_refused(client::ErrorCode error, const std::string& if_denied) {
   using enum client::ErrorCode;
-  const client::ErrorCode error = *reader.failure();
   if (subtree::is_lost(error)) return on_session(client::SessionState::connecting);
   if (error == unimplemented && !std::exchange(by_watch_, true)) {
     log::info("mirror", "the source does not know the opcode follow: uses a watch");
     return reconnect(Duration());
   }
-  trouble_ = Trouble::waiting(
-      error == unimplemented ? "the source has no recursive watches, which came with ZooKeeper 3.6"
-      : error == no_auth
-          ? fmt::format(
-                "may not read {} at the source: give credentials with --from-auth, or leave it out with --except",
-                reader.refused())
-          : fmt::format("the source answers: {}", to_string(error)));
+  trouble_ =
+      Trouble::waiting(error == unimplemented ? "the source has no recursive watches, which came with ZooKeeper 3.6"
+                       : error == no_auth     ? if_denied
+                                              : fmt::format("the source answers: {}", to_string(error)));
   reconnect(std::exchange(pause_, std::min(pause_ * 2, kRefusedPauseMax)));
 }
 
@@ -128,8 +169,11 @@ void Source::reconnect(Duration pause) {
 }
 
 void Source::tick() {
-  if (connection_ == nullptr) return;
   const Instant now = world_.clock.now();
+  if (!exact() && now - exact_at_ > kStaleAfter && trouble_.kind == Trouble::Kind::none) {
+    trouble_ = Trouble::waiting(fmt::format("reading the source takes more than {} s", kStaleAfter.ms() / 1000));
+  }
+  if (connection_ == nullptr) return;
   const Connection& connection = *connection_;
   if (exact()) {
     exact_at_ = now;
@@ -153,7 +197,12 @@ void Source::close(Task done) {
 }
 
 bool Source::exact() const {
-  return connection_ != nullptr && connection_->reader != nullptr && connection_->reader->exact();
+  return connection_ != nullptr && connection_->reader != nullptr && connection_->reader->exact() &&
+         connection_->groups->ready();
+}
+
+const GroupMembers& Source::groups() const {
+  return connection_->groups->members();
 }
 
 const subtree::TreeNodes& Source::nodes() const {

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "mirror/acl/readers.h"
 #include "mirror/options.h"
 #include "mirror/record.h"
 #include "subtree/nodes.h"
@@ -35,8 +36,9 @@ class Source {
 
   // nodes() is a state that the source had.
   bool exact() const;
-  // REQUIRES for these three: exact().
+  // REQUIRES for these four: exact().
   const subtree::TreeNodes& nodes() const;
+  const GroupMembers& groups() const;  // that may read these nodes
   Zxid zxid() const;
   // Origins, cell and zxid of that state. REQUIRES also: it has the top node.
   Record position() const;
@@ -51,6 +53,9 @@ class Source {
   void read_upstream(const client::Outcome<client::Children>& mirrors);
   void read();
   void on_read();
+  void on_groups();
+  void on_exact();
+  void on_refused(client::ErrorCode error, const std::string& if_denied);
   void reconnect(Duration pause);
 
   const World world_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <map>
 #include <utility>
 
 #include "base/log.h"
@@ -16,6 +17,8 @@ namespace {
 constexpr Duration kLostPause = Duration::millis(50);
 constexpr Duration kRefusedPause = Duration::seconds(5);
 constexpr size_t kLossesByChance = 3;
+constexpr Duration kUnwatchedLife =
+    Duration::seconds(600);  // between two reads of a copy whose changes are not reported
 
 }  // namespace
 
@@ -27,9 +30,11 @@ struct Target::Attempt {
   std::unique_ptr<Lock> lock;
   Lock::Taken taken;  // its record and version follow our writes
   std::unique_ptr<subtree::Reader> reader;
-  std::deque<Request> requests;  // not sent yet
-  Record next;                   // after the last of them
-  Zxid accepted;                 // the creation of that node; 0: there is none
+  std::deque<Request> requests;           // not sent yet
+  Record next;                            // after the last of them
+  std::map<Zxid, std::string> unclaimed;  // changes of the copy that no reply has shown to be ours yet
+  Instant read_at;
+  Zxid accepted;  // the creation of that node; 0: there is none
   Zxid acceptance_taken;
   Alive alive;
 };
@@ -69,6 +74,10 @@ void Target::on_session(client::SessionState state) {
 
 // A target that was restored may refuse the session for ever instead of calling it expired.
 void Target::tick() {
+  if (idle() && !knows_follow_ && world_.clock.now() - attempt_->read_at > kUnwatchedLife) {
+    knows_follow_ = true;  // it may have been upgraded
+    return begin_again(Duration());
+  }
   if (!lost_at_) return;
   const Duration lost_for = world_.clock.now() - *lost_at_;
   if (lost_for > kQuietOutage && !client_->last_failure().empty() && !std::exchange(has_complained_, true)) {
@@ -105,9 +114,51 @@ void Target::begin() {
 
 void Target::on_lock(Result<Lock::Taken> taken) {
   if (!taken && taken.error().kind == ErrorKind::unavailable) return begin_again(kLostPause);
+  if (!taken && taken.error().kind == ErrorKind::limit) {
+    log::warning("mirror", "cannot take the lock", {{"reason", taken.error().message}});
+    return begin_again(kRefusedPause);
+  }
   if (!taken) return listener_.on_failure(taken.error());
   other_writer_.clear();
   attempt_->taken = *std::move(taken);
+  knows_follow_ ? follow() : read();
+}
+
+// --- watching the copy
+
+// The answer is bad_arguments if this connection follows already.
+void Target::follow() {
+  client_->follow(options_.into, alive_.guard([this](const client::Changes& changes) { on_changes(changes); }),
+                  attempt_->alive.guard([this](const client::Outcome<CellId>& cell) {
+                    if (cell || cell.error() == client::ErrorCode::bad_arguments) return read();
+                    knows_follow_ = subtree::is_lost(cell.error());
+                    begin_again(kLostPause);
+                  }));
+}
+
+// A change of our own is reported before its reply, which has the same zxid.
+void Target::on_changes(const client::Changes& changes) {
+  if (attempt_ == nullptr || attempt_->reader == nullptr || changes.nodes.empty()) return;
+  switch (attempt_->phase) {
+    case Attempt::Phase::opening:
+      return begin_again(kLostPause);
+    case Attempt::Phase::idle:
+      return on_foreign_change(changes.nodes.front().path);
+    case Attempt::Phase::writing:
+      attempt_->unclaimed.emplace(changes.zxid, changes.nodes.front().path);
+      return;
+    case Attempt::Phase::over:
+      return;
+  }
+}
+
+void Target::on_foreign_change(const std::string& path) {
+  log::warning("mirror", "another client has changed the copy; comparing it with the source", {{"path", path}});
+  begin_again(kLostPause);
+}
+
+void Target::read() {
+  attempt_->read_at = world_.clock.now();
   subtree::ReadOrder order{.subtrees = {options_.into}};
   for (auto above = state::parent_path(options_.into); above != state::kRootPath; above = state::parent_path(above)) {
     order.nodes.emplace_back(above);
@@ -195,6 +246,7 @@ void Target::write(Changes changes, Record record, size_t room, bool always) {
 }
 
 void Target::send_next() {
+  if (!attempt_->unclaimed.empty()) return on_foreign_change(attempt_->unclaimed.begin()->second);
   if (attempt_->requests.empty()) {
     attempt_->phase = Attempt::Phase::idle;
     return listener_.on_idle();
@@ -213,7 +265,8 @@ void Target::send(Transaction transaction) {
     written.trouble = {};
   }
   const int32_t fence = CONCLAVE_PLANT(mirror_without_fence) ? client::kAnyVersion : attempt_->taken.version;
-  transaction.emplace(transaction.begin(), client::SetOperation{record_path(options_.into), to_text(written), fence});
+  transaction.emplace(transaction.begin(),
+                      client::SetOperation{record_path(options_.into), padded_text(written), fence});
   const auto sent = std::make_shared<const Transaction>(std::move(transaction));
   client_->multi(*sent, attempt_->alive.guard([this, sent, written = std::move(written)](
                                                   const client::Outcome<client::MultiOutcome>& outcome) mutable {
@@ -221,7 +274,9 @@ void Target::send(Transaction transaction) {
     writes_lost_ = 0;
     const auto failed = std::ranges::find_if(
         outcome->parts, [](const client::OperationResult& part) { return part.error != client::ErrorCode::ok; });
-    if (failed == outcome->parts.begin()) {
+    // A refusal of the whole transaction, as by a full target, is reported for its first part too.
+    if (failed == outcome->parts.begin() &&
+        (failed->error == client::ErrorCode::bad_version || failed->error == client::ErrorCode::no_node)) {
       log::warning("mirror", "the record was changed by another process: asks for the lock again");
       return begin_again(kLostPause);
     }
@@ -229,6 +284,7 @@ void Target::send(Transaction transaction) {
       const client::Operation& operation = (*sent)[static_cast<size_t>(failed - outcome->parts.begin())];
       return on_refused(failed->error, std::visit([](const auto& part) { return part.path; }, operation));
     }
+    attempt_->unclaimed.erase(client_->reply_zxid());
     attempt_->taken.record = std::move(written);
     attempt_->taken.version = outcome->parts.front().stat.value_or(client::Stat()).version;
     send_next();
@@ -242,6 +298,7 @@ void Target::send(const AclChanges& changes) {
         change.path, change.acl, client::kAnyVersion,
         attempt_->alive.guard([this, is_last, path = change.path](const client::Outcome<client::Stat>& set) {
           if (!set) return on_refused(set.error(), path);
+          attempt_->unclaimed.erase(client_->reply_zxid());
           if (is_last) send_next();
         }));
   }
@@ -256,10 +313,14 @@ void Target::on_refused(client::ErrorCode error, std::string_view path) {
     return begin_again(kLostPause);
   }
   Record noted = record();
-  noted.source = attempt_->next.source;
-  noted.trouble = Trouble::waiting(fmt::format("the target refuses a change of {}: {}", path, to_string(error)));
+  if (is_full(error)) {
+    noted.trouble = Trouble::waiting(kTargetIsFull);  // the record must not grow
+  } else {
+    noted.source = attempt_->next.source;
+    noted.trouble = Trouble::waiting(fmt::format("the target refuses a change of {}: {}", path, to_string(error)));
+  }
   if (noted.trouble != record().trouble) log::warning("mirror", "waits", {{"reason", noted.trouble.reason}});
-  client_->set(record_path(options_.into), to_text(noted), attempt_->taken.version,
+  client_->set(record_path(options_.into), padded_text(noted), attempt_->taken.version,
                [](const client::Outcome<client::Stat>&) {});
   begin_again(kRefusedPause);
 }

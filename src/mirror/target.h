@@ -1,5 +1,5 @@
 // The target of a mirror: gets the lock, reads the copy, and writes to it behind the fence. Whenever the outcome of a
-// request is not the expected one, it begins again with the lock. Loop thread only.
+// request is not the expected one, or another client changes the copy, it begins again with the lock. Loop thread only.
 #pragma once
 
 #include <deque>
@@ -57,6 +57,10 @@ class Target {
   void on_session(client::SessionState state);
   void begin();
   void on_lock(Result<Lock::Taken> taken);
+  void follow();
+  void on_changes(const client::Changes& changes);
+  void on_foreign_change(const std::string& path);
+  void read();
   void on_read();
   void watch_acceptance();
   void send_next();
@@ -74,6 +78,7 @@ class Target {
   bool has_complained_ = false;     // since then
   std::string other_writer_;        // as last logged
   size_t writes_lost_ = 0;          // in a row
+  bool knows_follow_ = true;        // the target reports changes of the copy; early releases cannot
   env::TimerId timer_ = 0;
   Alive alive_;
 };

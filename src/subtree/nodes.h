@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "base/ids.h"
@@ -32,10 +33,15 @@ struct TreeNode {
   Zxid written;
   Zxid children_changed;  // no child was deleted after this transaction
   bool ephemeral = false;
+  bool is_marker = false;  // it stands for a spread directory, whose children are elsewhere
   bool hidden = false;     // we may not read it
   bool same_data = false;  // as in ReadOrder::compared
   bool same_acl = false;   // likewise
 };
 using TreeNodes = std::map<std::string, TreeNode, std::less<>>;
+
+// Whether the node exists and outlives the programs that use it. An ephemeral directory of the lock service does as
+// long as there is a permanent node below it.
+bool is_lasting(const TreeNodes& nodes, std::string_view path);
 
 }  // namespace conclave::subtree

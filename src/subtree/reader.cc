@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/chubby/cells/marker.h"
 #include "state/tree/path.h"
 
 namespace conclave::subtree {
@@ -124,6 +125,7 @@ void Reader::on_data(const Wanted& wanted, client::Outcome<client::NodeData> out
   if (!outcome) return hide(wanted.path);
   TreeNode& node = nodes_[wanted.path];
   bytes_ += outcome->data.size();
+  node.is_marker = chubby::is_marker(outcome->data);
   if (compared_ == nullptr) {
     node.data = std::move(outcome->data);
   } else if (const auto other = compared_->find(wanted.path); other != compared_->end()) {
@@ -192,6 +194,7 @@ void Reader::on_changes(client::Changes changes) {
     }
     if (change.state != client::ErrorCode::ok) return hide(change.path);
     TreeNode& node = nodes_[change.path];
+    node.is_marker = chubby::is_marker(change.data);
     node.data = std::move(change.data);
     node.acl = std::move(change.acl);
     take_stat(change.stat, &node);

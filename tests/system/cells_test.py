@@ -149,6 +149,14 @@ def commands(machines: Machines) -> None:
     run("acl", "/closed", "set", "--write", "web", "--force")
     for name in "1234":  # in three cells
         expect("permission denied" in run("put", f"/closed/{name}", "x", code=1), "a part is open")
+    run("cells", "spread", "/hidden")
+    run("put", "/hidden/1", "x")
+    run("put", "-d", "/plain")
+    for path in ("/hidden", "/plain"):
+        run("acl", path, "set", "--read", "web", "--force")
+    expect("permission denied" in run("cat", "/hidden/1", code=1), "a child of an unreadable directory seems absent")
+    expect("no such node" in run("cat", "/plain/1", code=1), "an ordinary directory is taken for a spread one")
+    expect("hidden" in run("ls", "/"), "an unreadable spread directory spoils the listing")
     run("rm", "-r", "/app/files")
     expect(run("ls", "/ls/c/app") == "", "the marker is left")
 

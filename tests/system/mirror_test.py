@@ -4,11 +4,14 @@
     mirror_test.py [--only NAME]
 
 Nothing is lost when the source answers with nothing, was restored, or when the mirror is started twice; a subtree that
-never rests is shown in states that it had; secrets stay secret; mistakes are refused by name.
+never rests is shown in states that it had; secrets stay secret; a copy that is changed or cannot be
+written does not count as following; mistakes are refused by name.
 
 Prints the cases and `N passed, M failed`.
 """
+import base64
 import contextlib
+import hashlib
 import json
 import os
 import pathlib
@@ -22,11 +25,12 @@ from collections.abc import Iterator
 from typing import Any
 
 from kazoo.client import KazooClient
-from kazoo.exceptions import NoAuthError, NoNodeError
+from kazoo.exceptions import EXCEPTIONS, NoAuthError, NoNodeError, SystemZookeeperError
 from kazoo.security import make_digest_acl
 
 from cases import Failed, expect, run_chosen
 from cell import Cell, Ensemble, conclave_binary, wait_for
+from chubby_test import Program
 from zk_ensemble import ZooKeeperEnsemble
 
 DEADLINE_S = 40
@@ -105,7 +109,7 @@ def sites(*all_servers: Ensemble) -> Iterator[list[Site]]:
 
 
 @contextlib.contextmanager
-def mirror(source: Site, target: Site, *more: str) -> Iterator["subprocess.Popen[bytes]"]:
+def mirror(source: Site, target: Site, *more: str, disturbed: bool = False) -> Iterator["subprocess.Popen[bytes]"]:
     """Runs meanwhile, and ends by SIGTERM with 0 unless the case has ended it."""
     command = [str(conclave_binary()), "mirror", "--from", source.hosts, "--path", "/global", "--servers", target.hosts]
     with tempfile.NamedTemporaryFile() as log, subprocess.Popen([*command, *more], stderr=log) as process:
@@ -114,6 +118,8 @@ def mirror(source: Site, target: Site, *more: str) -> Iterator["subprocess.Popen
             if process.returncode is None:
                 process.terminate()
                 expect(process.wait(DEADLINE_S) == 0, f"the mirror ends with {process.returncode}")
+            blames = b"another client has changed" in pathlib.Path(log.name).read_bytes()
+            expect(blames == disturbed, f"the mirror reports a change of the copy: {blames}")
         except Exception:
             print(f"--- mirror {process.pid}\n{pathlib.Path(log.name).read_text(errors='replace')}")
             raise
@@ -307,8 +313,120 @@ def mistakes() -> None:
         expect(not source.zk.get_children("/mirrors"), "a mirror that was refused has left its record")
 
 
+def locks(site: Site, *arguments: str) -> str:
+    """A command of the lock service."""
+    return conclave(arguments[0], "--servers", site.servers.chubby_hosts(), *arguments[1:])
+
+
+def digest(user: str) -> str:
+    return f"digest:{user}:" + base64.b64encode(hashlib.sha1(f"{user}:secret".encode()).digest()).decode()
+
+
+def groups() -> None:
+    """The members of the source's group read the copy, whatever the target's group of that name says."""
+    with sites(Cell(1), Cell(1)) as (source, target):
+        def await_readers(*wanted: str) -> None:
+            def readers() -> list[str]:
+                command = [str(conclave_binary()), "cat", "/global/pay", "--servers", target.servers.chubby_hosts()]
+                return [user for user in ("jane", "bob") if subprocess.run(
+                    [*command, "--user", f"{user}:secret"], capture_output=True, timeout=DEADLINE_S).stdout == b"1000"]
+            wait_for(lambda: readers() == list(wanted), DEADLINE_S, lambda: f"{readers()} read instead of {wanted}")
+
+        locks(source, "put", "-p", "/acl/payroll", f"{digest('ann')}\n{digest('jane')}")
+        locks(target, "put", "-p", "/acl/payroll", digest("bob"))
+        locks(source, "put", "-p", "/global/pay", "1000")
+        locks(source, "acl", "/global/pay", "set", "--read", "payroll", "--force")
+        credentials = ("--from-auth", "digest:ann:secret", "--auth", "digest:own:password")
+        with mirror(source, target, *credentials):
+            await_readers("jane")
+            source.zk.set("/acl/payroll", f"{digest('ann')}\n{digest('bob')}".encode())
+            await_readers("bob")
+        source.zk.set_acls("/acl/payroll", [make_digest_acl("root", "secret", all=True)])
+        with mirror(source, target, *credentials):
+            target.await_state("waiting", "may not read the group /acl/payroll")
+
+        text = conclave("export", "/global", "--servers", source.hosts, "--auth", "digest:ann:secret", "-o",
+                        file := source.servers.directory / "export")
+        expect("not in it: the group /acl/payroll" in text, text)
+        load = ("import", file, "--servers", target.hosts, "--under")
+        expect("its members in this cell" in conclave(*load, "/one"), "an import does not name the group")
+        target.zk.delete("/acl/payroll")
+        expect("this cell does not have" in conclave(*load, "/two", code=1), "a missing group")
+        expect(not target.zk.exists("/two"), "a refused import has written")
+        conclave(*load, "/two", "--yes")
+
+
+def changed_copy() -> None:
+    with sites(Cell(1), Cell(1)) as (source, target):
+        source.zk.create("/global", b"original")
+        with mirror(source, target, disturbed=True):
+            target.await_state("following")
+            acl = target.zk.get_acls("/global")[0]
+            conclave("shell", "--auth", "digest:mirror:mirror", target.hosts, "setAcl", "/global", "world:anyone:cdrwa")
+            wait_for(lambda: target.zk.get_acls("/global")[0] == acl, DEADLINE_S, "the access list is repaired")
+            target.await_state("following")
+            replace = target.zk.transaction()  # the parent is open to all
+            replace.delete("/global")
+            replace.create("/global", b"forged")
+            replace.commit()
+            target.await_state("held", "somebody has written to the copy")
+            conclave("mirror", "accept", "/global", "--servers", target.hosts)
+            await_equal(source, target)
+
+
+def full_target() -> None:
+    EXCEPTIONS[-125] = SystemZookeeperError  # QuotaExceeded, which Debian's kazoo does not know
+    with sites(Cell(1), Cell(1, settings={"conclave.memory.tree_bytes_max": "300000"})) as (source, target):
+        source.fill(1)
+        with mirror(source, target):
+            target.await_state("following")
+            size = 100_000
+            while size:  # to the last byte
+                try:
+                    target.zk.set("/", (target.zk.get("/")[0] or b"") + bytes(size))
+                except SystemZookeeperError:
+                    size //= 2
+            source.zk.create("/global/more", bytes(1000))
+            target.await_state("waiting", "memory limit")
+            target.zk.set("/", b"")
+            target.await_state("following")
+            await_equal(source, target)
+
+
+def lock_service_nodes() -> None:
+    """Ephemeral files stay out of copies, and a spread directory is not taken for an empty one."""
+    with sites(Cell(1), Cell(1)) as (source, target):
+        source.fill(1)
+        holder = [conclave_binary().with_name("chubby_holder"), source.servers.chubby_hosts(), "/global/held"]
+        export = ("export", "/global", "--servers", source.hosts, "-o", file := source.servers.directory / "export")
+        with mirror(source, target):
+            target.await_state("following")
+            with Program(holder, os.environ) as held:
+                held.until("ready")
+                source.zk.create("/global/last")
+                wait_for(lambda: target.zk.exists("/global/last"), DEADLINE_S, "the copy")
+                expect(not target.zk.exists("/global/held/ephemeral"), "an ephemeral file was copied")
+                expect("without 1 ephemeral" in conclave(*export), "an ephemeral file was exported")
+                conclave("import", file, "--delete", "--servers", source.hosts)
+                expect(source.zk.exists("/global/held/ephemeral"), "an import has deleted an ephemeral file")
+
+            marker = b"conclave spread directory 1\nid 0123456789abcdef\ncells a b\n".ljust(1020) + b"\n"
+            source.zk.create("/global/jobs", marker)
+            source.zk.create("/.spread/0123456789abcdef/1", makepath=True)
+            target.await_state("waiting", "/global/jobs is a spread directory")
+        for path in ("/global", "/global/jobs/1"):
+            expect("/.spread/0123456789abcdef" in conclave("export", path, "--servers", source.hosts, code=1), path)
+        expect("that are in other cells" in conclave("export", "/", "--servers", source.hosts), "a whole cell")
+        expect("not in it: the spread directory" in conclave(*export, "--without-spread"), "--without-spread")
+        expect("unreachable" in conclave("import", file, "--delete", "--servers", source.hosts, code=1), "--delete")
+        file.write_text(json.dumps({"path": "/jobs", "data": marker.decode()}))
+        expect("does not contain its children" in conclave("import", file, "--servers", target.hosts, code=1), "marker")
+
+
 CASES = {"never_rests": never_rests, "empty_source": empty_source, "restored_source": restored_source,
-         "started_twice": started_twice, "secrets": secrets, "mistakes": mistakes, "from_zookeeper": from_zookeeper}
+         "started_twice": started_twice, "secrets": secrets, "mistakes": mistakes, "from_zookeeper": from_zookeeper,
+         "groups": groups, "changed_copy": changed_copy, "full_target": full_target,
+         "lock_service_nodes": lock_service_nodes}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

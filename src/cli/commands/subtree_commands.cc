@@ -49,6 +49,8 @@ void add_subtree_commands(CLI::App& app, int* exit_code) {
   out->add_option("--output,-o", export_options->file, "file to write or replace (default: standard output)");
   out->add_flag("--without-numbers", export_options->without_numbers,
                 "leave out the next sequence number below each node");
+  out->add_flag("--without-spread", export_options->without_spread,
+                "leave out spread directories, whose children are in several cells");
   add_subtree_arguments(out, arguments.get());
   out->footer(kSubtreeFooter);
   out->callback([=] { *exit_code = start_export(*arguments, export_options.get()); });
@@ -59,7 +61,8 @@ void add_subtree_commands(CLI::App& app, int* exit_code) {
   in->add_option("--under", import_options->under, "import below this node");
   in->add_flag("--delete", import_options->remove, "delete nodes that are not in the file");
   in->add_flag("--dry-run", import_options->dry_run, "only show the differences");
-  in->add_flag("--yes", import_options->yes, "do not ask for confirmation, even if many nodes would be deleted");
+  in->add_flag("--yes", import_options->yes,
+               "import even if many nodes would be deleted, a group is missing or a spread directory is affected");
   in->add_option("--request-bytes", import_options->request_bytes,
                  "longest request that the servers accept (default 1048575)")
       ->check(CLI::Range(1024, 1 << 30));

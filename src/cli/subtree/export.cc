@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
 #include "base/printing/printable.h"
 #include "cli/nodes/file_nodes.h"
 #include "cli/subtree/read_tree.h"
+#include "cli/subtree/references.h"
 #include "cli/subtree/text_file.h"
 #include "cli/terminal/print_text.h"
 #include "commit/names.h"
@@ -67,6 +69,54 @@ std::string quotas_of(const ExportOptions& options) {
   return fmt::format("not in it: {} quota{}, which `conclave export {}` has\n", limits, limits == 1 ? "" : "s", place);
 }
 
+std::string groups_of(const TreeNodes& nodes) {
+  std::set<std::string> paths;
+  for (const auto& [path, node] : nodes) add_group_files(node.acl, &paths);
+  std::string notes;
+  for (const std::string& path : paths) {
+    if (!nodes.contains(path))
+      notes += fmt::format("not in it: the group {}, which access lists name\n", printable(path));
+  }
+  return notes;
+}
+
+// A marker is exported only together with this cell's part. Returns what the user has to know about the others.
+Result<std::string> check_spread(const ExportOptions& options, TreeNodes* nodes) {
+  std::string notes;
+  for (auto at = nodes->begin(); at != nodes->end();) {
+    const auto node = at++;
+    if (!node->second.is_marker) continue;
+    const std::string path = printable(node->first);
+    const std::string part = part_of(node->second.data);
+    if (options.without_spread && node->first != options.path) {
+      notes += fmt::format("not in it: the spread directory {}\n", path);
+      nodes->erase(node);
+    } else if (nodes->contains(part)) {
+      notes += fmt::format("not in it: the children of the spread directory {} that are in other cells\n", path);
+    } else {
+      return fail(
+          ErrorKind::unsupported,
+          fmt::format("{} is a spread directory, whose children are in {} of each of its cells. Export that "
+                      "path from each cell, or leave the directory out of a larger export with --without-spread",
+                      path, printable(part)));
+    }
+  }
+  return notes;
+}
+
+// The path may be that of a child of a spread directory, which ZooKeeper's protocol cannot find.
+Result<> check_not_spread(const ExportOptions& options) {
+  ReadOrder order;
+  for (std::string_view path = options.path; path != state::kRootPath;) {
+    path = state::parent_path(path);
+    order.nodes.emplace(order.nodes.begin(), path);
+  }
+  auto above = read_tree(options.servers, order);
+  if (!above) return {};
+  const auto notes = check_spread({}, &above->nodes);
+  return notes ? Result<>() : std::unexpected(notes.error());
+}
+
 std::string moment_of(const TreeState& tree) {
   if (tree.exact) return fmt::format("as of transaction {:#x}", tree.last.value);
   return fmt::format(
@@ -85,11 +135,14 @@ Result<> export_tree(const ExportOptions& options) {
   }
   const size_t ephemerals = std::erase_if(tree->nodes, [](const auto& entry) { return entry.second.ephemeral; });
   if (tree->nodes.empty()) {
+    if (auto plain = check_not_spread(options); !plain) return plain;
     return fail(ErrorKind::not_found, printable(options.path) + (ephemerals == 0 ? ": there is no such node"
                                                                                  : ": an ephemeral node, which lives "
                                                                                    "only as long as its program"));
   }
   if (auto readable = check_readable(tree->nodes); !readable) return readable;
+  const auto spread_notes = check_spread(options, &tree->nodes);
+  if (!spread_notes) return std::unexpected(spread_notes.error());
   leave_needless_numbers(&tree->nodes);
   auto written = write_whole(options.file, [&](FILE* out) {
     for (const auto& [path, node] : tree->nodes) {
@@ -100,7 +153,7 @@ Result<> export_tree(const ExportOptions& options) {
   const std::string left_out = ephemerals == 0 ? "" : fmt::format(", without {} ephemeral ones", ephemerals);
   print_text(stderr, fmt::format("exported {} nodes of {}{}, {}\n", tree->nodes.size(), options.path, left_out,
                                  moment_of(*tree)) +
-                         quotas_of(options));
+                         quotas_of(options) + groups_of(tree->nodes) + *spread_notes);
   return {};
 }
 

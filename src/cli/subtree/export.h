@@ -12,6 +12,7 @@ struct ExportOptions {
   std::string path = "/";
   std::string file = "-";        // "-": standard output
   bool without_numbers = false;  // that come next
+  bool without_spread = false;   // leave out spread directories
 };
 
 int run_export(const ExportOptions& options);

@@ -5,15 +5,18 @@
 #include <fmt/ranges.h>
 #include <iostream>
 #include <optional>
+#include <set>
 #include <unistd.h>
 #include <utility>
 #include <vector>
 
 #include "base/printing/json.h"
+#include "base/printing/printable.h"
 #include "cli/nodes/file_nodes.h"
 #include "cli/subtree/apply.h"
 #include "cli/subtree/plan.h"
 #include "cli/subtree/read_tree.h"
+#include "cli/subtree/references.h"
 #include "cli/subtree/text_file.h"
 #include "cli/terminal/print_text.h"
 #include "state/tree/path.h"
@@ -93,6 +96,7 @@ class Import {
     if (!plan) return failed(plan.error().message);
     const bool first = !std::exchange(begun_, true);
     if (first) total_ = plan->counts;
+    if (first && !check_references(*plan, there->nodes)) return kFailed;
     if (options_.dry_run) return show(*plan);
     const auto transactions = cut_in_transactions(plan->steps, static_cast<size_t>(options_.request_bytes));
     if (!transactions) return failed(transactions.error().message);
@@ -125,6 +129,30 @@ class Import {
       if (!options_.remove || state::within(path, state::kZooKeeperPath)) order.nodes.push_back(path);
     }
     return order;
+  }
+
+  // Reports what the changes depend on beyond the file. False: they must not be made.
+  bool check_references(const ImportPlan& plan, const TreeNodes& there) const {
+    std::vector<std::string> dangers = broken_spread_directories(plan, wanted_, there);
+    if (const std::set<std::string> groups = groups_needed(plan, wanted_); !groups.empty()) {
+      const auto files = read_tree(options_.servers, {.nodes = {groups.begin(), groups.end()}});
+      if (!files) {
+        say(files.error().message);
+        return false;
+      }
+      for (const std::string& path : groups) {
+        const std::string named = "access lists in the file name the group " + printable(path);
+        if (files->nodes.contains(path)) {
+          say(named + ": its members in this cell get these permissions");
+        } else {
+          dangers.push_back(named + ", which this cell does not have: a client that creates it gets these permissions");
+        }
+      }
+    }
+    for (const std::string& danger : dangers) say(danger);
+    if (dangers.empty() || options_.yes || options_.dry_run) return true;
+    say("nothing was changed; --yes imports the file anyway");
+    return false;
   }
 
   // Says what will happen, before it does. False: it is not to.

@@ -34,6 +34,8 @@ Result<TreeState> read_tree(const SubtreeServers& servers, const ReadOrder& orde
     Reader reader((*session)->client(), (*session)->executor(), [&] { (*session)->stop(); });
     if (auto read = read_to_end(**session, reader, order); !read) return std::unexpected(read.error());
     if (!reader.failure()) {
+      for (auto& [path, node] : reader.nodes())
+        node.ephemeral = node.ephemeral && !subtree::is_lasting(reader.nodes(), path);
       return TreeState{
           .nodes = std::move(reader.nodes()), .exact = reader.exact(), .first = reader.first(), .last = reader.last()};
     }

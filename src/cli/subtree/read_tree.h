@@ -13,7 +13,7 @@ using subtree::TreeNode;
 using subtree::TreeNodes;
 
 struct TreeState {
-  TreeNodes nodes;
+  TreeNodes nodes;     // `ephemeral` is set only for nodes that are not subtree::is_lasting()
   bool exact = false;  // as they were at the transaction `last`; otherwise each at some time between both
   Zxid first;
   Zxid last;

@@ -11,7 +11,6 @@
 namespace conclave::chubby {
 namespace {
 
-constexpr std::string_view kMarkerTitle = "conclave spread directory ";
 constexpr size_t kIdDigits = 16;
 
 }  // namespace
@@ -33,7 +32,7 @@ Outcome<Bytes> marker_of(const Layout& layout) {
 }
 
 Outcome<std::optional<Layout>> parse_marker(BytesView contents) {
-  if (contents.size() != kMarkerBytes || !contents.starts_with(kMarkerTitle)) return std::nullopt;
+  if (!is_marker(contents)) return std::nullopt;
   std::string_view rest = contents.substr(kMarkerTitle.size());
   if (take_until('\n', &rest) != "1") {
     return failed(CallCode::not_supported, "a spread directory of a later release: upgrade this client");

@@ -4,19 +4,15 @@
 // part. A file cannot have children, so the cell itself refuses a client that does not know of spreading.
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "client/chubby/cells/marker.h"
 #include "client/chubby/types.h"
 
 namespace conclave::chubby {
-
-inline constexpr std::string_view kPartsDirectory = "/.spread";
-// Every marker has this length, so the stat of a file shows whether its contents have to be read.
-inline constexpr size_t kMarkerBytes = 1021;
 
 struct Layout {
   std::string id;                  // 16 hexadecimal digits, drawn when the directory is made

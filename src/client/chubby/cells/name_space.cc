@@ -114,11 +114,10 @@ void NameSpace::read_marker(const TurnPtr& turn, const Place& place, Completion<
              }));
   };
   visit(turn, place, {}, std::move(read),
-        [this, place, contents, done = std::move(done)](const Outcome<void>& outcome) mutable {
+        [this, turn, place, contents, done = std::move(done)](const Outcome<void>& outcome) mutable {
           hints_.erase(place);
           if (!outcome) {
-            // Without the right to read it, a marker is a file like others, below which nothing can be opened.
-            if (outcome.error().code == CallCode::permission_denied) return done(Found());
+            if (outcome.error().code == CallCode::permission_denied) return on_unreadable(turn, place, std::move(done));
             if (outcome.error().code == CallCode::handle_invalid) return done(failed(CallCode::no_node));
             return done(std::unexpected(outcome.error()));
           }
@@ -127,6 +126,34 @@ void NameSpace::read_marker(const TurnPtr& turn, const Place& place, Completion<
           if (!*layout) return done(Found());
           hints_.insert(place);
           done(Found(SpreadDirectory{.marker = place, .layout = **std::move(layout)}));
+        });
+}
+
+// The listing of its directory shows whether the node can be a marker. If that is unreadable too, it can be one in any
+// cell that has spread directories.
+void NameSpace::on_unreadable(const TurnPtr& turn, const Place& place, Completion<Found> done) {
+  if (place.path == "/") return done(Found());
+  const auto is_ordinary = std::make_shared<bool>(false);
+  const auto look = [turn, is_ordinary, name = place.path.substr(place.path.rfind('/') + 1)](
+                        LockService& service, const Opened& parent, Completion<void> used) {
+    auto on_listed = [is_ordinary, name, used = std::move(used)](const Outcome<Directory>& listed) mutable {
+      *is_ordinary = listed && std::ranges::none_of(*listed, [&](const DirectoryEntry& child) {
+                       return child.name == name && child.stat.length == kMarkerBytes;
+                     });
+      used(without_value(listed));
+    };
+    turn->at(service, service.read_directory(parent.handle, std::move(on_listed)));
+  };
+  Completion<void> decide = [place, is_ordinary, done = std::move(done)](const Outcome<void>& looked) mutable {
+    if (*is_ordinary) return done(Found());
+    if (!looked && looked.error().code != CallCode::permission_denied) return done(std::unexpected(looked.error()));
+    done(failed(CallCode::permission_denied, place.path + " may be a spread directory, and cannot be read"));
+  };
+  visit(turn, {.cell = place.cell, .path = std::string(kPartsDirectory)}, {}, nullptr,
+        [=, this, decide = std::move(decide)](const Outcome<void>& parts) mutable {
+          *is_ordinary = !parts && parts.error().code == CallCode::no_node;
+          if (*is_ordinary) return decide({});
+          visit(turn, {.cell = place.cell, .path = parent_path(place.path)}, {}, look, std::move(decide));
         });
 }
 
@@ -208,7 +235,9 @@ void NameSpace::on_opened(const std::shared_ptr<Opening>& opening, const Outcome
     return opening->done(std::move(node));
   }
   read_marker(opening->turn, name, [this, opening, node = std::move(node)](const Outcome<Found>& found) {
-    if (found ? !*found : found.error().code == CallCode::no_node) return opening->done(node);
+    // A client that may only write to a file of that length has opened it, and cannot tell.
+    const CallCode code = found ? CallCode::no_node : found.error().code;
+    if (found ? !*found : code == CallCode::no_node || code == CallCode::permission_denied) return opening->done(node);
     close(node, nullptr);
     if (!found) return opening->fail(found.error());
     open_in(opening, **found);

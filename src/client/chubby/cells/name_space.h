@@ -100,8 +100,9 @@ class NameSpace {
                   Completion<void> done);
   // In each cell of the layout from position `from` on, one after the other, up to the first error.
   void each(const Layout& layout, const Step& step, Completion<void> done, size_t from = 0);
-  // Errors: no_node.
+  // Errors: no_node; permission_denied, if the node cannot be read and may be a marker.
   void read_marker(const TurnPtr& turn, const Place& place, Completion<Found> done);
+  void on_unreadable(const TurnPtr& turn, const Place& place, Completion<Found> done);
   // The spread directory that is this node, or above it.
   void find_spread(const TurnPtr& turn, const Place& place, Completion<Found> done);
 

@@ -137,7 +137,7 @@ void NameSpace::show_markers(const TurnPtr& turn, const Place& directory, Direct
   read_marker(turn, place,
               [=, this, children = std::move(children), done = std::move(done)](const Outcome<Found>& found) mutable {
                 const CallCode code = found ? CallCode::no_node : found.error().code;
-                if (code != CallCode::no_node && code != CallCode::not_supported)
+                if (code != CallCode::no_node && code != CallCode::not_supported && code != CallCode::permission_denied)
                   return done(std::unexpected(found.error()));
                 if (found && *found) children[from].stat = as_directory(children[from].stat);
                 show_markers(turn, directory, std::move(children), std::move(done), from + 1);

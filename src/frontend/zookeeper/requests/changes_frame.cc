@@ -21,7 +21,7 @@ Bytes changes_frame(const ChangedPaths& changed, const state::Service& state, co
       }
       continue;
     }
-    event.nodes.push_back({.path = path, .data = node->data, .stat = to_wire(node->stat)});
+    event.nodes.push_back({.path = path, .data = node->data, .stat = stat_to_wire(node->stat, node->kind)});
     for (const state::AclEntry& entry : acls.emplace_back(*state.acl(path, who))) {
       event.nodes.back().acl.push_back(
           {.permissions = static_cast<int32_t>(entry.permissions), .id = {.scheme = entry.scheme, .id = entry.id}});

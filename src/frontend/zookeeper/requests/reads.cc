@@ -54,7 +54,7 @@ ErrorCode get_data(const NodeRead& request, const ReadContext& reader, wire::Wri
   const auto node = reader.state.get(request.path, reader.who);
   if (!node) return to_wire(node.error());
   out->put(node->data_is_null ? std::nullopt : std::optional(node->data));
-  out->put(to_wire(node->stat));
+  out->put(stat_to_wire(node->stat, node->kind));
   return watched(request.watch, request.path, WatchTable::data, reader);
 }
 

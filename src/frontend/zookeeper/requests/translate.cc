@@ -270,6 +270,13 @@ wire::Stat to_wire(const state::Stat& stat) {
           .pzxid = stat.pzxid};
 }
 
+wire::Stat stat_to_wire(const state::Stat& stat, state::NodeKind kind) {
+  constexpr int64_t kLockServiceOwner = 0x4C4F'434B;  // "LOCK"
+  wire::Stat out = to_wire(stat);
+  if (state::lives_while_open(kind)) out.ephemeral_owner = kLockServiceOwner;
+  return out;
+}
+
 std::expected<Write, ErrorCode> read_write(OpCode op, wire::Reader* in) {
   switch (op) {
     case OpCode::create:

@@ -16,6 +16,8 @@ namespace conclave::frontend::zookeeper {
 namespace wire = conclave::wire::zookeeper;
 
 wire::Stat to_wire(const state::Stat& stat);
+// The same, with a nonzero ephemeralOwner for an ephemeral node of the lock service, which no one session owns.
+wire::Stat stat_to_wire(const state::Stat& stat, state::NodeKind kind);
 inline wire::ErrorCode to_wire(state::Code code) {
   return static_cast<wire::ErrorCode>(code);
 }
