@@ -75,7 +75,6 @@ void Target::on_session(client::SessionState state) {
 // A target that was restored may refuse the session for ever instead of calling it expired.
 void Target::tick() {
   if (idle() && !knows_follow_ && world_.clock.now() - attempt_->read_at > kUnwatchedLife) {
-    knows_follow_ = true;  // it may have been upgraded
     return begin_again(Duration());
   }
   if (!lost_at_) return;
@@ -98,9 +97,15 @@ void Target::begin_again(Duration pause) {
 
 void Target::begin() {
   attempt_.reset();
-  if (client_->state() == client::SessionState::expired) return open_session();
+  if (std::exchange(needs_new_session_, false) || client_->state() == client::SessionState::expired) {
+    return open_session();
+  }
   if (client_->state() != client::SessionState::connected) return;
   attempt_ = std::make_unique<Attempt>();
+  knows_follow_ ? follow() : take_lock();
+}
+
+void Target::take_lock() {
   const auto on_standby = [this](const std::string& writer) {
     if (std::exchange(other_writer_, writer) != writer) {
       log::info("mirror", "stands by: another process writes this mirror", {{"writer", writer}});
@@ -121,17 +126,19 @@ void Target::on_lock(Result<Lock::Taken> taken) {
   if (!taken) return listener_.on_failure(taken.error());
   other_writer_.clear();
   attempt_->taken = *std::move(taken);
-  knows_follow_ ? follow() : read();
+  read();
 }
 
 // --- watching the copy
 
-// The answer is bad_arguments if this connection follows already.
+// The answer is bad_arguments if this connection follows already. After refusing the opcode, an early release does not
+// let the session reconnect, so this comes before the lock is taken.
 void Target::follow() {
   client_->follow(options_.into, alive_.guard([this](const client::Changes& changes) { on_changes(changes); }),
                   attempt_->alive.guard([this](const client::Outcome<CellId>& cell) {
-                    if (cell || cell.error() == client::ErrorCode::bad_arguments) return read();
+                    if (cell || cell.error() == client::ErrorCode::bad_arguments) return take_lock();
                     knows_follow_ = subtree::is_lost(cell.error());
+                    needs_new_session_ = !knows_follow_;
                     begin_again(kLostPause);
                   }));
 }

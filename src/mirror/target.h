@@ -56,6 +56,7 @@ class Target {
   void open_session();
   void on_session(client::SessionState state);
   void begin();
+  void take_lock();
   void on_lock(Result<Lock::Taken> taken);
   void follow();
   void on_changes(const client::Changes& changes);
@@ -79,6 +80,7 @@ class Target {
   std::string other_writer_;        // as last logged
   size_t writes_lost_ = 0;          // in a row
   bool knows_follow_ = true;        // the target reports changes of the copy; early releases cannot
+  bool needs_new_session_ = false;
   env::TimerId timer_ = 0;
   Alive alive_;
 };

@@ -100,7 +100,8 @@ def two_machines() -> None:
         (folder / "cell.toml").write_text(
             f'[[cell.members]]\nid = 1\npeer = "{first.address}:2888"\nclient = "{first.address}:2181"\n'
             f'chubby = "{servers}"\n[replica]\nid = 1\ndata_directory = "{folder}/cell"\n')
-        stack.enter_context(Program(first.command(conclave_binary(), "server", "--config", folder / "cell.toml"), os.environ))
+        server = first.command(conclave_binary(), "server", "--config", folder / "cell.toml")
+        stack.enter_context(Program(server, os.environ))
 
         def start(host: Host, name: str) -> Program:
             command = host.command(build_folder() / "flow_words", "process", name, servers, folder, 1, "log")

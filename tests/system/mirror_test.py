@@ -51,6 +51,10 @@ class Site:
         self.hosts = servers.hosts()
         self.zk: Any = None
 
+    def lock_hosts(self) -> str:
+        assert isinstance(self.servers, Cell)
+        return str(self.servers.chubby_hosts())
+
     def connect(self) -> None:
         self.disconnect()
         wait_for(lambda: all(self.servers.mode(n) for n in self.servers.replicas), DEADLINE_S, self.servers.describe)
@@ -315,7 +319,7 @@ def mistakes() -> None:
 
 def locks(site: Site, *arguments: str) -> str:
     """A command of the lock service."""
-    return conclave(arguments[0], "--servers", site.servers.chubby_hosts(), *arguments[1:])
+    return conclave(arguments[0], "--servers", site.lock_hosts(), *arguments[1:])
 
 
 def digest(user: str) -> str:
@@ -327,7 +331,7 @@ def groups() -> None:
     with sites(Cell(1), Cell(1)) as (source, target):
         def await_readers(*wanted: str) -> None:
             def readers() -> list[str]:
-                command = [str(conclave_binary()), "cat", "/global/pay", "--servers", target.servers.chubby_hosts()]
+                command = [str(conclave_binary()), "cat", "/global/pay", "--servers", target.lock_hosts()]
                 return [user for user in ("jane", "bob") if subprocess.run(
                     [*command, "--user", f"{user}:secret"], capture_output=True, timeout=DEADLINE_S).stdout == b"1000"]
             wait_for(lambda: readers() == list(wanted), DEADLINE_S, lambda: f"{readers()} read instead of {wanted}")
@@ -397,7 +401,7 @@ def lock_service_nodes() -> None:
     """Ephemeral files stay out of copies, and a spread directory is not taken for an empty one."""
     with sites(Cell(1), Cell(1)) as (source, target):
         source.fill(1)
-        holder = [conclave_binary().with_name("chubby_holder"), source.servers.chubby_hosts(), "/global/held"]
+        holder = [conclave_binary().with_name("chubby_holder"), source.lock_hosts(), "/global"]
         export = ("export", "/global", "--servers", source.hosts, "-o", file := source.servers.directory / "export")
         with mirror(source, target):
             target.await_state("following")
@@ -405,10 +409,10 @@ def lock_service_nodes() -> None:
                 held.until("ready")
                 source.zk.create("/global/last")
                 wait_for(lambda: target.zk.exists("/global/last"), DEADLINE_S, "the copy")
-                expect(not target.zk.exists("/global/held/ephemeral"), "an ephemeral file was copied")
+                expect(not target.zk.exists("/global/ephemeral"), "an ephemeral file was copied")
                 expect("without 1 ephemeral" in conclave(*export), "an ephemeral file was exported")
                 conclave("import", file, "--delete", "--servers", source.hosts)
-                expect(source.zk.exists("/global/held/ephemeral"), "an import has deleted an ephemeral file")
+                expect(source.zk.exists("/global/ephemeral"), "an import has deleted an ephemeral file")
 
             marker = b"conclave spread directory 1\nid 0123456789abcdef\ncells a b\n".ljust(1020) + b"\n"
             source.zk.create("/global/jobs", marker)
