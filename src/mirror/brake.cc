@@ -67,6 +67,9 @@ std::string doubt_of(const Comparison& c, const Effects& effects) {
     if (c.shown.cell != CellId() && c.found.cell != CellId() && c.shown.cell != c.found.cell) {
       return "the source was restored from a backup";
     }
+    if (are_different_cells(c.shown.cell_uid, c.found.cell_uid)) {
+      return "the source is another cell with the same name";
+    }
     if (c.found.zxid < c.shown.zxid) return "the source is older than the copy";
     if (!c.shown.origins.empty() && !effects.unexplained.empty()) {
       return fmt::format("the source was restored, or somebody has written to the copy: {} differs without a change",

@@ -68,6 +68,14 @@ TEST_F(MirrorBrake, ASourceThatWasRestored) {
   EXPECT_THAT(reason(), HasSubstr("older than the copy"));
 }
 
+TEST_F(MirrorBrake, AnotherCellWithTheSameName) {
+  remove_at_source(1);
+  found.cell_uid = CellUid(3);
+  EXPECT_EQ(reason(), "") << "the record is of an earlier release";
+  shown.cell_uid = CellUid(5);
+  EXPECT_THAT(reason(), HasSubstr("another cell with the same name"));
+}
+
 TEST_F(MirrorBrake, DifferencesThatNoChangeExplains) {
   source["/g/1"].data = "older";
   EXPECT_THAT(reason(), HasSubstr("/g/1 differs without a change"));

@@ -40,6 +40,7 @@ bool take_field(std::string_view key, std::string_view value, Record* record) {
   if (key == "waiting") record->trouble = Trouble::waiting(value);
   if (key == "held") record->trouble = Trouble::held(value);
   if (key == "cell") return take_hex(value, &record->cell);
+  if (key == "identity") return take_hex(value, &record->cell_uid);
   if (key == "zxid") return take_hex(value, &record->zxid);
   if (key == "written") return take_time(value, &record->written_ms);
   if (key != "origin") return true;
@@ -67,6 +68,7 @@ std::string to_text(const Record& record) {
     fmt::format_to(out, "origin {:x} {} {}\n", origin.created.value, origin.created_ms, origin.path);
   }
   fmt::format_to(out, "cell {:x}\nzxid {:x}\nwritten {}\n", record.cell.value, record.zxid.value, record.written_ms);
+  if (record.cell_uid != CellUid()) fmt::format_to(out, "identity {:x}\n", record.cell_uid.value);
   if (record.partial) text += "partial\n";
   if (record.trouble.kind != Trouble::Kind::none) {
     fmt::format_to(out, "{} {}\n", record.trouble.kind == Trouble::Kind::held ? "held" : "waiting",

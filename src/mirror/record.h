@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/crypto/cell_uid.h"
 #include "base/ids.h"
 #include "base/result.h"
 
@@ -49,6 +50,7 @@ struct Record {
   // The top of the source's subtree, then those of the subtrees that it is a copy of. Empty: no copy is complete yet.
   std::vector<Origin> origins;
   CellId cell;             // of the source; 0: unknown
+  CellUid cell_uid;        // likewise
   Zxid zxid;               // the copy is the source's state after this transaction
   int64_t written_ms = 0;  // since then
   bool partial = false;    // it has parts of a later state, too, which takes several requests

@@ -216,7 +216,8 @@ Zxid Source::zxid() const {
 Record Source::position() const {
   const subtree::TreeNode& top = nodes().at(options_.path);
   Record record{.origins = {{.path = options_.path, .created = top.created, .created_ms = top.created_ms}},
-                .cell = connection_->reader->cell(),
+                .cell = connection_->reader->cell().id,
+                .cell_uid = connection_->reader->cell().uid,
                 .zxid = zxid()};
   std::ranges::copy(connection_->upstream, std::back_inserter(record.origins));
   return record;

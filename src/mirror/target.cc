@@ -135,7 +135,7 @@ void Target::on_lock(Result<Lock::Taken> taken) {
 // let the session reconnect, so this comes before the lock is taken.
 void Target::follow() {
   client_->follow(options_.into, alive_.guard([this](const client::Changes& changes) { on_changes(changes); }),
-                  attempt_->alive.guard([this](const client::Outcome<CellId>& cell) {
+                  attempt_->alive.guard([this](const client::Outcome<client::FollowedCell>& cell) {
                     if (cell || cell.error() == client::ErrorCode::bad_arguments) return take_lock();
                     knows_follow_ = subtree::is_lost(cell.error());
                     needs_new_session_ = !knows_follow_;

@@ -49,7 +49,7 @@ void Reader::start(const ReadOrder& order) {
   }
   // Alone: ZooKeeper refuses it at once, ahead of the answers to earlier requests.
   client_.follow(followed_, alive_.guard([this](client::Changes changes) { on_changes(std::move(changes)); }),
-                 answer<CellId>([this](const client::Outcome<CellId>& cell) {
+                 answer<client::FollowedCell>([this](const client::Outcome<client::FollowedCell>& cell) {
                    if (!cell) return finish(cell.error());
                    cell_ = *cell;
                    begin();

@@ -69,7 +69,7 @@ class Reader {
   // The paths that were created, changed or deleted since the last call.
   std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
   // The id of the cell, with Follow::by_opcode.
-  CellId cell() const { return cell_; }
+  client::FollowedCell cell() const { return cell_; }
   // What the first answer knew, and the last one.
   Zxid first() const { return first_; }
   Zxid last() const { return last_; }
@@ -119,7 +119,7 @@ class Reader {
   bool exact_ = false;
   std::optional<client::ErrorCode> failure_;
   std::string refused_;
-  CellId cell_;
+  client::FollowedCell cell_;
   Zxid first_;
   Zxid last_;
   env::TimerId timer_ = 0;

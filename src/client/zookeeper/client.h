@@ -75,9 +75,9 @@ class Client {
   // Part of it, from the server that was asked. Where nobody has read for a minute, or to the end, it is over.
   void read_backup(int64_t offset, int32_t size, Completion<BackupPart> done);
   // Has a server of Conclave report every transaction that changes a node at or below `path`, in order with the
-  // replies. That ends with the connection. Answers the id of the cell; ZooKeeper and earlier releases answer
+  // replies. That ends with the connection. Answers which cell it is; ZooKeeper and earlier releases answer
   // `unimplemented` and close the connection.
-  void follow(std::string_view path, ChangesFunction on_changes, Completion<CellId> done);
+  void follow(std::string_view path, ChangesFunction on_changes, Completion<FollowedCell> done);
   void count_descendants(std::string_view path, Completion<int32_t> done);
   void ephemerals(std::string_view prefix, Completion<std::vector<std::string>> done);
   void who_am_i(Completion<std::vector<Identity>> done);

@@ -243,11 +243,13 @@ void Client::read_backup(int64_t offset, int32_t size, Completion<BackupPart> do
          }));
 }
 
-void Client::follow(std::string_view path, ChangesFunction on_changes, Completion<CellId> done) {
+void Client::follow(std::string_view path, ChangesFunction on_changes, Completion<FollowedCell> done) {
   submit(OpCode::follow, PathRequest{.path = path},
-         reading<CellId>(std::move(done), [this, on_changes = std::move(on_changes)](Reader* in) mutable {
+         reading<FollowedCell>(std::move(done), [this, on_changes = std::move(on_changes)](Reader* in) mutable {
            on_changes_ = std::move(on_changes);
-           return CellId(static_cast<uint64_t>(in->get<FollowResponse>().cell));
+           FollowedCell cell{.id = CellId(static_cast<uint64_t>(in->get<FollowResponse>().cell)), .uid = {}};
+           if (!in->rest().empty()) cell.uid = CellUid(static_cast<uint64_t>(in->get<FollowIdentity>().cell_uid));
+           return cell;
          }));
 }
 

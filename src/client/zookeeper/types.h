@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/crypto/cell_uid.h"
 #include "base/ids.h"
 #include "base/time.h"
 #include "wire/zookeeper/protocol.h"
@@ -127,6 +128,11 @@ struct NodeChange {
   Bytes data;
   Acl acl;
   Stat stat;
+};
+// The cell whose changes are reported; 0 stands for "unknown".
+struct FollowedCell {
+  CellId id;
+  CellUid uid;
 };
 struct Changes {
   Zxid zxid;

@@ -16,6 +16,12 @@ struct FollowResponse {
   static constexpr auto kFields = std::tuple(&FollowResponse::cell);
 };
 
+// Follows the FollowResponse, except from releases up to e81863dc.
+struct FollowIdentity {
+  int64_t cell_uid = 0;  // 0: the server is in an ensemble of ZooKeeper
+  static constexpr auto kFields = std::tuple(&FollowIdentity::cell_uid);
+};
+
 struct ChangedNode {
   BytesView path;
   ErrorCode state = ErrorCode::ok;  // no_node and no_auth: the other fields are empty

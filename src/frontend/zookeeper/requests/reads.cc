@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "base/crypto/cell_uid.h"
 #include "base/plant.h"
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/requests/translate.h"
@@ -152,6 +153,8 @@ ErrorCode follow(BytesView path, const ReadContext& reader, wire::Writer* out) {
   const auto cell = state::valid_path(path) ? reader.watches.follow(path) : std::nullopt;
   if (!cell) return ErrorCode::bad_arguments;
   out->put(wire::FollowResponse{.cell = static_cast<int64_t>(cell->value)});
+  const CellUid uid = *cell == CellId() ? CellUid() : cell_uid(*cell, reader.state.cell_secret());
+  out->put(wire::FollowIdentity{.cell_uid = static_cast<int64_t>(uid.value)});
   return ErrorCode::ok;
 }
 
