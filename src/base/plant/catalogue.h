@@ -283,13 +283,13 @@ namespace conclave::plant {
     "a change goes to another cell before earlier calls are answered (X1)", "order")                                   \
   X(session_ends_in_one, "", "client/chubby/cells/cells_session.cc",                                                   \
     "when the session with one cell expires, those with the others go on (X2)", "session")                             \
-  X(sent_before_synced, "", "flow/peers.cc", "a message leaves before its cause is in the journal (L1)", "process")    \
+  X(sent_before_synced, "", "flow/peers.cc", "a message leaves before its cause is in the journal (L1)", "result")     \
   X(numbered_anew, "", "flow/program.cc", "what is sent again after a restart has another number than before (L2)",    \
     "process")                                                                                                         \
   X(log_dropped_early, "", "flow/checkpoints.cc",                                                                      \
     "journal and former checkpoint go when the next one is begun, not when it is on the disk (L4)", "line")            \
   X(read_before_checkpoint, "", "flow/machine.cc",                                                                     \
-    "a message of the next round is told before the checkpoint is taken (L3)", "line")                                 \
+    "a message of the next round is told before the checkpoint is taken (L3)", "result")                               \
   X(watch_resumes_at_last, "", "frontend/etcd/watches/watches.cc",                                                     \
     "a watch that fell behind goes on at the last revision it sent (K4)", "keys")                                      \
   X(batch_cut_in_revision, "", "frontend/etcd/watches/watches.cc",                                                     \
