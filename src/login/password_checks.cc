@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/codec/codec.h"
+#include "base/checksum.h"
 #include "base/crypto/hmac.h"
 #include "base/crypto/secret.h"
 #include "base/plant.h"
@@ -14,6 +14,10 @@ namespace {
 
 constexpr size_t kKeyBytes = 32;
 constexpr Duration kRestMax = Duration::seconds(1);  // the worker may have been held up by something else
+
+uint64_t pair_of(const PasswordChecks::Claim& claim) {
+  return xxh3_64(claim.address + ' ' + claim.user);
+}
 
 }  // namespace
 
@@ -26,81 +30,96 @@ PasswordChecks::~PasswordChecks() {
 }
 
 void PasswordChecks::check(uint64_t asker, Claim claim, std::shared_ptr<const Accounts> accounts, Done done) {
-  if (is_known(claim, *accounts)) return done(Verdict::good);
   claim.address = env::subscriber_of(claim.address);
-  if (waiting_.size() >= kWaitingMax || !may_guess(claim.address)) return done(Verdict::later);
-  waiting_.push_back(
-      {.asker = asker, .claim = std::move(claim), .accounts = std::move(accounts), .done = std::move(done)});
+  Waiting one{.claim = std::move(claim), .accounts = std::move(accounts), .done = std::move(done)};
+  if (const auto verdict = screen(&one)) return one.done(*verdict);
+  if (!has_room(one) || !waiting_at_.emplace(asker, one.claim.address).second) return one.done(Verdict::later);
+  Queue& queue = queues_[one.claim.address];
+  queue.bytes += one.bytes();
+  waiting_bytes_ += one.bytes();
+  queue.logins.emplace(asker, std::move(one));
   start();
 }
 
 void PasswordChecks::forget(uint64_t asker) {
-  const auto one = std::ranges::find(waiting_, asker, &Waiting::asker);
-  if (one == waiting_.end()) return;
-  take_back_guess(one->claim.address);
-  waiting_.erase(one);
+  if (waiting_at_.contains(asker)) take(asker);
+}
+
+std::optional<PasswordChecks::Verdict> PasswordChecks::screen(Waiting* one) {
+  if (one->counted) return std::nullopt;
+  const Claim& claim = one->claim;
+  const bool may_guess =
+      guesses_.allows(claim.address, claim.user, clock_.now()) || CONCLAVE_PLANT(guesses_without_end);
+  const auto known = known_.find(claim.user);
+  const bool is_known = known != known_.end() && known->second.mark == one->accounts->mark_of(claim.user);
+  if (is_known && same_secret(known->second.trace, trace_of(claim.password)) &&
+      (may_guess || regulars_.contains(pair_of(claim)))) {
+    note_good(claim);
+    return Verdict::good;
+  }
+  if (!may_guess) return Verdict::later;
+  if (is_known) guesses_.note_wrong(claim.address, claim.user, clock_.now());
+  one->counted = is_known;
+  return std::nullopt;
+}
+
+bool PasswordChecks::has_room(const Waiting& one) const {
+  const auto queue = queues_.find(one.claim.address);
+  const bool is_short = (queue == queues_.end() ? 0 : queue->second.bytes) + one.bytes() <= kShortQueueBytes;
+  return waiting_bytes_ + one.bytes() <= (is_short ? kWaitingBytesMax : kWaitingBytesMax / 2);
+}
+
+PasswordChecks::Waiting PasswordChecks::take(uint64_t asker) {
+  const auto queue = queues_.find(waiting_at_.extract(asker).mapped());
+  Waiting one = std::move(queue->second.logins.extract(asker).mapped());
+  queue->second.bytes -= one.bytes();
+  waiting_bytes_ -= one.bytes();
+  if (queue->second.logins.empty()) queues_.erase(queue);
+  return one;
 }
 
 void PasswordChecks::start() {
-  if (working_ || waiting_.empty()) return;
+  if (working_ || queues_.empty()) return;
   working_ = true;
-  auto one = std::make_shared<Waiting>(std::move(waiting_.front()));
-  waiting_.pop_front();
-  // Others of the same user may have been before it.
-  if (is_known(one->claim, *one->accounts)) {
-    return executor_.post(alive_.guard([this, one] { decided(std::move(*one), true, Duration()); }));
+  auto next = queues_.upper_bound(last_served_);
+  if (next == queues_.end()) next = queues_.begin();
+  last_served_ = next->first;
+  auto one = std::make_shared<Waiting>(take(next->second.logins.begin()->first));
+  // The logins before it may have made the password known, or used up the guesses.
+  if (const auto verdict = screen(one.get())) {
+    return executor_.post(alive_.guard([this, one, verdict] { decided(std::move(*one), *verdict, Duration()); }));
   }
   auto good = std::make_shared<bool>(false);
-  worker_->submit(
-      [one, good] { *good = one->accounts->know(one->claim.user, one->claim.password); },
-      alive_.guard([this, one, good, began = clock_.now()] { decided(std::move(*one), *good, clock_.now() - began); }));
+  worker_->submit([one, good] { *good = one->accounts->know(one->claim.user, one->claim.password); },
+                  alive_.guard([this, one, good, began = clock_.now()] {
+                    decided(std::move(*one), *good ? Verdict::good : Verdict::wrong, clock_.now() - began);
+                  }));
 }
 
-void PasswordChecks::decided(Waiting one, bool good, Duration took) {
-  if (good) {
-    take_back_guess(one.claim.address);
-    known_[one.claim.user] = trace_of(one.claim, *one.accounts);
+void PasswordChecks::decided(Waiting one, Verdict verdict, Duration took) {
+  const Claim& claim = one.claim;
+  if (verdict == Verdict::good) {
+    known_[claim.user] = {.mark = one.accounts->mark_of(claim.user), .trace = trace_of(claim.password)};
+    note_good(claim);
+  } else if (verdict == Verdict::wrong && !one.counted) {
+    guesses_.note_wrong(claim.address, claim.user, clock_.now());
   }
-  rest_ = executor_.schedule(good ? Duration() : std::min(took, kRestMax), [this] {
+  rest_ = executor_.schedule(verdict == Verdict::wrong ? std::min(took, kRestMax) : Duration(), [this] {
     working_ = false;
     start();
   });
-  one.done(good ? Verdict::good : Verdict::wrong);
+  one.done(verdict);
 }
 
-Bytes PasswordChecks::trace_of(const Claim& claim, const Accounts& accounts) {
+void PasswordChecks::note_good(const Claim& claim) {
+  if (regulars_.size() >= kRegularsMax) regulars_.erase(regulars_.begin());
+  regulars_.insert(pair_of(claim));
+}
+
+Bytes PasswordChecks::trace_of(BytesView password) {
   if (key_.empty()) key_ = entropy_.bytes(kKeyBytes);
-  Bytes text;
-  Encoder out(&text);
-  out.bytes(accounts.mark_of(claim.user));
-  out.bytes(claim.password);
-  const auto digest = hmac_sha1(key_, text);
+  const auto digest = hmac_sha1(key_, password);
   return {reinterpret_cast<const char*>(digest.data()), digest.size()};
-}
-
-bool PasswordChecks::is_known(const Claim& claim, const Accounts& accounts) {
-  const auto known = known_.find(claim.user);
-  return known != known_.end() && same_secret(known->second, trace_of(claim, accounts));
-}
-
-bool PasswordChecks::may_guess(const std::string& address) {
-  const Instant now = clock_.now();
-  const auto is_old = [now](const auto& one) { return now - one.second.since >= kGuessesWithin; };
-  if (guesses_.size() >= kAddressesMax) std::erase_if(guesses_, is_old);
-  auto found = guesses_.find(address);
-  if (found != guesses_.end() && is_old(*found)) found->second = {.count = 0, .since = now};
-  if (found == guesses_.end()) {
-    if (guesses_.size() >= kAddressesMax) return false;
-    found = guesses_.emplace(address, Guesses{.count = 0, .since = now}).first;
-  }
-  if (found->second.count >= kGuessesMax && !CONCLAVE_PLANT(guesses_without_end)) return false;
-  ++found->second.count;
-  return true;
-}
-
-void PasswordChecks::take_back_guess(const std::string& address) {
-  const auto found = guesses_.find(address);
-  if (found != guesses_.end() && found->second.count > 0) --found->second.count;
 }
 
 }  // namespace conclave::login

@@ -233,11 +233,12 @@ TEST_F(LoginTest, AnAddressHasSoManyGuessesAMinute) {
   TestClient neighbour = come("alice:secret", nullptr, "10.0.0.2");
   ASSERT_TRUE(hash());
   EXPECT_TRUE(neighbour.welcomed());
-  EXPECT_TRUE(come("alice:secret").welcomed()) << "what is known to be good is no guess";
-  advance(login::PasswordChecks::kGuessesWithin);
-  TestClient later = come("bob:other");
+  EXPECT_TRUE(come("alice:secret").elsewhere()) << "a remembered password must not lift the limit for a guesser";
+  TestClient bob = come("bob:other");
   ASSERT_TRUE(hash());
-  EXPECT_TRUE(later.welcomed());
+  EXPECT_TRUE(bob.welcomed()) << "another user at the same address";
+  advance(login::PasswordChecks::kGuessesWithin);
+  EXPECT_TRUE(come("alice:secret").welcomed());
 }
 
 // Who has one IPv6 address has 2^64 of them.

@@ -1,0 +1,39 @@
+// Limits wrong passwords, for every front end that checks passwords. Pure.
+//
+// The limit applies to one user at one subscriber (env/subscriber.h), so that a misconfigured client does not lock out
+// other users of its machine. A higher limit applies to all users of a subscriber together. Both start again each
+// minute.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/time.h"
+
+namespace conclave::login {
+
+class GuessLimit {
+ public:
+  static constexpr size_t kPerUserMax = 10;
+  static constexpr size_t kPerSubscriberMax = 50;
+  static constexpr Duration kWithin = Duration::seconds(60);
+  // Once this many subscribers have sent wrong passwords, all others count as having reached the limit.
+  static constexpr size_t kSubscribersMax = 10'000;
+
+  bool allows(std::string_view subscriber, std::string_view user, Instant now) const;
+  void note_wrong(std::string_view subscriber, std::string_view user, Instant now);
+
+ private:
+  bool is_over(Instant now) const { return wrong_.empty() || now - since_ >= kWithin; }
+
+  // For each subscriber, the hash of the user's name in each wrong guess.
+  std::map<std::string, std::vector<uint64_t>, std::less<>> wrong_;
+  Instant since_{0};
+};
+
+}  // namespace conclave::login
