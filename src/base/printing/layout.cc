@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "base/printing/printable.h"
+
 namespace conclave {
 namespace {
 
@@ -33,15 +35,19 @@ std::string wrapped_line(std::string_view line, size_t width) {
 
 }  // namespace
 
-std::string columns_text(const std::vector<std::vector<std::string>>& rows) {
+std::string columns_text(const std::vector<std::vector<std::string>>& cells) {
+  std::vector<std::vector<std::string>> rows = cells;
+  std::vector<size_t> widths(rows.empty() ? 0 : rows.front().size());
+  for (auto& row : rows) {
+    for (size_t i = 0; i < row.size(); ++i) {
+      row[i] = printable(row[i]);
+      widths[i] = std::max(widths[i], row[i].size());
+    }
+  }
   std::string out;
   for (const auto& row : rows) {
     std::string line;
-    for (size_t i = 0; i < row.size(); ++i) {
-      size_t width = 0;
-      for (const auto& other : rows) width = std::max(width, other[i].size());
-      line += fmt::format("{:<{}}", row[i], width + 2);
-    }
+    for (size_t i = 0; i < row.size(); ++i) line += fmt::format("{:<{}}", row[i], widths[i] + 2);
     line.erase(line.find_last_not_of(' ') + 1);
     out += line + "\n";
   }

@@ -20,6 +20,22 @@ size_t utf8_length(std::string_view data) {
   return continued ? length : 0;
 }
 
+std::string escape_unprintable(std::string_view data, bool keep_layout) {
+  std::string out;
+  while (!data.empty()) {
+    const size_t length = utf8_length(data);
+    const std::string_view next = data.substr(0, std::max<size_t>(length, 1));
+    const bool is_layout = next == "\n" || next == "\t" || next == "\u2028" || next == "\u2029";
+    if (is_layout ? keep_layout : length > 0 && !control_character(next)) {
+      out += next;
+    } else {
+      for (const char c : next) out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+    }
+    data.remove_prefix(next.size());
+  }
+  return out;
+}
+
 }  // namespace
 
 std::optional<ControlCharacter> control_character(std::string_view text) {
@@ -31,21 +47,11 @@ std::optional<ControlCharacter> control_character(std::string_view text) {
 }
 
 std::string printable(std::string_view data) {
-  std::string out;
-  while (!data.empty()) {
-    const auto control = control_character(data);
-    const bool layout = data.front() == '\n' || data.front() == '\t';
-    const size_t length = control && !layout ? 0 : utf8_length(data);
-    if (length > 0) {
-      out += data.substr(0, length);
-    } else {
-      for (const char c : data.substr(0, control ? control->bytes : 1)) {
-        out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-      }
-    }
-    data.remove_prefix(length > 0 ? length : control ? control->bytes : 1);
-  }
-  return out;
+  return escape_unprintable(data, /*keep_layout=*/false);
+}
+
+std::string printable_lines(std::string_view data) {
+  return escape_unprintable(data, /*keep_layout=*/true);
 }
 
 }  // namespace conclave

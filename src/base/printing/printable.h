@@ -16,8 +16,10 @@ struct ControlCharacter {
 // U+009F).
 std::optional<ControlCharacter> control_character(std::string_view text);
 
-// For a person's eyes: bytes that a terminal would not show as they are become \xHH. Lines, tabs and text in UTF-8
-// stay.
+// For a name, a key or anything else that is printed within a line: bytes that a terminal would not show as they are
+// become \xHH, and so do tabs and line ends, including Unicode's. Other text in UTF-8 stays.
 std::string printable(std::string_view data);
+// The same for a text of several lines: its newlines and tabs stay. Names in it must have passed printable().
+std::string printable_lines(std::string_view data);
 
 }  // namespace conclave

@@ -70,7 +70,7 @@ std::string from_text(const Input& input) {
 }
 
 std::string beginning_of(BytesView bytes) {
-  std::string text = printable(bytes.substr(0, kMessageBytesShown));
+  std::string text = printable_lines(bytes.substr(0, kMessageBytesShown));
   std::ranges::replace(text, '\n', ' ');
   return text + (bytes.size() > kMessageBytesShown ? " ..." : "");
 }

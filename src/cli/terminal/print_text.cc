@@ -8,7 +8,7 @@
 namespace conclave::cli {
 
 void print_text(FILE* file, std::string_view text) {
-  const std::string shown = isatty(fileno(file)) != 0 ? printable(text) : std::string(text);
+  const std::string shown = file == stderr || isatty(fileno(file)) != 0 ? printable_lines(text) : std::string(text);
   fwrite(shown.data(), 1, shown.size(), file);
   fflush(file);
 }

@@ -6,6 +6,7 @@
 
 #include "base/printing/json.h"
 #include "base/printing/layout.h"
+#include "base/printing/printable.h"
 #include "cli/chubby/text.h"
 
 namespace conclave::cli {
@@ -53,7 +54,7 @@ std::string transaction_text(const ListedTransaction& transaction) {
       fmt::format("transaction  {}\nstate        {}\nsince        {}\ntime-out     {} ms\n", transaction.name,
                   to_string(record.state), utc(transaction.modified_ms), record.timeout.ms());
   for (const Member& member : record.members) {
-    out += fmt::format("database     {}{}\n", member.database, member.ended ? ": ended" : "");
+    out += fmt::format("database     {}{}\n", printable(member.database), member.ended ? ": ended" : "");
   }
   return out;
 }

@@ -4,12 +4,24 @@
 #include <chrono>
 #include <fmt/format.h>
 
+#include "base/codec/utf8.h"
+
 namespace conclave::os {
 namespace {
 
+// Returns the length of the control character (U+0080 to U+009F) or line separator at the start of `utf8`, or 0.
+size_t wide_control_bytes(std::string_view utf8) {
+  if (utf8.starts_with("\u2028") || utf8.starts_with("\u2029")) return 3;
+  return utf8.starts_with('\xC2') && static_cast<unsigned char>(utf8[1]) < 0xA0 ? 2 : 0;
+}
+
 void append_escaped(std::string_view text, bool in_quotes, std::string* out) {
-  for (const char c : text) {
+  const bool is_text = is_utf8(text);
+  size_t control_until = 0;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
     const auto byte = static_cast<unsigned char>(c);
+    if (is_text && byte >= 0x80) control_until = std::max(control_until, i + wide_control_bytes(text.substr(i)));
     if (in_quotes && (c == '"' || c == '\\')) {
       *out += '\\';
       *out += c;
@@ -17,7 +29,7 @@ void append_escaped(std::string_view text, bool in_quotes, std::string* out) {
       *out += "\\n";
     } else if (c == '\t') {
       *out += "\\t";
-    } else if (byte < 0x20 || byte == 0x7F) {
+    } else if (byte < 0x20 || byte == 0x7F || i < control_until || (byte >= 0x80 && !is_text)) {
       *out += fmt::format("\\x{:02x}", byte);
     } else {
       *out += c;

@@ -28,6 +28,8 @@ TEST(LogLine, ValuesAreQuotedWhenNeeded) {
 TEST(LogLine, ControlCharactersAreEscaped) {
   EXPECT_EQ(format_log_line(0, log::Level::info, "m", "a\nb", {{"k", "\r\n\t\x1b[2J"}}),
             "1970-01-01T00:00:00.000Z info m: a\\nb k=\\x0d\\n\\t\\x1b[2J\n");
+  EXPECT_EQ(format_log_line(0, log::Level::info, "m", "\u00e9\xC2\x9B\u2028", {{"k", "\x9b[2J"}}),
+            "1970-01-01T00:00:00.000Z info m: \u00e9\\xc2\\x9b\\xe2\\x80\\xa8 k=\\x9b[2J\n");
 }
 
 TEST(LogLine, LevelOfALine) {

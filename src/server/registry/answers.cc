@@ -123,7 +123,7 @@ http::Response show(const http::Request& request, const Answering& from, std::st
       const uint64_t refused = from.agent.figures().refused;
       if (refused > 0) text += fmt::format("{} datagrams were refused: have all the same keys and group?\n", refused);
     }
-    return {.body = printable(text)};  // others have said what is in it
+    return {.body = printable_lines(text)};  // others have said what is in it
   }
   std::vector<std::string> items;
   items.reserve(rows.size());

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "state/keys/fact.h"
+
 namespace conclave::state {
 namespace {
 
@@ -33,6 +35,18 @@ TEST(TransactionText, EveryFactInWords) {
             "create /n (0 bytes, directory while open)");
   txn.facts = {CheckTxn{.path = "/k"}, DeleteTxn{.path = "/b"}};
   EXPECT_EQ(facts_text(txn), "check /k; delete /b");
+}
+
+TEST(TransactionText, KeysAndUsersMakeNoLinesOfTheirOwn) {
+  const keys::ChangeFact put{.revision = 2, .branches = {}, .writes = {keys::PutFact{.key = "a\nb", .value = {}}}};
+  const keys::UsersChange added{.kind = keys::UsersChange::Kind::add_user, .user = "a\nb"};
+  for (const keys::Fact& fact : {keys::Fact(put), keys::Fact(added)}) {
+    Bytes encoded;
+    keys::encode_fact(fact, &encoded);
+    Transaction txn;
+    txn.facts.push_back(KeysTxn{encoded});
+    EXPECT_TRUE(facts_text(txn).contains("a\\x0ab")) << facts_text(txn);
+  }
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/codec/byte_order.h"
+#include "base/printing/printable.h"
 #include "base/server_number.h"
 #include "frontend/zookeeper/four_letter/four_letter_figures.h"
 #include "frontend/zookeeper/server_mode.h"
@@ -164,7 +165,7 @@ void wchs(const ServerView& view, Bytes* out) {
 void wchp(const ServerView& view, Bytes* out) {
   const auto sessions = session_of(view);
   for (const auto& row : view.hub.watches.list()) {
-    fmt::format_to(Line(*out), "{}\n", row.path);
+    fmt::format_to(Line(*out), "{}\n", printable(row.path));  // a watch may have any path
     for (const WatcherId watcher : row.watchers) fmt::format_to(Line(*out), "\t0x{:x}\n", sessions.at(watcher));
   }
   *out += "\n";
@@ -179,7 +180,7 @@ void wchc(const ServerView& view, Bytes* out) {
   }
   for (const auto& [watcher, watched] : paths) {
     fmt::format_to(Line(*out), "0x{:x}\n", sessions.at(watcher));
-    for (const std::string_view path : watched) fmt::format_to(Line(*out), "\t{}\n", path);
+    for (const std::string_view path : watched) fmt::format_to(Line(*out), "\t{}\n", printable(path));
   }
   *out += "\n";
 }
