@@ -91,10 +91,18 @@ TEST_F(EtcdServerTest, ALoginHoldsUntilItsTimeIsOverAndGuessesAreLimited) {
   client.token = client.responses<api::AuthenticateResponse>(log_in("root", "secret")).at(0).token;
   EXPECT_EQ(client.status(client.call(Method::put, put("a"))), "");
   EXPECT_THAT(client.status(log_in("nobody", "secret")), HasSubstr("authentication failed"));
-  for (int i = 0; i < 9; ++i) EXPECT_THAT(client.status(log_in("root", "guess")), HasSubstr("authentication failed"));
+  for (int i = 0; i < 10; ++i) EXPECT_THAT(client.status(log_in("root", "guess")), HasSubstr("authentication failed"));
   EXPECT_EQ(client.status(log_in("root", "guess")), "etcdserver: too many requests");
   world.clock.time = world.clock.time + Duration::seconds(3601);
   EXPECT_EQ(client.status(client.call(Method::put, put("a"))), "etcdserver: invalid auth token");
+}
+
+TEST_F(EtcdServerTest, AuthenticationNeedsARootWhoCanLogIn) {
+  client.call(Method::user_add, api::UserAddRequest{.name = "root", .options = api::UserOptions{.no_password = true}});
+  client.call(Method::user_grant_role, api::GrantRoleRequest{"root", "root"});
+  EXPECT_THAT(client.status(client.call(Method::auth_enable, api::Empty{})), HasSubstr("etcdctl user passwd root"));
+  client.call(Method::user_change_password, api::PasswordRequest{"root", "secret", ""});
+  EXPECT_EQ(client.status(client.call(Method::auth_enable, api::Empty{})), "");
 }
 
 TEST(TokensTest, NoChangedOneIsTaken) {

@@ -59,9 +59,27 @@ Code Users::check(const UsersChange& change) const {
                        change.permission.range_end.size();
   if (adds && bytes_ + added > kBytesMax) return Code::too_many_users;
   if (change.kind == Kind::disable) return Code::ok;
-  if (change.kind != Kind::enable) return change.kind < Kind::add_role ? check_user(change) : check_role(change);
-  const User* const root = find(kRoot);
-  return root == nullptr ? Code::no_root_user : root->roles.contains(kRoot) ? Code::ok : Code::no_root_role;
+  if (change.kind == Kind::enable) {
+    const User* const root = find(kRoot);
+    if (root == nullptr) return Code::no_root_user;
+    if (!root->roles.contains(kRoot)) return Code::no_root_role;
+  } else if (const Code code = change.kind < Kind::add_role ? check_user(change) : check_role(change);
+             code != Code::ok) {
+    return code;
+  }
+  // It has no code of its own, since replicas of earlier releases could not decode that verdict.
+  return locks_out(change) ? Code::invalid_user_change : Code::ok;
+}
+
+// U2
+bool Users::locks_out(const UsersChange& change) const {
+  const bool demotes = change.kind == Kind::delete_user || (change.kind == Kind::revoke_role && change.role == kRoot) ||
+                       (change.kind == Kind::change_password && change.password.empty());
+  if (change.kind != Kind::enable && !(enabled_ && demotes)) return false;
+  return std::ranges::none_of(users_, [&](const auto& named) {
+    const auto& [name, user] = named;
+    return !(demotes && name == change.user) && !user.password.empty() && user.roles.contains(kRoot);
+  });
 }
 
 Code Users::check_user(const UsersChange& change) const {

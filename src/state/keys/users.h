@@ -2,6 +2,8 @@
 // makes and checks; here they are bytes. Pure.
 //
 //   U1  While checks are enabled the user `root` exists and has the role `root`, which may do everything.
+//   U2  No change leaves checks enabled without a user who has that role and a password. Only check() holds to this, at
+//       the master: logs and snapshots of earlier releases may break it, and apply() takes them as they are.
 #pragma once
 
 #include <cstdint>
@@ -106,6 +108,7 @@ class Users {
 
   Code check_user(const UsersChange& change) const;
   Code check_role(const UsersChange& change) const;
+  bool locks_out(const UsersChange& change) const;
   void note_change();
 
   bool enabled_ = false;

@@ -83,6 +83,31 @@ TEST_F(UsersTest, ANewPasswordOrALostRoleCountsAtOnce) {
   EXPECT_EQ(code(GrantRequest{1, 10}), Code::invalid_token);
 }
 
+TEST(LockOutTest, SomeUserWithTheRoleRootAlwaysHasAPassword) {
+  Master master;
+  const auto run = [&](UsersChange change) { return master.run(std::move(change)).code; };
+  run({Kind::add_user, "root", "", "", {}});
+  run({Kind::grant_role, "root", "root", "", {}});
+  run({Kind::add_user, "admin", "", "hash", {}});
+  EXPECT_EQ(run({.kind = Kind::enable}), Code::invalid_user_change);
+  run({Kind::grant_role, "admin", "root", "", {}});
+  EXPECT_EQ(run({.kind = Kind::enable}), Code::ok);
+  EXPECT_EQ(run({Kind::delete_user, "admin", "", "", {}}), Code::invalid_user_change);
+  EXPECT_EQ(run({Kind::revoke_role, "admin", "root", "", {}}), Code::invalid_user_change);
+  EXPECT_EQ(run({Kind::change_password, "admin", "", "", {}}), Code::invalid_user_change);
+  EXPECT_EQ(run({Kind::change_password, "root", "", "hash", {}}), Code::ok);
+  EXPECT_EQ(run({Kind::delete_user, "admin", "", "", {}}), Code::ok);
+}
+
+TEST(LockOutTest, ALockOutInTheLogOfAnEarlierReleaseIsAppliedAndCanBeEnded) {
+  Users users;
+  users.apply({Kind::add_user, "root", "", "", {}});
+  users.apply({Kind::grant_role, "root", "root", "", {}});
+  users.apply({.kind = Kind::enable});
+  EXPECT_TRUE(users.enabled());
+  EXPECT_EQ(users.check({Kind::change_password, "root", "", "hash", {}}), Code::ok);
+}
+
 TEST(SpanSetTest, CoversWhatItsSpansContainKeyByKey) {
   const std::vector<Bytes> keys{"a", Bytes("a\0", 2), "aa", "b", Bytes("b\0", 2), "ba", "c", Bytes("c\0", 2), "ca"};
   Random random(1);

@@ -16,6 +16,12 @@ api::Status no_hashes() {
   return {api::StatusCode::unimplemented, "conclave: passwords are hashed here, by scrypt: send the password itself"};
 }
 
+api::Status nobody_could_log_in() {
+  return {api::StatusCode::failed_precondition,
+          "conclave: no user with the role root has a password, so nobody could log in as root; client certificates do "
+          "not name users. Set one first: etcdctl user passwd root"};
+}
+
 // Names of the keyspace are any bytes, those of accounts are not.
 std::string account_name(std::string_view user) {
   return fmt::format("u{:016x}", xxh3_64(user));
@@ -70,7 +76,9 @@ void AuthCalls::change(const CallPtr& call, keys::UsersChange change) {
   for (const std::string* const name : {&change.user, &change.role}) words += name->empty() ? "" : " " + *name;
   cell_.ask(encode(keys::Request{call->caller(), std::move(change)}),
             [this, call, words = std::move(words)](const Cell::Answer& answer) {
-              const api::Status status = status_of(answer);
+              const bool locks_out = call->method() == api::Method::auth_enable && answer &&
+                                     answer->code == keys::Code::invalid_user_change;
+              const api::Status status = locks_out ? nobody_could_log_in() : status_of(answer);
               cell_.record(*call, audit::Operation::change_users, words, status);
               status.ok() ? call->reply(api::HeaderResponse{cell_.header()}) : call->finish(status);
             });
