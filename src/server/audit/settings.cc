@@ -4,6 +4,8 @@
 #include <string_view>
 
 #include "audit/record.h"
+#include "base/printing/printable.h"
+#include "server/literal_names.h"
 #include "settings/ranges.h"
 
 namespace conclave::server {
@@ -44,6 +46,9 @@ void check(const AuditSettings& audit, settings::Report& report) {
   }
   for (const std::string& path : audit.subtrees) {
     if (!path.starts_with('/')) report.error("audit.subtrees", fmt::format("\"{}\" does not begin with /", path));
+    if (const std::string_view doubt = doubt_about_subtree(path); !doubt.empty()) {
+      report.warn("audit.subtrees", fmt::format("\"{}\" probably matches no node; {}", printable(path), doubt));
+    }
   }
   if (audit.journal && !audit.file.empty()) {
     report.error(report.given_of({"audit.file", "audit.journal"}), "it goes to the journal of the system or to a file");

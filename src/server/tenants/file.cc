@@ -9,7 +9,9 @@
 
 #include "base/codec/text.h"
 #include "base/printing/printable.h"
+#include "login/identities.h"
 #include "os/read_file.h"
+#include "server/literal_names.h"
 #include "settings/load.h"
 #include "settings/spelling/near.h"
 #include "settings/toml_library.h"
@@ -87,6 +89,7 @@ class TenantsFile {
         definitions.push_back(take_tenant(name, *node->as_table()));
       }
     }
+    if (tables.empty()) problems_.warn({path_, 0}, "the file defines no tenants, so no limits apply");
     return definitions;
   }
 
@@ -147,8 +150,30 @@ class TenantsFile {
     const std::string ipv6 = scheme == "ip" ? canonical_ipv6(std::string(id)) : "";
     const std::string_view fault = ipv6.empty() ? fault_of_user(scheme, id) : "";
     if (!fault.empty()) return wrong(item, std::string(fault));
-    state::Identity user{std::string(scheme), ipv6.empty() ? std::string(id) : ipv6};
+    state::Identity user{std::string(scheme), ipv6.empty() ? std::string(id) : login::ip_id(ipv6)};
+    if (const std::string_view doubt = doubt_about_user(scheme, id); !doubt.empty()) {
+      problems_.warn(line_of(item), fmt::format("this user of {} probably matches no client; {}", tenant->name, doubt));
+    }
+    if (scheme == "ip") note_network(user.id, item, *tenant);
     if (is_first(user.scheme + ':' + user.id, item, *tenant)) tenant->users.push_back(std::move(user));
+  }
+
+  // A client belongs to the first tenant that matches, so a network within that of an earlier tenant gets no client.
+  void note_network(std::string_view id, const toml::node& item, const Definition& tenant) {
+    std::string_view suffix = id;
+    in_addr address{};
+    if (inet_pton(AF_INET, std::string(take_until('/', &suffix)).c_str(), &address) != 1) return;
+    const int bits = parse_number<int>(suffix, 0, 32).value_or(32);
+    const auto prefix = [&](int length) { return std::pair(length, uint64_t{ntohl(address.s_addr)} >> (32 - length)); };
+    for (int length = 0; length <= bits; ++length) {
+      const auto earlier = networks_.find(prefix(length));
+      if (earlier == networks_.end() || earlier->second == tenant.name) continue;
+      problems_.warn(line_of(item), fmt::format("ip:{} matches no client, because {} comes first and includes it: move "
+                                                "{} before that tenant",
+                                                id, earlier->second, tenant.name));
+      break;
+    }
+    networks_.emplace(prefix(bits), tenant.name);
   }
 
   void take_subtree(const std::string& path, const toml::node& item, Definition* tenant) {
@@ -159,6 +184,9 @@ class TenantsFile {
     if (path == "/ls" || path.starts_with("/ls/")) {
       problems_.warn(line_of(item),
                      fmt::format("{}: paths in the tree lack the /ls/CELL of the lock service's names", path));
+    }
+    if (const std::string_view doubt = doubt_about_subtree(path); !doubt.empty()) {
+      problems_.warn(line_of(item), fmt::format("'{}' probably matches no node; {}", printable(path), doubt));
     }
     if (is_first(path, item, *tenant)) tenant->subtrees.push_back(path);
   }
@@ -172,6 +200,7 @@ class TenantsFile {
   const std::string path_;
   settings::Problems& problems_;
   std::map<std::string, std::string> owners_;
+  std::map<std::pair<int, uint64_t>, std::string> networks_;  // the tenant of each IPv4 prefix, by length and bits
 };
 
 }  // namespace
@@ -180,8 +209,9 @@ std::vector<Definition> parse_tenants(std::string_view text, const std::string& 
   return TenantsFile(path, problems).read(text);
 }
 
-std::vector<Definition> read_tenants(const std::string& path, settings::Problems* problems) {
+std::vector<Definition> read_tenants(const std::string& path, settings::Problems* problems, bool* is_blank) {
   const auto text = settings::read_text(os::read_whole_file, path);
+  if (is_blank != nullptr) *is_blank = text && trimmed(*text, " \t\r\n").empty();
   if (text) return parse_tenants(*text, path, problems);
   problems->error({path, 0}, "the file of tenants " + text.error().message);
   return {};

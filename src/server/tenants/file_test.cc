@@ -32,6 +32,18 @@ bytes = 5
   EXPECT_EQ(read, expected);
 }
 
+TEST(TenantsFile, DoesNotWarnOfUnusualButPlausibleNames) {
+  settings::Problems problems;
+  parse_tenants(R"([narrow]
+users = ["ip:10.8.0.0/16", "sasl:web server", "sasl:svc/host@REALM", 'x509:CN=*.example.com,O=Example\, Inc.']
+subtrees = ["/my app", "/host1,2181"]
+[wide]
+users = ["ip:10.0.0.0/8", "ip:10.1.2.3"]
+)",
+                "t.toml", &problems);
+  for (const settings::Problem& problem : problems.sorted()) ADD_FAILURE() << to_string(problem);
+}
+
 TEST(TenantsFile, NamesTheLineOfEachMistake) {
   const std::pair<std::string, std::string> cases[] = {
       {"[a", "t.toml:1: error: not TOML"},
@@ -50,6 +62,18 @@ TEST(TenantsFile, NamesTheLineOfEachMistake) {
       {"[a]\nusers = ['digest:bob:hunter2']", "t.toml:2: error: a digest user is digest:NAME:HASH"},
       {"[a]\nusers = ['sasl:a']\nbytes = 1", "t.toml:3: error: bytes needs subtrees"},
       {"[a]\nsubtrees = ['/a']\nbytes = '1 MiB'", "without quotes or units"},
+      {"# nothing yet\n", "warning: the file defines no tenants"},
+      {"[a]\nsubtrees = ['/kafka/*']", "t.toml:2: warning: '/kafka/*' probably matches no node; wildcards"},
+      {"[a]\nsubtrees = ['/kafka ']", "white space counts"},
+      {"[a]\nsubtrees = ['/kafka\u00a0']", "white space counts"},
+      {"[a]\nsubtrees = ['/kafka, /solr']", "it is read as one path"},
+      {"[a]\nusers = ['sasl: batch']", "t.toml:2: warning: this user of a probably matches no client"},
+      {"[a]\nusers = ['sasl:batch-*']", "wildcards"},
+      {"[a]\nusers = ['sasl:a, sasl:b']", "it is read as one user"},
+      {"[a]\nusers = ['x509:CN=a, O=b']", "without spaces after commas"},
+      {"[a]\nusers = ['ip:10.0.0.0/8']\n[b]\nusers = ['ip:10.8.0.0/16']",
+       "t.toml:4: warning: ip:10.8.0.0/16 matches no"},
+      {"[a]\nusers = ['ip:0.0.0.0/0']\n[b]\nusers = ['ip:::ffff:10.0.0.1']", "ip:10.0.0.1 matches no client"},
       {"[a]\nsubtrees = ['/a']\nsessions = 0", "leave it out for no limit"}};
   for (const auto& [text, expected] : cases) {
     settings::Problems problems;

@@ -8,11 +8,12 @@
 #include "server/tenants/file.h"
 
 namespace conclave::server {
-namespace {
 
-Result<std::vector<tenants::Definition>> load_tenants(const std::string& path) {
+Result<TenantsPart::Content> TenantsPart::load(const std::string& path) {
   settings::Problems problems;
-  auto definitions = read_tenants(path, &problems);
+  Content content;
+  content.definitions = read_tenants(path, &problems, &content.is_blank);
+  if (content.definitions.empty() && !problems.has_errors()) return content;  // use() or renew() reports it
   std::string errors;
   for (const settings::Problem& problem : problems.sorted()) {
     if (problem.severity == settings::Problem::Severity::warning) {
@@ -22,10 +23,8 @@ Result<std::vector<tenants::Definition>> load_tenants(const std::string& path) {
     }
   }
   if (!errors.empty()) return fail(ErrorKind::invalid_argument, std::move(errors));
-  return definitions;
+  return content;
 }
-
-}  // namespace
 
 TenantsPart::TenantsPart(const TenantsSettings& settings, os::World& world, ReplicaPart& replica,
                          std::shared_ptr<const WriteRefusals> refusals)
@@ -33,26 +32,38 @@ TenantsPart::TenantsPart(const TenantsSettings& settings, os::World& world, Repl
       replica_(replica),
       refusals_(std::move(refusals)),
       tenants_(settings.file.empty() ? nullptr : std::make_shared<tenants::Tenants>()),
-      file_(world.loop(), world.env().snapshot_worker, {settings.file},
-            [path = settings.file] { return load_tenants(path); }) {}
+      file_(world.loop(), world.env().snapshot_worker, {settings.file}, [path = settings.file] { return load(path); }) {
+}
 
 Result<> TenantsPart::start() {
   if (tenants_ == nullptr) return {};
-  auto definitions = file_.read();
-  if (!definitions) return std::unexpected(definitions.error());
-  use(*std::move(definitions));
-  file_.watch([this](std::optional<Result<Definitions>> read) {
-    if (!read) return;
-    if (*read) return use(**std::move(read));
-    log::error("tenants", "the file of tenants cannot be used: the limits stay as they were",
-               {{"reason", read->error().message}});
+  auto content = file_.read();
+  if (!content) return std::unexpected(content.error());
+  use(std::move(content->definitions));
+  file_.watch([this](std::optional<Result<Content>> read) {
+    if (read) renew(*std::move(read));
   });
   return {};
 }
 
-void TenantsPart::use(Definitions definitions) {
-  log::info("tenants", "the limits of tenants are in force",
-            {{"file", settings_.file}, {"tenants", definitions.size()}});
+// An empty file is usually one that is being rewritten, or whose writer has failed.
+void TenantsPart::renew(Result<Content> read) {
+  if (read && read->is_blank && !tenants_->defined().empty()) {
+    read = fail(ErrorKind::invalid_argument,
+                settings_.file + " is empty; to remove all limits, leave only a comment in it");
+  }
+  if (read) return use(std::move(read->definitions));
+  log::error("tenants", "the file of tenants cannot be used: the limits stay as they were",
+             {{"reason", read.error().message}});
+}
+
+void TenantsPart::use(std::vector<tenants::Definition> definitions) {
+  if (definitions.empty()) {
+    log::warning("tenants", "no tenants are defined, so no limits apply", {{"file", settings_.file}});
+  } else {
+    log::info("tenants", "the limits of tenants are in force",
+              {{"file", settings_.file}, {"tenants", definitions.size()}});
+  }
   tenants_->define(std::move(definitions));
   replica_.replica().limit_subtrees(tenants_->subtree_limits());
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -29,14 +30,19 @@ class TenantsPart final : public Part {
   std::shared_ptr<const tenants::Tenants> tenants() const { return tenants_; }
 
  private:
-  using Definitions = std::vector<tenants::Definition>;
-  void use(Definitions definitions);
+  struct Content {
+    std::vector<tenants::Definition> definitions;
+    bool is_blank = false;
+  };
+  static Result<Content> load(const std::string& path);
+  void renew(Result<Content> read);
+  void use(std::vector<tenants::Definition> definitions);
 
   const TenantsSettings& settings_;
   ReplicaPart& replica_;
   std::shared_ptr<const WriteRefusals> refusals_;
   std::shared_ptr<tenants::Tenants> tenants_;
-  WatchedFiles<Definitions> file_;
+  WatchedFiles<Content> file_;
 };
 
 }  // namespace conclave::server

@@ -1,0 +1,48 @@
+#include "server/literal_names.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+namespace conclave::server {
+namespace {
+
+bool contains_one_of(std::string_view text, std::initializer_list<std::string_view> parts) {
+  return std::ranges::any_of(parts, [text](std::string_view part) { return text.contains(part); });
+}
+
+bool has_stray_space(std::string_view text) {
+  return text.starts_with(' ') || text.ends_with(' ') ||
+         contains_one_of(text, {"\t", "\n", "\r", "\u00a0", "\u200b", "\ufeff"});
+}
+
+}  // namespace
+
+std::string_view doubt_about_subtree(std::string_view path) {
+  if (contains_one_of(path, {",/", ", /", ";/", "; /", " /"}) || path.ends_with(',') || path.ends_with(';')) {
+    return "it is read as one path: write each path as a list item of its own";
+  }
+  if (path.find_first_of("*?[{") != std::string_view::npos) {
+    return "wildcards and variables are not expanded: name the top node, which includes everything below it";
+  }
+  if (has_stray_space(path) || path.contains("/ ")) return "its white space counts as part of the path: remove it";
+  return {};
+}
+
+std::string_view doubt_about_user(std::string_view scheme, std::string_view id) {
+  if (has_stray_space(id)) return "its white space counts as part of the name: remove it";
+  if (scheme == "x509") {  // CN=*.example.com is a real subject
+    if (id.ends_with("=*")) return "wildcards are not expanded: list each user";
+    for (size_t at = id.find(", "); at != std::string_view::npos; at = id.find(", ", at + 1)) {
+      if (at == 0 || id[at - 1] != '\\') return "subjects are compared without spaces after commas: CN=app,O=example";
+    }
+    return contains_one_of(id, {"x509:", "sasl:"}) ? "it is read as one user: write each as a list item of its own"
+                                                   : "";
+  }
+  if (id.find_first_of("*?") != std::string_view::npos) return "wildcards are not expanded: list each user";
+  if (id.find_first_of(",;") != std::string_view::npos || contains_one_of(id, {" sasl:", " ip:"})) {
+    return "it is read as one user: write each as a list item of its own";
+  }
+  return {};
+}
+
+}  // namespace conclave::server
