@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/version/version.h"
+#include "os/read_file.h"
 #include "server/audit/part.h"
 #include "server/clients/part.h"
 #include "server/etcd/part.h"
@@ -98,8 +99,13 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   const auto refusals = std::make_shared<WriteRefusals>(world.env().clock);
   replica::Options options = replica_options(c, world.env().entropy.u64());
   options.evaluator.on_limit = [refusals](std::string_view tenant) { refusals->note(tenant); };
+  const auto limit = std::make_shared<MemoryLimit>(c.memory, os::read_whole_file);
+  const auto tree_bytes_max = [limit] {
+    return limit->tree_bytes_max() == 0 ? state::EvaluatorSettings::kNoLimit : limit->tree_bytes_max();
+  };
+  options.evaluator.state_bytes_max_now = tree_bytes_max;
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
-  add<MemoryPart>(c.memory, c.self().witness, world, replica, refusals);
+  auto& memory = add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, refusals);
   const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
   auto& past = add<PastPart>(world, replica);
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);
@@ -107,10 +113,11 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   auto& clients = add<ClientsPart>(with(tenants, front_end_settings(c)), secure_addresses(c), world, replica, past,
                                    audit, tls, login, all_figures);
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
-  add<EtcdPart>(c.etcd, c.replica.options.evaluator.state_bytes_max, world, replica, audit, tls);
+  add<EtcdPart>(c.etcd, c.replica.data_directory, tree_bytes_max, world, replica, audit, tls);
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);
-  auto& page = add<PagePart>(c.http, page_head(c), world, replica, clients, locks, login, registry);
-  add<CellPart>(world, replica, clients, past, page);
+  const bool keys_open = c.etcd.port != 0 && !(c.etcd.tls && c.tls.client_certificates == "need");
+  auto& page = add<PagePart>(c.http, page_head(c), keys_open, world, replica, clients, locks, login, registry);
+  add<CellPart>(world, replica, memory, clients, past, page);
   auto& http = add<HttpPart>(c.http, world, replica, clients, all_figures,
                              [&page](const HttpRequest& request) { return page.answer(request); });
 

@@ -12,6 +12,7 @@
 namespace conclave::cli::lab {
 namespace {
 
+using server::Access;
 using server::HttpAnswer;
 using server::HttpRequest;
 using server::json_answer;
@@ -37,10 +38,10 @@ Answers::Answers(ListStories stories, std::vector<std::string> names, std::strin
     : stories_(std::move(stories)),
       names_(std::move(names)),
       console_(std::move(console)),
-      paths_{{"GET", "/v1/page", [this](const Question&) { return about(); }, true},
-             {"GET", "/v1/runs", [this](const Question&) { return list(); }, true},
-             {"POST", "/v1/run", [this](const Question& question) { return begin(question.http); }, true},
-             {"GET", "/v1/run", [this](const Question& question) { return find(question.http); }, true}},
+      paths_{{"GET", "/v1/page", Access::anybody, [this](const Question&) { return about(); }},
+             {"GET", "/v1/runs", Access::anybody, [this](const Question&) { return list(); }},
+             {"POST", "/v1/run", Access::anybody, [this](const Question& question) { return begin(question.http); }},
+             {"GET", "/v1/run", Access::anybody, [this](const Question& question) { return find(question.http); }}},
       runs_(std::move(simulate)) {}
 
 HttpAnswer Answers::operator()(const HttpRequest& request) const {

@@ -38,6 +38,25 @@ class Server::Impl final : replica::ReplicaObserver {
     for (const auto& [number, connection] : connections_) connection->end(status_of(api::Trouble::stopped));
   }
 
+  void reset_root_password(std::string hash, std::function<void(Result<>)> done) {
+    const keys::UsersChange change{.kind = keys::UsersChange::Kind::change_password,
+                                   .user = std::string(keys::kRoot),
+                                   .password = std::move(hash)};
+    cell_.ask(encode(keys::Request{keys::Caller::cell(), change}),
+              [this, done = std::move(done)](const Cell::Answer& answer) {
+                const api::Status status = status_of(answer);
+                if (!status.ok()) {
+                  return done(fail(answer ? ErrorKind::invalid_argument : ErrorKind::unavailable, status.text));
+                }
+                constexpr auto kOperation = audit::Operation::change_users;
+                if (context_.audit_log != nullptr && context_.audit_log->wants(kOperation, "")) {
+                  context_.audit_log->add(
+                      {.operation = kOperation, .result = audit::Result::success, .node = "reset password root"});
+                }
+                done({});
+              });
+  }
+
   std::vector<env::Address> addresses() const {
     std::vector<env::Address> all;
     all.reserve(listeners_.size());
@@ -144,6 +163,10 @@ Result<> Server::listen(env::Network& network) {
 void Server::stop() {
   impl_->stop();
 }
+void Server::reset_root_password(std::string hash, std::function<void(Result<>)> done) {
+  impl_->reset_root_password(std::move(hash), std::move(done));
+}
+
 std::vector<env::Address> Server::addresses() const {
   return impl_->addresses();
 }

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "base/result.h"
@@ -31,6 +33,11 @@ class Server {
   Result<> listen(env::Network& network);
   // Takes no more connections, and ends all calls with "server stopped".
   void stop();
+
+  // Gives the user root this password hash without a login, for an operator who has access to the server's files.
+  // `done` is called once, maybe from inside. Errors: unavailable (try again), invalid_argument (the master refused
+  // it).
+  void reset_root_password(std::string hash, std::function<void(Result<>)> done);
 
   std::vector<env::Address> addresses() const;
   ServerFigures figures() const;

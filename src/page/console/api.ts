@@ -1,5 +1,6 @@
 // What a server answers under /v1/. Times are in milliseconds, moments in milliseconds since 1970; ids are texts, since
-// JSON numbers are not exact for all of them. null: not known, or not for this reader.
+// JSON numbers are not exact for all of them. null: not known, or not for this reader. The path of a lock that the
+// reader may not know is "(hidden)". GET /v1/routes lists every route: {method, path, access}[].
 
 export interface Page {
   uses: ("console" | "lab")[];

@@ -48,7 +48,7 @@ export const SessionsView = ({ find }: { find: string }): JSX.Element => <Card t
     {more && <p class="notice">There are more than these {number(sessions.length)}: find some above.</p>}</div>} />
 </Card>;
 
-const LockRow = (lock: Lock): JSX.Element => <tr key={lock.path}><td><Path path={lock.path} /></td>
+const LockRow = (lock: Lock): JSX.Element => <tr key={lock.path + lock.generation}><td><Path path={lock.path} /></td>
   <td><Queue lock={lock} /></td><td>{lock.mode}</td><td>{lock.generation}</td></tr>;
 
 export const LocksView = (): JSX.Element => <Card title="Locks" note="who waits for whom" wide={12}>

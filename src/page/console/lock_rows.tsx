@@ -15,8 +15,9 @@ export const Queue = ({ lock }: { lock: Lock }): JSX.Element => <span class="que
       {visible(nameOf(who))}</span></span>)}
 </span>;
 
-export const Path = ({ path }: { path: string }): JSX.Element =>
-  <a class="path" href={address("tree", path.slice(1))}><code>{visible(path)}</code></a>;
+export const Path = ({ path }: { path: string }): JSX.Element => path.startsWith("/")
+  ? <a class="path" href={address("tree", path.slice(1))}><code>{visible(path)}</code></a>
+  : <span class="path faint" title="You may not list a directory above this node.">{visible(path)}</span>;
 
 export const Deadlocks = ({ locks: { deadlocks, locks } }: { locks: Locks }): JSX.Element => <div>
   {locks.some(({ waiting }) => waiting === null) && <p class="small soft">

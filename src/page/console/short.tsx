@@ -17,7 +17,7 @@ export const ShortLocks = ({ figures }: { figures: Figures }): JSX.Element =>
     more={<a href="#locks">All{figures.locks !== null && ` ${number(figures.locks)}`}</a>}>
     <Asked<Locks> path="/v1/locks" every={2000} show={(locks) => <div>
       {locks.locks.length === 0 && <p class="soft">Nobody holds a lock.</p>}
-      <table>{ordered(locks).slice(0, 4).map((lock) => <tr key={lock.path}><td><Path path={lock.path} /></td>
+      <table>{ordered(locks).slice(0, 4).map((lock) => <tr key={lock.path + lock.generation}><td><Path path={lock.path} /></td>
         <td><Queue lock={lock} /></td></tr>)}</table>
       <Deadlocks locks={locks} /></div>} />
   </Card>;

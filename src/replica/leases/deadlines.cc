@@ -83,7 +83,7 @@ std::optional<state::KeysRequest> Deadlines::look_at_history() {
   const Instant now = clock_.now();
   if (!history_.note(service_.keyspace(), now) || !running_) return std::nullopt;
   // Puts are refused when the history has half of the limit, whatever `etcd.history_bytes` says (keys::room_in).
-  const uint64_t bytes_max = options_.evaluator.state_bytes_max;
+  const uint64_t bytes_max = options_.evaluator.state_limit();
   const keys::Keyspace& keyspace = service_.keyspace();
   const bool short_of_memory = service_.memory_bytes() > bytes_max / 10 * 9 || keyspace.history_bytes() > bytes_max / 4;
   auto revision = history_.due(keyspace, now, short_of_memory);

@@ -34,16 +34,16 @@ Follow::Follow(const env::Clock& clock, env::Executor& executor, const replica::
 
 uint64_t Follow::begin() {
   const std::lock_guard guard(shared_->mutex);
-  shared_->recording.clear();
+  shared_->done.reset();
   executor_.post(alive_.guard([this, number = ++shared_->number] { start(number); }));
   return shared_->number;
 }
 
-Follow::State Follow::ask(uint64_t number, std::string* recording) {
+Follow::State Follow::ask(uint64_t number, FollowedWrite* followed) {
   const std::lock_guard guard(shared_->mutex);
   if (number == 0 || number != shared_->number) return State::unknown;
-  if (!shared_->recording.empty()) {
-    *recording = shared_->recording;
+  if (shared_->done) {
+    *followed = *shared_->done;
     return State::done;
   }
   executor_.post(alive_.guard([this] { asked_at_ = clock_.now(); }));
@@ -141,7 +141,7 @@ bool Follow::complete() const {
 
 void Follow::finish() {
   const std::lock_guard guard(shared_->mutex);
-  if (shared_->number == number_) shared_->recording = recording_of(*followed_);
+  if (shared_->number == number_) shared_->done = std::move(followed_);
   number_ = 0;
   followed_.reset();
   executor_.cancel(timer_);

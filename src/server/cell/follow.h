@@ -8,7 +8,6 @@
 #include <mutex>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include "base/alive.h"
@@ -32,8 +31,8 @@ class Follow {
   // From now on the next write is followed. Its number.
   uint64_t begin();
   enum class State : uint8_t { unknown, waits, done };
-  // `recording`: filled when it is done. Whoever stops asking ends it.
-  State ask(uint64_t number, std::string* recording);
+  // `followed`: filled when it is done. Whoever stops asking ends it.
+  State ask(uint64_t number, FollowedWrite* followed);
 
   // --- on the loop
   // The answer to another replica that follows a write; null: it asks something else.
@@ -43,7 +42,7 @@ class Follow {
   struct Shared {  // under `mutex`
     std::mutex mutex;
     uint64_t number = 0;
-    std::string recording;
+    std::optional<FollowedWrite> done;
   };
 
   void start(uint64_t number);

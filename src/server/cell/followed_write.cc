@@ -164,6 +164,17 @@ OrderedJson marks_json(const WriteMarks& marks) {
           {"committed", time_json(marks.committed)}};
 }
 
+std::optional<Subjects> read_subjects(const OrderedJson& json) {
+  const auto paths = json.find("paths");
+  if (paths == json.end() || !paths->is_array()) return std::nullopt;
+  Subjects subjects{.paths = {}, .keyspace = member_or(json, "keyspace", true)};
+  for (const OrderedJson& path : *paths) {
+    if (!path.is_string()) return std::nullopt;
+    subjects.paths.push_back(path.get<std::string>());
+  }
+  return subjects;
+}
+
 WriteMarks read_write_marks(const OrderedJson& json) {
   return {.index = Index(member_or(json, "index", uint64_t{0})),
           .got = read_time(json, "got"),
@@ -213,6 +224,7 @@ OrderedJson to_json(const PickedWrite& write) {
               {"sent", times_json(write.sent)},
               {"heard", times_json(write.heard)},
               {"told", times_json(write.told)}});
+  if (write.subjects) out.update({{"paths", write.subjects->paths}, {"keyspace", write.subjects->keyspace}});
   return out;
 }
 
@@ -220,6 +232,7 @@ PickedWrite read_picked(const OrderedJson& json) {
   return {.marks = read_write_marks(json),
           .ballot = member_or(json, "ballot", std::string()),
           .text = member_or(json, "text", std::string()),
+          .subjects = read_subjects(json),
           .origin = ReplicaId(member_or(json, "origin", uint8_t{0})),
           .number = member_or(json, "number", uint64_t{0}),
           .sent = read_times(json, "sent"),

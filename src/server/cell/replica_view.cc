@@ -56,7 +56,8 @@ ReplicaView view_of(const Figures& figures, std::string_view role) {
                    .build = build_name(),
                    .reads = figures.reads.count,
                    .lease_valid = status.lease_valid,
-                   .followers = {}};
+                   .followers = {},
+                   .memory_warning = figures.memory_warning()};
   if (status.standing != replica::Standing::master) return view;
   for (const replica::PeerStatus& peer : status.peers) {
     if (peer.id == status.self) continue;
@@ -94,7 +95,8 @@ OrderedJson to_json(const ReplicaView& view) {
           {"build", view.build},
           {"reads", view.reads},
           {"lease_valid", view.lease_valid},
-          {"followers", std::move(followers)}};
+          {"followers", std::move(followers)},
+          {"memory_warning", view.memory_warning}};
 }
 
 ReplicaView read_view(const OrderedJson& json) {
@@ -114,7 +116,8 @@ ReplicaView read_view(const OrderedJson& json) {
                    .build = text("build"),
                    .reads = count("reads"),
                    .lease_valid = member_or(json, "lease_valid", false),
-                   .followers = {}};
+                   .followers = {},
+                   .memory_warning = text("memory_warning")};
   const auto followers = json.find("followers");
   if (followers == json.end()) return view;
   for (const OrderedJson& follower : *followers) {

@@ -37,6 +37,7 @@ struct ReplicaView {
   uint64_t reads = 0;  // since its start
   bool lease_valid = false;
   std::vector<Follower> followers;  // of a master
+  std::string memory_warning = {};  // empty: its tree has room
 };
 
 // `role`: as the engine reports it.

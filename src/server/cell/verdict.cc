@@ -70,9 +70,7 @@ Verdict not_serving(const CellState& cell, int64_t majority) {
   return verdict;
 }
 
-}  // namespace
-
-Verdict judge(const CellState& cell) {
+Verdict judge_replication(const CellState& cell) {
   const int64_t voters = std::ranges::count_if(cell.members, &MemberState::voter);
   const int64_t majority = voters / 2 + 1;
   if (cell.master.empty() || !cell.waits_for.empty() || !cell.master_has_quorum) return not_serving(cell, majority);
@@ -112,6 +110,22 @@ Verdict judge(const CellState& cell) {
     verdict.text = fmt::format("Serving. All {} replicas are in step.", count_text(cell.members.size()));
     if (cell.members.size() == 2) verdict.text = "Serving. Both replicas are in step.";
   }
+  return verdict;
+}
+
+}  // namespace
+
+Verdict judge(const CellState& cell) {
+  Verdict verdict = judge_replication(cell);
+  const auto is_full = [](const MemberState& m) { return !m.memory_warning.empty(); };
+  const auto full = std::ranges::find_if(cell.members, is_full);
+  if (full == cell.members.end()) return verdict;
+  if (verdict.ok) {
+    const auto ids = ids_of(cell, is_full);
+    verdict.text = fmt::format("Serving, but {} {} short of memory.", named(ids), is_or_are(ids));
+  }
+  verdict.ok = false;
+  verdict.more += fmt::format(" At replica {}, {}.", full->id, full->memory_warning);
   return verdict;
 }
 

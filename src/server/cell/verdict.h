@@ -11,9 +11,10 @@ namespace conclave::server {
 struct MemberState {
   std::string id;
   bool voter = true;
-  bool reachable = true;  // from here
-  bool in_step = true;    // the master says so, or it is the master
-  uint64_t behind = 0;    // places in the log, by the master's word
+  bool reachable = true;            // from here
+  bool in_step = true;              // the master says so, or it is the master
+  uint64_t behind = 0;              // places in the log, by the master's word
+  std::string memory_warning = {};  // empty: its tree has room
 };
 
 struct CellState {

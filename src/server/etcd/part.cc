@@ -28,6 +28,9 @@ Result<> EtcdPart::start() {
   if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network());
       !listening)
     return listening;
+  if (password_worker_ != nullptr) {
+    root_reset_ = std::make_unique<RootReset>(data_directory_, env.executor, *password_worker_, *server_);
+  }
   for (const env::Address& address : server_->addresses()) {
     log::info("etcd", "offers the etcd v3 API",
               {{"at", env::to_string(address)}, {"url", settings_.options.url}, {"tls", settings_.tls ? "yes" : "no"}});

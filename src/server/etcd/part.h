@@ -2,12 +2,16 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "frontend/etcd/server.h"
 #include "os/world.h"
 #include "server/audit/part.h"
+#include "server/etcd/root_reset.h"
 #include "server/etcd/settings.h"
 #include "server/part.h"
 #include "server/replica/part.h"
@@ -18,10 +22,11 @@ namespace conclave::server {
 class EtcdPart final : public Part {
  public:
   // `state_bytes_max`: as the evaluator has it. References outlive *this.
-  EtcdPart(const EtcdSettings& settings, uint64_t state_bytes_max, os::World& world, ReplicaPart& replica,
-           AuditPart& audit, TlsPart& tls)
+  EtcdPart(const EtcdSettings& settings, std::string data_directory, std::function<uint64_t()> state_bytes_max,
+           os::World& world, ReplicaPart& replica, AuditPart& audit, TlsPart& tls)
       : settings_(settings),
-        state_bytes_max_(state_bytes_max),
+        data_directory_(std::move(data_directory)),
+        state_bytes_max_(std::move(state_bytes_max)),
         world_(world),
         replica_(replica),
         audit_(audit),
@@ -33,13 +38,15 @@ class EtcdPart final : public Part {
 
  private:
   const EtcdSettings& settings_;
-  const uint64_t state_bytes_max_;
+  const std::string data_directory_;
+  const std::function<uint64_t()> state_bytes_max_;
   os::World& world_;
   ReplicaPart& replica_;
   AuditPart& audit_;
   TlsPart& tls_;
   std::unique_ptr<os::Worker> password_worker_;  // null: the API is off
   std::unique_ptr<frontend::etcd::Server> server_;
+  std::unique_ptr<RootReset> root_reset_;  // null: the API is off
 };
 
 }  // namespace conclave::server

@@ -1,6 +1,21 @@
 #include "server/http/figures.h"
 
+#include "base/printing/tree_limit.h"
+
 namespace conclave::server {
+
+uint64_t Figures::of_part(std::string_view name) const {
+  for (const PartFigures& part : parts) {
+    for (const auto& [known, value] : part.figures) {
+      if (known == name) return value;
+    }
+  }
+  return 0;
+}
+
+std::string Figures::memory_warning() const {
+  return tree_limit_warning(of_part("tree_bytes"), of_part("tree_bytes_max"));
+}
 
 Figures take_figures(const replica::ReplicaPort& replica, const frontend::zookeeper::Server& clients,
                      const frontend::zookeeper::Settings& settings, Instant now) {

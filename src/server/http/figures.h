@@ -37,6 +37,11 @@ struct Figures {
 
   std::vector<PartFigures> parts;
   History::Counts history;
+
+  // Returns the figure of a part by its name, or 0.
+  uint64_t of_part(std::string_view name) const;
+  // Empty if the tree has room.
+  std::string memory_warning() const;
 };
 
 // Loop thread only; `now` is that of the clock that the replica has.

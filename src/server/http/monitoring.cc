@@ -32,7 +32,15 @@ HttpAnswer readiness(const Figures& figures) {
       digests.verdict == replica::DigestStatus::Verdict::healing) {
     return {.status = kUnavailable, .body = fmt::format("not ready: its state is wrong: {}\n", digests.why)};
   }
-  if (figures.serving && waits_for.empty()) return {.body = "ready\n"};
+  if (figures.serving && waits_for.empty()) {
+    // A rolling upgrade has to stop at a replica that starts with too little memory. But a cell whose tree fills up
+    // stays ready, and so does every master, because clients have to reach it to delete data.
+    const std::string warning = figures.memory_warning();
+    if (figures.of_part("tree_never_fitted") != 0 && figures.replica.standing != replica::Standing::master) {
+      return {.status = kUnavailable, .body = fmt::format("not ready: {}\n", warning)};
+    }
+    return {.body = warning.empty() ? "ready\n" : fmt::format("ready, but {}\n", warning)};
+  }
   return {.status = kUnavailable,
           .body = fmt::format("not ready: {}\n", waits_for.empty() ? "no master is known" : waits_for)};
 }

@@ -4,6 +4,7 @@
 
 #include "server/configuration.h"
 #include "server/memory/available.h"
+#include "server/memory/limit.h"
 
 namespace conclave::server {
 namespace {
@@ -18,6 +19,30 @@ settings::FileReader machine_with(MachineFiles files) {
     if (found == files.end()) return fail(ErrorKind::io, "cannot be opened");
     return found->second;
   };
+}
+
+TEST(MemoryLimit, FollowsAResizedContainerUnlessItIsConfigured) {
+  std::string group = "134217728";
+  const settings::FileReader read = [&group](const std::string& path) {
+    return machine_with({{"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/memory.max", group}})(path);
+  };
+  const MemorySettings found{.bytes = 128 * kMebibyte, .tree_bytes_max = 40 * kMebibyte};
+  MemorySettings with_bytes = found, with_tree = found;
+  with_bytes.bytes_given = with_tree.tree_bytes_max_given = true;
+  MemoryLimit limit(found, read), fixed(with_bytes, read), fixed_tree(with_tree, read);
+  const auto refresh = [&](std::string text) {
+    group = std::move(text);
+    for (MemoryLimit* one : {&limit, &fixed, &fixed_tree}) one->refresh();
+    return limit.tree_bytes_max() / kMebibyte;
+  };
+  EXPECT_EQ(refresh(""), 40u) << "a file that is unreadable once does not lift the limit";
+  EXPECT_EQ(refresh("1073741824"), 40u);
+  EXPECT_EQ(refresh("1073741824"), 488u);
+  EXPECT_EQ(fixed.bytes(), found.bytes);
+  EXPECT_EQ(fixed_tree.bytes(), 1024 * kMebibyte);
+  EXPECT_EQ(fixed_tree.tree_bytes_max(), found.tree_bytes_max);
+  refresh("134217728");
+  EXPECT_EQ(refresh("134217728"), 40u);
 }
 
 TEST(AvailableMemory, IsTheLowestLimitAboveTheProcess) {

@@ -1,9 +1,11 @@
-// Shows how much of its memory the tree takes, and warns before the master begins to refuse writes.
+// Shows how much of its memory the tree takes, and warns before the master begins to refuse writes. Follows a
+// resized container.
 #pragma once
 
 #include <memory>
 
 #include "os/world.h"
+#include "server/memory/limit.h"
 #include "server/memory/refusals.h"
 #include "server/memory/settings.h"
 #include "server/part.h"
@@ -14,8 +16,8 @@ namespace conclave::server {
 class MemoryPart final : public Part {
  public:
   // References outlive *this.
-  MemoryPart(const MemorySettings& settings, bool is_witness, os::World& world, ReplicaPart& replica,
-             std::shared_ptr<const WriteRefusals> refusals);
+  MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLimit> limit, bool is_witness, os::World& world,
+             ReplicaPart& replica, std::shared_ptr<const WriteRefusals> refusals);
   ~MemoryPart() override { world_.loop().cancel(timer_); }
 
   Result<> start() override;
@@ -24,15 +26,18 @@ class MemoryPart final : public Part {
 
  private:
   void look();
+  void follow_resize();
   void give_back();
 
   const MemorySettings& settings_;
+  std::shared_ptr<MemoryLimit> limit_;
   const bool is_witness_;
   os::World& world_;
   ReplicaPart& replica_;
   std::shared_ptr<const WriteRefusals> refusals_;
   env::TimerId timer_ = 0;
   bool warned_ = false;
+  bool has_fitted_ = false;  // the tree was within its limit at some time while the replica served
 };
 
 }  // namespace conclave::server

@@ -14,12 +14,12 @@ constexpr size_t kTreeBytesMin = 64 << 10;
 constexpr size_t kBusyServerBytes =
     48 << 20;  // the program, and the buffers of journal, snapshots and peers under load
 
+}  // namespace
+
 // The other half is for the log in memory, for clients, and for what the allocator cannot use again.
 size_t tree_share_of(size_t bytes) {
   return std::max((bytes - std::min(bytes, kBusyServerBytes)) / 2, bytes / 8);
 }
-
-}  // namespace
 
 size_t MemorySettings::share(size_t parts, size_t min, size_t max) const {
   return bytes == 0 ? max : std::min(std::max(bytes / parts, min), max);
@@ -50,6 +50,8 @@ void check(MemorySettings& memory, const settings::FileReader& read, settings::R
     report.warn("memory.bytes", fmt::format("{} MiB are more than the {} MiB that this process may have",
                                             memory.bytes >> 20, available >> 20));
   }
+  memory.bytes_given = memory.bytes != 0;
+  memory.tree_bytes_max_given = memory.tree_bytes_max != 0;
   if (memory.bytes == 0) memory.bytes = available;
   if (memory.tree_bytes_max == 0) {
     memory.tree_bytes_max = tree_share_of(memory.bytes);

@@ -74,6 +74,9 @@ CellState state_of(const CellPage::Look& look) {
   for (const replica::PeerStatus& peer : status.peers) {
     MemberState& member = cell.members.emplace_back(
         MemberState{.id = name_of(peer.id), .voter = peer.voter, .reachable = peer.connected});
+    const auto told = look.others.find(peer.id);
+    if (peer.id == status.self) member.memory_warning = look.self.memory_warning;
+    if (told != look.others.end()) member.memory_warning = told->second.view.memory_warning;
     if (master != nullptr && member.id != master->id) {
       const auto known = std::ranges::find(master->followers, member.id, &ReplicaView::Follower::id);
       member.in_step = known != master->followers.end() && known->in_step;
@@ -170,6 +173,12 @@ std::vector<Row> incidents(const Latest<Row>& kept, Is is) {
   }
   std::ranges::reverse(out);
   return out;
+}
+
+HttpAnswer following(uint64_t number) {
+  HttpAnswer answer = json_answer({{"follow", number}});
+  answer.status = kAccepted;
+  return answer;
 }
 
 uint64_t number_in(std::string_view text) {
@@ -296,20 +305,18 @@ OrderedJson CellPage::cell_json(const Look& look) {
         {"transactions", look.transactions}}}};
 }
 
-OrderedJson CellPage::history_json(const History& history, uint64_t after, bool from_here) {
+OrderedJson CellPage::history_json(const History& history, uint64_t after) {
   OrderedJson points = OrderedJson::array(), masters = OrderedJson::array(), all = OrderedJson::array();
   const auto add = [&](OrderedJson& list, uint64_t n, auto make) {
     if (n > after) list.push_back(make());
   };
   for (const Point& point : history.points) add(points, point.n, [&] { return point_json(point); });
   for (const MasterChange& change : history.masters) add(masters, change.n, [&] { return change_json(change); });
-  if (from_here) {
-    for (const SessionEnding& ending : history.sessions) {
-      add(all, ending.n, [&] { return incident_json(ending, "session", name_of(ending.session)); });
-    }
-    for (const LockChange& change : history.locks) {
-      add(all, change.n, [&] { return incident_json(change, "lock", change.path); });
-    }
+  for (const SessionEnding& ending : history.sessions) {
+    add(all, ending.n, [&] { return incident_json(ending, "session", name_of(ending.session)); });
+  }
+  for (const LockChange& change : history.locks) {
+    add(all, change.n, [&] { return incident_json(change, "lock", change.path); });
   }
   return {{"points", std::move(points)},
           {"masters", std::move(masters)},
@@ -317,40 +324,55 @@ OrderedJson CellPage::history_json(const History& history, uint64_t after, bool 
           {"next", history.last_n}};
 }
 
-Paths CellPage::paths() {
+// Only readers learn of sessions and locks.
+HttpAnswer CellPage::answer_history(PageClient& page, const Question& question) {
+  const auto kept = histories_.get();
+  if (kept == nullptr) return refusal(kBusy, kNoLoop);
+  const uint64_t after = number_in(question.http.query("after"));
+  History shown = *kept;
+  if (!question.viewer) shown.sessions.clear();
+  std::erase_if(shown.locks, [&](const LockChange& change) { return !question.viewer || change.n <= after; });
+  if (!shown.locks.empty()) {
+    auto locks = page.ask_loop<std::vector<LockChange>>(
+        [&page, who = question.viewer->who, changes = shown.locks](const auto& reply) mutable {
+          const Permissions permissions = page.permissions(who);
+          for (LockChange& change : changes) change.path = permissions.path(change.path);
+          reply(std::move(changes));
+        });
+    if (!locks) return locks.error();
+    shown.locks = *std::move(locks);
+  }
+  return json_answer(history_json(shown, after));
+}
+
+HttpAnswer CellPage::answer_followed(PageClient& page, const Question& question) {
+  const uint64_t number = number_in(question.http.query("follow"));
+  FollowedWrite followed;
+  const Follow::State state = follow_.ask(number, &followed);
+  if (state == Follow::State::waits) return following(number);
+  if (state == Follow::State::unknown) {
+    return refusal(kGone, "another write is followed by now, or none: POST /v1/follow begins anew");
+  }
+  auto text =
+      page.ask_loop<std::string>([&page, who = question.viewer->who, write = followed.write](const auto& reply) {
+        reply(page.permissions(who).write_text(write.text, write.subjects));
+      });
+  if (!text) return text.error();
+  followed.write.text = *std::move(text);
+  return {.type = "application/x-ndjson", .body = recording_of(followed)};
+}
+
+Paths CellPage::paths(PageClient& page) {
   const auto cell = [this](const Question&) {
     const auto look = looks_.get();
     return look == nullptr ? refusal(kBusy, kNoLoop) : json_answer(cell_json(*look));
   };
-  const auto history = [this](const Question& question) {
-    const auto kept = histories_.get();
-    if (kept == nullptr) return refusal(kBusy, kNoLoop);
-    return json_answer(history_json(*kept, number_in(question.http.query("after")), question.from_here));
-  };
-  const auto begin = [this](const Question&) {
-    HttpAnswer answer = json_answer({{"follow", follow_.begin()}});
-    answer.status = kAccepted;
-    return answer;
-  };
-  const auto followed = [this](const Question& question) {
-    const uint64_t number = number_in(question.http.query("follow"));
-    HttpAnswer answer{.type = "application/x-ndjson", .body = {}};
-    switch (follow_.ask(number, &answer.body)) {
-      case Follow::State::done:
-        return answer;
-      case Follow::State::waits:
-        answer = json_answer({{"follow", number}});
-        answer.status = kAccepted;
-        return answer;
-      case Follow::State::unknown:
-        break;
-    }
-    return refusal(kGone, "another write is followed by now, or none: POST /v1/follow begins anew");
-  };
-  return {{"GET", "/v1/cell", cell, /*figures=*/true},
-          {"GET", "/v1/history", history, /*figures=*/true},
-          {"POST", "/v1/follow", begin},
-          {"GET", "/v1/follow", followed}};
+  return {{"GET", "/v1/cell", Access::anybody, cell},
+          {"GET", "/v1/history", Access::anybody,
+           [this, &page](const Question& question) { return answer_history(page, question); }},
+          {"POST", "/v1/follow", Access::reader, [this](const Question&) { return following(follow_.begin()); }},
+          {"GET", "/v1/follow", Access::reader,
+           [this, &page](const Question& question) { return answer_followed(page, question); }}};
 }
 
 }  // namespace conclave::server

@@ -20,6 +20,7 @@
 #include "server/http/on_demand.h"
 #include "server/locks/waiters.h"
 #include "server/page/paths.h"
+#include "server/page_client/client.h"
 #include "server/past/past.h"
 
 namespace conclave::server {
@@ -37,7 +38,8 @@ class CellPage {
   // The threads of HTTP get no answers any more.
   void close();
 
-  Paths paths();
+  // `page` outlives them.
+  Paths paths(PageClient& page);
 
   // What the answer to /v1/cell is made of. Pure from there on.
   struct Told {
@@ -61,12 +63,14 @@ class CellPage {
     std::vector<SessionEnding> sessions;  // that expired
     std::vector<LockChange> locks;        // that were lost
   };
-  // What is newer than `after`. Other machines are not told of sessions and locks.
-  static nlohmann::ordered_json history_json(const History& history, uint64_t after, bool from_here);
+  // What is newer than `after`.
+  static nlohmann::ordered_json history_json(const History& history, uint64_t after);
 
  private:
   Look look();
   History history() const;
+  HttpAnswer answer_history(PageClient& page, const Question& question);
+  HttpAnswer answer_followed(PageClient& page, const Question& question);
   nlohmann::ordered_json answer(std::string_view what) const;
   void hear(ReplicaId from, const nlohmann::ordered_json& json);
 

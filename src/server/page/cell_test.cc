@@ -55,21 +55,32 @@ TEST(CellPage, ShowsEachReplicaAsFarAsItIsKnown) {
   EXPECT_TRUE(cell["figures"]["locks"].is_null()) << "too many to count";
 }
 
+TEST(CellPage, AReplicaThatIsShortOfMemoryIsNotAllWell) {
+  CellPage::Look full = look();
+  full.figures.replica.peers[2].connected = true;
+  full.others[ReplicaId(2)].view.followers[1].in_step = true;
+  EXPECT_EQ(CellPage::cell_json(full)["verdict"]["ok"], true);
+  full.figures.parts = {{.help = "", .figures = {{"tree_bytes", 45 << 20}, {"tree_bytes_max", 40 << 20}}}};
+  full.others[ReplicaId(3)].view = read_view(to_json(view_of(full.figures, "follower")));
+  const nlohmann::json verdict = CellPage::cell_json(full)["verdict"];
+  EXPECT_EQ(verdict["ok"], false);
+  EXPECT_EQ(verdict["text"], "Serving, but replica 3 is short of memory.");
+}
+
 TEST(CellPage, TheHistoryGoesOnWhereAReaderWas) {
   CellPage::History history{.last_n = 9, .points = {}, .masters = {}, .sessions = {}, .locks = {}};
   history.points = {{.n = 3, .write = {}, .sync = {}, .replicas = {{"1", "master", "3.1"}}},
                     {.n = 7, .write = {}, .sync = {}, .replicas = {}}};
   history.masters = {{.n = 8, .ballot = "3.2", .from = {}, .to = ReplicaId(2), .why = "votes"}};
   history.sessions = {{.n = 9, .zxid = {}, .session = SessionId(0x10), .expired = true, .was = {}}};
-  const nlohmann::json all = CellPage::history_json(history, 0, /*from_here=*/true);
+  const nlohmann::json all = CellPage::history_json(history, 0);
   EXPECT_EQ(all["points"].size(), 2U);
   EXPECT_EQ(all["masters"][0]["why"], "votes");
   EXPECT_TRUE(all["masters"][0]["from"].is_null());
   EXPECT_EQ(all["incidents"][0]["name"], "0x10");
   EXPECT_EQ(all["next"], 9);
-  EXPECT_EQ(CellPage::history_json(history, 3, true)["points"].size(), 1U);
-  EXPECT_TRUE(CellPage::history_json(history, 0, /*from_here=*/false)["incidents"].empty());
-  EXPECT_EQ(CellPage::history_json(history, 5000, true)["next"], 9) << "the server has begun anew";
+  EXPECT_EQ(CellPage::history_json(history, 3)["points"].size(), 1U);
+  EXPECT_EQ(CellPage::history_json(history, 5000)["next"], 9) << "the server has begun anew";
 }
 
 TEST(ReplicaView, TravelsAsJson) {

@@ -126,7 +126,6 @@ HttpAnswer hand_over(PageClient& page, const Question& question, const HandOver&
 HttpAnswer change(PageClient& page, const Question& question, const HandOver& hand) {
   const Body body(question.http.body);
   if (!body.ok()) return no_object();
-  if (question.token.empty()) return refusal(401, "log in to change something");
   const std::string what = body.text("what");
   if (what == "hand_over") return hand_over(page, question, hand, body.text("path"));
   if (what == "create" || what == "set" || what == "remove") return change_node(page, question, what, body);
@@ -136,11 +135,11 @@ HttpAnswer change(PageClient& page, const Question& question, const HandOver& ha
 }  // namespace
 
 Paths change_paths(PageClient& client, HandOver hand_over) {
-  return {{"POST", "/v1/login", [&client](const Question& question) { return log_in(client, question); }},
-          {"POST", "/v1/logout", [&client](const Question& question) { return log_out(client, question); }},
-          {"POST", "/v1/change", [&client, hand = std::move(hand_over)](const Question& question) {
-             return change(client, question, hand);
-           }}};
+  return {
+      {"POST", "/v1/login", Access::local, [&client](const Question& question) { return log_in(client, question); }},
+      {"POST", "/v1/logout", Access::local, [&client](const Question& question) { return log_out(client, question); }},
+      {"POST", "/v1/change", Access::user,
+       [&client, hand = std::move(hand_over)](const Question& question) { return change(client, question, hand); }}};
 }
 
 }  // namespace conclave::server

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
 #include "base/codec/text.h"
 #include "http/own_host.h"
@@ -47,7 +48,8 @@ std::optional<HttpAnswer> refuse_host(const HttpRequest& request, const PageDoor
                                   host_name(host)));
 }
 
-HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, const Paths& paths) {
+HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, const Paths& paths,
+                          const Identify& identify) {
   const auto has_path = [&](const Path& one) { return one.path == request.path; };
   const auto fits = [&](const Path& one) { return has_path(one) && one.method == request.method; };
   const auto found = std::ranges::find_if(paths, fits);
@@ -57,7 +59,7 @@ HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, cons
     return refusal(405, fmt::format("{} takes only {}", request.path, other->method));
   }
   const bool from_here = is_from_here(request);
-  if (!found->figures && !from_here) return refusal(403, way_in(request, door));
+  if (found->access != Access::anybody && !from_here) return refusal(403, way_in(request, door));
   if (request.method == "POST" && !is_json(request.header("Content-Type"))) {
     return refusal(415, fmt::format("{} takes only application/json", request.path));
   }
@@ -66,7 +68,16 @@ HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, cons
     return refusal(401, "the header Authorization has to be \"Bearer TOKEN\", with the token that /v1/login gives");
   }
   if (!token.empty()) token.remove_prefix(kBearer.size());
-  return found->answer({.http = request, .token = from_here ? token : "", .from_here = from_here});
+  Question question{.http = request, .token = from_here ? token : "", .from_here = from_here};
+  if (found->access == Access::user && token.empty()) return refusal(401, "log in to change something");
+  std::expected<Viewer, HttpAnswer> viewer = std::unexpected(refusal(403, "this server has no users"));
+  if (from_here && identify && found->access != Access::local) viewer = identify(token, request.from);
+  if (viewer) {
+    question.viewer = *std::move(viewer);
+  } else if (found->access >= Access::reader) {
+    return viewer.error();
+  }
+  return found->answer(question);
 }
 
 }  // namespace conclave::server

@@ -6,10 +6,14 @@
 //   G3  Only a POST of application/json changes anything. A web page of another origin would have to ask for leave to
 //       send that, and gets none.
 //   G4  Other machines see figures alone: what clients have stored, and passwords, would travel in the clear.
+//   G5  Every route states its Access (paths.h), which is checked here before the route runs.
 #pragma once
 
+#include <expected>
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/page/paths.h"
@@ -24,8 +28,11 @@ struct PageDoor {
 
 // G1. Nothing: the request may go on.
 std::optional<HttpAnswer> refuse_host(const HttpRequest& request, const PageDoor& door);
-// G2 to G4, and whether there is such a path; else its answer.
-HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, const Paths& paths);
+// Returns who has this token, or no token, at this address; or why the cell does not admit them.
+using Identify = std::function<std::expected<Viewer, HttpAnswer>(std::string_view token, const env::Address& from)>;
+// G2 to G5, and whether there is such a path; else its answer. Without `identify` nobody is a reader.
+HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, const Paths& paths,
+                          const Identify& identify = nullptr);
 
 // Does the request come from this machine?
 bool is_from_here(const HttpRequest& request);

@@ -20,13 +20,18 @@ class GuardsTest : public testing::Test {
     const auto answer = [](const Question& question) {
       return HttpAnswer{.body = "token=" + std::string(question.token)};
     };
-    paths = {
-        {"GET", "/v1/nodes", answer}, {"GET", "/v1/cell", answer, /*figures=*/true}, {"POST", "/v1/change", answer}};
+    paths = {{"GET", "/v1/nodes", Access::reader, answer},
+             {"GET", "/v1/cell", Access::anybody, answer},
+             {"POST", "/v1/login", Access::local, answer},
+             {"POST", "/v1/change", Access::user, answer}};
     server = *HttpServer::listen({"127.0.0.1", 0}, [this](const HttpRequest& request) {
       HttpRequest seen = request;
       if (!from.empty()) seen.from.host = from;
       if (auto refused = refuse_host(seen, door)) return *std::move(refused);
-      return answer_guarded(seen, door, paths);
+      return answer_guarded(seen, door, paths, [this](auto, const auto&) -> std::expected<Viewer, HttpAnswer> {
+        if (admits) return Viewer();
+        return std::unexpected(refusal(401, "not admitted"));
+      });
     });
   }
   std::string ask(const std::string& line, const std::string& head = {}, const std::string& body = {}) const {
@@ -35,6 +40,7 @@ class GuardsTest : public testing::Test {
 
   PageDoor door{.hosts = {"zoo1.example"}, .address = "", .port = 8080};
   Paths paths;
+  bool admits = true;
   std::string from;  // where requests seem to come from; empty: where they do
   std::unique_ptr<HttpServer> server;
 };
@@ -63,13 +69,25 @@ TEST_F(GuardsTest, OtherMachinesSeeFiguresAlone) {
 
 TEST_F(GuardsTest, AChangeIsAPostOfJson) {
   const std::string json = "Content-Type: Application/JSON; charset=utf-8\r\n";
-  EXPECT_THAT(ask("POST /v1/change", json, "{}"), StartsWith("HTTP/1.1 200 "));
+  EXPECT_THAT(ask("POST /v1/change", json + "Authorization: Bearer secret\r\n", "{}"), StartsWith("HTTP/1.1 200 "));
+  EXPECT_THAT(ask("POST /v1/change", json, "{}"), StartsWith("HTTP/1.1 401 "));
   EXPECT_THAT(ask("POST /v1/change", "", "{}"), StartsWith("HTTP/1.1 415 "));
   EXPECT_THAT(ask("POST /v1/change", "Content-Type: text/plain\r\n", "{}"), StartsWith("HTTP/1.1 415 "));
   EXPECT_THAT(ask("GET /v1/change"), AllOf(StartsWith("HTTP/1.1 405 "), HasSubstr("takes only POST")));
   EXPECT_THAT(ask("POST /v1/nodes", json, "{}"), StartsWith("HTTP/1.1 405 "));
   EXPECT_THAT(ask("OPTIONS /v1/change", "Origin: http://evil.example\r\n"), StartsWith("HTTP/1.1 405 "));
   EXPECT_THAT(ask("GET /v1/nothing"), StartsWith("HTTP/1.1 404 "));
+}
+
+TEST_F(GuardsTest, AUserWhomTheCellDoesNotAdmitGetsOnlyMetricsAndTheLogin) {
+  admits = false;
+  const std::string head = "Content-Type: application/json\r\nAuthorization: Bearer ended\r\n";
+  EXPECT_THAT(ask("GET /v1/cell", head), StartsWith("HTTP/1.1 200 "));
+  EXPECT_THAT(ask("POST /v1/login", head, "{}"), StartsWith("HTTP/1.1 200 "));
+  EXPECT_THAT(ask("GET /v1/nodes", head), StartsWith("HTTP/1.1 401 "));
+  EXPECT_THAT(ask("POST /v1/change", head, "{}"), StartsWith("HTTP/1.1 401 "));
+  from = "10.0.0.9";
+  EXPECT_THAT(ask("POST /v1/login", head, "{}"), StartsWith("HTTP/1.1 403 "));
 }
 
 TEST_F(GuardsTest, ALoginIsShownByItsToken) {

@@ -33,7 +33,8 @@ struct SessionRow {
 };
 
 // One more than are shown at once, if there are.
-std::vector<SessionRow> sessions_with(std::string_view text, const state::Service& state, const Clients& clients) {
+std::vector<SessionRow> sessions_with(std::string_view text, const state::Service& state, const Clients& clients,
+                                      const Permissions& permissions) {
   std::vector<SessionRow> rows;
   for (const state::SessionView& session : state.sessions()) {
     SessionRow row{.id = id_text(session.id),
@@ -41,7 +42,8 @@ std::vector<SessionRow> sessions_with(std::string_view text, const state::Servic
                    .timeout_ms = session.timeout_ms,
                    .ephemerals = 0,
                    .locks = {}};
-    for (state::LockClaim& claim : state.locks_held(session.id)) row.locks.push_back(std::move(claim.path));
+    for (const state::LockClaim& claim : state.locks_held(session.id))
+      row.locks.push_back(permissions.path(claim.path));
     if (!row.has(text)) continue;
     row.ephemerals = state.ephemerals(session.id).size();
     rows.push_back(std::move(row));
@@ -55,7 +57,7 @@ HttpAnswer sessions(PageClient& page, const Question& question, const frontend::
       question,
       [&page, &locks, text = std::string(question.http.query("find"))](const auto& asker, const auto& answer) {
         const Clients clients(page, locks, asker);
-        answer(sessions_with(text, page.replica().state(), clients));
+        answer(sessions_with(text, page.replica().state(), clients, page.permissions(asker.who)));
       });
   if (!rows) return rows.error();
   const bool more = rows->size() > kListedAtOnce;
@@ -169,7 +171,10 @@ HttpAnswer locks(PageClient& page, const Question& question, const frontend::chu
                  const LockDelayEnds& delays) {
   const auto rows = page.ask<LockRows>(question, [&](const auto& asker, const auto& answer) {
     const Clients clients(page, server, asker);
-    answer(LockList(page.replica().state(), waiters, delays, clients).take());
+    LockRows found = LockList(page.replica().state(), waiters, delays, clients).take();
+    const Permissions permissions = page.permissions(asker.who);
+    for (LockRow& row : found.locks) row.line.path = permissions.path(row.line.path);
+    answer(std::move(found));
   });
   if (!rows) return rows.error();
   Json listed = Json::array(), deadlocks = Json::array();
@@ -186,10 +191,10 @@ HttpAnswer locks(PageClient& page, const Question& question, const frontend::chu
 
 Paths list_paths(PageClient& client, const frontend::chubby::Server& server, Waiters& waiters,
                  const LockDelayEnds& delays) {
-  return {
-      {"GET", "/v1/sessions",
-       [&client, &server](const Question& question) { return sessions(client, question, server); }},
-      {"GET", "/v1/locks", [&](const Question& question) { return locks(client, question, server, waiters, delays); }}};
+  return {{"GET", "/v1/sessions", Access::reader,
+           [&client, &server](const Question& question) { return sessions(client, question, server); }},
+          {"GET", "/v1/locks", Access::reader,
+           [&](const Question& question) { return locks(client, question, server, waiters, delays); }}};
 }
 
 }  // namespace conclave::server

@@ -22,27 +22,7 @@ struct LogRow {
   std::optional<int64_t> at;
 };
 
-// Who may list all directories above a node may know of it. Of one whose directory is gone nobody can tell.
-bool may_know(const state::Service& state, std::string_view path, const state::Identities& who) {
-  while (path.size() > 1) {
-    path = path.substr(0, path.rfind('/'));
-    const auto rights = state.acl(path.empty() ? "/" : path, state::super_identities());
-    if (!rights || !state.permitted(*rights, state::kRead, who)) return false;
-  }
-  return true;
-}
-
-bool may_know(const state::Service& state, const state::FactBody& fact, const state::Identities& who) {
-  return std::visit(
-      [&](const auto& body) {
-        if constexpr (requires { body.path; }) return may_know(state, std::string_view(body.path), who);
-        return true;
-      },
-      fact);
-}
-
-LogRow row_of(const consensus::Entry& entry, const state::Service& state, const Clients& clients,
-              const state::Identities& who) {
+LogRow row_of(const consensus::Entry& entry, const Clients& clients, const Permissions& permissions) {
   LogRow row{.index = entry.index.value,
              .ballot = to_string(entry.ballot),
              .zxid = {},
@@ -54,8 +34,7 @@ LogRow row_of(const consensus::Entry& entry, const state::Service& state, const 
   if (!txn) return row;
   row.zxid = fmt::format("{:#x}", txn->zxid.value);
   row.at = txn->time_ms;
-  const bool known = std::ranges::all_of(txn->facts, [&](const auto& fact) { return may_know(state, fact, who); });
-  row.text = known ? state::facts_text(*txn) : "a change of nodes that you may not list";
+  row.text = permissions.write_text(state::facts_text(*txn), subjects_of(*txn));
   if (txn->session == SessionId()) return row;
   row.by = clients.of(txn->session).address;
   if (row.by.empty()) row.by = id_text(txn->session);
@@ -72,10 +51,11 @@ HttpAnswer log(PageClient& page, const Question& question, const RecentLog& rece
         const auto first = after ? std::ranges::upper_bound(entries, Index(*after), {}, &consensus::Entry::index)
                                  : entries.begin() + static_cast<std::ptrdiff_t>(before_last);
         const Clients clients(page, locks, asker);
+        const Permissions permissions = page.permissions(asker.who);
         std::vector<LogRow> out;
         for (const consensus::Entry& entry :
              std::ranges::subrange(first, entries.end()) | std::views::take(kEntriesAtOnce)) {
-          out.push_back(row_of(entry, page.replica().state(), clients, asker.who));
+          out.push_back(row_of(entry, clients, permissions));
         }
         answer(std::move(out));
       });
@@ -95,7 +75,7 @@ HttpAnswer log(PageClient& page, const Question& question, const RecentLog& rece
 }  // namespace
 
 Paths log_paths(PageClient& client, const RecentLog& recent, const frontend::chubby::Server& locks) {
-  return {{"GET", "/v1/log",
+  return {{"GET", "/v1/log", Access::reader,
            [&client, &recent, &locks](const Question& question) { return log(client, question, recent, locks); }}};
 }
 

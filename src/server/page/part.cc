@@ -1,5 +1,6 @@
 #include "server/page/part.h"
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -13,10 +14,11 @@
 
 namespace conclave::server {
 
-PagePart::PagePart(const HttpSettings& settings, PageHead head, os::World& world, ReplicaPart& replica,
+PagePart::PagePart(const HttpSettings& settings, PageHead head, bool keys_open, os::World& world, ReplicaPart& replica,
                    ClientsPart& clients, LocksPart& locks, LoginPart& login, const RegistryPart& registry)
     : head_(std::move(head)),
       door_{.hosts = settings.hosts, .address = settings.address, .port = settings.port},
+      keys_open_(keys_open),
       world_(world),
       replica_(replica),
       clients_(clients),
@@ -38,9 +40,10 @@ Result<> PagePart::start() {
                                              [&clients](std::unique_ptr<env::Stream> stream, const auto& proved) {
                                                clients.accept(std::move(stream), proved);
                                              });
-  client_ = std::make_unique<PageClient>(env.executor, *sessions_, replica_.port(), clients);
+  client_ = std::make_unique<PageClient>(env.executor, *sessions_, replica_.port(), clients, keys_open_);
 
-  offer({{"GET", "/v1/page", [this](const Question& question) { return this->head(question); }, /*figures=*/true}});
+  offer({{"GET", "/v1/page", Access::anybody, [this](const Question& question) { return this->head(question); }},
+         {"GET", "/v1/routes", Access::anybody, [this](const Question&) { return routes_answer(paths_); }}});
   offer(tree_paths(*client_));
   offer(list_paths(*client_, locks_.server(), *waiters_, *lock_delays_));
   offer(log_paths(*client_, replica_.recent_log(), locks_.server()));
@@ -68,21 +71,16 @@ std::optional<size_t> PagePart::count_machines() const {
 HttpAnswer PagePart::answer(const HttpRequest& request) const {
   if (auto refused = refuse_host(request, door_)) return *std::move(refused);
   if (request.path == "/" && request.method == "GET") return page_file(request);
-  return not_kept(answer_guarded(request, door_, paths_));
+  return not_kept(answer_guarded(request, door_, paths_, std::bind_front(&PageClient::identify, client_.get())));
 }
 
 HttpAnswer PagePart::head(const Question& question) const {
-  PageClient::Outcome<std::string> user;
-  if (!question.token.empty()) {
-    user = client_->ask_loop<std::string>(
-        [this, token = std::string(question.token)](const auto& answer) { answer(sessions_->user_of(token)); });
-  }
   return json_answer({{"uses", {"console"}},
                       {"cell", head_.cell},
                       {"engine", head_.engine},
                       {"build", build_name()},
                       {"self", head_.self},
-                      {"user", user.value_or("")},
+                      {"user", question.viewer ? question.viewer->user : ""},
                       {"figures_only", !question.from_here}});
 }
 

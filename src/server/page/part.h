@@ -29,9 +29,9 @@ struct PageHead {
 
 class PagePart final : public Part {
  public:
-  // References outlive *this.
-  PagePart(const HttpSettings& settings, PageHead head, os::World& world, ReplicaPart& replica, ClientsPart& clients,
-           LocksPart& locks, LoginPart& login, const RegistryPart& registry);
+  // `keys_open`: as for Permissions. References outlive *this.
+  PagePart(const HttpSettings& settings, PageHead head, bool keys_open, os::World& world, ReplicaPart& replica,
+           ClientsPart& clients, LocksPart& locks, LoginPart& login, const RegistryPart& registry);
 
   Result<> start() override;
   void leave(const std::function<void()>& done) override;
@@ -43,6 +43,7 @@ class PagePart final : public Part {
 
   // REQUIRES: started.
   Waiters& waiters() { return *waiters_; }
+  PageClient& client() { return *client_; }
   // That the registry lists; nothing: this replica is no member.
   std::optional<size_t> count_machines() const;
 
@@ -54,6 +55,7 @@ class PagePart final : public Part {
 
   const PageHead head_;
   const PageDoor door_;
+  const bool keys_open_;
   os::World& world_;
   ReplicaPart& replica_;
   ClientsPart& clients_;

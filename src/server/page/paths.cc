@@ -1,8 +1,21 @@
 #include "server/page/paths.h"
 
+#include <array>
+#include <nlohmann/json.hpp>
+
 #include "page/page.h"
 
 namespace conclave::server {
+
+HttpAnswer routes_answer(const Paths& paths) {
+  constexpr std::array<std::string_view, 4> kAccess = {"anybody", "local", "reader", "user"};
+  nlohmann::json routes = nlohmann::json::array();
+  for (const Path& one : paths) {
+    routes.push_back(
+        {{"method", one.method}, {"path", one.path}, {"access", kAccess.at(std::to_underlying(one.access))}});
+  }
+  return json_answer(routes);
+}
 
 HttpAnswer not_kept(HttpAnswer answer) {
   answer.headers.insert(

@@ -44,7 +44,7 @@ HttpAnswer machines(PageClient& page, const env::Clock& clock, const std::functi
 }  // namespace
 
 Paths registry_paths(PageClient& client, const env::Clock& clock, std::function<const registry::Agent*()> agent) {
-  return {{"GET", "/v1/registry",
+  return {{"GET", "/v1/registry", Access::reader,
            [&client, &clock, agent = std::move(agent)](const Question&) { return machines(client, clock, agent); }}};
 }
 

@@ -73,7 +73,8 @@ HttpAnswer transactions(PageClient& page, const Question& question) {
 }  // namespace
 
 Paths transaction_paths(PageClient& client) {
-  return {{"GET", "/v1/transactions", [&client](const Question& question) { return transactions(client, question); }}};
+  return {{"GET", "/v1/transactions", Access::reader,
+           [&client](const Question& question) { return transactions(client, question); }}};
 }
 
 }  // namespace conclave::server

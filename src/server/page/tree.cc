@@ -172,11 +172,11 @@ HttpAnswer node(PageClient& page, const Question& question) {
 }  // namespace
 
 Paths tree_paths(PageClient& client) {
-  return {{"GET", "/v1/nodes",
+  return {{"GET", "/v1/nodes", Access::reader,
            [&client, listed = std::make_shared<Listed>()](const Question& question) {
              return nodes(client, question, *listed);
            }},
-          {"GET", "/v1/node", [&client](const Question& question) { return node(client, question); }}};
+          {"GET", "/v1/node", Access::reader, [&client](const Question& question) { return node(client, question); }}};
 }
 
 }  // namespace conclave::server

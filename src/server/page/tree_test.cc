@@ -2,6 +2,7 @@
 #include "server/page/tree.h"
 
 #include <fmt/format.h>
+#include <functional>
 #include <gmock/gmock.h>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -42,7 +43,7 @@ class PageTest : public testing::Test {
     sessions = std::make_unique<PageSessions>(clock, loop, entropy, rules, [this](auto stream, const auto& proved) {
       clients->accept(std::move(stream), proved);
     });
-    page = std::make_unique<PageClient>(loop, *sessions, replica, *clients);
+    page = std::make_unique<PageClient>(loop, *sessions, replica, *clients, /*keys_open=*/true);
     paths = tree_paths(*page);
     for (Path& path : change_paths(*page, [this](ReplicaId to) -> Result<> {
            led_by = to;
@@ -51,8 +52,9 @@ class PageTest : public testing::Test {
       paths.push_back(std::move(path));
     }
     thread = std::thread([this] { loop.run(); });
-    http = *HttpServer::listen({"127.0.0.1", 0},
-                               [this](const HttpRequest& request) { return answer_guarded(request, {}, paths); });
+    http = *HttpServer::listen({"127.0.0.1", 0}, [this](const HttpRequest& request) {
+      return answer_guarded(request, {}, paths, std::bind_front(&PageClient::identify, page.get()));
+    });
   }
   void stop() {
     http.reset();
@@ -167,17 +169,44 @@ TEST_F(PageTest, EachHasTheRightsThatItProves) {
 
 TEST_F(PageTest, WrongPasswordsAreFew) {
   start();
-  for (int i = 0; i < 5; ++i) {
+  for (int i = 0; i < 10; ++i) {
     EXPECT_THAT(post("/v1/login", {{"user", "alice"}, {"password", "wrong"}}), HasSubstr("401 wrong user or password"));
     EXPECT_THAT(post("/v1/login", {{"user", "super"}, {"password", "wrong"}}), HasSubstr("401 wrong user or password"));
   }
   EXPECT_THAT(post("/v1/login", {{"user", "alice"}, {"password", "secret"}}), HasSubstr("429 "));
+  EXPECT_THAT(post("/v1/login", {{"user", "super"}, {"password", "secret"}}), HasSubstr("429 "));
+  EXPECT_NE(log_in("root", "secret"), "") << "another user";
 }
 
-TEST_F(PageTest, LoginsAreFew) {
+TEST_F(PageTest, LoginsAreFewButDoNotKeepVerifiedUsersOut) {
   start();
-  for (size_t i = 0; i < PageSessions::kLoginsMax; ++i) EXPECT_NE(log_in("alice", "secret"), "");
-  EXPECT_THAT(post("/v1/login", {{"user", "alice"}, {"password", "secret"}}), HasSubstr("429 too many have logged in"));
+  const std::string first = log_in("guest0", "any");
+  for (size_t i = 1; i < PageSessions::kLoginsMax; ++i) EXPECT_NE(log_in(fmt::format("guest{}", i), "any"), "");
+  EXPECT_THAT(post("/v1/login", {{"user", "bob"}, {"password", "any"}}), HasSubstr("429 too many have logged in"));
+  for (size_t i = 0; i < 2 * PageSessions::kLoginsMax; ++i) EXPECT_NE(log_in("alice", "secret"), "") << "reloads";
+  EXPECT_THAT(get("/v1/nodes", first), HasSubstr("401 this login has ended"));
+}
+
+TEST_F(PageTest, NamesAreVisibleOnlyBelowDirectoriesThatOneMayList) {
+  make("/hers", "", {{state::kAllPermissions, "sasl", "alice"}});
+  make("/hers/open");
+  const state::Identities nobody, alice{{"sasl", "alice"}};
+  const auto shown = [&](const state::Identities& who, const char* path) {
+    return Permissions(replica, who, /*keys_open=*/true).path(path);
+  };
+  EXPECT_EQ(shown(nobody, "/hers"), "/hers");
+  EXPECT_EQ(shown(nobody, "/hers/open/lock"), Permissions::kHiddenPath);
+  EXPECT_EQ(shown(alice, "/hers/open/lock"), "/hers/open/lock");
+  EXPECT_EQ(shown(alice, "/deleted/lock"), Permissions::kHiddenPath);
+  EXPECT_EQ(shown(state::super_identities(), "/deleted/lock"), "/deleted/lock");
+
+  const Subjects keys{.paths = {}, .keyspace = true};
+  EXPECT_EQ(Permissions(replica, nobody, /*keys_open=*/true).write_text("put k", keys), "put k");
+  EXPECT_NE(Permissions(replica, nobody, /*keys_open=*/false).write_text("put k", keys), "put k");
+  EXPECT_EQ(Permissions(replica, alice, /*keys_open=*/true).write_text("set /a", std::nullopt), "a write");
+  replica.is_serving = false;  // as a witness
+  EXPECT_EQ(shown(nobody, "/hers"), Permissions::kHiddenPath);
+  EXPECT_NE(Permissions(replica, nobody, /*keys_open=*/true).write_text("put k", keys), "put k");
 }
 
 TEST_F(PageTest, WhereALoginIsNeededThereIsNothingWithout) {

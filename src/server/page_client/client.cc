@@ -40,6 +40,17 @@ HttpAnswer refusal(client::ErrorCode error, std::string_view path) {
   }
 }
 
+PageClient::Outcome<Viewer> PageClient::identify(std::string_view token, const env::Address& from) {
+  auto viewer = identifying_.ask<Outcome<Viewer>>(
+      [this, kept = std::string(token), from](const auto& answer) { answer(sessions_.identify(kept, from)); });
+  if (viewer) return *std::move(viewer);
+  return std::unexpected(refusal(503, "the server does not answer: its loop is busy, or it stops"));
+}
+
+Permissions PageClient::permissions(const state::Identities& who) const {
+  return {replica_, who, keys_open_};
+}
+
 std::optional<HttpAnswer> PageClient::refuse_idle() const {
   if (replica_.serving()) return std::nullopt;
   const replica::Status status = replica_.status();

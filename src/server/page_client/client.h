@@ -5,12 +5,14 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "client/zookeeper/types.h"
 #include "frontend/zookeeper/server.h"
 #include "replica/replica_port.h"
 #include "server/page_client/asking.h"
+#include "server/page_client/permissions.h"
 #include "server/page_client/question.h"
 #include "server/page_client/sessions.h"
 
@@ -22,13 +24,21 @@ HttpAnswer refusal(client::ErrorCode error, std::string_view path);
 
 class PageClient {
  public:
-  // References outlive *this.
+  // `keys_open`: as for Permissions. References outlive *this.
   PageClient(env::Executor& loop, PageSessions& sessions, const replica::ReplicaPort& replica,
-             const frontend::zookeeper::Server& clients)
-      : sessions_(sessions), replica_(replica), clients_(clients), asking_(loop) {}
+             const frontend::zookeeper::Server& clients, bool keys_open)
+      : sessions_(sessions),
+        replica_(replica),
+        clients_(clients),
+        keys_open_(keys_open),
+        asking_(loop),
+        identifying_(loop) {}
 
   template <class T>
   using Outcome = std::expected<T, HttpAnswer>;
+
+  // For the guards (page/guards.h). Opens no session at the cell.
+  Outcome<Viewer> identify(std::string_view token, const env::Address& from);
 
   // Calls `how` on the loop with an Asking::Answer<Outcome<T>>. It keeps nothing of the request.
   template <class T, class How>
@@ -50,12 +60,16 @@ class PageClient {
   }
 
   // Loop thread only.
+  Permissions permissions(const state::Identities& who) const;
   PageSessions& sessions() const { return sessions_; }
   const replica::ReplicaPort& replica() const { return replica_; }
   const frontend::zookeeper::Server& clients() const { return clients_; }
 
   // Nobody waits any longer. Loop thread only.
-  void close() { asking_.close(); }
+  void close() {
+    asking_.close();
+    identifying_.close();
+  }
 
  private:
   // Where this replica serves nobody.
@@ -64,7 +78,9 @@ class PageClient {
   PageSessions& sessions_;
   const replica::ReplicaPort& replica_;
   const frontend::zookeeper::Server& clients_;
+  const bool keys_open_;
   Asking asking_;
+  Asking identifying_;  // separate, so that its quick answers do not hide that the cell answers late
 };
 
 }  // namespace conclave::server

@@ -1,7 +1,5 @@
 #include "server/page_client/logins.h"
 
-#include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "base/crypto/secret.h"
@@ -10,6 +8,13 @@
 
 namespace conclave::server {
 namespace {
+
+// Logins come only from this machine, which has many loopback addresses: all of them share one limit.
+constexpr char kThisMachine[] = "localhost";
+
+HttpAnswer too_many_guesses() {
+  return refusal(429, "too many wrong passwords came from this machine: wait a minute");
+}
 
 bool is_password_of(const sasl::Secret& secret, const std::string& user, const std::string& password) {
   const auto bytes = [](const sasl::Md5& hash) {
@@ -24,9 +29,7 @@ void PageLogins::prove(const std::string& user, const std::string& password, con
   if (user.empty() || user.contains(':')) {
     return done(std::unexpected(refusal(400, "a user has a name, which has no colon")));
   }
-  if (!may_guess()) {
-    return done(std::unexpected(refusal(429, "too many wrong passwords came from this machine: wait a minute")));
-  }
+  if (!checks_.guesses().allows(kThisMachine, user, clock_.now())) return done(std::unexpected(too_many_guesses()));
   Claim claim{.user = user, .host = login::ip_id(host), .who = {}, .done = std::move(done)};
   login::add_digest(user + ":" + password, rules_.super_digest, &claim.who);
 
@@ -35,15 +38,19 @@ void PageLogins::prove(const std::string& user, const std::string& password, con
   if (secret != nullptr && is_password_of(*secret, user, password)) return accept(std::move(claim), "sasl");
   const auto accounts = rules_.locks.accounts ? rules_.locks.accounts() : nullptr;
   if (accounts != nullptr && !accounts->mark_of(user).empty()) {
-    const auto good = std::make_shared<bool>(false);
-    return rules_.locks.worker->submit([=] { *good = accounts->know(user, password); },
-                                       alive_.guard([this, good, claim = std::move(claim)]() mutable {
-                                         *good ? accept(std::move(claim), "sasl") : refuse(claim);
-                                       }));
+    return checks_.check(++last_asker_, {.user = user, .password = password, .address = kThisMachine}, accounts,
+                         [this, claim = std::move(claim)](login::PasswordChecks::Verdict verdict) mutable {
+                           using enum login::PasswordChecks::Verdict;
+                           if (verdict == later) return claim.done(std::unexpected(too_many_guesses()));
+                           verdict == good ? accept(std::move(claim), "sasl") : refuse(claim);
+                         });
   }
   const bool is_super = !rules_.super_digest.empty() && rules_.super_digest.starts_with(user + ":");
   const bool is_proved = claim.who.front().scheme == "super";
-  if (secret != nullptr || (is_super && !is_proved)) return refuse(claim);
+  if (secret != nullptr || (is_super && !is_proved)) {
+    checks_.guesses().note_wrong(kThisMachine, user, clock_.now());
+    return refuse(claim);
+  }
   accept(std::move(claim), "digest");
 }
 
@@ -51,20 +58,12 @@ bool PageLogins::lets_in(const state::Identities& who) const {
   return login::is_let_in(who, rules_.zookeeper.schemes);
 }
 
-// The page is for this machine alone, so all guesses come from one address.
-bool PageLogins::may_guess() {
-  const Instant now = clock_.now();
-  if (now - guesses_since_ >= kGuessesWithin) {
-    guesses_since_ = now;
-    guesses_ = 0;
-  }
-  return ++guesses_ <= kGuessesMax;
-}
-
 void PageLogins::accept(Claim claim, std::string_view scheme) {
   if (scheme == "sasl") login::add_user(claim.user, rules_.zookeeper.super_users, &claim.who);
-  if (!lets_in(claim.who)) return refuse(claim);
-  if (guesses_ > 0) --guesses_;
+  if (!lets_in(claim.who)) {  // counts too, or the limit would show which users exist
+    checks_.guesses().note_wrong(kThisMachine, claim.user, clock_.now());
+    return refuse(claim);
+  }
   claim.done(Proved{.name = std::string(scheme) + ":" + claim.user, .who = std::move(claim.who)});
 }
 

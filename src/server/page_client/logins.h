@@ -5,14 +5,18 @@
 //   anybody else                                a digest, as any client may choose one
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "audit/log.h"
-#include "base/alive.h"
 #include "env/clock.h"
+#include "env/entropy.h"
+#include "env/executor.h"
 #include "frontend/chubby/settings.h"
 #include "frontend/zookeeper/settings.h"
+#include "login/password_checks.h"
 #include "server/page_client/question.h"
 #include "state/txn/acl.h"
 
@@ -20,9 +24,6 @@ namespace conclave::server {
 
 class PageLogins {
  public:
-  static constexpr size_t kGuessesMax = 10;  // wrong passwords in ...
-  static constexpr Duration kGuessesWithin = Duration::seconds(60);
-
   // How clients of both protocols prove who they are here.
   struct Rules {
     frontend::zookeeper::Login zookeeper;
@@ -30,7 +31,8 @@ class PageLogins {
     frontend::chubby::Login locks;
     audit::Log* audit_log = nullptr;  // gets refused logins; null: nobody wants to know
   };
-  PageLogins(const env::Clock& clock, Rules rules) : clock_(clock), rules_(std::move(rules)) {}
+  PageLogins(const env::Clock& clock, env::Executor& executor, env::Entropy& entropy, Rules rules)
+      : clock_(clock), rules_(std::move(rules)), checks_(clock, executor, entropy, rules_.locks.worker) {}
 
   struct Proved {
     std::string name;  // "sasl:alice", as access lists have it
@@ -49,16 +51,14 @@ class PageLogins {
     state::Identities who;  // proved already: a digest
     Done done;
   };
-  bool may_guess();
   // `scheme`: of the identity that the password proves.
   void accept(Claim claim, std::string_view scheme);
   void refuse(const Claim& claim) const;
 
   const env::Clock& clock_;
   const Rules rules_;
-  size_t guesses_ = 0;  // that were wrong, or are not decided yet
-  Instant guesses_since_{0};
-  Alive alive_;
+  login::PasswordChecks checks_;
+  uint64_t last_asker_ = 0;
 };
 
 }  // namespace conclave::server

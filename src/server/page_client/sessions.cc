@@ -20,6 +20,10 @@ bool is_over(client::SessionState state) {
          state == client::SessionState::closed;
 }
 
+bool is_verified(const state::Identities& who) {
+  return std::ranges::any_of(who, [](const state::Identity& one) { return one.scheme != "digest"; });
+}
+
 }  // namespace
 
 PageSessions::PageSessions(env::Clock& clock, env::Executor& executor, env::Entropy& entropy, PageLogins::Rules rules,
@@ -27,7 +31,7 @@ PageSessions::PageSessions(env::Clock& clock, env::Executor& executor, env::Entr
     : clock_(clock),
       executor_(executor),
       entropy_(entropy),
-      logins_(clock, std::move(rules)),
+      logins_(clock, executor, entropy, std::move(rules)),
       accept_(std::move(accept)) {}
 
 PageSessions::~PageSessions() {
@@ -36,50 +40,68 @@ PageSessions::~PageSessions() {
 
 void PageSessions::log_in(const std::string& user, const std::string& password, const std::string& host,
                           std::function<void(std::expected<LoggedIn, HttpAnswer>)> done) {
-  const auto has_token = [](const auto& session) { return !session->token.empty(); };
-  if (static_cast<size_t>(std::ranges::count_if(sessions_, has_token)) >= kLoginsMax) {
-    return done(std::unexpected(refusal(
-        429, "too many have logged in at this server: one of them has to log out, or to be silent for ten minutes")));
-  }
-  logins_.prove(user, password, host,
-                [this, done = std::move(done)](std::expected<PageLogins::Proved, HttpAnswer> proved) {
-                  if (!proved) return done(std::unexpected(std::move(proved.error())));
-                  const Session& made = add({.token = base64_encode(entropy_.bytes(kTokenBytes)),
-                                             .user = std::move(proved->name),
-                                             .who = std::move(proved->who),
-                                             .used = clock_.now()});
-                  done(LoggedIn{.token = made.token, .user = made.user});
-                });
+  logins_.prove(
+      user, password, host, [this, done = std::move(done)](std::expected<PageLogins::Proved, HttpAnswer> proved) {
+        if (!proved) return done(std::unexpected(std::move(proved.error())));
+        if (!make_room(*proved)) {
+          return done(std::unexpected(refusal(429,
+                                              "too many have logged in at this server: one of them has to log "
+                                              "out, or to be silent for ten minutes")));
+        }
+        const Session& made = add({.token = base64_encode(entropy_.bytes(kTokenBytes)),
+                                   .user = std::move(proved->name),
+                                   .who = std::move(proved->who),
+                                   .used = clock_.now()});
+        done(LoggedIn{.token = made.token, .user = made.user});
+      });
 }
 
 void PageSessions::log_out(std::string_view token) {
   if (const auto found = place_of(token); !token.empty() && found != sessions_.end()) end(found);
 }
 
-std::string PageSessions::user_of(std::string_view token) {
-  const auto found = place_of(token);
-  return found == sessions_.end() ? "" : (*found)->user;
+std::expected<Viewer, HttpAnswer> PageSessions::identify(std::string_view token, const env::Address& from) {
+  Viewer viewer;
+  if (!token.empty()) {
+    const auto found = place_of(token);
+    if (found == sessions_.end()) return std::unexpected(refusal(401, "this login has ended: log in again"));
+    viewer = {.user = (*found)->user, .who = (*found)->who};
+  }
+  if (!logins_.lets_in(viewer.who)) {
+    return std::unexpected(refusal(401, "this cell answers only users who have logged in (login.schemes)"));
+  }
+  viewer.who.push_back({.scheme = "ip", .id = login::ip_id(from.host)});
+  return viewer;
 }
 
 std::expected<PageSessions::Asker, HttpAnswer> PageSessions::find(std::string_view token, const env::Address& from) {
+  auto viewer = identify(token, from);
+  if (!viewer) return std::unexpected(std::move(viewer.error()));
   const auto found = place_of(token);
-  if (found == sessions_.end() && !token.empty()) {
-    return std::unexpected(refusal(401, "this login has ended: log in again"));
-  }
   Session& session =
       found == sessions_.end() ? add({.token = {}, .user = {}, .who = {}, .used = clock_.now()}) : **found;
-  if (!logins_.lets_in(session.who)) {
-    return std::unexpected(refusal(401, "this cell answers only users who have logged in (login.schemes)"));
-  }
   session.used = clock_.now();
   if (session.client == nullptr || is_over(session.client->state())) open(session, from);
-  Asker asker{.client = *session.client, .who = session.who, .user = session.user};
-  asker.who.push_back({.scheme = "ip", .id = login::ip_id(from.host)});
-  return asker;
+  return Asker{.client = *session.client, .who = std::move(viewer->who), .user = session.user};
 }
 
 void PageSessions::leave() {
   while (!sessions_.empty()) end(sessions_.begin());
+}
+
+bool PageSessions::make_room(const PageLogins::Proved& newcomer) {
+  const auto has_token = [](const auto& session) { return !session->token.empty(); };
+  if (std::cmp_less(std::ranges::count_if(sessions_, has_token), kLoginsMax)) return true;
+  auto oldest = sessions_.end();
+  for (auto at = sessions_.begin(); at != sessions_.end(); ++at) {
+    const Session& one = **at;
+    const bool yields =
+        has_token(*at) && (one.who == newcomer.who || (is_verified(newcomer.who) && !is_verified(one.who)));
+    if (yields && (oldest == sessions_.end() || one.used < (*oldest)->used)) oldest = at;
+  }
+  if (oldest == sessions_.end()) return false;
+  end(oldest);
+  return true;
 }
 
 PageSessions::Session& PageSessions::add(Session session) {

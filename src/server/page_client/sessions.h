@@ -2,7 +2,8 @@
 // the tree for them, or for somebody who has proved nothing. Loop thread only.
 //
 // There are at most kLoginsMax logins. Each ends after kSilence without a question, and so does the session of those
-// who have none.
+// who have none. When all places are taken, a new login replaces the least recently used one of the same user; a user
+// whose password the cell has verified may also replace a digest login, which anybody can make.
 #pragma once
 
 #include <expected>
@@ -40,8 +41,8 @@ class PageSessions {
   void log_in(const std::string& user, const std::string& password, const std::string& host,
               std::function<void(std::expected<LoggedIn, HttpAnswer>)> done);
   void log_out(std::string_view token);
-  // Empty: nobody has logged in, or not lately.
-  std::string user_of(std::string_view token);
+  // `from`: where the question comes from. Refused: the login has ended, or one is needed.
+  std::expected<Viewer, HttpAnswer> identify(std::string_view token, const env::Address& from);
 
   // One who asks. Valid until the loop turns.
   struct Asker {
@@ -49,7 +50,7 @@ class PageSessions {
     state::Identities who;
     const std::string& user;  // "sasl:alice"; empty: nobody has logged in
   };
-  // `from`: where the question comes from. Refused: the login has ended, or one is needed.
+  // As identify(), and with a session at the cell.
   std::expected<Asker, HttpAnswer> find(std::string_view token, const env::Address& from);
 
   // Ends all sessions at the cell, if it can be told soon.
@@ -66,6 +67,7 @@ class PageSessions {
   };
   using Sessions = std::vector<std::unique_ptr<Session>>;
 
+  bool make_room(const PageLogins::Proved& newcomer);
   Session& add(Session session);
   Sessions::iterator place_of(std::string_view token);
   void open(Session& session, const env::Address& from);

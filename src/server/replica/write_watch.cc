@@ -50,6 +50,7 @@ void WriteWatch::take(const consensus::Entry& entry) {
   picked_ = PickedWrite{.marks = entries_.back(),
                         .ballot = to_string(entry.ballot),
                         .text = state::facts_text(*txn),
+                        .subjects = subjects_of(*txn),
                         .origin = txn->origin.replica,
                         .number = txn->origin.number};
 }

@@ -17,6 +17,7 @@
 #include "env/clock.h"
 #include "replica/engine_observer.h"
 #include "replica/replica_port.h"
+#include "server/replica/subjects.h"
 
 namespace conclave::server {
 
@@ -33,6 +34,7 @@ struct PickedWrite {
   WriteMarks marks;
   std::string ballot;
   std::string text;                         // "set /app/config"
+  std::optional<Subjects> subjects = {};    // what `text` names; none: the master is of an earlier release
   ReplicaId origin;                         // where its client is
   uint64_t number = 0;                      // of the request there
   std::map<ReplicaId, Instant> sent = {};   // the entry left for them

@@ -29,8 +29,8 @@ void ClusterCalls::send_members(Call& call) const {
 bool ClusterCalls::is_full() const {
   const Context& context = cell_.context();
   const uint64_t room =
-      keys::room_in(cell_.keyspace(), context.replica.state().memory_bytes(), 0, context.state_bytes_max);
-  return room < std::min<uint64_t>(api::kWriteBytesMax, context.state_bytes_max / 32);
+      keys::room_in(cell_.keyspace(), context.replica.state().memory_bytes(), 0, context.state_bytes_max());
+  return room < std::min<uint64_t>(api::kWriteBytesMax, context.state_bytes_max() / 32);
 }
 
 void ClusterCalls::status(Call& call) const {

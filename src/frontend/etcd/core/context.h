@@ -21,9 +21,10 @@ struct Context {
   replica::ReplicaPort& replica;
   env::Worker* password_worker = nullptr;  // null: no password can be set or checked
   login::Cost password_cost = {};
-  audit::Log* audit_log = nullptr;                                  // null: nothing is recorded
-  uint64_t state_bytes_max = std::numeric_limits<uint64_t>::max();  // as the evaluator has it, for the alarm
-  std::function<Result<>(ReplicaId)> hand_over = nullptr;           // of the mastership; null: not offered
+  audit::Log* audit_log = nullptr;  // null: nothing is recorded
+  // The evaluator's present limit, for the alarm.
+  std::function<uint64_t()> state_bytes_max = [] { return std::numeric_limits<uint64_t>::max(); };
+  std::function<Result<>(ReplicaId)> hand_over = nullptr;  // of the mastership; null: not offered
 };
 
 }  // namespace conclave::frontend::etcd

@@ -333,7 +333,7 @@ struct Evaluator::Impl {
   Result evaluate_one(const KeysRequest& asked, Planner&, Transaction txn) {
     const auto request = keys::decode_request(asked.encoded);
     if (!request) return refuse(failed(OpKind::keys, Code::bad_arguments));
-    const uint64_t room = overlay.growth().room_for_keys(settings.state_bytes_max);
+    const uint64_t room = overlay.growth().room_for_keys(settings.state_limit());
     const auto plan = keys_planner.plan(*request, {.stamp = txn.zxid.value, .room = room, .clock = lease_clock});
     if (!plan) {
       if (plan.error().code == keys::Code::no_space && settings.on_limit) settings.on_limit({});
@@ -356,7 +356,7 @@ struct Evaluator::Impl {
       log::info("state", "a transaction is too large", {{"bytes_max", settings.transaction_bytes_max}});
       return refuse(std::move(if_too_large));
     }
-    if (const auto limit = overlay.growth().limit_passed(settings.state_bytes_max); limit && is_limited(*request_now)) {
+    if (const auto limit = overlay.growth().limit_passed(settings.state_limit()); limit && is_limited(*request_now)) {
       overlay.rollback();
       if (settings.on_limit) settings.on_limit(*limit);
       return refuse(failed(request_now->body, Code::quota_exceeded));

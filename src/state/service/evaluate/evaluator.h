@@ -32,6 +32,8 @@ struct EvaluatorSettings {
   // Of Service::memory_bytes(). A request that would make the state larger than this, or a subtree larger than its
   // SubtreeLimit, is refused with quota_exceeded. Sessions, decisions and the cell's own writes are never refused.
   size_t state_bytes_max = kNoLimit;
+  // If set, it replaces state_bytes_max: the memory of a container can be resized while the server runs.
+  std::function<size_t()> state_bytes_max_now = nullptr;
   // Told of each such refusal, with the name of the SubtreeLimit, or an empty one. May be null.
   std::function<void(std::string_view limit)> on_limit = nullptr;
   size_t multi_ops_max = kNoLimit;
@@ -43,6 +45,8 @@ struct EvaluatorSettings {
   uint64_t calls_unanswered_max = 1024;  // numbers that a session may be ahead of what it has acknowledged
   // The counter of a zxid from which epoch_nearly_exhausted() holds; beyond its 32 bits nothing is let in.
   uint32_t epoch_counter_high = 0xFFF0'0000;
+
+  size_t state_limit() const { return state_bytes_max_now ? state_bytes_max_now() : state_bytes_max; }
 };
 
 // The request changes nothing (an error, or a check that holds): the reply waits until `after` is applied where the

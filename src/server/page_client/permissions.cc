@@ -1,0 +1,45 @@
+#include "server/page_client/permissions.h"
+
+#include <algorithm>
+
+#include "state/keys/keyspace.h"
+#include "state/service/service.h"
+
+namespace conclave::server {
+
+Permissions::Permissions(const replica::ReplicaPort& replica, const state::Identities& who, bool keys_open)
+    : state_(replica.state()),
+      who_(who),
+      is_super_(std::ranges::any_of(who, [](const state::Identity& one) { return one.scheme == "super"; })),
+      is_serving_(replica.serving()),
+      keys_open_(keys_open) {}
+
+std::string Permissions::path(std::string_view path) const {
+  return std::string(may_see(path) ? path : kHiddenPath);
+}
+
+std::string Permissions::write_text(std::string text, const std::optional<Subjects>& subjects) const {
+  if (is_super_) return text;
+  if (!subjects) return "a write";
+  if (subjects->keyspace && !(keys_open_ && is_serving_ && !state_.keyspace().users().enabled())) {
+    return "a change of etcd keys, leases or users that you may not read";
+  }
+  if (std::ranges::all_of(subjects->paths, [this](const std::string& one) { return may_see(one); })) return text;
+  return "a change of nodes that you may not list";
+}
+
+// The ACL of a deleted directory is not known, so paths below it are hidden. So are very deep ones, since each level
+// costs a lookup from the root.
+bool Permissions::may_see(std::string_view path) const {
+  constexpr int kDepthMax = 64;
+  if (is_super_) return true;
+  if (!is_serving_ || !path.starts_with('/') || std::ranges::count(path, '/') > kDepthMax) return false;
+  while (path.size() > 1) {
+    path = path.substr(0, path.rfind('/'));
+    const auto acl = state_.acl(path.empty() ? "/" : path, state::super_identities());
+    if (!acl || !state_.permitted(*acl, state::kRead, who_)) return false;
+  }
+  return true;
+}
+
+}  // namespace conclave::server
