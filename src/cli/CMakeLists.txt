@@ -1,9 +1,9 @@
 # Each folder below is a library of its own; docs/layers.toml treats src/cli/** as the one module cli.
 find_library(EDIT_LIBRARY edit REQUIRED)
 
-conclave_module(cli/manual COLD DEPS settings base/printing LIBS fmt::fmt)
+conclave_module(cli/manual COLD DEPS cli/terminal settings base/printing LIBS fmt::fmt)
 target_compile_definitions(conclave_cli_manual PRIVATE CONCLAVE_VERSION="${PROJECT_VERSION}")
-conclave_module(cli/terminal COLD DEPS base/printing base)
+conclave_module(cli/terminal COLD DEPS base/printing base LIBS fmt::fmt)
 conclave_module(cli/shell COLD
   DEPS cli/terminal settings os/log cli/status base/printing client/zookeeper wire/zookeeper os env base
   LIBS fmt::fmt ${EDIT_LIBRARY} Threads::Threads)
@@ -14,8 +14,8 @@ conclave_module(cli/pod COLD
   DEPS cli/terminal cli/member cli/status server settings replica login http storage os/log base/printing wire/zookeeper tls os env base
   LIBS fmt::fmt Threads::Threads)
 conclave_module(cli/why COLD
-  DEPS cli/member cli/status server settings os/log client/zookeeper os env base LIBS fmt::fmt)
-conclave_module(cli/dev COLD DEPS cli/status os/log client/zookeeper os env base LIBS fmt::fmt TEST_DEPS server settings)
+  DEPS cli/member cli/status server settings os/log base/printing client/zookeeper os env base LIBS fmt::fmt)
+conclave_module(cli/dev COLD DEPS cli/terminal cli/status os/log client/zookeeper os env base LIBS fmt::fmt TEST_DEPS server settings)
 conclave_module(cli/chubby COLD DEPS cli/terminal base/printing client/recipes client/blocking/tls client/chubby client/zookeeper wire/chubby state/service os env base LIBS fmt::fmt TEST_DEPS sim/world)
 conclave_module(cli/txn COLD
   DEPS cli/terminal cli/chubby base/printing client/blocking/txn client/blocking/txn/postgres client/blocking/txn/mariadb client/blocking client/blocking/tls client/chubby base
@@ -28,21 +28,22 @@ conclave_module(cli/flow COLD
 conclave_module(cli/rollout COLD
   DEPS cli/chubby base/printing client/rollout client/chubby rollout os env base LIBS fmt::fmt)
 conclave_module(cli/serving COLD DEPS client/blocking/tls tls os base)
-conclave_module(cli/proxy COLD DEPS cli/serving proxy os/log client/blocking/tls tls os env base LIBS fmt::fmt)
-conclave_module(cli/relay COLD DEPS cli/serving relay os/log client/blocking/tls tls os env base LIBS fmt::fmt)
+conclave_module(cli/proxy COLD DEPS cli/terminal cli/serving proxy os/log client/blocking/tls tls os env base LIBS fmt::fmt)
+conclave_module(cli/relay COLD DEPS cli/terminal cli/serving relay os/log client/blocking/tls tls os env base LIBS fmt::fmt)
 conclave_module(cli/dns COLD DEPS cli/chubby os/log frontend/dns os env base LIBS fmt::fmt)
 conclave_module(cli/agent COLD
   DEPS cli/terminal cli/chubby server settings os/log base/printing registry http wire/gossip gossip client/chubby os env base LIBS fmt::fmt
   TEST_DEPS sim/world)
 conclave_module(cli/backup COLD
-  DEPS os/log cli/shell cli/status server base/printing backup client/zookeeper consensus/factory consensus/api state/keys state/service storage os env base
+  DEPS cli/terminal os/log cli/shell cli/status server base/printing backup client/zookeeper consensus/factory consensus/api state/keys state/service storage os env base
   LIBS fmt::fmt Threads::Threads TEST_DEPS replica sim/world)
 conclave_module(cli/cells COLD
   DEPS cli/terminal cli/backup cli/chubby cli/member cli/shell cli/status server settings base/printing backup client/chubby
        client/zookeeper os env base
   LIBS fmt::fmt)
+conclave_module(cli/check COLD DEPS cli/backup cli/status server settings base/printing env base LIBS fmt::fmt)
 conclave_module(cli/site COLD
-  DEPS cli/backup cli/status server settings backup replica client/zookeeper state/txn os/log os env base LIBS fmt::fmt)
+  DEPS cli/terminal cli/backup cli/status server settings backup replica client/zookeeper consensus/factory state/txn os/log os env base LIBS fmt::fmt)
 conclave_module(cli/migrate COLD
   DEPS cli/terminal cli/backup settings os/log server cli/subtree base/printing backup client/zookeeper ensemble frontend/zookeeper migrate
        wire/apache state/keys state/service storage sasl tls os env base
@@ -94,7 +95,7 @@ target_compile_options(conclave PRIVATE ${CONCLAVE_COLD_OPTIONS})
 target_compile_definitions(conclave PRIVATE CONCLAVE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(conclave PRIVATE
   conclave_base_version conclave_cli_manual conclave_server conclave_cli_dev conclave_cli_shell conclave_cli_status conclave_cli_member conclave_cli_why conclave_cli_inspect
-  conclave_cli_backup conclave_cli_migrate conclave_cli_subtree conclave_cli_chubby conclave_cli_group conclave_cli_dns conclave_cli_agent
+  conclave_cli_backup conclave_cli_check conclave_cli_migrate conclave_cli_subtree conclave_cli_chubby conclave_cli_group conclave_cli_dns conclave_cli_agent
   conclave::allocator)
 set_target_properties(conclave PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 conclave_writes_manual(conclave)

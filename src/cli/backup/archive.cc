@@ -13,6 +13,7 @@
 #include "backup/archive.h"
 #include "cli/backup/source.h"
 #include "cli/backup/staleness.h"
+#include "cli/terminal/print_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -121,7 +122,7 @@ Result<> archive(const ArchiveOptions& options) {
 
 int run_archive(const ArchiveOptions& options) {
   const auto done = archive(options);
-  if (!done) fmt::print(stderr, "conclave backup archive: {}\n", done.error().message);
+  if (!done) print_error("conclave backup archive: {}\n", done.error().message);
   return done ? 0 : 1;
 }
 

@@ -17,6 +17,7 @@
 #include "cli/backup/progress.h"
 #include "cli/backup/source.h"
 #include "cli/backup/staleness.h"
+#include "cli/terminal/print_text.h"
 #include "os/clock.h"
 #include "os/log/log_line.h"
 #include "state/keys/keyspace.h"
@@ -227,7 +228,7 @@ Result<> restore(const RestoreOptions& options) {
 }
 
 int report(const char* command, const Result<>& done) {
-  if (!done) fmt::print(stderr, "conclave backup {}: {}\n", command, done.error().message);
+  if (!done) print_error("conclave backup {}: {}\n", command, done.error().message);
   return done ? 0 : 1;
 }
 

@@ -5,6 +5,7 @@
 
 #include "cli/backup/new_cell.h"
 #include "cli/backup/source.h"
+#include "cli/terminal/print_text.h"
 #include "consensus/factory/factory.h"
 #include "os/log/log_line.h"
 #include "state/keys/keyspace.h"
@@ -82,7 +83,7 @@ Result<> recover(const RecoverOptions& options) {
 
 int run_recover(const RecoverOptions& options) {
   const auto done = recover(options);
-  if (!done) fmt::print(stderr, "conclave recover: {}\n", done.error().message);
+  if (!done) print_error("conclave recover: {}\n", done.error().message);
   return done ? 0 : 1;
 }
 

@@ -75,7 +75,7 @@ int run_cells_status(const std::vector<LocalCell>& cells, const TlsContext& tls,
   for (const LocalCell& cell : cells) addresses.insert(addresses.end(), cell.replicas.begin(), cell.replicas.end());
   const auto all = ask_replicas(addresses, tls, timeout);
   if (!all) {
-    fmt::print(stderr, "conclave cells status: {}\n", all.error().message);
+    print_error("conclave cells status: {}\n", all.error().message);
     return 1;
   }
   Reports reports;

@@ -165,14 +165,14 @@ void CellRun::finish(int code) {
 int run_on_cell(CellOptions options, const std::function<std::shared_ptr<void>(CellRun&)>& start) {
   auto world = os::World::create({});
   if (!world) {
-    fmt::print(stderr, "conclave {}: {}\n", options.command, world.error().message);
+    print_error("conclave {}: {}\n", options.command, world.error().message);
     return kCellUnreachable;
   }
   std::shared_ptr<const chubby::Encryption> encryption;
   if (options.tls) {
     auto made = blocking::make_encryption(*options.tls);
     if (!made) {
-      fmt::print(stderr, "conclave {}: TLS: {}\n", options.command, made.error().message);
+      print_error("conclave {}: TLS: {}\n", options.command, made.error().message);
       return kCellMisused;
     }
     encryption = *std::move(made);

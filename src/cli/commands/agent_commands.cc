@@ -200,7 +200,7 @@ void add_question(CLI::App* registry, const std::string& name, const std::string
     const auto named =
         arguments->service.empty() ? Result<>() : registry::check_name(arguments->service, registry::kServiceNameMax);
     if (!agent || !named) {
-      fmt::print(stderr, "conclave registry: {}\n", agent ? named.error().message : agent.error().message);
+      print_error("conclave registry: {}\n", agent ? named.error().message : agent.error().message);
       *exit_code = kExitUsage;
       return;
     }
@@ -221,7 +221,7 @@ void add_forget(CLI::App* registry, int* exit_code) {
     const auto agent = one_address("--agent", arguments->agent, server::kAgentPort);
     const auto named = registry::check_name(arguments->member, registry::kMemberNameMax);
     if (!agent || !named) {
-      fmt::print(stderr, "conclave registry: {}\n", agent ? named.error().message : agent.error().message);
+      print_error("conclave registry: {}\n", agent ? named.error().message : agent.error().message);
       *exit_code = kExitUsage;
       return;
     }

@@ -10,6 +10,7 @@
 #include "cli/commands/common_options.h"
 #include "cli/commands/named_servers.h"
 #include "cli/commands/tls_files.h"
+#include "cli/terminal/print_text.h"
 #include "consensus/factory/engine_kind.h"
 #include "consensus/factory/factory.h"
 
@@ -23,7 +24,7 @@ constexpr char kBackupExitCodes[] =
     "docs/backup.md explains the next steps. Exit codes: 0 done; 1 not; 2 bad arguments.";
 
 int refuse_save(std::string_view why) {
-  fmt::print(stderr, "conclave backup save: {}\n", why);
+  print_error("conclave backup save: {}\n", why);
   return kExitUsage;
 }
 

@@ -7,6 +7,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/named_servers.h"
 #include "cli/commands/passwords.h"
+#include "cli/terminal/print_text.h"
 #include "client/chubby/cells/cell_list.h"
 
 namespace conclave::cli {
@@ -89,7 +90,7 @@ std::shared_ptr<CellArguments> add_cell_arguments(CLI::App* command) {
 
 int cell_options(const CellArguments& arguments, CellOptions* options) {
   const auto refuse = [&](std::string_view why) {
-    fmt::print(stderr, "conclave {}: {}\n", arguments.command, why);
+    print_error("conclave {}: {}\n", arguments.command, why);
     return kExitUsage;
   };
   if (const auto read = read_servers(arguments, options); !read) return refuse(read.error().message);

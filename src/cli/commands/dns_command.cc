@@ -7,6 +7,7 @@
 #include "cli/commands/cell_arguments.h"
 #include "cli/commands/commands.h"
 #include "cli/dns/dns.h"
+#include "cli/terminal/print_text.h"
 #include "os/log/log_line.h"
 #include "os/log/log_sink.h"
 #include "server/configuration.h"
@@ -64,7 +65,7 @@ Result<ServerOptions> server_options(const DnsArguments& arguments) {
 
 int run(const DnsArguments& arguments, const CellArguments& cell) {
   const auto refuse = [](std::string_view why, int code) {
-    fmt::print(stderr, "conclave dns: {}\n", why);
+    print_error("conclave dns: {}\n", why);
     return code;
   };
   CellOptions at;

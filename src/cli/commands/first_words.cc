@@ -8,6 +8,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/shell/command_line.h"
+#include "cli/terminal/print_text.h"
 #include "settings/spelling/near.h"
 
 namespace conclave::cli {
@@ -49,8 +50,7 @@ std::optional<int> refuse_unknown_command(const CLI::App& app, int argc, char** 
     if (at == &app && find_command(word) != nullptr) {
       hint = fmt::format(": it is one of the shell, conclave shell {}{}", word, argc > i + 1 ? " ..." : "");
     }
-    fmt::print(stderr, "{}: there is no command \"{}\"{}\nRun {} --help for those that there are.\n", path, word, hint,
-               path);
+    print_error("{}: there is no command \"{}\"{}\nRun {} --help for those that there are.\n", path, word, hint, path);
     return kExitUsage;
   }
 }

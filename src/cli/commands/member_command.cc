@@ -9,6 +9,7 @@
 #include "cli/commands/named_servers.h"
 #include "cli/commands/tls_files.h"
 #include "cli/member/run.h"
+#include "cli/terminal/print_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -30,7 +31,7 @@ struct MemberArguments {
 using Arguments = std::shared_ptr<MemberArguments>;
 
 int refuse(const MemberArguments& arguments, std::string_view why) {
-  fmt::print(stderr, "conclave member {}: {}\n", arguments.command, why);
+  print_error("conclave member {}: {}\n", arguments.command, why);
   return kExitUsage;
 }
 

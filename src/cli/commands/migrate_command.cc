@@ -12,6 +12,7 @@
 #include "cli/migrate/import.h"
 #include "cli/migrate/join.h"
 #include "cli/migrate/servers_file.h"
+#include "cli/terminal/print_text.h"
 #include "consensus/factory/engine_kind.h"
 #include "consensus/factory/factory.h"
 #include "os/log/log_line.h"
@@ -59,11 +60,11 @@ int join(const JoinArguments& arguments) {
     settings.keep_servers = ServersFile(arguments.zoo_cfg, settings.self);
     logins = read_server_logins(configuration.login.users, properties, arguments.zoo_cfg, &problems);
   }
-  for (const settings::Problem& problem : problems.sorted()) fmt::print(stderr, "{}\n", to_string(problem));
+  for (const settings::Problem& problem : problems.sorted()) print_error("{}\n", to_string(problem));
   if (problems.has_errors()) return static_cast<int>(server::ServerExit::configuration);
   auto file = os::LogFile::open(arguments.log_file);
   if (!file) {
-    fmt::print(stderr, "conclave migrate join: {}\n", file.error().message);
+    print_error("conclave migrate join: {}\n", file.error().message);
     return static_cast<int>(server::ServerExit::cannot_start);
   }
   log::Level level = log::Level::info;
@@ -81,7 +82,7 @@ struct EnsembleCheckArguments {
 int check_ensemble(const EnsembleCheckArguments& arguments) {
   const auto servers = parse_servers(arguments.servers);
   if (!servers) {
-    fmt::print(stderr, "conclave migrate check: {}\n", servers.error().message);
+    print_error("conclave migrate check: {}\n", servers.error().message);
     return kExitUsage;
   }
   return run_ensemble_check(

@@ -6,8 +6,10 @@
 
 #include "base/printing/json.h"
 #include "base/printing/layout.h"
+#include "cli/check/tree_size.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/common_options.h"
+#include "cli/terminal/print_text.h"
 #include "consensus/factory/engine_kind.h"
 #include "os/log/log_line.h"
 #include "os/log/log_sink.h"
@@ -86,9 +88,10 @@ int run(const ServerArguments& arguments) {
     user = server::become_owner(configuration.replica.data_directory);
     server::check_files(configuration, file, std::time(nullptr), &problems);
     server::check_places(configuration, file, &problems);
+    if (!problems.has_errors()) check_tree_size(configuration, file, &problems);
   }
   if (problems.has_errors() || arguments.check) {
-    for (const settings::Problem& problem : problems.sorted()) fmt::print(stderr, "{}\n", to_string(problem));
+    for (const settings::Problem& problem : problems.sorted()) print_error("{}\n", to_string(problem));
     if (problems.has_errors()) {
       const size_t count = problems.error_count();
       const std::string rights =
@@ -105,7 +108,7 @@ int run(const ServerArguments& arguments) {
 
   auto file = os::LogFile::open(configuration.log.file);
   if (!file) {
-    fmt::print(stderr, "conclave server: {}\n", file.error().message);
+    print_error("conclave server: {}\n", file.error().message);
     return static_cast<int>(server::ServerExit::cannot_start);
   }
   os::install_log(*file, configuration.log.level);

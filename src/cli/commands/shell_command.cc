@@ -8,6 +8,7 @@
 #include "cli/commands/tls_files.h"
 #include "cli/shell/command_line.h"
 #include "cli/shell/shell.h"
+#include "cli/terminal/print_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -37,21 +38,21 @@ bool is_mistyped(const std::vector<std::string>& words) {
 int run(const ShellArguments& arguments) {
   const bool named = takes_servers(arguments);
   if (named && is_mistyped(arguments.words)) {
-    fmt::print(stderr, "conclave shell: {}\n", no_such_command(arguments.words[0]));
+    print_error("conclave shell: {}\n", no_such_command(arguments.words[0]));
     return kExitUsage;
   }
   auto servers = named ? parse_servers(arguments.words.front()) : zookeeper_servers(arguments.servers, arguments.tls);
   if (!servers) {
-    fmt::print(stderr, "conclave shell: {}\n", servers.error().message);
+    print_error("conclave shell: {}\n", servers.error().message);
     return kExitUsage;
   }
   if (const auto good = check_auth(arguments.auth); !good) {
-    fmt::print(stderr, "conclave shell: {}\n", good.error().message);
+    print_error("conclave shell: {}\n", good.error().message);
     return kExitUsage;
   }
   auto tls = read_tls(arguments.tls);
   if (!tls) {
-    fmt::print(stderr, "conclave shell: {}\n", tls.error().message);
+    print_error("conclave shell: {}\n", tls.error().message);
     return kExitUsage;
   }
   ShellOptions options;
@@ -66,7 +67,7 @@ int run(const ShellArguments& arguments) {
   // A line that is wrong in itself is not worth a connection.
   if (!options.command.empty()) {
     if (const auto command = parse_command(options.command); !command) {
-      fmt::print(stderr, "{}\n", command.error().message);
+      print_error("{}\n", command.error().message);
       return kExitUsage;
     }
   }

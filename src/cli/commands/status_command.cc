@@ -2,6 +2,7 @@
 #include <fmt/ranges.h>
 #include <memory>
 
+#include "base/printing/printable.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/common_options.h"
 #include "cli/commands/named_servers.h"
@@ -26,7 +27,7 @@ struct StatusArguments {
 };
 
 int refuse(const Error& error, int exit_code) {
-  fmt::print(stderr, "conclave status: {}\n", error.message);
+  print_error("conclave status: {}\n", error.message);
   return exit_code;
 }
 
@@ -57,7 +58,7 @@ struct WhyArguments {
 };
 
 int refuse_why(std::string_view why) {
-  fmt::print(stderr, "conclave why: {}\n", why);
+  print_error("conclave why: {}\n", why);
   return kExitUsage;
 }
 
@@ -82,7 +83,7 @@ int run_session(const WhyArguments& arguments) {
     return refuse_why(
         fmt::format("\"{}\" is no session: write its id as 0x1000a3c5 (conclave sessions lists those of the "
                     "lock service; clients of ZooKeeper log theirs)",
-                    arguments.name));
+                    printable(arguments.name)));
   }
   return explain(arguments, fmt::format("session 0x{:x}", id));
 }

@@ -7,6 +7,7 @@
 #include "cli/commands/subtree_arguments.h"
 #include "cli/subtree/export.h"
 #include "cli/subtree/import.h"
+#include "cli/terminal/print_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -15,7 +16,7 @@ constexpr char kSubtreeFooter[] =
     "docs/tools.md describes the format. Exit codes: 0 done; 1 not, or not all; 2 bad arguments or file.";
 
 int refuse(std::string_view command, std::string_view why) {
-  fmt::print(stderr, "conclave {}: {}\n", command, why);
+  print_error("conclave {}: {}\n", command, why);
   return kExitUsage;
 }
 

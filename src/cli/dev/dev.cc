@@ -19,6 +19,7 @@
 #include "cli/dev/claim.h"
 #include "cli/dev/plan.h"
 #include "cli/status/report.h"
+#include "cli/terminal/print_text.h"
 #include "client/zookeeper/four_letter.h"
 #include "os/log/log_line.h"
 #include "os/world.h"
@@ -298,7 +299,7 @@ Result<std::string> make_directory(const std::string& wanted) {
 
 int run_dev(const DevOptions& options) {
   const auto refuse = [](const Error& error) {
-    fmt::print(stderr, "conclave dev: {}\n", error.message);
+    print_error("conclave dev: {}\n", error.message);
     return 1;
   };
   DevPlan plan;

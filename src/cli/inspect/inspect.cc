@@ -257,7 +257,7 @@ Result<> look_again(env::Files& files, const std::string& directory, storage::Jo
 }
 
 int report_error(const Error& error, FILE* errors) {
-  fmt::print(errors, "conclave: {}: {}\n", to_string(error.kind), error.message);
+  fmt::print(errors, "conclave: {}: {}\n", to_string(error.kind), printable(error.message));
   return error.kind == ErrorKind::corrupt ? kDamaged : kUnreadable;
 }
 

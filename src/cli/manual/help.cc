@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/printing/layout.h"
+#include "base/printing/printable.h"
 #include "cli/manual/describe.h"
 #include "settings/spelling/near.h"
 
@@ -56,7 +57,8 @@ std::string failure_text(const CLI::App* app, const CLI::Error& error) {
     at = at->get_subcommands().front();
     path += " " + at->get_name();
   }
-  return fmt::format("{0}: {1}{2}\nRun {0} --help for more.\n", path, error.what(), hint_on_options(app));
+  return fmt::format("{0}: {1}{2}\nRun {0} --help for more.\n", path, printable_lines(error.what()),
+                     printable(hint_on_options(app)));
 }
 
 }  // namespace

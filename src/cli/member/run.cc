@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kWordPatience = Duration::seconds(2);  // as `conclave status`
 
 int failed(const std::string& command, const Error& error) {
-  fmt::print(stderr, "conclave member {}: {}\n", command, error.message);
+  print_error("conclave member {}: {}\n", command, error.message);
   return 1;
 }
 

@@ -81,7 +81,7 @@ std::string advice_json(const migrate::Advice& advice) {
 int run_ensemble_check(const EnsembleCheckOptions& options) {
   const auto answers = ask_servers(options);
   if (!answers) {
-    fmt::print(stderr, "conclave migrate check: {}\n", answers.error().message);
+    print_error("conclave migrate check: {}\n", answers.error().message);
     return 1;
   }
   const migrate::Advice advice = migrate::advise(*answers);

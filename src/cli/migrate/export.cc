@@ -8,6 +8,7 @@
 #include "cli/backup/beside.h"
 #include "cli/backup/progress.h"
 #include "cli/backup/source.h"
+#include "cli/terminal/print_text.h"
 #include "migrate/write_apache.h"
 #include "os/files/files.h"
 #include "state/keys/keyspace.h"
@@ -83,7 +84,7 @@ Result<> export_backup(const ApacheExportOptions& options) {
 
 int run_apache_export(const ApacheExportOptions& options) {
   const auto done = export_backup(options);
-  if (!done) fmt::print(stderr, "conclave migrate export: {}\n", done.error().message);
+  if (!done) print_error("conclave migrate export: {}\n", done.error().message);
   return done ? 0 : 1;
 }
 

@@ -107,7 +107,7 @@ Result<> import_files(const ApacheImportOptions& options) {
 
 int run_apache_import(const ApacheImportOptions& options) {
   const auto done = import_files(options);
-  if (!done) fmt::print(stderr, "conclave migrate import: {}\n", done.error().message);
+  if (!done) print_error("conclave migrate import: {}\n", done.error().message);
   return done ? 0 : 1;
 }
 

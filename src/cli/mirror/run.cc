@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cli/mirror/mirror.h"
+#include "cli/terminal/print_text.h"
 #include "mirror/mirror.h"
 #include "os/log/log_sink.h"
 
@@ -23,7 +24,7 @@ int run_mirror(mirror::Options options, TlsContext source_tls, TlsContext target
   const auto log_file = os::LogFile::open("");
   const auto world = os::World::create({});
   if (!log_file || !world) {
-    fmt::print(stderr, "conclave mirror: {}\n", (world ? log_file.error() : world.error()).message);
+    print_error("conclave mirror: {}\n", (world ? log_file.error() : world.error()).message);
     return kMirrorFailed;
   }
   os::install_log(*log_file, log::Level::info);

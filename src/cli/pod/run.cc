@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "cli/pod/probe.h"
 #include "cli/pod/steward.h"
+#include "cli/terminal/print_text.h"
 #include "os/log/log_sink.h"
 #include "os/private_memory.h"
 #include "os/read_file.h"
@@ -166,7 +167,7 @@ class Supervisor {
 };
 
 int refuse_pod(const Error& error, int exit_code) {
-  fmt::print(stderr, "conclave pod run: {}\n", error.message);
+  print_error("conclave pod run: {}\n", error.message);
   return exit_code;
 }
 
@@ -213,7 +214,7 @@ int become(const std::vector<std::string>& command) {
   const std::vector<char*> argv = argv_of(command);
   ::dup2(STDOUT_FILENO, STDERR_FILENO);
   ::execv(argv.front(), argv.data());
-  fmt::print(stderr, "conclave pod: cannot run {}: {}\n", command.front(), std::strerror(errno));
+  print_error("conclave pod: cannot run {}: {}\n", command.front(), std::strerror(errno));
   return kCannotStart;
 }
 

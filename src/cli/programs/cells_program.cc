@@ -10,6 +10,7 @@
 #include "cli/commands/tls_files.h"
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
+#include "cli/terminal/print_text.h"
 #include "client/chubby/cells/cell_list.h"
 
 namespace conclave::cli {
@@ -39,7 +40,7 @@ std::shared_ptr<LocalArguments> add_local_arguments(CLI::App* command) {
 }
 
 int refuse_cells(const CLI::App& command, std::string_view why) {
-  fmt::print(stderr, "conclave cells {}: {}\n", command.get_name(), why);
+  print_error("conclave cells {}: {}\n", command.get_name(), why);
   return kExitUsage;
 }
 

@@ -17,6 +17,7 @@
 #include "cli/pod/run.h"
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
+#include "cli/terminal/print_text.h"
 #include "os/read_file.h"
 #include "settings/load.h"
 
@@ -39,7 +40,7 @@ struct PodArguments {
 };
 
 int refuse(const char* command, const Error& error) {
-  fmt::print(stderr, "conclave pod {}: {}\n", command, error.message);
+  print_error("conclave pod {}: {}\n", command, error.message);
   return kExitUsage;
 }
 

@@ -7,6 +7,7 @@
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
 #include "cli/proxy/proxy.h"
+#include "cli/terminal/print_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -24,7 +25,7 @@ struct ProxyArguments {
 
 int run(ProxyArguments arguments) {
   const auto refuse = [](const std::string& why) {
-    fmt::print(stderr, "conclave proxy: {}\n", why);
+    print_error("conclave proxy: {}\n", why);
     return kExitUsage;
   };
   ProxyProgram& program = arguments.program;

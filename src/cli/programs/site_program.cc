@@ -7,6 +7,7 @@
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
 #include "cli/site/recover.h"
+#include "cli/terminal/print_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -18,7 +19,7 @@ struct SiteArguments {
 };
 
 int refuse_site(std::string_view why) {
-  fmt::print(stderr, "conclave site recover: {}\n", why);
+  print_error("conclave site recover: {}\n", why);
   return kExitUsage;
 }
 

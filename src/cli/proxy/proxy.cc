@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <utility>
 
+#include "cli/terminal/print_text.h"
 #include "os/log/log_line.h"
 #include "os/log/log_sink.h"
 #include "os/open_files.h"
@@ -115,7 +116,7 @@ class ProxyProcess {
 };
 
 int cannot_start(const Error& why) {
-  fmt::print(stderr, "conclave proxy: {}\n", why.message);
+  print_error("conclave proxy: {}\n", why.message);
   return kProxyCannotStart;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "cli/terminal/print_text.h"
 #include "os/log/log_line.h"
 #include "os/log/log_sink.h"
 #include "os/open_files.h"
@@ -101,7 +102,7 @@ class RelayProcess {
 
 int run_relay(RelayProgram program) {
   const auto cannot_start = [](const Error& why) {
-    fmt::print(stderr, "conclave etcd grpc: {}\n", why.message);
+    print_error("conclave etcd grpc: {}\n", why.message);
     return 1;
   };
   if (!program.core_files) os::keep_memory_private();

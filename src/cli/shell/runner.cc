@@ -7,6 +7,7 @@
 
 #include "base/printing/json.h"
 #include "base/printing/layout.h"
+#include "base/printing/printable.h"
 #include "cli/shell/members.h"
 #include "cli/shell/text.h"
 
@@ -129,7 +130,7 @@ CommandResult run_create(const Command& command, Access& access) {
   }
   const auto created = access.create(path, command.arguments.size() > 1 ? command.arguments[1] : "", options);
   if (!created && created.error() == ErrorCode::no_node) {
-    return {.error = path + ": its parent does not exist"};
+    return {.error = printable(path) + ": its parent does not exist"};
   }
   if (!created) return failed(created.error(), path);
   if (command.json) return printed(fmt::format("{{\"path\":{}}}\n", json_string(created->path)));
@@ -230,7 +231,9 @@ CommandResult run_without_path(const Command& command, Access& access) {
     if (!identities) return failed(identities.error(), "");
     std::vector<std::string> names;
     for (const client::Identity& identity : *identities) names.push_back(identity.scheme + ":" + identity.id);
-    return printed(command.json ? fmt::format("{{\"identities\":{}}}\n", names_json(names)) : lines_text(names));
+    if (command.json) return printed(fmt::format("{{\"identities\":{}}}\n", names_json(names)));
+    for (std::string& one : names) one = printable(one);
+    return printed(lines_text(names));
   }
   if (name == "ephemerals") {
     const std::string path = command.arguments.empty() ? "/" : command.arguments[0];

@@ -62,7 +62,7 @@ class Shell {
                                       {.on_event = [this](const client::WatchEvent& event) { on_event(event); },
                                        .on_state = [this](client::SessionState state) { on_state(state); }});
     if (!access) {
-      fmt::print(stderr, "conclave shell: {}\n", access.error().message);
+      print_error("conclave shell: {}\n", access.error().message);
       return kUnreachable;
     }
     access_ = *std::move(access);
@@ -166,7 +166,7 @@ class Shell {
   int run_line(const std::string& line, bool* quit) {
     const auto words = split_words(line);
     if (!words) {
-      fmt::print(stderr, "{}\n", words.error().message);
+      print_error("{}\n", words.error().message);
       return kMalformed;
     }
     if (words->empty() || words->front().starts_with('#')) return kDone;

@@ -85,7 +85,8 @@ Result<client::Acl> parse_acl(std::string_view text) {
 std::string acl_text(const client::Acl& acl) {
   std::string out;
   for (const client::AclEntry& entry : acl) {
-    out += fmt::format("{}:{}:{}\n", entry.scheme, entry.id, letters_of_permissions(entry.permissions));
+    out += fmt::format("{}:{}:{}\n", printable(entry.scheme), printable(entry.id),
+                       letters_of_permissions(entry.permissions));
   }
   return out;
 }

@@ -24,6 +24,30 @@ bool is_quorum(const std::vector<SiteMember>& members, const std::function<bool(
   });
 }
 
+// The words of replica/witness/log_gap.cc, which released replicas use too.
+bool reports_gap(const SiteMember& member) {
+  return member.waits_for.contains("lacks committed entries");
+}
+
+// A replica that has lost its disk, or does not know that it is a member, answers but does not vote.
+bool takes_part(const SiteMember& member) {
+  if (member.local) return true;
+  return member.silence.empty() && (member.waits_for.empty() || reports_gap(member));
+}
+
+// A witness helps to elect only a full replica that has everything that the witness has discarded.
+bool can_elect(const std::vector<SiteMember>& members) {
+  return std::ranges::any_of(members, [&](const SiteMember& candidate) {
+    if (candidate.witness || !(candidate.voter || candidate.outgoing) || !takes_part(candidate)) return false;
+    const uint64_t has = !candidate.end         ? UINT64_MAX
+                         : candidate.copies_log ? candidate.end->index
+                                                : candidate.committed;
+    return is_quorum(members, [&](const SiteMember& one) {
+      return takes_part(one) && (!one.witness || (one.log_start <= has && !reports_gap(candidate)));
+    });
+  });
+}
+
 std::string name_and_address(const SiteMember& member) {
   return fmt::format("replica {} ({})", member.number, env::to_string(member.client));
 }
@@ -56,6 +80,9 @@ void take_answer(const Result<std::string>& cell, SiteMember* member) {
   ReplicaReport report;
   add_cell(cell, &report);
   member->serves = report.number("serving") == 1;
+  if (report.text("waits_for") != "nothing") member->waits_for = report.text("waits_for");
+  if (!member->local) member->committed = static_cast<uint64_t>(report.number("committed").value_or(0));
+  if (member->witness) member->log_start = static_cast<uint64_t>(report.number("snapshot").value_or(0));
   const auto zxid = report.number("applied_zxid");
   const auto last = report.number("last");
   if (member->local || !zxid || !last) return;
@@ -69,10 +96,11 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
     return refuse(name_and_address(*serving) +
                   " serves clients: the cell has a quorum. To do without a member, use conclave member remove");
   }
-  if (is_quorum(members, [](const SiteMember& one) { return one.local || one.silence.empty(); })) {
+  if (can_elect(members)) {
     return refuse(
-        "this replica and those that answer are a quorum. When they run and reach each other, the cell goes on "
-        "without a loss; conclave status shows what it waits for");
+        "this replica and those that answer are a quorum. Start this replica and let them reach each other: they "
+        "should elect a master and lose nothing. If they do not, their logs name the reason; conclave recover is the "
+        "last resort");
   }
   const SiteMember* longest = &*std::ranges::find_if(members, &SiteMember::local);
   for (const SiteMember& member : members) {

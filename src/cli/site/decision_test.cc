@@ -42,6 +42,39 @@ TEST(SiteDecision, AQuorumIsRefusedWithTheLocalReplicaStoppedToo) {
   EXPECT_EQ(refusal(members, {3}), "") << "an observer has no vote";
 }
 
+TEST(SiteDecision, AWitnessCountsOnlyIfAFullReplicaReachesItsLog) {
+  auto members = cell_of(3, 3);
+  members[1].witness = true;
+  members[0].committed = 90;
+  take_answer("conclave_snapshot\t90\nzk_waits_for\tnothing\n", &members[1]);
+  EXPECT_THAT(refusal(members, {3}), HasSubstr("are a quorum"));
+  members[1].log_start = 95;
+  EXPECT_EQ(refusal(members, {3}), "") << "Multi-Paxos has to learn all that it does not know to be committed";
+  members[0].copies_log = true;
+  EXPECT_THAT(refusal(members, {3}), HasSubstr("are a quorum"));
+  members[1].log_start = 101;
+  EXPECT_EQ(refusal(members, {3}), "");
+  members[1].log_start = 95;
+  take_answer("zk_waits_for\treplica 1 lacks committed entries up to index 95\n", &members[0]);
+  EXPECT_EQ(refusal(members, {3}), "") << "the end of its log is from a former master";
+}
+
+TEST(SiteDecision, AnotherFullReplicaMayReachTheLogOfTheWitness) {
+  auto members = cell_of(5, 4);
+  members[2].witness = true;
+  members[2].log_start = 150;
+  EXPECT_EQ(refusal(members, {4, 5}), "");
+  take_answer("conclave_last\t160\nconclave_committed\t160\nconclave_applied_zxid\t8589934593\n", &members[1]);
+  EXPECT_THAT(refusal(members, {4, 5}), HasSubstr("are a quorum"));
+}
+
+TEST(SiteDecision, AReplicaThatAnswersWithoutAVoteMakesNoQuorum) {
+  auto members = cell_of(3, 3);
+  take_answer("conclave_last\t0\nconclave_applied_zxid\t0\nzk_waits_for\tthis replica has lost its disk\n",
+              &members[1]);
+  EXPECT_EQ(refusal(members, {3}), "");
+}
+
 TEST(SiteDecision, AChangeUnderWayNeedsBothMajorities) {
   auto members = cell_of(4, 3);
   members[3].voter = false;

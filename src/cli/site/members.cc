@@ -6,6 +6,7 @@
 
 #include "base/server_number.h"
 #include "client/zookeeper/four_letter.h"
+#include "consensus/factory/engine_kind.h"
 #include "os/world.h"
 #include "replica/members/members.h"
 #include "server/options.h"
@@ -54,7 +55,10 @@ Result<std::vector<SiteMember>> members_of(const server::Configuration& configur
     member.witness = membership.is_witness(id);
     set_addresses(cell->addresses[id], static_cast<uint16_t>(configuration.clients.port), &member);
     if (tls) member.client.port = secure.front().port;
-    if (member.local) member.end = {.epoch = held.at.zxid.epoch().value, .index = held.at.index.value};
+    member.copies_log = consensus::copies_a_log(configuration.replica.options.engine);
+    if (!member.local) continue;
+    member.end = {.epoch = held.at.zxid.epoch().value, .index = held.at.index.value};
+    member.committed = held.committed.value;
   }
   std::ranges::sort(members, {}, &SiteMember::number);
   return members;

@@ -9,6 +9,7 @@
 #include "cli/backup/new_cell.h"
 #include "cli/backup/source.h"
 #include "cli/site/members.h"
+#include "cli/terminal/print_text.h"
 #include "os/clock.h"
 #include "os/log/log_line.h"
 #include "os/peers/succession.h"
@@ -48,6 +49,8 @@ void print_members(const std::vector<SiteMember>& members) {
     const char* role = member.witness ? "witness" : member.voter || member.outgoing ? "voter" : "observer";
     fmt::print("replica {:<3} {:<8} {:<21} {}{}\n", member.number, role, env::to_string(member.client), state,
                member.local ? " (this one)" : "");
+    if (member.log_start != 0) fmt::print("  it has discarded the log up to index {}\n", member.log_start);
+    if (!member.waits_for.empty()) print_text(stdout, fmt::format("  it reports: {}\n", member.waits_for));
   }
   std::fflush(stdout);
 }
@@ -143,7 +146,7 @@ Result<> recover_site(const SiteRecoverOptions& options) {
 int run_site_recover(const SiteRecoverOptions& options) {
   const auto done = recover_site(options);
   std::fflush(stdout);
-  if (!done) fmt::print(stderr, "conclave site recover: {}\n", done.error().message);
+  if (!done) print_error("conclave site recover: {}\n", done.error().message);
   return done ? 0 : 1;
 }
 

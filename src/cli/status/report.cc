@@ -8,6 +8,7 @@
 #include "base/codec/text.h"
 #include "base/printing/json.h"
 #include "base/printing/layout.h"
+#include "base/printing/tree_limit.h"
 #include "settings/spelling/scalars.h"
 
 namespace conclave::cli {
@@ -100,6 +101,20 @@ std::string state_note(const ReplicaReport& replica) {
   const std::string_view file = replica.text("wrong_state_file");
   return fmt::format("healed {} since its start; last reason: {}{}{}",
                      heals == 1 ? "once" : fmt::format("{} times", heals), reason, file.empty() ? "" : "; see ", file);
+}
+
+// What is wrong with a replica although it serves.
+std::vector<std::string> warnings_of(const ReplicaReport& replica) {
+  if (!replica.serves()) return {};
+  const auto count = [&](std::string_view key) { return static_cast<uint64_t>(replica.number(key).value_or(0)); };
+  std::vector<std::string> warnings{state_note(replica),
+                                    tree_limit_warning(count("tree_bytes"), count("tree_bytes_max"))};
+  if (replica.text("waits_for") != "nothing") warnings.emplace_back(replica.text("waits_for"));
+  if (count("damaged") > 0) {
+    warnings.push_back(fmt::format("its journal is damaged; entries not repaired yet: {}", count("damaged")));
+  }
+  std::erase(warnings, "");
+  return warnings;
 }
 
 // The reason itself, of an error that says in front of it what came to nothing.
@@ -244,8 +259,9 @@ std::string table_text(const CellReport& cell, bool wide) {
     if (!replica.works()) out += fmt::format("{}: {}\n", env::to_string(replica.address), replica.problem);
   }
   for (const ReplicaReport& replica : cell.replicas) {
-    const std::string note = replica.serves() ? state_note(replica) : "";
-    if (!note.empty()) out += fmt::format("{}: {}\n", env::to_string(replica.address), note);
+    for (const std::string& warning : warnings_of(replica)) {
+      out += fmt::format("{}: {}\n", env::to_string(replica.address), warning);
+    }
   }
   return out + cell.verdict() + "\n";
 }
@@ -265,7 +281,7 @@ std::string json_text(const CellReport& cell) {
                          plain_integer(value) ? value : json_string(value));
       first_figure = false;
     }
-    out += "}}";
+    out += fmt::format("}}, \"warnings\": {}}}", json_strings(warnings_of(replica)));
     first = false;
   }
   return out + "]}\n";

@@ -63,6 +63,21 @@ TEST(Status, ReplicasOfDifferentCellsAreNotHealthy) {
   EXPECT_EQ(refused.problem, "reachable, knows no master: its data is of another cell");
 }
 
+TEST(Status, NamesWhatIsWrongWithAReplicaThatServes) {
+  const auto with = [](std::string_view figures) {
+    return three(mntr("leader", 5), mntr("follower", 5, figures), mntr("follower", 5));
+  };
+  const CellReport above = with("zk_conclave_tree_bytes\t47185920\nzk_conclave_tree_bytes_max\t41943040\n");
+  EXPECT_THAT(table_text(above, false),
+              HasSubstr("b:2: the tree takes 45.0 MiB, more than this replica's memory limit"));
+  EXPECT_THAT(json_text(above), HasSubstr(R"("warnings": ["the tree takes 45.0 MiB)"));
+  EXPECT_THAT(table_text(with("tree_bytes\t99\ntree_bytes_max\t100\n"), false), HasSubstr("close to"));
+  EXPECT_THAT(table_text(with("waits_for\tit has no vote\n"), false), HasSubstr("b:2: it has no vote\n"));
+  EXPECT_THAT(table_text(with("damaged\t2\n"), false), HasSubstr("b:2: its journal is damaged"));
+  EXPECT_THAT(table_text(with("tree_bytes\t90\ntree_bytes_max\t100\nwaits_for\tnothing\ndamaged\t0\n"), false),
+              testing::Not(HasSubstr("b:2: ")));
+}
+
 TEST(Status, EveryReasonNotToServe) {
   EXPECT_EQ(read_report(kA, kDown).problem, "not reachable: connection refused");
   EXPECT_EQ(read_report(kA, "This ZooKeeper instance is not currently serving requests\n").problem,
@@ -175,7 +190,7 @@ TEST(Status, Json) {
       json_text({{read_report(kA, "zk_server_state\tstandalone\nzk_x\t-5\nzk_y\ta\"\\\x01\nzk_z\t0x10\n")}}),
       "{\"healthy\": true, \"verdict\": \"a:1 is master\", \"replicas\": [{\"address\": \"a:1\", \"serves\": true, "
       "\"master\": true, \"mode\": \"standalone\", \"problem\": \"\", \"figures\": {\"server_state\": "
-      "\"standalone\", \"x\": -5, \"y\": \"a\\\"\\\\\\u0001\", \"z\": \"0x10\"}}]}\n");
+      "\"standalone\", \"x\": -5, \"y\": \"a\\\"\\\\\\u0001\", \"z\": \"0x10\"}, \"warnings\": []}]}\n");
 }
 
 TEST(Status, AWitnessCountsForTheMajorityAndServesNobody) {

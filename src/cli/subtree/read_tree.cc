@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cli/backup/progress.h"
+#include "cli/terminal/print_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -41,7 +42,7 @@ Result<TreeState> read_tree(const SubtreeServers& servers, const ReadOrder& orde
     }
     const std::string why = fmt::format("while it was read: {}", wire::zookeeper::to_string(*reader.failure()));
     if (!is_lost(*reader.failure()) || attempt == kAttemptsMax) return fail(ErrorKind::unavailable, why);
-    fmt::print(stderr, "conclave {}: {}; once more\n", servers.command, why);
+    print_error("conclave {}: {}; once more\n", servers.command, why);
   }
 }
 

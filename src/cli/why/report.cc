@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/printing/printable.h"
 #include "cli/status/report.h"
 #include "os/log/log_line.h"
 #include "server/past/json_member.h"
@@ -118,11 +119,11 @@ std::vector<PastEvent> PastReport::events() const {
 std::string past_text(const PastReport& report) {
   std::string out;
   for (const PastEvent& event : report.events())
-    out += fmt::format("{}  {}\n", os::format_utc(event.at_ms), event.text);
+    out += fmt::format("{}  {}\n", os::format_utc(event.at_ms), printable(event.text));
   out += states_text(report.answers);
   if (report.answered() && !report.known()) {
-    out += fmt::format("Nothing is known of {}. The replicas remember what happened since {}.\n", report.subject,
-                       os::format_utc(known_since(report.answers)));
+    out += fmt::format("Nothing is known of {}. The replicas remember what happened since {}.\n",
+                       printable(report.subject), os::format_utc(known_since(report.answers)));
   }
   for (const PastAnswer& answer : report.answers) {
     if (!answer.problem.empty()) out += fmt::format("{}: {}\n", env::to_string(answer.address), answer.problem);

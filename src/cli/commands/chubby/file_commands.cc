@@ -8,6 +8,7 @@
 #include "cli/chubby/rights.h"
 #include "cli/commands/cell_arguments.h"
 #include "cli/commands/commands.h"
+#include "cli/terminal/print_text.h"
 #include "os/read_file.h"
 #include "settings/load.h"
 
@@ -83,7 +84,7 @@ void add_put(CLI::App& app, int* exit_code) {
   command->callback([=] {
     PutOptions put = arguments->put;
     const auto refuse = [&](const std::string& why) {
-      fmt::print(stderr, "conclave put: {}\n", why);
+      print_error("conclave put: {}\n", why);
       *exit_code = kExitUsage;
     };
     if (generation->count() > 0) {

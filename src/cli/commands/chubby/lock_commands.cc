@@ -9,6 +9,7 @@
 #include "cli/chubby/holding.h"
 #include "cli/commands/cell_arguments.h"
 #include "cli/commands/commands.h"
+#include "cli/terminal/print_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -110,7 +111,7 @@ void add_elect(CLI::App& app, const std::vector<std::string>& behind, int* exit_
   cell->over_cells = true;
   command->callback([=] {
     const auto refuse = [&](std::string_view why) {
-      fmt::print(stderr, "conclave elect: {}\n", why);
+      print_error("conclave elect: {}\n", why);
       *exit_code = kExitUsage;
     };
     if (behind.empty() != arguments->id.empty()) return refuse("--id and a command behind -- go together");

@@ -11,6 +11,7 @@
 #include "cli/manual/describe.h"
 #include "cli/manual/help.h"
 #include "cli/manual/questions.h"
+#include "cli/terminal/print_text.h"
 #include "env/address.h"
 #include "settings/server_line.h"
 
@@ -20,7 +21,7 @@ using namespace conclave;
 using namespace conclave::cli;
 
 int refuse(std::string_view why) {
-  fmt::print(stderr, "conclave-gateway: {}\n", why);
+  print_error("conclave-gateway: {}\n", why);
   return static_cast<int>(GatewayExit::bad_arguments);
 }
 
