@@ -6,6 +6,7 @@
 Prints the cases and `N passed, M failed`.
 """
 import contextlib
+import http.client
 import pathlib
 import re
 import socket
@@ -19,12 +20,13 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 from cases import expect, run_chosen
-from cell import HOST, ROOT, Cell, conclave_binary, free_ports, wait_for
+from cell import HOST, ROOT, Cell, Replica, conclave_binary, free_ports, wait_for
 from kazoo.client import KazooClient
 from kazoo.exceptions import SystemZookeeperError
 
 MIB = 1 << 20
 DEADLINE_S = 60
+SOON_S = 10
 CREATE, DELETE = 1, 2
 OK, QUOTA_EXCEEDED = 0, -125
 
@@ -162,9 +164,13 @@ def page() -> None:
         wait_for(lambda: 'conclave_tenant_bytes{tenant="kafka"} 2214\n' in metrics(), DEADLINE_S, metrics)
         becomes('[kafka]\nsubtrees = ["/kafka"]\nbytes = 3000\n', "the limits of tenants are in force")
         becomes('[kafka]\nsubtrees = ["/kafka"]\nbyte = 9000\n', "the limits stay as they were")
+        becomes("", "is empty; to remove all limits")
         expect(client.ask(CREATE, ["/kafka/b", "/other"], bytes(1000)) == [QUOTA_EXCEEDED, OK], "the limit of bytes")
         wait_for(lambda: 'conclave_tenant_refused{tenant="kafka"} 1\n' in metrics(), DEADLINE_S, metrics)
+        becomes("# none\n", "no tenants are defined")
+        expect(client.ask(CREATE, ["/kafka/b"], bytes(1000)) == [OK], "the limits are not removed")
         cell.stop()
+        file.write_text('[kafka]\nsubtrees = ["/kafka"]\nbyte = 9000\n')
         for more in (("--check",), ()):
             started = run("server", "--zoo-cfg", cell.replicas[1].config, *more)
             expect(started.returncode != 0 and "tenants.toml:3: error: a tenant has no byte" in started.stderr,
@@ -199,6 +205,67 @@ def keep_alives() -> None:
             expect(waited > 3 and not states, f"waited {waited:.1f} s; the connection was {states}")
 
 
+def above_the_limit() -> None:
+    """A follower restarts with a limit below its tree, as in an upgrade from a release without limits."""
+    port = free_ports(1)[0]
+
+    def get(path: str) -> tuple[int, str]:
+        with contextlib.closing(http.client.HTTPConnection(HOST, port, timeout=DEADLINE_S)) as connection:
+            connection.request("GET", path)
+            answer = connection.getresponse()
+            return answer.status, answer.read().decode()
+
+    with Cell() as cell:
+        cell.start()
+        master = cell.wait_serving()
+        small = cell.replicas[cell.followers()[0]]
+        expect(Flood(small.client_port).ask(CREATE, ["/a", "/b"], bytes(MIB // 2)) == [OK, OK], "cannot write")
+        check = ("server", "--zoo-cfg", small.config, "--check")
+        warning = "more than this replica's memory limit"
+        expect(warning not in run(*check).stderr, "a warning without a reason")
+        with small.config.open("a") as config:
+            config.write(f"conclave.memory.tree_bytes_max={MIB // 2}\nadmin.serverPort={port}\n")
+        expect(warning in run(*check).stderr, "--check says nothing beside the running server")
+        cell.stop(small.number)
+        expect(warning in run(*check).stderr, "--check says nothing of the data directory")
+        cell.start(small.number)
+        cell.wait_serving()
+        wait_for(lambda: f"{small.client_port}: the tree takes" in run("status", cell.hosts()).stdout, DEADLINE_S,
+                 "a warning in the status")
+        expect(get("/ready")[0] == 503 and warning in get("/ready")[1], f"{get('/ready')}")
+        expect(warning in get("/v1/cell")[1], f"{get('/v1/cell')}")
+        expect(Flood(cell.replicas[master].client_port).ask(DELETE, ["/a", "/b"]) == [OK, OK], "cannot delete")
+        wait_for(lambda: get("/ready") == (200, "ready\n"), DEADLINE_S, lambda: f"{get('/ready')}")
+
+
+class ContainedCell(Cell):
+    """Its server sees the directory `group` in place of the control groups."""
+
+    def command(self, replica: Replica) -> list[str]:
+        script = 'mount --bind "$0" /sys/fs/cgroup && exec "$@"'
+        return ["unshare", "--map-root-user", "--mount", "sh", "-c", script, str(self.directory / "group"),
+                *super().command(replica)]
+
+    def resize(self, size: int) -> None:
+        (self.directory / "group" / "memory").mkdir(parents=True, exist_ok=True)
+        for name in "memory.max", "memory/memory.limit_in_bytes":  # of versions 2 and 1
+            (self.directory / "group" / name).write_text(f"{size}\n")
+
+
+def resized() -> None:
+    """The limit of the tree follows that of the container, up and down, without a restart."""
+    with ContainedCell(replicas=1) as cell:
+        cell.resize(64 * MIB)
+        cell.start()
+        wait_for(lambda: cell.mode(1) == "standalone", DEADLINE_S, cell.describe)
+        fill(cell.replicas[1].client_port, "n", 500_000)
+        client = Flood(cell.replicas[1].client_port)
+        for size, code in (128 * MIB, OK), (64 * MIB, QUOTA_EXCEEDED):
+            cell.resize(size)
+            wait_for(lambda: figure(cell, 1, "memory_bytes") == size, SOON_S, f"a memory of {size}")
+            expect(client.ask(CREATE, [f"/with-{size}"], bytes(1_000_000)) == [code], f"a write with {size} bytes")
+
+
 if __name__ == "__main__":
     sys.exit(run_chosen({"memory": memory, "page": page, "old_client": old_client,
-                         "keep_alives": keep_alives}, __doc__))
+                         "keep_alives": keep_alives, "above_the_limit": above_the_limit, "resized": resized}, __doc__))

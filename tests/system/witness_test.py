@@ -121,7 +121,13 @@ def waits() -> None:
         wait_for(lambda: why in cell.figure(2, "zk_waits_for"), DEADLINE_S, "replica 2 says why it waits")
         wait_for(lambda: why in conclave("status", "--servers", cell.hosts())[1], DEADLINE_S, "status says why")
         expect(cell.master() is None and why in cell.replicas[2].log.read_text(), "no master, and a line in the log")
-        cell.start(1)
+        recovery = ("site", "recover", "--zoo-cfg", cell.replicas[2].config, "--lost", 1, "--dry-run")
+        for replica_is in "running", "stopped":
+            code, said = conclave(*recovery)
+            expect(code == 0 and "What may be lost" in said, f"site recover beside a {replica_is} replica: {said}")
+            if replica_is == "running":
+                cell.stop(2)
+        cell.start(1, 2)
         cell.wait_in_step(1, 2, 3)
         with session(cell.hosts(2)) as client:
             expect(client.exists("/n29"), "the last write is there")
