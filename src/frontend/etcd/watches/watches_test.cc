@@ -127,7 +127,7 @@ TEST_F(WatchesTest, ManyChangesForManyWatchesAreSpreadOverTurns) {
 TEST_F(WatchesTest, TheyEndWithTheRightToRead) {
   using Kind = keys::UsersChange::Kind;
   const uint64_t call = watch({.key = "a"});
-  world.elsewhere(keys::UsersChange{Kind::add_user, "root", "", "", {}});
+  world.elsewhere(keys::UsersChange{Kind::add_user, "root", "", "hash", {}});
   world.elsewhere(keys::UsersChange{Kind::grant_role, "root", "root", "", {}});
   world.elsewhere(txn(put("a")));
   world.elsewhere(keys::UsersChange{.kind = Kind::enable});
