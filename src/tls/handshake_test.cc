@@ -242,7 +242,9 @@ TEST_F(HandshakeTest, CiphersMayHaveTheNamesThatJavaKnows) {
   client_ = {};
   listener_.reset();
   if (Context::make(server)) {  // not every OpenSSL has these
-    meet(server, client_credentials());
+    Credentials client = client_credentials();
+    client.ciphers = server.ciphers;  // the system's configuration may have disabled DHE by default
+    meet(server, client);
     EXPECT_EQ(server_.text, "hello") << "with DHE: " << reason(client_);
   }
   server.ciphers = {"ECDHE-RSA-AES128-GCM-SHA256", "TLS_AES_1_GCM"};

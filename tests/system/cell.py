@@ -28,6 +28,10 @@ import tempfile
 import threading
 import time
 
+from isolation import isolate
+
+isolate()
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HOST = "127.0.0.1"
 PR_SET_PDEATHSIG = 1

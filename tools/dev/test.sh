@@ -4,6 +4,9 @@ RESULTS=  # file of "NAME PASSED FAILED SKIPPED" lines, one per kind of test
 
 record() { printf '%s %d %d %d\n' "$@" >>"$RESULTS"; }
 
+# isolated COMMAND...: without the settings of this shell and machine that would change the result of a test.
+isolated() { "$PYTHON" "$ROOT/tests/system/isolation.py" "$@"; }
+
 # check NAME COMMAND...: a pass or a fail by its exit status.
 check() {
   local name="$1"
@@ -13,7 +16,7 @@ check() {
 # python_tests NAME FOLDER: of the scripts in tools, of the Python client.
 python_tests() {
   local log="$ROOT/build/$1_tests.log" status ran bad
-  (cd "$ROOT/$2" && "$PYTHON" -m unittest discover -p '*_test.py') >"$log" 2>&1
+  (cd "$ROOT/$2" && isolated "$PYTHON" -m unittest discover -p '*_test.py') >"$log" 2>&1
   status=$?
   ran="$(sed -nE 's/^Ran ([0-9]+) tests?.*/\1/p' "$log")"
   bad="$(sed -nE 's/^FAILED \((.*)\)$/\1/p' "$log" | tr ',' '\n' | sed -E 's/[^0-9]//g' | awk '{ s += $1 } END { print s + 0 }')"
@@ -44,7 +47,7 @@ unit_tests() {
   GTEST_OUTPUT="xml:$reports/" GTEST_COLOR=no \
     TSAN_OPTIONS="${TSAN_OPTIONS:-halt_on_error=1 second_deadlock_stack=1}" \
     UBSAN_OPTIONS="${UBSAN_OPTIONS:-print_stacktrace=1}" \
-    "${launch[@]}" ctest --test-dir "$dir" -j "$JOBS" --output-on-failure --no-tests=error \
+    isolated "${launch[@]}" ctest --test-dir "$dir" -j "$JOBS" --output-on-failure --no-tests=error \
     --output-junit "$reports/ctest.junit" ${filter:+-R "$filter"}
   status=$?
   if ! "$PYTHON" "$ROOT/tools/test_report.py" "$reports" >"$reports/counts"; then
