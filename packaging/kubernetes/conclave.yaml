@@ -137,6 +137,7 @@ metadata:
   labels:
     app.kubernetes.io/name: conclave
     app.kubernetes.io/instance: "conclave"
+  annotations: {conclave/replicas: "3"}
 spec:
   replicas: 3
   serviceName: conclave-headless
@@ -252,13 +253,15 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "conclave-bind-ee83f4"
+  name: "conclave-bind-ab0e06"
   namespace: "conclave"
   labels:
     app.kubernetes.io/name: conclave
     app.kubernetes.io/instance: "conclave"
 spec:
+  activeDeadlineSeconds: 21600
   template:
+    metadata: {}
     spec:
       enableServiceLinks: false
       securityContext:
@@ -301,7 +304,9 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 3
+      activeDeadlineSeconds: 21600
       template:
+        metadata: {}
         spec:
           enableServiceLinks: false
           securityContext:

@@ -132,7 +132,7 @@ class Cluster:
         """Each is used once."""
         objects: list[dict[str, Any]] = [{
             "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubernetes.io/no-provisioner",
-            "volumeBindingMode": "WaitForFirstConsumer",
+            "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": True,
             "metadata": {"name": "local", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}}]
         here = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["node"]}]}
         for number in range(VOLUMES):

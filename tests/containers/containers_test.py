@@ -18,10 +18,12 @@ from concurrent.futures import ThreadPoolExecutor
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / folder) for folder in ("tests/system", "tests/system/pages", "tools/image")]
 
+import chart_cases
 import manifests
 import sandbox
 from cases import Failed, expect, options, run_cases
 from cell import four_letter_word
+from chart_cases import CHART
 from cluster import PAUSE, Cluster, apply, get, run, until
 from debian_image import Image
 from kazoo.client import KazooClient
@@ -32,7 +34,6 @@ from peer_images import CONCLAVE, ZOOKEEPER, archive_of
 from steady_writer import SteadyWriter, connected
 
 IMAGE = "localhost/conclave:0.1.0"
-CHART = str(ROOT / "packaging/helm/conclave")
 IDLE = Image(name=PAUSE, user_name="pause", packages=["catatonit"], entrypoint=["catatonit", "-P"])
 WORK = pathlib.Path(os.environ.get(sandbox.WORK, ""))
 PAGE = "containers.md"
@@ -261,6 +262,24 @@ def chart() -> None:
         expect(done.returncode and words in done.stderr, f"{wrong} is not refused: {done.stderr}")
 
 
+def upgrades() -> None:
+    cluster()
+    chart_cases.upgrades()
+
+
+def openshift() -> None:
+    """The page's values leave the IDs to the cluster. The pods run with such IDs as OpenShift assigns."""
+    cluster()
+    section("## OpenShift")()
+    context = get("statefulset", "open-conclave")["spec"]["template"]["spec"]["securityContext"]
+    expect(not {"runAsUser", "runAsGroup", "fsGroup"} & set(context), f"the chart still sets IDs: {context}")
+    uninstall("open")
+    assigned = {"runAsUser": 1000650000, "runAsGroup": 0, "fsGroup": 1000650000}
+    run("helm", "install", "any", CHART, "--wait", "--values=-", stdin=json.dumps({"podSecurityContext": assigned}))
+    expect_members("any-conclave", 3)
+    uninstall("any")
+
+
 def mounted_secret() -> None:
     """With the mode that Kubernetes gives it."""
     cluster()
@@ -278,7 +297,8 @@ def mounted_secret() -> None:
 
 
 def life() -> str:
-    """Install, five and three pods, upgrade, a lost volume, backup; all volumes lost, restore."""
+    """Install, five and three pods, upgrade, a lost volume, larger ones, a new password, backup;
+    all volumes lost, restore."""
     cluster()
     section("## Install the chart")()
     writer, first = writer_at("conclave"), pods("conclave")
@@ -291,6 +311,13 @@ def life() -> str:
     volume = get("pvc", "data-conclave-1")["spec"]["volumeName"]
     section("## A lost volume")()
     expect(get("pvc", "data-conclave-1")["spec"]["volumeName"] != volume, "the pod has kept its volume")
+    expect_members("conclave", 3)
+    before = pods("conclave")
+    section("## Grow the volumes")()
+    claim = get("statefulset", "conclave")["spec"]["volumeClaimTemplates"][0]
+    expect(claim["spec"]["resources"]["requests"]["storage"] == "16Gi", f"new pods would get {claim}")
+    expect(pods("conclave") == before, "growing the volumes has restarted pods")
+    section("## Change the password")()
     expect_members("conclave", 3)
     found = writer.finish()
     writer.expect_all_at(*addresses("conclave"))
@@ -397,6 +424,7 @@ def whole_page() -> None:
 
 
 CASES = {"image": image, "podman_cell": podman_cell, "small_memory": small_memory, "chart": chart,
+         "rendering": chart_cases.rendering, "upgrades": upgrades, "openshift": openshift,
          "mounted_secret": mounted_secret, "life": life, "plain": plain, "tls": tls, "settings": settings,
          "take_over": take_over, "whole_page": whole_page}
 

@@ -1,5 +1,12 @@
 # docs/containers.md explains how to use the chart. values.schema.json refuses keys that are not here.
 
+# For a parent chart that names it in the `condition` of its dependency.
+enabled: true
+# Set by a parent chart for all of its subcharts.
+global:
+  imageRegistry: ""     # replaces the registry of image.repository
+  imagePullSecrets: []  # in addition to image.pullSecrets
+
 # Pods, and members of the cell. 0 stops the cell and keeps its members.
 replicas: 3
 # So many pods vote, from the first on; the others are observers. 0: all vote.
@@ -49,9 +56,13 @@ backup:
 restore:
   file: ""            # the name of a backup on the volume of backups
   zookeeperClaim: ""  # the claim of a stopped server of Bitnami's ZooKeeper chart
-  engine: paxos       # as consensus.engine in `configuration`
 # What that Job has printed.
 incarnation: ""
+
+# The Jobs of backup and restore.
+jobs:
+  deadlineSeconds: 21600  # a Job fails after this time, so that one that hangs does not block later backups
+  podAnnotations: {}      # override podAnnotations, for example to turn off a service mesh's sidecar
 
 serviceMonitor:
   enabled: false  # needs the Prometheus Operator

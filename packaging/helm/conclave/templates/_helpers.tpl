@@ -55,10 +55,10 @@ storageClassName: {{ quote . }}
 {{- define "conclave.pod" -}}
 enableServiceLinks: false
 securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+{{- with concat (.Values.image.pullSecrets | default list) ((.Values.global).imagePullSecrets | default list) }}
 imagePullSecrets:
   {{- range . }}
-  - name: {{ quote . }}
+  - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
   {{- end }}
 {{- end }}
 {{- with .Values.nodeSelector }}
@@ -69,8 +69,40 @@ tolerations: {{ toJson . }}
 {{- end }}
 {{- end }}
 
+{{/* With `--reuse-values` an upgrade does not get the defaults of values that are newer than the release. */}}
+{{- define "conclave.jobDeadline" -}}
+activeDeadlineSeconds: {{ (.Values.jobs).deadlineSeconds | default 21600 | int64 }}
+{{- end }}
+
+{{- define "conclave.jobPodMetadata" -}}
+{{- $annotations := mergeOverwrite (dict) (.Values.podAnnotations | default dict) ((.Values.jobs).podAnnotations | default dict) -}}
+metadata: {{ ternary (dict) (dict "annotations" $annotations) (empty $annotations) | toJson }}
+{{- end }}
+
+{{/* The size that the values ask for. */}}
+{{- define "conclave.wantedReplicas" -}}
+{{ if or .Values.restore.file .Values.restore.zookeeperClaim }}0{{ else }}{{ .Values.replicas }}{{ end }}
+{{- end }}
+
+{{/* While that is unchanged, a size from `kubectl scale` is kept: Helm 4 refuses to overwrite it. */}}
+{{- define "conclave.replicas" -}}
+{{- $wanted := include "conclave.wantedReplicas" . -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) -}}
+{{ if eq $wanted (dig "metadata" "annotations" "conclave/replicas" "" $live) }}{{ $live.spec.replicas }}{{ else }}{{ $wanted }}{{ end }}
+{{- end }}
+
+{{/* consensus.engine of `configuration`. No other setting is called engine. */}}
+{{- define "conclave.engine" -}}
+{{- $settings := regexReplaceAll "#.*" .Values.configuration "" | lower -}}
+{{ regexFind `\bengine["']?\s*=\s*["']+(paxos|raft|zab)` $settings | regexFind "[a-z]+$" | default "paxos" }}
+{{- end }}
+
 {{- define "conclave.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- $repository := .Values.image.repository }}
+{{- with (.Values.global).imageRegistry }}
+{{- $repository = printf "%s/%s" (trimSuffix "/" .) (regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $repository "") }}
+{{- end -}}
+image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false

@@ -11,10 +11,12 @@ spec: {{- include "conclave.claim" .Values.backup | nindent 2 }}
 # Most storage classes bind a claim when a pod uses it. Without this one, helm --wait would wait for the first backup.
 apiVersion: batch/v1
 kind: Job
-{{- $suffix := printf "-bind-%s" (include "conclave.pod" . | cat (include "conclave.container" .) | sha256sum | trunc 6) }}
+{{- $suffix := printf "-bind-%s" (include "conclave.pod" . | cat (include "conclave.container" .) (include "conclave.jobPodMetadata" .) | sha256sum | trunc 6) }}
 metadata: {{- include "conclave.metadata" (list . $suffix) | nindent 2 }}
 spec:
+  {{- include "conclave.jobDeadline" . | nindent 2 }}
   template:
+    {{- include "conclave.jobPodMetadata" . | nindent 4 }}
     spec:
       {{- include "conclave.pod" . | nindent 6 }}
       automountServiceAccountToken: false
@@ -41,7 +43,9 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 3
+      {{- include "conclave.jobDeadline" . | nindent 6 }}
       template:
+        {{- include "conclave.jobPodMetadata" . | nindent 8 }}
         spec:
           {{- include "conclave.pod" . | nindent 10 }}
           automountServiceAccountToken: false

@@ -8,3 +8,6 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "conclave.metadata" (list . "-founded") | nindent 2 }}
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-founded" (include "conclave.name" .))).data }}
+data: {{ toJson . }}  # `helm upgrade --force-replace` would remove the record otherwise
+{{- end }}

@@ -2,6 +2,11 @@
 {{- if and .file .zookeeperClaim }}
 {{- fail "set either restore.file or restore.zookeeperClaim" }}
 {{- else if or .file .zookeeperClaim }}
+{{- /* Earlier releases of the chart had the value restore.engine, whose default was paxos. */}}
+{{- $engine := include "conclave.engine" $ }}
+{{- if not (has (.engine | default "paxos") (list "paxos" $engine)) }}
+{{- fail (printf "restore.engine is %s, but the pods run %s: set consensus.engine in `configuration`" .engine $engine) }}
+{{- end }}
 {{- $claim := printf "data-%s-0" (include "conclave.name" $) }}
 {{- if not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim) }}
 apiVersion: v1
@@ -19,7 +24,9 @@ kind: Job
 metadata: {{- include "conclave.metadata" (list $ "-restore") | nindent 2 }}
 spec:
   backoffLimit: 0
+  {{- include "conclave.jobDeadline" $ | nindent 2 }}
   template:
+    {{- include "conclave.jobPodMetadata" $ | nindent 4 }}
     spec:
       {{- include "conclave.pod" $ | nindent 6 }}
       automountServiceAccountToken: false
@@ -33,9 +40,9 @@ spec:
               cd /var/lib/conclave
               rm -rf restored
               {{- if .file }}
-              said=$(conclave backup restore /source/{{ .file }} --data restored --engine {{ .engine }})
+              said=$(conclave backup restore /source/{{ .file }} --data restored --engine {{ $engine }})
               {{- else }}
-              said=$(conclave migrate import --zookeeper-data /source/data --data restored --engine {{ .engine }})
+              said=$(conclave migrate import --zookeeper-data /source/data --data restored --engine {{ $engine }})
               {{- end }}
               incarnation=$(echo "$said" | sed -n 's/.*conclave.cell.incarnation=//p')
               mv restored "${incarnation:?}"

@@ -1,9 +1,13 @@
+{{- if and (hasKey .Values "enabled") (not .Values.enabled) }}
+{{- fail "enabled=false has an effect only as the `condition` of a parent chart's dependency" }}
+{{- end }}
 {{- $name := include "conclave.name" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "conclave.metadata" (list . "") | nindent 2 }}
+  annotations: {conclave/replicas: {{ include "conclave.wantedReplicas" . | quote }}}
 spec:
-  replicas: {{ if or .Values.restore.file .Values.restore.zookeeperClaim }}0{{ else }}{{ .Values.replicas }}{{ end }}
+  replicas: {{ include "conclave.replicas" . }}
   serviceName: {{ $name }}-headless
   podManagementPolicy: Parallel  # no pod is ready before a majority runs
   selector:
