@@ -87,6 +87,21 @@ TEST(RefusedCalls, SocketsAreServedOneByOne) {
   }
 }
 
+// Linux 5.1 to 5.5 answers the probe with EINVAL. Here an attempt to use the ring all the same would abort.
+TEST(RefusedCalls, ARingThatCannotBeProbedIsNotUsed) {
+  run_apart([] {
+    refuse_calls({{SYS_io_uring_register, EINVAL}, {SYS_io_uring_enter, EBADF}});
+    int ends[2];
+    ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    ASSERT_EQ(write(ends[0], "abc", 3), 3);
+    SocketCalls calls;
+    char got[4] = {};
+    for (size_t i = 0; i < 3; ++i) calls.receive(ends[1], got + i, 1);
+    for (const ssize_t received : calls.run()) EXPECT_EQ(received, 1);
+    EXPECT_STREQ(got, "abc");
+  });
+}
+
 TEST(RefusedCalls, TheEndOfAChildIsNoticed) {
   for (const int code : {0, ENOSYS, EPERM}) {
     run_apart([&] {

@@ -11,6 +11,16 @@ namespace {
 
 constexpr int kSendFlags = MSG_NOSIGNAL | MSG_DONTWAIT;
 
+// Linux 5.1 to 5.5 has io_uring without IORING_OP_RECV, and without the probe.
+bool supports_socket_calls(io_uring* ring) {
+  io_uring_probe* const probe = io_uring_get_probe_ring(ring);
+  if (probe == nullptr) return false;
+  const bool supported =
+      io_uring_opcode_supported(probe, IORING_OP_SENDMSG) != 0 && io_uring_opcode_supported(probe, IORING_OP_RECV) != 0;
+  io_uring_free_probe(probe);
+  return supported;
+}
+
 }  // namespace
 
 struct SocketCalls::Ring {
@@ -46,6 +56,11 @@ bool SocketCalls::run_together() {
     refused_ = io_uring_queue_init(kMax, &ring, 0) != 0;
     if (refused_) return false;
     ring_ = std::make_unique<Ring>(ring);
+    if (!supports_socket_calls(&ring_->ring)) {
+      refused_ = true;
+      ring_.reset();
+      return false;
+    }
   }
   io_uring* const ring = &ring_->ring;
   for (size_t i = 0; i < calls_.size(); ++i) {

@@ -13,12 +13,13 @@
 #include <utility>
 
 #include "os/log/log_line.h"
+#include "os/log/open_log_file.h"
 
 namespace conclave::os {
 namespace {
 
 Result<int> open_for_append(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+  const int fd = open_log_file(path);
   if (fd < 0) return fail(ErrorKind::io, "cannot open the log " + path + ": " + std::strerror(errno));
   return fd;
 }

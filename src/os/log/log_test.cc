@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <sstream>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -63,6 +64,23 @@ TEST(LogFile, TheJournalIsToldTheLevel) {
   EXPECT_TRUE(second.starts_with("20")) << second;
   close(fd);
   unlink(path);
+}
+
+TEST(LogFile, StandardOutputMayBeASocket) {
+  int ends[2];
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+  std::fflush(stdout);
+  const int before = dup(STDOUT_FILENO);
+  dup2(ends[0], STDOUT_FILENO);
+  const auto file = LogFile::open("/dev/stdout");
+  const bool reopened = file && (*file)->reopen();
+  if (file) (*file)->write("line\n");
+  dup2(before, STDOUT_FILENO);
+  EXPECT_TRUE(reopened);
+  char got[8] = {};
+  EXPECT_EQ(read(ends[1], got, sizeof(got) - 1), 5);
+  EXPECT_STREQ(got, "line\n");
+  for (const int fd : {ends[0], ends[1], before}) close(fd);
 }
 
 TEST(LogFile, AppendsAndFollowsARotation) {

@@ -13,13 +13,13 @@
 #include <utility>
 
 #include "os/fd.h"
+#include "os/log/open_log_file.h"
 
 namespace conclave::server {
 namespace {
 
 Result<os::Fd> open_for_append(const std::string& path) {
-  os::Fd fd(path.empty() ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
-                         : ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0640));
+  os::Fd fd(path.empty() ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0) : os::open_log_file(path, O_NONBLOCK));
   if (fd) return fd;
   return fail(ErrorKind::io, fmt::format("cannot open the audit log {}: {}", path.empty() ? "on standard output" : path,
                                          std::strerror(errno)));
