@@ -8,26 +8,39 @@
 #   conclave::flow        programs that survive kill -9 (src/client/blocking/flow); with OpenSSL and zstd
 #   conclave::sequencer   header only, no dependency: servers verify sequencers with it; C++17
 #
-# Of all but `conclave` what was built: after `./dev run` that is neither the gateway, nor the commands that are programs of
-# their own, nor conclave::client.
+# All of it or nothing: the target conclave_installed builds what is needed, and so does `./dev build`.
 #
 # Headers are below include/conclave. They include each other by their path in src/, hence two include directories.
 # docs/client.md tells users.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
-install(TARGETS conclave RUNTIME)
-install(TARGETS conclave-gateway RUNTIME OPTIONAL)
-install(TARGETS conclave-sim conclave-explore conclave-scenario conclave-lab conclave-bench conclave-txn conclave-flow
+# Runs before anything is copied. The script is written at the end of this file, when all targets are known.
+install(SCRIPT ${CMAKE_BINARY_DIR}/check_built.cmake)
+
+# install_built(TARGET... OPTIONS): install(TARGETS ...), and remembers the targets.
+macro(install_built)
+  install(TARGETS ${ARGN})
+  foreach(word ${ARGN})
+    if(NOT TARGET ${word})
+      break()
+    endif()
+    list(APPEND installed_targets ${word})
+  endforeach()
+endmacro()
+
+install_built(conclave RUNTIME)
+install_built(conclave-gateway RUNTIME)
+install_built(conclave-sim conclave-explore conclave-scenario conclave-lab conclave-bench conclave-txn conclave-flow
   conclave-mirror
   conclave-cells
   conclave-site
   conclave-etcd
-  RUNTIME DESTINATION libexec/conclave OPTIONAL)  # where src/cli/programs/programs.cc looks
-install(TARGETS conclave-rollout RUNTIME DESTINATION libexec/conclave OPTIONAL)
-install(TARGETS conclave-pod RUNTIME DESTINATION libexec/conclave OPTIONAL)
-install(TARGETS conclave-swarm RUNTIME OPTIONAL)  # users call it by this name, too
-install(TARGETS conclave-proxy RUNTIME DESTINATION libexec/conclave OPTIONAL)
+  RUNTIME DESTINATION libexec/conclave)  # where src/cli/programs/programs.cc looks
+install_built(conclave-rollout RUNTIME DESTINATION libexec/conclave)
+install_built(conclave-pod RUNTIME DESTINATION libexec/conclave)
+install_built(conclave-swarm RUNTIME)  # users call it by this name, too
+install_built(conclave-proxy RUNTIME DESTINATION libexec/conclave)
 # Man pages and completion, which the programs have written when they were built (src/cli/manual).
 install(DIRECTORY ${CMAKE_BINARY_DIR}/share/ DESTINATION ${CMAKE_INSTALL_DATADIR} OPTIONAL)
 install(FILES LICENSE TYPE DOC)
@@ -50,31 +63,31 @@ set(libraries base env os wire_chubby chubby_messages client_chubby client_recip
 list(TRANSFORM libraries PREPEND conclave_)
 target_compile_features(conclave_base PUBLIC cxx_std_23)
 set_target_properties(conclave_client_blocking PROPERTIES EXPORT_NAME client)
-install(TARGETS ${libraries} EXPORT conclaveClient
-  ARCHIVE OPTIONAL
+install_built(${libraries} EXPORT conclaveClient
+  ARCHIVE
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
 set_target_properties(conclave_client_blocking_txn PROPERTIES EXPORT_NAME txn)
 foreach(database postgres mariadb)
   set_target_properties(conclave_client_blocking_txn_${database} PROPERTIES EXPORT_NAME txn_${database})
-  install(TARGETS conclave_client_blocking_txn_${database} EXPORT conclaveTxn_${database}
-    ARCHIVE OPTIONAL
+  install_built(conclave_client_blocking_txn_${database} EXPORT conclaveTxn_${database}
+    ARCHIVE
     INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
 endforeach()
 set_target_properties(conclave_client_blocking_tls PROPERTIES EXPORT_NAME tls)
-install(TARGETS conclave_tls conclave_client_blocking_tls EXPORT conclaveTls
-  ARCHIVE OPTIONAL
+install_built(conclave_tls conclave_client_blocking_tls EXPORT conclaveTls
+  ARCHIVE
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
 set_target_properties(conclave_client_blocking_group PROPERTIES EXPORT_NAME group)
 set(libraries gossip group wire_seal wire_group client_group client_blocking_group)
 list(TRANSFORM libraries PREPEND conclave_)
-install(TARGETS ${libraries} EXPORT conclaveGroup
-  ARCHIVE OPTIONAL
+install_built(${libraries} EXPORT conclaveGroup
+  ARCHIVE
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
 set_target_properties(conclave_client_blocking_flow PROPERTIES EXPORT_NAME flow)
 set(libraries consensus_api storage flow wire_flow client_flow client_blocking_flow)
 list(TRANSFORM libraries PREPEND conclave_)
-install(TARGETS ${libraries} EXPORT conclaveFlow  # needs conclaveGroup, too
-  ARCHIVE OPTIONAL
+install_built(${libraries} EXPORT conclaveFlow  # needs conclaveGroup, too
+  ARCHIVE
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
 
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/conclave)
@@ -91,3 +104,19 @@ write_basic_package_version_file(${CMAKE_BINARY_DIR}/conclaveConfigVersion.cmake
 install(FILES ${CMAKE_BINARY_DIR}/conclaveConfig.cmake ${CMAKE_BINARY_DIR}/conclaveConfigVersion.cmake
   cmake/client_needs.cmake cmake/databases.cmake
   DESTINATION ${package})
+
+add_custom_target(conclave_installed)
+set(built_files)
+foreach(target ${installed_targets})
+  add_dependencies(conclave_installed ${target})
+  get_target_property(type ${target} TYPE)
+  if(NOT type STREQUAL "INTERFACE_LIBRARY")
+    string(APPEND built_files " \"$<TARGET_FILE:${target}>\"")
+  endif()
+endforeach()
+file(GENERATE OUTPUT ${CMAKE_BINARY_DIR}/check_built.cmake CONTENT "foreach(built ${built_files})
+  if(NOT EXISTS \"\${built}\")
+    message(FATAL_ERROR \"Nothing was installed, because \${built} has not been built. Run ./dev build first.\")
+  endif()
+endforeach()
+")

@@ -10,6 +10,7 @@ import contextlib
 import functools
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -168,7 +169,19 @@ def late_request(port, sequencer):
         return s.recv(100).decode().strip()
 
 
-CASES = {"contention": contention, "examples": examples}
+def partial_build(cell, commands, installed):
+    """Nothing is installed if a library has not been built: the install script is run with one that has another name."""
+    folder = installed.directory / "partial"
+    folder.mkdir()
+    check = (build_folder() / "check_built.cmake").read_text()
+    (folder / "check_built.cmake").write_text(check.replace("libconclave_client_blocking_flow.a", "not_built.a"))
+    script = (build_folder() / "cmake_install.cmake").read_text()
+    (folder / "cmake_install.cmake").write_text(re.sub(r'"[^"]*/check_built.cmake"', f'"{folder}/check_built.cmake"', script))
+    done = subprocess.run(["cmake", "--install", folder, "--prefix", folder / "prefix"], capture_output=True, text=True, check=False)
+    expect(done.returncode and "not_built.a" in done.stderr and not (folder / "prefix").exists(), str(done))
+
+
+CASES = {"contention": contention, "examples": examples, "partial_build": partial_build}
 
 
 def main():

@@ -1,6 +1,6 @@
 # ./dev package: Debian packages of what is built, in build/package. packaging/debian says what is in them.
 
-PACKAGED=(conclave conclave-gateway conclave_client_blocking)  # targets; the commands come with the first
+PACKAGED=(conclave_installed)  # targets
 
 # VERSION+DATE.COMMIT, so that packages of later commits are upgrades. What is not committed counts as of now.
 package_version() {
