@@ -162,7 +162,19 @@ def mistakes() -> None:
             refused(1, "TLS for clients: .*none.pem", *again, "--tls-cert", f"{cell.directory}/none.pem")
 
 
-CASES = {"survives": survives, "releases": releases, "certificates": certificates, "mistakes": mistakes}
+def full() -> None:
+    """A client of a full proxy is told the reason."""
+    with Cell(replicas=1, settings=SETTINGS) as cell, Proxy(cell, ["--connections-max", "1"]) as proxy:
+        cell.start()
+        proxy.wait_until_logged()
+        with Program([conclave_binary(), "lock", "/a", "--servers", proxy.address, "--", "sh", "-c", "echo in; cat"],
+                     os.environ) as holder:
+            holder.until("^in")
+            said = run("cat", "/a", "--servers", proxy.address, "--timeout", "2500").stderr
+            expect("connections are open at this proxy" in said and "ZooKeeper" not in said, said)
+
+
+CASES = {"survives": survives, "releases": releases, "certificates": certificates, "mistakes": mistakes, "full": full}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

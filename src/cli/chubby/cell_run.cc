@@ -109,7 +109,9 @@ void CellRun::ask_for_strangers() {
     client::ask_four_letter_word(
         world_.loop(), world_.network(), server, "ruok", kSilenceMax,
         [this, waits, servers](const Result<std::string>& answer) {
-          if (!answer || answer->empty() || ++strangers_ < servers.size()) return;
+          // A full proxy answers too, with a frame of the lock service.
+          const bool is_zookeeper = answer && (*answer == "imok" || answer->starts_with("ruok is not executed"));
+          if (!is_zookeeper || ++strangers_ < servers.size()) return;
           if (!waits()) return;
           complain(fmt::format("{}: this is the port for ZooKeeper's clients: the lock service has another one",
                                env::to_string(servers.front())));
