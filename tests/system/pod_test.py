@@ -197,7 +197,21 @@ def no_second_cell() -> None:
         expect(not any(pods.is_ready(n) for n in range(3)), "an empty pod is ready")
 
 
-CASES = {"members": members, "no_second_cell": no_second_cell}
+def changed_objects() -> None:
+    """The record of the bootstrap is emptied, and the password is changed before a pod loses its volume."""
+    with some_pods() as pods:
+        pods.start(0, 1, 2)
+        pods.expect_voters(3)
+        pods.api.record.clear()
+        (pods.folder / "password").write_text("another\n")
+        wait_for(lambda: pods.api.record, DEADLINE_S, "the pods record the cell again")
+        pods.stop(1)
+        pods.lose_volumes(1)
+        pods.start(1)
+        pods.expect_voters(3)
+
+
+CASES = {"members": members, "no_second_cell": no_second_cell, "changed_objects": changed_objects}
 
 if __name__ == "__main__":
     if INSIDE not in os.environ:

@@ -81,6 +81,16 @@ TEST(PodSteps, SurplusPodsAreRemovedByThemselvesOrByTheMaster) {
   EXPECT_EQ(step_of(pod(4), view(3, 3)), "wait");
 }
 
+TEST(PodSteps, TheMasterAddsWantedPodsThatAreRunning) {  // K4
+  PodView seen = view(2, 4);
+  seen.running = {0, 1, 3};
+  EXPECT_EQ(step_of(pod(0), seen), "ready");
+  seen.leads = true;
+  EXPECT_EQ(step_of(pod(0), seen), "+4 observer");
+  seen.replicas = 3;
+  EXPECT_EQ(step_of(pod(0), seen), "ready");
+}
+
 TEST(PodSteps, NoMemberChangesWithoutASize) {
   for (const auto replicas : {std::optional<int64_t>(), std::optional<int64_t>(0)}) {
     PodView seen = view(3, 3);

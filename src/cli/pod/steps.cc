@@ -27,6 +27,17 @@ std::optional<MemberStep> removal_of_surplus(const Pod& pod, const PodView& view
   return plan ? std::optional(std::move(plan->steps.front())) : std::nullopt;
 }
 
+std::optional<MemberStep> step_of_master(const Pod& pod, const PodView& view) {
+  if (auto removal = removal_of_surplus(pod, view)) return removal;
+  for (const int64_t ordinal : unlisted_pods(pod, view.members, view.replicas.value_or(0))) {
+    if (std::ranges::find(view.running, ordinal) == view.running.end()) continue;
+    ServerLine newcomer = pod.member(ordinal);
+    newcomer.observer = true;
+    return MemberStep{.joining = {std::move(newcomer)}, .leaving = {}, .done = "another pod was added as an observer"};
+  }
+  return std::nullopt;
+}
+
 PodStep take_role(const Pod& pod, bool observer, std::string done, std::string waits_for) {
   ServerLine self = pod.member(pod.ordinal);
   self.observer = observer;
@@ -39,6 +50,14 @@ PodStep wait_for(std::string what) {
 }
 
 }  // namespace
+
+std::vector<int64_t> unlisted_pods(const Pod& pod, const MemberConfig& members, int64_t pods) {
+  std::vector<int64_t> ordinals;
+  for (int64_t ordinal = 0; ordinal < pods; ++ordinal) {
+    if (std::ranges::count(members.servers, pod.member(ordinal).id, &ServerLine::id) == 0) ordinals.push_back(ordinal);
+  }
+  return ordinals;
+}
 
 PodStep next_step(const Pod& pod, const PodView& view) {
   if (is_surplus(pod.ordinal, view)) {
@@ -63,7 +82,7 @@ PodStep next_step(const Pod& pod, const PodView& view) {
   if (!self->observer && !pod.votes(pod.ordinal)) {
     return take_role(pod, /*observer=*/true, "this pod is an observer now", "it is being made an observer");
   }
-  return {.change = view.leads ? removal_of_surplus(pod, view) : std::nullopt, .waits_for = {}};
+  return {.change = view.leads ? step_of_master(pod, view) : std::nullopt, .waits_for = {}};
 }
 
 std::string reason_to_stay(const Pod& pod, const PodView& view) {

@@ -7,11 +7,14 @@
 //       catches up it passes through earlier ones.
 //   K3  Members are removed for a smaller StatefulSet only if its size is known and is not 0, which stops a cell and
 //       keeps its members. Members that are no pods of it are left alone.
+//   K4  No step needs two pods to have the same password, which differs between a change of the Secret and their
+//       restart: a pod can take its steps at its own server, and the master's pod adds those that are no members.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/member/plan.h"
 #include "cli/pod/pod.h"
@@ -30,12 +33,16 @@ struct PodView {
   bool knows_members = false;  // it has applied the present membership
   bool lost_disk = false;
   bool in_step = false;
+  std::vector<int64_t> running{};  // ordinals of the pods whose servers answer
 };
 
 struct PodStep {
   std::optional<MemberStep> change;
   std::string waits_for;  // for people; empty: the pod is a member as it should be
 };
+
+// Ordinals below `pods` that no member has the number of.
+std::vector<int64_t> unlisted_pods(const Pod& pod, const MemberConfig& members, int64_t pods);
 
 PodStep next_step(const Pod& pod, const PodView& view);
 

@@ -16,6 +16,10 @@ constexpr Duration kAnswerPatience = Duration::seconds(2);
 constexpr Duration kStepPatience = Duration::seconds(10);  // a step that takes longer shows at a later look
 constexpr auto kElectionPatience = std::chrono::seconds(5);
 
+bool answers(const ReplicaReport& report) {
+  return report.serves() || report.problem.starts_with("reachable");
+}
+
 bool is_voter_in_cell(const ReplicaReport& report) {
   return (report.leads() || report.mode == "follower") && report.text("waits_for") == "nothing";
 }
@@ -66,6 +70,10 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
   for (const ReplicaReport& report : first->replicas) {
     if (report.serves()) way.servers.push_back(report.address);
   }
+  std::vector<int64_t> running;
+  for (size_t other = 0; other < first->replicas.size(); ++other) {
+    if (answers(first->replicas[other])) running.push_back(static_cast<int64_t>(other));
+  }
   if (way.servers.empty()) {
     return fail(ErrorKind::unavailable,
                 "no pod serves; its own server: " + first->replicas[static_cast<size_t>(pod.ordinal)].problem);
@@ -101,7 +109,8 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
                .leads = own.leads(),
                .knows_members = knows_members(own, master),
                .lost_disk = own.text("waits_for") == replica::kLostDisk,
-               .in_step = own.number("applied").value_or(-1) >= goal},
+               .in_step = own.number("applied").value_or(-1) >= goal,
+               .running = std::move(running)},
       .version = std::string(master.text("member_version")),
       .master = std::move(way)};
 }
@@ -109,19 +118,33 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
 // Without a session, which would be two entries of the log each time.
 bool Steward::nothing_changed(std::optional<int64_t> replicas) const {
   if (!settled_ || settled_->view.replicas != replicas) return false;
-  const auto own = ask({address_of(options_.pod.ordinal)});
-  return own && own->replicas.front().text("member_version") == settled_->version &&
-         own->replicas.front().leads() == settled_->view.leads;
+  std::vector<env::Address> servers = {address_of(options_.pod.ordinal)};
+  if (settled_->view.leads) {
+    for (const int64_t other : unlisted_pods(options_.pod, settled_->view.members, replicas.value_or(0))) {
+      servers.push_back(address_of(other));
+    }
+  }
+  const auto cell = ask(servers);
+  return cell && cell->replicas.front().text("member_version") == settled_->version &&
+         cell->replicas.front().leads() == settled_->view.leads &&
+         std::none_of(cell->replicas.begin() + 1, cell->replicas.end(), answers);
 }
 
 void Steward::take(const MemberStep& step, const Sight& sight) {
-  MemberSession session(sight.master);
   const MemberVoice voice{.say = [](std::string_view line) { log::info("pod", line); },
                           .tell = [](std::string_view line) { log::info("pod", line); }};
-  constexpr std::string_view kFailed = "the members were not changed; it tries again";
-  if (const auto opened = session.open(); !opened) return warn_once(kFailed, opened.error().message);
-  const auto changed = carry_out({.steps = {step}, .note = {}}, sight.view.members, session, voice);
-  if (!changed) warn_once(kFailed, changed.error().message);
+  const auto take_at = [&](const MemberOptions& way) -> Result<MemberConfig> {
+    MemberSession session(way);
+    if (auto opened = session.open(); !opened) return std::unexpected(opened.error());
+    return carry_out({.steps = {step}, .note = {}}, sight.view.members, session, voice);
+  };
+  auto changed = take_at(sight.master);
+  if (!changed && sight.view.serves && !sight.view.leads) {  // K4
+    MemberOptions own = sight.master;
+    own.servers = {address_of(options_.pod.ordinal)};
+    changed = take_at(own);
+  }
+  if (!changed) warn_once("the members were not changed; it tries again", changed.error().message);
 }
 
 void Steward::record_founding() {
@@ -133,6 +156,8 @@ void Steward::record_founding() {
 
 Steward::Next Steward::attend() {
   const auto replicas = options_.set ? wanted_replicas() : options_.listed;
+  // Replacing the ConfigMap, as `helm upgrade --force-replace` and `kubectl replace` do, may empty it.
+  if (recorded_ && replicas) recorded_ = options_.set->founded().value_or(true);
   const bool could_record = options_.set && replicas && !recorded_;
   if (!could_record && nothing_changed(replicas)) return Next::later;
   settled_.reset();
