@@ -48,6 +48,10 @@ WrittenState write_nodes(const state::ForeignState& state, SnapshotWriter* write
     if (std::ranges::any_of(node.acl, [](const auto& entry) { return entry.scheme == "aclfile"; })) {
       ++written.lock_service_acls;
     }
+    if (std::ranges::any_of(node.acl,
+                            [](const auto& entry) { return entry.scheme == "ip" && entry.id.contains(':'); })) {
+      ++written.ipv6_acls;
+    }
     writer->add({.path = node.path == state::kRootPath ? BytesView() : BytesView(node.path),
                  .data = node.data_is_null ? std::nullopt : std::optional(node.data),
                  .acl = numbers.at(node.acl),

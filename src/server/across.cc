@@ -84,14 +84,13 @@ void fit_buffers(Configuration& c, const settings::Report& report) {
 
 bool names_proxies(std::string_view entry) {
   const std::string_view scheme = take_until(':', &entry);
-  const bool ipv6 = std::ranges::count(entry, ':') >= 2 && entry.find_first_not_of("0123456789abcdef:") == entry.npos;
-  return (scheme == "ip" && ipv6) || ((scheme == "ip" || scheme == "x509") && state::valid_acl_id(scheme, entry));
+  return (scheme == "ip" || scheme == "x509") && state::valid_acl_id(scheme, entry);
 }
 
 void check_proxies(const Configuration& c, settings::Report& report) {
   for (const std::string& entry : c.locks.options.proxies) {
     if (!names_proxies(entry)) {
-      report.error("chubby.proxies", fmt::format("'{}' is none of x509:SUBJECT, ip:ADDRESS and ip:ADDRESS/BITS (IPv4); "
+      report.error("chubby.proxies", fmt::format("'{}' is none of x509:SUBJECT, ip:ADDRESS and ip:ADDRESS/BITS; "
                                                  "there are no host names or ports here",
                                                  entry));
     } else if (entry.starts_with("x509:") && c.tls.lock_service == "none") {

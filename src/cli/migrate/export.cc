@@ -29,6 +29,10 @@ void print_result(const ApacheExportOptions& options, const migrate::WrittenStat
     fmt::print("{} nodes have permissions by files of the lock service, which ZooKeeper grants to no one\n",
                written.lock_service_acls);
   }
+  if (written.ipv6_acls > 0) {
+    fmt::print("{} nodes have permissions for IPv6 addresses, which ZooKeeper grants only from 3.9.4 on\n",
+               written.ipv6_acls);
+  }
   if (written.longest_data > kDataBytesMax) {
     fmt::print("a node has {} bytes: the servers need a jute.maxbuffer above that\n", written.longest_data);
   }

@@ -1,6 +1,7 @@
 #include "state/service/acl/acl_rules.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
 #include "base/codec/text.h"
@@ -18,40 +19,78 @@ std::optional<int32_t> parse_int(std::string_view text) {
   return parse_number<int32_t>(text);
 }
 
-std::optional<uint32_t> parse_ipv4(std::string_view text) {
-  uint32_t address = 0;
-  for (int part = 0; part < 4; ++part) {
+struct IpAddress {
+  std::array<uint8_t, 16> bytes{};
+  int32_t bits = 0;  // 32 or 128
+};
+
+std::optional<IpAddress> parse_ipv4(std::string_view text) {
+  IpAddress address{.bits = 32};
+  for (size_t part = 0; part < 4; ++part) {
     const size_t dot = text.find('.');
     if ((dot == std::string_view::npos) != (part == 3)) return std::nullopt;
     const auto value = parse_int(text.substr(0, dot));
     if (!value || *value < 0 || *value > 255) return std::nullopt;
-    address = address << 8 | static_cast<uint32_t>(*value);
+    address.bytes[part] = static_cast<uint8_t>(*value);
     text.remove_prefix(part == 3 ? text.size() : dot + 1);
   }
   return address;
 }
 
+// Parses groups of up to four hexadecimal digits, separated by colons. Returns how many bytes of `out` they fill.
+std::optional<size_t> parse_ipv6_groups(std::string_view text, std::array<uint8_t, 16>* out) {
+  if (text.ends_with(':')) return std::nullopt;
+  size_t size = 0;
+  while (!text.empty()) {
+    const std::string_view group = take_until(':', &text);
+    const auto value = parse_hex<uint16_t>(group);
+    if (!value || group.size() > 4 || size == out->size()) return std::nullopt;
+    (*out)[size++] = static_cast<uint8_t>(*value >> 8);
+    (*out)[size++] = static_cast<uint8_t>(*value);
+  }
+  return size;
+}
+
+// Like ZooKeeper, this accepts neither a zone nor an IPv4 address at the end.
+std::optional<IpAddress> parse_ipv6(std::string_view text) {
+  IpAddress address{.bits = 128};
+  const size_t gap = text.find("::");
+  const auto head = parse_ipv6_groups(text.substr(0, gap), &address.bytes);
+  if (gap == std::string_view::npos) return head == address.bytes.size() ? std::optional(address) : std::nullopt;
+  std::array<uint8_t, 16> rest{};
+  const auto tail = parse_ipv6_groups(text.substr(gap + 2), &rest);
+  if (!head || !tail || *head + *tail >= address.bytes.size()) return std::nullopt;
+  for (size_t i = 0; i < *tail; ++i) address.bytes[address.bytes.size() - *tail + i] = rest[i];
+  return address;
+}
+
+std::optional<IpAddress> parse_ip(std::string_view text) {
+  return text.contains(':') ? parse_ipv6(text) : parse_ipv4(text);
+}
+
 struct IpRange {
-  uint32_t address;
-  uint32_t mask;
+  IpAddress address;
+  int32_t prefix_bits;
 };
 std::optional<IpRange> parse_ip_range(std::string_view text) {
   const size_t slash = text.find('/');
-  const auto address = parse_ipv4(text.substr(0, slash));
+  const auto address = parse_ip(text.substr(0, slash));
   if (!address) return std::nullopt;
-  int32_t bits = 32;
-  if (slash != std::string_view::npos) {
-    const auto parsed = parse_int(text.substr(slash + 1));
-    if (!parsed || *parsed < 0 || *parsed > 32) return std::nullopt;
-    bits = *parsed;
-  }
-  return IpRange{*address, bits == 0 ? 0 : ~uint32_t{0} << (32 - bits)};
+  const auto bits = slash == std::string_view::npos ? address->bits : parse_int(text.substr(slash + 1));
+  if (!bits || *bits < 0 || *bits > address->bits) return std::nullopt;
+  return IpRange{*address, *bits};
 }
 
+// An IPv4 range matches no IPv6 address, and the reverse.
 bool ip_matches(std::string_view who, std::string_view range_text) {
   const auto range = parse_ip_range(range_text);
-  const auto address = parse_ipv4(who);
-  return range && address && (*address & range->mask) == (range->address & range->mask);
+  const auto address = parse_ip(who);
+  if (!range || !address || address->bits != range->address.bits) return false;
+  size_t i = 0;
+  for (int32_t left = range->prefix_bits; left > 0; left -= 8, ++i) {
+    if ((address->bytes[i] ^ range->address.bytes[i]) >> std::max(8 - left, 0) != 0) return false;
+  }
+  return true;
 }
 
 // "user:hash". ZooKeeper splits at every colon and forgets empty parts at the end, so "user:" is one part.

@@ -36,7 +36,7 @@ TEST(AclRules, ValidIds) {  // ProviderRegistry of 3.8.0: ip and digest; world i
   for (const char* id : {"1.2.3.4", "0.0.0.0/0", "1.2.3.4/32", "+1.2.3.4", "01.2.3.4", "-0.1.2.3"})
     EXPECT_TRUE(valid_acl_id("ip", id)) << id;
   for (const char* id : {"", "1.2.3", "1.2.3.4.5", "1.2.3.256", "1.2.3.-1", "1.2.3.4/33", "1.2.3.4/", "1.2.3.4/-1",
-                         "a.b.c.d", "1.2.3.4/1/2", "::1", "+-1.2.3.4", "1..2.3"})
+                         "a.b.c.d", "1.2.3.4/1/2", "+-1.2.3.4", "1..2.3"})
     EXPECT_FALSE(valid_acl_id("ip", id)) << id;
   for (const char* id : {"a", "my friends", "a:b"}) EXPECT_TRUE(valid_acl_id("aclfile", id)) << id;  // CH-25
   for (const char* id : {"", ".", "..", "/", "a/b", "/a", "a/", "a\n"}) EXPECT_FALSE(valid_acl_id("aclfile", id)) << id;
@@ -47,6 +47,25 @@ TEST(AclRules, ValidIds) {  // ProviderRegistry of 3.8.0: ip and digest; world i
     EXPECT_TRUE(valid_acl_id("x509", id)) << id;
   for (const char* id : {"", "id", "=a", "CN=a,", "CN=a,b", "C N=a", "CN=\"a", "CN=a\\"})
     EXPECT_FALSE(valid_acl_id("x509", id)) << id;
+}
+
+TEST(AclRules, Ipv6AddressesAndRanges) {  // ZOOKEEPER-4240
+  for (const char* id : {"::", "::1", "1::", "fd00::/64", "::/0", "FD00::a/128", "1:2:3:4:5:6:7:8", "1:2:3:4:5:6:7::"})
+    EXPECT_TRUE(valid_acl_id("ip", id)) << id;
+  for (const char* id : {":", ":::", ":::1", "1:", ":1::", "1::2:", "1::2::3", "1:2:3:4:5:6:7", "1:2:3:4:5:6:7:8:9",
+                         "1:2:3:4::5:6:7:8", "00001::", "g::", "::1/129", "::1/", "[::1]", "::1%lo", "::ffff:1.2.3.4"})
+    EXPECT_FALSE(valid_acl_id("ip", id)) << id;
+  const auto matches = [](const char* range, const char* who) {
+    return permits({{kRead, "ip", range}}, kRead, {{"ip", who}});
+  };
+  EXPECT_TRUE(matches("::1", "0:0:0:0:0:0:0:1")) << "as a ZooKeeper server forwards it";
+  EXPECT_TRUE(matches("fd00::/64", "fd00::ffff:0:0:1"));
+  EXPECT_FALSE(matches("fd00::/64", "fd00:0:0:1::"));
+  EXPECT_TRUE(matches("fd00::/7", "fc12::1"));
+  EXPECT_FALSE(matches("fd00::/8", "fc12::1"));
+  EXPECT_FALSE(matches("fd00::2", "fd00::3"));
+  EXPECT_FALSE(matches("::/0", "1.2.3.4"));
+  EXPECT_FALSE(matches("0.0.0.0/0", "::1"));
 }
 
 TEST(AclRules, UsersAndCertificatesAreSomebody) {
