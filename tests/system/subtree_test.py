@@ -237,8 +237,17 @@ def case_refusals(hosts: str, zk: Any, directory: pathlib.Path) -> None:
            and not output, errors)
 
 
+def case_from_keeper(hosts: str, zk: Any, directory: pathlib.Path) -> None:
+    """The nodes by which ClickHouse recognizes its own Keeper are not imported."""
+    paths = ["/keeper", "/keeper/api_version", "/keeper/feature_flags", "/keeper/mine"]
+    code, _, errors = run(hosts, "import", text="".join(f'{{"path":"{path}","data":"3"}}\n' for path in paths))
+    expect(code == 0 and "/keeper/feature_flags is not imported" in errors, errors)
+    expect(zk.get_children("/keeper") == ["mine"], "Keeper's system nodes were imported")
+    zk.delete("/keeper", recursive=True)
+
+
 CASES: List[Callable[[str, Any, pathlib.Path], None]] = [case_round_trip, case_numbers, case_differences,
-                                                         case_one_moment, case_goes_on, case_refusals]
+                                                         case_one_moment, case_goes_on, case_refusals, case_from_keeper]
 
 
 def case_master_dies(cell: Cell, zk: Any) -> None:

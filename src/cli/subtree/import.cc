@@ -70,6 +70,11 @@ class Import {
     if (!nodes) return refuse(name, nodes.error());
     if (nodes->empty()) return refuse(name, Error{.message = "there is no node in it"});
     wanted_ = moved_under(*std::move(nodes), options_.under);
+    for (const char* const path : {"/keeper/api_version", "/keeper/feature_flags"}) {
+      if (wanted_.erase(path) == 0) continue;
+      say(fmt::format("{} is not imported: it would make ClickHouse send requests that only its Keeper serves", path));
+    }
+    if (wanted_.empty()) return refuse(name, Error{.message = "there is no other node in it"});
     for (int attempt = 1;; ++attempt) {
       const auto code = try_once(attempt == kAttemptsMax);
       if (code) return *code;
