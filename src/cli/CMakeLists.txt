@@ -46,7 +46,7 @@ conclave_module(cli/site COLD
   DEPS cli/terminal cli/backup cli/status server settings backup replica client/zookeeper consensus/factory state/txn os/log os env base LIBS fmt::fmt)
 conclave_module(cli/migrate COLD
   DEPS cli/terminal cli/backup settings os/log server cli/subtree base/printing backup client/zookeeper ensemble frontend/zookeeper migrate
-       wire/apache state/keys state/service storage sasl tls os env base
+       wire/apache wire/zookeeper state/keys state/service storage sasl tls os env base
   LIBS fmt::fmt)
 conclave_module(cli/nodes COLD DEPS settings subtree base/printing client/zookeeper state/tree base LIBS fmt::fmt)
 conclave_module(cli/subtree COLD

@@ -41,8 +41,11 @@ state::EvaluatorSettings evaluator_settings(const MemberSettings& settings) {
   return evaluation;
 }
 
-// What the client of a learner asked for. Error: what it is told.
-std::expected<state::RequestBody, state::Code> body_of(const apache::ForwardedRequest& asked) {
+// What the client of a learner asked for. Error: what it is told. `parts` gets Write::ops, if the learner's release
+// knows create2 in a multi.
+std::expected<state::RequestBody, state::Code> body_of(const apache::ForwardedRequest& asked,
+                                                       const wire::zookeeper::Release& release,
+                                                       std::vector<OpCode>* parts) {
   wire::zookeeper::Reader in(asked.body);
   if (asked.op == OpCode::create_session) {
     return state::CreateSessionRequest{
@@ -55,8 +58,9 @@ std::expected<state::RequestBody, state::Code> body_of(const apache::ForwardedRe
     return *std::move(change);
   }
   if (asked.op == OpCode::check) return std::unexpected(state::Code::unimplemented);  // it belongs into a multi
-  auto write = frontend::zookeeper::read_write(asked.op, &in);
+  auto write = frontend::zookeeper::read_write(asked.op, release, &in);
   if (!write) return std::unexpected(static_cast<state::Code>(write.error()));
+  if (wire::zookeeper::multi_has_create2(release)) *parts = std::move(write->ops);
   return std::move(write->body);
 }
 
@@ -320,8 +324,8 @@ Result<> Leading::take(const Asked& news) {
     leader_.answer_sync(news.link);
     return {};
   }
-  const Asker asker{.link = news.link, .number = asked.xid, .op = asked.op};
-  auto body = body_of(asked);
+  Asker asker{.link = news.link, .number = asked.xid, .op = asked.op};
+  auto body = body_of(asked, settings_.release, &asker.parts);
   if (!body) {
     refuse(asker, asked.session, {.code = body.error(), .ops = {}});
     return {};
@@ -369,7 +373,7 @@ Zxid Leading::decide(const Asker& asker, const state::Request& request) {
   } else if (std::holds_alternative<state::CloseSessionRequest>(request.body)) {
     sessions_.close(request.session);
   }
-  auto record = std::make_shared<Bytes>(record_of(*transaction, asker.number, asker.op));
+  auto record = std::make_shared<Bytes>(record_of(*transaction, asker.number, asker.op, asker.parts));
   add_digest(record.get());
   if (const auto* change = std::get_if<state::ReconfigRequest>(&request.body)) {
     host_.on_next_servers(change->config);

@@ -43,6 +43,7 @@ class Leading final : public Role {
     LinkId link = kOurs;
     int32_t number = 0;
     wire::apache::OpCode op = wire::apache::OpCode::error;
+    std::vector<wire::apache::OpCode> parts{};  // of a multi: how each part is to be answered
   };
   struct Tree {  // on its way to a learner
     explicit Tree(Disk::State whole) : state(std::move(whole)), pieces(*state, wire::apache::SnapshotForm::stream) {}

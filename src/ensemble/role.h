@@ -15,6 +15,7 @@
 #include "state/service/evaluate/evaluator.h"
 #include "wire/apache/quorum_config.h"
 #include "wire/apache/records.h"
+#include "wire/zookeeper/release.h"
 
 namespace conclave::ensemble {
 
@@ -35,6 +36,7 @@ struct MemberSettings {
   int64_t sync_limit = 5;
   size_t buffer_bytes_max = wire::apache::kBufferBytesMax;
   state::EvaluatorSettings evaluation;
+  wire::zookeeper::Release release = wire::zookeeper::kDefaultRelease;  // of the other servers
 
   Voters voters() const {
     Voters voters = Voters::of(servers);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <set>
 
 #include "base/codec/text.h"
@@ -16,28 +17,16 @@ void each_line(const std::optional<std::string>& text, Take take) {
   while (!rest.empty()) take(take_line(&rest));
 }
 
-// "3.8.0-5a02a05eddb5, built on ..."
-std::optional<Release> parse_release(std::string_view text) {
-  Release release;
-  for (int* const part : {&release.major, &release.minor, &release.patch}) {
-    const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
-    const auto number = parse_number<int>(text.substr(0, digits));
-    if (!number) return std::nullopt;
-    *part = *number;
-    text.remove_prefix(digits);
-    if (part != &release.patch && !text.starts_with('.')) return std::nullopt;
-    if (part != &release.patch) text.remove_prefix(1);
-  }
-  return release;
-}
-
 ServerFacts read(const ServerAnswers& answers) {
   ServerFacts facts{.address = answers.address, .release = {}, .role = {}, .figures = {}, .settings = {}};
   const auto value_of = [](std::string_view line, std::string_view key) {
     return line.starts_with(key) ? std::optional(line.substr(key.size())) : std::nullopt;
   };
   each_line(answers.srvr, [&](std::string_view line) {
-    if (const auto release = value_of(line, "Zookeeper version: ")) facts.release = parse_release(*release);
+    if (const auto release = value_of(line, "Zookeeper version: ")) {
+      facts.release = wire::zookeeper::parse_release(*release);
+      facts.is_conclave = release->contains("-conclave");
+    }
     if (const auto zxid = value_of(line, "Zxid: 0x")) facts.last_zxid = parse_hex<uint64_t>(*zxid).value_or(0);
     for (const std::string_view role : {"leader", "follower", "observer", "standalone"}) {
       if (value_of(line, "Mode: ") == role) facts.role = role;
@@ -164,7 +153,7 @@ class Adviser {
   void look_at_releases() {
     std::set<Release> releases;
     for (const ServerFacts& server : advice_.servers) {
-      if (server.release) releases.insert(*server.release);
+      if (server.release && !server.is_conclave) releases.insert(*server.release);
     }
     if (releases.size() > 1) {
       advice_.first.emplace_back(
@@ -179,7 +168,24 @@ class Adviser {
         advice_.bugs.emplace_back(bug.what);
       }
     }
-    if (!releases.empty()) advice_.bugs.emplace_back(kStrayed);
+    if (releases.empty()) return;
+    advice_.bugs.emplace_back(kStrayed);
+    name_the_setting(nearest_supported(*releases.rbegin()));
+  }
+
+  void name_the_setting(const Release& release) {
+    std::vector<std::string_view> changes;
+    if (exists_needs_read(release)) changes.emplace_back("`exists` needs no permission");
+    if (multi_has_create2(release)) changes.emplace_back("create2 in a multi returns no stat");
+    if (watch_kinds_are_exact(release)) changes.emplace_back("removing a one-shot watch removes a persistent one too");
+    if (check_needs_multi(release)) changes.emplace_back("`check` is served outside a multi");
+    if (release >= Release{3, 9, 6}) changes.emplace_back("setWatches reports changes of unreadable nodes");
+    if (changes.empty()) return;
+    advice_.different.push_back(fmt::format(
+        "By default a cell behaves like 3.8.0: {}. Set clients.zookeeper_release to {} (in zoo.cfg: "
+        "conclave.clients.zookeeper_release). `migrate join` does so by itself if it reaches another server's client "
+        "port",
+        fmt::join(changes, "; "), to_string(release)));
   }
 
   Advice advice_;
@@ -194,6 +200,16 @@ std::optional<int64_t> ServerFacts::figure(std::string_view name) const {
 
 Advice advise(const std::vector<ServerAnswers>& answers) {
   return Adviser(answers).advise();
+}
+
+std::optional<Release> release_to_follow(const std::vector<ServerAnswers>& answers, std::optional<Release> stored) {
+  std::optional<Release> of_apache, of_conclave = stored;
+  for (const ServerAnswers& server : answers) {
+    const ServerFacts facts = read(server);
+    std::optional<Release>& newest = facts.is_conclave ? of_conclave : of_apache;
+    newest = std::max(newest, facts.release);
+  }
+  return (of_apache ? of_apache : of_conclave).transform(wire::zookeeper::nearest_supported);
 }
 
 }  // namespace conclave::migrate

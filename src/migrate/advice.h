@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "wire/zookeeper/release.h"
+
 namespace conclave::migrate {
 
 // Answers to four-letter words. Nothing: none came.
@@ -16,16 +18,14 @@ struct ServerAnswers {
   std::optional<std::string> srvr, mntr, conf;
 };
 
-struct Release {
-  int major = 0, minor = 0, patch = 0;
-  friend auto operator<=>(const Release&, const Release&) = default;
-};
+using Release = wire::zookeeper::Release;
 
 struct ServerFacts {
   std::string address;
   std::optional<Release> release;
-  std::string role;        // leader, follower, observer, standalone; empty: it does not serve
-  uint64_t last_zxid = 0;  // as srvr has it
+  bool is_conclave = false;  // then `release` is the one that it behaves like
+  std::string role;          // leader, follower, observer, standalone; empty: it does not serve
+  uint64_t last_zxid = 0;    // as srvr has it
   std::map<std::string, std::string, std::less<>> figures;   // of mntr, without "zk_"
   std::map<std::string, std::string, std::less<>> settings;  // of conf, with those of the list of servers
 
@@ -40,5 +40,9 @@ struct Advice {
 };
 
 Advice advise(const std::vector<ServerAnswers>& answers);
+
+// The release that a server beside these has to behave like: the newest one of ZooKeeper's servers. If none of them has
+// answered, the newest one of Conclave's servers and of `stored`, which an earlier start has found.
+std::optional<Release> release_to_follow(const std::vector<ServerAnswers>& answers, std::optional<Release> stored);
 
 }  // namespace conclave::migrate

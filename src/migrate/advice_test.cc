@@ -77,6 +77,31 @@ TEST(AdviceTest, ReconfigAndSeveralAddressesGoOnWorking) {
   EXPECT_THAT(advice.different, Not(Contains(testing::AnyOf(HasSubstr("reconfig"), HasSubstr("addresses")))));
 }
 
+TEST(AdviceTest, TheSettingForALaterReleaseIsNamed) {
+  const auto different = [](std::string_view release) { return advise({server(1, "standalone", release)}).different; };
+  EXPECT_THAT(different("3.8.0"), Not(Contains(HasSubstr("zookeeper_release"))));
+  EXPECT_THAT(different("3.8.4"), Contains(AllOf(HasSubstr("zookeeper_release to 3.8.4"), HasSubstr("`exists`"))));
+  EXPECT_THAT(different("3.9.1"), Contains(AllOf(HasSubstr("zookeeper_release to 3.9.1"), Not(HasSubstr("`exists`")))));
+}
+
+TEST(AdviceTest, AReplacedServerIsNotOfAnotherRelease) {
+  EXPECT_THAT(
+      advise({server(1, "follower", "3.8.0-conclave"), server(2, "leader", "3.7.2"), server(3, "follower", "3.7.2")})
+          .first,
+      IsEmpty());
+}
+
+TEST(AdviceTest, AServerFollowsZooKeepersReleaseBeforeWhatItRemembers) {
+  const ServerAnswers down{.address = "gone:1", .srvr = {}, .mntr = {}, .conf = {}};
+  const ServerAnswers ours = server(1, "follower", "3.9.4-conclave");
+  EXPECT_EQ(release_to_follow({down}, std::nullopt), std::nullopt);
+  EXPECT_EQ(release_to_follow({down}, Release{3, 9, 2}), (Release{3, 9, 2}));
+  EXPECT_EQ(release_to_follow({down, ours}, Release{3, 9, 2}), (Release{3, 9, 4}));
+  EXPECT_EQ(release_to_follow({ours, server(2, "leader", "3.8.3")}, Release{3, 9, 2}), (Release{3, 8, 3}));
+  EXPECT_EQ(release_to_follow({server(2, "leader", "3.6.4")}, std::nullopt), wire::zookeeper::kDefaultRelease);
+  EXPECT_EQ(release_to_follow({server(2, "leader", "3.10.0")}, std::nullopt), wire::zookeeper::kNewestRelease);
+}
+
 TEST(AdviceTest, BugsThatAReleaseHasNotAreNotNamed) {
   const auto bugs = [](std::string_view release) {
     std::vector<ServerAnswers> servers;

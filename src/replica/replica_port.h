@@ -104,6 +104,7 @@ struct Status {
   std::string member_change;      // for people: what a change of the members is at; "none"
   std::string waits_for;          // for people: why this replica is no member of a cell; empty: it is one
   bool outside = false;           // it is none: it knows no cell, or one that does without it
+  bool bootstrapping = false;     // it is outside only because it waits for the other voters of a new cell
   std::vector<PeerStatus> peers;  // self included, sorted by id; as configured while it knows no cell
   // This replica is a witness: it votes, has no tree and serves no clients. Its log begins behind `snapshot`.
   bool witness = false;

@@ -61,6 +61,7 @@ Status Replica::status() const {
     status.waits_for = std::move(foreign);
   }
   status.outside = !status.waits_for.empty();
+  status.bootstrapping = status.outside && roster_.met().may_found();
   if (!status.outside) status.waits_for = gap_.text(now());
   status.witness = witness_log_ != nullptr;
   if (status.witness) status.witness_log_bytes = witness_log_->bytes();

@@ -130,6 +130,7 @@ frontend::zookeeper::Settings front_end_settings(const Configuration& configurat
   settings.init_limit = std::max<int64_t>(replica.join_warning.ms() / settings.tick_time_ms, 1);
   settings.sync_limit = std::max<int64_t>(replica.options.serving_grace.ms() / settings.tick_time_ms, 1);
   settings.version = zookeeper_version();
+  settings.version.replace(0, settings.version.find('-'), to_string(settings.release));
   settings.environment_lines = environment_lines;
   settings.process_figures = [data = replica.data_directory, journal = replica.journal()] {
     return frontend::zookeeper::ProcessFigures{

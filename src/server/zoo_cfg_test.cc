@@ -40,6 +40,17 @@ TEST(ZooCfg, TheUsualFileOfThreeServersLoadsWithoutAWord) {
   EXPECT_EQ(c.self().client_address, (env::Address{"", 2181}));
 }
 
+TEST(ZooCfg, TheReleaseToBehaveLikeIsOneOf38Or39) {
+  const auto load = [](const std::string& release) {
+    return load_text("dataDir=/d\nfips-mode=false\nconclave.clients.zookeeper_release=" + release + "\n");
+  };
+  EXPECT_THAT(load("3.9.12").errors, IsEmpty());
+  EXPECT_EQ(to_string(load("3.9.12").configuration.clients.options.release), "3.9.12");
+  for (const char* wrong : {"3.9", "3.7.2", "3.10.0", "3.9.3-1", "latest"}) {
+    EXPECT_THAT(load(wrong).errors, ElementsAre(HasSubstr("such as 3.9.6"))) << wrong;
+  }
+}
+
 TEST(ZooCfg, TickDefaultsToZooKeepers) {
   EXPECT_EQ(load_text("dataDir=/d\n").configuration.clients.options.tick_time_ms, 3'000);
 }

@@ -121,7 +121,7 @@ class SessionClient {
     require(in.ok(), "a reply has a header");
     last_error_ = header.error;
     if (header.xid == wz::kXidNotification && !raw_) {
-      require(header.zxid == wz::kNotificationZxid, "a watch event has zxid -1");
+      require(header.zxid >= last_zxid_, "a watch event is not older than an earlier reply");
       in.get<wz::WatcherEvent>();
       return require(in.done(), "a watch event is well-formed");
     }

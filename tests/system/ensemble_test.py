@@ -11,11 +11,13 @@ way.
 takeover: Conclave takes the place of all three, leads ZooKeeper's servers on the way, and gives all of them back. All
 the time kazoo and ZooKeeper's own client in Java write, watch a node and hold ephemeral ones.
 reconfig: a server is added and others are removed while Conclave's leads ZooKeeper's, at last itself.
+release: Conclave's servers behave like the release that they replace, also when none of its servers is left.
 tls, sasl: servers speak with each other within TLS alone, or log in to each other. Conclave follows, and then leads.
 
 Prints the cases and `N passed, M failed`.
 """
 import contextlib
+import itertools
 import pathlib
 import subprocess
 import sys
@@ -25,6 +27,9 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parent / "differential"))
+
+import protocol
 from kazoo.client import KazooClient
 from kazoo.exceptions import BadArgumentsError, ConnectionLoss, KazooException, NodeExistsError
 from kazoo.handlers.threading import KazooTimeoutError
@@ -32,9 +37,11 @@ from kazoo.handlers.threading import KazooTimeoutError
 from cases import Failed, expect, run_chosen
 from cell import HOST, wait_for
 from clients import clients_test
+from connection import Connection
 from migrate_test import conclave, differences, everything, fill
 from mixed_ensemble import MixedEnsemble
 from tls_test import Authority
+from zk_ensemble import release
 
 DEADLINE_S = 60
 OURS = 4  # the observer
@@ -459,7 +466,51 @@ def reconfig() -> str:
         return f"server {ensemble.master()} leads the others"
 
 
-CASES = {"observer": observer, "voter": voter, "takeover": takeover, "reconfig": reconfig,
+class ListingEnsemble(MixedEnsemble):
+    lists_clients = True
+
+
+def answers_at(address: str, name: str) -> tuple[str, ...]:
+    """What differs between releases: `exists` without permission, and create2 in a multi."""
+    connection = Connection(int(address.rpartition(":")[2]))
+    create = {"path": f"/{name}", "data": b"", "acl": [(31, "ip", "10.9.9.9")], "flags": 0}
+    replies = []
+    for operation, values in (("multi", {"ops": [("create2", create)]}), ("exists", create | {"watch": False})):
+        connection.send(protocol.OPCODES[operation], protocol.encode(operation, values))
+        _, _, error, body = connection.receive()
+        results = protocol.decode(operation, error, body).get("results")
+        replies.append(results[0]["result"] if results else protocol.error_name(error))
+    connection.close()
+    return tuple(replies)
+
+
+def same_release() -> str:
+    with ListingEnsemble() as ensemble:
+        names = (f"node-{n}" for n in itertools.count())
+
+        def answers() -> set[tuple[str, ...]]:
+            return {answers_at(replica.address, next(names)) for replica in ensemble.replicas.values()}
+
+        ensemble.start()
+        ensemble.wait_serving()
+        before = answers()
+        advice = conclave("migrate", "check", "--json", ensemble.hosts(), code=int(release() == (3, 9, 3)))
+        expect(("clients.zookeeper_release" in advice) == (release() >= (3, 8, 2)), advice)
+        for number in (1, 3):
+            change_kind(ensemble, number, ours=True)
+        if ensemble.master() == 2:
+            change_kind(ensemble, 2, ours=False)
+        expect(ensemble.master() != 2 and answers() == before, "the answers differ while Conclave's server leads")
+        change_kind(ensemble, 2, ours=True)
+        expect(answers() == before, "the answers differ when no server of ZooKeeper is left")
+        ensemble.stop()
+        ensemble.start()
+        ensemble.wait_serving()
+        expect(answers() == before, "the answers differ after a restart of all servers")
+        return f"all answer {before}"
+
+
+CASES = {"observer": observer, "voter": voter, "takeover": takeover, "reconfig": reconfig, "release": same_release,
          "tls": lambda: follows_and_leads(TlsEnsemble()), "sasl": lambda: follows_and_leads(SaslEnsemble())}
 
 

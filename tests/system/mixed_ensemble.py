@@ -13,6 +13,7 @@ class MixedEnsemble(ZooKeeperEnsemble):
     """`observers`: numbers of servers that do not vote. `newcomers`: of those that will. The others list neither."""
 
     name = "mixed"
+    lists_clients = False  # the lines server.N have the client addresses, too
 
     def __init__(self, *args: Any, observers: tuple[int, ...] = (), newcomers: tuple[int, ...] = (),
                  conclave: tuple[int, ...] = (), **kwargs: Any) -> None:
@@ -32,6 +33,8 @@ class MixedEnsemble(ZooKeeperEnsemble):
                 continue
             role = ":observer" if other.number in self.observers else ""
             settings[f"server.{other.number}"] = f"{HOST}:{other.peer_ports[0]}:{other.peer_ports[1]}{role}"
+            if self.lists_clients:
+                settings[f"server.{other.number}"] += f";{other.address}"
         if replica.number in self.observers:
             settings["peerType"] = "observer"
         replica.config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))

@@ -1,16 +1,37 @@
-"""Apache ZooKeeper 3.8.0 as Debian packages it, behind the interface of cell.py: the reference to compare with.
+"""Apache ZooKeeper as Debian packages it, behind the interface of cell.py: the reference to compare with.
 
-The class path is the one jar, whose manifest names the rest; logging goes to the replica's log by slf4j-simple when that
-is installed and nowhere otherwise. Settings are ZooKeeper's defaults (fsync before acknowledgement is one of them).
+It is the installed release, or the one in the directory that ZOOKEEPER_JARS names (zookeeper_39.py downloads one).
+Logging goes to the replica's log by slf4j-simple when that is installed and nowhere otherwise. Settings are ZooKeeper's
+defaults (fsync before acknowledgement is one of them).
 """
+import os
 import pathlib
+import re
 import shutil
+import zipfile
 
 from cell import Ensemble, EnsembleError
 
-JAR = pathlib.Path("/usr/share/java/zookeeper.jar")
-LOGGER = pathlib.Path("/usr/share/java/slf4j-simple.jar")
-CODEC = pathlib.Path("/usr/share/java/netty-codec.jar")  # for TLS between servers; the manifest leaves it out
+JARS = pathlib.Path(os.environ.get("ZOOKEEPER_JARS", "/usr/share/java")).resolve()
+JAR = JARS / "zookeeper.jar"
+LOGGER = JARS / "slf4j-simple.jar"
+# The manifest leaves these out: the logger, and what TLS between servers needs.
+MORE_JARS = [LOGGER.name, "netty-codec.jar", "netty-resolver.jar", "netty-transport-native-unix-common.jar"]
+
+
+def release():
+    """Such as (3, 9, 3)."""
+    with zipfile.ZipFile(JAR) as jar:
+        properties = jar.read("META-INF/maven/org.apache.zookeeper/zookeeper/pom.properties").decode()
+    return tuple(int(number) for number in re.search(r"version=(\d+)\.(\d+)\.(\d+)", properties).groups())
+
+
+def class_path():
+    """The manifest names libraries in /usr/share/java, so those of JARS must come before it."""
+    with zipfile.ZipFile(JAR) as jar:
+        manifest = re.sub(r"\r?\n ", "", jar.read("META-INF/MANIFEST.MF").decode())
+    names = re.findall(r"/usr/share/java/(\S+)", manifest) + MORE_JARS + [JAR.name]
+    return ":".join(str(JARS / name) for name in names if (JARS / name).is_file())
 
 
 class ZooKeeperEnsemble(Ensemble):
@@ -28,7 +49,6 @@ class ZooKeeperEnsemble(Ensemble):
         return super().default_settings() | {"admin.enableServer": "false", "extendedTypesEnabled": "true"}
 
     def command(self, replica):
-        class_path = ":".join(str(jar) for jar in (JAR, CODEC, LOGGER) if jar.is_file())
         return [
             self.java,
             "-Dzookeeper.extendedTypesEnabled=true",
@@ -36,7 +56,7 @@ class ZooKeeperEnsemble(Ensemble):
             "-Dzookeeper.jmx.log4j.disable=true",
             *self.java_options,
             "-cp",
-            class_path,
+            class_path(),
             "org.apache.zookeeper.server.quorum.QuorumPeerMain",
             str(replica.config),
         ]

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Files that served ZooKeeper, with real processes: servers counted from 0 and beyond a byte, a server by itself with local
-sessions, the directory of a ZooKeeper server.
+sessions, the directory of a ZooKeeper server, a new server in read-only mode.
 
     zoo_cfg_test.py [--only NAME]
 
@@ -107,7 +107,18 @@ def zookeeper_data() -> None:
         begin(cell)
 
 
-CASES = {"numbers": numbers, "local-sessions": local_sessions, "zookeeper-data": zookeeper_data}
+def read_only() -> None:
+    """A new server serves read-only clients while it waits for the others."""
+    with Cell(settings={"readonlymode.enabled": "true"}) as cell:
+        cell.start(1)
+        wait_for(lambda: four_letter_word(cell.replicas[1].client_port, "isro") == "ro", 20, cell.describe)
+        client = KazooClient(cell.hosts(1), read_only=True)
+        client.start()
+        expect("zookeeper" in client.get_children("/"), "the read-only client does not see the empty tree")
+        client.stop()
+
+
+CASES = {"numbers": numbers, "local-sessions": local_sessions, "zookeeper-data": zookeeper_data, "read-only": read_only}
 
 
 if __name__ == "__main__":

@@ -17,33 +17,8 @@
 namespace conclave::cli {
 namespace {
 
-// All of all at once.
-Result<std::vector<migrate::ServerAnswers>> ask_servers(const EnsembleCheckOptions& options) {
-  auto world = os::World::create({});
-  if (!world) return std::unexpected(world.error());
-  std::vector<migrate::ServerAnswers> servers(options.servers.size());
-  size_t unanswered = 0;
-  for (size_t i = 0; i < servers.size(); ++i) {
-    migrate::ServerAnswers& server = servers[i];
-    server.address = env::to_string(options.servers[i]);
-    const std::array words = {std::pair("srvr", &server.srvr), std::pair("mntr", &server.mntr),
-                              std::pair("conf", &server.conf)};
-    for (const auto& [word, place] : words) {
-      ++unanswered;
-      client::ask_four_letter_word((*world)->loop(), (*world)->network(), options.servers[i], word, options.timeout,
-                                   [&, answer = place](Result<std::string> text) {
-                                     if (text) *answer = *std::move(text);
-                                     if (--unanswered == 0) (*world)->stop();
-                                   });
-    }
-  }
-  (*world)->run();
-  return servers;
-}
-
 std::string release_text(const migrate::ServerFacts& server) {
-  if (!server.release) return "";
-  return fmt::format("{}.{}.{}", server.release->major, server.release->minor, server.release->patch);
+  return server.release ? to_string(*server.release) : "";
 }
 
 std::string advice_text(const migrate::Advice& advice) {
@@ -78,8 +53,31 @@ std::string advice_json(const migrate::Advice& advice) {
 
 }  // namespace
 
+Result<std::vector<migrate::ServerAnswers>> ask_ensemble(const std::vector<env::Address>& addresses, Duration timeout) {
+  auto world = os::World::create({});
+  if (!world) return std::unexpected(world.error());
+  std::vector<migrate::ServerAnswers> servers(addresses.size());
+  size_t unanswered = 0;
+  for (size_t i = 0; i < servers.size(); ++i) {
+    migrate::ServerAnswers& server = servers[i];
+    server.address = env::to_string(addresses[i]);
+    const std::array words = {std::pair("srvr", &server.srvr), std::pair("mntr", &server.mntr),
+                              std::pair("conf", &server.conf)};
+    for (const auto& [word, place] : words) {
+      ++unanswered;
+      client::ask_four_letter_word((*world)->loop(), (*world)->network(), addresses[i], word, timeout,
+                                   [&, answer = place](Result<std::string> text) {
+                                     if (text) *answer = *std::move(text);
+                                     if (--unanswered == 0) (*world)->stop();
+                                   });
+    }
+  }
+  if (unanswered > 0) (*world)->run();
+  return servers;
+}
+
 int run_ensemble_check(const EnsembleCheckOptions& options) {
-  const auto answers = ask_servers(options);
+  const auto answers = ask_ensemble(options.servers, options.timeout);
   if (!answers) {
     print_error("conclave migrate check: {}\n", answers.error().message);
     return 1;

@@ -3,10 +3,15 @@
 
 #include <vector>
 
+#include "base/result.h"
 #include "base/time.h"
 #include "env/network.h"
+#include "migrate/advice.h"
 
 namespace conclave::cli {
+
+// Sends the four-letter words to all servers at once, and blocks until each has answered or timed out.
+Result<std::vector<migrate::ServerAnswers>> ask_ensemble(const std::vector<env::Address>& addresses, Duration timeout);
 
 struct EnsembleCheckOptions {
   std::vector<env::Address> servers;  // where they serve clients

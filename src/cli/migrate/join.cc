@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/server_number.h"
 #include "cli/migrate/ensemble_network.h"
+#include "cli/migrate/ensemble_release.h"
 #include "ensemble/apache_disk.h"
 #include "ensemble/member.h"
 #include "frontend/zookeeper/server.h"
@@ -110,8 +111,7 @@ class EnsembleServer {
 
 }  // namespace
 
-server::ServerExit run_ensemble_member(const server::Configuration& configuration,
-                                       const ensemble::MemberSettings& settings,
+server::ServerExit run_ensemble_member(server::Configuration configuration, ensemble::MemberSettings settings,
                                        const std::shared_ptr<const ServerLogins>& logins,
                                        const std::shared_ptr<os::LogFile>& log) {
   for (const settings::MemberSetting& member : configuration.cell.members) note_number(member.id);
@@ -122,6 +122,10 @@ server::ServerExit run_ensemble_member(const server::Configuration& configuratio
     manager.status("cannot start: " + error.message);
     return server::ServerExit::cannot_start;
   };
+  if (configuration.clients.zookeeper_release.empty()) {
+    configuration.clients.options.release = find_ensemble_release(configuration);
+  }
+  settings.release = configuration.clients.options.release;
   os::WorldOptions options = server::world_options(configuration);
   options.peers.reset();  // those are Apache's
   auto world = os::World::create(std::move(options));

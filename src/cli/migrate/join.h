@@ -13,8 +13,7 @@ namespace conclave::cli {
 
 // Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. SIGHUP reopens the log.
 // `settings`: those of ensemble_file.h. `logins`: with the other servers, or null.
-server::ServerExit run_ensemble_member(const server::Configuration& configuration,
-                                       const ensemble::MemberSettings& settings,
+server::ServerExit run_ensemble_member(server::Configuration configuration, ensemble::MemberSettings settings,
                                        const std::shared_ptr<const ServerLogins>& logins,
                                        const std::shared_ptr<os::LogFile>& log);
 

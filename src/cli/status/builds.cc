@@ -9,8 +9,8 @@ std::string builds_text(const CellReport& cell) {
   std::map<std::string, std::string, std::less<>> builds;  // who runs each
   for (const ReplicaReport& replica : cell.replicas) {
     std::string_view build = replica.text("version");
-    constexpr std::string_view kOurs = "3.8.0-conclave-";  // the version that clients of ZooKeeper are told, and ours
-    if (build.starts_with(kOurs)) build.remove_prefix(kOurs.size());
+    constexpr std::string_view kOurs = "-conclave-";  // between the release of ZooKeeper that it behaves like, and ours
+    if (const size_t at = build.find(kOurs); at != std::string_view::npos) build.remove_prefix(at + kOurs.size());
     build = build.substr(0, build.find(','));  // what follows is the date
     if (build.empty()) continue;
     std::string& who = builds[std::string(build)];

@@ -96,12 +96,15 @@ Bytes encoded(const apache::Transaction& transaction) {
 
 }  // namespace
 
-Bytes record_of(const state::Transaction& transaction, int32_t number, OpCode asked) {
+Bytes record_of(const state::Transaction& transaction, int32_t number, OpCode asked, std::span<const OpCode> parts) {
   apache::Transaction out{.header = header_of(transaction, transaction.session, number), .body = {}, .digest = {}};
   if (transaction.multi) {
     apache::Multi multi;
     for (const auto& fact : transaction.facts) {
-      multi.parts.push_back(part_of_multi(std::visit([](const auto& of_part) { return part_of(of_part); }, fact)));
+      Part part = std::visit([](const auto& of_part) { return part_of(of_part); }, fact);
+      const size_t at = multi.parts.size();
+      if (part.type == OpCode::create && at < parts.size() && parts[at] == OpCode::create2) part.type = OpCode::create2;
+      multi.parts.push_back(part_of_multi(std::move(part)));
     }
     out.header.type = OpCode::multi;
     out.body = std::move(multi);

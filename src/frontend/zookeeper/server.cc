@@ -189,7 +189,7 @@ void Server::on_applied(const state::Applied& applied) {
     const std::vector<WatcherId>& watchers = hub_.watches.fire(kind, event.path);
     if (watchers.empty()) continue;
     event_frame_.clear();
-    write_event(kind, event.path, &event_frame_);
+    write_event(kind, event.path, applied.zxid, &event_frame_);
     for (const WatcherId number : watchers) tell_watcher(*connections_.at(number), *event.acl);
   }
   if (!hub_.followers.empty()) tell_followers(applied);
@@ -322,11 +322,12 @@ void Server::long_answers_pile_up() {
   }
 }
 
-// A replica outside of its cell has an old tree or none, and nothing that its clients could wait for.
+// A replica outside of its cell has an old tree or none, and nothing that its clients could wait for. One that
+// waits for a new cell serves its empty tree, as a new ZooKeeper server does.
 bool Server::read_only_mode() const {
   if (!hub_.settings.read_only_mode_enabled || hub_.replica.serving() || hub_.replica.healing()) return false;
   const replica::Status status = hub_.replica.status();
-  return !status.outside && !status.witness;
+  return (!status.outside || status.bootstrapping) && !status.witness;
 }
 
 std::optional<Bytes> Server::four_letter_word(std::string_view word, BytesView argument, const Connection& asked) {
@@ -378,6 +379,12 @@ void Server::sweep() {
   }
   for (const SessionId id : hub_.local_sessions.take_expired(now)) {
     if (Connection* connection = connection_of(id)) connection->finish_expired();
+  }
+  if (hub_.settings.read_only_mode_enabled && !hub_.replica.serving() && !read_only_mode()) {
+    // The replica was waiting for a new cell, and has learned that the cell exists without it.
+    for (Connection* connection : all()) {
+      if (connection->is_read_only() && !connection->is_closed()) connection->close_now("read-only mode is over");
+    }
   }
   if (!with_deadline_.empty() || hub_.local_sessions.size() > 0) schedule(kSweepEvery, &Server::sweep, &sweep_timer_);
 }

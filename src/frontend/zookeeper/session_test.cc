@@ -390,6 +390,23 @@ TEST_F(FrontEndTest, AReplicaOutsideOfItsCellHasNoReadOnlyMode) {
   EXPECT_EQ(word("isro"), "null");
 }
 
+TEST_F(FrontEndTest, ANewReplicaServesReadOnlyClientsUntilItHearsOfACellWithoutIt) {
+  start({.read_only_mode_enabled = true});
+  replica.waits_for = "a new cell begins when all its voters have met";
+  replica.bootstrapping = true;
+  replica.set_serving(false);
+  executor.run();
+  EXPECT_EQ(word("isro"), "ro");
+  TestClient reader = open();
+  ASSERT_TRUE(reader.connect({.timeout_ms = 10'000, .read_only = true}));
+  executor.advance(Duration::seconds(1));
+  EXPECT_EQ(reader.call(OpCode::exists, wire::PathWatchRequest{"/"}).header.error, ErrorCode::ok);
+  replica.bootstrapping = false;
+  executor.advance(Duration::seconds(1));
+  EXPECT_TRUE(reader.closed());
+  EXPECT_EQ(word("isro"), "null");
+}
+
 // C4: only the cell ends a session, and this replica may not have heard of it yet.
 TEST_F(FrontEndTest, ReadOnlyModeDoesNotCallASessionExpiredThatItDoesNotKnow) {
   start({.read_only_mode_enabled = true});

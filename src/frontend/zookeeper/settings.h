@@ -21,6 +21,7 @@
 #include "frontend/zookeeper/watches/watch_manager.h"
 #include "sasl/gssapi.h"
 #include "sasl/users.h"
+#include "wire/zookeeper/release.h"
 
 namespace conclave::tenants {
 class Tenants;
@@ -83,6 +84,8 @@ struct Settings {
   bool reconfig_enabled = false;                  // reconfigEnabled
   bool quota_error = true;                        // false: system_error in its place, which old clients know
   std::string super_digest;                       // "super:" + base64 of SHA-1; empty: nobody is super
+  // The release of ZooKeeper to behave like, where releases differ.
+  conclave::wire::zookeeper::Release release = conclave::wire::zookeeper::kDefaultRelease;
   Login login;
   std::shared_ptr<const tenants::Tenants> tenants;  // null: there are none
 

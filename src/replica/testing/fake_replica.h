@@ -81,6 +81,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
     out.peers = peers;
     out.sessions_global = service_.sessions().size();
     out.outside = !waits_for.empty();
+    out.bootstrapping = bootstrapping;
     out.waits_for = waits_for;
     return out;
   }
@@ -192,6 +193,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   MessageSizes proposals;
   std::vector<PeerStatus> peers;
   std::string waits_for;
+  bool bootstrapping = false;
   std::vector<state::Request> requests;
   std::vector<SessionId> touched;
   SessionId expiring;  // its end is decided, and not applied yet

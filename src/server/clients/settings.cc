@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "settings/ranges.h"
+#include "wire/zookeeper/release.h"
 
 namespace conclave::server {
 
@@ -63,6 +64,9 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
       {"clients.read_only_mode", "readonlymode.enabled", &s.options.read_only_mode_enabled, "",
        "Serve reads to clients that ask for read-only mode while no master is known. A session that starts in this "
        "mode ends with it, unless sessions may be local."},
+      {"clients.zookeeper_release", "", &s.zookeeper_release, "release",
+       "Release of ZooKeeper, 3.8.x or 3.9.x, to behave like where releases differ. From 3.8.4 and 3.9.2 on, `exists` "
+       "needs permission to read. Empty: 3.8.0; for `migrate join`, the release of the ensemble."},
   };
 }
 
@@ -101,6 +105,15 @@ void check(ClientsSettings& clients, settings::Report& report) {
   }
   if (sessions.local_sessions_upgrading_enabled && !sessions.local_sessions_enabled) {
     report.warn("sessions.local_upgrade", "has no effect while local sessions are off");
+  }
+  if (const std::string& text = clients.zookeeper_release; !text.empty()) {
+    const auto release = wire::zookeeper::parse_release(text);
+    if (release && to_string(*release) == text && nearest_supported(*release) == *release) {
+      clients.options.release = *release;
+    } else {
+      report.error("clients.zookeeper_release",
+                   fmt::format("\"{}\" is not a release of ZooKeeper 3.8 or 3.9, such as 3.9.6", text));
+    }
   }
   static constexpr std::string_view kWords[] = {"*",    "ruok", "stat", "srvr", "mntr", "conf", "cons",
                                                 "dump", "wchs", "wchc", "wchp", "dirs", "envi", "isro",

@@ -93,7 +93,7 @@ struct ReplyHeader {
   friend bool operator==(const ReplyHeader&, const ReplyHeader&) = default;
 };
 
-// Body of a frame whose header has xid kXidNotification and zxid -1.
+// Body of a frame whose header has xid kXidNotification, and the zxid of the change or kNotificationZxid.
 struct WatcherEvent {
   EventType type = EventType::none;
   KeeperState state = KeeperState::sync_connected;

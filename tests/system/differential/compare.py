@@ -25,13 +25,15 @@ from runner import hide_ports
 ACCEPTED = pathlib.Path(__file__).with_name("accepted.toml")
 RUN_MS = 3_600_000
 SORTED = {"children", "ephemerals", "clients"}
-NORMALISED = {"order of names", "order of identities", "order of events of a session's end", "addresses in the configuration"}
+NORMALISED = {"order of names", "order of identities", "order of events of a session's end", "addresses in the configuration",
+              "zxids of events before 3.9"}
 
 
 class Labels:
     """The names of one server's zxids, times and sessions."""
 
-    def __init__(self, trace, sessions, now_ms):
+    def __init__(self, trace, sessions, now_ms, release):
+        self.event_zxids = release >= (3, 9)
         self.sessions, self.now_ms = sessions, now_ms
         self.names, self.times, self.breaches = {}, {}, []
         for entry in trace:
@@ -94,7 +96,7 @@ class Labels:
         if frame.kind == "event":
             event = dict(frame.value)
             kind = protocol.EVENTS.get(event.pop("type"), "?")
-            return f"event {kind} {event.pop('path')!r} zxid={frame.zxid} {event}"
+            return f"event {kind} {event.pop('path')!r} zxid={self.zxid(frame.zxid) if self.event_zxids else -1} {event}"
         if frame.kind == "reply":
             return f"{frame.operation} {protocol.error_name(frame.error)} zxid={self.seen(frame.zxid)} {self.value(frame.value or {})}"
         return f"{frame.kind} {'' if frame.value is None else self.value(frame.value)}".rstrip()
@@ -119,14 +121,14 @@ class Rule:
             ("operation", entry.operation), ("step", entry.text), ("zookeeper", theirs), ("conclave", ours)))
 
 
-def load_rules(path=ACCEPTED):
+def load_rules(release, path=ACCEPTED):
     tables = tomllib.loads(path.read_text())
     named = {t["name"] for t in tables.get("normalised", [])}
     if named != NORMALISED:
         raise ValueError(f"{path.name} and compare.py disagree on what is normalised: {named ^ NORMALISED}")
     if not all(t["reason"].strip() for t in tables.get("normalised", []) + tables.get("accepted", [])):
         raise ValueError(f"{path.name}: an entry without a reason")
-    return [Rule(t) for t in tables.get("accepted", [])]
+    return [Rule(t) for t in tables.get("accepted", []) if t.get("since", []) <= list(release) < t.get("before", [99])]
 
 
 class Difference:

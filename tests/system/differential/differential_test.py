@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Sends the same random operations to Conclave and to Apache ZooKeeper 3.8.0 and compares everything they answer.
+"""Sends the same random operations to Conclave and to Apache ZooKeeper and compares everything they answer.
 
     differential_test.py [--operations 5000] [--seed N] [--replicas 3] [--against zookeeper|conclave]
 
@@ -21,6 +21,7 @@ import compare  # noqa: E402
 from cell import EnsembleError, ensemble, wait_for  # noqa: E402
 from runner import Runner  # noqa: E402
 from script import SUPER_PASSWORD, digest, make_script  # noqa: E402
+from zk_ensemble import release  # noqa: E402
 
 CONTAINER_CHECK_MS = 86_400_000  # containers that emptied must not go by the clock in the middle of the run
 JAVA = ["-Xmx192m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Dznode.container.checkIntervalMs={CONTAINER_CHECK_MS}"]
@@ -36,6 +37,8 @@ def record(kind, steps, replicas):
     options = {"java_options": JAVA} if kind == "zookeeper" else {}
     if kind == "conclave":
         settings["znode.container.checkIntervalMs"] = CONTAINER_CHECK_MS
+        if release() != (3, 8, 0):
+            settings["conclave.clients.zookeeper_release"] = ".".join(map(str, release()))
     memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None  # not a test of durability: no waiting for disks
     with ensemble(kind, replicas=replicas, settings=settings, directory=memory, **options) as servers:
         servers.start()
@@ -44,7 +47,7 @@ def record(kind, steps, replicas):
         began = time.monotonic()
         trace = runner.run()
         seconds = time.monotonic() - began
-    labels = compare.Labels(trace, runner.sessions, time.time() * 1000)
+    labels = compare.Labels(trace, runner.sessions, time.time() * 1000, release())
     if kind == "conclave" and runner.weak_syncs:
         labels.breaches.append(f"{runner.weak_syncs} times a sync did not show a write that was acknowledged before it")
     return trace, labels, seconds
@@ -92,7 +95,7 @@ def print_prefix(first, steps, seed):
 
 
 def summarise(args, steps, ours, theirs):
-    rules = compare.load_rules()
+    rules = compare.load_rules(release())
     differences, accepted = compare.compare(ours[:2], theirs[:2], rules)
     print_coverage([ours[0], theirs[0]])
     breaches = [f"conclave: {b}" for b in ours[1].breaches] + [f"zookeeper: {b}" for b in theirs[1].breaches]
@@ -110,7 +113,8 @@ def summarise(args, steps, ours, theirs):
         print_prefix(differences[0], steps, args.seed)
     failed = len(differences) + len(breaches)
     operations = sum(step.count for step in steps)
-    print(f"{operations} operations, seed {args.seed}; conclave {ours[2]:.1f} s, {args.against} {theirs[2]:.1f} s")
+    print(f"{operations} operations, seed {args.seed}; conclave {ours[2]:.1f} s, {args.against} {theirs[2]:.1f} s; "
+          f"release {'.'.join(map(str, release()))}")
     print(f"{len(ours[0]) - len(differences)} passed, {failed} failed")
     return 1 if failed else 0
 
@@ -125,7 +129,7 @@ def main():
     parser.add_argument("--against-replicas", type=int, default=1, help="more than one: see README.md")
     parser.add_argument("--show", type=int, default=15, help="kinds of differences to print")
     args = parser.parse_args()
-    steps = make_script(args.seed, args.operations)
+    steps = make_script(args.seed, args.operations, release())
     theirs = record(args.against, steps, args.against_replicas or args.replicas)
     ours = record(args.conclave, steps, args.replicas)
     return summarise(args, steps, ours, theirs)

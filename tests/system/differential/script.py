@@ -15,7 +15,7 @@ import random
 SLOTS = 6
 SUPER = 0  # the slot that authenticates as super at the start; it never touches /zookeeper
 OPEN = [(31, "world", "anyone")]
-PERSISTENT_SLOT, RECURSIVE_SLOT = 4, 5  # sessions with one kind of watch only, the others have one-shot ones: see README.md
+PERSISTENT_SLOT, RECURSIVE_SLOT = 4, 5  # before 3.9: sessions with one kind of watch only, the others have one-shot ones: see README.md
 SUPER_PASSWORD = "super:secret"
 
 TOPS = ["/a", "/b", "/c", "/acl", "/\u00e9\u65e5"]
@@ -90,7 +90,10 @@ class Model:
 
 
 class Maker:
-    def __init__(self, seed):
+    def __init__(self, seed, release):
+        self.release = release
+        self.refuses_check = release >= (3, 9, 3) or (3, 8, 5) <= release < (3, 9)  # like an unknown opcode
+        self.mixes_watches = release >= (3, 9)
         self.random = random.Random(seed)
         self.model = Model()
         self.slot = 1
@@ -148,12 +151,21 @@ class Maker:
             (12, lambda: [(permissions, "auth", "")]), (4, lambda: [(permissions, "auth", "ignored"), (other, "world", "anyone")]),
             (10, lambda: [(permissions, "world", "anyone")]), (5, lambda: [(permissions, "ip", "127.0.0.1")]),
             (4, lambda: [(permissions, "ip", "127.0.0.0/8"), (other, "digest", BOB)]), (3, lambda: [(permissions, "ip", "10.1.2.3/16")]),
-            (2, lambda: [(permissions, "ip", self.random.choice(["nonsense", "1.2.3", "127.0.0.1/99", "::1", "", "300.1.1.1"]))]),
+            (2, lambda: [(permissions, "ip", self.random.choice(["nonsense", "1.2.3", "127.0.0.1/99", ":::1", "", "300.1.1.1"]))]),
+            (6 if self.release >= (3, 9, 4) else 0, lambda: [(permissions, "ip", self.ipv6()), (other, "digest", ALICE)]),
             (2, lambda: [(permissions, "digest", self.random.choice(["nobody", "a:b:c", "", ":"]))]),
             (2, lambda: [(permissions, "world", self.random.choice(["everyone", ""]))]),
             (2, lambda: [(permissions, self.random.choice(["nothing", "", "super", "x509"]), "id")]),
             (2, []), (1, None), (2, lambda: [(31, "world", "anyone"), (31, "world", "anyone")]),
             (1, lambda: [(31, None, None)]), (2, lambda: [(31, "digest", ALICE), (31, "auth", "")]))
+
+    def ipv6(self):
+        """An address or a range, which is well-formed about half of the time."""
+        groups = [self.pick((20, "0"), (20, "fd00"), (20, "A"), (1, "00001"), (1, "g"), (1, ""), (1, "1.2.3.4"))
+                  for _ in range(self.random.randrange(10))]
+        cut = self.random.randrange(len(groups) + 1)
+        address = ":".join(groups[:cut]) + self.pick((4, "::"), (1, ":")) + ":".join(groups[cut:])
+        return address + self.pick((8, ""), (2, "/0"), (4, "/64"), (2, "/128"), (1, "/129"), (1, "/"), (1, "%lo"))
 
     def create_acl(self, path):
         return self.acl() if (path or "").startswith("/acl/") or self.random.random() < 0.05 else OPEN
@@ -207,7 +219,7 @@ class Maker:
         return "check", {"path": self.random.choice(["/none", "/a/none/none", "/a/", "a"]), "version": self.random.randrange(-1, 3)}
 
     def one_shot(self, probability):
-        return self.random.random() < probability and self.slot not in (PERSISTENT_SLOT, RECURSIVE_SLOT)
+        return self.random.random() < probability and (self.mixes_watches or self.slot not in (PERSISTENT_SLOT, RECURSIVE_SLOT))
 
     def read(self):
         operation = self.pick((30, "getData"), (25, "exists"), (20, "getChildren"), (20, "getChildren2"))
@@ -269,11 +281,16 @@ class Maker:
     def add_watch(self):
         self.slot = self.random.choice([PERSISTENT_SLOT, RECURSIVE_SLOT])
         mode = {PERSISTENT_SLOT: 0, RECURSIVE_SLOT: 1}[self.slot]
+        if self.mixes_watches:
+            mode = self.random.randrange(2)
         return "addWatch", {"path": self.path(), "mode": self.pick((90, mode), (2, 2), (2, -1))}
 
     def watch_query(self):
         operation = self.pick((50, "checkWatches"), (60, "removeWatches"))
-        return operation, {"path": self.path(), "type": self.pick((30, 1), (30, 2), (40, 3), (2, 0), (2, 6), (1, -1))}
+        later = 20 if self.mixes_watches else 0
+        kind = self.pick((30, 1), (30, 2), (40, 3), (later, 4), (later, 5), (2, 0), (2, 6), (1, -1))
+        watched = [s.values["path"] for s in self.steps[-300:] if s.slot == self.slot and (s.operation == "addWatch" or s.values.get("watch"))]
+        return operation, {"path": self.random.choice(watched) if watched and self.random.random() < 0.6 else self.path(), "type": kind}
 
     def set_watches(self):
         operation = self.pick((50, "setWatches"), (60, "setWatches2"))
@@ -299,15 +316,17 @@ class Maker:
 
     def operation(self):
         return self.pick(
-            (24, self.create), (12, self.delete), (14, self.set_data), (5, self.set_acl), (1, self.lone_check), (22, self.read),
+            (24, self.create), (12, self.delete), (14, self.set_data), (5, self.set_acl), (0 if self.refuses_check else 1, self.lone_check), (22, self.read),
             (8, self.path_read), (9, self.multi), (3, self.multi_read), (3, self.add_watch), (3, self.watch_query),
             (0.6, self.auth), (0.8, lambda: ("whoAmI", {})), (0.5, lambda: ("ping", {})), (0.15, self.reconfig),
-            (0.1, lambda: ("deleteContainer", {"path": self.path(system=False)})))
+            (0.1 if self.release < (3, 9, 6) else 0, lambda: ("deleteContainer", {"path": self.path(system=False)})))
 
     # ---- steps
 
     def raw(self):
         """An opcode nobody knows, or a body that breaks off or lies about its lengths."""
+        if self.refuses_check and self.random.random() < 0.15:
+            return Step(self.slot, "raw", "check", {"opcode": 13, "body": b"\0\0\0\x01/\xff\xff\xff\xff"})
         if self.random.random() < 0.4:
             return Step(self.slot, "raw", "unknown", {"opcode": self.random.choice([10, 18000, 23, 99, 108, -1, -2, 0, 2**31 - 1]),
                                                       "body": self.random.randbytes(self.random.randrange(12))})
@@ -369,5 +388,6 @@ class Maker:
         return self.steps
 
 
-def make_script(seed, operations):
-    return Maker(seed).make(operations)
+def make_script(seed, operations, release):
+    """`release`: that of the ZooKeeper to compare with, such as (3, 9, 3)."""
+    return Maker(seed, release).make(operations)

@@ -20,6 +20,18 @@ using state::kConfigPath;
 using wire::ErrorCode;
 using wire::OpCode;
 
+OpcodeRow row_in(const wire::Release& release, OpCode op) {
+  const bool known = wire::opcode_from_wire(static_cast<int32_t>(op)).has_value();
+  return known && !(op == OpCode::check && wire::check_needs_multi(release)) ? row_of(op) : OpcodeRow{};
+}
+
+// ClickHouse sends the opcodes of its Keeper, 500 and above, if it finds Keeper's system nodes in a copied tree.
+std::string_view refusal_of_opcode(OpCode op) {
+  const bool of_keeper = static_cast<int32_t>(op) / 100 == 5;
+  return of_keeper ? "refused an opcode of ClickHouse Keeper: delete /keeper/feature_flags and /keeper/api_version"
+                   : "refused an opcode that is not served";
+}
+
 void avoid_quota_error(state::Outcome* outcome) {
   if (outcome->code != state::Code::quota_exceeded) return;
   outcome->code = state::Code::system_error;
@@ -77,8 +89,7 @@ void Pipeline::on_request(BytesView message, Instant received, ErrorCode refused
   // It began when the cell had more members, and would not outlive a restart of this last one.
   if (client_->local && !client_->read_only && hub_->replica.alone()) upgrade_session();
   const BytesView body = in.rest();
-  const auto known = wire::opcode_from_wire(static_cast<int32_t>(header.op));
-  const OpcodeRow row = known ? row_of(*known) : OpcodeRow{};
+  const OpcodeRow row = row_in(hub_->settings.release, header.op);
   if (row.handling == Handling::auth) return authenticate_now(header.xid, &in);
   if (row.handling == Handling::sasl) return answer_sasl_now(header.xid, &in);
   if (!is_let_in(client_->identities, hub_->settings.login)) return refuse_stranger(header.xid);
@@ -115,7 +126,7 @@ void Pipeline::on_request(BytesView message, Instant received, ErrorCode refused
     case Handling::deny:
       closing_ = true;
       if (const auto left_out = hub_->refusals.admit(Refusal::opcode, received)) {
-        log::info("zookeeper", "refused an opcode that is not served",
+        log::info("zookeeper", refusal_of_opcode(header.op),
                   {{"opcode", static_cast<int32_t>(header.op)},
                    {"session", client_->session.value},
                    {"left_out", *left_out}});
@@ -147,7 +158,7 @@ void Pipeline::answer_or_queue(const wire::RequestHeader& header, ErrorCode refu
 }
 
 void Pipeline::start_write(const wire::RequestHeader& header, wire::Reader* in, BytesView body, Instant received) {
-  auto write = read_write(header.op, in);
+  auto write = read_write(header.op, hub_->settings.release, in);
   if (!write) return answer_or_queue(header, write.error(), {}, received);
   if (client_->local) {
     if (const ErrorCode code = prepare_local(*write); code != ErrorCode::ok) {
@@ -292,7 +303,8 @@ void Pipeline::drain() {
 void Pipeline::answer(const PendingRequest& pending) {
   if (pending.refused != ErrorCode::ok) {
     record_refusal(hub_->settings.audit_log, pending.op, {client_->session, client_->identities}, pending.refused);
-    if (row_of(pending.op).handling != Handling::deny) return send_header(pending, pending.refused);
+    if (row_in(hub_->settings.release, pending.op).handling != Handling::deny)
+      return send_header(pending, pending.refused);
     put_reply({.xid = pending.xid, .zxid = wire::kNotificationZxid, .error = pending.refused});
     closed_ = true;
     return host_->finish("an opcode that is not served");
@@ -329,6 +341,7 @@ void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
                             .who = hub_->rights_of(client_->identities),
                             .session = client_->session,
                             .answer_bytes_max = hub_->settings.limits.answer_bytes_max,
+                            .release = hub_->settings.release,
                             .watches = *this};
   ErrorCode code = run_read(pending.op, &in, context, &writer);
   if (code == ErrorCode::quota_exceeded) {
@@ -464,7 +477,7 @@ std::optional<CellId> Pipeline::follow(std::string_view path) {
 }
 void Pipeline::notify(WatchEvent event, std::string_view path) {
   ++hub_->statistics.watch_events;
-  write_event(event, path, &missed_events_);
+  write_event(event, path, wire::kNotificationZxid, &missed_events_);
 }
 
 }  // namespace conclave::frontend::zookeeper

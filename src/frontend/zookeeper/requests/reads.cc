@@ -42,6 +42,9 @@ ErrorCode exists(const NodeRead& request, const ReadContext& reader, wire::Write
   if (request.path.find('\0') != BytesView::npos) return ErrorCode::bad_arguments;
   const auto stat = reader.state.stat(request.path, reader.who);
   if (!stat && stat.error() != state::Code::no_node) return to_wire(stat.error());
+  if (stat && wire::exists_needs_read(reader.release)) {
+    if (const auto node = reader.state.get(request.path, reader.who); !node) return to_wire(node.error());
+  }
   // The watch stays if there is no node: it waits for the creation.
   if (const auto code = watched(request.watch, request.path, WatchTable::data, reader); code != ErrorCode::ok) {
     return code;
@@ -158,12 +161,13 @@ ErrorCode follow(BytesView path, const ReadContext& reader, wire::Writer* out) {
   return ErrorCode::ok;
 }
 
-std::optional<WatchScope> scope_of(wire::WatcherType type) {
+std::optional<WatchScope> scope_of(wire::WatcherType type, const wire::Release& release) {
+  const bool exact = wire::watch_kinds_are_exact(release);
   switch (type) {
     case wire::WatcherType::children:
-      return WatchScope::children;
+      return exact ? WatchScope::children_once : WatchScope::children;
     case wire::WatcherType::data:
-      return WatchScope::data;
+      return exact ? WatchScope::data_once : WatchScope::data;
     case wire::WatcherType::any:
       return WatchScope::any;
     case wire::WatcherType::persistent:
@@ -174,24 +178,34 @@ std::optional<WatchScope> scope_of(wire::WatcherType type) {
   return std::nullopt;
 }
 
+// setWatches does not report the change of a node that the client may not read.
+constexpr bool missed_events_need_read(const wire::Release& release) {
+  return release >= wire::Release{3, 9, 6};
+}
+
 // DataTree.setWatches: what happened to a path after `relative_zxid` fires now; where nothing did, the watch is set.
 ErrorCode set_watches(const wire::SetWatches2Request& request, const ReadContext& reader) {
   WatchPort& watches = reader.watches;
   const auto stat_of = [&](BytesView path) { return reader.state.stat(path, reader.who); };
+  const auto notify = [&](WatchEvent event, BytesView path) {
+    const bool hidden =
+        event != WatchEvent::deleted && missed_events_need_read(reader.release) && !reader.state.get(path, reader.who);
+    if (!hidden) watches.notify(event, path);
+  };
   bool fits = true;
   for (const BytesView path : request.data) {
     const auto stat = stat_of(path);
     if (!stat) {
-      watches.notify(WatchEvent::deleted, path);
+      notify(WatchEvent::deleted, path);
     } else if (stat->mzxid > request.relative_zxid && !CONCLAVE_PLANT(missed_event_not_told)) {
-      watches.notify(WatchEvent::data_changed, path);
+      notify(WatchEvent::data_changed, path);
     } else {
       fits &= watches.watch(path, WatchTable::data);
     }
   }
   for (const BytesView path : request.exists) {
     if (stat_of(path)) {
-      watches.notify(WatchEvent::created, path);
+      notify(WatchEvent::created, path);
     } else {
       fits &= watches.watch(path, WatchTable::data);
     }
@@ -199,9 +213,9 @@ ErrorCode set_watches(const wire::SetWatches2Request& request, const ReadContext
   for (const BytesView path : request.children) {
     const auto stat = stat_of(path);
     if (!stat) {
-      watches.notify(WatchEvent::deleted, path);
+      notify(WatchEvent::deleted, path);
     } else if (stat->pzxid > request.relative_zxid) {
-      watches.notify(WatchEvent::children_changed, path);
+      notify(WatchEvent::children_changed, path);
     } else {
       fits &= watches.watch(path, WatchTable::children);
     }
@@ -265,11 +279,13 @@ ErrorCode run_read(OpCode op, wire::Reader* in, const ReadContext& reader, wire:
     case OpCode::check_watches:
     case OpCode::remove_watches: {
       const auto request = in->get<wire::WatchesRequest>();
-      const auto scope = scope_of(request.type);
+      const auto scope = scope_of(request.type, reader.release);
       if (!in->ok() || !scope) return ErrorCode::marshalling_error;
-      // ZooKeeper looks for recursive watches above the path here, and stumbles.
+      // ZooKeeper 3.8 looks for recursive watches above the path here, and stumbles.
       const bool relative = !request.path.empty() && request.path.front() != '/';
-      if (op == OpCode::check_watches && relative) return ErrorCode::marshalling_error;
+      if (op == OpCode::check_watches && relative && !wire::watch_kinds_are_exact(reader.release)) {
+        return ErrorCode::marshalling_error;
+      }
       const bool found = op == OpCode::check_watches ? reader.watches.watches(request.path, *scope)
                                                      : reader.watches.unwatch(request.path, *scope);
       return found ? ErrorCode::ok : ErrorCode::no_watcher;

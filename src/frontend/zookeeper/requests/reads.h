@@ -9,6 +9,7 @@
 #include "state/service/service.h"
 #include "wire/zookeeper/jute.h"
 #include "wire/zookeeper/protocol.h"
+#include "wire/zookeeper/release.h"
 
 namespace conclave::frontend::zookeeper {
 
@@ -35,14 +36,15 @@ struct ReadContext {
   const state::Identities& who;         // what access lists are checked against
   SessionId session;
   size_t answer_bytes_max;
+  wire::Release release;
   WatchPort& watches;
 };
 
 // Runs the request whose body is `in` and appends the body of the reply to `out`. On an error what was appended must be
 // thrown away: error replies carry no body. Permissions: getData, getChildren, getChildren2, getAllChildrenNumber need
-// read; getACL read or admin (digest hashes are hidden without admin); exists, getEphemerals and the watch requests
-// none. A watch for which there is no room answers quota_exceeded, which nothing else does. An answer that has grown
-// above the limit ends with marshalling_error. REQUIRES: row_of(op) says read.
+// read; getACL read or admin (digest hashes are hidden without admin); exists read or none, by the release;
+// getEphemerals and the watch requests none. A watch for which there is no room answers quota_exceeded, which nothing
+// else does. An answer that has grown above the limit ends with marshalling_error. REQUIRES: row_of(op) says read.
 wire::ErrorCode run_read(wire::OpCode op, wire::Reader* in, const ReadContext& reader, wire::Writer* out);
 
 }  // namespace conclave::frontend::zookeeper

@@ -57,7 +57,7 @@ void Pipeline::answer_last(const PendingRequest& pending) {
     }
     const std::vector<WatcherId>& told = hub_->watches.fire(WatchEvent::data_changed, kConfigPath);
     if (std::ranges::binary_search(told, client_->number)) {
-      write_event(WatchEvent::data_changed, kConfigPath, host_->output());
+      write_event(WatchEvent::data_changed, kConfigPath, pending.reply.zxid, host_->output());
     }
   }
   answer_write(pending);

@@ -150,8 +150,12 @@ std::expected<Write, ErrorCode> plain(OpCode op, wire::Reader* in) {
   return write;
 }
 
-// Inside a multi ZooKeeper goes by the create mode, not by the opcode: only container and TTL nodes answer with a stat.
-OpCode answered_as(const wire::MultiOp& op) {
+// Inside a multi ZooKeeper 3.8.0 goes by the create mode, not by the opcode: only container and TTL nodes answer with a
+// stat.
+OpCode answered_as(const wire::MultiOp& op, const wire::Release& release) {
+  if (wire::multi_has_create2(release) && (op.op == OpCode::create2 || op.op == OpCode::create_container)) {
+    return OpCode::create2;
+  }
   wire::CreateMode mode{};
   if (const auto* plain_create = std::get_if<wire::CreateRequest>(&op.body)) {
     mode = plain_create->mode;
@@ -165,7 +169,7 @@ OpCode answered_as(const wire::MultiOp& op) {
   return has_stat ? OpCode::create2 : OpCode::create;
 }
 
-std::expected<Write, ErrorCode> multi(wire::Reader* in) {
+std::expected<Write, ErrorCode> multi(const wire::Release& release, wire::Reader* in) {
   const wire::MultiRequest request = decode_multi_request(in);
   if (!in->ok()) return std::unexpected(ErrorCode::marshalling_error);
   Write write;
@@ -175,7 +179,12 @@ std::expected<Write, ErrorCode> multi(wire::Reader* in) {
   for (const wire::MultiOp& op : request.ops) {
     Part part = std::visit([](const auto& body) { return to_part(body); }, op.body);
     if (!part) return std::unexpected(part.error());
-    write.ops.push_back(answered_as(op));
+    const auto* create = std::get_if<wire::CreateRequest>(&op.body);
+    if (create != nullptr && wire::multi_has_create2(release)) {
+      if (!mode_of(create->mode)) return std::unexpected(ErrorCode::marshalling_error);
+      if (op.op == OpCode::create_container) std::get<state::CreateRequest>(*part).kind = state::NodeKind::container;
+    }
+    write.ops.push_back(answered_as(op, release));
     write.makes_ephemeral |= is_ephemeral(*part);
     out.ops.push_back(std::move(*part));
   }
@@ -277,7 +286,7 @@ wire::Stat stat_to_wire(const state::Stat& stat, state::NodeKind kind) {
   return out;
 }
 
-std::expected<Write, ErrorCode> read_write(OpCode op, wire::Reader* in) {
+std::expected<Write, ErrorCode> read_write(OpCode op, const wire::Release& release, wire::Reader* in) {
   switch (op) {
     case OpCode::create:
     case OpCode::create2:
@@ -292,7 +301,7 @@ std::expected<Write, ErrorCode> read_write(OpCode op, wire::Reader* in) {
     case OpCode::check:
       return plain<wire::CheckVersionRequest>(op, in);
     case OpCode::multi:
-      return multi(in);
+      return multi(release, in);
     case OpCode::set_acl: {
       const auto request = in->get<wire::SetAclRequest>();
       if (!in->ok()) return std::unexpected(ErrorCode::marshalling_error);

@@ -10,6 +10,7 @@
 #include "state/txn/outcome.h"
 #include "state/txn/request.h"
 #include "wire/zookeeper/multi.h"
+#include "wire/zookeeper/release.h"
 
 namespace conclave::frontend::zookeeper {
 
@@ -31,7 +32,7 @@ struct Write {
 
 // Errors: marshalling_error for a body that cannot be read, bad_arguments for a create mode or TTL that does not exist
 // (inside a multi the part is made such that the evaluator refuses it). REQUIRES: row_of(op) says write.
-std::expected<Write, wire::ErrorCode> read_write(wire::OpCode op, wire::Reader* in);
+std::expected<Write, wire::ErrorCode> read_write(wire::OpCode op, const wire::Release& release, wire::Reader* in);
 
 struct BadReconfig {
   wire::ErrorCode code;  // marshalling_error or bad_arguments

@@ -135,7 +135,7 @@ class TestClient {
   std::string event() {
     const Frame frame = next();
     EXPECT_EQ(frame.header.xid, wire::kXidNotification);
-    EXPECT_EQ(frame.header.zxid, wire::kNotificationZxid);
+    event_zxid = frame.header.zxid;
     wire::Reader in(frame.body);
     const auto event = in.get<wire::WatcherEvent>();
     EXPECT_TRUE(in.done());
@@ -149,6 +149,7 @@ class TestClient {
   int32_t xid = 0;
   SessionId session;
   Bytes password;
+  Zxid event_zxid;  // of the last event()
 
  private:
   FakeExecutor* executor_;

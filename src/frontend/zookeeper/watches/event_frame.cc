@@ -7,7 +7,7 @@ namespace conclave::frontend::zookeeper {
 
 namespace wire = conclave::wire::zookeeper;
 
-void write_event(WatchEvent event, std::string_view path, Bytes* out) {
+void write_event(WatchEvent event, std::string_view path, Zxid zxid, Bytes* out) {
   wire::EventType type{};
   switch (event) {
     case WatchEvent::created:
@@ -25,7 +25,7 @@ void write_event(WatchEvent event, std::string_view path, Bytes* out) {
   }
   FrameWriter frame(out);
   wire::Writer writer(out);
-  writer.put(wire::ReplyHeader{.xid = wire::kXidNotification, .zxid = wire::kNotificationZxid});
+  writer.put(wire::ReplyHeader{.xid = wire::kXidNotification, .zxid = zxid});
   writer.put(wire::WatcherEvent{.type = type, .path = path});
   frame.finish();
 }

@@ -22,6 +22,10 @@ uint32_t WatchManager::bits_of(WatchScope scope) {
       return kData;
     case WatchScope::children:
       return kChildren;
+    case WatchScope::data_once:
+      return kDataOnce;
+    case WatchScope::children_once:
+      return kChildrenOnce;
     case WatchScope::persistent:
       return kPersistentData | kPersistentChildren;
     case WatchScope::recursive:

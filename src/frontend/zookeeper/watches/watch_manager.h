@@ -35,8 +35,9 @@ using WatcherId = uint64_t;
 
 enum class WatchTable : uint8_t { data, children };
 enum class PersistentMode : uint8_t { persistent, recursive };
-// The kinds of checkWatches and removeWatches. Data and children include every mode, as in ZooKeeper 3.8.
-enum class WatchScope : uint8_t { data, children, persistent, recursive, any };
+// The kinds of checkWatches and removeWatches. Data and children include every mode, as in ZooKeeper 3.8; in 3.9
+// they mean the one-shot watches.
+enum class WatchScope : uint8_t { data, children, data_once, children_once, persistent, recursive, any };
 enum class WatchEvent : uint8_t { created, deleted, data_changed, children_changed };
 
 struct WatchLimits {
