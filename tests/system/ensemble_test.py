@@ -44,6 +44,7 @@ from tls_test import Authority
 from zk_ensemble import release
 
 DEADLINE_S = 60
+CHECK_CODE = int(release() == (3, 9, 3))  # `migrate check` asks for an update of that release
 OURS = 4  # the observer
 PLACE = 1  # of the voter: with equal histories the others go before it
 USERS = """
@@ -150,8 +151,8 @@ def observer() -> str:
         ensemble.start()
         ensemble.wait_serving()
         expect(ensemble.mode(OURS) == "observer", f"it is {ensemble.mode(OURS)}")
-        said = conclave("migrate", "check", ensemble.hosts(1, 2, 3))
-        expect(said.count(" 3.8.0 ") == 3, f"`migrate check` does not name the releases: {said}")
+        said = conclave("migrate", "check", ensemble.hosts(1, 2, 3), code=CHECK_CODE)
+        expect(said.count(" {}.{}.{}  ".format(*release())) == 3, f"`migrate check` does not name the releases: {said}")
         here, there = connect(ensemble.hosts(OURS)), connect(ensemble.hosts(1))
         fill(here)
         there.create("/elsewhere", b"1")
@@ -370,7 +371,7 @@ class SaslEnsemble(MixedEnsemble):
         users = self.directory / "users.conf"
         users.touch(0o600)
         users.write_text(USERS)
-        self.java_options = [f"-Djava.security.auth.login.config={users}"]
+        self.java_options = [f"-Djava.security.auth.login.config={users}", "-Dzookeeper.fips-mode=false"]
         asks = {f"quorum.auth.{key}": "true" for key in ("enableSasl", "learnerRequireSasl", "serverRequireSasl")}
         return super().default_settings() | asks | {"conclave.login.users": users}
 
@@ -494,7 +495,7 @@ def same_release() -> str:
         ensemble.start()
         ensemble.wait_serving()
         before = answers()
-        advice = conclave("migrate", "check", "--json", ensemble.hosts(), code=int(release() == (3, 9, 3)))
+        advice = conclave("migrate", "check", "--json", ensemble.hosts(), code=CHECK_CODE)
         expect(("clients.zookeeper_release" in advice) == (release() >= (3, 8, 2)), advice)
         for number in (1, 3):
             change_kind(ensemble, number, ours=True)

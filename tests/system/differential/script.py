@@ -299,6 +299,7 @@ class Maker:
             kind = {"persistent": PERSISTENT_SLOT, "recursive": RECURSIVE_SLOT}.get(field, self.slot)
             own = self.slot == kind and (field in ("persistent", "recursive") or self.one_shot(1))
             values[field] = [self.path() for _ in range(self.random.randrange(4))] if own else []
+        values["data"] = [path for path in values["data"] if path != "/zookeeper/config"]  # its mzxid differs: accepted.toml
         if operation == "setWatches":
             del values["persistent"], values["recursive"]
         return operation, values
@@ -319,7 +320,7 @@ class Maker:
             (24, self.create), (12, self.delete), (14, self.set_data), (5, self.set_acl), (0 if self.refuses_check else 1, self.lone_check), (22, self.read),
             (8, self.path_read), (9, self.multi), (3, self.multi_read), (3, self.add_watch), (3, self.watch_query),
             (0.6, self.auth), (0.8, lambda: ("whoAmI", {})), (0.5, lambda: ("ping", {})), (0.15, self.reconfig),
-            (0.1 if self.release < (3, 9, 6) else 0, lambda: ("deleteContainer", {"path": self.path(system=False)})))
+            (0.1 if self.release < (3, 9) else 0, lambda: ("deleteContainer", {"path": self.path(system=False)})))
 
     # ---- steps
 

@@ -214,7 +214,7 @@ void WatchManager::fire_ancestors(std::string_view path, uint32_t stays) {
   const size_t at_path = fired_.size();
   for (const auto& [size, count] : recursive_lengths_) {
     if (size >= path.size()) break;
-    if (size > 1 && path[size] != '/') continue;
+    if (size == 0 || (size > 1 && path[size] != '/')) continue;
     const auto found = paths_.find(path.substr(0, size));
     if (found == paths_.end()) continue;
     for (const Entry& entry : found->second->entries) {

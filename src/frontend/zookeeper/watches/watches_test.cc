@@ -149,6 +149,13 @@ TEST_F(FrontEndTest, SetWatches2BringsPersistentWatchesBack) {
   EXPECT_EQ(client.event(), "NodeCreated /r/x");
 }
 
+TEST_F(FrontEndTest, TheEmptyPathIsNoAncestor) {
+  TestClient client = connected();
+  client.call(OpCode::add_watch, wire::AddWatchRequest{"", wire::AddWatchMode::persistent_recursive});
+  connected().create("/a");
+  EXPECT_TRUE(client.quiet());
+}
+
 TEST_F(FrontEndTest, WatchesDieWithTheirConnection) {
   TestClient client = connected();
   client.call(OpCode::exists, PathWatchRequest{"/a", true});
