@@ -84,6 +84,8 @@ class Labels:
                     self.breaches.append(f"zxid {value[zxid]:#x} goes with times {self.times[value[zxid]]} and {value[time]}")
             return "{" + ", ".join(f"{k}={self.value(v, k)}" for k, v in value.items()) + "}"
         if isinstance(value, list):
+            if key == "acl":
+                value = [entry for _, alike in itertools.groupby(value, lambda entry: entry[:2]) for entry in sorted(alike, key=repr)]
             texts = [self.value(v) for v in value]
             return "[" + ", ".join(sorted(texts) if key in SORTED else texts) + "]"
         if isinstance(value, bytes):

@@ -258,7 +258,7 @@ class Runner:
             self.lose(slot, str(e))
             self.wrote(slot)
         self.zxid_at_step[number] = self.last_zxid
-        self.trace.append(Entry(number, text, operation, self.frames, after_close))
+        self.trace.append(Entry(number, text, operation, self.frames, after_close or operation == "closeSession"))
         self.keep_alive()
 
     def run(self):
