@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 from cases import expect, run_chosen
-from cell import HOST, Cell, conclave_binary, wait_for
+from cell import HOST, Cell, conclave_binary, free_ports, wait_for
 from kazoo.client import KazooClient
 
 LAST_RELEASE_WITHOUT_IDENTITY = pathlib.Path(__file__).resolve().parent / "releases" / "e81863dc" / "conclave.xz"
@@ -76,7 +76,7 @@ def former_cell():
         mixed = f"{cell.hosts(1)},{former.hosts(2)}"
         expect("different cells" in conclave("backup", "save", backup, "--servers", mixed).stderr, "saved either cell")
         expect(conclave("status", "--servers", mixed).returncode != 0, "two cells are healthy as one")
-        conclave("backup", "save", backup, "--servers", cell.hosts())
+        conclave("backup", "save", backup, "--from", cell.replicas[1].data_dir)
         expect(identity in conclave("backup", "verify", backup).stdout, "the backup does not name its cell")
         former.stop()
         for number in (3, 1):  # the one that connects to the others, and the one that they connect to
@@ -91,7 +91,9 @@ def former_cell():
 
         expect(conclave("member", "remove", "--servers", cell.hosts(1, 2), "3").returncode == 0, "member remove")
         third = cell.replicas[3]
-        third.config.write_text(third.config.read_text().replace("server.2=", "#server.2="))  # one peer is not believed
+        absent = ["server.{0}={1}:{2}:{3}\nconclave.chubby.server.{0}={1}:{4}\n".format(n, HOST, *free_ports(3))
+                  for n in (4, 5)]
+        third.config.write_text(third.config.read_text() + "".join(absent))  # two of five peers do not stop it
         start_with(cell, 3, former.replicas[3].data_dir)
         line = f"3={HOST}:{third.peer_ports[0]}:{third.peer_ports[1]};{third.address}"
         added = conclave("member", "add", "--servers", cell.hosts(1, 2), line)
