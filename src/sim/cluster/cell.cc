@@ -254,7 +254,7 @@ std::shared_ptr<ReplicaProcess> Cell::boot_on_foreign_disk(ReplicaId id, const e
 std::shared_ptr<ReplicaProcess> Cell::boot(ReplicaId id, const env::World& env) {
   if (own_disks_.contains(id)) return boot_on_foreign_disk(id, env);
   ++recoveries_;
-  if (world_.host(id).disk().files().empty()) name_disk(id, env);
+  if (world_.host(id).disk().files().empty() && named_.insert(disk_of(id)).second) name_disk(id, env);
   replica::Options options = options_of(id);
   options.engine_observer = engine_checks_.begin_life(id);
   if (observer_ != nullptr) {

@@ -167,7 +167,8 @@ class Cell {
   std::vector<std::unique_ptr<ForeignWatch>> foreign_watches_;
   std::map<ReplicaId, Exit> exits_;
   std::function<void(ReplicaId)> on_exit_;
-  std::set<ReplicaId> started_;  // ever
+  std::set<ReplicaId> started_;        // ever
+  std::set<consensus::DiskId> named_;  // each name is used once: a disk that was wiped draws a new one
   uint64_t recoveries_ = 0;
 };
 
