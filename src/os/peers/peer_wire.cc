@@ -32,7 +32,7 @@ Bytes encode(const Hello& hello) {
   fields.bytes(BytesView(hello.reason).substr(0, 1024));
   fields.u8(static_cast<uint8_t>(hello.engine));
   fields.fixed(hello.members);
-  if (!hello.credentials.empty()) fields.bytes(hello.credentials);
+  fields.bytes(hello.credentials);
   Bytes out(kMagic);
   Encoder envelope(&out);
   envelope.fixed(static_cast<uint32_t>(body.size()));

@@ -9,8 +9,7 @@ namespace conclave::server {
 std::vector<settings::Setting> cell_section(CellSettings& s) {
   using namespace settings;
   return {
-      {"cell.name", "", &s.name, "",
-       "Name of the cell. Its identity is a hash of the name, and replicas refuse peers of a cell with another name."},
+      {"cell.name", "", &s.name, "", "Name of the cell. Replicas refuse peers of a cell with another name."},
       {"cell.incarnation", "", &s.incarnation, "",
        "The 16 hexadecimal digits that a restore or recovery of the cell printed. Empty: the cell was never restored."},
       {"cell.reconfig", "reconfigEnabled", &s.reconfig, "", "Allow clients to change the membership."},

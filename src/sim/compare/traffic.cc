@@ -13,8 +13,8 @@ namespace {
 constexpr std::string_view kHeartbeat = " (heartbeat)";
 
 // By the types of their messages, behind the engine's.
-constexpr std::array<std::string_view, 8> kNames = {"Forward",      "Answers",       "Touches",      "SnapshotOffer",
-                                                    "SnapshotPull", "SnapshotChunk", "TouchesHeard", "Introduction"};
+constexpr std::array<std::string_view, 7> kNames = {"Forward",      "Answers",       "Touches",     "SnapshotOffer",
+                                                    "SnapshotPull", "SnapshotChunk", "TouchesHeard"};
 
 std::string_view stamp_of(std::string_view description) {
   const size_t at = description.find("stamp=");
@@ -36,7 +36,8 @@ Traffic::Count Traffic::total(bool background) const {
 }
 
 void TrafficMeter::sent(ReplicaId from, ReplicaId to, BytesView frame) {
-  if (env::channel_of(frame) == env::Channel::digests) return;  // the same with every engine and load
+  const auto channel = env::channel_of(frame);
+  if (channel == env::Channel::digests || channel == env::Channel::members) return;  // the same with every engine
   const Name name = name_of(from, to, frame);
   Traffic::Kind& kind = traffic_.kinds[name.kind];
   kind.background = name.background;
