@@ -56,7 +56,8 @@ class Watches {
  private:
   bool is_set(size_t i) const {
     const Operation& op = history_.operations[i];
-    if (!op.watch || !is_read(op.call.action) || !has_zxid(op)) return false;
+    const bool from_empty_state = is_answered(op) && op.zxid == Zxid();  // of a read-only replica
+    if (!op.watch || !is_read(op.call.action) || !(has_zxid(op) || from_empty_state)) return false;
     return is_ok(op) || waits_for_creation(op);
   }
   static bool waits_for_creation(const Operation& op) {
@@ -106,7 +107,9 @@ class Watches {
   }
 
   const Told* first_told(ClientId client, Zxid at_least, uint64_t after) const {
-    const std::vector<Told>& told = told_.at(client);
+    const auto found = told_.find(client);
+    if (found == told_.end()) return nullptr;
+    const std::vector<Told>& told = found->second;
     auto next = std::ranges::lower_bound(told, at_least, {}, &Told::greatest);
     while (next != told.end() && next->seen <= after) ++next;
     return next == told.end() ? nullptr : &*next;

@@ -26,6 +26,15 @@ struct Pair : Story {
   }
 };
 
+TEST(Watches, AcceptsAWatchThatWasSetBeforeAnythingWasApplied) {
+  Pair story;
+  const size_t none = story.watch(story.w, exists("/a"));
+  story.history.operations[none].zxid = Zxid();
+  story.write(story.c, create("/a", "1"));
+  story.event(none, EventKind::created);
+  EXPECT_EQ(judged(story), "");
+}
+
 TEST(Watches, AcceptsTheEventOfEveryKindBeforeWhatShowsTheChange) {
   Pair story;
   const size_t none = story.watch(story.w, exists("/a"));
