@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The simulator against the planted bugs: each must be found within its bound of seeds.
+"""The simulator against the planted bugs: each must be found within its bound of seeds, by a seed that passes without it.
 
 usage: hunt_plants.py PROGRAM [--jobs N] [--only NAME] [--measure SEEDS] [--escapes]
 
@@ -39,11 +39,12 @@ def hunt(program, name, seeds, jobs, row, without=()):
     return seed, said
 
 
-def hunt_in(program, name, seeds, jobs, row, without):
+def hunt_in(program, name, seeds, jobs, row, without, planted=True):
     command = [program, "sim", "--engine", row.get("engine", "paxos"), "--profile", row.get("profile", "swarm"), "--seeds", seeds,
                "--safety", row.get("safety", "60s"), "--jobs", str(jobs), "--failures-max", "1",
                "--no-shrink", "--failures", f"build/sim/planted/{name}", *(["--without", ",".join(without)] if without else [])]
-    run = subprocess.run(command, env={**os.environ, "CONCLAVE_PLANT": name}, capture_output=True, text=True,
+    environment = {key: value for key, value in os.environ.items() if key != "CONCLAVE_PLANT"}
+    run = subprocess.run(command, env=environment | ({"CONCLAVE_PLANT": name} if planted else {}), capture_output=True, text=True,
                          errors="replace", timeout=SECONDS_MAX, check=False)
     found = FOUND.search(run.stdout)
     if run.returncode == 0 or not found:
@@ -88,6 +89,9 @@ def judge(arguments, name, row, jobs):
     seed, said = hunt(arguments.program, name, seeds, jobs, row)
     if seed is None:
         return False, f"{shown}: not found within {seeds} seeds ({said.strip()})"
+    also, unplanted = hunt_in(arguments.program, name, f"{seed}..{seed}", 1, row, (), planted=False)
+    if also is not None:
+        return False, f"{shown}: seed {seed} fails without the planted bug too: {unplanted}"
     return True, f"{shown}: found by seed {seed}: {said}"
 
 
