@@ -19,7 +19,8 @@
 # includes what it uses.
 #
 # Headers of the standard library, fmt and GoogleTest are compiled once (conclave_pch, conclave_test_pch). A source still
-# includes what it uses: -DCONCLAVE_PCH=OFF builds without them, and the presets debug and tsan do.
+# includes what it uses: -DCONCLAVE_PCH=OFF builds without them, and the presets debug and tsan do. So does
+# the preset clang: its precompiled headers contain the checkout's path, which keeps two clones from sharing the cache.
 option(CONCLAVE_PCH "Share precompiled headers" ON)
 set(CONCLAVE_PCH_HEADERS
     <algorithm> <array> <cstdint> <cstring> <deque> <expected> <functional> <map> <memory> <optional> <ranges> <set>
