@@ -213,6 +213,7 @@ class SessionClient {
         return require(false, "nobody here is the super user");
       case wz::OpCode::follow:
         in->get<wz::FollowResponse>();
+        in->get<wz::FollowIdentity>();
         return;
       case wz::OpCode::add_watch:
         in->get<wz::ErrorResponse>();

@@ -97,7 +97,8 @@ def releases() -> None:
             old.chmod(0o755)
             with Cell(binary=old) as cell, Proxy(cell) as proxy:
                 cell.start()
-                proxy.wait_until_logged("of an earlier release")
+                # Later releases know proxies, but this cell does not name ours yet.
+                proxy.wait_until_logged("of an earlier release" if release.name == "c20c01e" else "does not name ip:")
                 good(proxy.address, "put", "/file", "one")
                 cell.stop()
                 cell.binary = conclave_binary()

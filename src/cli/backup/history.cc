@@ -78,8 +78,8 @@ Result<> verify_history(const std::string& directory, bool json) {
   if (json) {
     print_history_json(directory, *history, problems, cell);
   } else if (problems.empty()) {
-    fmt::print("{} is whole, with {} at its end. It can restore:\n{}\n", directory, contents, spans_text(*history));
-    fmt::print("cell identity: {}\n", uid_text(cell));
+    fmt::print("{} is whole, with {} at its end (cell identity: {}). It can restore:\n{}\n", directory, contents,
+               uid_text(cell), spans_text(*history));
   } else {
     fmt::print("{} is not whole. It can restore:\n{}\n", directory, spans_text(*history));
   }

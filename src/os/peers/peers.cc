@@ -91,10 +91,10 @@ bool Peers::connected(ReplicaId id) const {
   return it != peers_.end() && it->second.link != nullptr;
 }
 
-void Peers::disconnect(ReplicaId id) {
-  if (!connected(id)) return;
-  take_down(id);
-  dial_later(id, options_.backoff_min);
+void Peers::disconnect(ReplicaId peer) {
+  if (!connected(peer)) return;
+  take_down(peer);
+  dial_later(peer, options_.backoff_min);
 }
 
 uint64_t Peers::features(ReplicaId id) const {

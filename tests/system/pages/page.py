@@ -21,6 +21,7 @@ class Block:
 
 def shape(text: str) -> list[str]:
     """Without numbers, builds and widths of columns; lines in any order, since any replica may be the master."""
+    text = re.sub(r"(?<=cell identity: )[0-9a-f-]{19}", "N", text)
     text = re.sub(r"[0-9a-f]{12}(-dirty)?\b|0x[0-9a-f]+|(?<=version |napshot\.)[0-9a-f]+|\d+", "N", text)
     return sorted(" ".join(line.split()) for line in text.splitlines() if line.strip())
 
