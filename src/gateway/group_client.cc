@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/log.h"
 #include "client/group/kind.h"
 
 namespace conclave::gateway {
@@ -11,6 +12,11 @@ namespace {
 
 using group::Kind;
 using group::Order;
+
+// Limits the messages that wait while the client is not a member. The gateway cannot stop reading instead: `loaded`,
+// which makes the client a member, comes after them on the same stream.
+constexpr size_t kWaitingBytesMax = size_t{64} << 20;
+constexpr size_t kBookkeepingBytes = 128;  // of each
 
 Order order_of(api::GroupOrder order) {
   switch (order) {
@@ -43,7 +49,7 @@ api::GroupOrder order_of(Order order) {
 
 GroupClient::GroupClient(const group::Participant::World& world, const group::Participant::Settings& settings,
                          GroupStream& stream)
-    : stream_(&stream), participant_(world, settings, *this) {}
+    : stream_(&stream), listens_(settings.listens), participant_(world, settings, *this) {}
 
 void GroupClient::refuse(std::string why) {
   const Failure failure{.code = api::BAD_ARGUMENT, .message = std::move(why)};
@@ -97,24 +103,44 @@ void GroupClient::on_request(const api::GroupRequest& request) {
 
 void GroupClient::multicast(const api::GroupMulticast& message) {
   if (message.content().size() >= group::kMessageMax) return refuse("a message of a group has less than 1 MiB");
+  if (listens_) return refuse("a process that only listens to a group sends nothing");
   ++sent_;
   Bytes content(1, static_cast<char>(message.barrier() ? Kind::barrier : Kind::message));
   if (!message.barrier()) content += message.content();
+  waiting_bytes_ += kBookkeepingBytes + content.size();
   waiting_.emplace_back(order_of(message.order()), Blob(std::move(content)));
-  if (!is_member_) return;
-  send_waiting();
-  participant_.turn();
+  if (is_member_) {
+    send_waiting();
+    participant_.turn();
+  } else if (waiting_bytes_ > kWaitingBytesMax) {
+    log::warning("gateway", "dropped the messages of a client that is waiting to join its group",
+                 {{"messages", waiting_.size()}});
+    drop_sent();
+  }
+}
+
+void GroupClient::drop_sent() {
+  former_ = sent_;
+  waiting_.clear();
+  waiting_bytes_ = 0;
+  api::GroupReply reply;
+  reply.mutable_out()->set_sent(sent_);
+  send(std::move(reply));
 }
 
 void GroupClient::send_waiting() {
+  waiting_bytes_ = 0;
   for (auto& [order, content] : std::exchange(waiting_, {})) participant_.multicast(order, std::move(content));
 }
 
 void GroupClient::take(const api::GroupState& state) {
   const group::MemberId newcomer(state.newcomer());
+  const auto asked = asked_.find(newcomer);
+  if (asked == asked_.end()) return;
   std::deque<Blob>& parts = states_[newcomer];
   parts.emplace_back(state.piece());
   if (!state.last()) return;
+  asked_.erase(asked);
   participant_.saved(newcomer, std::move(parts));
   states_.erase(newcomer);
 }
@@ -176,6 +202,7 @@ void GroupClient::tell(const group::View& view) {
 }
 
 void GroupClient::tell(const group::Save& save) {
+  asked_.insert(save.newcomer);
   api::GroupReply reply;
   reply.mutable_save()->set_newcomer(save.newcomer.value);
   send(std::move(reply));
@@ -201,11 +228,7 @@ void GroupClient::on_out(uint64_t /*counted*/) {
     if (stream_ != nullptr) stream_->close(nullptr);
     return;
   }
-  former_ = sent_;
-  waiting_.clear();
-  api::GroupReply reply;
-  reply.mutable_out()->set_sent(sent_);
-  send(std::move(reply));
+  drop_sent();
   if (std::exchange(is_full_, false)) read_on();
 }
 

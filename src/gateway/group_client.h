@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "client/group/participant.h"
@@ -43,6 +44,8 @@ class GroupClient final : group::Program {
  private:
   void multicast(const api::GroupMulticast& message);
   void take(const api::GroupState& state);
+  // Reports `out` for all messages so far.
+  void drop_sent();
   void send_waiting();
   void refuse(std::string why);
   void send(api::GroupReply reply);
@@ -63,6 +66,7 @@ class GroupClient final : group::Program {
   void tell(const group::Save& save);
 
   GroupStream* stream_;  // null: the client is gone
+  const bool listens_;
   group::MemberId self_;
   bool is_member_ = false;
   bool leaves_ = false;
@@ -72,6 +76,8 @@ class GroupClient final : group::Program {
   uint64_t former_ = 0;   // of those, in former lives
   uint64_t position_ = 0;
   std::vector<std::pair<group::Order, Blob>> waiting_;  // until it is a member
+  size_t waiting_bytes_ = 0;
+  std::multiset<group::MemberId> asked_;                // newcomers whose `save` the client has not answered
   std::map<group::MemberId, std::deque<Blob>> states_;  // that the client gives, until the last piece
   group::Participant participant_;
 };

@@ -13,12 +13,16 @@ class TestGroupStream final : public GroupStream {
  public:
   void send(api::GroupReply reply) override {
     if (reply.has_delivered()) delivered.push_back(reply.delivered().content());
+    if (reply.has_delivered()) own = reply.delivered().own();
+    if (reply.has_out()) dropped = reply.out().sent();
   }
   size_t unsent_bytes() const override { return 0; }
   void read_on() override {}
   void close(const Failure* why) override { closed = why == nullptr ? "in order" : why->message; }
 
   std::vector<std::string> delivered;
+  uint64_t own = 0;
+  uint64_t dropped = 0;
   std::optional<std::string> closed;
 };
 
@@ -31,10 +35,11 @@ class GatewayGroups : public GatewayTest {
   }
   ~GatewayGroups() override { gateway.reset(); }
 
-  void join(TestGroupStream& on, const std::string& name) {
+  void join(TestGroupStream& on, const std::string& name, bool listens = false) {
     api::GroupRequest request;
     request.mutable_join()->set_session(stream.token);
     request.mutable_join()->set_group(name);
+    request.mutable_join()->set_listens(listens);
     gateway->on_group_request(on, request);
     settle();
   }
@@ -98,6 +103,31 @@ TEST_F(GatewayGroups, LeavingWaitsForTheCell) {
   session.make_safe();
   executor.advance(Duration::millis(200));
   EXPECT_EQ(members(), 0U);
+}
+
+TEST_F(GatewayGroups, WhatAClientSendsBeforeItIsAMemberIsBounded) {
+  TestGroupStream early;
+  api::GroupRequest request;
+  request.mutable_join()->set_session(stream.token);
+  request.mutable_join()->set_group("h");
+  gateway->on_group_request(early, request);
+  request.mutable_multicast()->set_content(std::string(1'000'000, 'x'));
+  for (int i = 0; i < 70; ++i) gateway->on_group_request(early, request);
+  settle();
+  EXPECT_EQ(early.dropped, 68U);
+  EXPECT_EQ(early.delivered.size(), 2U);
+  EXPECT_EQ(early.own, 70U);
+  gateway->on_group_done(early);
+}
+
+TEST_F(GatewayGroups, AListenerThatSendsIsRefused) {
+  TestGroupStream listener;
+  join(listener, "g", true);
+  api::GroupRequest request;
+  request.mutable_multicast()->set_content("word");
+  gateway->on_group_request(listener, request);
+  EXPECT_THAT(listener.closed.value_or(""), testing::HasSubstr("only listens"));
+  gateway->on_group_done(listener);
 }
 
 TEST_F(GatewayGroups, TheirNumberIsLimited) {
