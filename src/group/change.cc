@@ -47,6 +47,8 @@ void Member::change() {
 void Member::in_file(const View& there) {
   if (ended_) return;
   if (there.number > view_.number) return begin(there);
+  // The file was lost or restored, and other processes have reached the same number. The group in the file continues.
+  if (there.number == view_.number && there.members != view_.members) return end(view_.members[self_].number);
   const bool may_change = std::exchange(asks_cell_, false) && change_is_due();
   if (may_change) stop();
   proposes_ = may_change || stopped_;

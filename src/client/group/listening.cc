@@ -41,9 +41,17 @@ void Listening::on_file(const View& there) {
 
 // It does not wait for the file: the cell may be away while the members are still the same.
 void Listening::look_for_parent() {
+  was_redirected_ = false;
   candidates_ = donors_.in_order(*file_);
   context_.file.read();
   try_next();
+}
+
+std::string Listening::why_no_parent() const {
+  if (is_behind_) return kProgramIsBehind;
+  if (!was_redirected_) return "no member of the group answers, nor is there another process to listen to";
+  return "the members that answer accept no more listeners, and this process cannot connect to any of their listeners. "
+         "Give each listener an address that other machines can reach (gateway: --groups)";
 }
 
 // Each attempt has a stream of its own, with one request: the first Begins on it is the answer.
@@ -51,8 +59,7 @@ void Listening::try_next() {
   leave_parent();
   is_behind_ = is_behind_ && !context_.program_has_caught_up();
   if (is_behind_ || candidates_.empty()) {
-    context_.say(is_behind_ ? kProgramIsBehind
-                            : "no member of the group answers, nor is there another process to listen to");
+    context_.say(why_no_parent());
     return after(kLookAgain, [this] { look_for_parent(); });
   }
   parent_ = std::move(candidates_.front());
@@ -183,6 +190,7 @@ void Listening::hear(MemberId from, Message message) {
 
 // It tries the children in random order, so that they get about equally many.
 void Listening::take(const Full& full) {
+  was_redirected_ = true;
   std::vector<Identity> children = full.children;
   while (!children.empty()) {
     const auto any = children.begin() + static_cast<std::ptrdiff_t>(context_.entropy.u64() % children.size());
@@ -200,6 +208,7 @@ void Listening::take(const Full& full) {
 // not one follows.
 void Listening::take(const Begins& begins) {
   is_heard_ = true;
+  was_redirected_ = false;
   context_.say({});
   if (has_state() && begins.at.order <= listener_->last()) {
     if (share_a_member(view_, begins.view)) return listener_->receive(Began{begins.view});

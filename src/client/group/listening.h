@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <string>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -46,6 +47,7 @@ class Listening {
   void after(Duration time, Task task);
 
   void look_for_parent();
+  std::string why_no_parent() const;
   void try_next();
   void leave_parent();
   void reconnect();
@@ -72,6 +74,7 @@ class Listening {
   Instant heard_at_;                    // last
   std::optional<Instant> expelled_at_;  // when the file showed that the parent is no member any more
   bool is_behind_ = false;              // it has no parent until the program has handled its backlog
+  bool was_redirected_ = false;         // in this round a full parent has named its children
   Instant due_;                         // when settle() should have been called at the latest
   env::TimerId timer_ = 0;
 

@@ -62,6 +62,7 @@ feed::Options Participant::feed_options() const {
 
 void Participant::begin_life() {
   if (joining_ && joining_->has_state() && past_ == Joining::Past::none) past_ = Joining::Past::loaded;
+  newest_ = {};
   self_.id = make_member_id(machine_, world_.entropy.u64());
   links_.begin(self_, world_.entropy.bytes(wire::seal::kNonceBytes));
   Context context{.executor = world_.executor,
@@ -260,6 +261,16 @@ void Participant::on_told(MemberId from, Message message) {
 }
 
 void Participant::on_file(const View& there) {
+  // After the file was removed or restored, view numbers repeat with other keys. A new life forgets the old ones.
+  const bool is_older = there.number < newest_.number;
+  const bool is_other = there.number == newest_.number && there.key != newest_.key;
+  if ((joining_ || listening_) && (is_older || is_other)) {
+    if (is_older && listening_ && listening_->has_parent()) return;  // a member that runs writes its view again
+    transfer_.clear();
+    return begin_life();
+  }
+  if (!is_older) newest_ = there;
+
   if (member_) {
     say_as_member();
     member_->in_file(there);

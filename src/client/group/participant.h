@@ -117,6 +117,7 @@ class Participant final : Links::Events {
 
   const uint64_t machine_;
   Identity self_;
+  View newest_;  // the newest view that this life has seen in the file
   Joining::Past past_ = Joining::Past::none;
   Instant member_since_;
   std::set<MemberId> not_heard_;  // members of its first view that have not connected to it

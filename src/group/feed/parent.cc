@@ -4,13 +4,26 @@
 #include <iterator>
 #include <utility>
 
+#include "group/machine.h"
+
 namespace conclave::group::feed {
 
 Parent::Parent(MemberId self, const Options& options, uint64_t last, uint64_t seed)
     : self_(self), options_(options), random_(seed), history_(last, options.history_bytes), told_(last) {}
 
+// Children with a loopback address cannot be parents for other machines. If all are like that, it takes more. The last
+// place is kept for a listener that every machine can connect to.
+bool Parent::has_room_for(const Identity& listener) const {
+  if (children_.size() < options_.children_max) return true;
+  const auto is_reachable = [&](const auto& child) {
+    return !is_loopback_address(child.second.who.address) || on_same_machine(child.first, listener.id);
+  };
+  if (std::ranges::any_of(children_, is_reachable)) return false;
+  return children_.size() < 2 * options_.children_max || !is_loopback_address(listener.address);
+}
+
 void Parent::receive(MemberId from, const Listen& listen) {
-  if (!children_.contains(from) && children_.size() >= options_.children_max) {
+  if (!children_.contains(from) && !has_room_for(listen.who)) {
     Full full;
     for (const auto& [id, child] : children_) full.children.push_back(child.who);
     answers_.push_back({from, std::move(full)});

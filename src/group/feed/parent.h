@@ -62,6 +62,7 @@ class Parent {
     uint64_t first = 0;
     uint64_t last = 0;
   };
+  bool has_room_for(const Identity& listener) const;
   void pass(Child& child, Instant now, Output* out);
 
   const MemberId self_;

@@ -194,6 +194,26 @@ TEST_F(GroupSituations, AListenerNeedsNoCellToConnectAgain) {
   EXPECT_EQ(at(0).waits_for(), "");
 }
 
+class ListenersOnLoopback : public testing::Test {
+ protected:
+  Process& start(size_t machine, const std::optional<env::Address>& address = {}) {
+    machines.start(machine, address);
+    machines.world().run_for(Duration::seconds(2));
+    return *machines.at(machine);
+  }
+
+  Machines machines{
+      {.members = 1, .listeners = 6, .settings = {.path = {}, .name = {}, .address = {}, .feed = {.children_max = 2}}}};
+};
+
+TEST_F(ListenersOnLoopback, DoNotKeepOthersFromTheGroup) {
+  start(0);
+  for (const size_t machine : {1U, 2U, 3U, 4U}) EXPECT_EQ(start(machine, kLoopback).loads(), 1U) << machine;
+  EXPECT_THAT(start(5, kLoopback).waits_for(), HasSubstr("an address that other machines can reach"));
+  EXPECT_EQ(start(6).loads(), 1U);
+  EXPECT_EQ(machines.at(5)->loads(), 1U) << "it listens to the one that it can reach";
+}
+
 // --- hung services
 
 TEST_F(GroupSituations, AHungListenerStopsFollowingUntilItCatchesUp) {

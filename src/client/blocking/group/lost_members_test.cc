@@ -19,6 +19,10 @@ class LostMembers : public testing::Test {
     return *machines_.back();
   }
   std::optional<Bytes> file() const { return cell_.contents("/groups/notes"); }
+  void remove_file(Machine& by) {
+    blocking::Client& client = by.client();
+    ASSERT_TRUE(client.open("/groups/notes", {.mode = {.write = true}}).value().remove());
+  }
   bool until(const std::function<bool()>& reached) { return stage.run_until(reached, Duration::seconds(60)); }
 
   sim::World world{1};
@@ -48,6 +52,41 @@ TEST_F(LostMembers, OneThatIsCutOffJoinsAgain) {
   ASSERT_TRUE(one.group->barrier());
   EXPECT_EQ(three.notes.lines(), one.notes.lines());
   EXPECT_EQ(three.notes.loads(), 2);
+}
+
+// Both groups are in a view 1, with different keys.
+TEST_F(LostMembers, AGroupWhoseFileWasReplacedJoinsTheNewOne) {
+  Machine& one = start(1);
+  Machine& listener = start(2);
+  Machine& other = start(3);
+  ASSERT_TRUE(one.join());
+  ASSERT_TRUE(listener.join(Duration::seconds(30), true));
+  ASSERT_TRUE(one.group->multicast("old"));
+  one.session->jeopardize();
+  remove_file(other);
+  ASSERT_TRUE(other.join());
+  ASSERT_TRUE(other.group->multicast("new"));
+  one.session->make_safe();
+  ASSERT_TRUE(until([&] { return other.notes.view().members.size() == 2; }));
+  ASSERT_TRUE(one.group->barrier());
+  EXPECT_EQ(one.notes.lines(), other.notes.lines());
+  EXPECT_TRUE(until([&] { return listener.notes.lines() == other.notes.lines(); }));
+}
+
+TEST_F(LostMembers, AListenerFollowsAGroupThatStartsAgainAtALowerView) {
+  Machine& one = start(1);
+  Machine& two = start(2);
+  Machine& listener = start(3);
+  Machine& other = start(4);
+  ASSERT_TRUE(one.join());
+  ASSERT_TRUE(two.join());
+  ASSERT_TRUE(listener.join(Duration::seconds(30), true));
+  one.kill();
+  two.kill();
+  remove_file(other);
+  ASSERT_TRUE(other.join());
+  ASSERT_TRUE(other.group->multicast("new"));
+  EXPECT_TRUE(until([&] { return listener.notes.lines() == other.notes.lines(); }));
 }
 
 TEST_F(LostMembers, OneSurvivorIsEnough) {

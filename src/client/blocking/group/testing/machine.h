@@ -35,6 +35,7 @@ class Machine {
   }
   // As if its process were killed: its streams close, and nothing listens there any more.
   void kill() { client_.reset(); }
+  blocking::Client& client() { return *client_; }
   bool is_up() const { return client_ != nullptr; }
 
   Notes notes;
