@@ -140,6 +140,10 @@ class Machine {
   bool is_running() const { return phase_ == Phase::running; }  // it has its state, and takes part
   // Whether it should be given something from outside now: no process of the flow keeps too much.
   bool accepts() const { return is_running() && !peers_.any_is_full(); }
+  // Whether it keeps messages for a process to which it has no working connection.
+  bool waits_for(const Name& peer) const {
+    return is_running() && !peers_.counts(peer) && !program_.link(peer).kept.empty();
+  }
   // Whether the process may exit after Stop.
   bool has_stopped() const { return phase_ == Phase::stopping && !(is_logged() && checkpoints_.is_saving()); }
   Posts posts() const;

@@ -41,8 +41,9 @@ Result<> Program::replay(const Input& input) {
   if (misuse_) return std::unexpected(*misuse_);
   if (did_ == input.did) return {};
   return wrong(
-      ": told it again, the program did something else than then. If the program was changed, start the previous "
-      "version and stop it in order first. Otherwise it depends on something that flow::Context does not give");
+      ": told it again, the program did something else than then. If the program was changed, first run the previous "
+      "version once with CONCLAVE_FLOW_CHECKPOINT=1. Otherwise it depends on something that flow::Context does not "
+      "give");
 }
 
 bool Program::follows(const Input& input) const {

@@ -82,6 +82,10 @@ def people(cell: Cell) -> None:
         expect("message 3 from outside" in said and "six" in said and "gdb" in said, said)
         with flow.start("split", {"CONCLAVE_FLOW_REPLAY": f"{split}:4"}) as again:
             expect(again.code() == 0 and "the same again from input 1 to 4" in again.error_text(), again.error_text())
+        loop = pathlib.Path(folder, "loop")
+        loop.symlink_to(loop)
+        refused = commands.run("flow", "replay", loop)
+        expect(refused[0] == 2 and "symbolic links" in refused[2], f"a path that cannot be resolved: {refused}")
 
         lines = Flow(cell, pathlib.Path(folder, "lines"), "line")
         lines.run()
@@ -89,7 +93,7 @@ def people(cell: Cell) -> None:
 
 
 def two_machines() -> None:
-    """The example listens on the default address, 127.0.0.1. A process on a second machine is refused."""
+    """The example listens on the default address, 127.0.0.1. Messages for a second machine are an error."""
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="conclave-flow-")), "words")
         folder.mkdir()
@@ -113,9 +117,9 @@ def two_machines() -> None:
 
         split = start(first, "split")
         wait_for(lambda: b"process split" in record(), DEADLINE_S, "the record")
-        left = start(second, "left")
-        expect(left.code(2 * DEADLINE_S) == 1 and "`split` listens on 127.0.0.1" in left.error_text(), left.error_text)
-        expect(split.process.poll() is None and b"process left" not in record(), "the newcomer has disturbed the flow")
+        start(second, "left")
+        expect(split.code(2 * DEADLINE_S) == 1 and "`split` listens on 127.0.0.1" in split.error_text(),
+               split.error_text)
 
 
 CASES = {f"killed, {keep}": keep for keep in KEEPS}

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
+#include <system_error>
 
 #include "cli/terminal/print_text.h"
 #include "os/files/files.h"
@@ -41,8 +42,11 @@ void run_flow_line(Run& run, const std::string& name) {
 }
 
 int show_history(const std::string& directory, const ReplayRange& range, bool json) {
-  if (!std::filesystem::is_directory(directory))
-    return complain(directory + ": there is no such directory", kUnreadable);
+  std::error_code error;
+  if (!std::filesystem::is_directory(directory, error)) {
+    const bool is_missing = !error || error == std::errc::no_such_file_or_directory;
+    return complain(directory + ": " + (is_missing ? "there is no such directory" : error.message()), kUnreadable);
+  }
   const auto files = os::Files::open_directory(directory);
   if (!files) return complain(files.error().message, kUnreadable);
   const auto history = flow::read_history(**files, Index(range.until));
@@ -52,7 +56,8 @@ int show_history(const std::string& directory, const ReplayRange& range, bool js
   if (const auto there = flow::check_until(*history, Index(range.until)); !there) {
     return complain(directory + ": " + there.error().message, kUnreadable);
   }
-  const std::string absolute = std::filesystem::canonical(directory).string();
+  std::string absolute = std::filesystem::canonical(directory, error).string();
+  if (error) absolute = directory;  // as for a directory in another mount namespace, below /proc/PID/root
   print_text(stdout, json ? history_json(*history, *command, absolute, range)
                           : history_text(*history, *command, absolute, range));
   return 0;

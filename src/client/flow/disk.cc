@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <string_view>
 #include <utility>
 
 #include "base/engine_number.h"
@@ -21,6 +22,16 @@ std::string title(EngineNumber number) {
   return number == kOfFlows ? "a process of a flow" : plain_title(number);
 }
 
+// A checkpoint that was not written completely may have filled the disk. Failures are ignored: the next start retries.
+void remove_partial_checkpoints(env::Files& files) {
+  constexpr std::string_view kPartial = ".new";  // env::write_whole()
+  for (const std::string& name : files.list("").value_or(std::vector<std::string>())) {
+    if (name.ends_with(kPartial) && wire::flow::parse_file_name(name.substr(0, name.size() - kPartial.size()))) {
+      (void)files.remove(name);
+    }
+  }
+}
+
 // What the worker does, and what comes of it.
 template <class T>
 struct Job {
@@ -34,6 +45,7 @@ Result<std::unique_ptr<Disk>> Disk::open(const env::World& world, const std::str
   if (auto locked = world.files.lock(); !locked) return std::unexpected(locked.error());
   auto owner = open_owner(world.files, world.entropy, flow, name);
   if (!owner) return std::unexpected(owner.error());
+  remove_partial_checkpoints(world.files);
   return std::unique_ptr<Disk>(new Disk(world, *std::move(owner), segment_bytes));
 }
 
@@ -89,6 +101,7 @@ void Disk::save(const Checkpoint& checkpoint, Task done) {
   world_.snapshot_worker.submit(
       [job, &files = world_.files, checkpoint] {
         job->result = env::write_whole(files, wire::flow::file_name(checkpoint.id), wire::flow::encode(checkpoint));
+        if (!job->result) remove_partial_checkpoints(files);
       },
       alive_.guard([this, job, done = std::move(done)]() mutable {
         if (!job->result) return fail_with(std::move(job->result.error()));

@@ -24,8 +24,10 @@ Driver::Driver(Parts parts, Config config)
       executor_(parts_.world.executor),
       config_(std::move(config)),
       streams_(executor_, parts_.world.network, parts_.world.entropy, *this, parts_.disk.owner().flow, config_.name),
-      reachability_(parts_.world, parts_.cell, config_, parts_.network,
-                    [this](Error error) { fail_with(std::move(error)); }) {
+      reachability_(
+          parts_.world, parts_.cell, config_, parts_.network,
+          [this](const Name& peer) { return machine_->waits_for(peer); },
+          [this](Error error) { fail_with(std::move(error)); }) {
   config_.seed = parts_.world.entropy.u64();
   config_.key = parts_.world.entropy.bytes(wire::seal::kKeyBytes);
 }
@@ -40,6 +42,12 @@ Result<> Driver::begin(const std::string& address) {
   const auto listens = streams_.listen(*local);
   if (!listens) return std::unexpected(listens.error());
   config_.address = env::to_string(*listens);
+  if (auto recovered = recover(); !recovered) return recovered;
+  parts_.cell.read();
+  return {};
+}
+
+Result<> Driver::recover() {
   config_.place = parts_.disk.owner().place;
   config_.has_run = config_.keep != Keep::log && parts_.disk.has_run();
   machine_ = std::make_unique<Machine>(config_, parts_.program);
@@ -54,7 +62,6 @@ Result<> Driver::begin(const std::string& address) {
     log::info("flow", "has what it had before",
               {{"inputs", machine_->state().position.value}, {"replayed", recovered->inputs.size()}});
   }
-  parts_.cell.read();
   return {};
 }
 
@@ -76,7 +83,7 @@ void Driver::on_record(const chubby::Outcome<chubby::Contents>& there) {
     if (!parsed) return fail_with({parsed.error().kind, parts_.disk.owner().flow + ": " + parsed.error().message});
     record = *std::move(parsed);
   }
-  if (!reachability_.admits(record)) return;
+  reachability_.follow(record);
   generation_ = there->stat.content_generation;
   streams_.follow(record);
   handle(Chosen{std::move(record)});

@@ -44,10 +44,12 @@ class Driver final : Streams::Events {
   // `address`: where to listen, and where others reach this process. Under Keep::log it replays the journal first, and
   // waits for that. Errors: as Disk::recover(), Machine::replay(), and an address that cannot be had.
   Result<> begin(const std::string& address);
+  // The part of begin() that needs neither the cell nor the network. Call it instead of begin() if only stop() follows.
+  Result<> recover();
   void on_record(const chubby::Outcome<chubby::Contents>& there);
   // There may be something to post.
   void wake() { turn_soon(); }
-  // Stops in order (flow::Stop), then calls `done`, or `failed` instead. Once. REQUIRES: begin() has succeeded.
+  // Stops in order (flow::Stop), then calls `done`, or `failed` instead. Once. Requires begin() or recover().
   void stop(Task done);
 
   const Machine& machine() const { return *machine_; }

@@ -228,38 +228,31 @@ TEST_P(DriverTest, TheFlowContinuesWhenTheWallClockIsSetBack) {
   EXPECT_TRUE(world.run_until([this] { return !sink.taken.empty(); }, Duration::seconds(5)));
 }
 
-// `a` never accepts a connection, so its address does not matter.
-TEST_P(DriverTest, ALoopbackAddressThatAnotherMachineWouldDialIsRefused) {
-  boot(1, "a", "127.0.0.1:0");
-  boot(2, "c");
-  world.run_for(Duration::seconds(1));
-  boot(3, "b", "127.0.0.1:0");
-  world.run_for(Duration::seconds(1));
-  boot(4, "d", "0.0.0.0:0");
-  world.run_for(Reachability::kTimeout * 2);
-  EXPECT_THAT(failures, testing::ElementsAre(testing::ContainsRegex("^b: .*`b` listens on 127.0.0.1:"),
-                                             testing::ContainsRegex("^d: .*`d` listens on 0.0.0.0:")));
-  EXPECT_EQ(parse_record(cell.contents(kFlow).value()).value().processes.size(), 2u);
-}
-
-TEST_P(DriverTest, OfTwoThatStartTogetherOnLoopbackAddressesOneIsRefused) {
+// `a` sends to `b` and `c`, and never accepts a connection, so its own address does not matter.
+TEST_P(DriverTest, MessagesForALoopbackAddressOfAnotherMachineAreAnError) {
   boot(1, "a", "127.0.0.1:0");
   boot(2, "b", "127.0.0.1:0");
+  boot(3, "c");
+  boot(4, "d", "0.0.0.0:0");
   world.run_for(Reachability::kTimeout * 2);
-  EXPECT_THAT(failures, testing::ElementsAre(testing::HasSubstr("run on different machines")));
+  EXPECT_THAT(failures, testing::IsEmpty()) << "processes that exchange no messages need no connection";
+  source.there = 2;
+  world.run_for(Reachability::kTimeout * 2);
+  EXPECT_THAT(failures, testing::UnorderedElementsAre(testing::ContainsRegex("^a: .*`b` listens on 127.0.0.1:"),
+                                                      testing::ContainsRegex("^c: .*`d` listens on 0.0.0.0:")));
 }
 
 // As after a reboot, which makes the machine look like another one.
-TEST_P(DriverTest, TheLockOfAKilledProcessOnAnotherMachineOnlyDelaysTheStart) {
+TEST_P(DriverTest, TheLockOfAKilledProcessOnAnotherMachineIsNoError) {
   boot(1, "b", "127.0.0.1:0");
   world.run_for(Duration::seconds(1));
   world.host(1).crash();
+  source.there = 2;
   boot(2, "a", "127.0.0.1:0");
   world.run_for(Duration::seconds(12));
   sessions.front()->expire();
-  world.run_for(Reachability::kTimeout);
+  world.run_for(Reachability::kTimeout * 2);
   EXPECT_THAT(failures, testing::IsEmpty());
-  EXPECT_NE(parse_record(cell.contents(kFlow).value()).value().find("a"), nullptr);
 }
 
 INSTANTIATE_TEST_SUITE_P(All, DriverTest, testing::Values(Keep::log, Keep::line, Keep::own),

@@ -14,12 +14,7 @@ Result<uint64_t> Lifecycle::open() {
   return disk_->owner().place;
 }
 
-void Lifecycle::on_taken(const Result<uint64_t>& life) {
-  if (has_ended_) return;
-  if (!life && life.error().kind == ErrorKind::closed) return shut_down({.why = life.error().message});
-  if (!life) return fail_with(life.error());
-  log::debug("flow", "has the lock", {{"life", *life}});
-  settings_.config.life = *life;
+void Lifecycle::make_driver() {
   driver_ = std::make_unique<Driver>(Driver::Parts{.world = parts_.world,
                                                    .disk = *disk_,
                                                    .cell = parts_.cell,
@@ -28,6 +23,15 @@ void Lifecycle::on_taken(const Result<uint64_t>& life) {
                                                    .failed = [this](Error error) { fail_with(std::move(error)); },
                                                    .network = settings_.network},
                                      settings_.config);
+}
+
+void Lifecycle::on_taken(const Result<uint64_t>& life) {
+  if (has_ended_ || ending_) return;
+  if (!life && life.error().kind == ErrorKind::closed) return shut_down({.why = life.error().message});
+  if (!life) return fail_with(life.error());
+  log::debug("flow", "has the lock", {{"life", *life}});
+  settings_.config.life = *life;
+  make_driver();
   if (parts_.outside != nullptr) parts_.outside->begin(parts_.wake);
   if (auto begun = driver_->begin(settings_.address); !begun) fail_with(std::move(begun.error()));
 }
@@ -47,7 +51,12 @@ void Lifecycle::wake() {
 // An expired session gets a checkpoint too: the process may be stopped and upgraded before the cell is back.
 void Lifecycle::shut_down(End how) {
   if (has_ended_) return;
-  if (driver_ == nullptr) return end(std::move(how));
+  if (driver_ == nullptr) {
+    if (!how.is_stopped || settings_.config.keep != Keep::log || !disk_->has_run()) return end(std::move(how));
+    // The journal of an earlier life needs its checkpoint too. The lock of the directory is enough for that.
+    make_driver();
+    if (auto recovered = driver_->recover(); !recovered) return fail_with(std::move(recovered.error()));
+  }
   if (ending_) {
     ending_->is_stopped |= how.is_stopped;
     return;

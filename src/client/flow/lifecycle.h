@@ -51,10 +51,11 @@ class Lifecycle {
   void stop() { shut_down({.is_stopped = true}); }
   void fail_with(Error error) { end(std::unexpected(std::move(error))); }
 
-  // Null until the lock is taken.
+  // Null until the lock is taken, or stop() is called.
   const Driver* driver() const { return driver_.get(); }
 
  private:
+  void make_driver();
   void shut_down(End how);
   void end(Result<End> how);
 

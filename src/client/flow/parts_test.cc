@@ -93,6 +93,16 @@ TEST_F(DiskTest, InputsThatAreMissingAreNotPassedOver) {
   EXPECT_THAT(read_history(world.host(1).env().files).error().message, HasSubstr("inputs 3 to 3 are missing"));
 }
 
+TEST_F(DiskTest, APartialCheckpointIsRemovedAtTheNextStart) {
+  env::Files& files = world.host(1).env().files;
+  for (const char* name : {"checkpoint-0.7.new", "notes.new"}) {
+    ASSERT_TRUE(files.open(name, env::Files::Open::create_or_truncate));
+  }
+  ASSERT_TRUE(open("count"));
+  EXPECT_FALSE(files.exists("checkpoint-0.7.new").value());
+  EXPECT_TRUE(files.exists("notes.new").value());
+}
+
 TEST_F(DiskTest, ACheckpointTakesThePlaceOfTheInputsBeforeIt) {
   Checkpoint checkpoint;
   checkpoint.id = {.era = 0, .number = 5};

@@ -10,7 +10,7 @@
 namespace conclave::flow {
 namespace {
 
-constexpr Duration kCheckAgain = Duration::millis(500);
+constexpr Duration kCheckAgain = Duration::seconds(3);
 
 // A connection to a wildcard address goes to the caller's own machine, too.
 bool is_machine_local(std::string_view text) {
@@ -22,51 +22,50 @@ bool is_machine_local(std::string_view text) {
 
 }  // namespace
 
-bool Reachability::admits(const Record& record) {
-  const Entry* const own = record.find(self_.name);
-  has_joined_ = has_joined_ || (own != nullptr && own->life == self_.life);
-  if (has_joined_ || network_.empty()) return true;
-  const Entry* const other = suspect(record);
-  if (other == nullptr) return true;
-  if (!std::exchange(is_checking_, true)) {
-    cell_.network_of(other->name, other->life,
-                     alive_.guard([this, entry = *other](const std::string& network) { on_network(entry, network); }));
+// Of two processes, only the one with the greater name is dialled.
+void Reachability::follow(const Record& record) {
+  if (network_.empty()) return;
+  suspects_.clear();
+  for (const Entry& other : record.processes) {
+    if (other.name == self_.name) continue;
+    if (is_machine_local(other.name > self_.name ? other.address : self_.address)) {
+      suspects_.push_back(other);
+    } else {
+      conflict_since_.erase(other.name);
+    }
   }
-  return false;
+  check_later();
 }
 
-// Of two processes, only the one with the greater name is dialled.
-const Entry* Reachability::suspect(const Record& record) const {
-  for (const Entry& other : record.processes) {
-    if (other.name == self_.name || !is_machine_local(other.name > self_.name ? other.address : self_.address))
-      continue;
-    const auto cleared = cleared_.find(other.name);
-    if (cleared == cleared_.end() || cleared->second != other.life) return &other;
-  }
-  return nullptr;
+void Reachability::check_later() {
+  if (suspects_.empty() || std::exchange(has_timer_, true)) return;
+  world_.executor.schedule(kCheckAgain, alive_.guard([this] {
+    has_timer_ = false;
+    for (const Entry& other : suspects_) {
+      if (!waits_for_(other.name)) {
+        conflict_since_.erase(other.name);
+        continue;
+      }
+      cell_.network_of(other.name, other.life,
+                       alive_.guard([this, other](const std::string& network) { on_network(other, network); }));
+    }
+    check_later();
+  }));
 }
 
 void Reachability::on_network(const Entry& other, const std::string& network) {
-  if (network.empty() || network == network_) {
-    cleared_[other.name] = other.life;
-    is_checking_ = false;
-    conflict_since_.reset();
-    return cell_.read();
+  if (network.empty() || network == network_ || !waits_for_(other.name)) {
+    conflict_since_.erase(other.name);
+    return;
   }
   const bool is_ours = self_.name > other.name;
   const std::string why = fmt::format(
       "the processes `{}` and `{}` run on different machines, but `{}` listens on {}, which other machines cannot "
       "connect to: set flow::Options::address of each process to an address of its machine that the others can reach",
       self_.name, other.name, is_ours ? self_.name : other.name, is_ours ? self_.address : other.address);
-  if (!conflict_since_) {
-    conflict_since_ = world_.clock.now();
-    log::warning("flow", "cannot join the flow", {{"reason", why}});
-  }
-  if (world_.clock.now() - *conflict_since_ >= kTimeout) return failed_({ErrorKind::invalid_argument, why});
-  world_.executor.schedule(kCheckAgain, alive_.guard([this] {
-    is_checking_ = false;
-    cell_.read();
-  }));
+  const auto [since, is_new] = conflict_since_.try_emplace(other.name, world_.clock.now());
+  if (is_new) log::warning("flow", "cannot deliver messages", {{"reason", why}});
+  if (world_.clock.now() - since->second >= kTimeout) failed_({ErrorKind::invalid_argument, why});
 }
 
 }  // namespace conclave::flow

@@ -1,15 +1,12 @@
-// Keeps a process from joining a flow in which it could never connect to a running process, because one of the two
-// listens on a loopback address and they are on different machines. Loop thread only.
-//
-// Only a process that is joining checks, so a misconfigured newcomer cannot stop the others. The record is replaced by
-// compare-and-swap: of two processes that start together, the later one sees the earlier one.
+// Ends a process whose messages can never reach a running process, because one of the two listens on a loopback address
+// and they are on different machines. Two such processes that exchange no messages are left alone. Loop thread only.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/alive.h"
 #include "base/result.h"
@@ -26,27 +23,31 @@ class Reachability {
   // have restarted meanwhile, and then looks like another one.
   static constexpr Duration kTimeout = Duration::seconds(15);
 
-  // `network`: Seat::Taker::network of this process. `failed` may destroy *this.
+  // `network`: Seat::Taker::network of this process. `waits_for`: Machine::waits_for(). `failed` may destroy *this.
   Reachability(const env::World& world, Cell& cell, const Config& self, std::string network,
-               std::function<void(Error)> failed)
-      : world_(world), cell_(cell), self_(self), network_(std::move(network)), failed_(std::move(failed)) {}
+               std::function<bool(const Name&)> waits_for, std::function<void(Error)> failed)
+      : world_(world),
+        cell_(cell),
+        self_(self),
+        network_(std::move(network)),
+        waits_for_(std::move(waits_for)),
+        failed_(std::move(failed)) {}
 
-  // Whether the process may act on this record. If not, the record is read again later, or `failed` is called.
-  bool admits(const Record& record);
+  void follow(const Record& record);
 
  private:
-  const Entry* suspect(const Record& record) const;
+  void check_later();
   void on_network(const Entry& other, const std::string& network);
 
   const env::World world_;
   Cell& cell_;
   const Config& self_;
   const std::string network_;
+  const std::function<bool(const Name&)> waits_for_;
   const std::function<void(Error)> failed_;
-  std::map<Name, uint64_t> cleared_;  // lives that run on this machine, or do not run
-  std::optional<Instant> conflict_since_;
-  bool is_checking_ = false;
-  bool has_joined_ = false;
+  std::vector<Entry> suspects_;  // processes to which the connection would go through a loopback address
+  std::map<Name, Instant> conflict_since_;
+  bool has_timer_ = false;
   Alive alive_;
 };
 

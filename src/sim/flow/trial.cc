@@ -103,7 +103,7 @@ class Run {
       rules_.violated("process", "{} ends: {}", station.name, how.error().message);
     } else if (!how->is_stopped) {
       trace("{} has no session: {}", station.name, how->why);
-    } else if (how->has_run) {
+    } else {
       trace("{} has stopped, and its program is upgraded", station.name);
       ++station.version;
       ++out_.upgrades;

@@ -1,5 +1,6 @@
 #include "client/blocking/flow/flow.h"
 
+#include <cstdio>
 #include <cstdlib>
 #include <fmt/format.h>
 #include <utility>
@@ -13,6 +14,7 @@ namespace conclave::flow {
 namespace {
 
 constexpr std::string_view kDirectory = "/flows/";
+constexpr const char* kCheckpoint = "CONCLAVE_FLOW_CHECKPOINT";
 constexpr Duration kPause = Duration::seconds(1);  // while the cell does not answer
 
 Result<> check(std::string_view flow, std::string_view name, const Options& options) {
@@ -37,6 +39,15 @@ Result<> run(const blocking::Client& client, std::string_view flow, std::string_
     return replay(*what, flow, name, process).value_or(Result<>());
   }
   if (auto fine = check(flow, name, options); !fine) return fine;
+  const char* const checkpoint = std::getenv(kCheckpoint);  // NOLINT(concurrency-mt-unsafe): as above
+  if (checkpoint != nullptr && std::string_view(checkpoint) == "1") {
+    const auto end = Life(client, std::string(flow), Name(name), process, options).take_checkpoint();
+    if (!end) return std::unexpected(end.error());
+    // Not in the log, which is off by default: the variable may have been left set by mistake.
+    std::fputs(fmt::format("flow: `{}` has its checkpoint, and does not run while {}=1\n", name, kCheckpoint).c_str(),
+               stderr);
+    return {};
+  }
   const Bytes beginning = process.save();
   for (bool has_run = false;;) {
     Life life(client, std::string(flow), Name(name), process, options);

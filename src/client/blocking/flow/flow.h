@@ -53,6 +53,7 @@ struct Options {
 // stands still, and goes on when the cell is back.
 //
 // With CONCLAVE_FLOW_REPLAY in the environment it repeats instead what the process did (`conclave flow replay`).
+// With CONCLAVE_FLOW_CHECKPOINT=1 it only takes the checkpoint of an orderly stop, and returns.
 //
 // Errors: another process has the directory or the name; something that was on the disk is not there any more; the
 // program did something else in a replay than then; the disk fails; the program sent an invalid message; a loopback

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <condition_variable>
+#include <cstdlib>
 #include <filesystem>
 #include <future>
 #include <map>
@@ -22,6 +23,7 @@ using testing::HasSubstr;
 struct Sum : Process {
   void receive(const Message& message, Context& context) override {
     sum += parse_number<uint64_t>(message.bytes).value_or(0);
+    if (prefix == "faulty" && message.bytes == "2") context.send("no name", {});
     context.send(kOutside, prefix + std::to_string(sum));
   }
   Bytes save() override { return std::to_string(sum); }
@@ -81,6 +83,23 @@ class FlowTest : public blocking::BlockingTest {
     });
   }
 
+  // Leaves a journal that only the faulty version can replay, and an input at which that version fails.
+  void run_faulty_version(Ends& ends) {
+    auto running = start(*a, ends, {}, "faulty");
+    ends.give(1);
+    ends.wait_for(1);
+    ends.give(2);
+    ASSERT_FALSE(running.get());
+    EXPECT_THAT(start(*a, ends, {}).get().error().message, HasSubstr("CONCLAVE_FLOW_CHECKPOINT=1"));
+  }
+  void expect_corrected_version_runs(Ends& ends) {
+    std::stop_source stop;
+    auto running = start(*a, ends, stop.get_token());
+    EXPECT_EQ(ends.wait_for(2), "3");
+    stop.request_stop();
+    EXPECT_TRUE(running.get());
+  }
+
   const std::string directory = testing::TempDir() + "conclave-flow-" + std::to_string(getpid());
 };
 
@@ -125,6 +144,31 @@ TEST_F(FlowTest, TheProgramMayBeChangedAfterAnOrderlyStop) {
     const auto ended = running.get();
     EXPECT_TRUE(ended) << ended.error().message;
   }
+}
+
+TEST_F(FlowTest, AStopBeforeTheCellHasAnsweredTakesTheCheckpointToo) {
+  Ends ends;
+  run_faulty_version(ends);
+  on_loop([this] { fake_b->jeopardize(); });
+  std::stop_source stop;
+  stop.request_stop();
+  EXPECT_TRUE(start(*b, ends, stop.get_token(), "faulty").get());
+  on_loop([this] { fake_b->make_safe(); });
+  expect_corrected_version_runs(ends);
+}
+
+TEST_F(FlowTest, AProgramThatFailsAtAnInputCanTakeTheCheckpointForItsSuccessor) {
+  Ends ends;
+  const auto take_checkpoint = [&] {
+    setenv("CONCLAVE_FLOW_CHECKPOINT", "1", 1);  // NOLINT(concurrency-mt-unsafe): no other thread reads it now
+    Result<> taken = start(*a, ends, {}, "faulty").get();
+    unsetenv("CONCLAVE_FLOW_CHECKPOINT");  // NOLINT(concurrency-mt-unsafe)
+    return taken;
+  };
+  EXPECT_THAT(take_checkpoint().error().message, HasSubstr("has no journal"));
+  run_faulty_version(ends);
+  EXPECT_TRUE(take_checkpoint());
+  expect_corrected_version_runs(ends);
 }
 
 TEST_F(FlowTest, ASecondProcessIsRefused) {

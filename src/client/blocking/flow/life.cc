@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "client/blocking/flow/replay.h"
+#include "client/flow/history.h"
 #include "client/flow/seat.h"
 
 namespace conclave::flow {
@@ -108,12 +109,11 @@ Life::~Life() {
   lifecycle_.reset();
 }
 
-Result<Life::End> Life::run() {
+Result<uint64_t> Life::open(const std::string& network) {
   auto world = os::World::create({.data_directory = options_.directory});
   if (!world) return std::unexpected(world.error());
   world_ = *std::move(world);
   waker_ = std::make_shared<Waker>(*this);
-  const std::string network = this_network();
   lifecycle_ = std::make_unique<Lifecycle>(Lifecycle::Parts{.world = world_->env(),
                                                             .cell = *this,
                                                             .program = process_,
@@ -131,7 +131,26 @@ Result<Life::End> Life::run() {
                                                                           .log_bytes_max = options_.log_bytes_max},
                                                                .address = options_.address,
                                                                .network = network});
-  const auto place = lifecycle_->open();
+  return lifecycle_->open();
+}
+
+Result<Life::End> Life::take_checkpoint() {
+  std::error_code error;
+  if (options_.keep != Keep::log ||
+      !std::filesystem::exists(std::filesystem::path(options_.directory) / kJournalDirectory, error)) {
+    return fail(
+        ErrorKind::not_found,
+        fmt::format("cannot take a checkpoint: {} has no journal of a flow that is kept by `log`", options_.directory));
+  }
+  if (const auto place = open({}); !place) return std::unexpected(place.error());
+  world_->loop().post([this] { lifecycle_->stop(); });
+  world_->run();
+  return *std::move(end_);
+}
+
+Result<Life::End> Life::run() {
+  const std::string network = this_network();
+  const auto place = open(network);
   if (!place) return std::unexpected(place.error());
   if (auto left = write_command(world_->env().files, this_command()); !left) return std::unexpected(left.error());
 

@@ -24,12 +24,17 @@ class Life final : Cell {
   Life(const Life&) = delete;
   Life& operator=(const Life&) = delete;
 
-  // Once.
+  // Call one of the two, once.
   Result<End> run();
+  // Replays the journal and takes a checkpoint, without the cell and without new inputs.
+  Result<End> take_checkpoint();
 
  private:
   class Session;
   class Waker;
+
+  // Returns the place of the directory.
+  Result<uint64_t> open(const std::string& network);
 
   void read() override;
   void write(Bytes record, uint64_t over) override;

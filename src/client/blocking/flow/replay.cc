@@ -48,7 +48,7 @@ Command this_command() {
 }
 
 std::optional<Result<>> replay(const Replay& what, std::string_view flow, std::string_view name, Process& process) {
-  if (!std::filesystem::exists(what.directory)) {
+  if (std::error_code error; !std::filesystem::exists(what.directory, error) && !error) {
     return fail(ErrorKind::not_found, "there is no directory " + what.directory);
   }
   const auto files = os::Files::open_directory(what.directory);
