@@ -5,6 +5,7 @@
 
 #include "client/chubby/cells/marker.h"
 #include "state/tree/path.h"
+#include "wire/zookeeper/follow.h"
 
 namespace conclave::subtree {
 namespace {
@@ -59,7 +60,9 @@ void Reader::start(const ReadOrder& order) {
 // Requests take effect in their order. So all is there that was acknowledged before, and no change is missed.
 void Reader::begin() {
   const auto answers_count_from_now = [this] { first_ = Zxid(); };
-  client_.sync(waiting_.front().path, answer<void>([=](const client::Outcome<void>&) { answers_count_from_now(); }));
+  std::string path = waiting_.front().path == state::kRootPath ? "" : waiting_.front().path;
+  path += wire::zookeeper::kMarkEphemerals;
+  client_.sync(path, answer<void>([=](const client::Outcome<void>&) { answers_count_from_now(); }));
   if (follow_ == Follow::no || follow_ == Follow::by_opcode) return;
   // Servers before 3.6 do not offer it.
   client_.add_watch(followed_, client::AddWatchMode::persistent_recursive,

@@ -85,6 +85,7 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   WatcherId number() const { return client_.number; }
   SessionId session() const { return client_.session; }
   const state::Identities& identities() const { return client_.identities; }
+  bool marks_ephemerals() const { return client_.marks_ephemerals; }
   // Its client has not asked for a session yet.
   bool is_greeting() const { return state_ == State::greeting; }
   bool is_established() const { return state_ == State::established; }

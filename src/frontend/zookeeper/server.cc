@@ -223,7 +223,8 @@ void Server::tell_watcher(Connection& connection, const state::Acl& acl) {
 void Server::tell_followers(const state::Applied& applied) {
   for (const auto& [number, changed] : hub_.followers.concerned(applied)) {
     Connection& connection = *connections_.at(number);
-    const Bytes frame = changes_frame(changed, hub_.replica.state(), hub_.rights_of(connection.identities()));
+    const Bytes frame = changes_frame(changed, hub_.replica.state(), hub_.rights_of(connection.identities()),
+                                      connection.marks_ephemerals());
     if (!frame.empty()) connection.send_event(frame);
   }
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <tuple>
 #include <vector>
 
@@ -10,6 +11,10 @@
 #include "wire/zookeeper/records.h"
 
 namespace conclave::wire::zookeeper {
+
+// After a sync whose path ends with this, getData and `follow` mark the ephemeral nodes of the lock service on that
+// connection. ZooKeeper and earlier releases answer it like any other sync.
+inline constexpr std::string_view kMarkEphemerals = "/.mark-ephemerals";
 
 struct FollowResponse {
   int64_t cell = 0;  // its id, which changes when it is restored; 0: the server is in an ensemble of ZooKeeper

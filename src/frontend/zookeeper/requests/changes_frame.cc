@@ -9,7 +9,8 @@
 
 namespace conclave::frontend::zookeeper {
 
-Bytes changes_frame(const ChangedPaths& changed, const state::Service& state, const state::Identities& who) {
+Bytes changes_frame(const ChangedPaths& changed, const state::Service& state, const state::Identities& who,
+                    bool marks_ephemerals) {
   wire::ChangesEvent event;
   std::deque<state::Acl> acls;  // `event` points into them
   for (const auto& [path, last_acl] : changed) {
@@ -21,7 +22,8 @@ Bytes changes_frame(const ChangedPaths& changed, const state::Service& state, co
       }
       continue;
     }
-    event.nodes.push_back({.path = path, .data = node->data, .stat = stat_to_wire(node->stat, node->kind)});
+    const wire::Stat stat = marks_ephemerals ? stat_to_wire(node->stat, node->kind) : to_wire(node->stat);
+    event.nodes.push_back({.path = path, .data = node->data, .stat = stat});
     for (const state::AclEntry& entry : acls.emplace_back(*state.acl(path, who))) {
       event.nodes.back().acl.push_back(
           {.permissions = static_cast<int32_t>(entry.permissions), .id = {.scheme = entry.scheme, .id = entry.id}});

@@ -12,6 +12,7 @@
 #include "frontend/zookeeper/watches/event_frame.h"
 #include "state/tree/path.h"
 #include "tenants/tenancy.h"
+#include "wire/zookeeper/follow.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
@@ -208,8 +209,9 @@ void Pipeline::upgrade_session() {
 
 void Pipeline::start_sync(const wire::RequestHeader& header, BytesView body, Instant received) {
   wire::Reader in(body);
-  in.get<wire::PathRequest>();
+  const auto request = in.get<wire::PathRequest>();
   if (!in.ok()) return answer_or_queue(header, ErrorCode::marshalling_error, {}, received);
+  if (request.path && request.path->ends_with(wire::kMarkEphemerals)) client_->marks_ephemerals = true;
   PendingRequest pending = pending_of(header, body, received);
   pending.ready = false;
   pending.body = Bytes(body);
@@ -342,6 +344,7 @@ void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
                             .session = client_->session,
                             .answer_bytes_max = hub_->settings.limits.answer_bytes_max,
                             .release = hub_->settings.release,
+                            .marks_ephemerals = client_->marks_ephemerals,
                             .watches = *this};
   ErrorCode code = run_read(pending.op, &in, context, &writer);
   if (code == ErrorCode::quota_exceeded) {

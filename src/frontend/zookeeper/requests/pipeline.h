@@ -41,8 +41,9 @@ struct Client {
   WatcherId number = 0;  // of the connection
   SessionId session;
   Bytes password;
-  bool local = false;      // known to this replica only
-  bool read_only = false;  // connected in read-only mode
+  bool local = false;             // known to this replica only
+  bool read_only = false;         // connected in read-only mode
+  bool marks_ephemerals = false;  // see wire::kMarkEphemerals
   state::Identities identities;
   tenants::Tenancy* tenancy = nullptr;  // null: the server has no tenants
 };

@@ -58,7 +58,7 @@ ErrorCode get_data(const NodeRead& request, const ReadContext& reader, wire::Wri
   const auto node = reader.state.get(request.path, reader.who);
   if (!node) return to_wire(node.error());
   out->put(node->data_is_null ? std::nullopt : std::optional(node->data));
-  out->put(stat_to_wire(node->stat, node->kind));
+  out->put(reader.marks_ephemerals ? stat_to_wire(node->stat, node->kind) : to_wire(node->stat));
   return watched(request.watch, request.path, WatchTable::data, reader);
 }
 

@@ -37,6 +37,7 @@ struct ReadContext {
   SessionId session;
   size_t answer_bytes_max;
   wire::Release release;
+  bool marks_ephemerals;  // see wire::kMarkEphemerals
   WatchPort& watches;
 };
 
