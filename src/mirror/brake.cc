@@ -16,6 +16,7 @@ struct Effects {
   size_t created = 0;
   size_t overwritten = 0;
   size_t deleted = 0;
+  size_t ephemeral = 0;  // of the deleted nodes: the source still has them
   bool loses_data = false;
   std::string_view unexplained;  // a node that differs although the source has not changed it
 };
@@ -32,6 +33,8 @@ bool was_deleted_since(std::string_view path, Zxid since, const subtree::TreeNod
 Effects effects_of(const Comparison& c) {
   Effects effects;
   const Options& options = c.options;
+  // Releases without an identity do not mark the ephemeral nodes of the lock service, which then look like new nodes.
+  const bool is_earlier_release = c.shown.cell_uid != CellUid() && c.found.cell_uid == CellUid();
   for (const auto& [path, node] : c.target) effects.nodes += state::within(path, options.into) ? 1 : 0;
   for (const auto& [path, copy] : c.differences) {
     const std::string original = moved(path, options.into, options.path);
@@ -43,17 +46,30 @@ Effects effects_of(const Comparison& c) {
       is_explained = was_deleted_since(original, c.shown.zxid, c.source);
     } else if (there == c.target.end()) {
       ++effects.created;
-      is_explained = c.source.at(original).created > c.shown.zxid;
+      is_explained = c.source.at(original).created > c.shown.zxid || is_earlier_release;
     } else if (there->second.data != copy->data) {
       ++effects.overwritten;
       effects.loses_data |= !there->second.data.empty();
       is_explained = copy->written > c.shown.zxid;
     }
     // Whether an ephemeral node of the lock service is copied depends on its children, and on the source's release.
-    if (const auto node = c.source.find(original); node != c.source.end() && node->second.ephemeral) continue;
+    if (const auto node = c.source.find(original); node != c.source.end() && node->second.ephemeral) {
+      effects.ephemeral += copy ? 0 : 1;
+      continue;
+    }
     if (!is_explained && effects.unexplained.empty()) effects.unexplained = path;
   }
   return effects;
+}
+
+// A restored cell has a new identity too, but also a new id and the same subtree. If the source has no identity, a
+// subtree that was created again cannot be distinguished from one in another cell.
+bool may_be_another_cell(const Record& shown, const Record& found) {
+  if (shown.origins.empty()) return false;
+  if (shown.origins.front() != found.origins.front()) {
+    return shown.cell_uid == CellUid() || shown.cell_uid != found.cell_uid;
+  }
+  return shown.cell == found.cell && are_different_cells(shown.cell_uid, found.cell_uid);
 }
 
 std::string doubt_of(const Comparison& c, const Effects& effects) {
@@ -76,7 +92,8 @@ std::string doubt_of(const Comparison& c, const Effects& effects) {
                          effects.unexplained);
     }
   }
-  const bool are_many = effects.deleted > kFew && effects.deleted * 100 > effects.nodes * c.options.deleted_percent_max;
+  const size_t gone = effects.deleted - effects.ephemeral;
+  const bool are_many = gone > kFew && gone * 100 > effects.nodes * c.options.deleted_percent_max;
   return are_many ? fmt::format("the source lacks more than {} % of the nodes", c.options.deleted_percent_max) : "";
 }
 
@@ -84,7 +101,9 @@ std::string doubt_of(const Comparison& c, const Effects& effects) {
 
 Trouble reason_to_hold(const Comparison& comparison) {
   const Effects effects = effects_of(comparison);
-  if (effects.created + effects.overwritten + effects.deleted == 0) return {};
+  const bool is_equal = effects.created + effects.overwritten + effects.deleted == 0;
+  // Even if another cell has equal data now, the mirror would pass on its later deletions.
+  if (is_equal && !may_be_another_cell(comparison.shown, comparison.found)) return {};
   const std::string doubt = doubt_of(comparison, effects);
   if (doubt.empty()) return {};
   return Trouble::held(fmt::format("would delete {} of {} nodes, overwrite {} and create {}; {}", effects.deleted,

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
+#include <utility>
 
 namespace conclave::mirror::brake_test {
 namespace {
@@ -74,6 +75,34 @@ TEST_F(MirrorBrake, AnotherCellWithTheSameName) {
   EXPECT_EQ(reason(), "") << "the record is of an earlier release";
   shown.cell_uid = CellUid(5);
   EXPECT_THAT(reason(), HasSubstr("another cell with the same name"));
+}
+
+TEST_F(MirrorBrake, AnotherCellWithEqualData) {
+  shown.cell_uid = CellUid(5);
+  found.cell_uid = CellUid(3);
+  EXPECT_THAT(reason(), HasSubstr("another cell with the same name"));
+  found.cell = CellId(8);
+  EXPECT_EQ(reason(), "") << "a restore that has lost nothing";
+  found.origins.front().created_ms = 1;
+  EXPECT_THAT(reason(), HasSubstr("is in another cell"));
+  found.cell = shown.cell;
+  found.cell_uid = shown.cell_uid;
+  EXPECT_EQ(reason(), "") << "the same cell has created the subtree again";
+  found.cell_uid = shown.cell_uid = CellUid();
+  EXPECT_THAT(reason(), HasSubstr("is in another cell")) << "ZooKeeper has no identity";
+}
+
+TEST_F(MirrorBrake, AnUpgradeOrRollbackOfTheSourceChangesWhichNodesAreEphemeral) {
+  for (int n = 0; n < 50; ++n) source[fmt::format("/g/{}", n)].ephemeral = true;
+  found.cell_uid = CellUid(3);
+  EXPECT_EQ(reason(), "");
+
+  std::swap(shown.cell_uid, found.cell_uid);
+  add("/g/0");
+  target.erase("/g/0");
+  EXPECT_EQ(reason(), "");
+  source["/g/60"].data = "older";
+  EXPECT_THAT(reason(), HasSubstr("/g/60 differs without a change"));
 }
 
 TEST_F(MirrorBrake, DifferencesThatNoChangeExplains) {

@@ -229,6 +229,20 @@ def empty_source() -> None:
             expect("not held" in conclave("mirror", "accept", "/global", "--servers", target.hosts, code=1), "again")
 
 
+def equal_source() -> None:
+    """Another cell at the source's place is not adopted, even if its data are equal."""
+    with sites(Cell(1), Cell(1), Cell(1)) as (source, other, target):
+        source.fill(1)
+        other.fill(1)
+        with mirror(source, target):
+            target.await_state("following")
+        with mirror(other, target):
+            target.await_state("held", "another cell")
+            conclave("mirror", "accept", "/global", "--servers", target.hosts)
+            other.zk.delete("/global/n0")
+            await_equal(other, target)
+
+
 def restored_source() -> None:
     with sites(Cell(1), Cell(1)) as (source, target):
         cell, replica = source.servers, source.servers.replicas[1]
@@ -413,6 +427,8 @@ def lock_service_nodes() -> None:
                 expect("without 1 ephemeral" in conclave(*export), "an ephemeral file was exported")
                 conclave("import", file, "--delete", "--servers", source.hosts)
                 expect(source.zk.exists("/global/ephemeral"), "an import has deleted an ephemeral file")
+                stat = source.zk.exists("/global/ephemeral")
+                expect(source.zk.get("/global/ephemeral")[1] == stat, "getData and exists differ for other clients")
 
             marker = b"conclave spread directory 1\nid 0123456789abcdef\ncells a b\n".ljust(1020) + b"\n"
             source.zk.create("/global/jobs", marker)
@@ -430,7 +446,7 @@ def lock_service_nodes() -> None:
 CASES = {"never_rests": never_rests, "empty_source": empty_source, "restored_source": restored_source,
          "started_twice": started_twice, "secrets": secrets, "mistakes": mistakes, "from_zookeeper": from_zookeeper,
          "groups": groups, "changed_copy": changed_copy, "full_target": full_target,
-         "lock_service_nodes": lock_service_nodes}
+         "lock_service_nodes": lock_service_nodes, "equal_source": equal_source}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))
