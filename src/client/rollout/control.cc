@@ -267,14 +267,15 @@ class RolloutCommand final : public Control {
   }
 
   void tell_done(const Decision& decision) {
-    const bool are_all = std::ranges::all_of(
-        decision.stragglers, [](const Straggler& straggler) { return straggler.standing == Standing::silent; });
+    const auto is_silent = [](const Straggler& straggler) { return straggler.standing == Standing::silent; };
+    const bool are_all = decision.confirmed > 0 && std::ranges::all_of(decision.stragglers, is_silent);
     std::vector<std::string> ill;
     for (const auto& [name, member] : controller_->fleet().members()) {
       if (!member.healthy.value_or(true)) ill.push_back(name);
     }
     tell_last("done",
-              fmt::format("{} is the {}; {}{}", version(), are_all ? "version of all machines" : "current version",
+              fmt::format("{} is the {}; {}{}", version(),
+                          are_all ? "version of all machines that report" : "current version",
                           confirmation_text(decision), ill.empty() ? "" : "; not healthy: " + names_text(ill)),
               Ending::done);
   }
@@ -297,6 +298,12 @@ class RolloutCommand final : public Control {
   }
 
   void tell_last(std::string_view event, const std::string& text, Ending ending) {
+    const auto has_reported = [](const auto& one) { return one.second.has_reported; };
+    if (std::ranges::none_of(controller_->fleet().members(), has_reported)) {
+      context_.complain(
+          "no follower reports to this cell, so it is unknown which version the machines use. Followers "
+          "do not report if they read a mirror, lack write permission, or are of an earlier release");
+    }
     context_.tell(event, version(), text);
     context_.finish(ending);
   }
