@@ -52,7 +52,7 @@ class GetCommand {
     if (file_.error()) return run_.fail(file_.name(), *file_.error());
     auto manifest = read_manifest(file_.value()->contents);
     if (!manifest) return give_up(run_, fmt::format("{}: {}", file_.name(), manifest.error().message));
-    if (seeds_.addresses().empty() && manifest->urls.empty() && manifest->trackers.empty()) {
+    if (seeds_.trackers().empty() && manifest->urls.empty() && manifest->trackers.empty()) {
       return give_up(run_, file_.name() + " has no source: there is no seed, and the manifest names no web server");
     }
     manifest_ = std::make_shared<const Manifest>(*std::move(manifest));

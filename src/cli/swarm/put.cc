@@ -54,8 +54,8 @@ class PutCommand {
   }
 
   void write_manifest() {
-    const Bytes torrent =
-        with_trackers(options_.manifest, options_.trackers.empty() ? seeds_.trackers() : options_.trackers);
+    const Bytes torrent = with_trackers(
+        options_.manifest, options_.trackers.empty() ? rollout::tracker_urls(seeds_.addresses()) : options_.trackers);
     run_.service().open(node_, {.mode = {.write = true}, .creation = chubby::Creation::if_missing, .contents = torrent},
                         [this, torrent](const chubby::Outcome<chubby::Opened>& opened) {
                           if (!opened) return run_.fail(node_, opened.error());

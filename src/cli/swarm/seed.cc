@@ -127,11 +127,23 @@ class SeedCommand {
           {.mode = {.write = true}, .creation = chubby::Creation::if_missing, .ephemeral = true, .on_event = on_event},
           [=, this](const chubby::Outcome<chubby::Opened>& opened) {
             if (!opened) return failed(path, opened.error());
+            if (!opened->stat.ephemeral) return replace_copy(path, opened->handle);
             const chubby::HandleId former = std::exchange(file_, opened->handle);
             if (former != chubby::HandleId()) run_.service().close(former, nullptr);
             terminal_.tell("registered", "",
                            fmt::format("registered as {}; the tracker is http://{}/announce", path, name));
           });
+    });
+  }
+
+  // An import or a mirror has made a permanent file with this seed's name, which would not count as a seed.
+  void replace_copy(const std::string& path, chubby::HandleId copy) {
+    run_.service().remove(copy, [this, path, copy](const chubby::Outcome<void>& removed) {
+      run_.service().close(copy, nullptr);
+      if (!removed && removed.error().code == chubby::CallCode::session_expired) return;  // the next session joins
+      if (!removed && !rollout::is_gone(removed.error())) return run_.fail(path, removed.error());
+      joins_ = false;
+      update();
     });
   }
 

@@ -98,6 +98,13 @@ std::string problem_of(const lt::alert* alert) {
              : "";
 }
 
+// Returns whether the URL is new.
+bool add_once(const std::string& url, std::vector<std::string>* urls) {
+  if (std::ranges::count(*urls, url) > 0) return false;
+  urls->push_back(url);
+  return true;
+}
+
 class Session final : public rollout::Transfers {
  public:
   Session(env::Executor& executor, const PeerOptions& options, std::function<void()> changed)
@@ -133,12 +140,14 @@ class Session final : public rollout::Transfers {
   void fetch(const Manifest& manifest, const std::string& directory) override {
     const auto known = torrents_.find(manifest.id);
     if (known == torrents_.end()) return add(manifest, directory, {});
-    std::vector<std::string>& urls = known->second.parameters.url_seeds;
+    // Sources are only added, because several versions may have the same content and different manifests.
+    Torrent& torrent = known->second;
     for (const std::string& url : manifest.urls) {
-      if (std::ranges::count(urls, url) > 0) continue;
-      urls.push_back(url);
-      if (known->second.handle.is_valid()) known->second.handle.add_url_seed(url);
+      if (add_once(url, &torrent.parameters.url_seeds) && torrent.handle.is_valid()) torrent.handle.add_url_seed(url);
     }
+    bool has_new_tracker = false;
+    for (const std::string& url : manifest.trackers) has_new_tracker |= add_once(url, &torrent.trackers);
+    if (has_new_tracker && trackers_.empty()) replace_trackers(torrent);
   }
 
   void offer(const Manifest& manifest, const std::string& directory) override {
@@ -150,17 +159,9 @@ class Session final : public rollout::Transfers {
   }
 
   void set_trackers(const std::vector<std::string>& urls) override {
-    std::vector<std::string> trackers = urls;
-    if (!site_.empty()) {
-      for (std::string& url : trackers) url += "?site=" + site_;
-    }
-    if (std::exchange(trackers_, trackers) == trackers) return;
+    if (std::exchange(trackers_, urls) == urls) return;
     follow_routes();
-    for (const auto& [id, torrent] : torrents_) {
-      if (!torrent.handle.is_valid()) continue;
-      const std::vector<std::string>& own = trackers_of(torrent);
-      torrent.handle.replace_trackers(std::vector<lt::announce_entry>(own.begin(), own.end()));
-    }
+    for (const auto& [id, torrent] : torrents_) replace_trackers(torrent);
   }
 
   const Progress& progress(const std::string& id) const override { return torrents_.at(id).progress; }
@@ -175,8 +176,18 @@ class Session final : public rollout::Transfers {
     Duration restart_at = kFirstRestart;  // of progress.stalled
   };
 
-  const std::vector<std::string>& trackers_of(const Torrent& torrent) const {
-    return trackers_.empty() ? torrent.trackers : trackers_;
+  std::vector<std::string> trackers_of(const Torrent& torrent) const {
+    std::vector<std::string> urls = trackers_.empty() ? torrent.trackers : trackers_;
+    for (std::string& url : urls) {
+      if (!site_.empty() && url.starts_with("http")) url += (url.contains('?') ? "&site=" : "?site=") + site_;
+    }
+    return urls;
+  }
+
+  void replace_trackers(const Torrent& torrent) const {
+    if (!torrent.handle.is_valid()) return;
+    const std::vector<std::string> urls = trackers_of(torrent);
+    torrent.handle.replace_trackers(std::vector<lt::announce_entry>(urls.begin(), urls.end()));
   }
 
   void add(const Manifest& manifest, const std::string& directory, lt::torrent_flags_t flags) {
@@ -210,7 +221,9 @@ class Session final : public rollout::Transfers {
   void follow_routes() {
     if (!env::is_every_address(listen_.host)) return;
     std::set<std::string> urls(trackers_.begin(), trackers_.end());
-    for (const auto& [id, torrent] : torrents_) urls.insert(trackers_of(torrent).begin(), trackers_of(torrent).end());
+    for (const auto& [id, torrent] : torrents_) {
+      if (trackers_.empty()) urls.insert(torrent.trackers.begin(), torrent.trackers.end());
+    }
     std::set<std::string> sources;
     for (const std::string& url : urls) {
       const auto source = source_address_for(url);

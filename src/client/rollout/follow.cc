@@ -74,7 +74,7 @@ void Follower::update() {
   for (const std::string& id : steps.release) holdings_->release(id);
   for (const std::string& id : steps.remove) holdings_->remove(id);
   for (const auto& [version, manifest] : available_) {
-    // For a content that is held, the manifest may name other web servers now.
+    // For a content that is held, the manifest may name other web servers or trackers now.
     if (holdings_->holds(manifest->id) || std::ranges::count(steps.fetch, manifest->id) > 0) {
       holdings_->fetch(version, manifest);
     }

@@ -25,10 +25,11 @@ Result<SeedStatus> status_of(const Result<http::Response>& response) {
 Seeds::Seeds(Context& context, std::string_view directory, std::function<void()> changed)
     : context_(context), directory_(context, node_in(directory, kSeedsName), std::move(changed)) {}
 
-std::vector<env::Address> Seeds::addresses() const {
+std::vector<env::Address> Seeds::listed(bool with_copies) const {
   std::vector<env::Address> addresses;
   if (!directory_.value()) return addresses;
   for (const chubby::DirectoryEntry& entry : *directory_.value()) {
+    if (!entry.stat.ephemeral && !with_copies) continue;
     // The name becomes a part of URLs.
     if (entry.name.find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyzABCDEF.:[]-") != std::string::npos) continue;
     if (auto address = env::parse_address(entry.name)) addresses.push_back(*std::move(address));
@@ -36,9 +37,9 @@ std::vector<env::Address> Seeds::addresses() const {
   return addresses;
 }
 
-std::vector<std::string> Seeds::trackers() const {
+std::vector<std::string> tracker_urls(const std::vector<env::Address>& seeds) {
   std::vector<std::string> urls;
-  for (const env::Address& address : addresses()) {
+  for (const env::Address& address : seeds) {
     urls.push_back(fmt::format("http://{}/announce", env::to_string(address)));
   }
   return urls;

@@ -32,7 +32,7 @@ class Transfers {
   virtual ~Transfers() = default;
 
   // Checks what `directory` has of the content, and fetches the rest; after a stall it begins again. If the content was
-  // added before, only its web servers are taken over.
+  // added before, only its web servers and trackers are added.
   virtual void fetch(const Manifest& manifest, const std::string& directory) = 0;
   // Serves files that are there, and never writes to them.
   virtual void offer(const Manifest& manifest, const std::string& directory) = 0;
