@@ -16,6 +16,7 @@ import os
 import pathlib
 import random
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -81,8 +82,8 @@ class Site:
         path.write_bytes(head + random.Random(name).randbytes(size))
         return path
 
-    def seed(self, *more: object) -> Process:
-        seed = self.swarm("seed", self.releases, "--into", self.directory / "seed", "--listen", ADDRESS,
+    def seed(self, *more: object, address: str = ADDRESS) -> Process:
+        seed = self.swarm("seed", self.releases, "--into", self.directory / "seed", "--listen", address,
                           "--tracker-port", 0, *more)
         seed.says("registered")
         return seed
@@ -307,7 +308,7 @@ def case_rollout(site: Site) -> str:
     site.rollout("4711", *watched[:-1], "wbe").ends(1, "no machine with the service")
     site.rollout("4711", "--agent", f"{HOST}:{free_ports(1)[0]}", *watched[2:]).ends(3, "the agent at")
     site.rollout("4713", *watched).ends(1, "no such node")
-    site.rollout("4711", *watched, "--stages", "0,50,100", "--hold", "200ms").ends(0, "4711 is the version of all")
+    site.rollout("4711", *watched, "--stages", "0,50,100", "--hold", "200ms").ends(0, "of all machines that report")
     all_well_with("4711")
     site.rollout("4712", *watched, "--stages", "0", "--hold", "100ms").ends(0, "stays at 0 %")
     for follower in followers.values():
@@ -414,7 +415,8 @@ def case_read_only_follower(site: Site) -> None:
     site.conclave("acl", site.releases, "set", "--write", "publishers").ends(0)
     follower = site.follow("a")
     follower.says("cannot report")
-    site.rollout("1", *owner).ends(0, "confirmed by 0 machines")
+    said = site.rollout("1", *owner).ends(0, "1 is the current version; confirmed by 0 machines")
+    expect("no follower reports" in said, said)
     follower.says("switched")
     site.conclave("put", "-p", f"{site.releases}/_reports/x", "", *owner).ends(0)
     site.conclave("acl", f"{site.releases}/_reports", "set", "--write", "", *owner).ends(0)
@@ -438,6 +440,32 @@ def case_damaged_seed(site: Site) -> None:
     site.put(path.parent / "seed", "2", "--url", f"http://{ADDRESS}/seed?token=1").ends(2, "single file")
 
 
+def case_copied_seeds(site: Site) -> None:
+    """`put` does not wait for a seed whose file an import has copied, and a seed at that address replaces the file."""
+    own, gone = free_ports(2)
+    for port in (own, gone):
+        site.conclave("put", "-p", f"{site.releases}/seeds/{ADDRESS}:{port}", "").ends(0)
+    path = site.file("app", 1000)
+    site.put(path, "1").ends(1, "has no seed")
+    site.swarm("seed", site.releases, "--into", site.directory / "seed", "--listen", ADDRESS, "--tracker-port",
+               own).says("registered")
+    site.put(path, "1").ends(0, "every seed has 1")
+
+
+def case_trackers_of_manifest(site: Site) -> None:
+    """Without a list of seeds, as behind a mirror, a follower uses the manifest's latest trackers, with its --site."""
+    path = site.file("app", 1000)
+    site.put(path, "1", "--no-upload", "--tracker", f"http://{ADDRESS}:{free_ports(1)[0]}/announce").ends(0)
+    site.rollout("1").ends(0)
+    site.follow("a", "--site", "tokyo").says("fetching 1")
+    with socket.create_server((ADDRESS, 0)) as tracker:
+        tracker.settimeout(DEADLINE_S)
+        site.put(path, "1", "--no-upload", "--tracker", f"http://{ADDRESS}:{tracker.getsockname()[1]}/announce").ends(0)
+        with tracker.accept()[0] as connection, connection.makefile("rb") as request:
+            line = request.readline()
+    expect(line.startswith(b"GET /announce?site=tokyo&"), repr(line))
+
+
 def case_routes(site: Site) -> None:
     """A follower with the default --listen fetches through a static route, and after its address has changed."""
     holder = site.start("unshare", "--net", "sleep", 2 * DEADLINE_S).process
@@ -448,19 +476,20 @@ def case_routes(site: Site) -> None:
     def ip(on: list[str], *commands: str) -> None:
         subprocess.run([*on, "ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
 
+    far = "10.79.0.1"  # a peer accepts connections only through the interface that has its address, so not on `lo`
     ip([], f"link add near type veth peer name eth0 netns {holder.pid}", "address add 10.78.0.1/24 dev near",
-       "link set near up")
-    route = f"route add {ADDRESS} via 10.78.0.1"
+       f"address add {far}/32 dev near", "link set near up")
+    route = f"route add {far} via 10.78.0.1"
     ip(inside, "link set lo up", "address add 10.78.0.5/24 dev eth0", "link set eth0 up", route,
        "link add eth1 type veth peer name unused", "address add 192.168.0.5/24 dev eth1", "link set unused up",
        "link set eth1 up", "route add default via 192.168.0.1")
-    peer, client, locks = (f"{ADDRESS}:{port}" for port in free_ports(3))
+    peer, client, locks = (f"{far}:{port}" for port in free_ports(3))
     settings = site.directory / "cell.toml"
     settings.write_text(f'[cell]\nname = "routes"\n[[cell.members]]\nid = 1\npeer = "{peer}"\nclient = "{client}"\n'
                         f'chubby = "{locks}"\n[replica]\nid = 1\ndata_directory = "{site.directory}/cell"\n')
     site.conclave("server", "--config", settings)
     servers = ["--servers", locks]
-    site.seed(*servers)
+    site.seed(*servers, address=far)
     site.put(site.file("app", 1000), "1", *servers).ends(0)
     follower = site.start(*inside, f"{conclave_binary()}-swarm", "follow", site.releases, "--into",
                           site.directory / "a", "--name", "a", *servers)
@@ -494,7 +523,7 @@ def main() -> int:
     cases = {case.__name__.removeprefix("case_"): functools.partial(run_case, case) for case in
              (case_put_and_get, case_wrong_bytes, case_killed_follower, case_hanging_command, case_lost_cell,
               case_rollout, case_rollback_without_manifest, case_full_disk, case_read_only_follower, case_damaged_seed,
-              case_deleted_content, case_routes, case_other_clients)}
+              case_deleted_content, case_copied_seeds, case_trackers_of_manifest, case_routes, case_other_clients)}
     arguments = options(cases, __doc__).parse_args()
     enter_own_network()
     with started_cell() as cell, ThreadPoolExecutor() as pool:
