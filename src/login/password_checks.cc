@@ -72,19 +72,36 @@ bool PasswordChecks::has_room(const Waiting& one) const {
 PasswordChecks::Waiting PasswordChecks::take(uint64_t asker) {
   const auto queue = queues_.find(waiting_at_.extract(asker).mapped());
   Waiting one = std::move(queue->second.logins.extract(asker).mapped());
+  verified_.erase(asker);
   queue->second.bytes -= one.bytes();
   waiting_bytes_ -= one.bytes();
   if (queue->second.logins.empty()) queues_.erase(queue);
   return one;
 }
 
-void PasswordChecks::start() {
-  if (working_ || queues_.empty()) return;
-  working_ = true;
+uint64_t PasswordChecks::next_asker() {
+  if (!verified_.empty()) return *verified_.begin();
   auto next = queues_.upper_bound(last_served_);
   if (next == queues_.end()) next = queues_.begin();
   last_served_ = next->first;
-  auto one = std::make_shared<Waiting>(take(next->second.logins.begin()->first));
+  return next->second.logins.begin()->first;
+}
+
+// A login never overtakes a wrong password for the same user in its queue: that would evade the limit of guesses.
+void PasswordChecks::move_ahead(const Claim& verified) {
+  for (const auto& [subscriber, queue] : queues_) {
+    for (const auto& [asker, waiting] : queue.logins) {
+      if (waiting.claim.user != verified.user) continue;
+      if (!same_secret(waiting.claim.password, verified.password)) break;
+      verified_.insert(asker);
+    }
+  }
+}
+
+void PasswordChecks::start() {
+  if (working_ || queues_.empty()) return;
+  working_ = true;
+  auto one = std::make_shared<Waiting>(take(next_asker()));
   // The logins before it may have made the password known, or used up the guesses.
   if (const auto verdict = screen(one.get())) {
     return executor_.post(alive_.guard([this, one, verdict] { decided(std::move(*one), *verdict, Duration()); }));
@@ -92,6 +109,7 @@ void PasswordChecks::start() {
   auto good = std::make_shared<bool>(false);
   worker_->submit([one, good] { *good = one->accounts->know(one->claim.user, one->claim.password); },
                   alive_.guard([this, one, good, began = clock_.now()] {
+                    if (*good) move_ahead(one->claim);
                     decided(std::move(*one), *good ? Verdict::good : Verdict::wrong, clock_.now() - began);
                   }));
 }

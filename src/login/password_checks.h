@@ -86,6 +86,8 @@ class PasswordChecks {
   std::optional<Verdict> screen(Waiting* one);
   bool has_room(const Waiting& one) const;
   Waiting take(uint64_t asker);
+  uint64_t next_asker();
+  void move_ahead(const Claim& verified);
   void start();
   void decided(Waiting one, Verdict verdict, Duration took);
   void note_good(const Claim& claim);
@@ -98,6 +100,7 @@ class PasswordChecks {
   env::Worker* const worker_;
   std::map<std::string, Queue> queues_;         // by subscriber; none is empty
   std::map<uint64_t, std::string> waiting_at_;  // the subscriber of each waiting asker
+  std::set<uint64_t> verified_;                 // waiting askers who need no hash any more, and go first
   size_t waiting_bytes_ = 0;
   std::string last_served_;  // subscriber
   bool working_ = false;     // or resting

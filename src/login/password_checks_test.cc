@@ -74,6 +74,22 @@ TEST_F(PasswordChecksTest, CorrectPasswordsThatArriveTogetherAreAllAccepted) {
   EXPECT_EQ(count(good), 4'000U);
 }
 
+TEST_F(PasswordChecksTest, AVerifiedPasswordDoesNotWaitForTheHashesOfOtherUsers) {
+  for (int i = 0; i < 400; ++i) ask(user(i % 40), user(i % 40), fmt::format("10.0.0.{}", i / 200));
+  hash(1);
+  EXPECT_EQ(count(good), 10U);
+  hash(3);
+  EXPECT_EQ(count(good), 40U);
+}
+
+TEST_F(PasswordChecksTest, ACorrectGuessDoesNotOvertakeTheWrongOnesBeforeIt) {
+  ask("u0", "u0", "10.0.0.1");
+  for (int i = 0; i < 100; ++i) ask("u0", std::to_string(i), "10.0.0.2");
+  const size_t lucky = ask("u0", "u0", "10.0.0.2");
+  hash();
+  EXPECT_EQ(verdicts[lucky], later);
+}
+
 TEST_F(PasswordChecksTest, WrongPasswordsThatArriveTogetherStopAtTheLimit) {
   for (int i = 0; i < 100; ++i) ask("u0", std::to_string(i));
   EXPECT_EQ(hash(), GuessLimit::kPerUserMax);
