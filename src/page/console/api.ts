@@ -93,12 +93,12 @@ export interface History {
 export interface Nodes {
   path: string;
   children: {
-    name: string;
-    children: number;
-    bytes: number;
-    ephemeral: boolean;
-    lock: string | null; // "locked, generation 17"
-    rights: string | null; // "anybody: read · sasl:alice: all"
+    name: string; // the only field if the cell refuses this reader the node's stat
+    children?: number;
+    bytes?: number;
+    ephemeral?: boolean;
+    lock?: string | null; // "locked, generation 17"
+    rights?: string | null; // "anybody: read · sasl:alice: all"
   }[];
   more: boolean;
 }

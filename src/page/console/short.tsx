@@ -30,7 +30,8 @@ export const ShortTree = (): JSX.Element =>
       {children.slice(0, 7).map((node) => <a class="row" key={node.name} href={address("tree", node.name)}>
         <span class="cut mono">/{visible(node.name)}</span>
         <span class="rights">{node.lock ?? visible(node.rights ?? "")}</span>
-        <span class="num faint small">{node.children ? number(node.children) : bytes(node.bytes)}</span></a>)}</div>} />
+        <span class="num faint small">
+          {node.children ? number(node.children) : node.bytes !== undefined && bytes(node.bytes)}</span></a>)}</div>} />
   </Card>;
 
 export const ShortRegistry = ({ figures }: { figures: Figures }): JSX.Element =>

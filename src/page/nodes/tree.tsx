@@ -9,7 +9,7 @@ import { typed, VERBATIM } from "../console/field";
 import { NodeCard } from "./node";
 import { below, lastOf, parentOf, question, wayTo } from "./paths";
 
-type Child = Partial<Nodes["children"][0]> & { name: string };
+type Child = Nodes["children"][0];
 
 export const nodeAddress = (path: string): string => address("tree", path.slice(1));
 

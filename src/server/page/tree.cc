@@ -18,7 +18,7 @@ constexpr size_t kChildrenMax = 200;  // at a time
 
 // What is known of a node. Nothing: it is gone, or this reader may not know.
 struct Row {
-  std::optional<client::Stat> stat;
+  client::Outcome<client::Stat> stat;
   std::optional<client::NodeAcl> acl;
   std::string lock;  // in words; empty: nobody holds it
 };
@@ -62,7 +62,7 @@ void look_at(const PageClient& page, client::Client& client, const std::vector<s
   for (size_t i = 0; i < paths.size(); ++i) {
     Row& row = (*rows)[i];
     row.lock = lock_text(page.replica().state(), paths[i]);
-    client.exists(paths[i], {}, [rows, &row](auto stat) { row.stat = known(std::move(stat)); });
+    client.exists(paths[i], {}, [rows, &row](auto stat) { row.stat = std::move(stat); });
     client.get_acl(paths[i], [rows, &row](auto acl) { row.acl = known(std::move(acl)); });
   }
   client.exists("/", {}, [rows, answer = std::move(answer)](const auto&) { answer(std::move(*rows)); });
@@ -115,7 +115,11 @@ HttpAnswer nodes(PageClient& page, const Question& question, Listed& listed) {
   Json children = Json::array();
   for (size_t i = 0; i < names.size(); ++i) {
     const Row& row = (*rows)[i];
-    if (!row.stat) continue;  // removed meanwhile
+    if (!row.stat) {
+      // Since ZooKeeper 3.8.4 and 3.9.2, `exists` needs permission to read the node. Otherwise it was just removed.
+      if (row.stat.error() == client::ErrorCode::no_auth) children.push_back({{"name", names[i]}});
+      continue;
+    }
     children.push_back({{"name", names[i]},
                         {"children", row.stat->num_children},
                         {"bytes", row.stat->data_length},

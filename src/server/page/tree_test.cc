@@ -167,6 +167,15 @@ TEST_F(PageTest, EachHasTheRightsThatItProves) {
   EXPECT_THAT(get("/v1/node?path=/hers", token), HasSubstr("401 "));
 }
 
+TEST_F(PageTest, AChildWhoseStatIsProtectedIsListedByName) {
+  settings.release = wire::zookeeper::kNewestRelease;
+  make("/app");
+  make("/app/hers", "secret", {{state::kAllPermissions, "sasl", "alice"}});
+  start();
+  EXPECT_EQ(get("/v1/nodes?path=/app")["children"], Json::parse(R"([{"name": "hers"}])"));
+  EXPECT_EQ(get("/v1/nodes?path=/app", log_in("alice", "secret"))["children"][0]["bytes"], 6);
+}
+
 TEST_F(PageTest, WrongPasswordsAreFew) {
   start();
   for (int i = 0; i < 10; ++i) {
