@@ -209,6 +209,15 @@ TEST_F(PageTest, NamesAreVisibleOnlyBelowDirectoriesThatOneMayList) {
   EXPECT_EQ(shown(alice, "/deleted/lock"), Permissions::kHiddenPath);
   EXPECT_EQ(shown(state::super_identities(), "/deleted/lock"), "/deleted/lock");
 
+  make("/herself");
+  const Permissions reused(replica, nobody, /*keys_open=*/true);  // it remembers the last visible path
+  for (const char* visible : {"/", "/hers", "/herself/a", "/herself/b"}) {
+    EXPECT_EQ(reused.path(visible), visible);
+    for (const char* hidden : {"/hers/open/a", "/hers/open/b", "/hers/open", "/herself/deleted/a"}) {
+      EXPECT_EQ(reused.path(hidden), Permissions::kHiddenPath) << "after " << visible;
+    }
+  }
+
   const Subjects keys{.paths = {}, .keyspace = true};
   EXPECT_EQ(Permissions(replica, nobody, /*keys_open=*/true).write_text("put k", keys), "put k");
   EXPECT_NE(Permissions(replica, nobody, /*keys_open=*/false).write_text("put k", keys), "put k");

@@ -34,11 +34,14 @@ bool Permissions::may_see(std::string_view path) const {
   constexpr int kDepthMax = 64;
   if (is_super_) return true;
   if (!is_serving_ || !path.starts_with('/') || std::ranges::count(path, '/') > kDepthMax) return false;
-  while (path.size() > 1) {
-    path = path.substr(0, path.rfind('/'));
-    const auto acl = state_.acl(path.empty() ? "/" : path, state::super_identities());
+  for (std::string_view directory = path; directory.size() > 1;) {
+    const size_t slash = directory.rfind('/');
+    if (last_visible_.starts_with(directory.substr(0, slash + 1))) break;
+    directory = directory.substr(0, slash);
+    const auto acl = state_.acl(directory.empty() ? "/" : directory, state::super_identities());
     if (!acl || !state_.permitted(*acl, state::kRead, who_)) return false;
   }
+  if (path != "/") last_visible_ = path;  // the root is visible without any permission
   return true;
 }
 

@@ -35,6 +35,9 @@ class Permissions {
   const state::Service& state_;
   const state::Identities& who_;
   const bool is_super_, is_serving_, keys_open_;
+  // The last path that was found visible. The paths of a long transaction share most of their directories with it, and
+  // those are not checked again.
+  mutable std::string last_visible_;
 };
 
 }  // namespace conclave::server
