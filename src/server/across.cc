@@ -5,6 +5,7 @@
 
 #include "base/codec/text.h"
 #include "server/configuration.h"
+#include "server/literal_names.h"
 #include "settings/ranges.h"
 #include "state/service/acl/acl_rules.h"
 #include "wire/peer/frame.h"
@@ -87,6 +88,12 @@ bool names_proxies(std::string_view entry) {
   return (scheme == "ip" || scheme == "x509") && state::valid_acl_id(scheme, entry);
 }
 
+void check_subject(std::string_view setting, std::string_view subject, settings::Report& report) {
+  if (const std::string_view doubt = doubt_about_user("x509", subject); !doubt.empty()) {
+    report.warn(setting, fmt::format("'{}' probably matches no certificate; {}", subject, doubt));
+  }
+}
+
 void check_proxies(const Configuration& c, settings::Report& report) {
   for (const std::string& entry : c.locks.options.proxies) {
     if (!names_proxies(entry)) {
@@ -95,6 +102,8 @@ void check_proxies(const Configuration& c, settings::Report& report) {
                                                  entry));
     } else if (entry.starts_with("x509:") && c.tls.lock_service == "none") {
       report.warn("chubby.proxies", fmt::format("'{}' has no effect where tls.lock_service is none", entry));
+    } else if (entry.starts_with("x509:")) {
+      check_subject("chubby.proxies", entry.substr(entry.find(':') + 1), report);
     }
   }
 }
@@ -104,6 +113,7 @@ void check_proxies(const Configuration& c, settings::Report& report) {
 void check_across(Configuration& c, settings::Report& report) {
   compare_with_elections(c, report);
   check_proxies(c, report);
+  check_subject("login.super_subject", c.login.super_subject, report);
   fit_buffers(c, report);
   if (c.tls.lock_service != "none" && !c.locks.enabled) {
     report.warn("tls.lock_service", "has no effect where chubby.enabled is false");

@@ -18,10 +18,10 @@ bool has_stray_space(std::string_view text) {
 }  // namespace
 
 std::string_view doubt_about_subtree(std::string_view path) {
-  if (contains_one_of(path, {",/", ", /", ";/", "; /", " /"}) || path.ends_with(',') || path.ends_with(';')) {
+  if (contains_one_of(path, {",/", ", ", ";/", "; ", " /", ":/", "|/"}) || path.ends_with(',') || path.ends_with(';')) {
     return "it is read as one path: write each path as a list item of its own";
   }
-  if (path.find_first_of("*?[{") != std::string_view::npos) {
+  if (path.find_first_of("*?[{") != std::string_view::npos || path.contains("/$")) {
     return "wildcards and variables are not expanded: name the top node, which includes everything below it";
   }
   if (has_stray_space(path) || path.contains("/ ")) return "its white space counts as part of the path: remove it";

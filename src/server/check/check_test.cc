@@ -125,6 +125,11 @@ TEST_F(CheckTest, UsersWhoCannotLogInAndWhoAreNobody) {
                           "warning: login.super_users: no file of users has anne"));
 }
 
+TEST_F(CheckTest, ASubjectAsOpenSslPrintsItMatchesNoCertificate) {
+  EXPECT_THAT(check("[login]\nsuper_subject = \"CN=admin, O=example\"\n"),
+              ElementsAre(HasSubstr("login.super_subject: 'CN=admin, O=example' probably matches no certificate")));
+}
+
 TEST_F(CheckTest, DataOfAnotherIncarnationOrReplicaIsNamedByItsCause) {
   const auto have = [this](uint64_t cell, uint8_t replica) {
     write("data/journal/identity",

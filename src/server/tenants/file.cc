@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
+#include <cstdint>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <map>
 #include <utility>
 
@@ -58,7 +60,7 @@ std::string_view fault_of_user(std::string_view scheme, std::string_view id) {
   }
   const bool known = scheme == "sasl" || scheme == "x509" || scheme == "ip";
   if (known && !id.empty() && state::valid_acl_id(scheme, id)) return {};
-  return "a user is sasl:NAME, x509:SUBJECT, digest:NAME:HASH, ip:ADDRESS or ip:ADDRESS/BITS (IPv4)";
+  return "a user is sasl:NAME, x509:SUBJECT, digest:NAME:HASH, ip:ADDRESS or ip:ADDRESS/BITS";
 }
 
 class TenantsFile {
@@ -161,10 +163,13 @@ class TenantsFile {
   // A client belongs to the first tenant that matches, so a network within that of an earlier tenant gets no client.
   void note_network(std::string_view id, const toml::node& item, const Definition& tenant) {
     std::string_view suffix = id;
-    in_addr address{};
-    if (inet_pton(AF_INET, std::string(take_until('/', &suffix)).c_str(), &address) != 1) return;
-    const int bits = parse_number<int>(suffix, 0, 32).value_or(32);
-    const auto prefix = [&](int length) { return std::pair(length, uint64_t{ntohl(address.s_addr)} >> (32 - length)); };
+    const bool is_ipv6 = id.contains(':');
+    std::array<uint8_t, sizeof(in6_addr)> address{};
+    const std::string host(take_until('/', &suffix));
+    if (inet_pton(is_ipv6 ? AF_INET6 : AF_INET, host.c_str(), address.data()) != 1) return;
+    const int bits = parse_number<int>(suffix, 0, 128).value_or(is_ipv6 ? 128 : 32);
+    const std::string digits = fmt::format("{:08b}", fmt::join(address, ""));
+    const auto prefix = [&](int length) { return std::pair(is_ipv6, digits.substr(0, static_cast<size_t>(length))); };
     for (int length = 0; length <= bits; ++length) {
       const auto earlier = networks_.find(prefix(length));
       if (earlier == networks_.end() || earlier->second == tenant.name) continue;
@@ -200,7 +205,7 @@ class TenantsFile {
   const std::string path_;
   settings::Problems& problems_;
   std::map<std::string, std::string> owners_;
-  std::map<std::pair<int, uint64_t>, std::string> networks_;  // the tenant of each IPv4 prefix, by length and bits
+  std::map<std::pair<bool, std::string>, std::string> networks_;  // the tenant of each prefix: IPv6 or not, its bits
 };
 
 }  // namespace

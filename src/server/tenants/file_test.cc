@@ -38,7 +38,7 @@ TEST(TenantsFile, DoesNotWarnOfUnusualButPlausibleNames) {
 users = ["ip:10.8.0.0/16", "sasl:web server", "sasl:svc/host@REALM", 'x509:CN=*.example.com,O=Example\, Inc.']
 subtrees = ["/my app", "/host1,2181"]
 [wide]
-users = ["ip:10.0.0.0/8", "ip:10.1.2.3"]
+users = ["ip:10.0.0.0/8", "ip:10.1.2.3", "ip:a08::/16"]
 )",
                 "t.toml", &problems);
   for (const settings::Problem& problem : problems.sorted()) ADD_FAILURE() << to_string(problem);
@@ -67,6 +67,11 @@ TEST(TenantsFile, NamesTheLineOfEachMistake) {
       {"[a]\nsubtrees = ['/kafka ']", "white space counts"},
       {"[a]\nsubtrees = ['/kafka\u00a0']", "white space counts"},
       {"[a]\nsubtrees = ['/kafka, /solr']", "it is read as one path"},
+      {"[a]\nsubtrees = ['/kafka, solr']", "it is read as one path"},
+      {"[a]\nsubtrees = ['/kafka:/solr']", "it is read as one path"},
+      {"[a]\nsubtrees = ['/kafka|/solr']", "it is read as one path"},
+      {"[a]\nsubtrees = ['/$APP']", "variables are not expanded"},
+      {"[a]\nusers = ['ip:fd00::/16']\n[b]\nusers = ['ip:fd00:1::/64']", "ip:fd00:1::/64 matches no client"},
       {"[a]\nusers = ['sasl: batch']", "t.toml:2: warning: this user of a probably matches no client"},
       {"[a]\nusers = ['sasl:batch-*']", "wildcards"},
       {"[a]\nusers = ['sasl:a, sasl:b']", "it is read as one user"},
