@@ -199,7 +199,7 @@ def names_forge_no_lines() -> None:
         for output in outputs:
             expect(r"x\x1b[2J\x0aFORGED" in output and "\x1b" not in output and "\nFORGED" not in output, repr(output))
     for command in ("", "server --config", "status --timeout", "status --tls-ca", "journal dump", "backup verify",
-                    "migrate import --zookeeper-data", "shell --tls-ca"):
+                    "migrate import --zookeeper-data", "shell --tls-ca", "etcd grpc --server"):
         done = subprocess.run([conclave_binary(), *command.split(), "\x1b[2J"], capture_output=True, timeout=SOON_S,
                               check=False)
         expect(rb"\x1b[2J" in done.stderr and b"\x1b" not in done.stderr, f"{command}: {done.stderr!r}")

@@ -98,7 +98,7 @@ class Archiver {
     return {};
   }
 
-  static void warn(const std::string& text) { fmt::print(stderr, "conclave backup archive: warning: {}\n", text); }
+  static void warn(const std::string& text) { print_error("conclave backup archive: warning: {}\n", text); }
   void warn_once(std::optional<std::string> text) {
     if (text && text != warning_) warn(*text);
     warning_ = std::move(text);

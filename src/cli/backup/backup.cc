@@ -125,7 +125,7 @@ Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& o
         *why + ". Nothing was saved. Back up a current member of the cell, or give --force to save this old state");
   }
   if (!why) why = why_maybe_stale(source);
-  if (why) fmt::print(stderr, "conclave backup save: warning: {}\n", *why);
+  if (why) print_error("conclave backup save: warning: {}\n", *why);
   return held;
 }
 

@@ -10,6 +10,7 @@
 #include "cli/commands/addresses.h"
 #include "cli/commands/commands.h"
 #include "cli/relay/relay.h"
+#include "cli/terminal/print_text.h"
 #include "env/address.h"
 #include "http/server.h"
 
@@ -103,7 +104,7 @@ inline void add_etcd_grpc_command(CLI::App* etcd, int* exit_code) {
       "Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 bad arguments.");
   command->callback([arguments, exit_code] {
     auto checked = relay_program(*arguments);
-    if (!checked) fmt::print(stderr, "conclave etcd grpc: {}\n", checked.error().message);
+    if (!checked) print_error("conclave etcd grpc: {}\n", checked.error().message);
     *exit_code = checked ? run_relay(*std::move(checked)) : kExitUsage;
   });
 }
