@@ -43,8 +43,19 @@ def subchart() -> None:
     expect_refused("condition", "template", CHART, "--set=enabled=false")
 
 
+def addresses_in_certificates() -> None:
+    tls = {"enabled": True, "names": ["10.0.0.5", "fd00::5", "more.example"]}
+    own = next(one for one in rendered({"tls": tls}) if one.get("type") == "kubernetes.io/tls")
+    names = run("openssl", "x509", "-noout", "-ext", "subjectAltName",
+                stdin=base64.b64decode(own["data"]["tls.crt"]).decode())
+    expect("DNS:more.example, IP Address:10.0.0.5, IP Address:FD00:" in names, f"the certificate has {names}")
+    asked = next(one for one in rendered({"tls": tls | {"issuer": {"name": "a"}}}) if one["kind"] == "Certificate")
+    expect(asked["spec"].get("ipAddresses") == ["10.0.0.5", "fd00::5"], f"cert-manager is asked for {asked}")
+
+
 def rendering() -> None:
     subchart()
+    addresses_in_certificates()
     restore = {"restore": {"file": "a.backup"}}
     jobs = jobs_of(rendered(restore | {"backup": {"enabled": True}, "podAnnotations": {"a": "pods", "b": "pods"},
                                        "jobs": {"deadlineSeconds": 2_000_000, "podAnnotations": {"b": "jobs"}}}))

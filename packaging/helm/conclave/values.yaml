@@ -30,7 +30,7 @@ tls:
   enabled: false  # between the replicas, and for clients on port 2281
   secret: ""      # an existing Secret with tls.crt, tls.key and ca.crt
   issuer: {}      # or the issuerRef with which cert-manager fills one. With neither the chart makes a certificate
-  names: []       # further DNS names of the certificate
+  names: []       # further DNS names and IP addresses of the certificate
 
 storage:
   size: 8Gi

@@ -1,5 +1,14 @@
 {{- $name := include "conclave.name" . }}
 {{- $names := include "conclave.certificateNames" . }}
+{{- $hosts := list }}
+{{- $addresses := list }}
+{{- range fromJsonArray $names }}
+  {{- if regexMatch `^([0-9]+(\.[0-9]+){3}|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:]*)$` . }}
+    {{- $addresses = append $addresses . }}
+  {{- else }}
+    {{- $hosts = append $hosts . }}
+  {{- end }}
+{{- end }}
 {{- if and (not .Values.tls.enabled) (or .Values.tls.secret .Values.tls.issuer) }}
 {{- fail "tls.secret and tls.issuer need tls.enabled" }}
 {{- else if and .Values.tls.secret .Values.tls.issuer }}
@@ -12,7 +21,10 @@ spec:
   secretName: {{ $name }}-tls
   issuerRef: {{ toJson .Values.tls.issuer }}
   commonName: {{ quote $name }}
-  dnsNames: {{ $names }}
+  dnsNames: {{ toJson $hosts }}
+  {{- with $addresses }}
+  ipAddresses: {{ toJson . }}
+  {{- end }}
   usages: [digital signature, server auth, client auth]
   privateKey: {algorithm: ECDSA, size: 256}
 {{- else if and .Values.tls.enabled (not .Values.tls.secret) }}
@@ -34,7 +46,7 @@ spec:
     {{- $authorityData = dict "ca.crt" (b64enc $new.Cert) "ca.key" (b64enc $new.Key) }}
   {{- end }}
   {{- $authority := buildCustomCert (get $authorityData "ca.crt") (get $authorityData "ca.key") }}
-  {{- $own := genSignedCert $name nil (fromJsonArray $names) 3650 $authority }}
+  {{- $own := genSignedCert $name $addresses $hosts 3650 $authority }}
   {{- $data = dict "ca.crt" (b64enc $authority.Cert) "tls.crt" (b64enc $own.Cert) "tls.key" (b64enc $own.Key) }}
 {{- end }}
 apiVersion: v1
