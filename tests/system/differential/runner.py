@@ -180,9 +180,12 @@ class Runner:
             if step.operation in ("auth", "sasl", "deleteContainer", "reconfig"):
                 self.still_open(slot)
         elif step.kind == "batch":
-            xids = [self.send(slot, operation, values) for operation, values in step.requests]
-            for xid, (operation, _) in zip(xids, step.requests):
-                self.receive(slot, xid, operation)
+            pending = []
+            for number, (operation, values) in enumerate(step.requests, 1):
+                pending.append((self.send(slot, operation, values), operation))
+                if operation == "setACL" or number == len(step.requests):  # README.md explains the wait after setACL
+                    while pending:
+                        self.receive(slot, *pending.pop(0))
             self.wrote(slot)
         elif step.kind == "raw":
             xid = slot.connection.send(step.values["opcode"], step.values["body"])
