@@ -10,6 +10,7 @@
 #include "base/plant.h"
 #include "base/probe.h"
 #include "base/server_number.h"
+#include "env/address.h"
 
 namespace conclave::replica {
 namespace {
@@ -36,6 +37,14 @@ uint64_t fingerprint_of(const std::vector<consensus::Member>& founders) {
   return xxh3_64(disks) | 1;
 }
 
+// Returns 0 if the address is not known or is a wildcard.
+uint64_t address_hash(const MemberAddresses& addresses, ReplicaId id) {
+  const auto found = addresses.find(id);
+  if (found == addresses.end() || found->second.peers.empty()) return 0;
+  const auto& [host, port] = found->second.peers.front();
+  return env::is_every_address(host) ? 0 : xxh3_64(host, port) | 1;
+}
+
 bool are_of_different_cells(const Credentials& one, const Credentials& other) {
   if (one.cell != CellUid() && other.cell != CellUid()) return one.cell != other.cell;
   return one.founders != 0 && other.founders != 0 && one.founders != other.founders;
@@ -54,7 +63,8 @@ Credentials Admission::own(ReplicaId peer, const consensus::EngineStatus& engine
           .disk = roster_.met().disk(),
           .holds = engine.committed_on_disk,
           .receiver_disk = mark.disk,
-          .receiver_held = mark.holds};
+          .receiver_held = mark.holds,
+          .address = address_hash(roster_.configured_addresses(), self_)};
 }
 
 Bytes Admission::credentials_for(ReplicaId peer) const {
@@ -77,13 +87,31 @@ void Admission::on_credentials(ReplicaId peer, const Credentials& credentials) {
 
 std::string Admission::judge(ReplicaId peer, const Credentials& theirs) {
   if (are_of_different_cells(own(peer, {}), theirs) && !CONCLAVE_PLANT(name_taken_for_identity)) {
-    return refuse_foreign(peer, theirs.cell);
+    if (!is_stranger(peer, theirs)) return refuse_foreign(peer, theirs.cell);
+    return fmt::format(
+        "replica {} of the cell {} contacts replica {} of the cell {}, which has the same name. Remove the outdated "
+        "address from the first cell with conclave member remove, or stop that cell",
+        name_of(peer), uid_text(theirs.cell), name_of(self_), uid_text(roster_.cell_uid()));
   }
   refused_.erase(peer);
   if (std::string outdated = check_own_disk(peer, theirs); !outdated.empty()) return outdated;
   admitted_[peer].theirs = theirs;
-  marks_.raise(peer, {.disk = theirs.disk, .holds = theirs.holds});
+  // A disk without a vote must not displace the mark of the member's disk, of which an older copy may yet come back.
+  const consensus::Member* const member = roster_.current().find(peer);
+  if (member == nullptr || member->disk == consensus::DiskId() || member->disk == theirs.disk) {
+    marks_.raise(peer, {.disk = theirs.disk, .holds = theirs.holds});
+  }
   return {};
+}
+
+// Another cell keeps dialling a machine that was taken from it. Its replicas have the numbers of our peers but other
+// addresses, and say nothing about our data. A cell of one does not rely on that: addresses can be spelled differently,
+// and it would then serve as a second master.
+bool Admission::is_stranger(ReplicaId peer, const Credentials& theirs) const {
+  if (theirs.address == 0 || roster_.current().members.size() == 1) return false;
+  const uint64_t configured = address_hash(roster_.configured_addresses(), peer);
+  const uint64_t listed = address_hash(roster_.members().all().addresses, peer);
+  return (configured != 0 || listed != 0) && theirs.address != configured && theirs.address != listed;
 }
 
 std::string Admission::refuse_foreign(ReplicaId peer, CellUid uid) {

@@ -5,7 +5,7 @@
 //   A1  Replicas of different cells do not connect, even if the cells have the same name. They compare the identities
 //       of their cells, or, while one of them does not know its own yet, the founders.
 //   A2  A replica stops if a majority of the voters in its configuration belongs to one other cell, and no member of
-//       its own cell is connected.
+//       its own cell is connected. A replica that has a voter's number but another address is not that voter.
 //   A3  A replica stops for good if a peer knows that its disk has held more of the committed log than it holds now.
 // A peer of a release without credentials is admitted unchecked.
 #pragma once
@@ -68,6 +68,7 @@ class Admission final : public env::PeerAdmission {
 
   wire::peer::Credentials own(ReplicaId peer, const consensus::EngineStatus& engine) const;
   std::string judge(ReplicaId peer, const wire::peer::Credentials& theirs);
+  bool is_stranger(ReplicaId peer, const wire::peer::Credentials& theirs) const;
   std::string refuse_foreign(ReplicaId peer, CellUid uid);
   std::string check_own_disk(ReplicaId peer, const wire::peer::Credentials& theirs);
   void note_acknowledgements(const consensus::EngineStatus& engine);

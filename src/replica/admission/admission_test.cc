@@ -122,6 +122,22 @@ TEST_P(WrongData, TwoReplicasOfDifferentCellsElectNobodyAndSayWhy) {
   EXPECT_THAT(stops(kTwo), HasSubstr("belongs to another cell"));
 }
 
+TEST_P(WrongData, ReplicasOfAnotherCellAtOtherAddressesDoNotStopAHealthyOne) {
+  const auto former = make(1, 3, "/former", 5);
+  cell_ = make(2, 3, "/present", 2, [](Options& options) {
+    if (options.consensus.self != kOne) options.addresses[options.consensus.self].peers.front().host = "elsewhere";
+  });
+  const sim::DiskImage second = copy_of(*cell_, kTwo);
+  for (const ReplicaId id : {kTwo, kThree}) restart_with(id, copy_of(*former, id));
+  cell_->world.run_for(Duration::seconds(10));
+  ASSERT_FALSE(cell_->process(kOne).fatal);
+  EXPECT_FALSE(cell_->at(kOne).serving());
+  EXPECT_THAT(cell_->at(kOne).status().waits_for, testing::Not(HasSubstr("another cell")));
+  crash(kThree);
+  restart_with(kTwo, second);
+  EXPECT_EQ(data_at(cell_->at(master_of(*cell_)), "/present1"), "v");
+}
+
 TEST_P(WrongData, ACellThatCommittedNothingIsKnownByItsFounders) {
   TestCell former(1, 3, [](Options& options) { options.engine = GetParam(); });
   ASSERT_TRUE(former.world.run_until([&] { return former.at(kTwo).membership().version != 0; }, Duration::seconds(5)));
@@ -194,6 +210,19 @@ TEST_P(WrongData, AnOlderCopyIsRefusedEvenIfItLacksOneWrite) {
   restart(follower);
   ASSERT_TRUE(cell_->process(follower).refused) << "also when nobody is there who knows";
   EXPECT_THAT(cell_->process(follower).refused->message, HasSubstr("older copy"));
+}
+
+TEST_P(WrongData, AnOlderCopyIsRefusedAfterTheReplicaRanOnAnEmptyDisk) {
+  cell_ = make(2, 3, "/before", 2);
+  const ReplicaId follower = cell_->follower();
+  const sim::DiskImage older = copy_of(*cell_, follower);
+  fill(*cell_, "/after", 5);
+  cell_->world.run_for(Duration::seconds(3));
+  restart_with(follower, {});
+  cell_->world.run_for(Duration::seconds(5));
+  ASSERT_EQ(data_at(cell_->at(follower), "/after4"), "v");
+  restart_with(follower, older);
+  EXPECT_THAT(stops(follower), HasSubstr("older copy"));
 }
 
 // The last writes are on the master and on the replica that is rolled back. The third replica lacks them, has been

@@ -46,6 +46,7 @@ class Roster final : public env::PeerReceiver {
 
   const Members& members() const { return members_; }
   const consensus::Membership& current() const { return members_.current(); }
+  const MemberAddresses& configured_addresses() const { return options_.addresses; }
   const Founding& met() const { return founding_; }
   bool cell_known() const { return current().version != 0; }
   // As Founding::log_begins.

@@ -85,6 +85,7 @@ static void put(Encoder& out, const Credentials& credentials) {
   out.fixed(credentials.holds.value);
   out.fixed(credentials.receiver_disk.value);
   out.fixed(credentials.receiver_held.value);
+  out.fixed(credentials.address);
 }
 static void get(Decoder& in, Credentials& credentials) {
   credentials.cell = CellUid(in.fixed<uint64_t>());
@@ -93,6 +94,7 @@ static void get(Decoder& in, Credentials& credentials) {
   credentials.holds = Index(in.fixed<uint64_t>());
   credentials.receiver_disk = consensus::DiskId(in.fixed<uint64_t>());
   credentials.receiver_held = Index(in.fixed<uint64_t>());
+  credentials.address = in.fixed<uint64_t>();
 }
 
 Bytes encode(const Credentials& message) {

@@ -47,6 +47,7 @@ struct Credentials {
   Index holds;                      // the sender's disk has the committed log up to here
   consensus::DiskId receiver_disk;  // the receiver's disk, as the sender last knew it
   Index receiver_held;              // that disk has had the committed log up to here
+  uint64_t address = 0;             // a hash of the sender's configured peer address; 0: it has none, or a wildcard
   friend bool operator==(const Credentials&, const Credentials&) = default;
 };
 

@@ -82,8 +82,9 @@ std::vector<Sample> samples() {
        "02080100000000000000ffffffffffffffff05000000000000000102010100000000000000000300000000000000000004686f7374980"
        "8"},
       {kMembers, encode(Rank{3}), "021003000000"},
-      {kMembers, encode(Credentials{CellUid(1), 2, consensus::DiskId(3), Index(4), consensus::DiskId(5), Index(6)}),
-       "0211010000000000000002000000000000000300000000000000040000000000000005000000000000000600000000000000"},
+      {kMembers, encode(Credentials{CellUid(1), 2, consensus::DiskId(3), Index(4), consensus::DiskId(5), Index(6), 7}),
+       "0211010000000000000002000000000000000300000000000000040000000000000005000000000000000600000000000000"
+       "0700000000000000"},
       {kFigures, encode(FiguresAsked{7, "cell"}), "016007000000000000000463656c6c"},
       {kFigures, encode(FiguresTold{7, "{}"}), "01610700000000000000027b7d"},
       {kDigests, encode(DigestReport{{{Index(8), 1}, {Index(9), 2}}}), "017002080100000000000000090200000000000000"},
