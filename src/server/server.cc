@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <signal.h>
+#include <string>
 #include <unistd.h>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "server/options.h"
 #include "server/parts.h"
 #include "server/process/service_manager.h"
+#include "server/replica/foreign_data.h"
 #include "server/site/marks.h"
 
 namespace conclave::server {
@@ -126,8 +128,10 @@ ServerExit run_server(const Configuration& configuration, std::shared_ptr<os::Lo
     manager.status("cannot start: " + error.message);
     return ServerExit::cannot_start;
   };
-  if (const auto why = why_superseded(configuration.replica.data_directory)) {
-    cannot_start(Error{ErrorKind::invalid_argument, *why});
+  const std::string left_behind =
+      why_superseded(configuration.replica.data_directory).value_or(cause_of_outdated_data(configuration.replica));
+  if (!left_behind.empty()) {
+    cannot_start(Error{ErrorKind::invalid_argument, left_behind});
     return ServerExit::superseded;
   }
   auto world = os::World::create(world_options(configuration));

@@ -138,7 +138,7 @@ def older_copy():
         expect(saved.returncode == 1 and "older copy" in saved.stderr, f"backup save: {saved}")
         cell.stop()
         cell.start(2)
-        ends(cell, 2, 1, "older copy")
+        ends(cell, 2, WRONG_DATA, "older copy")
 
 
 def upgrade_and_roll_back():
