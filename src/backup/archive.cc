@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "backup/archive_files.h"
 #include "backup/archive_writer.h"
 #include "backup/held_state.h"
 #include "backup/history.h"
@@ -54,6 +55,9 @@ Result<ArchiveUpdate> Archive::update(const Directory& source) {
 
 Result<> Archive::load() {
   if (is_data_directory(files_)) return fail(ErrorKind::invalid_argument, "this is a data directory, not an archive");
+  const auto needs_snapshot = begins_after_snapshot(files_);
+  if (!needs_snapshot) return std::unexpected(needs_snapshot.error());
+  if (auto whole = check_no_file_is_missing(files_, *needs_snapshot ? 1 : 0); !whole) return whole;
   const auto snapshots = complete_snapshots(files_);
   if (!snapshots) return std::unexpected(snapshots.error());
   const auto log = read_log(files_, Index(INT64_MAX), [](const consensus::Entry&) { return true; });
@@ -87,7 +91,9 @@ Result<> Archive::load() {
 Result<> Archive::extend(const Directory& source) {
   if (auto full = refuse_witness(source.journal); !full) return full;
   const bool is_first = !archived_;
-  if (auto loaded = is_first ? load() : Result<>(); !loaded) return loaded;
+  if (auto whole = is_first ? load() : check_no_file_is_missing(files_, archived_->snapshots.size()); !whole) {
+    return whole;
+  }
   const auto offered = survey(source, end_);
   if (!offered) return fail(offered.error().kind, "cannot read the replica's data: " + offered.error().message);
   const LogEnd& log = offered->log;

@@ -14,10 +14,6 @@ namespace {
 
 constexpr size_t kCopiedAtOnce = 1 << 20;
 
-std::string segment_path(uint64_t number) {
-  return fmt::format("{}/{}", storage::kJournalDirectory, storage::segment_name(number));
-}
-
 Result<> make_durable_directory(env::Files& archive, const char* name) {
   if (auto made = archive.make_directory(name); !made) return made;
   return archive.sync_directory("");
@@ -68,6 +64,10 @@ Result<> copy_file(env::Files& source, const std::string& path, env::Files& arch
 }
 
 }  // namespace
+
+std::string segment_path(uint64_t number) {
+  return fmt::format("{}/{}", storage::kJournalDirectory, storage::segment_name(number));
+}
 
 Result<> settle_archive(env::Files& archive, const LogEnd& end) {
   if (end.header.number >= kFirstArchiveSegment) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "backup/committed_log.h"
 #include "base/result.h"
@@ -16,6 +17,8 @@ namespace conclave::backup {
 // An archive numbers its segments from here. Lower numbers are copies of a replica's segments, which earlier releases
 // made.
 inline constexpr uint64_t kFirstArchiveSegment = uint64_t{1} << 62;
+
+std::string segment_path(uint64_t number);
 
 // Makes durable what an archiver that failed may have left in the page cache, and cuts off a torn batch. Call it after
 // reading `end` from the archive's journal, before anything is appended.

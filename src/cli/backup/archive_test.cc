@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <iterator>
 #include <map>
 
 #include "backup/history.h"
@@ -163,6 +164,28 @@ TEST_F(ArchiveTest, RefusesACellThatWasRolledBack) {
   replica.restart();
   cell.count(15);
   expect_refused(cell.settled_disk(), "rolled back");
+}
+
+TEST_F(ArchiveTest, RefusesToGoOnIfAFileWasDeleted) {
+  cell.count(50);
+  backup::Archive running(kept(), kSegmentBytes);
+  for (int round = 0; round < 12; ++round) {
+    ASSERT_TRUE(running.update(cell.disk(kOne)));
+    cell.count(10);
+  }
+  auto files = contents_of(host());
+  files.erase(std::prev(files.lower_bound("snapshots/")));  // the newest segment is archived again
+  ASSERT_GE(files.size(), 3u);
+  ASSERT_TRUE(files.rbegin()->first.starts_with("snapshots/"));
+  for (const auto& [name, bytes] : files) {
+    SCOPED_TRACE(name);
+    ASSERT_TRUE(running.update(cell.disk(kOne)));
+    ASSERT_TRUE(kept().remove(name));
+    cell.count(1);
+    expect_refused(cell.disk(kOne), "was deleted from the archive");
+    EXPECT_FALSE(running.update(cell.disk(kOne)));
+    ASSERT_TRUE(env::write_whole(kept(), name, bytes));
+  }
 }
 
 TEST_F(ArchiveTest, DoesNotWriteToADataDirectory) {

@@ -60,7 +60,8 @@ Result<> recover(const RecoverOptions& options) {
   auto source = Source::open(options.from, options.journal);
   if (!source) return std::unexpected(source.error());
   if (source->in_use()) {
-    return fail(ErrorKind::unavailable, options.from + ": a replica runs on it. Stop it first");
+    const char* const user = backup::is_data_directory(source->journal()) ? "a replica" : "conclave backup archive";
+    return fail(ErrorKind::unavailable, fmt::format("{}: {} runs on it. Stop it first", options.from, user));
   }
   const auto held = source->read({.undecided = !options.committed_only});
   if (!held) return std::unexpected(held.error());
