@@ -31,7 +31,7 @@ bool reports_gap(const SiteMember& member) {
 
 // A replica that has lost its disk, or does not know that it is a member, answers but does not vote.
 bool takes_part(const SiteMember& member) {
-  if (member.local) return true;
+  if (member.local) return !member.lost_disk;
   return member.silence.empty() && (member.waits_for.empty() || reports_gap(member));
 }
 
@@ -81,6 +81,8 @@ void take_answer(const Result<std::string>& cell, SiteMember* member) {
   add_cell(cell, &report);
   member->serves = report.number("serving") == 1;
   if (report.text("waits_for") != "nothing") member->waits_for = report.text("waits_for");
+  member->lost_disk = member->lost_disk || member->waits_for.contains("has lost its disk");
+  if (!member->local) member->identity = report.text("cell_identity");
   if (!member->local) member->committed = static_cast<uint64_t>(report.number("committed").value_or(0));
   if (member->witness) member->log_start = static_cast<uint64_t>(report.number("snapshot").value_or(0));
   const auto zxid = report.number("applied_zxid");
@@ -92,6 +94,14 @@ void take_answer(const Result<std::string>& cell, SiteMember* member) {
 Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost) {
   if (auto known = check_lost_numbers(members, lost); !known) return known;
   const auto refuse = [](const std::string& why) { return fail(ErrorKind::unavailable, why); };
+  const SiteMember& local = *std::ranges::find_if(members, &SiteMember::local);
+  for (const SiteMember& member : members) {
+    if (local.identity.empty() || member.identity.empty() || member.identity == local.identity) continue;
+    return refuse(fmt::format(
+        "{} and this replica have the data of different cells (cell identities {} and {}). Stop the one that has the "
+        "wrong data, add it to --lost, and run the command on a replica that has the right data",
+        name_and_address(member), member.identity, local.identity));
+  }
   if (const auto serving = std::ranges::find_if(members, &SiteMember::serves); serving != members.end()) {
     return refuse(name_and_address(*serving) +
                   " serves clients: the cell has a quorum. To do without a member, use conclave member remove");
@@ -102,7 +112,7 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
         "should elect a master and lose nothing. If they do not, their logs name the reason; conclave recover is the "
         "last resort");
   }
-  const SiteMember* longest = &*std::ranges::find_if(members, &SiteMember::local);
+  const SiteMember* longest = &local;
   for (const SiteMember& member : members) {
     if (member.local) continue;
     if (is_named(lost, member)) {
@@ -125,7 +135,7 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
 
 bool lost_could_decide(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost) {
   // What only a witness has of a write does not get into the new cell.
-  return is_quorum(members, [&](const SiteMember& one) { return one.witness || is_named(lost, one); });
+  return is_quorum(members, [&](const SiteMember& one) { return one.witness || one.lost_disk || is_named(lost, one); });
 }
 
 }  // namespace conclave::cli

@@ -25,7 +25,9 @@ struct SiteMember {
   bool voter = true;
   bool outgoing = false;  // a voter of the membership that a change under way leaves
   bool witness = false;
-  bool local = false;  // the replica whose data directory is read
+  bool local = false;      // the replica whose data directory is read
+  bool lost_disk = false;  // it runs on another disk than the cell lists, so it has no vote
+  std::string identity;    // of the cell whose data it has; empty: it does not tell
   env::Address client;
   env::Address peer;
 
@@ -44,7 +46,7 @@ void take_answer(const Result<std::string>& cell, SiteMember* member);
 // `lost`: the numbers of the members that the operator gives up. The error says what to do instead.
 Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost);
 
-// Were the lost voters a majority, which could acknowledge writes that no other replica has?
+// Were the lost voters and the lost disks a majority, which could acknowledge writes that no other replica has?
 bool lost_could_decide(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost);
 
 }  // namespace conclave::cli

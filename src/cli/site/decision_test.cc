@@ -75,6 +75,24 @@ TEST(SiteDecision, AReplicaThatAnswersWithoutAVoteMakesNoQuorum) {
   EXPECT_EQ(refusal(members, {3}), "");
 }
 
+TEST(SiteDecision, ALostDiskHasNoVoteAndMayHaveHeldAcknowledgedWrites) {
+  auto members = cell_of(3, 3);
+  EXPECT_FALSE(lost_could_decide(members, {3}));
+  take_answer("zk_waits_for\tthis replica has lost its disk and has no vote\n", &members[0]);
+  EXPECT_EQ(refusal(members, {3}), "");
+  EXPECT_TRUE(lost_could_decide(members, {3}));
+}
+
+TEST(SiteDecision, TheLogOfAnotherCellIsNotCompared) {
+  auto members = cell_of(5, 3);
+  members[0].identity = "0000-0000-0000-0001";
+  EXPECT_EQ(refusal(members, {3, 4, 5}), "") << "an earlier release names no identity";
+  take_answer("conclave_cell_identity\t0000-0000-0000-0001\n", &members[1]);
+  EXPECT_EQ(refusal(members, {3, 4, 5}), "");
+  take_answer("conclave_cell_identity\t0000-0000-0000-0003\n", &members[1]);
+  EXPECT_THAT(refusal(members, {3, 4, 5}), HasSubstr("have the data of different cells"));
+}
+
 TEST(SiteDecision, AChangeUnderWayNeedsBothMajorities) {
   auto members = cell_of(4, 3);
   members[3].voter = false;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <set>
 
+#include "base/crypto/cell_uid.h"
 #include "base/server_number.h"
 #include "client/zookeeper/four_letter.h"
 #include "consensus/factory/engine_kind.h"
@@ -27,7 +28,7 @@ void set_addresses(const state::MemberAddress& address, uint16_t local_port, Sit
 }  // namespace
 
 Result<std::vector<SiteMember>> members_of(const server::Configuration& configuration, const backup::HeldState& held,
-                                           bool tls) {
+                                           const Result<storage::Identity>& identity, bool tls) {
   const std::vector<env::Address> secure = server::secure_addresses(configuration);
   if (tls && secure.empty()) return fail(ErrorKind::invalid_argument, "--tls-ca: this cell has no port for TLS");
   if (!tls && configuration.tls.only) {
@@ -59,6 +60,10 @@ Result<std::vector<SiteMember>> members_of(const server::Configuration& configur
     if (!member.local) continue;
     member.end = {.epoch = held.at.zxid.epoch().value, .index = held.at.index.value};
     member.committed = held.committed.value;
+    member.identity = uid_text(cell_uid(held.at.cell, held.service->cell_secret()));
+    if (!identity || !member.voter) continue;
+    member.lost_disk = membership.version == 0 ? identity->founders.empty()
+                                               : listed->disk != consensus::DiskId() && listed->disk != identity->disk;
   }
   std::ranges::sort(members, {}, &SiteMember::number);
   return members;

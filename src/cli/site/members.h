@@ -7,12 +7,13 @@
 #include "cli/site/decision.h"
 #include "cli/status/cell_network.h"
 #include "server/configuration.h"
+#include "storage/identity.h"
 
 namespace conclave::cli {
 
 // Those of the local log; those of the configuration if the cell never changed its members. One of them is local.
 Result<std::vector<SiteMember>> members_of(const server::Configuration& configuration, const backup::HeldState& held,
-                                           bool tls);
+                                           const Result<storage::Identity>& identity, bool tls);
 
 // All at once, each within `timeout`. Error: this process has no loop to run it on.
 Result<> ask_members(const TlsContext& tls, Duration timeout, std::vector<SiteMember>* members);

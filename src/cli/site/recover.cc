@@ -114,8 +114,9 @@ Result<> recover_site(const SiteRecoverOptions& options) {
   if (!source) return std::unexpected(source.error());
   const auto held = read_own_state(*source, *configuration);
   if (!held) return std::unexpected(held.error());
+  const auto identity = backup::read_identity(source->journal());
   const auto survey = [&]() -> Result<std::vector<SiteMember>> {
-    auto members = members_of(*configuration, *held, options.tls != nullptr);
+    auto members = members_of(*configuration, *held, identity, options.tls != nullptr);
     if (!members) return members;
     if (auto asked = ask_members(options.tls, options.timeout, &*members); !asked)
       return std::unexpected(asked.error());
