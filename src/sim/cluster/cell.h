@@ -95,6 +95,7 @@ class Cell {
   // The machine loses power, and boots with the disk of another cell of the same name. To the checks and the nemesis
   // the replica is not running then; start() gives it its own disk back. REQUIRES: running, and not a witness.
   void start_on_foreign_disk(ReplicaId id);
+  bool has_foreign_disk(ReplicaId id) const { return own_disks_.contains(id); }
   // The first start and every other. REQUIRES: not running.
   void start(ReplicaId id);
   void start_all();

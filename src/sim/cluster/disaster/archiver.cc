@@ -34,6 +34,7 @@ void Archiver::schedule() {
 void Archiver::update() {
   if (source_ == ReplicaId() || random_.chance(1, 8))
     source_ = cell_.replicas()[random_.below(cell_.replicas().size())];
+  if (cell_.has_foreign_disk(source_)) return;  // an empty archive would begin with the other cell's history
   const env::World source = Workbench(cell_.world()).with(cell_.world().host(source_).disk().image());
   if (archive_ == nullptr) {
     archive_ = std::make_unique<backup::Archive>(host().env().files,
