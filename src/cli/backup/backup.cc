@@ -116,7 +116,6 @@ Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& o
                             "another replica",
                             options.from, held->at.index.next().value));
   }
-  if (held->at.index == Index()) return fail(ErrorKind::not_found, options.from + ": this replica has no state yet");
   std::error_code ignored;
   auto why = why_stale(source, *held, fs::absolute(options.file, ignored).parent_path().string());
   if (why && !options.force) {
@@ -124,6 +123,7 @@ Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& o
         ErrorKind::unavailable,
         *why + ". Nothing was saved. Back up a current member of the cell, or give --force to save this old state");
   }
+  if (held->at.index == Index()) return fail(ErrorKind::not_found, options.from + ": this replica has no state yet");
   if (!why) why = why_maybe_stale(source);
   if (why) print_error("conclave backup save: warning: {}\n", *why);
   return held;
