@@ -21,7 +21,7 @@ std::string Permissions::path(std::string_view path) const {
 std::string Permissions::write_text(std::string text, const std::optional<Subjects>& subjects) const {
   if (is_super_) return text;
   if (!subjects) return "a write";
-  if (subjects->keyspace && !(keys_open_ && is_serving_ && !state_.keyspace().users().enabled())) {
+  if (subjects->keyspace && (!keys_open_ || !is_serving_ || state_.keyspace().users().enabled())) {
     return "a change of etcd keys, leases or users that you may not read";
   }
   if (std::ranges::all_of(subjects->paths, [this](const std::string& one) { return may_see(one); })) return text;

@@ -147,6 +147,7 @@ void Rules::check_result() {
       violated("result", "{} has counted {} visits instead of {}", station.name, tally.visits, wanted.tally.visits);
     }
     std::vector<uint64_t> left;
+    left.reserve(station.left.size());
     for (const auto& [number, bytes] : station.left) left.push_back(token_of(bytes));
     std::ranges::sort(left);
     if (left != wanted.leave) {

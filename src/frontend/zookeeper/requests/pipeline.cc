@@ -23,7 +23,8 @@ using wire::OpCode;
 
 OpcodeRow row_in(const wire::Release& release, OpCode op) {
   const bool known = wire::opcode_from_wire(static_cast<int32_t>(op)).has_value();
-  return known && !(op == OpCode::check && wire::check_needs_multi(release)) ? row_of(op) : OpcodeRow{};
+  const bool needs_multi = op == OpCode::check && wire::check_needs_multi(release);
+  return known && !needs_multi ? row_of(op) : OpcodeRow{};
 }
 
 // ClickHouse sends the opcodes of its Keeper, 500 and above, if it finds Keeper's system nodes in a copied tree.
