@@ -237,6 +237,16 @@ def above_the_limit() -> None:
         expect(Flood(cell.replicas[master].client_port).ask(DELETE, ["/a", "/b"]) == [OK, OK], "cannot delete")
         wait_for(lambda: get("/ready") == (200, "ready\n"), DEADLINE_S, lambda: f"{get('/ready')}")
 
+        # A full tree is often slightly above the limit, which must not keep a restarted replica out of service.
+        expect(Flood(cell.replicas[master].client_port).ask(CREATE, ["/c"], bytes(MIB // 2)) == [OK], "cannot write")
+        limit = figure(cell, master, "tree_bytes") * 97 // 100
+        cell.stop(small.number)
+        small.config.write_text(small.config.read_text().replace(f"max={MIB // 2}", f"max={limit}"))
+        cell.start(small.number)
+        cell.wait_serving()
+        wait_for(lambda: warning in get("/ready")[1], DEADLINE_S, lambda: f"{get('/ready')}")
+        expect(get("/ready")[0] == 200, f"{get('/ready')}")
+
 
 class ContainedCell(Cell):
     """Its server sees the directory `group` in place of the control groups."""

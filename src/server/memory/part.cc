@@ -16,6 +16,12 @@ void tell_allocator(const char* function, Argument argument) {
   if (void* const found = dlsym(RTLD_DEFAULT, function)) reinterpret_cast<void (*)(Argument)>(found)(argument);
 }
 
+// A full tree is often slightly above the limit, since sessions are never refused and the growth of concurrent writes
+// is an estimate. A replica with as much memory as the master must still be able to restart.
+bool fits(uint64_t used, uint64_t limit) {
+  return used <= limit + limit / 10;
+}
+
 }  // namespace
 
 MemoryPart::MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLimit> limit, bool is_witness,
@@ -49,7 +55,7 @@ void MemoryPart::look() {
   const uint64_t limit = limit_->tree_bytes_max();
   if (limit == 0) return;
   const uint64_t used = replica_.replica().state().memory_bytes();
-  has_fitted_ = has_fitted_ || (used <= limit && replica_.replica().serving());
+  has_fitted_ = has_fitted_ || (fits(used, limit) && replica_.replica().serving());
   const uint64_t warning = limit / 100 * settings_.warning_percent;
   if (warned_ == (used >= (warned_ ? warning / 10 * 9 : warning))) return;
   warned_ = !warned_;
@@ -76,8 +82,8 @@ std::vector<PartFigures> MemoryPart::figures() const {
   const uint64_t used = replica_.replica().state().memory_bytes(), limit = limit_->tree_bytes_max();
   return {{.help = "Memory that the tree takes, its limit, and the memory of the server; 0: not known",
            .figures = {{"tree_bytes", used}, {"tree_bytes_max", limit}, {"memory_bytes", limit_->bytes()}}},
-          {.help = "1 if the tree has been above this replica's limit ever since the replica started",
-           .figures = {{"tree_never_fitted", !has_fitted_ && limit != 0 && used > limit ? 1 : 0}},
+          {.help = "1 if the tree has been over a tenth above this replica's limit since the replica started",
+           .figures = {{"tree_never_fitted", !has_fitted_ && limit != 0 && !fits(used, limit) ? 1 : 0}},
            .in_mntr = false},
           {.kind = PartFigures::Kind::counter,
            .help = "Writes that this replica refused as the master, since the tree had reached its limit",
