@@ -20,8 +20,7 @@ class LostMembers : public testing::Test {
   }
   std::optional<Bytes> file() const { return cell_.contents("/groups/notes"); }
   void remove_file(Machine& by) {
-    blocking::Client& client = by.client();
-    ASSERT_TRUE(client.open("/groups/notes", {.mode = {.write = true}}).value().remove());
+    ASSERT_TRUE(by.client().open("/groups/notes", {.mode = {.write = true}}).value().remove());
   }
   bool until(const std::function<bool()>& reached) { return stage.run_until(reached, Duration::seconds(60)); }
 
