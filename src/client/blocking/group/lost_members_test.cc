@@ -119,7 +119,7 @@ TEST_F(LostMembers, AListenerDoesNotWaitForTheDead) {
   }
   Machine& listener = start(5);
   ASSERT_TRUE(listener.join(Duration::seconds(30), true));
-  for (const size_t dead : {3, 2, 1}) members[dead]->kill();
+  for (const size_t dead : {3U, 2U, 1U}) members[dead]->kill();
   const Instant lost = world.now();
   ASSERT_TRUE(members[0]->group->multicast("one is left"));
   ASSERT_TRUE(until([&] { return listener.notes.lines() == members[0]->notes.lines(); }));
