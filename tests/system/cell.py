@@ -16,7 +16,6 @@ with the ensemble unless `keep` is set or an exception passed through it. Proces
 killed (PR_SET_PDEATHSIG), so nothing is left behind; the signal follows the thread, so call `start` from the main one.
 Every wait has a deadline and its error shows the ends of the logs.
 """
-import ctypes
 import os
 import pathlib
 import shutil
@@ -28,14 +27,13 @@ import tempfile
 import threading
 import time
 
+from children import child
 from isolation import isolate
 
 isolate()
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HOST = "127.0.0.1"
-PR_SET_PDEATHSIG = 1
-_libc = ctypes.CDLL(None)
 _ports_given = {}  # each with a name that is taken on this machine as long as this process lives
 
 
@@ -182,14 +180,13 @@ class Ensemble:
                 raise EnsembleError(f"replica {number} runs already")
             with open(replica.log, "ab") as log:
                 replica.process = subprocess.Popen(
-                    self.command(replica),
+                    child(self.command(replica)),
                     stdin=subprocess.DEVNULL,
                     stdout=log,
                     stderr=subprocess.STDOUT,
                     cwd=replica.directory,
                     env=self.environment(replica),
                     start_new_session=True,
-                    preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL),
                 )
 
     def kill(self, *numbers):

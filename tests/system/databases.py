@@ -17,7 +17,8 @@ import subprocess
 import time
 from typing import Optional
 
-from cell import PR_SET_PDEATHSIG, EnsembleError, _libc, wait_for
+from cell import EnsembleError, wait_for
+from children import child
 
 START_DEADLINE_S = 60
 
@@ -58,7 +59,7 @@ class DatabaseServer:
         return None
 
     def run(self, *command: object) -> None:
-        done = subprocess.run([str(c) for c in command], user=self.user(), stdin=subprocess.DEVNULL, text=True,
+        done = subprocess.run(child(command, self.user()), stdin=subprocess.DEVNULL, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, cwd=self.directory, check=False)
         if done.returncode:
             raise EnsembleError(f"{command[0]}: {done.returncode}\n{done.stdout}")
@@ -87,14 +88,11 @@ class DatabaseServer:
         return "\n".join((self.directory / "log").read_text(errors="replace").splitlines()[-15:])
 
     def start(self) -> None:
-        def launch() -> None:
-            _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-
         deadline = time.monotonic() + START_DEADLINE_S
         while True:
             with open(self.directory / "log", "ab") as log:
-                self.process = subprocess.Popen(self.command(), user=self.user(), stdin=subprocess.DEVNULL, stdout=log,
-                                                stderr=log, cwd=self.directory, preexec_fn=launch)
+                self.process = subprocess.Popen(child(self.command(), self.user()), stdin=subprocess.DEVNULL,
+                                                stdout=log, stderr=log, cwd=self.directory)
             wait_for(lambda: self.try_sql("SELECT 1") is not None or not self.running(), START_DEADLINE_S,
                      self.log_tail)
             if self.running():
@@ -135,7 +133,7 @@ class DatabaseServer:
 
 def children_of(pid: int) -> list[int]:
     with contextlib.suppress(OSError):
-        return [int(child) for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+        return [int(word) for word in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
     return []
 
 

@@ -23,7 +23,7 @@ from typing import Any
 
 from cases import expect, options, run_cases
 from cell import HOST, free_ports, wait_for
-from proxy_process import die_with_parent
+from children import child
 from relayed_cell import Relay, RelayedCell, is_healthy
 from tls_test import Authority, SecureCell
 
@@ -38,8 +38,8 @@ class Running:
 
     def __init__(self, command: list[str]) -> None:
         self.file = tempfile.NamedTemporaryFile("a")
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=self.file, stderr=subprocess.DEVNULL,
-                                        text=True, env=ENVIRONMENT, preexec_fn=die_with_parent)
+        self.process = subprocess.Popen(child(command), stdin=subprocess.PIPE, stdout=self.file,
+                                        stderr=subprocess.DEVNULL, text=True, env=ENVIRONMENT)
 
     def lines(self) -> list[str]:
         with open(self.file.name, encoding="utf-8") as file:

@@ -24,7 +24,8 @@ import grpc
 from kazoo.client import KazooClient
 
 from cases import Failed, expect, options, run_cases
-from cell import HOST, PR_SET_PDEATHSIG, ROOT, Cell, _libc, free_ports, wait_for
+from cell import HOST, ROOT, Cell, free_ports, wait_for
+from children import child
 
 LEASE_S = 2.0
 CLIENT_TIMEOUT_S = 3.0
@@ -54,9 +55,8 @@ class Process:
     """A process whose lines are read as they come. It dies with this one."""
 
     def __init__(self, *command, **kwargs):
-        self.process = subprocess.Popen([*map(str, command)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                        stderr=subprocess.STDOUT, text=True, errors="replace",
-                                        preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL), **kwargs)
+        self.process = subprocess.Popen(child(command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                        stderr=subprocess.STDOUT, text=True, errors="replace", **kwargs)
         self.lines = queue.Queue()
         self.seen = []
         threading.Thread(target=self._read, daemon=True).start()

@@ -11,7 +11,6 @@ import base64
 import contextlib
 import os
 import pathlib
-import signal
 import socket
 import struct
 import subprocess
@@ -25,7 +24,8 @@ from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl
 
 from cases import Failed, expect, options, run_cases
-from cell import _libc, HOST, PR_SET_PDEATHSIG, Cell, Replica, free_ports, wait_for
+from cell import HOST, Cell, Replica, free_ports, wait_for
+from children import child
 from clients.clients_test import CLASS_PATH, JAVA
 from sasl_test import end
 
@@ -86,9 +86,8 @@ class Kdc:
         for realm in (REALM, OTHER_REALM):
             self.run("kdb5_util", "-r", realm, "create", "-s", "-P", "master")
             self.administer(realm, f"add_principal -randkey {SERVICE}", f"ktadd -k {self.keytab(realm)} {SERVICE}")
-        self.process = subprocess.Popen(["krb5kdc", "-n", "-r", REALM, "-r", OTHER_REALM], env=self.environment,
-                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                                        preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
+        self.process = subprocess.Popen(child(["krb5kdc", "-n", "-r", REALM, "-r", OTHER_REALM]), env=self.environment,
+                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         log = directory / "kdc.log"
         wait_for(lambda: log.exists() and "commencing operation" in log.read_text(), 10, "the KDC begins")
 

@@ -19,7 +19,7 @@ from typing import Any
 
 from cases import Failed, expect, options, run_cases
 from cell import HOST, Cell, Replica, free_ports, wait_for
-from proxy_process import die_with_parent
+from children import child
 
 Json = dict[str, Any]
 Case = Callable[[], str | None]
@@ -180,7 +180,7 @@ def running_etcd(directory: pathlib.Path, *options: str, tls: ssl.SSLContext | N
                peer_url, "--initial-cluster", f"default={peer_url}", "--unsafe-no-fsync", "--bcrypt-cost", "4",
                "--heartbeat-interval", "10", "--election-timeout", "50", *options]
     with open(directory / f"etcd-{port}.log", "wb") as log:
-        with subprocess.Popen(command, stdout=log, stderr=log, preexec_fn=die_with_parent) as process:
+        with subprocess.Popen(child(command), stdout=log, stderr=log) as process:
             try:
                 yield api
             finally:

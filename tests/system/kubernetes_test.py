@@ -24,8 +24,8 @@ from collections.abc import Iterator
 
 from cases import expect, run_chosen
 from cell import HOST, ROOT, free_ports, wait_for
+from children import child
 from keys_cell import Api, Json, running_etcd
-from proxy_process import die_with_parent
 from relayed_cell import RelayedCell
 from tls_test import Authority
 
@@ -38,8 +38,8 @@ def running(folder: pathlib.Path, program: str, *arguments: str) -> Iterator[Non
     path = shutil.which(program, path=f"{os.environ['PATH']}:{ROOT}/build/kubernetes/bin")
     expect(path, f"no {program}: see --help")
     with open(folder / f"{program}.log", "ab") as log:
-        with subprocess.Popen([str(path), *arguments], cwd=folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                              preexec_fn=die_with_parent) as process:
+        with subprocess.Popen(child([path, *arguments]), cwd=folder, stdin=subprocess.DEVNULL, stdout=log,
+                              stderr=log) as process:
             try:
                 yield
             finally:

@@ -28,9 +28,9 @@ from collections.abc import Callable
 import psycopg2
 from cases import expect, run_cases
 from cell import HOST, free_ports, wait_for
+from children import child
 from databases import children_of
 from keys_cell import Api, KeysCell, running_etcd
-from proxy_process import die_with_parent
 
 TTL_S = 20  # the shortest that Patroni's manual allows
 DEADLINE_S = 120
@@ -69,8 +69,8 @@ class Node:
 
     def start(self) -> None:
         with open(self.directory / "log", "ab") as log:
-            self.process = subprocess.Popen(["patroni", self.config], user=USER, cwd=self.directory, stdout=log,
-                                            stderr=log, stdin=subprocess.DEVNULL, preexec_fn=die_with_parent)
+            self.process = subprocess.Popen(child(["patroni", self.config], USER), cwd=self.directory, stdout=log,
+                                            stderr=log, stdin=subprocess.DEVNULL)
 
     def stop_patroni(self) -> None:
         assert self.process is not None

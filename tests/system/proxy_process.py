@@ -1,18 +1,13 @@
 """`conclave proxy` as a process beside a cell of cell.py, for tests and benchmarks."""
-import ctypes
 import pathlib
-import signal
 import subprocess
 from collections.abc import Sequence
 
-from cell import HOST, PR_SET_PDEATHSIG, Cell, EnsembleError, conclave_binary, free_ports, wait_for
+from cell import HOST, Cell, EnsembleError, conclave_binary, free_ports, wait_for
+from children import child
 
 TRUSTED = {"conclave.chubby.proxies": f"ip:{HOST}"}  # settings of a cell for proxies on this machine
 RELAYS = "relays to the master"
-
-
-def die_with_parent() -> None:
-    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
 class Proxy:
@@ -27,8 +22,7 @@ class Proxy:
 
     def spawn(self) -> subprocess.Popen[bytes]:
         with self.log.open("wb") as log:
-            return subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                    preexec_fn=die_with_parent)
+            return subprocess.Popen(child(self.command), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def wait_until_logged(self, text: str = RELAYS) -> None:
         def logged() -> bool:

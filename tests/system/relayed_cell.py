@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from cell import HOST, Cell, EnsembleError, Replica, free_ports, wait_for
-from proxy_process import die_with_parent
+from children import child
 
 
 def is_healthy(address: str) -> bool:
@@ -26,8 +26,7 @@ class Relay:
         self.log: pathlib.Path = cell.directory / f"relay-{port}.log"
         command = [str(cell.binary), "etcd", "grpc", "--server", server, "--listen", self.address, *options]
         with self.log.open("wb") as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                            preexec_fn=die_with_parent)
+            self.process = subprocess.Popen(child(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.wait_until_logged("listens")
 
     def wait_until_logged(self, text: str, times: int = 1) -> None:

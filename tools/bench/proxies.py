@@ -24,8 +24,9 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "system"), str(ROOT / "tools" / "bench")]
 from cell import Cell, EnsembleError, conclave_binary  # noqa: E402
+from children import child  # noqa: E402
 from hosts import cpu_s  # noqa: E402
-from proxy_process import TRUSTED, Proxy, die_with_parent  # noqa: E402
+from proxy_process import TRUSTED, Proxy  # noqa: E402
 
 FILES_OF_ITS_OWN = 400  # that a server does not give to clients
 SESSIONS_OF_A_LOAD = 10_000
@@ -42,8 +43,8 @@ class Load:
     def __init__(self, servers: str, number: int, sessions: int) -> None:
         source = f"127.{43 + number // 250}.{number % 250}"
         self.process = subprocess.Popen(
-            [conclave_binary().parent / "conclave_lock_sessions", servers, source, str(sessions)],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
+            child([conclave_binary().parent / "conclave_lock_sessions", servers, source, sessions]),
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.elections = 0  # that it has seen, and that no kill caused
 
     def say(self, line: str) -> None:

@@ -4,7 +4,6 @@ A system has three server processes on loopback, its defaults, and syncs to disk
 Apache ZooKeeper and etcd as Debian packages them, and the roofline, a null log (src/measure/roofline).
 """
 import contextlib
-import ctypes
 import json
 import os
 import pathlib
@@ -19,7 +18,8 @@ import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "system"))
-from cell import HOST, PR_SET_PDEATHSIG, Ensemble, EnsembleError, conclave_binary, ensemble, wait_for  # noqa: E402
+from cell import HOST, Ensemble, EnsembleError, conclave_binary, ensemble, wait_for  # noqa: E402
+from children import child  # noqa: E402
 
 LOAD_TIMEOUT_S = 900  # a generator that counts operations takes as long as the servers do
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
@@ -208,9 +208,8 @@ class Roofline(System):
 
     def start(self):
         self.process = subprocess.Popen(
-            [str(conclave_binary()), "bench", "--roofline", "--serve-only", "--directory", self.directory],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
-            preexec_fn=lambda: ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL))  # and its members with it
+            child([conclave_binary(), "bench", "--roofline", "--serve-only", "--directory", self.directory]),
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
 
     def wait_serving(self):
         while not {"servers", "pids"} <= self.told.keys():  # it says so once

@@ -8,11 +8,9 @@ and processes end with this process, whatever ends it. Only root can make machin
 brings: `conclave`, its user and its unit. systemctl.py stands in for systemd.
 """
 import contextlib
-import ctypes
 import os
 import pathlib
 import queue
-import signal
 import subprocess
 import sys
 import tempfile
@@ -25,9 +23,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tests" / "system"))
 
 from cell import conclave_binary  # noqa: E402
+from children import child  # noqa: E402
 
 DEADLINE_S = 40
-PR_SET_PDEATHSIG = 1
 
 # Arguments: the directory of the layer, the name of the host, the checkout, the program's directory.
 ENTER = """set -e
@@ -79,10 +77,8 @@ class Machine:
         self.type(INSTALL.format(programs=programs, root=ROOT, here=ROOT / "tests" / "system" / "pages"))
 
     def open(self, shell: list[str | pathlib.Path]) -> None:
-        libc = ctypes.CDLL(None)
-        self.shell = subprocess.Popen(
-            shell, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
-            preexec_fn=lambda: libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
+        self.shell = subprocess.Popen(child(shell), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                      stderr=subprocess.STDOUT, start_new_session=True)
         self.lines: queue.Queue[str] = queue.Queue()
         threading.Thread(target=self._read, daemon=True).start()
 

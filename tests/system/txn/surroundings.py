@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from cases import expect
 from cell import HOST, ROOT, Cell, free_ports, wait_for
+from children import child
 from chubby_test import Commands, Program
 from databases import DatabaseServer, Mariadb, Postgres, Standby
 from transfers import Bank, command
@@ -253,7 +254,7 @@ class PgBouncer:
         configuration.write_text(
             f"[databases]\npostgres = host={server.directory} user=bank\n[pgbouncer]\npool_mode = transaction\n"
             f"default_pool_size = 1\nauth_type = any\nlisten_port = {self.port}\nunix_socket_dir = {self.directory}\n")
-        self.process = subprocess.Popen(["/usr/sbin/pgbouncer", "-q", configuration], user=user, cwd=self.directory,
+        self.process = subprocess.Popen(child(["/usr/sbin/pgbouncer", "-q", configuration], user), cwd=self.directory,
                                         stderr=subprocess.DEVNULL)
         wait_for((self.directory / f".s.PGSQL.{self.port}").exists, DEADLINE_S, lambda: "PgBouncer does not start")
 
