@@ -209,7 +209,7 @@ class Roofline(System):
     def start(self):
         self.process = subprocess.Popen(
             child([conclave_binary(), "bench", "--roofline", "--serve-only", "--directory", self.directory]),
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)  # its members end with it
 
     def wait_serving(self):
         while not {"servers", "pids"} <= self.told.keys():  # it says so once
