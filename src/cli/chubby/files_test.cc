@@ -125,7 +125,7 @@ TEST_F(FilesTest, StatAndAcl) {
 
 TEST_F(FilesTest, AclSetKeepsWhatIsNotNamed) {
   put("/f", "x");
-  const AclChange all{.read = "r", .write = "w", .change_acl = "c", .force = true};
+  const AclSetOptions all{.read = "r", .write = "w", .change_acl = "c", .force = true};
   EXPECT_EQ(run([&] { run_acl_set(*this, "/f", all); }), 0);
   EXPECT_EQ(run([&] { run_acl_set(*this, "/f", {.read = "q", .force = true}); }), 0) << "the others stay";
   json_ = true;
@@ -135,7 +135,7 @@ TEST_F(FilesTest, AclSetKeepsWhatIsNotNamed) {
 
 TEST_F(FilesTest, AclSetRefusesListsThatLetNobodyIn) {
   put("/f", "x");
-  const auto set = [&](AclChange change) { return run([&] { run_acl_set(*this, "/f", std::move(change)); }); };
+  const auto set = [&](AclSetOptions change) { return run([&] { run_acl_set(*this, "/f", std::move(change)); }); };
   EXPECT_EQ(set({.write = "alice"}), kCellRefused);
   EXPECT_THAT(errors, HasSubstr("/acl/alice is missing, so no one would have the permission"));
   EXPECT_EQ(put("/acl/alice", "# who?\n", {.parents = true}), 0);
@@ -155,7 +155,7 @@ TEST_F(FilesTest, AclSetRefusesListsThatLetNobodyIn) {
 
 // The commands of docs/recipes/acl-group.md, and the same with one left out.
 TEST_F(FilesTest, AclSetWarnsOfListsThatEverybodyCanWrite) {
-  const AclChange by_admins{.read = "admins", .write = "admins", .change_acl = "admins"};
+  const AclSetOptions by_admins{.read = "admins", .write = "admins", .change_acl = "admins"};
   const auto close = [&](const char* name) { return run([&] { run_acl_set(*this, name, by_admins); }); };
   put("/salaries", "1000");
   put("/acl/admins", "sasl:ann", {.parents = true});

@@ -41,7 +41,7 @@ std::string path_of(const std::string& name) {
 // Looks at the lists that are to count, then changes the names of the node.
 class AclCommand : public std::enable_shared_from_this<AclCommand> {
  public:
-  AclCommand(Run& run, std::string name, AclChange change)
+  AclCommand(Run& run, std::string name, AclSetOptions change)
       : run_(run), name_(std::move(name)), change_(std::move(change)) {
     for (const auto* list : {&change_.read, &change_.write, &change_.change_acl}) {
       const bool is_new = *list && !(*list)->empty() && std::ranges::find(lists_, **list) == lists_.end();
@@ -140,7 +140,7 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
 
   Run& run_;
   const std::string name_;
-  const AclChange change_;
+  const AclSetOptions change_;
   std::vector<std::string> lists_;  // that the command names, each once
   size_t next_ = 0;
   size_t cell_ = 0;
@@ -159,7 +159,7 @@ void run_acl_get(Run& run, const std::string& name) {
   });
 }
 
-void run_acl_set(Run& run, const std::string& name, AclChange change) {
+void run_acl_set(Run& run, const std::string& name, AclSetOptions change) {
   std::make_shared<AclCommand>(run, name, std::move(change))->start();
 }
 

@@ -11,7 +11,7 @@
 
 namespace conclave::cli {
 
-struct AclChange {
+struct AclSetOptions {
   std::optional<std::string> read, write, change_acl;  // nothing: as it is
   bool force = false;  // also if a list lets nobody in, so that nobody would have the right
   // Of a list of cells. Each has its own /acl, and a spread directory is in all of them, so all are looked at.
@@ -19,7 +19,7 @@ struct AclChange {
 };
 
 void run_acl_get(Run& run, const std::string& name);
-void run_acl_set(Run& run, const std::string& name, AclChange change);
+void run_acl_set(Run& run, const std::string& name, AclSetOptions change);
 
 // What the lines of a list say that let nobody in, for a person; empty: all of them name somebody.
 struct ListFaults {

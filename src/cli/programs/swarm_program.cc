@@ -147,7 +147,7 @@ void add_directories(CLI::App* command, Arguments* arguments) {
 void add_put(CLI::App* swarm, int* exit_code) {
   CLI::App* command = swarm->add_subcommand("put", "publish a file or directory, and upload it to the seeds");
   const auto arguments = std::make_shared<Arguments>();
-  const auto options = std::make_shared<PutOptions>();
+  const auto options = std::make_shared<SwarmPutOptions>();
   const auto urls = std::make_shared<std::vector<std::string>>();
   command->add_option("file", arguments->path, "a file or a directory")->required()->type_name("FILE");
   command->add_option("node", arguments->node, "for its manifest: /releases/web/4711")->required()->type_name("NODE");

@@ -16,10 +16,10 @@ namespace {
 using chubby::Outcome;
 using rollout::Ending;
 
-class RolloutRun final : public Terminal {
+class RolloutRun final : public RolloutTerminal {
  public:
   RolloutRun(CellRun& cell, const std::string& directory)
-      : Terminal(cell), path_(rollout::node_in(directory, rollout::kTargetName)), reports_(*this, directory) {}
+      : RolloutTerminal(cell), path_(rollout::node_in(directory, rollout::kTargetName)), reports_(*this, directory) {}
 
   void control(rollout::ControlOptions options) {
     is_rollback_ = options.back;
@@ -36,21 +36,21 @@ class RolloutRun final : public Terminal {
         const auto target = rollout::parse_target(there->contents);
         if (target) return show_with_reports(*target, ending);
         complain(fmt::format("{}: {}", path_, target.error().message));
-        Terminal::finish(Ending::failed);
+        RolloutTerminal::finish(Ending::failed);
       });
     });
   }
 
   // The standard output of --back is the state alone, because programs parse it.
   void tell(std::string_view event, std::string_view version, std::string_view text) override {
-    if (!is_rollback_) return Terminal::tell(event, version, text);
+    if (!is_rollback_) return RolloutTerminal::tell(event, version, text);
     if (event == "unconfirmed" || event == "waiting") complain(text);
     has_result_ = event == "unconfirmed" || event == "gone_back";
   }
 
   void finish(Ending ending) override {
     if (std::exchange(has_result_, false)) return show(ending);
-    Terminal::finish(ending);
+    RolloutTerminal::finish(ending);
   }
 
  private:
@@ -58,7 +58,7 @@ class RolloutRun final : public Terminal {
     reports_.read([this, target, ending](const Outcome<std::vector<rollout::Report>>& reports) {
       if (!reports) return run().fail(reports_.name(), reports.error());
       run().print(run().json() ? state_json(target, *reports) : state_text(target, *reports));
-      Terminal::finish(ending);
+      RolloutTerminal::finish(ending);
     });
   }
 

@@ -8,7 +8,7 @@
 
 namespace conclave::cli {
 
-void Terminal::tell(std::string_view event, std::string_view version, std::string_view text) {
+void RolloutTerminal::tell(std::string_view event, std::string_view version, std::string_view text) {
   const int64_t now_ms = run_.world().env().clock.wall_ms();
   if (!run_.json()) return run_.print(fmt::format("{}  {}\n", utc(now_ms), printable(text)));
   run_.print(fmt::format(R"({{"time_ms":{},"event":"{}","version":{},"text":{}}})"
@@ -16,11 +16,11 @@ void Terminal::tell(std::string_view event, std::string_view version, std::strin
                          now_ms, event, version.empty() ? "null" : json_string(version), json_string(printable(text))));
 }
 
-void Terminal::complain(std::string_view text) {
+void RolloutTerminal::complain(std::string_view text) {
   run_.complain(printable(text));
 }
 
-void Terminal::finish(rollout::Ending ending) {
+void RolloutTerminal::finish(rollout::Ending ending) {
   switch (ending) {
     case rollout::Ending::done:
       return run_.finish(kCellDone);

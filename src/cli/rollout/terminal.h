@@ -10,9 +10,9 @@
 
 namespace conclave::cli {
 
-class Terminal : public rollout::Context {
+class RolloutTerminal : public rollout::Context {
  public:
-  explicit Terminal(CellRun& run) : Context(run.world().env(), run.service()), run_(run) {}
+  explicit RolloutTerminal(CellRun& run) : Context(run.world().env(), run.service()), run_(run) {}
 
   // A line with the time. With --json it also has the name of the event, and the version if that is not empty.
   void tell(std::string_view event, std::string_view version, std::string_view text) override;

@@ -18,7 +18,7 @@ struct Release {
   std::string version;
 };
 
-struct PutOptions {
+struct SwarmPutOptions {
   Release release;
   std::filesystem::path path;         // canonical
   Manifest manifest;                  // of that
@@ -27,7 +27,7 @@ struct PutOptions {
   Duration patience;  // without progress
   PeerOptions peer;
 };
-std::shared_ptr<void> start_put(CellRun& run, PutOptions options);
+std::shared_ptr<void> start_put(CellRun& run, SwarmPutOptions options);
 
 struct GetOptions {
   Release release;

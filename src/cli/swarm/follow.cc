@@ -45,7 +45,7 @@ struct FollowCommand {
                             .start_command = starter_of(run.world().loop(), options.command),
                             .parse_manifest = read_manifest}) {}
 
-  Terminal terminal;
+  RolloutTerminal terminal;
   rollout::Follower follower;
 };
 

@@ -102,7 +102,7 @@ class GetCommand {
 
   CellRun& run_;
   const GetOptions options_;
-  Terminal terminal_;
+  RolloutTerminal terminal_;
   rollout::WatchedFile file_;
   rollout::Seeds seeds_;
   std::shared_ptr<const Manifest> manifest_;

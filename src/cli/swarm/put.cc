@@ -15,7 +15,7 @@ namespace {
 
 class PutCommand {
  public:
-  PutCommand(CellRun& run, PutOptions options)
+  PutCommand(CellRun& run, SwarmPutOptions options)
       : run_(run),
         options_(std::move(options)),
         node_(rollout::node_in(options_.release.directory, version())),
@@ -124,9 +124,9 @@ class PutCommand {
   }
 
   CellRun& run_;
-  const PutOptions options_;
+  const SwarmPutOptions options_;
   const std::string node_;
-  Terminal terminal_;
+  RolloutTerminal terminal_;
   std::unique_ptr<rollout::Transfers> transfers_;  // null: nothing is uploaded
   rollout::Seeds seeds_;
   bool begun_ = false;
@@ -139,7 +139,7 @@ class PutCommand {
 
 }  // namespace
 
-std::shared_ptr<void> start_put(CellRun& run, PutOptions options) {
+std::shared_ptr<void> start_put(CellRun& run, SwarmPutOptions options) {
   return std::make_shared<PutCommand>(run, std::move(options));
 }
 

@@ -190,7 +190,7 @@ class SeedCommand {
 
   CellRun& run_;
   const SeedOptions options_;
-  Terminal terminal_;
+  RolloutTerminal terminal_;
   tracker::Tracker tracker_;
   rollout::WatchedDirectory listing_;
   rollout::Seeds seeds_;

@@ -146,7 +146,7 @@ void add_acl(CLI::App& app, int* exit_code) {
   const auto cell = add_cell_arguments(command);
   cell->over_cells = true;
   command->callback([=] {
-    AclChange wanted{.read = {}, .write = {}, .change_acl = {}, .force = arguments->force};
+    AclSetOptions wanted{.read = {}, .write = {}, .change_acl = {}, .force = arguments->force};
     if (read->count() > 0) wanted.read = arguments->read;
     if (write->count() > 0) wanted.write = arguments->write;
     if (change->count() > 0) wanted.change_acl = arguments->change;
