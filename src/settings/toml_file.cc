@@ -23,18 +23,17 @@ class TomlFile {
       report_.error({report_.file(), 0}, text.error().message);
       return false;
     }
-    const toml::parse_result parsed = toml::parse(*text, report_.file());
+    const auto parsed = parse_toml(*text);
     if (!parsed) {
-      const int line = static_cast<int>(parsed.error().source().begin.line);
-      const std::string_view why = parsed.error().description();
+      const std::string_view why = parsed.error().description;
       const std::string_view cure = why.contains("redefine")
                                         ? ": a section stands in a file once, with all its settings below it"
                                     : why.contains("utf-8") ? ": save the file as UTF-8"
                                                             : "";
-      report_.error({report_.file(), line}, fmt::format("not TOML: {}{}", why, cure));
+      report_.error({report_.file(), parsed.error().line}, fmt::format("not TOML: {}{}", why, cure));
       return false;
     }
-    for (const auto& [section, value] : parsed.table()) take_section(section.str(), value);
+    for (const auto& [section, value] : *parsed) take_section(section.str(), value);
     return true;
   }
 

@@ -26,13 +26,12 @@ class ServicesFile {
   ServicesFile(std::string path, settings::Problems* problems) : path_(std::move(path)), problems_(*problems) {}
 
   std::vector<ServiceSpec> read(std::string_view text) {
-    const toml::parse_result parsed = toml::parse(text, path_);
+    const auto parsed = settings::parse_toml(text);
     if (!parsed) {
-      const int line = static_cast<int>(parsed.error().source().begin.line);
-      problems_.error({path_, line}, fmt::format("not TOML: {}", parsed.error().description()));
+      problems_.error({path_, parsed.error().line}, fmt::format("not TOML: {}", parsed.error().description));
       return {};
     }
-    for (const auto& [key, node] : parsed.table()) {
+    for (const auto& [key, node] : *parsed) {
       if (key.str() == "service") {
         for_tables("service", node, [this](const toml::table& table) { take_service(table); });
       } else {

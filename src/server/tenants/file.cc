@@ -68,18 +68,17 @@ class TenantsFile {
   TenantsFile(std::string path, settings::Problems* problems) : path_(std::move(path)), problems_(*problems) {}
 
   std::vector<Definition> read(std::string_view text) {
-    const toml::parse_result parsed = toml::parse(text, path_);
+    const auto parsed = settings::parse_toml(text);
     if (!parsed) {
-      const int line = static_cast<int>(parsed.error().source().begin.line);
-      problems_.error({path_, line}, fmt::format("not TOML: {}", parsed.error().description()));
+      problems_.error({path_, parsed.error().line}, fmt::format("not TOML: {}", parsed.error().description));
       return {};
     }
-    if (parsed.table().size() > kTenantsMax) {
+    if (parsed->size() > kTenantsMax) {
       problems_.error({path_, 0}, fmt::format("more than {} tenants", kTenantsMax));
       return {};
     }
     std::vector<std::pair<std::string_view, const toml::node*>> tables;  // toml++ has them by name
-    for (const auto& [name, node] : parsed.table()) tables.emplace_back(name.str(), &node);
+    for (const auto& [name, node] : *parsed) tables.emplace_back(name.str(), &node);
     std::ranges::stable_sort(tables, {}, [](const auto& table) { return table.second->source().begin.line; });
     std::vector<Definition> definitions;
     for (const auto& [name, node] : tables) {
