@@ -1,6 +1,6 @@
 #include "base/checksum.h"
 
-#if defined(__x86_64__)
+#if defined(__x86_64__) && __has_include(<xxh_x86dispatch.h>)
 #include <xxh_x86dispatch.h>  // the same functions, in the widest vectors that the machine has
 #else
 #include <xxhash.h>

@@ -1,10 +1,10 @@
 #include "wire/chubby/datagram.h"
 
-#include <google/protobuf/stubs/logging.h>
 #include <string>
 
 #include "base/crypto/hmac.h"
 #include "base/crypto/secret.h"
+#include "wire/chubby/quiet_parse.h"
 
 namespace conclave::wire::chubby {
 namespace {
@@ -27,10 +27,8 @@ Bytes sealed(char direction, const google::protobuf::MessageLite& message, Bytes
 
 template <class Message>
 Result<Sealed<Message>> open(BytesView datagram) {
-  const google::protobuf::LogSilencer quiet;
   Sealed<Message> out{.message = {}, .datagram = datagram};
-  if (datagram.size() <= kTagBytes ||
-      !out.message.ParseFromArray(datagram.data() + kTagBytes, static_cast<int>(datagram.size() - kTagBytes)))
+  if (datagram.size() <= kTagBytes || !parse_quietly(datagram.substr(kTagBytes), &out.message))
     return fail(ErrorKind::invalid_argument, "malformed datagram");
   return out;
 }

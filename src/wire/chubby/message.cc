@@ -1,7 +1,6 @@
 #include "wire/chubby/message.h"
 
-#include <google/protobuf/stubs/logging.h>
-
+#include "wire/chubby/quiet_parse.h"
 #include "wire/chubby/relay.h"
 
 namespace conclave::wire::chubby {
@@ -9,9 +8,8 @@ namespace {
 
 template <class Message>
 Result<Message> decode(BytesView in, std::string_view kind) {
-  const google::protobuf::LogSilencer quiet;  // whoever sends nonsense does not write to our standard error
   Message message;
-  if (in.size() > kServerFrameBytesMax || !message.ParseFromArray(in.data(), static_cast<int>(in.size())))
+  if (in.size() > kServerFrameBytesMax || !parse_quietly(in, &message))
     return fail(ErrorKind::invalid_argument, std::string(kind) + ": malformed message");
   if (message.body_case() == Message::BODY_NOT_SET)
     return fail(ErrorKind::invalid_argument, std::string(kind) + ": a message of an unknown kind");
