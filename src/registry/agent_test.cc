@@ -316,6 +316,19 @@ TEST_F(AgentTest, E1_WhoFollowsTheEventsKnowsWhoIsThere) {
   }
 }
 
+TEST_F(AgentTest, E1_AServiceStaysWhenAnotherMachineOfThatNameWithdrawsIts) {
+  start(1);
+  const Service web{.name = "web", .port = 80, .tags = {}, .passing = true, .reason = {}};
+  for (const uint32_t host : {2U, 3U}) start(host, {}, "twin").announce(web);
+  world_.run_for(Duration::seconds(5));
+  agents_[3]->withdraw("web");
+  world_.run_for(Duration::seconds(5));
+  ASSERT_THAT(services(1), ElementsAre("web twin healthy"));
+  Follower follower;
+  follower.follow(*agents_[1], now(1));
+  follower.expect(*agents_[1], now(1));
+}
+
 TEST_F(AgentTest, WhoLeavesSaysSo) {
   start(1);
   start(2);

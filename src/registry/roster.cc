@@ -131,8 +131,8 @@ void Roster::compare(MemberId id, Instant now) {
     if (life == Life::alive) known.heard = now;
     if (matters) tell(id, known, nullptr, now, to_string(life));
   }
-  compare_services(id, known, is_gone(life) ? std::vector<Service>() : services_of(*member), now);
-  if (was_there && is_gone(life)) {
+  const bool withdrew = compare_services(id, known, is_gone(life) ? std::vector<Service>() : services_of(*member), now);
+  if (withdrew || (was_there && is_gone(life))) {
     for (const MemberId other : namesakes(known.name, id)) tell_again(other, now);
   }
   if (member != nullptr && !is_renamed) return;
@@ -141,7 +141,7 @@ void Roster::compare(MemberId id, Instant now) {
   if (is_renamed) compare(id, now);
 }
 
-void Roster::compare_services(MemberId id, Known& known, std::vector<Service> services, Instant now) {
+bool Roster::compare_services(MemberId id, Known& known, std::vector<Service> services, Instant now) {
   std::set<std::string> there;
   for (Service& service : services) {
     const std::string key = service.key();
@@ -152,11 +152,12 @@ void Roster::compare_services(MemberId id, Known& known, std::vector<Service> se
     known.services[key] = {.service = std::move(service), .since = now};
     known.heard = now;
   }
-  std::erase_if(known.services, [&](const auto& one) {
+  const size_t withdrawn = std::erase_if(known.services, [&](const auto& one) {
     if (there.contains(one.first)) return false;
     tell(id, known, &one.second.service, now, "withdrawn");
     return true;
   });
+  return withdrawn > 0;
 }
 
 std::vector<MemberRow> Roster::members(Instant now, const Tag& tag) const {

@@ -102,7 +102,8 @@ class Roster {
 
   // Tells what is otherwise now than it was told.
   void compare(gossip::MemberId id, Instant now);
-  void compare_services(gossip::MemberId id, Known& known, std::vector<Service> services, Instant now);
+  // Returns whether a service was withdrawn.
+  bool compare_services(gossip::MemberId id, Known& known, std::vector<Service> services, Instant now);
   void tell(gossip::MemberId id, const Known& known, const Service* service, Instant now, std::string_view what);
   void tell_again(gossip::MemberId id, Instant now);
   // Others that have this name.
