@@ -6,6 +6,7 @@
 #include <optional>
 #include <signal.h>
 
+#include "os/testing/emulator.h"
 #include "os/testing/world.h"
 
 namespace conclave::cli::program_run_test {
@@ -29,6 +30,7 @@ TEST(ProgramRun, TheExitCodeSaysWhetherItPasses) {
   EXPECT_EQ(run({"true"}), "passes");
   EXPECT_EQ(run({"/bin/sh", "-c", "exit 3"}), "exit code 3");
   EXPECT_EQ(run({"/bin/sh", "-c", "kill -9 $$"}), "killed by signal 9");
+  if (os::is_emulated()) GTEST_SKIP() << "under qemu-user, posix_spawn() does not report a failed exec";
   EXPECT_THAT(run({"/does/not/exist"}), testing::HasSubstr("cannot run /does/not/exist: No such file"));
 }
 

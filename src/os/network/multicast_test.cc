@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "os/testing/emulator.h"
 #include "os/testing/free_port.h"
 #include "os/testing/world.h"
 
@@ -17,6 +18,7 @@ struct Hearer {
 };
 
 TEST(Multicast, AllThatListenHearWhatOneSends) {
+  if (is_emulated()) GTEST_SKIP() << "qemu-user has no MCAST_JOIN_GROUP";
   Loop loop;
   Multicast multicast(loop);
   const env::Address group{.host = "239.255.77.1", .port = free_port()};
@@ -36,6 +38,7 @@ TEST(Multicast, AllThatListenHearWhatOneSends) {
 }
 
 TEST(Multicast, JoinsIpv6GroupsOfEveryScope) {
+  if (is_emulated()) GTEST_SKIP() << "qemu-user has no MCAST_JOIN_GROUP";
   Loop loop;
   Multicast multicast(loop);
   const auto join = [&](const std::string& group) {

@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 
 #include "os/peers/peers.h"
+#include "os/testing/emulator.h"
 #include "os/testing/world.h"
 
 namespace conclave::os::socket_options_test {
@@ -54,6 +55,7 @@ TEST(SocketOptions, Listeners) {
   expect_never_waits_nor_is_inherited(fd);
   EXPECT_EQ(option(fd, SOL_SOCKET, SO_ACCEPTCONN), 1);
   EXPECT_EQ(option(fd, SOL_SOCKET, SO_REUSEADDR), 1) << "a server that restarts must get its port";
+  if (is_emulated()) GTEST_SKIP() << "qemu-user truncates TCP_INFO";
   // Of a listening socket these are its queue and how long that may be.
   tcp_info info{};
   socklen_t size = sizeof(info);

@@ -103,8 +103,8 @@ class JournalOutlet final : public Outlet {
       return false;
     }
     alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
-    message.msg_iov = nullptr;
-    message.msg_iovlen = 0;
+    iovec nothing{};  // qemu-user drops a message that has no vector at all
+    message.msg_iov = &nothing;
     message.msg_control = control;
     message.msg_controllen = sizeof(control);
     cmsghdr* const header = CMSG_FIRSTHDR(&message);

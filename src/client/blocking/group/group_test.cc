@@ -8,6 +8,7 @@
 
 #include "client/blocking/group/testing/notes.h"
 #include "client/blocking/testing/blocking.h"
+#include "os/testing/emulator.h"
 #include "os/testing/free_port.h"
 
 namespace conclave::group {
@@ -100,6 +101,7 @@ TEST_F(GroupTest, ListenersHearTheOrder) {
 }
 
 TEST_F(GroupTest, ListenersHearDatagramsToAll) {
+  if (os::is_emulated()) GTEST_SKIP() << "qemu-user has no MCAST_JOIN_GROUP";
   const std::string address = "239.255.77.2:" + std::to_string(os::free_port());
   const auto join_at = [&](Notes& notes, bool listens) {
     auto group =
