@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <cerrno>
-#include <ctime>
 #include <limits>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -12,27 +10,13 @@
 
 #include "base/assert.h"
 #include "os/error.h"
+#include "os/wait_for_events.h"
 
 namespace conclave::os {
 namespace {
 
 constexpr int kEventsMax = 256;  // per turn
 thread_local const Loop* loop_of_this_thread = nullptr;
-
-// False if there is no epoll_pwait2: before Linux 5.11, and where a filter of system calls refuses what it does not
-// know, as containers do. Then timers are rounded up to milliseconds.
-std::atomic<bool> has_fine_timeouts = true;
-
-int wait_for_events(int epoll, epoll_event* events, int timeout_us) {
-  if (has_fine_timeouts && timeout_us > 0) {
-    const timespec timeout{.tv_sec = timeout_us / 1'000'000, .tv_nsec = (timeout_us % 1'000'000) * 1000L};
-    const int n = epoll_pwait2(epoll, events, kEventsMax, &timeout, nullptr);
-    if (n >= 0 || errno == EINTR) return n;
-    has_fine_timeouts = false;
-  }
-  const int timeout_ms = timeout_us <= 0 ? timeout_us : (timeout_us + 999) / 1000;
-  return epoll_wait(epoll, events, kEventsMax, timeout_ms);
-}
 
 }  // namespace
 
@@ -121,7 +105,7 @@ int Loop::timeout_us() {
 
 void Loop::wait() {
   std::array<epoll_event, kEventsMax> events;
-  const int count = wait_for_events(epoll_.get(), events.data(), timeout_us());
+  const int count = wait_for_events(epoll_.get(), events, timeout_us());
   if (count < 0) {
     const int code = errno;
     CONCLAVE_ASSERT(code == EINTR);

@@ -1,13 +1,16 @@
 // What the machine or its filters refuse: system calls newer than the filter of a container, threads at their limit.
 #include <cerrno>
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
-#include "os/child_watch.h"
 #include "os/files/files.h"
 #include "os/network/resolver.h"
+#include "os/process/child_watch.h"
+#include "os/process/inheritance.h"
 #include "os/socket_calls.h"
+#include "os/testing/emulator.h"
 #include "os/testing/filter.h"
 #include "os/testing/world.h"
 #include "os/world.h"
@@ -17,7 +20,13 @@ namespace {
 
 const std::vector<int> kRefusals = {ENOSYS, EPERM, EACCES};
 
-TEST(RefusedCalls, TheLoopWaitsWithTheOlderCall) {
+class RefusedCalls : public testing::Test {
+  void SetUp() override {
+    if (is_emulated()) GTEST_SKIP() << "qemu-user has no seccomp filters";
+  }
+};
+
+TEST_F(RefusedCalls, TheLoopWaitsWithTheOlderCall) {
   for (const int code : kRefusals) {
     run_apart([&] {
       refuse_calls({{SYS_epoll_pwait2, code}});
@@ -29,7 +38,19 @@ TEST(RefusedCalls, TheLoopWaitsWithTheOlderCall) {
   }
 }
 
-TEST(RefusedCalls, FilesAreSyncedWithTheOlderCalls) {
+TEST_F(RefusedCalls, DescriptorsAreKeptFromChildrenOneByOne) {
+  for (const int code : {ENOSYS, EINVAL, EPERM}) {
+    run_apart([&] {
+      refuse_calls({{SYS_close_range, code}});
+      const Fd inheritable(dup(STDERR_FILENO));
+      close_all_on_exec();
+      EXPECT_EQ(fcntl(inheritable.get(), F_GETFD), FD_CLOEXEC);
+      EXPECT_EQ(fcntl(STDERR_FILENO, F_GETFD), 0);
+    });
+  }
+}
+
+TEST_F(RefusedCalls, FilesAreSyncedWithTheOlderCalls) {
   for (const int code : {ENOSYS, EPERM, EACCES, EOPNOTSUPP}) {
     run_apart([&] {
       const TemporaryDirectory directory;
@@ -46,7 +67,7 @@ TEST(RefusedCalls, FilesAreSyncedWithTheOlderCalls) {
 }
 
 // Nothing but a power cut would notice otherwise that a file is not synced.
-TEST(RefusedCalls, WhatIsSyncedTellsWhenItFails) {
+TEST_F(RefusedCalls, WhatIsSyncedTellsWhenItFails) {
   run_apart([] {
     const TemporaryDirectory directory;
     auto files = Files::open_directory(directory.path()).value();
@@ -59,7 +80,7 @@ TEST(RefusedCalls, WhatIsSyncedTellsWhenItFails) {
   });
 }
 
-TEST(RefusedCalls, SocketsAreServedOneByOne) {
+TEST_F(RefusedCalls, SocketsAreServedOneByOne) {
   for (const long call : {SYS_io_uring_setup, SYS_io_uring_enter}) {
     for (const int code : kRefusals) {
       run_apart([&] {
@@ -88,7 +109,7 @@ TEST(RefusedCalls, SocketsAreServedOneByOne) {
 }
 
 // Linux 5.1 to 5.5 answers the probe with EINVAL. Here an attempt to use the ring all the same would abort.
-TEST(RefusedCalls, ARingThatCannotBeProbedIsNotUsed) {
+TEST_F(RefusedCalls, ARingThatCannotBeProbedIsNotUsed) {
   run_apart([] {
     refuse_calls({{SYS_io_uring_register, EINVAL}, {SYS_io_uring_enter, EBADF}});
     int ends[2];
@@ -102,7 +123,7 @@ TEST(RefusedCalls, ARingThatCannotBeProbedIsNotUsed) {
   });
 }
 
-TEST(RefusedCalls, TheEndOfAChildIsNoticed) {
+TEST_F(RefusedCalls, TheEndOfAChildIsNoticed) {
   for (const int code : {0, ENOSYS, EPERM}) {
     run_apart([&] {
       if (code != 0) refuse_calls({{SYS_pidfd_open, code}});
@@ -128,7 +149,7 @@ class Reader final : public env::StreamHandler {
 };
 
 // One more connection than the machine has room for is lost; nobody else notices.
-TEST(RefusedCalls, AConnectionThatCannotBeWatchedIsClosed) {
+TEST_F(RefusedCalls, AConnectionThatCannotBeWatchedIsClosed) {
   run_apart([] {
     Loop loop;
     Network network(loop);
@@ -152,7 +173,7 @@ TEST(RefusedCalls, AConnectionThatCannotBeWatchedIsClosed) {
 }
 
 // At the limit of threads or processes the kernel answers EAGAIN.
-TEST(RefusedCalls, ALookUpWithoutAThreadFailsAndTheNextOneMayNot) {
+TEST_F(RefusedCalls, ALookUpWithoutAThreadFailsAndTheNextOneMayNot) {
   run_apart([] {
     Loop loop;
     Network network(
@@ -177,7 +198,7 @@ TEST(RefusedCalls, ALookUpWithoutAThreadFailsAndTheNextOneMayNot) {
   });
 }
 
-TEST(RefusedCalls, AWorldWithoutThreadsIsAnErrorInWords) {
+TEST_F(RefusedCalls, AWorldWithoutThreadsIsAnErrorInWords) {
   run_apart([] {
     refuse_calls({{SYS_clone, EAGAIN}, {SYS_clone3, EAGAIN}});
     const auto world = World::create({});

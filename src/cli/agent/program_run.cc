@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "os/child_watch.h"
+#include "os/process/child_watch.h"
 
 namespace conclave::cli {
 namespace {

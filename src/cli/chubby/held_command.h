@@ -11,8 +11,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "os/child_watch.h"
 #include "os/loop.h"
+#include "os/process/child_watch.h"
 
 namespace conclave::cli {
 

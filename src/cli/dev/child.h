@@ -10,9 +10,9 @@
 
 #include "base/result.h"
 #include "cli/dev/plan.h"
-#include "os/child_watch.h"
 #include "os/fd.h"
 #include "os/loop.h"
+#include "os/process/child_watch.h"
 
 namespace conclave::cli {
 
@@ -23,7 +23,7 @@ class Child {
     std::function<void(const std::string& how)> on_exit;  // "exit code 1", "signal 9 (Killed)"; after its last line
   };
 
-  // Runs /proc/self/exe with the arguments, in a process group of its own so that Ctrl-C reaches us alone.
+  // Runs this program with the arguments, in a process group of its own so that Ctrl-C reaches us alone.
   static Result<std::unique_ptr<Child>> start(os::Loop& loop, std::vector<std::string> arguments, Callbacks callbacks);
   ~Child();  // kills what still runs
 

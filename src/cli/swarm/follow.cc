@@ -9,6 +9,7 @@
 #include "cli/rollout/terminal.h"
 #include "cli/swarm/commands.h"
 #include "cli/swarm/directory.h"
+#include "os/process/inheritance.h"
 
 namespace conclave::cli {
 namespace {
@@ -26,8 +27,8 @@ rollout::Command::Start starter_of(os::Loop& loop, const std::vector<std::string
   if (words.empty()) return nullptr;
   return [&loop, words](const std::string& version, const std::string& content,
                         std::function<void(int)> on_exit) -> Result<std::unique_ptr<rollout::Command>> {
-    // libtorrent opens its sockets without this flag, and a daemon that the command starts would keep them.
-    close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+    // libtorrent opens its sockets without O_CLOEXEC, and a daemon that the command starts would keep them.
+    os::close_all_on_exec();
     auto child = HeldCommand::start(
         loop, {.arguments = words, .environment = {{"CONCLAVE_RELEASE", version}, {"CONCLAVE_CONTENT", content}}},
         std::move(on_exit));

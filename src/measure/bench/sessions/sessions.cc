@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "measure/bench/figures/progress.h"
+#include "os/wait_for_events.h"
 
 namespace conclave::measure::bench {
 namespace {
@@ -110,10 +111,8 @@ Result<> Sessions::turn(uint64_t deadline_ns) {
   if (auto ok = send_together(); !ok) return ok;
   std::array<epoll_event, 128> events;
   const uint64_t wait_ns = deadline_ns - std::min(deadline_ns, refresh_clock());
-  const timespec timeout{.tv_sec = static_cast<time_t>(wait_ns / kSecondNs),
-                         .tv_nsec = static_cast<long>(wait_ns % kSecondNs)};
-  const int n = epoll_pwait2(epoll_, events.data(), static_cast<int>(events.size()), &timeout, nullptr);
-  if (n < 0 && errno != EINTR) return fail(ErrorKind::io, fmt::format("epoll_pwait2: {}", errno_text()));
+  const int n = os::wait_for_events(epoll_, events, static_cast<int64_t>(wait_ns / 1000));
+  if (n < 0 && errno != EINTR) return fail(ErrorKind::io, fmt::format("epoll_wait: {}", errno_text()));
   refresh_clock();
   for (int i = 0; i < n; ++i) {
     const epoll_event& event = events[static_cast<size_t>(i)];

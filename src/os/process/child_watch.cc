@@ -1,4 +1,4 @@
-#include "os/child_watch.h"
+#include "os/process/child_watch.h"
 
 #include <sys/epoll.h>
 #include <sys/syscall.h>
