@@ -16,7 +16,8 @@ bool is_member_url(std::string_view url) {
   const size_t colon = place.rfind(':');
   const bool has_port = colon != place.npos && colon > 0 && colon + 1 < place.size() &&
                         place.find_first_not_of("0123456789", colon + 1) == place.npos;
-  return has_port && std::ranges::none_of(place, [](char c) { return c <= ' ' || c == '/' || c == ',' || c == '@'; });
+  return has_port &&
+         std::ranges::none_of(place, [](char c) { return c <= ' ' || c > '~' || c == '/' || c == ',' || c == '@'; });
 }
 
 }  // namespace
