@@ -1,6 +1,7 @@
 #include "tls/key_store.h"
 
 #include <algorithm>
+#include <dlfcn.h>
 #include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -75,14 +76,23 @@ Result<Store> read_pem(const StoreFile& file) {
                                            : "has an encrypted private key that the password given does not open");
 }
 
+// The release archive has its own OpenSSL, with this module beside the library instead of in the system's directory.
+bool load_legacy_provider() {
+  if (Dl_info library{}; dladdr(reinterpret_cast<void*>(&OSSL_PROVIDER_load), &library) != 0) {
+    const std::string_view file = library.dli_fname;
+    const std::string beside = fmt::format("{}/ossl-modules/legacy.so", file.substr(0, file.rfind('/')));
+    if (OSSL_PROVIDER_load(nullptr, beside.c_str()) != nullptr) return true;
+  }
+  return OSSL_PROVIDER_load(nullptr, "legacy") != nullptr;
+}
+
 // Java wrote these with ciphers for years that OpenSSL has put aside, into a module that is loaded when it is asked
 // for.
 bool parse_pkcs12(PKCS12* archive, const char* password, EVP_PKEY** key, X509** own, STACK_OF(X509) * *others) {
   ERR_clear_error();
   if (PKCS12_parse(archive, password, key, own, others) == 1) return true;
   if (ERR_GET_REASON(ERR_peek_error()) == PKCS12_R_MAC_VERIFY_FAILURE) return false;
-  static const bool loaded =
-      OSSL_PROVIDER_load(nullptr, "default") != nullptr && OSSL_PROVIDER_load(nullptr, "legacy") != nullptr;
+  static const bool loaded = OSSL_PROVIDER_load(nullptr, "default") != nullptr && load_legacy_provider();
   ERR_clear_error();
   return loaded && PKCS12_parse(archive, password, key, own, others) == 1;
 }

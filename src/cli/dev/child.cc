@@ -11,6 +11,8 @@
 #include <unistd.h>
 #include <utility>
 
+#include "os/process/own_program.h"
+
 namespace conclave::cli {
 namespace {
 
@@ -19,7 +21,7 @@ Error system_error(const char* doing) {
 }
 
 // In the child, between fork and exec: nothing but system calls.
-[[noreturn]] void become(char* const* argv, int pipe_fd, pid_t parent) {
+[[noreturn]] void become(const os::ProgramStart& start, int pipe_fd, pid_t parent) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(127);  // the parent died before the line above
   setpgid(0, 0);
@@ -27,7 +29,7 @@ Error system_error(const char* doing) {
   dup2(pipe_fd, STDERR_FILENO);
   const int null = open("/dev/null", O_RDONLY);
   if (null >= 0) dup2(null, STDIN_FILENO);
-  execv("/proc/self/exe", argv);
+  start.exec();
   _exit(127);
 }
 
@@ -49,14 +51,11 @@ Result<std::unique_ptr<Child>> Child::start(os::Loop& loop, std::vector<std::str
   os::Fd write_end(ends[1]);
   fcntl(read_end.get(), F_SETFL, O_NONBLOCK);
 
-  std::vector<char*> argv;
-  for (std::string& argument : arguments) argv.push_back(argument.data());
-  argv.push_back(nullptr);
-
+  const os::ProgramStart start("", std::move(arguments));
   const pid_t parent = getpid();
   const pid_t pid = fork();
   if (pid < 0) return std::unexpected(system_error("cannot start a process"));
-  if (pid == 0) become(argv.data(), write_end.get(), parent);
+  if (pid == 0) become(start, write_end.get(), parent);
   return std::unique_ptr<Child>(new Child(loop, pid, std::move(read_end), std::move(callbacks)));
 }
 

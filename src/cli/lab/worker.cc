@@ -16,6 +16,7 @@
 #include "base/codec/text.h"
 #include "cli/lab/simulation.h"
 #include "os/fd.h"
+#include "os/process/own_program.h"
 
 namespace conclave::cli::lab {
 namespace {
@@ -62,9 +63,8 @@ class Process {
     for (const int each : {SIGPIPE, SIGINT, SIGTERM}) sigaddset(&signals, each);
     posix_spawnattr_setsigdefault(&attributes, &signals);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    std::string program = "conclave", word(kSimulateWord);
-    char* const arguments[] = {program.data(), word.data(), nullptr};
-    const int error = posix_spawn(&pid_, "/proc/self/exe", &files, &attributes, arguments, environ);
+    const os::ProgramStart self("", {"conclave", "lab", std::string(kSimulateWord)});
+    const int error = posix_spawn(&pid_, self.file(), &files, &attributes, self.argv(), environ);
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&files);
     if (error != 0) pid_ = -1;

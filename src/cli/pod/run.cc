@@ -21,6 +21,7 @@
 #include "cli/terminal/print_text.h"
 #include "os/log/log_sink.h"
 #include "os/private_memory.h"
+#include "os/process/own_program.h"
 #include "os/read_file.h"
 #include "storage/identity.h"
 
@@ -77,24 +78,16 @@ Result<Beginning> decide_beginning(const PodRun& run) {
               "the cell exists, and its only pod has no data in " + run.settings.data_directory + ": restore a backup");
 }
 
-std::vector<char*> argv_of(const std::vector<std::string>& command) {
-  std::vector<char*> argv;
-  argv.reserve(command.size() + 1);
-  for (const std::string& word : command) argv.push_back(const_cast<char*>(word.c_str()));
-  argv.push_back(nullptr);
-  return argv;
-}
-
 // It ends with this process. Negative: it was not started.
 pid_t start_server(const std::vector<std::string>& command) {
-  const std::vector<char*> argv = argv_of(command);
+  const os::ProgramStart start(command.front(), command);
   const pid_t server = ::fork();
   if (server != 0) return server;
   const sigset_t signals = pod_signals();
   ::sigprocmask(SIG_UNBLOCK, &signals, nullptr);
   ::setpgid(0, 0);  // Ctrl-C reaches the pod alone
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  ::execv(argv.front(), argv.data());
+  start.exec();
   ::_exit(kCannotStart);
 }
 
@@ -211,9 +204,9 @@ int run_pod(PodRun run) {
 }
 
 int become(const std::vector<std::string>& command) {
-  const std::vector<char*> argv = argv_of(command);
+  const os::ProgramStart start(command.front(), command);
   ::dup2(STDOUT_FILENO, STDERR_FILENO);
-  ::execv(argv.front(), argv.data());
+  start.exec();
   print_error("conclave pod: cannot run {}: {}\n", command.front(), std::strerror(errno));
   return kCannotStart;
 }

@@ -38,6 +38,6 @@ void add_lab_command(CLI::App& app, int* exit_code) {
 }  // namespace conclave::cli
 
 int main(int argc, char** argv) {
-  if (argc == 2 && argv[1] == conclave::cli::lab::kSimulateWord) return conclave::cli::lab::simulate();
+  if (argc == 3 && argv[2] == conclave::cli::lab::kSimulateWord) return conclave::cli::lab::simulate();
   return conclave::cli::run_one_command(argc, argv, conclave::cli::add_lab_command);
 }

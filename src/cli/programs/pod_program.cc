@@ -18,6 +18,7 @@
 #include "cli/programs/one_command.h"
 #include "cli/programs/programs.h"
 #include "cli/terminal/print_text.h"
+#include "os/process/own_program.h"
 #include "os/read_file.h"
 #include "settings/load.h"
 
@@ -44,10 +45,11 @@ int refuse(const char* command, const Error& error) {
   return kExitUsage;
 }
 
-// The reverse of become_program: beside this program, or where `cmake --install` puts it.
+// The reverse of become_program: this program itself, beside it, or where `cmake --install` puts it.
 std::string main_program() {
   std::error_code error;
-  const std::string self = fs::read_symlink("/proc/self/exe", error);
+  std::string self = os::own_program();
+  if (!self.ends_with("-pod")) return self;
   const std::string beside = self.substr(0, self.rfind('-'));
   if (fs::is_regular_file(beside, error)) return beside;
   return fs::path(self).parent_path().parent_path().parent_path() / "bin/conclave";
