@@ -30,17 +30,17 @@ macro(install_built)
 endmacro()
 
 install_built(conclave RUNTIME)
-install_built(conclave-gateway RUNTIME)
-install_built(conclave-sim conclave-explore conclave-scenario conclave-lab conclave-bench conclave-txn conclave-flow
-  conclave-mirror
-  conclave-cells
-  conclave-site
-  conclave-etcd
-  RUNTIME DESTINATION libexec/conclave)  # where src/cli/programs/programs.cc looks
-install_built(conclave-rollout RUNTIME DESTINATION libexec/conclave)
-install_built(conclave-pod RUNTIME DESTINATION libexec/conclave)
-install_built(conclave-swarm RUNTIME)  # users call it by this name, too
-install_built(conclave-proxy RUNTIME DESTINATION libexec/conclave)
+if(HAS_GATEWAY)
+  install_built(conclave-gateway RUNTIME)
+endif()
+get_property(programs GLOBAL PROPERTY CONCLAVE_COMMAND_PROGRAMS)
+foreach(program ${programs})
+  if(program STREQUAL "conclave-swarm")  # users call it by this name, too
+    install_built(${program} RUNTIME)
+  else()
+    install_built(${program} RUNTIME DESTINATION libexec/conclave)  # where src/cli/programs/programs.cc looks
+  endif()
+endforeach()
 # Man pages and completion, which the programs have written when they were built (src/cli/manual).
 install(DIRECTORY ${CMAKE_BINARY_DIR}/share/ DESTINATION ${CMAKE_INSTALL_DATADIR} OPTIONAL)
 install(FILES LICENSE TYPE DOC)
@@ -67,11 +67,16 @@ install_built(${libraries} EXPORT conclaveClient
   ARCHIVE
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
 set_target_properties(conclave_client_blocking_txn PROPERTIES EXPORT_NAME txn)
-foreach(database postgres mariadb)
+set(package ${CMAKE_INSTALL_LIBDIR}/cmake/conclave)
+if(HAS_DATABASES)
+  set(databases postgres mariadb)
+endif()
+foreach(database ${databases})
   set_target_properties(conclave_client_blocking_txn_${database} PROPERTIES EXPORT_NAME txn_${database})
   install_built(conclave_client_blocking_txn_${database} EXPORT conclaveTxn_${database}
     ARCHIVE
     INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
+  install(EXPORT conclaveTxn_${database} NAMESPACE conclave:: DESTINATION ${package})
 endforeach()
 set_target_properties(conclave_client_blocking_tls PROPERTIES EXPORT_NAME tls)
 install_built(conclave_tls conclave_client_blocking_tls EXPORT conclaveTls
@@ -90,22 +95,20 @@ install_built(${libraries} EXPORT conclaveFlow  # needs conclaveGroup, too
   ARCHIVE
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
 
-set(package ${CMAKE_INSTALL_LIBDIR}/cmake/conclave)
 install(EXPORT conclaveSequencer NAMESPACE conclave:: DESTINATION ${package})
 install(EXPORT conclaveClient NAMESPACE conclave:: DESTINATION ${package})
 install(EXPORT conclaveTls NAMESPACE conclave:: DESTINATION ${package})
 install(EXPORT conclaveGroup NAMESPACE conclave:: DESTINATION ${package})
 install(EXPORT conclaveFlow NAMESPACE conclave:: DESTINATION ${package})
-install(EXPORT conclaveTxn_postgres NAMESPACE conclave:: DESTINATION ${package})
-install(EXPORT conclaveTxn_mariadb NAMESPACE conclave:: DESTINATION ${package})
 configure_package_config_file(cmake/conclaveConfig.cmake.in ${CMAKE_BINARY_DIR}/conclaveConfig.cmake
   INSTALL_DESTINATION ${package} NO_SET_AND_CHECK_MACRO)
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/conclaveConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# Programs that were written for an older release compile with every later one.
+write_basic_package_version_file(${CMAKE_BINARY_DIR}/conclaveConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_BINARY_DIR}/conclaveConfig.cmake ${CMAKE_BINARY_DIR}/conclaveConfigVersion.cmake
   cmake/client_needs.cmake cmake/databases.cmake
   DESTINATION ${package})
 
-add_custom_target(conclave_installed)
+add_custom_target(conclave_installed ALL)
 set(built_files)
 foreach(target ${installed_targets})
   add_dependencies(conclave_installed ${target})

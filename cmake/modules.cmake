@@ -9,18 +9,21 @@
 #
 # COLD, before DEPS, says that how fast its code runs does not matter: how fast it compiles does.
 #
+# WITHOUT names sources that this configuration leaves out.
+#
 # Sources named under PLANTED contain planted bugs: cmake/plants.cmake. The test program of such a module has a twin too,
 # planted_storage_test.
 #
 # Sources of a module are compiled in groups, as one each (CONCLAVE_UNITE): what all of a group include and instantiate is
 # compiled once, which takes a third to a half of the time. So sources of a group may not use one name for two things in
 # their unnamed namespaces. Tests that have words of their own go into a namespace of the name of their file; APART names
-# sources that have a reason to be compiled alone. The presets debug, tsan and coverage compile every source alone: each
+# sources that have a reason to be compiled alone. The presets debug and coverage compile every source alone: each
 # includes what it uses.
 #
-# Headers of the standard library, fmt and GoogleTest are compiled once (conclave_pch, conclave_test_pch). A source still
-# includes what it uses: -DCONCLAVE_PCH=OFF builds without them, and the presets debug and tsan do. So does
-# the preset clang: its precompiled headers contain the checkout's path, which keeps two clones from sharing the cache.
+# Headers of the standard library, fmt and GoogleTest are compiled once for each set of options (conclave_pch,
+# conclave_cold_pch, conclave_test_pch). A source still includes what it uses: -DCONCLAVE_PCH=OFF builds without them,
+# and the preset debug does. So does the preset clang:
+# its precompiled headers contain the checkout's path, which keeps two clones from sharing the cache.
 option(CONCLAVE_PCH "Share precompiled headers" ON)
 set(CONCLAVE_PCH_HEADERS
     <algorithm> <array> <cstdint> <cstring> <deque> <expected> <functional> <map> <memory> <optional> <ranges> <set>
@@ -28,9 +31,9 @@ set(CONCLAVE_PCH_HEADERS
 
 include(cmake/sources.cmake)
 
-# Instrumented and unoptimized programs take several times as long.
-if(CONCLAVE_COVERAGE OR CONCLAVE_SANITIZE)
-  set(CONCLAVE_TEST_SECONDS_MAX 1200)
+# Instrumented, unoptimized and emulated programs take several times as long.
+if(CONCLAVE_COVERAGE OR CONCLAVE_SANITIZE OR CMAKE_CROSSCOMPILING)
+  set(CONCLAVE_TEST_SECONDS_MAX 1800)
 else()
   set(CONCLAVE_TEST_SECONDS_MAX 300)
 endif()
@@ -38,14 +41,15 @@ endif()
 # Code of tests and of commands runs a few times only: less optimization saves a quarter to a third of the time to compile it.
 set(CONCLAVE_COLD_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O1>)
 
-# conclave_precompiled(TARGET [TEST]): TARGET shares them.
+# conclave_precompiled(TARGET [cold | test]): TARGET shares the precompiled headers of its kind, and the options that they
+# were compiled with. g++ 14 refuses a header that was precompiled at another level of optimization.
 function(conclave_precompiled target)
+  if(ARGN)
+    target_compile_options(${target} PRIVATE ${CONCLAVE_COLD_OPTIONS})
+  endif()
   if(CONCLAVE_PCH)
-    if("TEST" IN_LIST ARGN)
-      target_precompile_headers(${target} REUSE_FROM conclave_test_pch)
-    else()
-      target_precompile_headers(${target} REUSE_FROM conclave_pch)
-    endif()
+    string(JOIN _ headers conclave ${ARGN} pch)
+    target_precompile_headers(${target} REUSE_FROM ${headers})
   endif()
 endfunction()
 
@@ -53,20 +57,24 @@ function(conclave_make_precompiled)
   if(NOT CONCLAVE_PCH)
     return()
   endif()
-  file(WRITE ${CMAKE_BINARY_DIR}/pch/empty.cc "")
-  add_library(conclave_pch STATIC ${CMAKE_BINARY_DIR}/pch/empty.cc)
-  target_link_libraries(conclave_pch PRIVATE fmt::fmt)
-  target_precompile_headers(conclave_pch PRIVATE ${CONCLAVE_PCH_HEADERS})
-  add_library(conclave_test_pch STATIC ${CMAKE_BINARY_DIR}/pch/empty.cc)
-  target_link_libraries(conclave_test_pch PRIVATE fmt::fmt GTest::gmock)
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/empty.cc CONTENT "")
+  foreach(headers conclave_pch conclave_cold_pch conclave_test_pch)
+    add_library(${headers} STATIC ${CMAKE_BINARY_DIR}/pch/empty.cc)
+    target_link_libraries(${headers} PRIVATE fmt::fmt)
+    target_precompile_headers(${headers} PRIVATE ${CONCLAVE_PCH_HEADERS})
+  endforeach()
+  target_compile_options(conclave_cold_pch PRIVATE ${CONCLAVE_COLD_OPTIONS})
   target_compile_options(conclave_test_pch PRIVATE ${CONCLAVE_COLD_OPTIONS})
-  target_precompile_headers(conclave_test_pch PRIVATE ${CONCLAVE_PCH_HEADERS} <gmock/gmock.h> <gtest/gtest.h>)
+  target_link_libraries(conclave_test_pch PRIVATE GTest::gmock)
+  target_precompile_headers(conclave_test_pch PRIVATE <gmock/gmock.h> <gtest/gtest.h>)
 endfunction()
 
 function(conclave_module module)
-  cmake_parse_arguments(ARG "COLD" "" "DEPS;LIBS;PLANTED;APART;TEST_DEPS;TEST_LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "COLD" "" "DEPS;LIBS;PLANTED;APART;WITHOUT;TEST_DEPS;TEST_LIBS" ${ARGN})
   string(REPLACE "/" "_" name ${module})
   conclave_sources(sources ${module})
+  list(TRANSFORM ARG_WITHOUT PREPEND ${CMAKE_SOURCE_DIR}/src/${module}/)
+  list(REMOVE_ITEM sources ${ARG_WITHOUT})
   set(tests ${sources})
   list(FILTER sources EXCLUDE REGEX "_(test|benchmark)\\.cc$")
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
@@ -91,11 +99,10 @@ function(conclave_module module)
     target_link_libraries(conclave_${name} ${visibility} conclave_${dep})
   endforeach()
   target_link_libraries(conclave_${name} ${visibility} ${ARG_LIBS})
-  if(sources)
+  if(sources AND ARG_COLD)
+    conclave_precompiled(conclave_${name} cold)
+  elseif(sources)
     conclave_precompiled(conclave_${name})
-    if(ARG_COLD)
-      target_compile_options(conclave_${name} PRIVATE ${CONCLAVE_COLD_OPTIONS})
-    endif()
   endif()
   conclave_twin(${name} PLANTED ${planted} DEPS ${ARG_DEPS} LIBS ${ARG_LIBS})
 
@@ -107,8 +114,7 @@ function(conclave_module module)
       string(REPLACE "/" "_" dep ${dep})
       target_link_libraries(${name}_test PRIVATE conclave_${dep})
     endforeach()
-    target_compile_options(${name}_test PRIVATE ${CONCLAVE_COLD_OPTIONS})
-    conclave_precompiled(${name}_test TEST)
+    conclave_precompiled(${name}_test test)
     add_test(NAME ${name} COMMAND ${name}_test)
     set_tests_properties(${name} PROPERTIES TIMEOUT ${CONCLAVE_TEST_SECONDS_MAX})
     if(ARG_PLANTED)

@@ -14,12 +14,24 @@ if(CCACHE_PROGRAM)
   endif()
 endif()
 
-find_program(MOLD_PROGRAM mold)
-if(MOLD_PROGRAM)
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold CONCLAVE_MOLD)
+if(CONCLAVE_MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Werror -Wno-missing-field-initializers)
+# Warnings are errors only with the system and the compilers of CI. Any other compiler or version of a library may have new
+# warnings, which must not stop a user's build.
+cmake_host_system_information(RESULT system QUERY DISTRIB_ID)
+cmake_host_system_information(RESULT release QUERY DISTRIB_VERSION_ID)
+set(tested OFF)
+if("${system} ${release} ${CMAKE_SYSTEM_PROCESSOR} ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}"
+   MATCHES "^debian 12 x86_64 (GNU 12|Clang 19)[.]")
+  set(tested ON)
+endif()
+option(CONCLAVE_WERROR "Treat warnings as errors" ${tested})
+add_compile_options(-Wall -Wextra -Wconversion -Wshadow $<$<BOOL:${CONCLAVE_WERROR}>:-Werror>
+  -Wno-missing-field-initializers)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports these wrongly inside an inlined std::string (GCC bugs 105329, 105651); clang-tidy and the address
   # sanitizer look for the real ones.
@@ -30,7 +42,16 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Unlike that of g++, the -Wconversion of clang covers signs; both are to take the same code.
   add_compile_options(-Wno-deprecated-declarations -Wno-sign-conversion)
 endif()
-add_compile_options(-fno-omit-frame-pointer -fstack-protector-strong -fcf-protection)
+add_compile_options(-fno-omit-frame-pointer -fstack-protector-strong)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_compile_options(-fcf-protection)
+elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  # A fused multiply-add rounds differently, and a seed must give the same simulation as on x86-64.
+  add_compile_options(-mbranch-protection=standard -ffp-contract=off)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    add_compile_options(-Wno-psabi)  # notes about how g++ 9 passed arguments
+  endif()
+endif()
 if(CMAKE_BUILD_TYPE MATCHES "Release|RelWithDebInfo")
   add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 endif()
@@ -38,8 +59,9 @@ endif()
 add_compile_options(-fPIE)
 add_link_options(-pie -Wl,-z,relro -Wl,-z,now)
 
-if(CONCLAVE_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_compile_options(-Wno-maybe-uninitialized)  # instrumented std::variant confuses g++ 12 (GCC bug 105562)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (CONCLAVE_SANITIZE OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
+  # g++ 14 reports this wrongly for std::optional and std::variant, and so does g++ 12 with a sanitizer (GCC bug 105562).
+  add_compile_options(-Wno-maybe-uninitialized)
 endif()
 if(CONCLAVE_SANITIZE STREQUAL "address+undefined")
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined)

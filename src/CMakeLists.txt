@@ -1,18 +1,4 @@
 # Modules, lowest layer first (docs/layers.toml). A module whose folder is still empty is skipped.
-include(../cmake/client_needs.cmake)
-include(../cmake/databases.cmake)
-list(APPEND conclave_missing ${conclave_no_database})
-if(conclave_missing)
-  message(FATAL_ERROR "`./dev setup build` installs what is missing: ${conclave_missing}")
-endif()
-find_package(absl REQUIRED)
-find_library(ZSTD_LIBRARY zstd REQUIRED)
-# Takes the place of the C library's malloc in programs that link it, unless a sanitizer brings its own. They name nothing
-# of it, so a linker may think that it is not needed.
-find_library(MIMALLOC_LIBRARY mimalloc REQUIRED)
-add_library(conclave::allocator INTERFACE IMPORTED GLOBAL)
-target_link_options(conclave::allocator INTERFACE "LINKER:--push-state,--no-as-needed,${MIMALLOC_LIBRARY},--pop-state")
-
 conclave_make_precompiled()
 
 conclave_module(base LIBS fmt::fmt conclave::xxhash)

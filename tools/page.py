@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Makes one file of the sources of the page (src/page), and of that a C++ source.
 
-usage: page.py SOURCES OUT.cc
+usage: page.py SOURCES OUT.cc ESBUILD PREACT.js
 
 esbuild bundles app/main.tsx and app/page.css, with Preact; both are put into page.html. Fails if the page is larger
 than its budget, or if a source makes markup of text.
@@ -18,13 +18,12 @@ from pathlib import Path
 
 BYTES_MAX = 60 << 10  # as gzip
 MARKUP = re.compile(r"[iI]nnerHTML|outerHTML\s*=|insertAdjacentHTML|createContextualFragment|document\.write")
-PREACT = Path("/usr/share/nodejs/preact/src/preact.js")
 
 
-def bundled(entry: Path) -> str:
+def bundled(entry: Path, esbuild: str, preact: str) -> str:
     """One file of it and all that it imports."""
-    command = ["esbuild", str(entry), "--bundle", "--minify", "--charset=utf8", "--target=es2022", "--jsx-factory=h",
-               "--log-level=warning", "--legal-comments=none", f"--alias:preact={PREACT}"]
+    command = [esbuild, str(entry), "--bundle", "--minify", "--charset=utf8", "--target=es2022", "--jsx-factory=h",
+               "--log-level=warning", "--legal-comments=none", f"--alias:preact={preact}"]
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
 
@@ -33,10 +32,10 @@ def hash_of(text: str) -> str:
     return "sha256-" + base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()
 
 
-def page_of(sources: Path) -> tuple[str, str, str]:
+def page_of(sources: Path, esbuild: str, preact: str) -> tuple[str, str, str]:
     """The page, and the script and the style in it."""
-    script = bundled(sources / "app/main.tsx").replace("</script", "<\\/script")
-    style = bundled(sources / "app/page.css")
+    script = bundled(sources / "app/main.tsx", esbuild, preact).replace("</script", "<\\/script")
+    style = bundled(sources / "app/page.css", esbuild, preact)
     page = (sources / "page.html").read_text(encoding="utf-8")
     page = page.replace("<style></style>", f"<style>{style}</style>")
     return page.replace("<script></script>", f"<script>{script}</script>"), script, style
@@ -48,7 +47,7 @@ def main() -> int:
         if found := MARKUP.search(source.read_text(encoding="utf-8")):
             print(f"{source}: {found[0]}: texts of users must stay text", file=sys.stderr)
             return 1
-    page, script, style = page_of(sources)
+    page, script, style = page_of(sources, *sys.argv[3:5])
     packed = gzip.compress(page.encode(), 9, mtime=0)
     if len(packed) > BYTES_MAX:
         print(f"the page has {len(packed)} bytes as gzip, and {BYTES_MAX} are allowed", file=sys.stderr)

@@ -1,5 +1,4 @@
 # Each folder below is a library of its own; docs/layers.toml treats src/cli/** as the one module cli.
-find_library(EDIT_LIBRARY edit REQUIRED)
 
 conclave_module(cli/manual COLD DEPS cli/terminal settings base/printing LIBS fmt::fmt)
 target_compile_definitions(conclave_cli_manual PRIVATE CONCLAVE_VERSION="${PROJECT_VERSION}")
@@ -17,9 +16,11 @@ conclave_module(cli/why COLD
   DEPS cli/member cli/status server settings os/log base/printing client/zookeeper os env base LIBS fmt::fmt)
 conclave_module(cli/dev COLD DEPS cli/terminal cli/status os/log client/zookeeper os env base LIBS fmt::fmt TEST_DEPS server settings)
 conclave_module(cli/chubby COLD DEPS cli/terminal base/printing client/recipes client/blocking/tls client/chubby client/zookeeper wire/chubby state/service os env base LIBS fmt::fmt TEST_DEPS sim/world)
-conclave_module(cli/txn COLD
-  DEPS cli/terminal cli/chubby base/printing client/blocking/txn client/blocking/txn/postgres client/blocking/txn/mariadb client/blocking client/blocking/tls client/chubby base
-  LIBS fmt::fmt Threads::Threads)
+if(HAS_DATABASES)
+  conclave_module(cli/txn COLD
+    DEPS cli/terminal cli/chubby base/printing client/blocking/txn client/blocking/txn/postgres client/blocking/txn/mariadb client/blocking client/blocking/tls client/chubby base
+    LIBS fmt::fmt Threads::Threads)
+endif()
 conclave_module(cli/group COLD
   DEPS cli/terminal cli/chubby base/printing client/group client/chubby wire/seal group os env base
   LIBS fmt::fmt TEST_DEPS sim/world)
@@ -81,8 +82,12 @@ function(conclave_writes_manual program)
   endif()
 endfunction()
 
-add_subdirectory(gateway)
-add_subdirectory(swarm)
+if(HAS_GATEWAY)
+  add_subdirectory(gateway)
+endif()
+if(HAS_SWARM)
+  add_subdirectory(swarm)
+endif()
 
 # The commands are compiled into the program: CLI11 is heavy, and nothing else needs them.
 file(GLOB commands CONFIGURE_DEPENDS commands/*.cc commands/chubby/*.cc)
@@ -90,8 +95,7 @@ conclave_unite(commands conclave
   SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/main.cc ${CMAKE_CURRENT_SOURCE_DIR}/programs/programs.cc ${commands})
 add_executable(conclave ${commands})
 target_include_directories(conclave PRIVATE ${CMAKE_SOURCE_DIR}/src)
-conclave_precompiled(conclave)
-target_compile_options(conclave PRIVATE ${CONCLAVE_COLD_OPTIONS})
+conclave_precompiled(conclave cold)
 target_compile_definitions(conclave PRIVATE CONCLAVE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(conclave PRIVATE
   conclave_base_version conclave_cli_manual conclave_server conclave_cli_dev conclave_cli_shell conclave_cli_status conclave_cli_member conclave_cli_why conclave_cli_inspect
@@ -112,17 +116,32 @@ function(conclave_has_no_planted_bugs program)
 endfunction()
 conclave_has_no_planted_bugs(conclave)
 
-# conclave_command_program(sim LIBRARIES): the command `conclave sim` as a program of its own, conclave-sim, with its planted
-# twin (programs/programs.h). `./dev run` does without these programs; conclave_commands is all of them.
+# conclave_command_program(COMMAND [APART] LIBS <libraries> [USES <sources of commands/>]): the command `conclave COMMAND` as
+# a program of its own, conclave-COMMAND, with its planted twin (programs/programs.h). `./dev run` does without these
+# programs; conclave_commands is all of them.
+#
+# With CONCLAVE_ONE_PROGRAM the command is linked into `conclave` instead, and its main() is renamed to COMMAND_main().
+# APART keeps a command separate even then, so that servers do not load its libraries.
 add_custom_target(conclave_commands)
+set(built_in "")
 function(conclave_command_program command)
+  cmake_parse_arguments(ARG "APART" "" "LIBS;USES" ${ARGN})
   set(program conclave-${command})
-  add_executable(${program} programs/${command}_program.cc)
+  set(main programs/${command}_program.cc)
+  if(CONCLAVE_ONE_PROGRAM AND NOT ARG_APART)
+    target_sources(conclave PRIVATE ${main})
+    set_source_files_properties(${main} PROPERTIES COMPILE_DEFINITIONS main=${command}_main SKIP_PRECOMPILE_HEADERS ON)
+    target_link_libraries(conclave PRIVATE ${ARG_LIBS})
+    set(built_in "${built_in}CONCLAVE_COMMAND(${command})\n" PARENT_SCOPE)
+    return()
+  endif()
+  list(TRANSFORM ARG_USES REPLACE "(.+)" "commands/\\1.cc")
+  add_executable(${program} ${main} ${ARG_USES})
   target_compile_definitions(${program} PRIVATE CONCLAVE_VERSION="${PROJECT_VERSION}")
-  target_link_libraries(${program} PRIVATE ${ARGN} conclave_cli_manual conclave::allocator)
-  conclave_precompiled(${program})
-  target_compile_options(${program} PRIVATE ${CONCLAVE_COLD_OPTIONS})
+  target_link_libraries(${program} PRIVATE ${ARG_LIBS} conclave_cli_manual conclave::allocator)
+  conclave_precompiled(${program} cold)
   add_dependencies(conclave_commands ${program})
+  set_property(GLOBAL APPEND PROPERTY CONCLAVE_COMMAND_PROGRAMS ${program})
   conclave_planted_program(conclave_planted-${command} ${program})
   add_dependencies(conclave_planted conclave_planted-${command})
   set_target_properties(${program} conclave_planted-${command} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
@@ -130,51 +149,46 @@ function(conclave_command_program command)
   conclave_writes_manual(${program})
 endfunction()
 
-conclave_command_program(sim conclave_cli_sim)
-conclave_command_program(explore conclave_sim_explore)
-conclave_command_program(scenario conclave_cli_scenario)
-conclave_command_program(lab conclave_cli_lab)
-conclave_command_program(bench conclave_measure_bench conclave_measure_roofline conclave_measure_engines conclave_measure_gossip)
-conclave_command_program(proxy conclave_cli_proxy conclave_settings)
-target_sources(conclave-proxy PRIVATE commands/addresses.cc commands/common_options.cc)
-conclave_command_program(txn conclave_cli_txn conclave_cli_status)
-conclave_command_program(flow conclave_cli_flow conclave_cli_status)
-foreach(source addresses cell_arguments common_options named_servers passwords)
-  target_sources(conclave-txn PRIVATE commands/${source}.cc)
-  target_sources(conclave-flow PRIVATE commands/${source}.cc)
-endforeach()
-conclave_command_program(cells conclave_cli_cells)
-foreach(source addresses cell_arguments common_options named_servers passwords tls_files)
-  target_sources(conclave-cells PRIVATE commands/${source}.cc)
-endforeach()
+set(common addresses common_options)
+set(for_cell ${common} cell_arguments named_servers passwords)
+conclave_command_program(sim LIBS conclave_cli_sim)
+conclave_command_program(explore LIBS conclave_sim_explore)
+conclave_command_program(scenario LIBS conclave_cli_scenario)
+conclave_command_program(lab LIBS conclave_cli_lab)
+conclave_command_program(bench
+  LIBS conclave_measure_bench conclave_measure_roofline conclave_measure_engines conclave_measure_gossip)
+conclave_command_program(proxy LIBS conclave_cli_proxy conclave_settings USES ${common})
+conclave_command_program(flow LIBS conclave_cli_flow conclave_cli_status USES ${for_cell})
+conclave_command_program(cells LIBS conclave_cli_cells USES ${for_cell} tls_files)
+conclave_command_program(site LIBS conclave_cli_site USES ${common} tls_files)
+conclave_command_program(etcd LIBS conclave_cli_relay conclave_cli_etcd_import conclave_server
+  USES ${common} passwords tls_files)
+conclave_command_program(mirror LIBS conclave_cli_mirror conclave_cli_chubby conclave_server
+  USES ${common} named_servers subtree_arguments tls_files)
+conclave_command_program(pod LIBS conclave_cli_pod USES ${common} passwords tls_files)
+conclave_command_program(rollout LIBS conclave_cli_rollout conclave_cli_status conclave_registry USES ${for_cell})
+if(HAS_DATABASES)
+  conclave_command_program(txn APART LIBS conclave_cli_txn conclave_cli_status USES ${for_cell})
+endif()
+if(HAS_SWARM)
+  conclave_command_program(swarm APART
+    LIBS conclave_cli_swarm conclave_cli_status conclave_registry conclave_base_version USES ${for_cell})
+endif()
 
-conclave_command_program(site conclave_cli_site)
-target_sources(conclave-site PRIVATE commands/addresses.cc commands/common_options.cc commands/tls_files.cc)
+if(CONCLAVE_ONE_PROGRAM)
+  target_sources(conclave PRIVATE programs/etcd_import_command.cc)
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/built_in_commands.inc CONTENT "${built_in}")
+  target_compile_definitions(conclave PRIVATE CONCLAVE_ONE_PROGRAM)
+  target_include_directories(conclave PRIVATE ${CMAKE_BINARY_DIR}/generated)
+  # The training build has no built-in commands, so its profile does not fit the functions that list them.
+  target_compile_options(conclave PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-coverage-mismatch>)
+  return()
+endif()
+target_sources(conclave-etcd PRIVATE programs/etcd_import_command.cc)
 
-conclave_command_program(etcd conclave_cli_relay conclave_cli_etcd_import conclave_server)
-target_sources(conclave-etcd PRIVATE commands/addresses.cc commands/common_options.cc)
-target_sources(conclave-etcd PRIVATE programs/etcd_import_command.cc commands/passwords.cc commands/tls_files.cc)
-
-conclave_command_program(mirror conclave_cli_mirror conclave_cli_chubby conclave_server)
-foreach(source addresses common_options named_servers subtree_arguments tls_files)
-  target_sources(conclave-mirror PRIVATE commands/${source}.cc)
-endforeach()
-conclave_command_program(pod conclave_cli_pod)
-foreach(source addresses common_options passwords tls_files)
-  target_sources(conclave-pod PRIVATE commands/${source}.cc)
-endforeach()
-conclave_command_program(rollout conclave_cli_rollout conclave_cli_status conclave_registry)
-conclave_command_program(swarm conclave_cli_swarm conclave_cli_status conclave_registry conclave_base_version)
-foreach(source addresses cell_arguments common_options named_servers passwords)
-  target_sources(conclave-rollout PRIVATE commands/${source}.cc)
-  target_sources(conclave-swarm PRIVATE commands/${source}.cc)
-endforeach()
-
-# The simulator under the name by which `./dev test --traces` builds and runs that of another compiler.
-add_custom_target(conclave_simulator
-  COMMAND ${CMAKE_COMMAND} -E create_symlink conclave-sim ${CMAKE_BINARY_DIR}/conclave_simulator
-  VERBATIM)
-add_dependencies(conclave_simulator conclave-sim)
+if(CMAKE_CROSSCOMPILING)  # an emulated program cannot start another one
+  return()
+endif()
 
 # `conclave` finds them, and says so where there is none: a link, unlike a symbolic one, is a program somewhere else.
 add_test(NAME conclave_finds_its_programs COMMAND conclave explore --help)
@@ -186,6 +200,8 @@ add_test(NAME conclave_misses_its_programs
 set_tests_properties(conclave_misses_its_programs PROPERTIES PASS_REGULAR_EXPRESSION "conclave-sim, which is not here")
 
 # The allocator tells its options when a program begins.
-add_test(NAME conclave_server_has_huge_pages COMMAND conclave server --help)
-set_tests_properties(conclave_server_has_huge_pages PROPERTIES
-  ENVIRONMENT "MIMALLOC_VERBOSE=1" PASS_REGULAR_EXPRESSION "large_os_pages': 1")
+if(HAS_MIMALLOC)
+  add_test(NAME conclave_server_has_huge_pages COMMAND conclave server --help)
+  set_tests_properties(conclave_server_has_huge_pages PROPERTIES
+    ENVIRONMENT "MIMALLOC_VERBOSE=1" PASS_REGULAR_EXPRESSION "large_os_pages': 1")
+endif()

@@ -18,6 +18,7 @@
 #include "cli/manual/help.h"
 #include "cli/manual/questions.h"
 #include "cli/programs/programs.h"
+#include "os/process/own_program.h"
 
 namespace {
 
@@ -57,15 +58,15 @@ int answer(const CLI::App& app, char** argv) {
 int main(int argc, char** argv) {
   take_plain_words(argc, argv);
   const std::string_view name = argc > 1 ? argv[1] : "";
-  if (name == "server" && ask_for_huge_pages()) execv("/proc/self/exe", argv);  // returns only if it failed
-  if (name == "bench") ask_for_huge_pages();
-  if (is_program_command(name)) return become_program(name, argv);
+  if ((name == "server" || name == "bench") && ask_for_huge_pages()) conclave::os::ProgramStart("", argv).exec();
+  take_own_name();
+  if (is_program_command(name)) return become_program(name, argc, argv);
   const bool asked = is_question(argc, argv);
   if (asked && name == kCompleteWord) {
     const std::vector<std::string> words = typed_words(argv[2]);
-    if (words.size() > 2 && is_program_command(words[1])) return become_program(words[1], argv);
+    if (words.size() > 2 && is_program_command(words[1])) return become_program(words[1], argc, argv);
   }
-  take_own_name();
+  if (asked && name == kManualWord && !run_built_in_programs(argc, argv)) return 1;
   // A peer or a pipe that goes away is an error of the write, not the end of the program.
   signal(SIGPIPE, SIG_IGN);
 

@@ -1,6 +1,5 @@
 # The messages are generated from lock_service.proto; the gRPC stubs are the business of cli/gateway, which has them
 # generated too. Generated code is not ours to warn about.
-find_package(Protobuf REQUIRED)
 set(generated ${CMAKE_BINARY_DIR}/generated)
 set(messages ${generated}/gateway/lock_service.pb)
 file(MAKE_DIRECTORY ${generated}/gateway)

@@ -1,2 +1,1 @@
-find_package(OpenSSL REQUIRED)
 conclave_module(login PLANTED password_checks.cc DEPS state/txn env base LIBS OpenSSL::Crypto fmt::fmt)

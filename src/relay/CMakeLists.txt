@@ -1,2 +1,1 @@
-find_library(NGHTTP2_LIBRARY nghttp2 REQUIRED)
 conclave_module(relay DEPS wire/etcd env base LIBS ${NGHTTP2_LIBRARY} fmt::fmt)

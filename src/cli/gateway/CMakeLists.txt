@@ -1,10 +1,5 @@
 # The gateway is a program of its own, so that gRPC's libraries are not mapped into every server. Generated code is not
 # ours to warn about.
-find_package(Protobuf REQUIRED)
-find_library(GRPCPP_LIBRARY grpc++ REQUIRED)
-find_library(GRPC_LIBRARY grpc REQUIRED)
-find_library(GPR_LIBRARY gpr REQUIRED)
-find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 set(generated ${CMAKE_BINARY_DIR}/generated)
 set(stubs ${generated}/gateway/lock_service.grpc.pb)
 add_custom_command(

@@ -43,7 +43,10 @@ bool is_program_command(std::string_view name);
 
 // Goes on as the program of this command, with all arguments as they are. It stands beside this one and has its name
 // with the command behind it (`conclave_planted` has simulators of its own), or where `cmake --install` puts it.
-// Returns, with an exit code, only if it is in neither place.
-int become_program(std::string_view name, char** argv);
+// Returns, with an exit code, only if it is in neither place, or if it is linked into this program.
+int become_program(std::string_view name, int argc, char** argv);
+
+// Runs every command that is linked into this program (CONCLAVE_ONE_PROGRAM). Returns whether all succeeded.
+bool run_built_in_programs(int argc, char** argv);
 
 }  // namespace conclave::cli

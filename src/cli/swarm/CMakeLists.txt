@@ -1,7 +1,5 @@
 # Only conclave-swarm links libtorrent, and only manifest.cc and transfers.cc include it. The definitions are those of its
 # pkg-config file. Its CMake package would add one in debug builds that changes the layout of its classes.
-find_library(TORRENT_LIBRARY torrent-rasterbar REQUIRED)
-find_package(OpenSSL REQUIRED)
 add_library(conclave::torrent INTERFACE IMPORTED GLOBAL)
 target_link_libraries(conclave::torrent INTERFACE ${TORRENT_LIBRARY} ${OPENSSL_LIBRARIES})
 target_compile_definitions(conclave::torrent INTERFACE TORRENT_LINKING_SHARED BOOST_ASIO_ENABLE_CANCELIO

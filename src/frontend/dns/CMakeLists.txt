@@ -1,5 +1,3 @@
-find_library(LDNS_LIBRARY ldns REQUIRED)
-
 conclave_module(frontend/dns
   APART zone_tree.cc
   DEPS client/chubby registry http env base

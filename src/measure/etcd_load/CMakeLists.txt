@@ -2,11 +2,9 @@
 # generated code takes longer to compile than all else here. Generated code is not ours to warn about.
 conclave_module(measure/etcd_load DEPS base LIBS fmt::fmt)
 
-find_package(Protobuf REQUIRED)
-find_library(GRPCPP_LIBRARY grpc++ REQUIRED)
-find_library(GRPC_LIBRARY grpc REQUIRED)
-find_library(GPR_LIBRARY gpr REQUIRED)
-find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
+if(NOT HAS_GATEWAY)  # it needs the same libraries
+  return()
+endif()
 set(generated ${CMAKE_BINARY_DIR}/generated)
 set(proto measure/etcd_load/program/etcd_kv)
 file(MAKE_DIRECTORY ${generated}/measure/etcd_load/program)

@@ -1,1 +1,1 @@
-conclave_module(wire/apache DEPS wire/zookeeper base LIBS fmt::fmt z)
+conclave_module(wire/apache DEPS wire/zookeeper base LIBS fmt::fmt ${Z_LIBRARY})

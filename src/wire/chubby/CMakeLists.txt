@@ -1,5 +1,4 @@
 # The messages are generated from chubby.proto and relay.proto. Generated code is not ours to warn about.
-find_package(Protobuf REQUIRED)
 set(generated ${CMAKE_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${generated}/wire/chubby)
 add_library(conclave_chubby_messages STATIC)

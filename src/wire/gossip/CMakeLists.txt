@@ -1,2 +1,1 @@
-find_package(OpenSSL REQUIRED)
 conclave_module(wire/gossip DEPS wire/seal gossip base LIBS OpenSSL::Crypto fmt::fmt)

@@ -1,4 +1,6 @@
 # conclave::txn. Databases are libraries of their own, since each needs its client library.
 conclave_module(client/blocking/txn DEPS commit client/blocking client/chubby base LIBS fmt::fmt Threads::Threads TEST_DEPS sim/world)
-add_subdirectory(postgres)
-add_subdirectory(mariadb)
+if(HAS_DATABASES)
+  add_subdirectory(postgres)
+  add_subdirectory(mariadb)
+endif()
