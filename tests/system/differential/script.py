@@ -333,8 +333,8 @@ class Maker:
                                                       "body": self.random.randbytes(self.random.randrange(12))})
         opcode = self.random.choice([1, 2, 3, 4, 5, 6, 7, 8, 12, 13, 14, 15, 17, 19, 21, 22, 103, 104, 106])
         body = self.random.choice([b"", b"\0\0\0", b"\0\0\0\x02/", b"\0\0\0\x7f/a", b"\x7f\xff\xff\xff", b"\x80\0\0\0", b"\0\0\0\x02/a"])
-        if opcode == 6 and body == b"\0\0\0\x02/a":
-            body = body[:-1]  # it would be a whole getACL, whose stat is not decoded here
+        if opcode in (6, 103) and body == b"\0\0\0\x02/a":
+            body = body[:-1]  # it would be a whole getACL or getEphemerals, whose reply is not decoded here
         return Step(self.slot, "raw", "malformed", {"opcode": opcode, "body": body})
 
     def reconnect(self):
