@@ -12,6 +12,7 @@ import http.client
 import http.server
 import os
 import random
+import re
 import signal
 import ssl
 import subprocess
@@ -213,7 +214,7 @@ def mistakes() -> None:
     with both(1, "--max-request-bytes", "3000000") as (source, cell):
         with running_etcd(cell.directory, "--enable-grpc-gateway=false") as closed:
             log = cell.directory / f"etcd-{closed.port}.log"
-            wait_for(lambda: "serving insecure" in log.read_text(), DEADLINE_S, "etcd serves")
+            wait_for(lambda: re.search("serving .*insecure", log.read_text()), DEADLINE_S, "etcd serves")
             imported(closed.url, cell, says="--enable-grpc-gateway", code=2)
         source.put(b"key")
         copy = cell.api()

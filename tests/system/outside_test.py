@@ -243,8 +243,8 @@ def python(cell: Cell, outside: Outside) -> None:
     offline = ["--no-build-isolation", "--no-index"]  # Debian's packages are what it is made with
     outside.run(*pip, "install", *offline, f"git+{outside.url}#subdirectory=clients/python")
     shown = outside.run(*pip, "show", "--files", "conclave")
-    for part in (r"Version: \d+\.\d+\.\d+", "License: Apache-2.0", "Requires: grpcio, protobuf", "dist-info/LICENSE",
-                 "py.typed"):
+    for part in (r"Version: \d+\.\d+\.\d+", "License: Apache-2.0", "Requires: grpcio, protobuf", "py.typed",
+                 "dist-info/(licenses/)?LICENSE"):
         expect(re.search(part, shown), f"{part}: {shown}")
 
     archives = outside.directory / "archives"

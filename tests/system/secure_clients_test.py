@@ -34,6 +34,7 @@ from cell import HOST, EnsembleError, free_ports, four_letter_word, wait_for
 from clients import clients_test
 from clients.clients_test import CLASS_PATH, JAVA, Program
 from tls_test import Authority, SecureCell
+from zk_ensemble import release
 
 PASSWORD = "bobsecret"
 USERS = f"""Server {{
@@ -325,6 +326,11 @@ def refuses(programs: dict[str, list[Any]], users_file: pathlib.Path) -> Iterato
         is_none = "the client shows no certificate, and one is needed"
         no_user, wrong = "there is no user eve", "the password of user bob is wrong"
         no_token = "the quorum member's saslToken is null"
+        # The Java client of 3.9 speaks TLS 1.3, and leaves the check of host names to the JDK.
+        alert, other_host = (
+            ("certificate_required", "No subject alternative DNS name matching localhost found") if release() >= (3, 9)
+            else ("handshake_failure",
+                  "Certificate for <127.0.0.1> doesn't match any of the subject alternative names: [other.example]"))
         by_certificate = [
             Refusal("kazoo", "expired", expired, "alert certificate expired", is_expired),
             Refusal("shell", "expired", expired, "Received fatal alert: certificate_expired", is_expired),
@@ -332,7 +338,7 @@ def refuses(programs: dict[str, list[Any]], users_file: pathlib.Path) -> Iterato
             Refusal("kazoo", "another authority", foreign, "alert unknown ca", is_foreign),
             Refusal("kazoo", "no certificate", nobody, "alert certificate required", is_none),
             # Java shows a certificate only if it is signed by one of those whom the server trusts.
-            Refusal("shell", "another authority", foreign, "Received fatal alert: handshake_failure", is_none)]
+            Refusal("shell", "another authority", foreign, f"Received fatal alert: {alert}", is_none)]
         by_password = [
             Refusal("kazoo", "unknown user", eve, "AUTH_FAILED", no_user),
             Refusal("shell", "unknown user", eve, no_token, no_user),
@@ -340,8 +346,7 @@ def refuses(programs: dict[str, list[Any]], users_file: pathlib.Path) -> Iterato
             Refusal("shell", "wrong password", guess, no_token, wrong)]
         by_client = [
             Refusal("shell", "a server for another host", Proof(elsewhere.directory, "authority", "client"),
-                    "Certificate for <127.0.0.1> doesn't match any of the subject alternative names: [other.example]",
-                    "the other side does not accept our certificate: its own log says why")]
+                    other_host, "the other side does not accept our certificate: its own log says why")]
         here, there = Refuser(cell, programs), Refuser(elsewhere, programs)
         lanes = [(here, by_certificate), (here, by_password), (there, by_client)]  # each with lines of its own in a log
         for results in pool.map(lambda lane: [lane[0].check(refusal) for refusal in lane[1]], lanes):

@@ -14,6 +14,7 @@ import shutil
 import socket
 import ssl
 import subprocess
+import time
 
 from kazoo.client import KazooClient
 
@@ -29,7 +30,8 @@ class Authority:
 
     def __init__(self, directory: pathlib.Path, name: str = "authority") -> None:
         self.directory, self.name = directory, name
-        self.make(name, f"/CN={name}", "-x509", "-days", "3650")
+        self.make(name, f"/CN={name}", "-x509", "-days", "3650", "-addext", "basicConstraints=critical,CA:TRUE",
+                  "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
     def make(self, name: str, subject: str, *options: str) -> None:
         self.openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", subject,
@@ -43,7 +45,8 @@ class Authority:
     def sign_expired(self, name: str) -> tuple[str, str]:
         self.make(name, f"/CN={name}")
         self.openssl("x509", "-req", "-in", f"{name}.pem", "-CA", f"{self.name}.pem", "-CAkey", f"{self.name}.key",
-                     "-days", "-1", "-out", f"{name}.pem")
+                     "-days", "0", "-out", f"{name}.pem")
+        time.sleep(1)  # it is valid in the second in which it was signed
         return self.files(name)
 
     def pack(self, certificate: str, key: str, name: str) -> None:

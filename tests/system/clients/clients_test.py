@@ -67,15 +67,15 @@ def curator(directory):
 
 
 def node(directory):
-    """npm ci from the lock file; the client's C part is compiled by its install script, once per lock file."""
+    """npm ci from the lock file; the client's C part is compiled by its install script, once per lock file and Node.js."""
     source = HERE / "node"
-    lock = source / "package-lock.json"
+    wanted = (source / "package-lock.json").read_bytes() + subprocess.check_output(["node", "--version"])
     installed = source / "node_modules" / ".installed-from"
-    if not installed.is_file() or installed.read_bytes() != lock.read_bytes():
+    if not installed.is_file() or installed.read_bytes() != wanted:
         # Node's headers from Debian when they are there: node-gyp would fetch them from the network otherwise.
         headers = {"npm_config_nodedir": "/usr"} if pathlib.Path("/usr/include/node/node.h").is_file() else {}
         build(["npm", "ci", "--no-audit", "--no-fund"], source, "the node client", headers)
-        installed.write_bytes(lock.read_bytes())
+        installed.write_bytes(wanted)
     return ["node", source / "client.js"]
 
 

@@ -81,7 +81,7 @@ def main():
     shell.type("config", r"server\.1=.*:participant.*server\.3=.*version=")
     case("sync, config")
     shell.type("get -w /j", r"^two$")
-    shell.type("set /j watched", r"type:NodeDataChanged path:/j$")
+    shell.type("set /j watched", r"type:NodeDataChanged path:/j( zxid: \d+)?$")
     case("a watch")
     shell.type("ls -w /j", r"\[container, s-0000000000, s-0000000001\]")
 

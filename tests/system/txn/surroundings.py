@@ -194,7 +194,7 @@ def not_set_up(cell: Cell, commands: Commands, servers: list[DatabaseServer]) ->
         servers[0].sql("CREATE DATABASE second TEMPLATE postgres")
         first = command([servers[0]], *of_cell)
         outcome(commands, [*first, first[-1].replace("dbname=postgres", "dbname=second")], "aborted",
-                "Increase max_prepared_transactions")
+                "prepared transactions reached. Increase")
 
 
 # ---- what they need
