@@ -112,7 +112,7 @@ def registry(page: Page, machines: list[Machine]) -> None:
     one.type("conclave agent --name host7 --listen 10.0.0.1:7947 --http 127.0.0.1:7981 --keys gossip.keys "
              "--join 10.0.0.1 & host7=$!")
     one.type("until conclave registry members | grep -q host7; do sleep 0.1; done; kill -KILL $host7")
-    one.type("until conclave registry members | grep host7 | grep -vq alive; do sleep 0.1; done")
+    one.type("until conclave registry members | grep host7 | grep -q dead; do sleep 0.1; done")
     page.type(one)
     expect(page.type(one), "10.0.0.2")
 
