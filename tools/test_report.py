@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Counts test cases of one ctest run: prints "PASSED FAILED SKIPPED".
+"""Counts test cases of one ctest run: prints "PASSED FAILED SKIPPED", then a line for each skipped case.
 
 Input: a folder with ctest.junit (one entry per test program) and the XML file that each GoogleTest program wrote there.
-A program whose XML is missing counts as one test: a plain program that passed or failed, or a crash. A program that failed
+A program whose XML is missing counts as one test: a plain program, a crash, or one that was not built. A program that failed
 although all its cases passed (a sanitizer report at exit, a time-out) counts one failure more.
 """
 
@@ -35,7 +35,7 @@ def count(folder):
     passed = failed = skipped = 0
     for entry in ElementTree.parse(folder / "ctest.junit").getroot().iter("testcase"):
         status = entry.get("status")
-        if status in ("disabled", "notrun") and entry.find("failure") is None:
+        if status == "disabled":
             skipped += 1
             continue
         ok = status == "run" and entry.find("failure") is None
@@ -49,5 +49,14 @@ def count(folder):
     return passed, failed, skipped
 
 
+def skip_reasons(folder: str) -> list[str]:
+    """GoogleTest puts the file and line of GTEST_SKIP() before the reason."""
+    return [f"skipped {case.get('classname')}.{case.get('name')}: " + skipped.get("message", "").strip().split("\n")[-1]
+            for report in sorted(Path(folder).glob("*.xml")) if count_cases(report)
+            for case in ElementTree.parse(report).getroot().iter("testcase") for skipped in case.iter("skipped")]
+
+
 if __name__ == "__main__":
     print(*count(sys.argv[1]))
+    for line in skip_reasons(sys.argv[1]):
+        print(line)

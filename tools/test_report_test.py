@@ -47,6 +47,16 @@ class TestReport(unittest.TestCase):
         files = {"ctest.junit": junit(("tree", "fail")), "tree_test.xml": GTEST.format(failure="")}
         self.assertEqual(self.count(files), (2, 1, 1))
 
+    def test_a_program_that_was_not_built_is_one_failure(self):
+        report = '<testsuite><testcase name="tree" status="notrun"><skipped/></testcase></testsuite>'
+        self.assertEqual(self.count({"ctest.junit": report}), (0, 1, 0))
+
+    def test_a_skipped_case_is_listed_with_its_reason(self):
+        case = '<testcase classname="S" name="c"><skipped message="s_test.cc:4&#x0A;no IPv6&#x0A;"/></testcase>'
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "s_test.xml").write_text(f"<testsuites>{case}</testsuites>")
+            self.assertEqual(test_report.skip_reasons(folder), ["skipped S.c: no IPv6"])
+
     def test_a_plain_program_is_one_test(self):
         self.assertEqual(self.count({"ctest.junit": junit(("script", "run"))}), (1, 0, 0))
 

@@ -317,6 +317,12 @@ CELLS = {"well": Cell, "down": OneDown, "nomaster": NoMaster, "five": Five, "emp
          "elsewhere": Elsewhere, "follower": Follower, "stuck": Stuck}
 
 
+def configured(name: str) -> str:
+    """The file that CMake found for the release build."""
+    cache = (ROOT / "build" / "release" / "CMakeCache.txt").read_text(encoding="utf-8")
+    return cache.split(f"\nCONCLAVE_{name}:FILEPATH=")[1].splitlines()[0]
+
+
 class Server(ThreadingHTTPServer):
     """Shows the page of a cell on loopback, under the same rules as a server. `cell` may be replaced at any time."""
 
@@ -324,7 +330,7 @@ class Server(ThreadingHTTPServer):
 
     def __init__(self, port: int = 0) -> None:
         self.cell = Cell()
-        page, script, style = page_of(ROOT / "src" / "page")
+        page, script, style = page_of(ROOT / "src" / "page", configured("ESBUILD"), configured("PREACT"))
         self.page = page.encode()
         self.policy = (f"default-src 'none'; script-src '{hash_of(script)}'; style-src '{hash_of(style)}'; "
                        "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")

@@ -9,6 +9,7 @@ Where all cases share a cell, `options` reads the command line before the cell s
 """
 import argparse
 import logging
+import os
 import time
 import traceback
 from collections.abc import Callable, Iterable, Mapping
@@ -18,6 +19,19 @@ Cases = Mapping[str, Callable[[], str | None]]  # a case may return what it meas
 
 class Failed(Exception):
     """A case did not see what it should. The text says what it saw."""
+
+
+class Skipped(Exception):
+    """A case cannot run on this system. The text says why."""
+
+
+def may_skip() -> bool:
+    """CI has everything that the tests need, so there a skipped test is a failure."""
+    return not os.environ.get("CONCLAVE_NO_SKIPS")
+
+
+def closing_line(passed: int, failed: int, skipped: int) -> str:
+    return f"{passed} passed, {failed} failed{f', {skipped} skipped' if skipped else ''}"
 
 
 def expect(condition: object, what: str | Callable[[], str]) -> None:
@@ -47,17 +61,21 @@ def run_cases(cases: Cases, only: str | None = None, evidence: Callable[[], str]
     """
     logging.getLogger("kazoo").addHandler(logging.NullHandler())  # some of its connections are meant to fail
     chosen = [name for name in cases if only in (None, name)] or [name for name in cases if str(only) in name]
-    failed = 0
+    failed = skipped = 0
     for name in chosen:
         began = time.monotonic()
         try:
             found = cases[name]()
             print(f"ok      {name} ({time.monotonic() - began:.1f} s){f': {found}' if found else ''}", flush=True)
         except Exception as error:  # whatever it was, the case has failed
+            if isinstance(error, Skipped) and may_skip():
+                skipped += 1
+                print(f"skipped {name}: {error}", flush=True)
+                continue
             failed += 1
             print(f"FAILED  {name} ({time.monotonic() - began:.1f} s): {type(error).__name__}: {error}\n"
                   f"{''.join(traceback.format_tb(error.__traceback__)[1:])}{evidence()}", flush=True)
-    print(f"{len(chosen) - failed} passed, {failed} failed")
+    print(closing_line(len(chosen) - failed - skipped, failed, skipped))
     return 1 if failed or not chosen else 0
 
 

@@ -23,6 +23,7 @@ from cases import expect, options, run_cases
 from cell import wait_for
 from ensemble_test import DEADLINE_S, Load, Writer, change, connect, end, same_at_all
 from mixed_ensemble import DIGEST_EVERY, MixedEnsemble
+from zk_ensemble import need_sound_leader
 
 SPOILED = re.compile(r'"pif" is null|Current zxid \d+ is <= ')  # what ZooKeeper logs of it
 STARTS_SOON = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
@@ -110,7 +111,8 @@ def let_lead(ensemble: MixedEnsemble, writer: Writer, killer: Killer, number: in
     writer.wait()
     ensemble.kill(*rest)
     ensemble.start(*behind)
-    wait_for(lambda: ensemble.master() == number, DEADLINE_S, f"server {number} leads\n{ensemble.describe()}")
+    wait_for(lambda: ensemble.master() == number, DEADLINE_S,
+             lambda: f"server {number} leads\n{ensemble.describe()}")
     writer.wait()
     killer.bring_back(rest)
 
@@ -132,6 +134,7 @@ def same_digests(ensemble: MixedEnsemble) -> None:
 
 
 def run(arguments: argparse.Namespace) -> str:
+    need_sound_leader()
     chance = random.Random(arguments.seed)
     with MixedEnsemble(replicas=arguments.servers, keep=arguments.keep, java_options=STARTS_SOON) as ensemble:
         ensemble.start()

@@ -5,8 +5,6 @@
 
 Prints the cases and `N passed, M failed`.
 """
-import lzma
-import pathlib
 import shutil
 import subprocess
 import sys
@@ -15,7 +13,8 @@ from cases import expect, run_chosen
 from cell import HOST, Cell, conclave_binary, free_ports, wait_for
 from kazoo.client import KazooClient
 
-LAST_RELEASE_WITHOUT_IDENTITY = pathlib.Path(__file__).resolve().parent / "releases" / "e81863dc" / "conclave.xz"
+from released import unpack
+LAST_RELEASE_WITHOUT_IDENTITY = "e81863dc"
 WRONG_DATA = 5  # the exit code
 
 
@@ -143,9 +142,7 @@ def older_copy():
 
 def upgrade_and_roll_back():
     with Cell() as cell:
-        released = cell.directory / "released"
-        released.write_bytes(lzma.decompress(LAST_RELEASE_WITHOUT_IDENTITY.read_bytes()))
-        released.chmod(0o755)
+        released = unpack(LAST_RELEASE_WITHOUT_IDENTITY, cell.directory / "released")
         cell.binary = released
         cell.start()
         cell.wait_serving()

@@ -7,7 +7,6 @@ a release without it, full memory, a witness, the audit log.
 `--long` adds the cases that take seconds. Prints the cases and `N passed, M failed`.
 """
 import json
-import lzma
 import os
 import pathlib
 import re
@@ -20,7 +19,7 @@ from backup_test import SUPER, SUPER_DIGEST, incarnation_in
 from cases import expect
 from cell import HOST, wait_for
 from keys_cell import DEADLINE_S, EVERYTHING, UNAVAILABLE, Api, Json, KeysCell, run_short_or_long
-from releases_test import RELEASES
+from released import unpack
 from witness_cell import WitnessCell
 
 MIB = 1 << 20
@@ -29,7 +28,7 @@ WITH_SUPER = {"DigestAuthenticationProvider.superDigest": SUPER_DIGEST}
 AS_SUPER = ("--auth", f"digest:{SUPER}")
 SHORT_LOG = {"snapCount": 50, "conclave.storage.log_bytes_in_memory": MIB, "conclave.storage.segment_bytes": MIB,
              "conclave.storage.snapshot_share_percent": 0}
-WITHOUT_KEYS = RELEASES / "c20c01e" / "conclave.xz"
+WITHOUT_KEYS = "c20c01e"
 
 
 def fill(api: Api) -> None:
@@ -191,9 +190,7 @@ def backups() -> None:
 def upgrade() -> None:
     """The keyspace opens when the last replica is upgraded. From then on the release without it is refused."""
     with KeysCell(settings=CHANGEABLE | WITH_SUPER) as cell:
-        new, old = cell.binary, cell.directory / "conclave"
-        old.write_bytes(lzma.decompress(WITHOUT_KEYS.read_bytes()))
-        old.chmod(0o755)
+        new, old = cell.binary, unpack(WITHOUT_KEYS, cell.directory / "conclave")
 
         def start(number: int, program: pathlib.Path) -> None:
             cell.binary, cell.offers = program, program == new

@@ -6,7 +6,6 @@ proxies and the master are killed; clients and cells of earlier releases; TLS an
 
 Leases last two seconds. Prints the cases and `N passed, M failed`.
 """
-import lzma
 import os
 import pathlib
 import re
@@ -21,8 +20,8 @@ from chubby_test import Program
 from lock_tls_test import LockCell
 from proxy_process import TRUSTED, Proxy
 
+from released import RELEASES, unpack
 SETTINGS = TRUSTED | {"conclave.chubby.lease_ms": "2000"}
-RELEASES = pathlib.Path(__file__).resolve().parent / "releases"
 
 
 def run(*words: str, program: pathlib.Path | None = None) -> subprocess.CompletedProcess[str]:
@@ -92,9 +91,7 @@ def survives() -> None:
 def releases() -> None:
     for release in sorted(path for path in RELEASES.iterdir() if path.is_dir()):
         with tempfile.TemporaryDirectory() as folder:
-            old = pathlib.Path(folder) / "conclave"
-            old.write_bytes(lzma.decompress((release / "conclave.xz").read_bytes()))
-            old.chmod(0o755)
+            old = unpack(release.name, pathlib.Path(folder) / "conclave")
             with Cell(binary=old) as cell, Proxy(cell) as proxy:
                 cell.start()
                 # Later releases know proxies, but this cell does not name ours yet.

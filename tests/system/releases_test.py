@@ -10,7 +10,6 @@ Prints the cases and `N passed, M failed`.
 import functools
 import hashlib
 import json
-import lzma
 import pathlib
 import subprocess
 import sys
@@ -25,7 +24,7 @@ from cell import Cell, Replica, conclave_binary, four_letter_word
 from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl
 
-RELEASES = pathlib.Path(__file__).resolve().parent / "releases"
+from released import RELEASES, unpack
 ENGINES = ("paxos", "raft")
 # The addresses of the members are part of the data: these are for ever.
 CLIENT_PORT, PEER_PORT, CHUBBY_PORT = 21810, 28880, 21900
@@ -107,9 +106,7 @@ def opens_whole(program: pathlib.Path, release: pathlib.Path, engine: str) -> li
 def takes_over(program: pathlib.Path, release: pathlib.Path, engine: str) -> list[str]:
     """What goes wrong while the replicas of a cell of the release are exchanged for those of `program`."""
     with tempfile.TemporaryDirectory() as folder, ReleasedCell(program, engine, release / f"{engine}.tar.gz") as cell:
-        cell.binary = pathlib.Path(folder) / "conclave"
-        cell.binary.write_bytes(lzma.decompress((release / "conclave.xz").read_bytes()))
-        cell.binary.chmod(0o755)
+        cell.binary = unpack(release.name, pathlib.Path(folder) / "conclave")
         cell.start()
         cell.wait_serving()
         client = cell.client()
@@ -152,8 +149,7 @@ def fill(cell: ReleasedCell, client: KazooClient) -> None:
         client.set("/app/000", f"tail {number}".encode())
 
 
-def make(program: pathlib.Path, folder: pathlib.Path) -> None:
-    folder.mkdir(parents=True, exist_ok=True)
+def pack_data(program: pathlib.Path, folder: pathlib.Path) -> None:
     for engine in ENGINES:
         with ReleasedCell(program, engine) as cell:
             cell.start()
@@ -168,6 +164,11 @@ def make(program: pathlib.Path, folder: pathlib.Path) -> None:
                 for part in ("expected.json", "1/data", "2/data", "3/data"):
                     archive.add(cell.directory / part, part)
         print(f"{folder / engine}.tar.gz: {len(expected['nodes'])} nodes")
+
+
+def make(program: pathlib.Path, folder: pathlib.Path) -> None:
+    folder.mkdir(parents=True, exist_ok=True)
+    pack_data(program, folder)
     packed = folder / "conclave"
     subprocess.run(["strip", "-o", packed, program], check=True)
     subprocess.run(["xz", "-f", packed], check=True)

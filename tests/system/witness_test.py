@@ -7,9 +7,6 @@ Prints the cases and `N passed, M failed`.
 """
 import contextlib
 import functools
-import lzma
-import pathlib
-import shutil
 import socket
 import subprocess
 import sys
@@ -22,12 +19,13 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.retry import KazooRetry
+from released import unpack
 from witness_cell import WitnessCell
 
 ENGINES = ("paxos", "raft", "zab")
 WITNESS = 3
 DEADLINE_S = 60
-RELEASED = pathlib.Path(__file__).resolve().parent / "releases" / "c20c01e" / "conclave.xz"
+RELEASED = "c20c01e"
 OPEN = {"reconfigEnabled": "true", "skipACL": "yes"}
 
 
@@ -176,10 +174,7 @@ def joins() -> None:
 def released() -> None:
     """No witness is added while a member runs a release that cannot read such a membership."""
     with WitnessCell(witnesses=[4], listed=[1, 2, 3], replicas=4, settings=OPEN, engine="paxos") as cell:
-        former = cell.directory / "released"
-        with lzma.open(RELEASED) as packed, former.open("wb") as out:
-            shutil.copyfileobj(packed, out)
-        former.chmod(0o755)
+        former = unpack(RELEASED, cell.directory / "released")
         today, cell.binary = cell.binary, former
         cell.start(3)
         cell.binary = today

@@ -10,6 +10,7 @@ import re
 import shutil
 import zipfile
 
+from cases import Skipped
 from cell import Ensemble, EnsembleError
 
 JARS = pathlib.Path(os.environ.get("ZOOKEEPER_JARS", "/usr/share/java")).resolve()
@@ -24,6 +25,12 @@ def release():
     with zipfile.ZipFile(JAR) as jar:
         properties = jar.read("META-INF/maven/org.apache.zookeeper/zookeeper/pom.properties").decode()
     return tuple(int(number) for number in re.search(r"version=(\d+)\.(\d+)\.(\d+)", properties).groups())
+
+
+def need_sound_leader() -> None:
+    """Skips the case with the one release that `conclave migrate check` refuses."""
+    if release() == (3, 9, 3):
+        raise Skipped("ZooKeeper 3.9.3 leaves out transactions when it leads (ZOOKEEPER-4925)")
 
 
 def class_path():

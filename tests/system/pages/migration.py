@@ -4,6 +4,7 @@ import re
 from cells import expect, start_cell
 from machines import Machine
 from page import Page
+from zk_ensemble import need_sound_leader
 
 ZOOKEEPER = """[Service]
 User=zookeeper
@@ -38,6 +39,7 @@ def move(one: Machine, source: str, other: Machine, place: str) -> None:
 
 
 def migrate(page: Page, machines: list[Machine]) -> None:
+    need_sound_leader()
     one = machines[0]
     for machine in machines:
         machine.write("/etc/systemd/system/zookeeper.service", ZOOKEEPER)
