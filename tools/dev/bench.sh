@@ -37,6 +37,10 @@ cmd_bench() {
     setup_groups build bench && build_preset release conclave conclave_keys_load chubby_measure || return 1
     exec "$PYTHON" "$ROOT/tools/bench/etcd.py" "${@:2}"
   fi
+  if [[ ${1:-} == builds ]]; then
+    setup_groups build && build_preset release conclave && build_optimized || return 1
+    exec "$PYTHON" "$ROOT/tools/bench/builds.py" "$ROOT"/build/{archive,release}/conclave "${@:2}"
+  fi
   if [[ ${1:-} == images ]]; then
     setup_groups containers && build_image && as_root "$PYTHON" -B "$ROOT/tools/bench/images.py" "${@:2}"
     return
