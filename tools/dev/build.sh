@@ -1,10 +1,10 @@
 # ./dev build: configure when needed, then ninja.
 
-PRESETS=(release debug asan tsan clang coverage)
+PRESETS=(release debug asan tsan clang coverage arm64 training archive)
 SECONDS_A_UNIT=6  # of one core, on average, to compile one of what `./dev run` needs
 
-# configure PRESET [FOLDER] [OPTIONS]: only when the build folder is new or the presets changed; ninja notices every other
-# change itself.
+# configure PRESET [FOLDER] [OPTIONS]: only when the build folder is new, the presets changed, or the libraries of an
+# optional part were missing; ninja notices every other change itself.
 configure() {
   local preset="$1" folder="${2:-$1}"
   local dir="$ROOT/build/$folder"
@@ -15,7 +15,8 @@ configure() {
     cat "$dir/configure.log" >&2
     return 1
   fi
-  touch "$dir/configured"
+  sed -n 's/^-- Not building/==> not building/p' "$dir/configure.log"
+  if grep -q '^-- Not building .*: missing' "$dir/configure.log"; then rm -f "$dir/configured"; else touch "$dir/configured"; fi
 }
 
 # Editors and clang-tidy look for compile_commands.json at the root: a link to that of the preset debug, which compiles
@@ -36,6 +37,7 @@ build_preset() {
 build_now() {
   local preset="$1"
   shift
+  [[ $preset != arm64 ]] || arm64_libraries || return 1
   configure "$preset" || return 1
   [[ $preset == debug ]] && link_compile_commands
   NINJA_STATUS='[%f/%t %es] ' ninja -C "$ROOT/build/$preset" -j "$JOBS" "$@"

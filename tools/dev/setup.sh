@@ -1,14 +1,20 @@
-# ./dev setup: installs the packages of packages.txt that are missing, and only those.
+# ./dev setup: installs the packages of packages.txt that are missing, and only those. Without apt it installs nothing, and
+# the build reports what is missing.
 
 USUAL_GROUPS=(build package test fuzz lint bench)
-ALL_GROUPS=("${USUAL_GROUPS[@]}" image containers patroni)  # the last two bring services: only if they are asked for
+ALL_GROUPS=("${USUAL_GROUPS[@]}" release image roots arm64 containers patroni)  # the last two bring services
+
+# The lines of one group, without comments.
+group_lines() {
+  awk -v want="[$1]" '
+    /^\[/ { inside = ($1 == want); next }
+    inside { sub(/#.*/, ""); if (NF) print $1, $2 }' "$ROOT/packages.txt"
+}
 
 # Names in one group that this machine still needs, one a line.
 missing_packages() {
-  local group="$1" line name command
-  awk -v want="[$group]" '
-    /^\[/ { inside = ($1 == want); next }
-    inside { sub(/#.*/, ""); if (NF) print $1, $2 }' "$ROOT/packages.txt" |
+  local line name command
+  group_lines "$1" |
     while read -r name line; do
       command="${line#unless=}"
       if [[ -n $line ]] && command -v "$command" >/dev/null; then continue; fi
@@ -31,14 +37,22 @@ apt_install() {
     -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 "$@" </dev/null
 }
 
-# True when apt has never heard of one of the packages: its lists are empty or old.
-lists_are_stale() {
-  local name policy
-  for name in "$@"; do
-    policy="$(LC_ALL=C apt-cache policy "$name" 2>/dev/null)"
-    [[ $policy == *"Candidate: "[^\(]* ]] || return 0
-  done
-  return 1
+# Prints those of the packages that apt cannot install, because its lists are old or the distribution lacks them.
+unknown_packages() {
+  LC_ALL=C apt-cache policy "$@" 2>/dev/null | awk -v names="$*" '
+    /^[^ ]+:$/ { name = substr($1, 1, length($1) - 1) }
+    $1 == "Candidate:" && $2 != "(none)" { known[name] }
+    END { for (i = split(names, all); i > 0; i--) if (!(all[i] in known)) print all[i] }'
+}
+
+# CMake looks for the libraries, and the tests for their tools.
+check_without_apt() {
+  local program
+  local -a absent=()
+  for program in cmake ninja; do command -v "$program" >/dev/null || absent+=("$program"); done
+  [[ -n "$(type -P "${CXX:-c++}" g++ clang++)" ]] || absent+=("a C++ compiler")
+  ((${#absent[@]} == 0)) || die "not installed: ${absent[*]} (docs/building.md lists what the build needs)"
+  say "setup ($*): this system has no apt, so nothing is installed; docs/building.md lists what the build needs"
 }
 
 # setup_groups [GROUP...]: the usual groups when none is named.
@@ -49,8 +63,10 @@ setup_groups() {
   for group in "${wanted[@]}"; do
     [[ " ${ALL_GROUPS[*]} " == *" $group "* ]] || die "setup: unknown group '$group' (there are: ${ALL_GROUPS[*]})"
   done
-  command -v apt-get >/dev/null && command -v dpkg-query >/dev/null ||
-    die "setup knows Debian only; install by hand what packages.txt lists under ${wanted[*]}"
+  if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
+    check_without_apt "${wanted[@]}"
+    return
+  fi
 
   mapfile -t MISSING < <(for group in "${wanted[@]}"; do missing_packages "$group"; done | sort -u)
   if ((${#MISSING[@]} == 0)); then
@@ -60,15 +76,26 @@ setup_groups() {
   phase "setup (${wanted[*]})" install_missing
 }
 
+# What needs a package that this distribution lacks is left out or skipped later, with a message. In CI nothing may be.
+leave_out_unknown() {
+  local unknown
+  unknown="$(unknown_packages "${MISSING[@]}")"
+  [[ -n $unknown && -z ${CONCLAVE_NO_SKIPS:-} ]] || return 0
+  say "continuing without packages that apt does not offer here: ${unknown//$'\n'/ }"
+  mapfile -t MISSING < <(printf '%s\n' "${MISSING[@]}" | grep -vxF "$unknown")
+}
+
 install_missing() {
   say "installing: ${MISSING[*]}"
   local log="$ROOT/build/setup.log" updated=no
   mkdir -p "$ROOT/build"
   : >"$log"
-  if lists_are_stale "${MISSING[@]}"; then
+  if [[ -n "$(unknown_packages "${MISSING[@]}")" ]]; then
     say "apt-get update"
     as_root apt-get update -q </dev/null >>"$log" 2>&1 || say "apt-get update failed; trying to install all the same"
     updated=yes
+    leave_out_unknown
+    ((${#MISSING[@]})) || return 0
   fi
   if apt_install "${MISSING[@]}" >>"$log" 2>&1; then return 0; fi
   if [[ $updated == no ]]; then

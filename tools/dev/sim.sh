@@ -134,18 +134,19 @@ scenario_seeds() {
 }
 
 # The same seeds, compiled by clang with sanitizers, give the same traces: on either engine, and while members change.
+# same_traces HOW SIMULATOR...: HOW says what the two builds differ in.
 same_traces() {
-  local seeds=1..10 cell gcc clang
+  local seeds=1..10 cell usual other
   for cell in "--engine paxos" "--engine raft" "--engine paxos --profile members" "--engine raft --profile members"; do
     # shellcheck disable=SC2086  # several arguments
-    gcc="$("$ROOT/build/release/conclave" sim $cell --seeds $seeds --safety 20s --hashes --no-shrink | grep '^seed ' | sort)" || return 1
+    usual="$("$ROOT/build/release/conclave" sim $cell --seeds $seeds --safety 20s --hashes --no-shrink | grep '^seed ' | sort)" || return 1
     # shellcheck disable=SC2086
-    clang="$("$ROOT/build/clang/conclave_simulator" sim $cell --seeds $seeds --safety 20s --hashes --no-shrink | grep '^seed ' | sort)" || return 1
-    if [[ $gcc != "$clang" ]]; then
-      diff <(echo "$gcc") <(echo "$clang") | head -n 20
+    other="$("${@:2}" sim $cell --seeds $seeds --safety 20s --hashes --no-shrink | grep '^seed ' | sort)" || return 1
+    if [[ $usual != "$other" ]]; then
+      diff <(echo "$usual") <(echo "$other") | head -n 20
       return 1
     fi
-    say "$cell: $(wc -l <<<"$gcc") seeds have the same trace when compiled by g++ and by clang"
+    say "$cell: $(wc -l <<<"$usual") seeds have the same trace $1"
   done
 }
 

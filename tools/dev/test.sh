@@ -2,7 +2,47 @@
 
 RESULTS=  # file of "NAME PASSED FAILED SKIPPED" lines, one per kind of test
 
+start_results() {
+  RESULTS="$ROOT/build/results.$1"
+  mkdir -p "$ROOT/build" && : >"$RESULTS" && : >"$RESULTS.skipped"
+}
+
 record() { printf '%s %d %d %d\n' "$@" >>"$RESULTS"; }
+
+# skip NAME REASON: CI has everything that the tests need, so there this is a failure. Always returns 1.
+skip() {
+  printf 'skipped %s: %s\n' "$1" "$2" | tee -a "$RESULTS.skipped"
+  if [[ -n ${CONCLAVE_NO_SKIPS:-} ]]; then record "${1// /-}" 0 1 0; else record "${1// /-}" 0 0 1; fi
+  return 1
+}
+
+# can_run NAME PROGRAM...: true if the programs are installed; otherwise NAME is skipped.
+can_run() {
+  local program
+  for program in "${@:2}"; do
+    command -v "$program" >/dev/null || skip "$1" "$program is not installed" || return 1
+  done
+}
+
+# The packages contain every optional part.
+can_package() {
+  can_run packages dh || return 1
+  (($(wc -l <"$ROOT/build/release/optional_parts") == 4)) || skip packages "the build is without an optional part"
+}
+
+can_test_python_client() {
+  can_run client-python protoc grpc_python_plugin || return 1
+  "$PYTHON" -c 'import grpc, google.protobuf' 2>/dev/null || skip client-python "grpcio or protobuf for Python is not installed"
+}
+
+# Another compiler or allocator executes other instructions.
+can_count_instructions() {
+  can_run instructions valgrind || return 1
+  local compilers
+  compilers="$(readelf -p .comment "$ROOT/build/release/conclave_hot_path")"
+  [[ $(uname -m) == x86_64 && $compilers == *"GCC: (Debian 12."* && $compilers != *clang* ]] ||
+    skip instructions "their budgets are those of Debian 12's g++ on x86-64"
+}
 
 # isolated COMMAND...: without the settings of this shell and machine that would change the result of a test.
 isolated() { "$PYTHON" "$ROOT/tests/system/isolation.py" "$@"; }
@@ -36,6 +76,12 @@ page_tests() {
     node --test "$out" >"$ROOT/build/page_tests.log" || { cat "$ROOT/build/page_tests.log" >&2 && return 1; }
 }
 
+# The test programs of the modules that may have threads (tools/check_layers.py), without those that only simulate.
+threaded_tests() {
+  configure tsan >&2 && ctest --test-dir "$ROOT/build/tsan" -N 2>/dev/null | sed -nE 's/^ *Test +#[0-9]+: //p' |
+    grep -E '^(os|client_blocking|server|cli|measure)' | grep -vE '^(cli_(sim|scenario)|measure_(engines|gossip))$'
+}
+
 # unit_tests PRESET FILTER: every test program of the build, in parallel; counts the cases of each.
 unit_tests() {
   local preset="$1" filter="$2" dir="$ROOT/build/$1" status
@@ -54,23 +100,28 @@ unit_tests() {
     record "unit-$preset" 0 1 0
     return 1
   fi
-  record "unit-$preset" $(<"$reports/counts")
+  record "unit-$preset" $(head -n 1 "$reports/counts")
+  tail -n +2 "$reports/counts" >>"$RESULTS.skipped"
   return $status
 }
 
-# system_tests [--part PART]: they close with a line "N passed, M failed[, K skipped]" of their own, which is read here.
-system_tests() {
-  local log="$ROOT/build/system_tests${2:+_$2}.log" status counts passed failed skipped
+# system_tests [--part PART]
+system_tests() { counted_tests "system${2:+-$2}" "$ROOT/tests/system/run" "$@"; }
+
+# counted_tests NAME COMMAND...: it closes with a line "N passed, M failed[, K skipped]" of its own, which is read here.
+counted_tests() {
+  local name="$1" log="$ROOT/build/$1_tests.log" status counts passed failed skipped
   CONCLAVE="$ROOT/build/release/conclave" BUILD="$ROOT/build/release" PYTHON="$PYTHON" \
-    "$ROOT/tests/system/run" "$@" </dev/null 2>&1 | tee "$log"
+    "${@:2}" </dev/null 2>&1 | tee "$log"
   status=${PIPESTATUS[0]}
+  sed -nE 's/^ *(skipped .+: )/\1/p' "$log" >>"$RESULTS.skipped"
   counts="$(sed -nE 's/^([A-Za-z]+: )?([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?$/\2 \3 \5/p' "$log" | tail -n 1)"
   read -r passed failed skipped <<<"${counts:-0 0 0}"
   if ((status != 0 && ${failed:-0} == 0)) || [[ -z $counts ]]; then
-    say "the system tests exited with $status without counting a failure"
+    say "the $name tests exited with $status without counting a failure"
     failed=$((${failed:-0} + 1)) status=1
   fi
-  record "system${2:+-$2}" "${passed:-0}" "${failed:-0}" "${skipped:-0}"
+  record "$name" "${passed:-0}" "${failed:-0}" "${skipped:-0}"
   return $status
 }
 
@@ -128,13 +179,19 @@ coverage_gate() {
 
 # Prints the table and the closing line, and ends with its verdict.
 finish_tests() {
+  if [[ ${PHASE_LINES[*]} == *FAILED* ]] && awk '$3 { exit 1 }' "$RESULTS"; then record uncounted-failure 0 1 0; fi
   phase_table
+  [[ ! -s $RESULTS.skipped ]] || { echo && cat "$RESULTS.skipped"; }
   printf '\n%-20s %7s %7s %7s\n' tests passed failed skipped
   awk '{ printf "%-20s %7d %7d %7d\n", $1, $2, $3, $4; p += $2; f += $3; s += $4 }
        END { printf "\n%d passed, %d failed", p, f; if (s) printf ", %d skipped", s; print ""; exit f > 0 || p == 0 }' "$RESULTS"
 }
 
 cmd_test() {
+  if [[ ${1:-} == --long ]]; then
+    cmd_test_long "${@:2}"
+    return
+  fi
   local unit=yes sim=yes fuzz=yes system=yes traces=yes presets=(release) filter=
   while (($#)); do
     case "$1" in
@@ -155,54 +212,51 @@ cmd_test() {
     die "test: --unit, --sim, --fuzz, --system and --traces go with no other option"
 
   local preset="${presets[0]}"
-  mkdir -p "$ROOT/build"
-  RESULTS="$ROOT/build/results.$preset"
-  : >"$RESULTS"
-  setup_groups build package test $([[ $fuzz$traces == *yes* ]] && echo fuzz) $([[ -n ${CI:-} && $unit == yes ]] && echo lint) || return 1
+  start_results "$preset"
+  setup_groups build package test $([[ $fuzz$traces == *yes* ]] && echo fuzz) $([[ $unit == yes ]] && echo lint) || return 1
 
   if [[ $unit == yes && -z $filter ]]; then
     check "layer check" check_layers
     check "docs check" check_docs
     check "traceability check" check_traceability
     check "plants check" check_plants
-    if command -v clang-format-19 >/dev/null; then
-      check "format check" check_format
-    else
-      say "format check: left out, clang-format-19 is not installed (./dev setup lint)"
+    can_run "format check" clang-format-19 && check "format check" check_format
+    can_run "lint of Python" mypy flake8 && check "lint of Python" check_python
+    if [[ $sim == yes ]]; then  # only the whole run has time for it
+      can_run "lint of new sources" clang-tidy-19 && check "lint of new sources" check_tidy --limit "$LINT_UNITS"
     fi
-    if command -v mypy >/dev/null && command -v flake8 >/dev/null; then
-      check "lint of Python" check_python
-    else
-      say "lint of Python: left out, mypy or flake8 is not installed (./dev setup lint)"
-    fi
-    if [[ $sim == no ]]; then
-      :  # only what the whole run has time for
-    elif command -v clang-tidy-19 >/dev/null; then
-      check "lint of new sources" check_tidy --limit "$LINT_UNITS"
-    else
-      say "lint of new sources: left out, clang-tidy-19 is not installed (./dev setup lint)"
-    fi
-    check "page" page_tests
+    can_run page tsc node && check "page" page_tests
     phase "tests of the tools" python_tests tools tools
-    phase "tests of the Python client" python_tests client-python clients/python/tests
+    can_test_python_client && phase "tests of the Python client" python_tests client-python clients/python/tests
     phase "tests of the consistency checkers" python_tests consistency-checkers tests/consistency
   fi
-  if [[ $unit$sim$system$traces == *yes* ]] && ! build_preset "$preset" $([[ $system == yes ]] && echo all conclave_planted); then
+  local -a targets=()
+  [[ $system == yes ]] && targets=(all conclave_planted)
+  if [[ $preset == tsan && -z $filter ]]; then
+    mapfile -t targets < <(threaded_tests)
+    filter="^($(IFS='|' && echo "${targets[*]}"))$"
+    targets=("${targets[@]/%/_test}")
+  fi
+  if [[ $unit$sim$system$traces == *yes* ]] && ! build_preset "$preset" "${targets[@]}"; then
     record build 0 1 0
     finish_tests
     return 1
+  fi
+  if [[ $unit$system == *yes* ]] && grep '^-- Not building the tests' "$ROOT/build/$preset/configure.log" >&2; then
+    die "test: this build has no test programs (docs/building.md)"
   fi
   if [[ $unit == yes ]]; then
     [[ $preset == coverage ]] && find "$ROOT/build/coverage" -name '*.gcda' -delete
     phase "unit tests ($preset)" unit_tests "$preset" "$filter"
     [[ $preset == coverage ]] && check "coverage" coverage_gate
-    [[ $preset == release && -z $filter ]] && check "packages" check_packages
-    [[ $preset == release && -z $filter ]] && check "instructions a request" "$ROOT/tools/bench/instructions"
+    [[ $preset == release && -z $filter ]] && can_package && check "packages" check_packages
+    [[ $preset == release && -z $filter ]] && can_count_instructions &&
+      check "instructions a request" "$ROOT/tools/bench/instructions"
   fi
   [[ $sim == yes && $system == no ]] && simulations
-  if [[ $fuzz$traces == *yes* ]]; then
-    if build_preset clang $([[ $fuzz == yes ]] && echo fuzzers) $([[ $traces == yes ]] && echo conclave_simulator); then
-      [[ $traces == yes ]] && check "same traces" same_traces
+  if [[ $fuzz$traces == *yes* ]] && can_run "fuzzers and traces" clang++-19; then
+    if build_preset clang $([[ $fuzz == yes ]] && echo fuzzers) $([[ $traces == yes ]] && echo conclave-sim); then
+      [[ $traces == yes ]] && check "same traces" same_traces "with g++ and clang" "$ROOT/build/clang/conclave-sim"
       [[ $fuzz == yes ]] && phase "fuzzers" fuzz_tests
     else
       record build-clang 0 1 0

@@ -1,0 +1,51 @@
+# ./dev test --long: the checks that CI has no time for (docs/testing.md). Each part is the function long_PART.
+
+LONG_PARTS=(asan tsan packages release image debian13 arm64 peers consistency)
+
+long_asan() { cmd_test --asan; }
+long_tsan() { cmd_test --tsan; }
+long_packages() { cmd_package --test; }
+long_release() { cmd_release --test; }
+long_image() { cmd_image --test; }
+long_consistency() { cmd_consistency; }
+
+long_peers() {
+  setup_groups build test && build_preset release conclave && "$PYTHON" -u "$ROOT/tests/system/zookeeper_39.py"
+}
+
+# The README's two commands, in a Debian 13 that has nothing but apt.
+long_debian13() {
+  setup_groups roots && make_root debian13 "${DEBIAN_SUITES[13]}" --variant=apt --include=mount &&
+    in_root debian13 tests/release/first_cell.sh && in_root debian13 ./dev test
+}
+
+long_arm64() {
+  start_results arm64
+  setup_groups build test arm64 && build_preset release conclave && build_preset arm64 || return 1
+  phase "unit tests (arm64)" unit_tests arm64 ""
+  check "same traces on arm64" same_traces "on x86-64 and arm64" \
+    qemu-aarch64 -cpu neoverse-n1 -L "$ROOTS/arm64" "$ROOT/build/arm64/conclave-sim"
+  phase "cells on arm64" counted_tests cells-arm64 "$PYTHON" -u "$ROOT/tests/release/arm64_test.py"
+  finish_tests
+}
+
+# Runs each part in a shell of its own, and ends with the last line that each has printed.
+cmd_test_long() {
+  local part log closing failed=0
+  local -a parts=("$@") lines=()
+  ((${#parts[@]})) || parts=("${LONG_PARTS[@]}")
+  for part in "${parts[@]}"; do
+    [[ " ${LONG_PARTS[*]} " == *" $part "* ]] || die "test --long: unknown part '$part' (there are: ${LONG_PARTS[*]})"
+  done
+  mkdir -p "$ROOT/build/long"
+  for part in "${parts[@]}"; do
+    local begin=$SECONDS verdict=ok
+    log="$ROOT/build/long/$part.log"
+    if ! ("long_$part") 2>&1 | tee "$log"; then verdict=FAILED failed=$((failed + 1)); fi
+    closing="$(grep -v '^==> ' "$log" | grep . | tail -n 1)"
+    lines+=("$(printf '%-12s %-6s %5d s  %s' "$part" "$verdict" $((SECONDS - begin)) "$closing")")
+  done
+  printf '\n' && printf '%s\n' "${lines[@]}"
+  printf '\n%d passed, %d failed\n' $((${#parts[@]} - failed)) "$failed"
+  ((failed == 0))
+}
