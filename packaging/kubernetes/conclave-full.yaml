@@ -181,7 +181,7 @@ spec:
                 topologyKey: kubernetes.io/hostname
       containers:
         - name: conclave
-          image: "localhost/conclave:0.1.0"
+          image: "localhost/conclave:0.2.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -261,7 +261,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "conclave-bind-ab0e06"
+  name: "conclave-bind-526aa7"
   namespace: "conclave"
   labels:
     app.kubernetes.io/name: conclave
@@ -284,7 +284,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: bind
-          image: "localhost/conclave:0.1.0"
+          image: "localhost/conclave:0.2.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -329,7 +329,7 @@ spec:
           restartPolicy: Never
           containers:
             - name: backup
-              image: "localhost/conclave:0.1.0"
+              image: "localhost/conclave:0.2.0"
               imagePullPolicy: IfNotPresent
               securityContext:
                 allowPrivilegeEscalation: false

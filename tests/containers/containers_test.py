@@ -33,7 +33,7 @@ from page import Page
 from peer_images import CONCLAVE, ZOOKEEPER, archive_of
 from steady_writer import SteadyWriter, connected
 
-IMAGE = "localhost/conclave:0.1.0"
+IMAGE = "localhost/conclave:0.2.0"
 IDLE = Image(name=PAUSE, user_name="pause", packages=["catatonit"], entrypoint=["catatonit", "-P"])
 WORK = pathlib.Path(os.environ.get(sandbox.WORK, ""))
 PAGE = "containers.md"
@@ -87,7 +87,7 @@ def image() -> None:
     kept = run("podman", "exec", "one", "conclave", "shell", "127.0.0.1", "get", "/greeting")
     expect(kept == "hello\n", f"after a restart it has {kept}")
     expect("Uid:\t1001" in run("podman", "exec", "one", "cat", "/proc/1/status"), "it does not run as user 1001")
-    missing = run("podman", "exec", "one", "sh", "-c", "for p in /usr/bin/conclave* /usr/libexec/conclave/*; do "
+    missing = run("podman", "exec", "one", "sh", "-c", "for p in /usr/bin/conclave*; do "
                   "LD_TRACE_LOADED_OBJECTS=1 $p; done | grep 'not found' || true")
     expect(not missing, missing)
     run("podman", "rm", "--force", "one")
@@ -203,7 +203,7 @@ def small_memory() -> str:
 def cluster() -> Cluster:
     made = Cluster(WORK, archive_of(IDLE))
     made.load(CONCLAVE)
-    run("ctr", "--namespace=k8s.io", "images", "tag", IMAGE, "localhost/conclave:0.2.0")
+    run("ctr", "--namespace=k8s.io", "images", "tag", IMAGE, "localhost/conclave:next")
     return made
 
 

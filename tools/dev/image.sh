@@ -1,4 +1,4 @@
-# ./dev image: the container image, of the Debian package, in build/image; its tests; the plain manifests.
+# ./dev image: the container image, with the programs of `./dev release`, in build/image; its tests; the plain manifests.
 
 # Debian 12 has none of them. conda-forge has, under these names.
 declare -A KUBERNETES_PACKAGES=([helm]=kubernetes-helm [kubectl]=kubernetes-client [kubelet]=kubernetes-server
@@ -17,15 +17,9 @@ need_programs() {
   phase "setup (${missing[*]})" micromamba "$verb" -y -q -p "$place" -c conda-forge "${missing[@]}"
 }
 
-# Of packages of its own, without the time that it takes to compress them.
-make_image() {
-  local dir="$ROOT/build/image"
-  DPKG_DEB_COMPRESSOR_TYPE=none make_packages "$dir/packages" &&
-    as_root "$PYTHON" -B "$ROOT/tools/image/conclave_image.py" "$dir"/packages/conclave_*.deb "$dir/conclave.tar"
-}
-
 build_image() {
-  setup_groups build package image && build_preset release "${PACKAGED[@]}" && phase "image" make_image
+  setup_groups build image && build_optimized && phase "image" as_root "$PYTHON" -B "$ROOT/tools/image/conclave_image.py" \
+    "$ROOT/build/archive" "$ROOT/build/image/conclave.tar"
 }
 
 cmd_image() {

@@ -1,33 +1,41 @@
 #!/usr/bin/python3
-"""Makes Conclave's container image from its Debian package. Needs root. `./dev image` calls it."""
+"""Makes Conclave's container image from the build of the release archive. Needs root. `./dev image` calls it."""
 import argparse
+import functools
 import pathlib
 import shutil
 import subprocess
 import sys
 
-from debian_image import Image, build, output_of
+from debian_image import Image, build
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# Simulators and benchmarks, what only a whole machine uses, and libraries that no program here loads.
-PROGRAMS = ("sim", "explore", "scenario", "lab", "bench", "cells", "rollout", "flow")
-LEFT_OUT = (*(f"usr/libexec/conclave/conclave-{name}" for name in PROGRAMS),
-            "usr/lib/*/libprotoc.so*", "usr/lib/*/libgrpc*_*.so*", "usr/lib/*/libgrpcpp*",
-            "lib/systemd", "usr/lib/sysusers.d", "etc/default/conclave*", "etc/conclave/cells",
-            "usr/share/bash-completion", "usr/share/zsh", "usr/share/fish")
+sys.path.insert(0, str(ROOT / "tools/release"))
+import bundle
+import components
+
+PROGRAMS = ("conclave", "conclave-gateway")
 
 
-def configure(root: pathlib.Path) -> None:
-    shutil.copyfile(ROOT / "packaging/image/conclave.toml", root / "etc/conclave/conclave.toml")
+def install(built: pathlib.Path, root: pathlib.Path) -> None:
+    """The image has the glibc of this machine's Debian release, so the programs need no launcher."""
+    used = bundle.stage_programs(built, PROGRAMS, root / "opt/conclave")
+    shutil.rmtree(root / "opt/conclave/lib/glibc")
+    for name in PROGRAMS:
+        (root / "usr/bin" / name).symlink_to(f"/opt/conclave/libexec/conclave/{name}")
+    bundle.copy(ROOT / "packaging/image/conclave.toml", root / "etc/conclave/conclave.toml")
+    status = root / "var/lib/dpkg/status"  # vulnerability scanners read it
+    listed = status.read_text()
+    more = [f"{one.name}:{one.architecture}" for one in used if f"Package: {one.name}\n" not in listed]
+    status.write_text(f"{listed}\n{components.dpkg_query('--status', *more)}")
 
 
-def image_of(package: pathlib.Path) -> Image:
-    """Its tag is the version without date and commit, which the chart names."""
-    version = output_of("dpkg-deb", "--field", package, "Version").strip()
-    depends = [one.split()[0] for one in output_of("dpkg-deb", "--field", package, "Depends").split(",")]
-    return Image(name=f"localhost/conclave:{version.partition('+')[0]}", user_name="conclave",
-                 packages=[name for name in depends if "systemd" not in name], files=[package], without=LEFT_OUT,
-                 owned=("var/lib/conclave", "run/conclave", "etc/conclave/secrets"), finish=configure,
+def image_of(built: pathlib.Path) -> Image:
+    """Its tag is the version without the commit, which the chart names."""
+    version = bundle.build_name(built)
+    return Image(name=f"localhost/conclave:{version.partition('-')[0]}", user_name="conclave", packages=[],
+                 owned=("var/lib/conclave", "run/conclave", "etc/conclave/secrets"),
+                 finish=functools.partial(install, built),
                  entrypoint=["conclave"], command=["server", "--config", "/etc/conclave/conclave.toml"],
                  health=["conclave", "pod", "ready"], ports=(2181, 2190, 2888),
                  labels={"org.opencontainers.image.title": "Conclave", "org.opencontainers.image.version": version,
@@ -36,11 +44,11 @@ def image_of(package: pathlib.Path) -> Image:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("package", type=pathlib.Path, help="conclave_VERSION_ARCH.deb")
+    parser.add_argument("build", type=pathlib.Path, help="the build directory of the preset archive")
     parser.add_argument("archive", type=pathlib.Path, help="the file to write")
     arguments = parser.parse_args()
     try:
-        image = image_of(arguments.package)
+        image = image_of(arguments.build)
         build(image, arguments.archive)
     except (subprocess.CalledProcessError, OSError, RuntimeError) as error:
         print(f"no image was made: {error}", file=sys.stderr)

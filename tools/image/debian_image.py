@@ -29,8 +29,6 @@ class Image:
     packages: Sequence[str]  # from the archive that this machine's apt uses
     entrypoint: Sequence[str]
     command: Sequence[str] = ()
-    files: Sequence[pathlib.Path] = ()  # packages on this machine; what they depend on belongs into `packages`
-    without: Sequence[str] = ()  # patterns of paths to leave out
     owned: Sequence[str] = ()  # directories that only the user can enter
     health: Sequence[str] = ()
     ports: Sequence[int] = ()
@@ -56,10 +54,8 @@ def unpack(image: Image, root: pathlib.Path) -> None:
     subprocess.run(["mmdebstrap", "--quiet", "--variant=extract", f"--include={','.join([*BASE, *image.packages])}",
                     '--extract-hook=cp "$1"/var/cache/apt/archives/*.deb "$KEPT"', sources[0].split()[2], root,
                     *sources], check=True, stdin=subprocess.DEVNULL, env=os.environ | {"KEPT": str(kept)})
-    for package in image.files:
-        output_of("dpkg-deb", "--extract", package, root)
     status = [output_of("dpkg-deb", "--field", package).replace("\n", "\nStatus: install ok installed\n", 1)
-              for package in [*sorted(kept.iterdir()), *image.files]]
+              for package in sorted(kept.iterdir())]
     (root / "var/lib/dpkg/status").write_text("\n".join(status))
 
 
@@ -70,9 +66,9 @@ def remove(path: pathlib.Path) -> None:
         path.unlink()
 
 
-def trim(image: Image, root: pathlib.Path) -> None:
+def trim(root: pathlib.Path) -> None:
     """The licences stay."""
-    for pattern in (*UNUSED, *image.without):
+    for pattern in UNUSED:
         for path in list(root.glob(pattern)):
             remove(path)
     for path in list(root.glob("usr/share/doc/*/*")):
@@ -122,7 +118,7 @@ def build(image: Image, archive: pathlib.Path) -> None:
     with tempfile.TemporaryDirectory(prefix="conclave-image-", dir="/var/tmp") as folder:
         root, layout = pathlib.Path(folder, "root"), pathlib.Path(folder, "layout")
         unpack(image, root)
-        trim(image, root)
+        trim(root)
         furnish(image, root)
         image.finish(root)
         tagged = f"--image={layout}:image"
