@@ -3,6 +3,7 @@
 // of Unicode in which nothing is assigned, and moved back in the result.
 #include "settings/toml_library.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -43,8 +44,15 @@ std::string moved_back(std::string_view text) {
   return moved(text, kUnusedPlane, 0);
 }
 
+// Finds the first character of that plane, in UTF-8 or as an escape sequence. Moving back could change it.
+size_t find_unused_plane(std::string_view text) {
+  size_t at = text.find('\xF3');
+  while (at < text.size() - 1 && (text[at + 1] & 0xF0) != 0x90) at = text.find('\xF3', at + 1);
+  return std::min({at, text.find("\\U000D"), text.find("\\U000d")});
+}
+
 // Not recursive, because dotted keys nest tables to any depth.
-void move_back(toml::table& root) {
+std::expected<void, TomlError> move_back(toml::table& root) {
   for (std::vector<toml::node*> open = {&root}; !open.empty();) {
     toml::node& node = *open.back();
     open.pop_back();
@@ -59,6 +67,10 @@ void move_back(toml::table& root) {
       if (moved_back(key.str()) != key.str()) changed.push_back(key);
     }
     for (const toml::key& key : changed) {
+      if (table->contains(moved_back(key.str()))) {
+        return std::unexpected(TomlError{.line = static_cast<int>(key.source().begin.line),
+                                         .description = "this key is written both with and without escape sequences"});
+      }
       table->get(key)->visit([&](auto& value) {
         table->insert(toml::key(moved_back(key.str()), key.source()), std::move(value),
                       toml::preserve_source_value_flags);
@@ -67,6 +79,7 @@ void move_back(toml::table& root) {
     }
     for (auto&& [key, value] : *table) open.push_back(&value);
   }
+  return {};
 }
 
 }  // namespace
@@ -78,7 +91,12 @@ std::expected<toml::table, TomlError> parse_toml(std::string_view text) {
     return std::unexpected(TomlError{.line = static_cast<int>(parsed.error().source().begin.line),
                                      .description = moved_back(parsed.error().description())});
   }
-  if (safe != text) move_back(parsed.table());
+  if (safe == text) return std::move(parsed).table();
+  if (const size_t at = find_unused_plane(text); at != std::string_view::npos) {
+    return std::unexpected(TomlError{.line = 1 + static_cast<int>(std::ranges::count(text.substr(0, at), '\n')),
+                                     .description = "Unicode assigns no characters from U+D0000 to U+DFFFF"});
+  }
+  if (const auto restored = move_back(parsed.table()); !restored) return std::unexpected(restored.error());
   return std::move(parsed).table();
 }
 

@@ -23,6 +23,9 @@ struct TomlError {
   std::string description;
 };
 
+// Returns the keys and values exactly as written, with their line numbers, or the first error. If the text is not
+// ASCII, two things that TOML allows may be errors: a code point of the unassigned plane 13, and a table whose name is
+// written both with and without escape sequences.
 std::expected<toml::table, TomlError> parse_toml(std::string_view text);
 
 }  // namespace conclave::settings

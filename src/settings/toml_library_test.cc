@@ -30,5 +30,17 @@ TEST(TomlLibrary, AnErrorShowsTheCharactersOfTheText) {
   EXPECT_TRUE(parse_toml("\ufeffa = 1")) << "a byte order mark";
 }
 
+TEST(TomlLibrary, NoValueIsChangedOrDroppedSilently) {
+  for (const char* second : {"a = '\U000D00E9'", R"(a = "\U000D00E9")", R"(a = "\U000d00e9")"}) {
+    const auto parsed = parse_toml(std::string("# \u00e9\n") + second);
+    ASSERT_FALSE(parsed) << second;
+    EXPECT_EQ(parsed.error().line, 2);
+  }
+  EXPECT_TRUE(parse_toml("a = '\u00e9\U000E0067'")) << "flags use the tag characters of plane 14";
+  const auto twice = parse_toml("\"\\u00e9\" = 1\n'\u00e9' = 2");
+  ASSERT_FALSE(twice);
+  EXPECT_EQ(twice.error().line, 2);
+}
+
 }  // namespace
 }  // namespace conclave::settings::toml_library_test
