@@ -1,6 +1,7 @@
 #include "server/memory/part.h"
 
 #include <dlfcn.h>
+#include <malloc.h>
 #include <mimalloc.h>
 #include <sys/prctl.h>
 #include <utility>
@@ -76,6 +77,7 @@ void MemoryPart::follow_resize() {
 void MemoryPart::give_back() {
   timer_ = world_.loop().schedule(Duration::seconds(2), [this] { give_back(); });
   tell_allocator("mi_collect", true);
+  malloc_trim(0);  // for a build without mimalloc
 }
 
 std::vector<PartFigures> MemoryPart::figures() const {
