@@ -65,12 +65,15 @@ class CleanDebian:
             run(["debootstrap", "--variant=minbase", "--include=systemd,systemd-sysv,dbus", release, str(half),
                  address], 1200)
             half.rename(self.base)
-        run(["cp", "--archive", "--reflink=auto", str(self.base), str(self.root)], 300)
+        self.copy_base()
         apt = self.root / "etc/apt"
         (apt / "sources.list").write_text("".join(f"deb {line}\n" for line in archives()))
         (apt / "apt.conf.d/01host").write_text(run(["apt-config", "dump", "Acquire"], 60).stdout +
                                                'APT::Install-Recommends "false";\nDPkg::Use-Pty "false";\n')
         self.before("apt-get", "update", "-q")
+
+    def copy_base(self) -> None:
+        run(["cp", "--archive", "--reflink=auto", str(self.base), str(self.root)], 300)
 
     def before(self, *command: str, seconds: int = 1200) -> str:
         """A command in it while it is not running, with the network of this machine."""

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Unpacks the release archive in minimal Debian systems, as an ordinary user, and uses it there.
 
-    unshare --mount --net archive_test.py ARCHIVE ROOT...      # as root; ./dev release --test does this
+    unshare --mount --net archive_test.py ARCHIVE SYSTEMD_ROOT ROOT...      # as root; ./dev release --test does this
 
 The programs run inside each ROOT; the clients run outside, on the same loopback. Prints the cases and
 `N passed, M failed`.
@@ -24,9 +24,10 @@ import threading
 import time
 
 SYSTEM_TESTS = pathlib.Path(__file__).resolve().parents[1] / "system"
-sys.path.insert(0, str(SYSTEM_TESTS))
+sys.path[:0] = [str(SYSTEM_TESTS), str(SYSTEM_TESTS.with_name("package"))]
 from cases import expect, run_cases
 from cell import HOST, wait_for
+from clean_debian import CleanDebian
 from kazoo.client import KazooClient
 from tls_test import SecureCell
 
@@ -133,6 +134,14 @@ def every_command(system):
     system.run(link, "sim", "--seeds", "1..2", "--safety", "10s")
 
 
+def launcher_mistakes(system):
+    system.unpack()
+    expect(system.run("sh", system.program, "--version").startswith("conclave"), "sh cannot run the launcher")
+    copy = shutil.copy(system.program, system.home / "copied")
+    said = system.run("sh", "-c", '"$0" --version; echo "exit code $?"', copy)
+    expect("this is a copy" in said and said.endswith("exit code 127\n"), said)
+
+
 def answer_every_name(server):
     """A name server for which every name has the IPv4 address of the loopback."""
     while True:
@@ -192,7 +201,33 @@ def contents(system):
     expect({"conclave", "libc6", "libgssapi-krb5-2", "libcli11-dev", "node-preact"} <= names, f"components: {names}")
     for name in names - {"conclave"}:
         expect((system.top / f"licenses/{name}.txt").stat().st_size > 0, f"{name} has no licence")
+    for page in (system.top / "share/doc").rglob("*.md"):
+        for target in re.findall(r"\]\(([\w.-]*[./][\w./-]*)[#)]", page.read_text()):
+            expect((page.parent / target).exists(), f"{page.name} links to {target}, which is not in the archive")
     return f"{system.archive.stat().st_size / 2**20:.1f} MiB, {listed} files, {len(names)} components"
+
+
+def under_systemd(system, root):
+    """Runs the installation and upgrade steps of the archive's own manual."""
+    system.unpack()
+    page = (system.top / "share/doc/conclave/install.md").read_text()
+    install, upgrade = (steps for steps in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if "systemctl" in steps)
+    with CleanDebian(root) as machine:
+        def shell(script):
+            return machine.run("sh", "-ec", script).stdout.strip()
+
+        machine.copy_base()
+        shutil.copy(system.archive, machine.root)
+        machine.boot()
+        shell(install)
+        shell(f"conclave shell {HOST} create /greeting hello; echo '# mine' >>/etc/conclave/conclave.toml")
+        shell(f"mv /opt/{system.top.name} /opt/older; ln -sfT older /opt/conclave; systemctl restart conclave")
+        shell(upgrade)
+        running = shell("readlink /proc/$(systemctl show --property=MainPID --value conclave)/exe")
+        expect(running.startswith(f"/opt/{system.top.name}/"), f"after the upgrade, systemd runs {running}")
+        expect(shell(f"conclave shell {HOST} get /greeting") == "hello", "the upgrade has lost a node")
+        shell(install)
+        expect(shell("tail -n 1 /etc/conclave/conclave.toml") == "# mine", "the configuration was overwritten")
 
 
 def optimized(system, name, *arguments):
@@ -201,10 +236,11 @@ def optimized(system, name, *arguments):
     return system_test(system.top / "libexec/conclave/conclave", name, *arguments)
 
 
-def cases_of(systems):
-    cases = {"contents": functools.partial(contents, systems[0])}
+def cases_of(systems, systemd_root):
+    cases = {"contents": functools.partial(contents, systems[0]),
+             "under_systemd": functools.partial(under_systemd, systems[0], systemd_root)}
     for system in systems:
-        for case in (first_cell, every_command, resolves_names, resolves_by_module, old_key_store):
+        for case in (first_cell, every_command, launcher_mistakes, resolves_names, resolves_by_module, old_key_store):
             cases[f"{system.root.name}: {case.__name__}"] = functools.partial(case, system)
         for name in ("tls_test.py", "kerberos_test.py", "lab_test.py"):
             cases[f"{system.root.name}: {name}"] = lambda one=system, test=name: system_test(one.entrance(), test)
@@ -219,6 +255,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", metavar="NAME", help="the cases whose names contain this")
     parser.add_argument("archive", type=pathlib.Path)
+    parser.add_argument("systemd_root", type=pathlib.Path, help="a system that can be booted")
     parser.add_argument("roots", type=pathlib.Path, nargs="+")
     arguments = parser.parse_args()
     if any(os.path.samefile(f"/proc/self/ns/{kind}", f"/proc/{os.getppid()}/ns/{kind}") for kind in ("mnt", "net")):
@@ -232,7 +269,7 @@ def main():
         shutil.copy(arguments.archive.with_name("SHA256SUMS"), work)
         archive = pathlib.Path(shutil.copy(arguments.archive, work))
         systems = [System(root.resolve(), archive, work) for root in arguments.roots]
-        return run_cases(cases_of(systems), arguments.only)
+        return run_cases(cases_of(systems, arguments.systemd_root), arguments.only)
 
 
 if __name__ == "__main__":

@@ -23,7 +23,8 @@ make_release() {
 
 test_release() {
   local release
-  local -a roots=()
+  local -a roots=("$ROOTS/systemd11")
+  make_root systemd11 "${DEBIAN_SUITES[11]}" --variant=essential --include=systemd,systemd-sysv,dbus || return 1
   for release in 11 12 13; do
     make_root "minimal$release" "${DEBIAN_SUITES[$release]}" --variant=essential --include=libnss-myhostname || return 1
     roots+=("$ROOTS/minimal$release")

@@ -24,6 +24,7 @@ SERVICE_FILES = ("*.service", "*.default", "conclave.sysusers", "conclave.toml")
 # NSS modules and plugins of an older system link these. That system's own copies do not work with a newer libc.
 GLIBC_STUBS = ("libanl.so.1", "libdl.so.2", "libpthread.so.0", "librt.so.1", "libutil.so.1")
 LOADED = re.compile(r"^\s*(?:\S+ => )?(/\S+) \(0x", re.MULTILINE)  # a line of ldd
+LINK = re.compile(r"!?\[([^\[\]]+)\]\(([\w./-]+)(?:#[\w-]+)?\)")  # a relative link in Markdown
 
 
 def output_of(*command: str | pathlib.Path) -> str:
@@ -88,10 +89,17 @@ def stage_launchers(top: pathlib.Path) -> None:
         (top / "bin" / name).chmod(0o755)
 
 
+def unlink_absent_files(page: pathlib.Path) -> None:
+    """Replaces links to source files and other files that the archive lacks with their text."""
+    page.write_text(LINK.sub(lambda link: link[0] if (page.parent / link[2]).exists() else link[1], page.read_text()))
+
+
 def stage_manual(build: pathlib.Path, top: pathlib.Path) -> None:
     shutil.copytree(build / "share", top / "share")
     shutil.copytree(ROOT / "docs", top / "share/doc/conclave",
                     ignore=shutil.ignore_patterns("requirements", "adr", "plots", "*.toml"))
+    for page in (top / "share/doc/conclave").rglob("*.md"):
+        unlink_absent_files(page)
     for pattern in SERVICE_FILES:
         for file in (ROOT / "packaging/debian").glob(pattern):
             copy(file, top / "share/conclave" / file.name)
