@@ -28,6 +28,8 @@ class StreamHandler {
   virtual ~StreamHandler() = default;
   // `bytes` is valid during the call only.
   virtual void on_data(BytesView bytes) = 0;
+  // True: memory is short, so the next on_data should bring only a few kilobytes. A stream may ignore this.
+  virtual bool wants_little() const { return false; }
   // The other side sends no more. Whether it still reads or is gone altogether shows only when something is written.
   // True: an answer is due, and the handler closes the stream behind it. False: nothing is, and the stream closes now.
   virtual bool on_data_end() { return false; }

@@ -76,6 +76,7 @@ class TlsStream final : public env::Stream, private env::StreamHandler {
 
   void on_data(BytesView bytes) override;
   bool on_data_end() override;
+  bool wants_little() const override { return handler_ != nullptr && handler_->wants_little(); }
   void on_closed(const Error& reason) override;
 
   static const BIO_METHOD* wire_method();

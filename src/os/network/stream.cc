@@ -157,8 +157,10 @@ void TcpStream::on_ready(uint32_t events) {
 
 void TcpStream::read_some() {
   for (int reads = 0; reads < kReadsPerTurnMax; ++reads) {
-    const ssize_t n = recv(fd_.get(), loop_.read_buffer(), Loop::kReadBufferBytes, 0);
-    if (!took_in(n < 0 ? -errno : n, loop_.read_buffer(), Loop::kReadBufferBytes)) return;
+    const bool little = state_ == State::open && handler_ != nullptr && handler_->wants_little();
+    const size_t room = little ? Loop::kSmallBytes : Loop::kReadBufferBytes;
+    const ssize_t n = recv(fd_.get(), loop_.read_buffer(), room, 0);
+    if (!took_in(n < 0 ? -errno : n, loop_.read_buffer(), room)) return;
   }
 }
 
@@ -263,7 +265,7 @@ bool TcpStream::sent(ssize_t n, size_t wanted) {
 }
 
 void TcpStream::pop_front() {
-  queue_[head_++] = {};
+  Bytes().swap(queue_[head_++]);  // an assignment would keep the memory
   if (head_ < queue_.size() && head_ < kPartsMax) return;
   queue_.erase(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(head_));
   head_ = 0;
