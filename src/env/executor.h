@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <string_view>
 
 #include "base/task.h"
 #include "base/time.h"
@@ -9,6 +11,8 @@
 namespace conclave::env {
 
 using TimerId = uint64_t;  // 0 is never given out
+
+class Jobs;
 
 class Executor {
  public:
@@ -19,6 +23,27 @@ class Executor {
   virtual TimerId schedule(Duration delay, Task task) = 0;
   // After cancel returns, the task will not run; cancelling one that ran or is unknown does nothing. Loop thread only.
   virtual void cancel(TimerId timer) = 0;
+
+  // The long-running work of this loop (env/jobs.h). Loop thread only.
+  Jobs& jobs();
+  // Names what the loop does from now on, for reports of stalls, and returns the previous name. Use Activity.
+  virtual std::string_view switch_activity(std::string_view /*name*/) { return {}; }
+
+ private:
+  std::shared_ptr<Jobs> jobs_;
+};
+
+// Names the work of the loop until the end of a scope. The name is a literal.
+class Activity {
+ public:
+  Activity(Executor& executor, std::string_view name) : executor_(executor), outer_(executor.switch_activity(name)) {}
+  ~Activity() { executor_.switch_activity(outer_); }
+  Activity(const Activity&) = delete;
+  Activity& operator=(const Activity&) = delete;
+
+ private:
+  Executor& executor_;
+  const std::string_view outer_;
 };
 
 // Runs blocking work (disk) off the loop. Work given to one worker runs one at a time, in order.

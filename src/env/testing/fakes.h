@@ -44,6 +44,12 @@ class FakeExecutor final : public Executor {
       task();
     }
   }
+  // Runs only what is posted now, as one turn of a loop does. Returns false if there was nothing.
+  bool run_turn() {
+    std::deque<Task> turn = std::exchange(tasks_, {});
+    for (Task& task : turn) task();
+    return !turn.empty();
+  }
   // Moves the clock, running timers on the way.
   void advance(Duration by) {
     const Instant end = clock_->time + by;

@@ -1,0 +1,70 @@
+#include "env/jobs.h"
+
+#include <utility>
+
+namespace conclave::env {
+
+struct Job::State {
+  std::string_view name;
+  Step step;
+  bool is_queued = false;
+  TimerId poll = 0;
+  Duration pause{0};  // before the last poll
+};
+
+Jobs& Executor::jobs() {
+  if (jobs_ == nullptr) jobs_ = std::make_shared<Jobs>(*this);
+  return *jobs_;
+}
+
+Job::Job(Executor& executor, std::string_view name, Step step)
+    : jobs_(executor.jobs()), state_(std::make_shared<State>(State{name, std::move(step)})) {}
+
+void Job::wake() {
+  jobs_.enqueue(state_);
+}
+
+void Job::run_now() {
+  Jobs& jobs = jobs_;
+  const std::shared_ptr<State> state = state_;  // the step may destroy *this
+  jobs.settle(state, jobs.within_turn(std::ref(state->step)), /*has_worked=*/true);
+}
+
+void Jobs::enqueue(const State& job) {
+  if (std::exchange(job->is_queued, true)) return;
+  queue_.push_back(job);
+  post_turn();
+}
+
+void Jobs::settle(const State& job, Progress progress, bool has_worked) {
+  if (job->poll != 0) executor_.cancel(std::exchange(job->poll, 0));
+  if (has_worked) job->pause = {};
+  if (progress == Progress::more) enqueue(job);
+  if (progress != Progress::blocked) return;
+  job->pause = std::min(Duration::micros(job->pause.us * 5 / 4 + 1000), Duration::millis(100));
+  job->poll = executor_.schedule(job->pause, [this, weak = std::weak_ptr(job)] {
+    if (const State alive = weak.lock()) enqueue(alive);
+  });
+}
+
+void Jobs::post_turn() {
+  if (!std::exchange(is_posted_, true)) executor_.post([this] { run_turn(); });
+}
+
+void Jobs::run_turn() {
+  is_posted_ = false;
+  spent_by_requests_ = 0;
+  for (Budget budget(slice_); !queue_.empty() && !budget.is_spent(); budget.spend(cost::kUpdate)) {
+    const State job = queue_.front().lock();
+    queue_.pop_front();
+    if (job == nullptr) continue;
+    job->is_queued = false;
+    const Activity activity(executor_, job->name);
+    const int64_t before = budget.left();
+    const Progress progress = job->step(budget);
+    settle(job, progress, budget.left() != before);
+  }
+  if (!queue_.empty()) post_turn();
+}
+
+}  // namespace conclave::env
