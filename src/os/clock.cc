@@ -38,6 +38,11 @@ int64_t Clock::wall_ms() const {
   return int64_t{time.tv_sec} * 1000 + time.tv_nsec / 1'000'000;
 }
 
+Duration thread_cpu_time() {
+  const timespec time = read_clock(CLOCK_THREAD_CPUTIME_ID);
+  return Duration::micros(int64_t{time.tv_sec} * 1'000'000 + time.tv_nsec / 1000);
+}
+
 Bytes Entropy::bytes(size_t size) {
   Bytes out(size, '\0');
   fill(out.data(), out.size());

@@ -14,6 +14,9 @@ class Clock final : public env::Clock {
   int64_t wall_ms() const override;
 };
 
+// The CPU time that the calling thread has used. This is a system call.
+Duration thread_cpu_time();
+
 // The kernel's generator (getrandom).
 class Entropy final : public env::Entropy {
  public:

@@ -73,6 +73,11 @@ void Loop::cancel(env::TimerId timer) {
   const Task dropped = timers_.cancel(timer);  // destroyed here, when the queue is consistent again
 }
 
+std::string_view Loop::switch_activity(std::string_view name) {
+  if (observer_ != nullptr) observer_->on_activity_ends(activity_);
+  return std::exchange(activity_, name);
+}
+
 void Loop::stop() {
   stopping_ = true;
   wake();
@@ -85,11 +90,17 @@ void Loop::wake() {
 
 void Loop::run() {
   const Loop* outer = std::exchange(loop_of_this_thread, this);
+  activity_ = "network input";
   while (!stopping_) {
     wait();
+    switch_activity("timers");
     run_timers();
+    switch_activity("posted tasks");
     run_tasks();
+    switch_activity("network output");
     run_flushes();
+    switch_activity("network input");
+    if (observer_ != nullptr) observer_->on_turn_ends();
   }
   stopping_ = false;
   loop_of_this_thread = outer;
@@ -106,8 +117,9 @@ int Loop::timeout_us() {
 void Loop::wait() {
   std::array<epoll_event, kEventsMax> events;
   const int count = wait_for_events(epoll_.get(), events, timeout_us());
+  const int code = errno;
+  if (observer_ != nullptr) observer_->on_turn_begins();
   if (count < 0) {
-    const int code = errno;
     CONCLAVE_ASSERT(code == EINTR);
     return;
   }

@@ -63,6 +63,16 @@ class Flusher {
   bool queued_ = false;
 };
 
+// Is told what a loop spends its time on.
+class TurnObserver {
+ public:
+  virtual ~TurnObserver() = default;
+  virtual void on_turn_begins() = 0;
+  // The time since the previous call went to the activity with this name, which is a literal.
+  virtual void on_activity_ends(std::string_view name) = 0;
+  virtual void on_turn_ends() = 0;
+};
+
 class Loop final : public env::Executor {
  public:
   static constexpr size_t kReadBufferBytes = 256 << 10;
@@ -76,6 +86,9 @@ class Loop final : public env::Executor {
   void post(Task task) override;
   env::TimerId schedule(Duration delay, Task task) override;
   void cancel(env::TimerId timer) override;
+  std::string_view switch_activity(std::string_view name) override;
+  // Null removes the observer.
+  void observe_turns(TurnObserver* observer) { observer_ = observer; }
 
   // Runs turns until stop(). May be called again afterwards.
   void run();
@@ -110,6 +123,8 @@ class Loop final : public env::Executor {
   int timeout_us();
 
   Clock clock_;
+  TurnObserver* observer_ = nullptr;
+  std::string_view activity_;
   Fd epoll_;
   Fd wake_;
   std::unique_ptr<char[]> read_buffer_;

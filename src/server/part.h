@@ -18,7 +18,7 @@ using NamedFigures = std::vector<std::pair<std::string_view, uint64_t>>;
 
 // What monitoring shows of a part. /metrics puts "conclave_" in front of the names.
 struct PartFigures {
-  enum class Kind : uint8_t { gauge, counter };
+  enum class Kind : uint8_t { gauge, counter, histogram };  // the names of a histogram end in _bucket, _sum and _count
   Kind kind = Kind::gauge;
   std::string_view help;  // a literal
   NamedFigures figures;

@@ -21,6 +21,7 @@
 #include "server/registry/part.h"
 #include "server/replica/part.h"
 #include "server/site/part.h"
+#include "server/stalls/part.h"
 #include "server/tenants/part.h"
 #include "server/tls/part.h"
 
@@ -108,6 +109,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   auto& memory = add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, refusals);
   const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
   auto& past = add<PastPart>(world, replica);
+  add<StallsPart>(world, past);
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);
   auto& login = add<LoginPart>(c.login, replays_file(c.replica.data_directory), world);
   auto& clients = add<ClientsPart>(with(tenants, front_end_settings(c)), secure_addresses(c), world, replica, past,

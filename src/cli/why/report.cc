@@ -81,7 +81,8 @@ PastAnswer read_past(const env::Address& address, const Result<std::string>& pas
     answer.events.push_back({.at_ms = member_or(event, "at_ms", int64_t{0}),
                              .key = member_or(event, "key", std::string()),
                              .knows = degree_of(member_or(event, "knows", std::string())),
-                             .text = member_or(event, "text", std::string())});
+                             .text = member_or(event, "text", std::string()),
+                             .cause = member_or(event, "cause", std::string())});
   }
   if (const auto servers = told.find("servers"); servers != told.end()) {
     for (const OrderedJson& server : *servers) {
@@ -103,15 +104,17 @@ bool PastReport::known() const {
 
 std::vector<PastEvent> PastReport::events() const {
   std::map<std::string_view, const PastEvent*> best;
+  std::map<std::string_view, std::string> causes;
   for (const PastAnswer& answer : answers) {
     for (const PastEvent& event : answer.events) {
       const PastEvent*& known = best[event.key];
       if (known == nullptr || event.knows > known->knows) known = &event;
+      if (!event.cause.empty()) causes[event.key] = " " + event.cause;
     }
   }
   std::vector<PastEvent> out;
   out.reserve(best.size());
-  for (const auto& [key, event] : best) out.push_back(*event);
+  for (const auto& [key, event] : best) out.emplace_back(*event).text += causes[key];
   std::ranges::stable_sort(out, {}, &PastEvent::at_ms);
   return out;
 }

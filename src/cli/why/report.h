@@ -16,6 +16,7 @@ struct PastEvent {
   std::string key;  // the same at every replica
   int knows = 0;    // how much its replica knows of the reason
   std::string text;
+  std::string cause;  // a further sentence that only one replica knows
 };
 
 // One replica's answer to the four-letter word past.

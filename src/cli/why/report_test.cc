@@ -27,6 +27,13 @@ TEST(PastReport, TellsEachEventOnceInTheWordsOfTheReplicaThatKnowsBest) {
             "2 is the master.\n");
 }
 
+TEST(PastReport, TheFormerMasterAddsItsStall) {
+  const PastReport report{
+      .answers = {answer(1, std::string(R"({"events":[{"key":"6.2","knows":"part","cause":"1 had stalled."}]})")),
+                  answer(2, std::string(R"({"events":[{"key":"6.2","knows":"all","text":"2 heard nothing."}]})"))}};
+  EXPECT_EQ(past_text(report), "1970-01-01T00:00:00.000Z  2 heard nothing. 1 had stalled.\n");
+}
+
 TEST(PastReport, WhoDisagreesIsNamedAndWhoCannotTellSaysWhy) {
   const PastReport report{
       .subject = "session 0x1",

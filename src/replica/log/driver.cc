@@ -74,18 +74,23 @@ void Driver::perform(consensus::Output output) {
       waiting_.push_back({.persist = persist_started_, .messages = std::move(output.send_when_durable)});
     }
   }
-  for (const consensus::Entry& entry : output.committed) {
-    CONCLAVE_ASSERT(entry.index == applied_.next());
-    applied_ = entry.index;
-    applied_ballot_ = entry.ballot;
-    handler_.on_committed(entry);
-  }
-  if (!output.committed.empty()) queue_.push_back(consensus::Applied{applied_});
+  if (!output.committed.empty()) apply(output.committed);
   if (!output.reads.empty()) handler_.on_reads_granted(output.reads);
   if (!output.reads_refused.empty()) handler_.on_reads_refused(output.reads_refused);
   if (std::ranges::find(output.refused, last_cookie_) != output.refused.end()) proposal_taken_ = false;
   for (const consensus::SnapshotNeeded& needed : output.snapshots_needed) handler_.on_snapshot_needed(needed);
   if (output.role) handler_.on_role(*output.role);
+}
+
+void Driver::apply(const std::vector<consensus::Entry>& committed) {
+  const env::Activity activity(world_.executor, "applying transactions");
+  for (const consensus::Entry& entry : committed) {
+    CONCLAVE_ASSERT(entry.index == applied_.next());
+    applied_ = entry.index;
+    applied_ballot_ = entry.ballot;
+    handler_.on_committed(entry);
+  }
+  queue_.push_back(consensus::Applied{applied_});
 }
 
 void Driver::send(const std::vector<consensus::Envelope>& messages) {

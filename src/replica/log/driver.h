@@ -74,6 +74,7 @@ class Driver final : public env::PeerReceiver {
   };
 
   void perform(consensus::Output output);
+  void apply(const std::vector<consensus::Entry>& committed);
   void send(const std::vector<consensus::Envelope>& messages);
   void on_durable(uint64_t persist);
 

@@ -30,6 +30,9 @@ class List {
   void summary(std::string name, std::string_view part, auto value, std::string_view help, std::string labels = {}) {
     add({std::move(name), Kind::summary, help, part, std::move(labels), {}}, value);
   }
+  void histogram(std::string name, std::string_view part, auto value, std::string_view help, std::string labels) {
+    add({std::move(name), Kind::histogram, help, part, std::move(labels), {}}, value);
+  }
   void times(const std::string& name, const TimeSummary& times, std::string_view help) {
     for (const auto& [quantile, time] : {std::pair("0.5", times.p50), {"0.9", times.p90}, {"0.99", times.p99}}) {
       const double value = time < Duration{0} ? std::numeric_limits<double>::quiet_NaN() : milliseconds(time);
@@ -189,6 +192,10 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
     for (const auto& [name, value] : part.figures) {
       if (part.kind == PartFigures::Kind::counter) {
         list.counter(fmt::format("conclave_{}", name), value, part.help, part.labels);
+      } else if (part.kind == PartFigures::Kind::histogram) {
+        const size_t suffix = name.rfind('_');
+        list.histogram(fmt::format("conclave_{}", name.substr(0, suffix)), name.substr(suffix), value, part.help,
+                       part.labels);
       } else {
         list.gauge(fmt::format("conclave_{}", name), value, part.help, part.labels);
       }
@@ -197,6 +204,7 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
 }
 
 std::string_view type_of(Kind kind) {
+  if (kind == Kind::histogram) return "histogram";
   return kind == Kind::gauge ? "gauge" : kind == Kind::counter ? "counter" : "summary";
 }
 

@@ -13,11 +13,11 @@
 namespace conclave::server {
 
 struct Metric {
-  enum class Kind : uint8_t { gauge, counter, summary };
+  enum class Kind : uint8_t { gauge, counter, summary, histogram };
   std::string name;
   Kind kind = Kind::gauge;
   std::string_view help;
-  std::string_view part;  // of a summary: "_sum" or "_count"
+  std::string_view part;  // of a summary or histogram: "_sum", "_count" or "_bucket"
   std::string labels;     // "replica=\"2\""
   std::variant<int64_t, double> value;
 };

@@ -37,6 +37,8 @@ class Answer {
     out_["events"].push_back(
         {{"at_ms", at_ms}, {"key", std::move(key)}, {"knows", word_for(knows)}, {"text", std::move(text)}});
   }
+  // Adds to the last event what only this replica knows of it.
+  void add_cause(std::string sentence) { out_["events"].back()["cause"] = std::move(sentence); }
   std::string text() const {
     return out_.dump(-1, ' ', /*ensure_ascii=*/false, OrderedJson::error_handler_t::replace) + "\n";
   }
@@ -77,6 +79,21 @@ void Past::on_role(const replica::RoleReport& report) {
   if (MasterChange* const change = masters_.on_role(report, clock_.now(), clock_.wall_ms())) change->n = ++last_n_;
 }
 
+void Past::on_stall(const Stall& stall) {
+  if (stall.time >= Duration::millis(100)) stalls_.add(stall);
+}
+
+const Stall* Past::stall_before(const MasterChange& change) const {
+  constexpr int64_t kElectionMs = 1000;
+  if (change.from != replica_.id()) return nullptr;
+  const Stall* longest = nullptr;
+  for (const Stall& stall : stalls_.rows()) {
+    const bool is_near = stall.at_ms - stall.time.ms() < change.at_ms && change.at_ms <= stall.at_ms + kElectionMs;
+    if (is_near && (longest == nullptr || stall.time > longest->time)) longest = &stall;
+  }
+  return longest;
+}
+
 std::string Past::answer(std::string_view question) const {
   if (question.starts_with(' ')) question.remove_prefix(1);
   if (question.ends_with('\n')) question.remove_suffix(1);  // as typed into nc
@@ -96,6 +113,10 @@ std::string Past::answer_masters() const {
                 : fmt::format("Replica {} is the master, under ballot {}.", name_of(status.master), status.ballot));
   for (const MasterChange& change : masters_.changes().rows()) {
     out.add(change.at_ms, change.ballot, sentence(change), change.knows);
+    if (const Stall* const stall = stall_before(change)) {
+      out.add_cause(fmt::format("The event loop of replica {} had stalled for {} ms ({} ms of CPU) in: {}.",
+                                name_of(change.from), stall->time.ms(), stall->cpu.ms(), stall->job));
+    }
   }
   return out.text();
 }

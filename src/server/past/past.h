@@ -11,6 +11,7 @@
 #include "replica/replica_port.h"
 #include "server/past/endings.h"
 #include "server/past/masters.h"
+#include "server/past/stall.h"
 
 namespace conclave::server {
 
@@ -29,6 +30,8 @@ class Past final : public replica::ReplicaObserver {
   void on_connection_ended(SessionId session, std::string client, std::string_view why) {
     endings_.on_connection_ended(clock_.wall_ms(), session, std::move(client), why);
   }
+
+  void on_stall(const Stall& stall);
 
   // Another replica told it.
   void learn(MasterChange change) {
@@ -51,6 +54,8 @@ class Past final : public replica::ReplicaObserver {
   void on_role(const replica::RoleReport& report) override;
 
  private:
+  // Null: this replica did not stall just before it lost the mastership in this change.
+  const Stall* stall_before(const MasterChange& change) const;
   std::string answer_masters() const;
   std::string answer_session(SessionId id) const;
   std::string answer_lock(std::string_view path) const;
@@ -59,6 +64,7 @@ class Past final : public replica::ReplicaObserver {
   replica::ReplicaPort& replica_;
   MasterChanges masters_;
   Endings endings_;
+  Latest<Stall> stalls_{1000, 0};  // that were long enough to cause an election
   std::string_view role_;
   Epoch epoch_;  // of the transaction applied last
   uint64_t last_n_ = 0;

@@ -63,6 +63,22 @@ TEST_F(PastTest, ASessionExpiresAndItsLockIsLost) {
   EXPECT_EQ(answer("/nightly")["state"], "It is free.");
 }
 
+TEST_F(PastTest, AStallIsNamedOnlyIfTheMastershipEndedWithIt) {
+  int ballot = 0;
+  const auto elect = [&](uint8_t master, int64_t seconds_after_stall) {
+    clock.time = clock.time + Duration::seconds(60);
+    past.on_stall({clock.wall_ms(), Duration::millis(400), Duration::millis(390), "etcd range"});
+    clock.time = clock.time + Duration::seconds(seconds_after_stall);
+    past.on_role(
+        {.role = master == 1 ? "master" : "follower", .master = ReplicaId(master), .ballot = std::to_string(++ballot)});
+    return answer("")["events"].back().value("cause", "");
+  };
+  EXPECT_EQ(elect(1, 0), "");
+  EXPECT_EQ(elect(2, 0), "The event loop of replica 1 had stalled for 400 ms (390 ms of CPU) in: etcd range.");
+  EXPECT_EQ(elect(1, 0), "");
+  EXPECT_EQ(elect(2, 5), "");
+}
+
 TEST_F(PastTest, AClientClosesItsSession) {
   make("/a");
   make("/b");

@@ -1,0 +1,49 @@
+#include "server/stalls/part.h"
+
+#include <fmt/format.h>
+#include <string>
+
+#include "base/log.h"
+#include "os/clock.h"
+
+namespace conclave::server {
+
+void StallsPart::begin() {
+  meter_.emplace(world_.env().clock, os::thread_cpu_time, [this](const Stall& stall) { report(stall); });
+  world_.loop().observe_turns(&*meter_);
+}
+
+// Within ten seconds of a log line, only a stall of twice that length gets another one.
+void StallsPart::report(const Stall& stall) {
+  past_.past().on_stall(stall);
+  const Instant now = world_.env().clock.now();
+  if (now < quiet_until_ && stall.time < last_logged_ * 2) return;
+  quiet_until_ = now + Duration::seconds(10);
+  last_logged_ = stall.time;
+  log::write(stall.cpu > TurnMeter::kStall ? log::Level::warning : log::Level::info, "loop", "the event loop stalled",
+             {{"job", stall.job}, {"ms", stall.time.ms()}, {"cpu_ms", stall.cpu.ms()}});
+}
+
+std::vector<PartFigures> StallsPart::figures() const {
+  const TurnMeter::Totals totals = meter_ ? meter_->totals() : TurnMeter::Totals();
+  std::vector<PartFigures> all{{.kind = PartFigures::Kind::counter,
+                                .help = "Turns of the event loop that took more than 25 ms",
+                                .figures = {{"loop_stalls", totals.stalls}}}};
+  const auto add = [&](std::string_view name, uint64_t value, std::string labels) {
+    all.push_back({.kind = PartFigures::Kind::histogram,
+                   .help = "Duration of the turns of the event loop, in ms",
+                   .figures = {{name, value}},
+                   .in_mntr = false,
+                   .labels = std::move(labels)});
+  };
+  uint64_t turns = 0;
+  for (size_t i = 0; i < totals.turns.size(); ++i) {
+    const std::string bound = i < TurnMeter::kBoundsMs.size() ? std::to_string(TurnMeter::kBoundsMs[i]) : "+Inf";
+    add("loop_turn_ms_bucket", turns += totals.turns[i], fmt::format("le=\"{}\"", bound));
+  }
+  add("loop_turn_ms_sum", static_cast<uint64_t>(totals.time.ms()), "");
+  add("loop_turn_ms_count", turns, "");
+  return all;
+}
+
+}  // namespace conclave::server
