@@ -64,6 +64,20 @@ std::string shown(TestCell& cell, ReplicaId id) {
   return std::string(cell.at(id).state().get("/zookeeper/config", state::super_identities())->data);
 }
 
+TEST(Reconfiguration, ARestartReplaysTheJournalAcrossAChangeWithoutLoadingAllOfIt) {
+  TestCell cell = cell_with_spare([](Options& options) { options.log_bytes_in_memory = 20'000; });
+  ASSERT_EQ(code(cell.write(cell.wait_for_master(), reconfig(joins(kD)))), Code::ok);
+  ASSERT_TRUE(cell.write(kA, create("/n", "")));
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(cell.write(kA, set("/n", std::string(2000, 'x'))));
+  for (const ReplicaId id : cell.ids) {
+    cell.world.host(id).crash();
+    cell.world.host(id).restart();
+    EXPECT_GT(cell.at(id).figures().engine.first_in_memory, Index(70));
+    EXPECT_EQ(cell.at(id).membership().voters(), (std::vector{kA, kB, kC, kD}));
+  }
+  EXPECT_EQ(code(cell.write(cell.wait_for_master(), set("/n", ""))), Code::ok);
+}
+
 TEST(Reconfiguration, IsAnsweredWhenTheCellHasTheMembersAndShowsThem) {
   TestCell cell = cell_with_spare();
   const ReplicaId asked = cell.follower();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "base/codec/codec.h"
 #include "base/crypto/cell_uid.h"
@@ -145,9 +146,20 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
   }
 
   recovered.snapshot = recovered.log.snapshot_index;
+  const auto& founders = recovered.identity.founders.empty() ? options.founders : recovered.identity.founders;
+  Members members(founders, options.addresses, *recovered.service);
+  const auto lists_this_disk = [&] {
+    const consensus::Member* const self = members.current().find(options.consensus.self);
+    return self != nullptr && self->disk == recovered.identity.disk;
+  };
+  bool was_listed = recovered.identity.listed;
   const auto replay = [&](const consensus::Entry& entry) {
-    if (options.consensus.witness) return false;                       // its whole log stays in memory
-    if (entry.kind == consensus::EntryKind::membership) return false;  // engine and members have to see it
+    if (options.consensus.witness) return false;  // its whole log stays in memory
+    if (entry.kind == consensus::EntryKind::membership) {
+      was_listed = was_listed || lists_this_disk();
+      members.apply(entry);
+      was_listed = was_listed || lists_this_disk();
+    }
     if (options.engine_observer != nullptr) options.engine_observer->on_replayed(entry);
     if (const auto txn = transaction_of(entry)) recovered.service->apply(*txn);
     recovered.applied_bytes += entry.payload.size();
@@ -165,6 +177,11 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
                                         .slow_sync = options.slow_sync},
                                        recovered.snapshot, {.take = replay, .bytes_kept = options.log_bytes_in_memory});
   if (!opened) return std::unexpected(opened.error());
+  // The engine sees only the last of the replayed memberships, but must know whether any has listed this disk.
+  if (std::exchange(recovered.identity.listed, was_listed) != was_listed) {
+    const auto saved = storage::save_identity(world.journal_files, storage::kJournalDirectory, recovered.identity);
+    if (!saved) return std::unexpected(saved.error());
+  }
   recovered.journal = std::move(opened->journal);
   const Index snapshot_index = recovered.log.snapshot_index;
   const consensus::Ballot snapshot_ballot = recovered.log.snapshot_ballot;
