@@ -9,6 +9,7 @@
 #include "base/probe.h"
 #include "base/server_number.h"
 #include "replica/peer_words.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::replica {
 namespace {
@@ -42,6 +43,11 @@ DigestCheck::DigestCheck(env::World& world, const Options& options, state::Servi
 
 bool DigestCheck::takes_part() const {
   return options_.compare && !witness_ && roster_.current().concerns(self_);
+}
+
+// After a change among many etcd users, marks pause until the next report has computed the digest of the users.
+void DigestCheck::add_mark(Index index) {
+  if (service_.keyspace().users().has_digest()) marks_.add({.index = index, .digest = service_.digest()});
 }
 
 void DigestCheck::on_state_replaced() {

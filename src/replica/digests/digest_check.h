@@ -27,7 +27,7 @@ class DigestCheck final : public env::PeerReceiver {
 
   // After each entry that the state has taken.
   void on_applied(Index index) {
-    if (Marks::is_due(index) && options_.compare) marks_.add({.index = index, .digest = service_.digest()});
+    if (Marks::is_due(index) && options_.compare) add_mark(index);
   }
   // What was known of the former state holds no longer.
   void on_state_replaced();
@@ -35,6 +35,7 @@ class DigestCheck final : public env::PeerReceiver {
   DigestStatus status() const;
 
  private:
+  void add_mark(Index index);
   // env::PeerReceiver
   void on_peer_frame(ReplicaId from, BytesView frame) override;
   void on_peer_down(ReplicaId peer) override { forget(peer); }

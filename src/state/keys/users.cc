@@ -13,6 +13,8 @@ namespace {
 
 using Kind = UsersChange::Kind;
 
+constexpr size_t kHashedAtOnceBytes = 4096;
+
 auto same_span_as(const Permission& wanted) {
   return [&wanted](const Permission& one) { return one.key == wanted.key && one.range_end == wanted.range_end; };
 }
@@ -24,6 +26,26 @@ void grant(const Permission& permission, Users::Role* role) {
   } else {
     role->insert(std::ranges::upper_bound(*role, permission.key, {}, &Permission::key), permission);
   }
+}
+
+void put_role(Encoder& out, std::string_view name, const Users::Role& role) {
+  out.bytes(name);
+  out.varint(role.size());
+  for (const Permission& permission : role) codec::put(out, permission);
+}
+
+void put_user(Encoder& out, std::string_view name, const Users::User& user) {
+  out.bytes(name);
+  out.bytes(user.password);
+  out.varint(user.roles.size());
+  for (const std::string& role : user.roles) out.bytes(role);
+}
+
+size_t encoded_size(std::string_view name, const Users::User& user) {
+  Bytes bytes;
+  Encoder out(&bytes);
+  put_user(out, name, user);
+  return bytes.size();
 }
 
 }  // namespace
@@ -114,6 +136,7 @@ Code Users::check_role(const UsersChange& change) const {
 }
 
 void Users::apply(const UsersChange& change) {
+  if (revision_ != 1) bytes_ -= bytes_around(change);
   switch (change.kind) {
     case Kind::enable:
     case Kind::disable:
@@ -137,7 +160,12 @@ void Users::apply(const UsersChange& change) {
       break;
     case Kind::delete_role:
       roles_.erase(change.role);
-      for (auto& [name, user] : users_) user.roles.erase(change.role);
+      for (auto& [name, user] : users_) {
+        if (!user.roles.contains(change.role)) continue;
+        bytes_ -= encoded_size(name, user);
+        user.roles.erase(change.role);
+        bytes_ += encoded_size(name, user);
+      }
       break;
     case Kind::grant_permission:
       grant(change.permission, &roles_.at(change.role));
@@ -147,14 +175,25 @@ void Users::apply(const UsersChange& change) {
       break;
   }
   ++revision_;
-  note_change();
+  bytes_ += bytes_around(change);
+  rights_.clear();
+  digest_.reset();
+  if (bytes_ < kHashedAtOnceBytes) digest();
 }
 
-void Users::note_change() {
-  const Bytes all = encoded();
-  digest_ = xxh3_64(all);
-  bytes_ = all.size();
-  rights_.clear();
+size_t Users::bytes_around(const UsersChange& change) const {
+  Bytes part;
+  Encoder out(&part);
+  out.boolean(enabled_);
+  for (const uint64_t number : {revision_, roles_.size(), users_.size()}) out.varint(number);
+  if (const auto role = roles_.find(change.role); role != roles_.end()) put_role(out, role->first, role->second);
+  const User* const user = change.kind < Kind::add_role ? find(change.user) : nullptr;
+  return part.size() + (user == nullptr ? 0 : encoded_size(change.user, *user));
+}
+
+uint64_t Users::digest() const {
+  if (!digest_) digest_ = xxh3_64(encoded());
+  return *digest_;
 }
 
 Code Users::admit(const Caller& caller) const {
@@ -184,7 +223,7 @@ bool Users::permits(const Caller& caller, Access access, Span span) const {
 }
 
 bool Users::is_intact() const {
-  return revision_ == 1 || xxh3_64(encoded()) == digest_;
+  return revision_ == 1 || !digest_ || xxh3_64(encoded()) == digest_;
 }
 
 Bytes Users::encoded() const {
@@ -193,18 +232,9 @@ Bytes Users::encoded() const {
   out.boolean(enabled_);
   out.varint(revision_);
   out.varint(roles_.size());
-  for (const auto& [name, role] : roles_) {
-    out.bytes(name);
-    out.varint(role.size());
-    for (const Permission& permission : role) codec::put(out, permission);
-  }
+  for (const auto& [name, role] : roles_) put_role(out, name, role);
   out.varint(users_.size());
-  for (const auto& [name, user] : users_) {
-    out.bytes(name);
-    out.bytes(user.password);
-    out.varint(user.roles.size());
-    for (const std::string& role : user.roles) out.bytes(role);
-  }
+  for (const auto& [name, user] : users_) put_user(out, name, user);
   return all;
 }
 
@@ -226,7 +256,10 @@ Users Users::decode(Decoder& in) {
   }
   const bool is_fresh = !users.enabled_ && users.users_.empty() && users.roles_.empty();
   if (users.revision_ == 1 && !is_fresh) in.fault();
-  if (users.revision_ != 1) users.note_change();
+  if (users.revision_ == 1) return users;
+  const Bytes all = users.encoded();
+  users.digest_ = xxh3_64(all);
+  users.bytes_ = all.size();
   return users;
 }
 

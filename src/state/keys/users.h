@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -94,7 +95,10 @@ class Users {
   bool is_root(const Caller& caller) const;
   bool permits(const Caller& caller, Access access, Span span) const;
 
-  uint64_t digest() const { return digest_; }
+  // It is a hash of everything, as replicas of all releases compute it. With many users or roles, it is therefore
+  // computed when it is asked for, and not after each change.
+  uint64_t digest() const;
+  bool has_digest() const { return digest_.has_value(); }
   size_t bytes() const { return bytes_; }
   bool is_intact() const;
   Bytes encoded() const;
@@ -109,13 +113,14 @@ class Users {
   Code check_user(const UsersChange& change) const;
   Code check_role(const UsersChange& change) const;
   bool locks_out(const UsersChange& change) const;
-  void note_change();
+  // The size of those parts of encoded() that this change can alter, except the roles of other users.
+  size_t bytes_around(const UsersChange& change) const;
 
   bool enabled_ = false;
   uint64_t revision_ = 1;
   std::map<std::string, User, std::less<>> users_;
   std::map<std::string, Role, std::less<>> roles_;
-  uint64_t digest_ = 0;  // 0: never changed
+  mutable std::optional<uint64_t> digest_ = 0;  // 0: never changed
   size_t bytes_ = 0;
   mutable std::map<std::string, Rights, std::less<>> rights_;  // of the users who have asked since the last change
 };

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/checksum.h"
 #include "base/random.h"
 #include "state/keys/testing/master.h"
 
@@ -127,6 +128,22 @@ TEST(SpanSetTest, CoversWhatItsSpansContainKeyByKey) {
     });
     ASSERT_EQ(set.covers(asked), covered) << "round " << round;
   }
+}
+
+TEST(UsersSize, SizeAndDigestAreThoseOfTheEncodingWithoutEncodingAllAtEachChange) {
+  Random random(1);
+  Users users;
+  const auto name = [&] { return std::string(30, 'n') + std::to_string(random.below(260)); };
+  for (int step = 0; step < 20'000; ++step) {
+    const UsersChange change{static_cast<UsersChange::Kind>(random.below(11)), name(), name(), name(), {.key = name()}};
+    if (users.check(change) != Code::ok) continue;
+    users.apply(change);
+    ASSERT_EQ(users.has_digest(), users.bytes() < 4096);
+    const Bytes encoded = users.encoded();
+    ASSERT_EQ(users.bytes(), encoded.size()) << to_string(change.kind);
+    ASSERT_EQ(users.digest(), xxh3_64(encoded));
+  }
+  EXPECT_GT(users.bytes(), 10'000U);
 }
 
 }  // namespace users_test
