@@ -15,9 +15,9 @@ size_t announced_length(BytesView bytes) {
 
 }  // namespace
 
-void append_message(BytesView message, Bytes* out) {
+void append_message(BytesView message, Bytes* out, size_t left) {
   out->push_back('\0');
-  for (int shift = 24; shift >= 0; shift -= 8) out->push_back(static_cast<char>(message.size() >> shift));
+  for (int shift = 24; shift >= 0; shift -= 8) out->push_back(static_cast<char>((message.size() + left) >> shift));
   out->append(message);
 }
 

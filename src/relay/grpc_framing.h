@@ -16,7 +16,8 @@ namespace api = wire::etcd;
 // A flag for compression, and the length as 32 bits, big-endian.
 inline constexpr size_t kPrefixBytes = 5;
 
-void append_message(BytesView message, Bytes* out);
+// `left` more bytes of the message are appended later.
+void append_message(BytesView message, Bytes* out, size_t left = 0);
 
 // The value of the header grpc-message.
 std::string percent_encoded(std::string_view text);

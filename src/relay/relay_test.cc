@@ -55,7 +55,7 @@ class RelayTest : public testing::Test {
     const Bytes greeting = Bytes(kProxyLine) + "CVCALLS1";
     ASSERT_THAT(server_.pipe->received, testing::StartsWith(greeting));
     server_.pipe->received.erase(0, greeting.size());
-    ASSERT_THAT(at_server(), ElementsAre("begin 2"));
+    ASSERT_THAT(at_server(), ElementsAre("resume 0 parts", "begin 2"));
     server_ends(2, api::StatusCode::unimplemented);
   }
 
@@ -124,6 +124,22 @@ TEST_F(RelayTest, CallsGoToTheServerAndAnswersComeBackInAnyOrder) {
   EXPECT_EQ(endings_[1], "0 ");
   EXPECT_EQ(endings_[3], "5 100%25 gone%0A");
   EXPECT_THAT(at_server(), IsEmpty());
+}
+
+TEST_F(RelayTest, PartsBecomeOneMessageAndWaitForTheirReader) {
+  settings_.limits.pause_bytes = 100'000;
+  start_grpc(65'535);
+  client_->call(kPut, "a");
+  client_->call(kPut, "b");
+  client_->unread = 3;
+  at_server();
+  server_sends({.kind = Kind::part, .call = 1, .bytes = "one ", .left = 7});
+  server_sends({.kind = Kind::part, .call = 3, .bytes = Bytes(200'000, 'x'), .left = 1});
+  server_sends({.kind = Kind::part, .call = 1, .bytes = "message"});
+  EXPECT_THAT(answers_[1], ElementsAre("one message"));
+  EXPECT_THAT(at_server(), ElementsAre("pause 3"));
+  server_sends({.kind = Kind::part, .call = 3, .bytes = "more than was announced"});
+  EXPECT_TRUE(pipe_->closed);
 }
 
 TEST_F(RelayTest, ResetCancelsAtTheServerHoweverOften) {

@@ -116,6 +116,7 @@ Session::Session(const Limits& limits, Instant now) : limits_(limits), frames_(k
                                                            {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}}};
   nghttp2_submit_settings(made, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
   nghttp2_session_set_local_window_size(made, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes);
+  api::write_frame(api::kAcceptParts, &for_server_);
   probe_server();
 }
 
@@ -252,12 +253,15 @@ Result<> Session::from_server(BytesView bytes, Instant now) {
 }
 
 bool Session::on_server_frame(const api::RelayFrame& frame) {
-  if (frame.kind != FrameKind::message && frame.kind != FrameKind::status) return false;
+  if (frame.kind != FrameKind::message && frame.kind != FrameKind::part && frame.kind != FrameKind::status)
+    return false;
   const int32_t id = frame.call <= INT32_MAX ? static_cast<int32_t>(frame.call) : 0;
   Call* const call = find(id);
   if (call == nullptr || !call->at_server) return true;  // it has ended here, or is a probe
-  if (frame.kind == FrameKind::message) {
-    answer(id, *call, frame.bytes);
+  if (frame.kind != FrameKind::status) {
+    if (frame.left > api::kMessageBytesMax) return false;
+    if (call->left != 0 && call->left != frame.bytes.size() + frame.left) return false;
+    answer(id, *call, frame.bytes, frame.left);
   } else {
     call->at_server = false;
     finish(id, *call, {frame.code, std::string(frame.bytes)});
@@ -267,11 +271,17 @@ bool Session::on_server_frame(const api::RelayFrame& frame) {
 
 // --- towards the client
 
-void Session::answer(int32_t id, Call& call, BytesView message) {
+void Session::answer(int32_t id, Call& call, BytesView bytes, size_t left) {
   const bool was_idle = call.answers.empty();
-  append_message(message, &call.answers);
-  answer_bytes_ += kPrefixBytes + message.size();
-  if (call.kind == Kind::stream && !call.paused && call.answers.size() - call.sent > limits_.pause_bytes) {
+  if (std::exchange(call.left, left) == 0) {
+    append_message(bytes, &call.answers, left);
+    answer_bytes_ += kPrefixBytes;
+  } else {
+    call.answers.append(bytes);
+  }
+  answer_bytes_ += bytes.size();
+  if ((call.kind == Kind::stream || left > 0) && !call.paused &&
+      call.answers.size() - call.sent > limits_.pause_bytes) {
     call.paused = true;
     tell_server(FrameKind::pause, id);
   }

@@ -59,6 +59,7 @@ class Session {
     MessageReader requests;
     Bytes answers;  // with their prefixes; those before `sent` have left
     size_t sent = 0;
+    size_t left = 0;         // of a message that the server sends in parts
     bool at_server = false;  // the server has it, and has not sent its status
     bool has_headers = false;
     bool paused = false;
@@ -86,7 +87,8 @@ class Session {
   void on_request(int32_t id, Call& call, BytesView message);
   void on_last_request(int32_t id, Call& call);
   bool on_server_frame(const api::RelayFrame& frame);
-  void answer(int32_t id, Call& call, BytesView message);
+  // `bytes` are a message or a part of it, of which `left` more follow.
+  void answer(int32_t id, Call& call, BytesView bytes, size_t left = 0);
   void finish(int32_t id, Call& call, api::Status status);
   void probe_server();
   void leave_server(int32_t id, Call& call);

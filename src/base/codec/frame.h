@@ -25,8 +25,9 @@ class FrameWriter {
   explicit FrameWriter(Bytes* out) : out_(out), start_(out->size()) { out_->append(kFrameLengthBytes, '\0'); }
 
   size_t message_bytes() const { return out_->size() - start_ - kFrameLengthBytes; }
-  void finish() {
-    const int32_t length = big_endian(static_cast<int32_t>(message_bytes()));
+  // `omitted` more bytes of the message follow that are not in `out`.
+  void finish(size_t omitted = 0) {
+    const int32_t length = big_endian(static_cast<int32_t>(message_bytes() + omitted));
     std::memcpy(out_->data() + start_, &length, kFrameLengthBytes);
   }
   // Takes the frame back, as if it had not been started.

@@ -16,17 +16,23 @@ using schema::kIs;
 
 class JsonWriter {
  public:
-  explicit JsonWriter(Bytes* out) : out_(*out) {}
+  explicit JsonWriter(Bytes* out, std::span<Gap> gaps = {}, bool measures = false)
+      : out_(*out), gaps_(gaps), measures_(measures) {}
+
+  // The bytes of keys and values that were only measured.
+  size_t omitted() const { return omitted_; }
 
   template <class T>
   void operator()(uint32_t, std::string_view name, const T& field) {
     if constexpr (kIs<T, schema::Choice>) {
       if (const auto* const chosen = std::get_if<typename T::Chosen>(&field.of)) member(name, *chosen);
     } else if constexpr (kIs<T, std::optional>) {
-      if (field) member(name, *field);
+      field ? member(name, *field) : leave_gap(name, &field, "", "");
     } else if constexpr (kIs<T, schema::Text>) {
       if (!field.value.empty()) member(name, field);
-    } else if constexpr (kIs<T, std::vector> || std::is_same_v<T, Bytes>) {
+    } else if constexpr (kIs<T, std::vector>) {
+      field.empty() ? leave_gap(name, &field, "[", "]") : member(name, field);
+    } else if constexpr (schema::OneOf<T, Bytes, BytesView>) {
       if (!field.empty()) member(name, field);
     } else if constexpr (std::is_scalar_v<T>) {
       if (field != T{}) member(name, field);
@@ -45,9 +51,9 @@ class JsonWriter {
       std::cmp_less(number, kNames.size()) && number >= 0 ? put_text(kNames[static_cast<size_t>(number)]) : put(number);
     } else if constexpr (std::is_integral_v<T>) {
       put_number(fmt::format_int(value), sizeof(T) == 8);
-    } else if constexpr (std::is_same_v<T, Bytes>) {
+    } else if constexpr (schema::OneOf<T, Bytes, BytesView>) {
       out_ += '"';
-      base64_append(value, &out_);
+      measures_ ? static_cast<void>(omitted_ += (value.size() + 2) / 3 * 4) : base64_append(value, &out_);
       out_ += '"';
     } else if constexpr (std::is_same_v<T, schema::Text<std::string>>) {
       put_text(value.value);
@@ -68,6 +74,16 @@ class JsonWriter {
     put_name(name);
     put(value);
   }
+  void leave_gap(std::string_view name, const void* field, std::string_view open, std::string_view close) {
+    if (gaps_.empty() || gaps_.front().field != field) return;
+    Gap& gap = gaps_.front();
+    gaps_ = gaps_.subspan(1);
+    gap.offset = out_.size();
+    if (gap.bytes == 0) return;
+    put_name(name);
+    gap.offset = out_.append(open).size();
+    out_.append(close);
+  }
   void put_name(std::string_view name) { out_.append(out_.back() == '{' ? "\"" : ",\"").append(name).append("\":"); }
   void put_text(std::string_view text) { write_json_string(text, &out_); }
   void put_number(const fmt::format_int& digits, bool as_text) {
@@ -85,6 +101,9 @@ class JsonWriter {
   }
 
   Bytes& out_;
+  std::span<Gap> gaps_;  // that are still to come
+  const bool measures_;
+  size_t omitted_ = 0;
 };
 
 // As it is, or in camelCase.
@@ -225,5 +244,28 @@ Result<Message> read_json(BytesView in) {
   template Result<Message> read_json(BytesView);
 CONCLAVE_ETCD_MESSAGES(CONCLAVE_INSTANCES)
 #undef CONCLAVE_INSTANCES
+
+template <class Message>
+Bytes json_with_gaps(const Message& message, std::span<Gap> gaps) {
+  Bytes out;
+  JsonWriter(&out, gaps).put(message);
+  return out;
+}
+
+template <class Item>
+size_t write_json_item(const Item& item, bool is_first, bool measures, Bytes* out) {
+  const size_t before = out->size();
+  if (!is_first) *out += ',';
+  JsonWriter writer(out, {}, measures);
+  writer.put(item);
+  return out->size() - before + writer.omitted();
+}
+
+#define CONCLAVE_INSTANCE(Message) template Bytes json_with_gaps(const Message&, std::span<Gap>);
+CONCLAVE_ETCD_LONG_MESSAGES(CONCLAVE_INSTANCE)
+#undef CONCLAVE_INSTANCE
+#define CONCLAVE_INSTANCE(Item) template size_t write_json_item(const Item&, bool, bool, Bytes*);
+CONCLAVE_ETCD_ITEMS(CONCLAVE_INSTANCE)
+#undef CONCLAVE_INSTANCE
 
 }  // namespace conclave::wire::etcd

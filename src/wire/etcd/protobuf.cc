@@ -17,7 +17,11 @@ constexpr bool kIsNumber = std::is_integral_v<T> || std::is_enum_v<T>;
 
 class ProtobufWriter {
  public:
-  explicit ProtobufWriter(Bytes* out) : out_(out) {}
+  explicit ProtobufWriter(Bytes* out, std::span<Gap> gaps = {}, bool measures = false)
+      : out_(out), gaps_(gaps), measures_(measures) {}
+
+  // The bytes that belong to the output, but are not in it.
+  size_t omitted() const { return omitted_; }
 
   template <class T>
   void operator()(uint32_t number, std::string_view name, const T& field) {
@@ -26,17 +30,17 @@ class ProtobufWriter {
     } else if constexpr (kIs<T, schema::Choice>) {
       if (const auto* const chosen = std::get_if<typename T::Chosen>(&field.of)) put(number, *chosen);
     } else if constexpr (kIs<T, std::optional>) {
-      if (field) put(number, *field);
+      field ? put(number, *field) : leave_gap(number, &field);
     } else if constexpr (kIs<T, std::vector>) {
       for (const auto& item : field) put(number, item);
-    } else if constexpr (kIsNumber<T> || std::is_same_v<T, Bytes>) {
+      leave_gap(number, &field);
+    } else if constexpr (kIsNumber<T> || schema::OneOf<T, Bytes, BytesView>) {
       if (field != T{}) put(number, field);
     } else {
       put(number, field);
     }
   }
 
- private:
   template <class T>
   void put(uint32_t number, const T& value) {
     out_.varint(number << 3 | (kIsNumber<T> ? kVarint : kDelimited));
@@ -44,26 +48,43 @@ class ProtobufWriter {
       out_.varint(static_cast<uint64_t>(value));
     } else if constexpr (std::is_same_v<T, Bytes>) {
       out_.bytes(value);
+    } else if constexpr (std::is_same_v<T, BytesView>) {
+      out_.varint(value.size());
+      measures_ ? static_cast<void>(omitted_ += value.size()) : out_.raw(value);
     } else {
-      const size_t at = out_.out()->size();
+      const size_t at = out_.out()->size(), omitted = omitted_;
       out_.u8(0);
       schema::fields_to_write(value, *this);
-      fill_in_length(at);
+      fill_in_length(at, omitted_ - omitted);
     }
   }
 
-  void fill_in_length(size_t at) {
+ private:
+  void leave_gap(uint32_t number, const void* field) {
+    if (passed_ == gaps_.size() || gaps_[passed_].field != field) return;
+    Gap& gap = gaps_[passed_++];
+    gap.offset = out_.out()->size();
+    gap.number = number;
+    omitted_ += gap.bytes;
+  }
+
+  void fill_in_length(size_t at, size_t omitted) {
     Bytes& bytes = *out_.out();
     char length[kVarintBytesMax];
-    const auto size = static_cast<size_t>(put_varint(length, bytes.size() - at - 1) - length);
+    const auto size = static_cast<size_t>(put_varint(length, bytes.size() - at - 1 + omitted) - length);
     if (size == 1) {
       bytes[at] = length[0];
     } else {
       bytes.replace(at, 1, length, size);
+      for (size_t i = passed_; i > 0 && gaps_[i - 1].offset > at; --i) gaps_[i - 1].offset += size - 1;
     }
   }
 
   Encoder out_;
+  const std::span<Gap> gaps_;
+  const bool measures_;
+  size_t passed_ = 0;  // gaps
+  size_t omitted_ = 0;
 };
 
 // One field as it came.
@@ -173,5 +194,28 @@ Result<Message> read_protobuf(BytesView in) {
   template Result<Message> read_protobuf(BytesView);
 CONCLAVE_ETCD_MESSAGES(CONCLAVE_INSTANCES)
 #undef CONCLAVE_INSTANCES
+
+template <class Message>
+Bytes protobuf_with_gaps(const Message& message, std::span<Gap> gaps) {
+  Bytes out;
+  ProtobufWriter writer(&out, gaps);
+  schema::fields_to_write(message, writer);
+  return out;
+}
+
+template <class Item>
+size_t write_protobuf_item(const Item& item, uint32_t number, bool measures, Bytes* out) {
+  const size_t before = out->size();
+  ProtobufWriter writer(out, {}, measures);
+  writer.put(number, item);
+  return out->size() - before + writer.omitted();
+}
+
+#define CONCLAVE_INSTANCE(Message) template Bytes protobuf_with_gaps(const Message&, std::span<Gap>);
+CONCLAVE_ETCD_LONG_MESSAGES(CONCLAVE_INSTANCE)
+#undef CONCLAVE_INSTANCE
+#define CONCLAVE_INSTANCE(Item) template size_t write_protobuf_item(const Item&, uint32_t, bool, Bytes*);
+CONCLAVE_ETCD_ITEMS(CONCLAVE_INSTANCE)
+#undef CONCLAVE_INSTANCE
 
 }  // namespace conclave::wire::etcd

@@ -27,7 +27,7 @@ std::optional<std::string> client_of_proxy_line(std::string_view line) {
   return (family == "TCP4" || family == "TCP6") && is_address ? std::optional<std::string>(client) : std::nullopt;
 }
 
-void write_frame(const RelayFrame& frame, Bytes* out) {
+void write_frame(const RelayFrame& frame, Bytes* out, size_t omitted) {
   FrameWriter writer(out);
   Encoder encoder(out);
   encoder.u8(std::to_underlying(frame.kind));
@@ -37,9 +37,11 @@ void write_frame(const RelayFrame& frame, Bytes* out) {
     encoder.bytes(frame.token);
   } else if (frame.kind == RelayFrame::Kind::status) {
     encoder.u8(std::to_underlying(frame.code));
+  } else if (frame.kind == RelayFrame::Kind::part) {
+    encoder.varint(frame.left);
   }
   encoder.raw(frame.bytes);
-  writer.finish();
+  writer.finish(omitted);
 }
 
 Result<RelayFrame> read_frame(BytesView in) {
@@ -50,9 +52,11 @@ Result<RelayFrame> read_frame(BytesView in) {
     frame.token = decoder.bytes();
   } else if (frame.kind == RelayFrame::Kind::status) {
     frame.code = static_cast<StatusCode>(decoder.u8());
+  } else if (frame.kind == RelayFrame::Kind::part) {
+    frame.left = decoder.varint();
   }
   frame.bytes = decoder.rest();
-  const bool known = frame.kind >= RelayFrame::Kind::begin && frame.kind <= RelayFrame::Kind::status;
+  const bool known = frame.kind >= RelayFrame::Kind::begin && frame.kind <= RelayFrame::Kind::part;
   if (!decoder.ok() || !known) return fail(ErrorKind::corrupt, "malformed frame of a relay");
   return frame;
 }

@@ -35,9 +35,10 @@ struct RelayFrame {
     message = 2,  // both ways: `bytes`
     end = 3,      // to the server: no more messages come
     cancel = 4,   // to the server: nothing more is wanted, not even a status
-    pause = 5,    // to the server: the client does not read; watches keep their events back until ...
+    pause = 5,    // to the server: the client does not read; events and parts wait until ...
     resume = 6,   // ... this
     status = 7,   // from the server, the last frame of a call: `code`, and its text in `bytes`
+    part = 8,     // from the server, after kAcceptParts: `bytes` of a message, of which `left` more follow
   };
   Kind kind = Kind::message;
   uint64_t call = 0;  // chosen by the relay, and not used again on this connection
@@ -45,10 +46,15 @@ struct RelayFrame {
   BytesView token = {};
   bool needs_leader = false;
   StatusCode code = StatusCode::ok;
+  uint64_t left = 0;
 };
 
-// Appends it with its length.
-void write_frame(const RelayFrame& frame, Bytes* out);
+// The relay accepts messages in parts. A server that cannot send them ignores this frame, since no call has its number.
+inline constexpr RelayFrame kAcceptParts{.kind = RelayFrame::Kind::resume, .call = 0, .bytes = "parts"};
+inline constexpr size_t kMessageBytesMax = INT32_MAX;  // of a response; clients of gRPC accept no more
+
+// Appends it with its length. The caller sends `omitted` more bytes of the frame afterwards.
+void write_frame(const RelayFrame& frame, Bytes* out, size_t omitted = 0);
 // Without its length. Errors: corrupt.
 Result<RelayFrame> read_frame(BytesView in);
 

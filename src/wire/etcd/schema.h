@@ -6,6 +6,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "wire/etcd/long_fields.h"
 #include "wire/etcd/messages.h"
 
 namespace conclave::wire::etcd::schema {
@@ -39,6 +40,9 @@ inline constexpr bool kIs = false;
 template <template <class...> class Template, class... Arguments>
 inline constexpr bool kIs<Template<Arguments...>, Template> = true;
 
+template <class T, class... Types>
+concept OneOf = (std::is_same_v<T, Types> || ...);
+
 template <class... Names>
 constexpr auto listed(Names... names) {
   return std::array<std::string_view, sizeof...(names)>{names...};
@@ -60,7 +64,7 @@ void fields(Header& m, auto& f) {
   f(1, "cluster_id", m.cluster_id); f(2, "member_id", m.member_id); f(3, "revision", m.revision);
   f(4, "raft_term", m.raft_term);
 }
-void fields(KeyValue& m, auto& f) {
+void fields(OneOf<KeyValue, keys::Entry> auto& m, auto& f) {
   f(1, "key", m.key); f(2, "create_revision", m.create_revision); f(3, "mod_revision", m.mod_revision);
   f(4, "version", m.version); f(5, "value", m.value); f(6, "lease", m.lease);
 }
@@ -126,7 +130,9 @@ void fields(WatchRequest& m, auto& f) {
   f(2, "cancel_request", choice<WatchCancel>(m.request));
   f(3, "progress_request", choice<WatchProgress>(m.request));
 }
-void fields(Event& m, auto& f) { f(1, "type", m.type); f(2, "kv", m.kv); f(3, "prev_kv", m.prev_kv); }
+void fields(OneOf<Event, EventView> auto& m, auto& f) {
+  f(1, "type", m.type); f(2, "kv", m.kv); f(3, "prev_kv", m.prev_kv);
+}
 void fields(WatchResponse& m, auto& f) {
   f(1, "header", m.header); f(2, "watch_id", m.watch_id); f(3, "created", m.created); f(4, "canceled", m.canceled);
   f(5, "compact_revision", m.compact_revision); f(6, "cancel_reason", Text{m.cancel_reason});

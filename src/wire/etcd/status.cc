@@ -41,7 +41,7 @@ Status status_of(keys::Code code) {
     case Code::too_much_work:
       return ours(resource_exhausted, "the ranges of this request cover the same keys too often");
     case Code::answer_too_large:
-      return ours(resource_exhausted, "the answer is larger than etcd.answer_bytes_max: ask with a limit");
+      return ours(resource_exhausted, "the answer is larger than 2 GiB, or than etcd.answer_bytes_max behind a relay of release 0.1.0: ask with a limit");
     case Code::import_not_first:
       return ours(failed_precondition, "an import needs a keyspace without keys that nothing else writes to");
     case Code::import_invalid: return ours(invalid_argument, "an imported key does not fit the revision of the import");
