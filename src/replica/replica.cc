@@ -218,7 +218,8 @@ void Replica::tick() {
     mind_ranks();
   }
   requests_.on_tick();
-  service_->sweep_keys();
+  sweep_.run_now();
+  lease_timers_.run_now();
   reconfiguration_.advance(time);
   if (witness_log_ == nullptr) witness_peers_.on_tick();
   laggards_.on_tick();
@@ -365,6 +366,7 @@ void Replica::on_fatal(const Error& error) {
 }
 
 void Replica::install(const storage::SnapshotFile& file) {
+  const env::Activity activity(world_.executor, "loading a snapshot");
   if (healing_.active()) return healing_.on_snapshot(file);
   keeper_.abandon();
   end_mastership();

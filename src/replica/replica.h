@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "env/jobs.h"
 #include "env/world.h"
 #include "replica/admission/admission.h"
 #include "replica/departure.h"
@@ -168,6 +169,10 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   WitnessPeers witness_peers_;
   std::unique_ptr<WitnessLog> witness_log_;  // null: this is a full replica
   LogGap gap_;
+  env::Job sweep_{world_.executor, "freeing compacted keys",
+                  [this](Budget& budget) { return env::done_if(service_->sweep_keys(budget)); }};
+  env::Job lease_timers_{world_.executor, "lease timers",
+                         [this](Budget& budget) { return env::done_if(deadlines_.key_leases().catch_up(budget)); }};
   std::vector<ReplicaObserver*> observers_;
   std::move_only_function<void(Error)> fatal_;
 

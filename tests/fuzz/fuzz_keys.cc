@@ -16,7 +16,7 @@ void run(Master& master, const Request& request) {
     return;  // no peer sends one, and no clock gives it
   const Verdict verdict = master.run(request.body, request.caller);
   if (transaction == nullptr || verdict.code != Code::ok) return;
-  require(respond(master.keyspace, *transaction, verdict, SIZE_MAX).has_value(), "a verdict can be answered");
+  require(whole_response(master.keyspace, *transaction, verdict).has_value(), "a verdict can be answered");
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ from tls_test import Authority, SecureCell
 ETCDCTL = os.environ.get("ETCDCTL", "etcdctl")
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("ETCDCTL")}
 DEADLINE_S = 60
-SETTINGS = {"conclave.etcd.request_timeout_ms": DEADLINE_S * 1000}
+SETTINGS = {"conclave.etcd.request_timeout_ms": DEADLINE_S * 1000, "conclave.etcd.answer_bytes_max": 4 << 20}
 
 
 class Running:
@@ -121,6 +121,18 @@ def case_keys(cell: RelayedCell) -> None:
     ctl.says("put large", "OK", large)
     expect(ctl("get large --print-value-only") == large + "\n", "a large value comes back")
     ctl.refuses("put large", "request is too large", "v" * 1_600_000)
+
+
+def case_streamed(cell: RelayedCell) -> None:
+    ctl = Etcdctl(cell.endpoints(1))
+    values = [letter * 1_000_000 for letter in "abcdefghijkl"]
+    for value in values:
+        ctl.says(f"put streamed/{value[0]}", "OK", value)
+    expect(ctl("get --prefix streamed/ --print-value-only").split() == values, "a range of 12 MB")
+    revision = ctl.put("before-the-deletion", "1") + 1
+    expect(ctl("del --prefix streamed/ --prev-kv").split()[2::2] == values, "the deleted values")
+    with ctl.start(f"watch --prefix streamed/ --prev-kv --rev {revision}") as watch:
+        expect(watch.wait_lines(5 * len(values))[2::5] == values, "the events of a revision of 12 MB")
 
 
 def case_watch(cell: RelayedCell) -> None:
@@ -329,7 +341,7 @@ CASES: dict[str, Callable[[RelayedCell], None]] = {
     "put, get, del, txn, compaction": case_keys, "watch and progress": case_watch, "leases": case_leases,
     "elect": case_elect, "members and maintenance": case_members, "JSON on the same port": case_json, "TLS": case_tls,
     "a relay that is stopped": case_stopped_relay, "watch and lock through kill -9": case_killed_master,
-    "TLS to the server": case_tls_to_the_server, "users": case_users,
+    "TLS to the server": case_tls_to_the_server, "large responses": case_streamed, "users": case_users,
 }
 
 

@@ -292,7 +292,7 @@ namespace conclave::plant {
     "a message of the next round is told before the checkpoint is taken (L3)", "result")                               \
   X(watch_resumes_at_last, "", "frontend/etcd/watches/watches.cc",                                                     \
     "a watch that fell behind goes on at the last revision it sent (K4)", "keys")                                      \
-  X(batch_cut_in_revision, "", "frontend/etcd/watches/watches.cc",                                                     \
+  X(batch_cut_in_revision, "", "frontend/etcd/watches/catch_up.cc",                                                    \
     "a message to a watch that catches up ends within a revision (K4)", "keys")                                        \
   X(deletion_at_mark_dropped, "", "state/keys/keyspace.cc",                                                            \
     "a compaction drops the deletions of its own revision (K4)", "keys")                                               \

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include "base/log.h"
@@ -65,7 +66,8 @@ class Server::Impl final : replica::ReplicaObserver {
   }
 
   ServerFigures figures() const {
-    return {connections_.size(), cell_.under_way(), watches_.size(), watches_.behind(), calls_.requests()};
+    return {connections_.size(), cell_.under_way() + calls_.long_answers(), watches_.size(), watches_.behind(),
+            calls_.requests()};
   }
 
  private:
@@ -88,8 +90,8 @@ class Server::Impl final : replica::ReplicaObserver {
       return;
     }
     const uint64_t number = ++last_connection_;
-    connections_[number] =
-        std::make_unique<Connection>(calls_, std::move(stream), [this, number] { connections_.erase(number); });
+    connections_[number] = std::make_unique<Connection>(calls_, intake_, std::move(stream),
+                                                        [this, number] { connections_.erase(number); });
   }
 
   void tick() {
@@ -98,7 +100,7 @@ class Server::Impl final : replica::ReplicaObserver {
     announce(now);
     watches_.on_tick();
     std::erase_if(connections_, [now](const auto& one) { return !one.second->on_tick(now); });
-    drop_who_buffers_most();
+    drop_stalled(now);
   }
 
   size_t buffered_bytes() const {
@@ -107,15 +109,28 @@ class Server::Impl final : replica::ReplicaObserver {
     return bytes;
   }
 
-  void drop_who_buffers_most() {
-    const auto bytes_of = [](const auto& one) { return one.second->buffered_bytes(); };
+  // Long answers wait from flood_bytes() on, so that only clients that have stalled need to be dropped. Short answers
+  // can still pile up to the limit itself, and then no client is waited for.
+  void drop_stalled(Instant now) {
     size_t bytes = buffered_bytes();
-    while (bytes > settings_.limits.unsent_bytes_max) {
-      const auto most = std::ranges::max_element(connections_, {}, bytes_of);
-      log::warning("etcd", "drops the connection with the largest buffers: together they pass etcd.unsent_bytes_max",
-                   {{"client", most->second->address()}, {"bytes", bytes_of(*most)}});
-      bytes -= bytes_of(*most);
-      connections_.erase(most);
+    if (bytes <= cell_.flood_bytes()) return;
+    std::vector<std::tuple<Instant, int64_t, uint64_t>> order;  // the longest stall first, then the most bytes
+    for (const auto& [number, connection] : connections_) {
+      const auto buffered = static_cast<int64_t>(connection->buffered_bytes());
+      if (buffered > 0) order.emplace_back(connection->last_progress(), -buffered, number);
+    }
+    std::ranges::sort(order);
+    const Limits& limits = settings_.limits;
+    for (const auto& [since, ignored, number] : order) {
+      const bool has_stalled = now - since > limits.stall_timeout;
+      if (bytes <= limits.unsent_bytes_max / (has_stalled ? 2 : 1)) return;
+      const Connection& connection = *connections_.at(number);
+      log::warning("etcd", "closed the connection that has been stalled longest, to stay within etcd.unsent_bytes_max",
+                   {{"client", connection.address()},
+                    {"bytes", connection.buffered_bytes()},
+                    {"stalled_ms", (now - since).ms()}});
+      bytes -= connection.buffered_bytes();
+      connections_.erase(number);
     }
   }
 
@@ -144,6 +159,7 @@ class Server::Impl final : replica::ReplicaObserver {
   Cell cell_{context_, settings_};
   Watches watches_{cell_};
   Calls calls_{cell_, watches_};
+  Intake intake_{cell_};
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<env::Listener>> listeners_;
   uint64_t last_connection_ = 0;

@@ -15,7 +15,7 @@ namespace conclave::frontend::etcd {
 
 struct ServerFigures {
   size_t connections = 0;
-  size_t under_way = 0;  // requests that wait for the cell
+  size_t under_way = 0;  // requests that wait for the cell, or whose long answers are being sent
   size_t watches = 0;
   size_t watches_behind = 0;
   uint64_t requests = 0;  // since the start

@@ -172,19 +172,20 @@ TEST_F(EtcdServerTest, WhoIsSilentInARequestOrHoldsTheMostMemoryIsDropped) {
   EXPECT_FALSE(idle->closed);
 }
 
-TEST_F(EtcdServerTest, LongAnswersOfOneTurnStopAtTheLimitAndShortOnesGoOn) {
+TEST_F(EtcdServerTest, LongAnswersWaitForTheirReaderAndShortOnesGoOn) {
   world.elsewhere(txn(put("long", Bytes(1'000'000, 'x')), put("short")));
   client.pipe->stuck = world.replica.hold_syncs = true;
   const keys::TxnRequest four{.success = std::vector<keys::Operation>(4, {keys::RangeRequest{.key = "long"}})};
   for (int i = 0; i < 3; ++i) client.call(Method::txn, four);
   world.replica.complete_syncs();
-  EXPECT_EQ(client.status(2), "");
-  EXPECT_EQ(client.status(3), "etcdserver: too many requests");
-  const keys::RangeRequest short_one{.key = "short", .serializable = true},
-      long_one{.key = "long", .serializable = true};
-  EXPECT_EQ(client.status(client.call(Method::range, short_one)), "");
+  world.executor.advance(Duration::seconds(10));
+  EXPECT_LT(client.pipe->unsent, 2'100'000U);
+  EXPECT_EQ(client.status(3), "open");
+  EXPECT_EQ(client.status(client.call(Method::range, keys::RangeRequest{.key = "short", .serializable = true})), "");
+  client.pipe->stuck = false;
   client.pipe->unsent = 0;
-  EXPECT_EQ(client.status(client.call(Method::range, long_one)), "");
+  world.executor.advance(Duration::millis(100));
+  for (const uint64_t call : {1U, 2U, 3U}) EXPECT_EQ(client.status(call), "");
 }
 
 TEST_F(EtcdServerTest, AClientThatHasSaidAllGetsItsAnswersAndTheEnd) {
@@ -204,6 +205,47 @@ TEST_F(EtcdServerTest, AReplicaThatOffersItNoMoreLeavesTheListOfMembers) {
   const Server off({world.clock, world.executor, world.entropy, world.replica}, {});
   world.executor.advance(Duration::seconds(1));
   EXPECT_THAT(world.replica.state().keyspace().urls(), ::testing::IsEmpty());
+}
+
+TEST_F(EtcdServerTest, AStalledClientIsDroppedBeforeALargerOneThatReads) {
+  answer("GET /version HTTP/1.1\r\n\r\n");
+  http->unsent = 1 << 20;
+  client.pipe->unsent = 3 << 20;
+  for (int tick = 0; tick < 50; ++tick, --client.pipe->unsent) {
+    world.executor.advance(Duration::millis(100));
+    ASSERT_TRUE(tick >= 29 || !http->closed) << "it gets three seconds";
+  }
+  EXPECT_TRUE(http->closed);
+  EXPECT_FALSE(client.pipe->closed);
+}
+
+TEST(EtcdIntake, LargeRequestsWaitForMemoryAndNoneIsRefused) {
+  World world{{.limits = {.request_bytes_max = 100'000}}};
+  world.replica.hold = true;
+  const Bytes request = post("kv/put", fmt::format(R"({{"key":"YQ==","value":"{}"}})", Bytes(80'000, 'A')));
+  std::vector<std::pair<std::shared_ptr<env::Pipe>, BytesView>> senders(50);
+  for (auto& sender : senders) sender = {world.network.connect({"10.0.0.8", 999}), request};
+  for (size_t i = 0; i < 5; ++i) senders[i].second.remove_suffix(1);  // these stop within their requests
+  size_t sent = 0;
+  const auto send_for = [&](int ms) {
+    for (; ms > 0; --ms, world.executor.advance(Duration::millis(1))) {
+      for (auto& [pipe, left] : senders) {
+        if (pipe->paused || left.empty()) continue;
+        const BytesView piece = left.substr(0, pipe->handler->wants_little() ? 4096 : 50'000);
+        left.remove_prefix(piece.size());
+        sent += piece.size();
+        world.feed(*pipe, piece);
+      }
+    }
+  };
+  send_for(2000);
+  EXPECT_LT(sent, 12 * request.size());
+  Client small(world);
+  EXPECT_EQ(small.status(small.call(Method::range, keys::RangeRequest{.key = "b", .serializable = true})), "");
+  world.replica.hold = false;
+  world.replica.let_go();
+  send_for(1000);
+  for (size_t i = 5; i < senders.size(); ++i) EXPECT_THAT(senders[i].first->received, StartsWith("HTTP/1.1 200"));
 }
 
 }  // namespace server_test

@@ -12,14 +12,15 @@ namespace conclave::frontend::etcd {
 
 struct Limits {
   size_t connections_max = 20'000;
-  size_t calls_max = 100'000;                 // under way, in all
-  size_t request_bytes_max = 64 << 20;        // of requests under way, in all
-  size_t watches_max = 1'000'000;             // in all
-  size_t watch_bytes_max = 256 << 20;         // that these take
-  size_t answer_bytes_max = 256 << 20;        // of the keys and values in one answer
-  size_t unsent_bytes_max = size_t{1} << 30;  // that clients have not read, in all: the one with the most is dropped
-  size_t congested_bytes = 1 << 20;           // unsent on a connection, above which its calls wait
-  Duration patience = Duration::seconds(30);  // to send one request over HTTP
+  size_t calls_max = 100'000;                     // under way, in all
+  size_t request_bytes_max = 64 << 20;            // of requests under way, in all
+  size_t watches_max = 1'000'000;                 // in all
+  size_t watch_bytes_max = 256 << 20;             // that these take
+  size_t answer_bytes_max = 256 << 20;            // of one message to a relay that cannot take it in parts
+  size_t unsent_bytes_max = size_t{1} << 30;      // that clients have not read, in all
+  size_t congested_bytes = 1 << 20;               // unsent on a connection, above which its calls wait
+  Duration patience = Duration::seconds(30);      // to send one request over HTTP
+  Duration stall_timeout = Duration::seconds(3);  // for a client to read something, while others need its memory
 };
 
 struct Settings {

@@ -23,7 +23,7 @@ std::vector<SessionId> Deadlines::begin() {
     leases_.add(session.id, timeout_ms, now, session.caching);
   }
   for (const state::LockClaim& lost : service_.locks_lost()) on_lock_lost(lost);
-  for (const auto& [id, lease] : service_.keyspace().leases()) key_leases_.granted(id, lease.ttl_seconds);
+  key_leases_.begin();
   next_reaping_ = now + options_.container_check_interval;
   return ending;
 }
@@ -32,7 +32,7 @@ void Deadlines::end() {
   running_ = false;
   leases_.clear();
   lock_delays_.clear();
-  key_leases_.clear();
+  key_leases_.end();
 }
 
 bool Deadlines::touch(ReplicaId replica, SessionId id) {

@@ -46,7 +46,7 @@ class Deadlines {
   // Looked for once in options.container_check_interval.
   std::vector<std::string> nodes_to_reap();
 
-  keys::LeaseClock& key_leases() { return key_leases_; }
+  KeyLeases& key_leases() { return key_leases_; }
   std::vector<state::KeysRequest> ends_of_key_leases();
   // Call it at every tick, master or not. A request to compact the keyspace, if that is due and this is the master.
   std::optional<state::KeysRequest> look_at_history();
@@ -59,7 +59,7 @@ class Deadlines {
   const state::Service& service_;
   SessionLeases leases_;
   LockDelays lock_delays_;
-  KeyLeases key_leases_{clock_};
+  KeyLeases key_leases_{clock_, service_.keyspace()};
   HistoryBound history_{options_.history};
   Instant next_reaping_{0};
   bool running_ = false;

@@ -50,5 +50,36 @@ TEST_F(KeyLeasesTest, AKeepAliveCountsWhileItWaitsBehindOtherRequests) {
   EXPECT_TRUE(lives());
 }
 
+TEST_F(KeyLeasesTest, ANewMasterServesLeasesBeforeItHasStartedAllTimers) {
+  for (int64_t lease = 10; lease < 3000; ++lease) {
+    ask(keys::GrantRequest{lease, 5});
+    settle();
+  }
+  begin(3);
+  KeyLeases& timers = deadlines.key_leases();
+  pass(3000);
+  EXPECT_EQ(timers.seconds_left(2999), 5) << "its timer has not started";
+  EXPECT_TRUE(timers.renew(2999));
+  settle();
+  ask(keys::RevokeRequest{2000});
+  EXPECT_FALSE(timers.renew(2000));
+  ask(keys::GrantRequest{2000, 100});
+  ask(keys::GrantRequest{5000, 100});
+  settle();
+  int slices = 0;
+  for (Budget budget(0); !timers.catch_up(budget); ++slices) budget = Budget(100 * cost::kUpdate);
+  EXPECT_GT(slices, 25);
+  pass(4900);
+  settle();
+  const size_t before = service.keyspace().leases().size();
+  EXPECT_GT(before, 2800U);
+  pass(100);
+  settle();
+  EXPECT_EQ(service.keyspace().leases().size(), before - SessionLeases::kChecksMax) << "they expire in batches";
+  pass(200);
+  settle();
+  EXPECT_EQ(service.keyspace().leases().size(), 2U);
+}
+
 }  // namespace key_leases_test
 }  // namespace conclave::replica

@@ -8,21 +8,26 @@
 
 #include <cstdint>
 #include <optional>
-#include <queue>
-#include <unordered_map>
 #include <vector>
 
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "base/ids.h"
 #include "base/time.h"
+#include "base/work/budget.h"
 
 namespace conclave::replica {
 
 class SessionLeases {
  public:
+  static constexpr size_t kChecksMax = 1000;
+
   // `slack` is added to each timeout: the time a sign of life may take to reach the master.
   explicit SessionLeases(Duration slack) : slack_(slack) {}
 
   void clear();
+  // Removes some sessions, and returns true when none is left.
+  bool clear_some(Budget& budget);
   // REQUIRES: not known. `by_word_only`: its requests are no signs of life. What waits for the client of a session to
   // act on what it was told must not wait for longer because it goes on asking (CH-69).
   void add(SessionId session, int64_t timeout_ms, Instant now, bool by_word_only = false);
@@ -35,7 +40,8 @@ class SessionLeases {
   void note_request(SessionId session, Instant now);
 
   // Sessions past their deadline, each given once, in the order of their deadlines. Call it regularly: a gap of more
-  // than `gap_max` between two calls counts as standstill and moves every deadline by the gap.
+  // than `gap_max` between two calls counts as standstill and moves every deadline by the gap. One call looks at
+  // kChecksMax sessions at most.
   std::vector<SessionId> expire(Instant now, Duration gap_max = Duration::millis(500));
 
   // Nothing: there is no such session, or expire() has given it.
@@ -56,10 +62,13 @@ class SessionLeases {
     friend auto operator<=>(const Due&, const Due&) = default;
   };
 
+  void reschedule(SessionId session, Lease& lease);
+
   Duration slack_;
-  std::unordered_map<SessionId, Lease> leases_;  // never iterated where order matters
-  // What stands under another time than its lease says is outdated.
-  std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
+  // These are trees because a large hash table or heap stalls the loop when it grows.
+  absl::btree_map<SessionId, Lease> leases_;
+  absl::btree_set<Due> due_;
+  Duration gaps_{0};  // their sum; the times in leases_ and due_ are earlier than the clock's by this much
   Instant last_check_{INT64_MIN};
 };
 

@@ -111,9 +111,15 @@ bool SnapshotKeeper::is_paid() const {
   return log_since() >= job_->written;
 }
 
+// Compacted keys cannot be freed before the snapshot has written them, and they must not fill the memory meanwhile.
+bool SnapshotKeeper::is_urgent() const {
+  const uint64_t held = service_.keyspace().bytes_held_by_snapshot();
+  return held > 0 && service_.memory_bytes() + 8 * held > options_.evaluator.state_limit();
+}
+
 void SnapshotKeeper::maintain() {
   give_back();
-  if (job_ && job_->pause != 0 && is_paid()) step();
+  if (job_ && job_->pause != 0 && (is_paid() || is_urgent())) step();
   if (!abandoned_) hand_out();
   if (job_) return;
   if (!wanted_.empty() || (due() && world_.clock.now() >= retry_at_)) begin_now({});
@@ -171,6 +177,7 @@ void SnapshotKeeper::step() {
   if (job_->pause != 0) world_.executor.cancel(std::exchange(job_->pause, 0));
   if (job_->base && job_->written > 0) return take_over();
   const Instant began = world_.clock.now();
+  const env::Activity activity(world_.executor, "writing a snapshot");
   Bytes chunk;
   const bool more = job_->cursor->next(options_.snapshot_slice_bytes, &chunk);
   const bool lasting = job_->cursor->part() == state::SnapshotPart::nodes;
@@ -212,7 +219,7 @@ void SnapshotKeeper::written(uint64_t bytes, Duration worked) {
   worked = std::exchange(job_->worked, {});
   const Instant now = world_.clock.now();
   if (std::exchange(job_->applied, driver_.applied()) != driver_.applied()) job_->applied_at = now;
-  if (now - job_->applied_at >= kIdleAfter || is_paid()) return step();
+  if (now - job_->applied_at >= kIdleAfter || is_paid() || is_urgent()) return step();
   const int share = job_->waiting.empty() ? kShareWhenBusy : kShareForPeers;
   job_->pause = world_.executor.schedule(worked * (share - 1), [this] {
     job_->pause = 0;

@@ -74,6 +74,7 @@ class SnapshotKeeper {
   bool lags() const;
   uint64_t log_since() const;
   bool is_paid() const;
+  bool is_urgent() const;
   bool continues() const;
   void begin_interval();
   void give_back();

@@ -58,12 +58,12 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
       {"etcd.watches_max", "", &limits.watches_max, "watches",
        "Watches in total. They also take at most a sixteenth of `memory.bytes`, and 256 MiB.", 1, kMany},
       {"etcd.answer_bytes_max", "", &limits.answer_bytes_max, "bytes",
-       "Size of the keys and values in one answer, or in one revision of a watch. At most a thirty-second of "
-       "`memory.bytes`, unless given.",
+       "Size of one response to a `conclave etcd grpc` of release 0.1.0, which cannot stream it. At most a "
+       "thirty-second of `memory.bytes`, unless given.",
        4 * kMiB, 1'024 * kMiB},
       {"etcd.unsent_bytes_max", "", &limits.unsent_bytes_max, "bytes",
-       "Size of what all clients have not read, or have sent in part, above which the connection with the most is "
-       "dropped. At most an eighth of `memory.bytes`, unless given.",
+       "Size of what all clients have not read, or have sent in part. Near it, large responses wait and "
+       "stalled connections are closed. At most an eighth of `memory.bytes`, unless given.",
        8 * kMiB, kBytesMax},
   };
 }

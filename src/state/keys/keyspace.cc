@@ -41,7 +41,9 @@ Keyspace::~Keyspace() {
 }
 
 void Keyspace::clear() {
-  CONCLAVE_ASSERT(!in_snapshot_);
+  CONCLAVE_ASSERT(!snapshot_needs_);
+  pins_ = std::make_shared<Pin::Positions>();
+  lease_walks_.clear();
   leases_.clear();
   for (Key* const key : std::exchange(keys_, {})) free_key(key);
   census_.clear();
@@ -105,6 +107,7 @@ void Keyspace::apply_one(const CompactRequest& fact, Verdict*) {
 void Keyspace::apply_one(const GrantRequest& fact, Verdict* verdict) {
   const bool is_new = leases_.try_emplace(fact.lease, Lease{.ttl_seconds = fact.ttl_seconds, .keys = {}}).second;
   CONCLAVE_ASSERT(is_new);
+  tell_lease_walks(fact.lease, 0);
   leases_digest_ += digest_of(fact.lease, fact.ttl_seconds);
   verdict->ttl_seconds = fact.ttl_seconds;
 }
@@ -113,10 +116,20 @@ void Keyspace::apply_one(const LeaseEndFact& fact, Verdict*) {
   const auto lease = leases_.extract(fact.lease);
   CONCLAVE_ASSERT(!lease.empty());
   CONCLAVE_ASSERT(fact.revision == revision_ + (lease.mapped().keys.empty() ? 0 : 1));
+  tell_lease_walks(fact.lease, lease.mapped().ttl_seconds);
   leases_digest_ -= digest_of(fact.lease, lease.mapped().ttl_seconds);
   revision_ = fact.revision;
   for (Key* const key : lease.mapped().keys) {
     add_to_history(add_version(key, {.key = key->name(), .mod_revision = revision_}, 0));
+  }
+}
+
+void Keyspace::tell_lease_walks(int64_t lease, int64_t ttl_seconds) {
+  for (const auto& walk : lease_walks_) {
+    const auto former = walk.lock();
+    if (former == nullptr || lease <= former->listed) continue;
+    const auto [known, is_new] = former->ttls.try_emplace(lease, ttl_seconds);
+    if (!is_new && known->second == 0) former->ttls.erase(known);  // it has come and gone
   }
 }
 
@@ -137,6 +150,7 @@ void Keyspace::apply_one(const ImportRequest& fact, Verdict*) {
   revision_ = fact.revision;
   compact(revision_ + 1);
   ++imports_;
+  pins_ = std::make_shared<Pin::Positions>();
   for (const KeyValue& kv : fact.kvs) {
     Key* const key = key_named(kv.key);
     if (existing(key->newest) == nullptr)
@@ -211,22 +225,6 @@ const Version* Keyspace::find(BytesView key, Moment moment) const {
   return found == keys_.end() ? nullptr : (*found)->at(moment);
 }
 
-size_t Keyspace::count(Span span, Moment moment, size_t* looked_at) const {
-  const Census::Counts now = census_.count(span, looked_at);
-  uint64_t position = first_change_after(moment);
-  size_t count = 0;
-  if (end_of_changes() - position > now.indexed) {
-    *looked_at += for_each(span, moment, [&count](const Version&) { return ++count != 0; });
-    return count;
-  }
-  for (count = now.existing; position < end_of_changes(); ++position, ++*looked_at) {
-    const Version& since = change(position);
-    const bool existed = existing(since.previous) != nullptr;
-    if (existed == since.is_deletion() && span.contains(since.key->name())) existed ? ++count : --count;
-  }
-  return count;
-}
-
 // --- the history
 
 uint64_t Keyspace::first_change_after(Moment moment) const {
@@ -258,9 +256,17 @@ int64_t Keyspace::compaction_for(uint64_t history_bytes) const {
   return std::min(std::prev(first)->version->mod_revision + 1, revision_);
 }
 
+uint64_t Keyspace::first_needed() const {
+  return std::min(snapshot_needs_.value_or(UINT64_MAX), pins_->empty() ? UINT64_MAX : *pins_->begin());
+}
+
+uint64_t Keyspace::compacted_bytes_from(uint64_t position) const {
+  return position < first_kept_ ? totals_at(first_kept_).bytes - totals_at(position).bytes : 0;
+}
+
 // The version itself stays as a part of the base, unless it is a deletion; all that it has replaced goes.
 void Keyspace::sweep(size_t versions) {
-  for (; versions > 0 && swept_ < first_kept_ && !in_snapshot_; --versions, ++swept_) {
+  for (; versions > 0 && can_sweep(); --versions, ++swept_) {
     Version* const version = history_.front().version;
     history_.pop_front();
     bytes_ -= kHistoryEntryBytes;

@@ -13,11 +13,15 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "state/keys/census.h"
 #include "state/keys/fact.h"
+#include "state/keys/pin.h"
 #include "state/keys/users.h"
 #include "state/keys/version.h"
 
@@ -37,8 +41,9 @@ class Keyspace {
 
   // REQUIRES: a Planner has made it for this state.
   Verdict apply(const Fact& fact);
-  // Frees up to so many compacted versions, unless a snapshot is being taken.
+  // Frees up to so many compacted versions, except those that a pin or a snapshot still needs.
   void sweep(size_t versions);
+  bool can_sweep() const { return swept_ < first_kept_ && swept_ < first_needed(); }
   // As it was before the first fact. REQUIRES: no snapshot is being taken.
   void clear();
 
@@ -60,9 +65,8 @@ class Keyspace {
     }
     return looked_at;
   }
-  // Of the keys that exist at that moment, in about the time of a search and of the changes since. Adds what it has
-  // looked at to `*looked_at`.
-  size_t count(Span span, Moment moment, size_t* looked_at) const;
+  // Of the keys that exist now, in about the time of a search. Adds what it has looked at to `*looked_at`.
+  Census::Counts count(Span span, size_t* looked_at) const { return census_.count(span, looked_at); }
   // At how many keys for_each would look.
   size_t extent(Span span) const {
     size_t looked_at = 0;
@@ -77,6 +81,11 @@ class Keyspace {
   uint64_t first_change_after(Moment moment) const;
   uint64_t end_of_changes() const { return swept_ + history_.size(); }
   const Version& change(uint64_t position) const { return *history_[position - swept_].version; }
+  // REQUIRES: the position has not been swept.
+  Pin pin(uint64_t position) const { return {pins_, position}; }
+  // The memory of compacted versions that cannot be freed because of this pin, or because of the snapshot.
+  uint64_t bytes_held_by(const Pin& pin) const { return compacted_bytes_from(pin.position()); }
+  uint64_t bytes_held_by_snapshot() const { return snapshot_needs_ ? compacted_bytes_from(*snapshot_needs_) : 0; }
   // What a compaction of everything would free.
   uint64_t history_bytes() const { return totals_.bytes - totals_at(first_kept_).bytes; }
   // The lowest revision at which a compaction leaves at most so much of that, or revision().
@@ -94,7 +103,9 @@ class Keyspace {
 
  private:
   friend class Cursor;
+  friend class LeaseWalk;
   friend class Loader;
+  friend class Scan;
   friend class Scrub;
 
   // Sums over the history, so that a compaction needs only a search.
@@ -105,6 +116,11 @@ class Keyspace {
   struct Change {
     Version* version;
     Totals before;
+  };
+  // The leases that have changed ahead of a LeaseWalk.
+  struct FormerLeases {
+    std::optional<int64_t> listed;           // the last ID
+    absl::btree_map<int64_t, int64_t> ttls;  // by ID; 0: it did not exist
   };
 
   void apply_one(const ChangeFact& fact, Verdict* verdict);
@@ -131,6 +147,10 @@ class Keyspace {
   Totals totals_at(uint64_t position) const {
     return position == end_of_changes() ? totals_ : history_[position - swept_].before;
   }
+  uint64_t first_needed() const;
+  uint64_t compacted_bytes_from(uint64_t position) const;
+  // `ttl_seconds` is 0 if the lease is new.
+  void tell_lease_walks(int64_t lease, int64_t ttl_seconds);
   static uint64_t digest_of(int64_t lease, int64_t ttl_seconds);
 
   bool open_ = false;
@@ -151,7 +171,11 @@ class Keyspace {
   uint64_t leases_digest_ = 0;
   uint64_t bytes_ = 0;
   uint32_t imports_ = 0;  // facts applied by this process
-  bool in_snapshot_ = false;
+
+  // Readers that span several turns of the loop.
+  std::optional<uint64_t> snapshot_needs_;  // the history from this position on
+  std::shared_ptr<Pin::Positions> pins_ = std::make_shared<Pin::Positions>();
+  mutable std::vector<std::weak_ptr<FormerLeases>> lease_walks_;
 };
 
 // What a request may still add, where the whole state may take `bytes_max`: the history gets at most half of that, so

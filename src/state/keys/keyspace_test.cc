@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/random.h"
+#include "state/keys/read/range.h"
 #include "state/keys/rules.h"
 #include "state/keys/scrub.h"
 #include "state/keys/testing/master.h"
@@ -17,7 +18,7 @@ std::string shown(const Keyspace& keyspace, const RangeRequest& range) {
   const TxnRequest request = txn(range);
   const Verdict verdict = judge_read(keyspace, request, Caller::cell());
   if (verdict.code != Code::ok) return verdict.code == Code::compacted ? "compacted" : "refused";
-  const TxnResponse response = respond(keyspace, request, verdict, SIZE_MAX).value();
+  const TxnResponse response = whole_response(keyspace, request, verdict).value();
   std::string text;
   for (const KeyValue& kv : std::get<RangeResponse>(response.responses.at(0).response).kvs) {
     text += (text.empty() ? "" : " ") + kv.key + "=" + kv.value;
@@ -184,7 +185,10 @@ TEST(KeyspaceTest, OneRequestDoesBoundedWork) {
   const TxnRequest wider{.success = std::vector<Operation>(30, {wide})};
   EXPECT_EQ(check_form({.success = std::vector<Operation>(30, {wider})}), Code::too_many_operations);
   const TxnRequest everything = txn(all_keys());
-  EXPECT_EQ(respond(master.keyspace, everything, master.run(everything), 10'000).error(), Code::answer_too_large);
+  Budget budget = Budget::unlimited();
+  const auto large = respond(master.keyspace, everything, master.run(everything), 10'000, budget);
+  EXPECT_THAT(std::get<RangeResponse>(large.value().message.responses.at(0).response).kvs, ::testing::IsEmpty());
+  EXPECT_EQ(large->selections.size(), 1U);
 }
 
 TEST(KeyspaceTest, OldVersionsAndSortedValuesAreWorkToo) {
@@ -206,10 +210,10 @@ TEST(KeyspaceTest, ALateVerdictIsAnsweredAtItsOwnRevisionOrNotAtAll) {
   const TxnRequest request = txn(DeleteRequest{"x"}, all_keys());
   const Verdict verdict = master.run(request);
   master.run(txn(put("a", "2")));
-  const TxnResponse response = respond(master.keyspace, request, verdict, SIZE_MAX).value();
+  const TxnResponse response = whole_response(master.keyspace, request, verdict).value();
   EXPECT_EQ(std::get<RangeResponse>(response.responses.at(1).response).kvs.at(0).value, "1");
   master.run(CompactRequest{3});
-  EXPECT_EQ(respond(master.keyspace, request, verdict, SIZE_MAX).error(), Code::compacted);
+  EXPECT_EQ(whole_response(master.keyspace, request, verdict).error(), Code::compacted);
 }
 
 TEST(KeyspaceTest, NeitherLagNorSweepChangesADecisionOrTheDigest) {
@@ -258,7 +262,11 @@ TEST(KeyspaceTest, CountsAndLargeDeletionsAreAsIfEachKeyWereLookedAt) {
                         static_cast<uint32_t>(random.below(80))};
     size_t one_by_one = 0, looked_at = 0;
     keyspace.for_each({first, end}, moment, [&](const Version&) { return ++one_by_one != 0; });
-    ASSERT_EQ(keyspace.count({first, end}, moment, &looked_at), one_by_one) << "step " << step;
+    const RangeRequest request{.key = first, .range_end = end, .count_only = true};
+    RangeResponse response;
+    Range range(keyspace, request, moment, &response);
+    for (Budget budget(1000); !range.prepare(budget, &looked_at);) budget = Budget(1000);
+    ASSERT_EQ(static_cast<size_t>(response.count), one_by_one) << "step " << step;
   }
 }
 

@@ -26,9 +26,19 @@ uint64_t Scrub::read(const Keyspace& keyspace, uint64_t bytes) {
     const Version* const replaced = keyspace.change(change_turn_).previous;
     read += kHistoryEntryBytes + (replaced == nullptr ? 0 : check(*replaced));
   }
-  check_tables(keyspace);
+  if (!leases_) {
+    leases_.emplace(keyspace);
+    leases_digest_ = keyspace.leases_digest_;
+  }
+  while (const auto lease = leases_->next()) {
+    if (lease->ttl_seconds != 0) leases_digest_ -= Keyspace::digest_of(lease->lease, lease->ttl_seconds);
+    if (read += kLeaseBytes; read >= bytes) return read;
+  }
+  leases_.reset();
+  if (leases_digest_ != 0) damage_ = "the leases of the keyspace do not match their digest";
+  if (!keyspace.users().is_intact()) damage_ = "the users of the keyspace do not match their digest";
   under_way_ = false;
-  return read + keyspace.leases().size() * kLeaseBytes + keyspace.users().bytes();
+  return read + keyspace.users().bytes();
 }
 
 uint64_t Scrub::check(const Version& version) {
@@ -36,13 +46,6 @@ uint64_t Scrub::check(const Version& version) {
     damage_ = fmt::format("a key of revision {} does not match its digest", version.mod_revision);
   }
   return key_bytes(version.key->size) + version_bytes(version.value_size);
-}
-
-void Scrub::check_tables(const Keyspace& keyspace) {
-  uint64_t sum = 0;
-  for (const auto& [id, lease] : keyspace.leases()) sum += Keyspace::digest_of(id, lease.ttl_seconds);
-  if (sum != keyspace.leases_digest_) damage_ = "the leases of the keyspace do not match their digest";
-  if (!keyspace.users().is_intact()) damage_ = "the users of the keyspace do not match their digest";
 }
 
 }  // namespace conclave::keys

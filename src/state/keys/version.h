@@ -60,11 +60,13 @@ struct Version {
   BytesView value() const { return {reinterpret_cast<const char*>(this + 1), value_size}; }
   Entry entry() const { return {key->name(), value(), create_revision, mod_revision, version, lease}; }
   bool is_intact() const { return entry().digest() == digest; }
+  bool is_after(Moment moment) const {
+    return mod_revision > moment.revision || (mod_revision == moment.revision && place >= moment.writes);
+  }
   // This one or the newest before it, as of then. Null: the key did not exist. Counts those that it passes over.
   const Version* at(Moment moment, size_t* looked_at = nullptr) const {
     const Version* found = this;
-    while (found != nullptr && (found->mod_revision > moment.revision ||
-                                (found->mod_revision == moment.revision && found->place >= moment.writes))) {
+    while (found != nullptr && found->is_after(moment)) {
       found = found->previous;
       if (looked_at != nullptr) ++*looked_at;
     }

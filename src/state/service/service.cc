@@ -123,9 +123,10 @@ std::vector<std::pair<std::string_view, int64_t>> Service::promises() const {
 const keys::Keyspace& Service::keyspace() const {
   return impl_->state.keyspace;
 }
-void Service::sweep_keys() {
-  constexpr size_t kVersions = 20'000;  // a few milliseconds
-  impl_->state.keyspace.sweep(kVersions);
+bool Service::sweep_keys(Budget& budget) {
+  keys::Keyspace& keyspace = impl_->state.keyspace;
+  for (; keyspace.can_sweep() && !budget.is_spent(); budget.spend(cost::kUpdate)) keyspace.sweep(1);
+  return !keyspace.can_sweep();
 }
 
 const Lock* Service::lock(std::string_view path) const {

@@ -26,6 +26,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "base/work/budget.h"
 #include "state/lock/lock_table.h"
 #include "state/txn/outcome.h"
 #include "state/txn/request.h"
@@ -173,8 +174,9 @@ class Service {
 
   // --- the keyspace of the etcd v3 API: a second state, in the same snapshots and the same digest
   const keys::Keyspace& keyspace() const;
-  // Frees some of the versions that compactions have dropped, as each apply does. Call it regularly.
-  void sweep_keys();
+  // Frees some of the versions that compactions have dropped, as each apply does. Call it regularly. Returns false if
+  // the budget was not enough.
+  bool sweep_keys(Budget& budget);
 
   // --- figures
   uint64_t node_count() const;

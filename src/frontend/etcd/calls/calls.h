@@ -32,6 +32,7 @@ class Calls {
   Cell& cell() const { return cell_; }
   // Writes are taken.
   bool is_healthy() const { return cell_.why_unavailable().ok() && !cluster_.is_full(); }
+  size_t long_answers() const { return long_answers_.size(); }
   uint64_t requests() const { return requests_; }
 
  private:
@@ -42,8 +43,9 @@ class Calls {
 
   Cell& cell_;
   Watches& watches_;
-  KvCalls kv_{cell_};
-  LeaseCalls leases_{cell_};
+  LongAnswers long_answers_{cell_};
+  KvCalls kv_{cell_, long_answers_};
+  LeaseCalls leases_{cell_, long_answers_};
   ClusterCalls cluster_{cell_};
   AuthCalls auth_{cell_};
   uint64_t requests_ = 0;

@@ -7,7 +7,6 @@
 #include "base/overloaded.h"
 #include "base/plant.h"
 #include "base/probe.h"
-#include "state/keys/reader.h"
 #include "state/keys/rules.h"
 
 namespace conclave::frontend::etcd {
@@ -33,6 +32,21 @@ void for_each_step(const keys::TxnRequest& txn, BytesView* branches, const Visit
   }
 }
 
+// Calls `use` with the response in the form that the method of the call has.
+template <class Use>
+void with_message(const Call& call, const keys::Header& header, keys::TxnResponse& response, const Use& use) {
+  const auto complete = [&](auto& message) {
+    message.header = header;
+    use(message);
+  };
+  if (call.method() == api::Method::txn) return complete(response);
+  std::visit(Overloaded{complete, [](std::monostate&) {}}, response.responses.front().response);
+}
+
+std::string note_of_changes(const keys::Verdict& verdict) {
+  return verdict.changed ? fmt::format("; the changes are made, in revision {}", verdict.revision) : "";
+}
+
 }  // namespace
 
 void KvCalls::range(const CallPtr& call, keys::RangeRequest request, size_t bytes) {
@@ -54,59 +68,74 @@ void KvCalls::txn(const CallPtr& call, keys::TxnRequest request, size_t bytes) {
     if (bytes > api::kWriteBytesMax) return call->finish(api::Trouble::too_large);
     return write(call, {call->caller(), std::move(request)});
   }
-  if (keys::is_serializable(request) || CONCLAVE_PLANT(range_without_barrier)) return read(*call, request);
-  cell_.after_sync(call, bytes, [this, raw = call.get(), txn = std::move(request)] { read(*raw, txn); });
+  if (keys::is_serializable(request) || CONCLAVE_PLANT(range_without_barrier)) {
+    return read(call, std::move(request), bytes);
+  }
+  cell_.after_sync(call, bytes,
+                   [this, call, bytes, txn = std::move(request)]() mutable { read(call, std::move(txn), bytes); });
 }
 
-void KvCalls::read(Call& call, const keys::TxnRequest& txn) {
-  const keys::Verdict verdict = keys::judge_read(cell_.keyspace(), txn, call.caller());
-  if (cell_.records()) record(call, txn, verdict);
-  if (verdict.code != keys::Code::ok) return call.finish(verdict.code);
-  auto response = respond(txn, verdict);
-  response ? reply(call, *std::move(response)) : call.finish(response.error());
+void KvCalls::read(const CallPtr& call, keys::TxnRequest txn, size_t bytes) {
+  const keys::Verdict verdict = keys::judge_read(cell_.keyspace(), txn, call->caller());
+  if (cell_.records()) record(*call, txn, verdict);
+  if (verdict.code != keys::Code::ok) return call->finish(verdict.code);
+  auto response = respond(*call, txn, verdict);
+  response ? reply(call, *std::move(response), std::move(txn), bytes, verdict) : call->finish(response.error());
 }
 
 void KvCalls::write(CallPtr call, keys::Request request) {
   Bytes encoded = encode(request);
-  cell_.ask(std::move(encoded),
-            [this, call = std::move(call), request = std::move(request)](Cell::Answer answer) mutable {
-              const auto& txn = std::get<keys::TxnRequest>(request.body);
-              if (cell_.records()) record(*call, txn, answer);
-              if (!answer || answer->code != keys::Code::ok) return call->finish(status_of(answer));
-              if (!call->is_open()) return;
-              auto response = respond(txn, *answer);
-              if (response) return reply(*call, *std::move(response));
-              if (response.error() == api::status_of(keys::Code::compacted) &&
-                  !answer->changed) {  // the verdict came late, and did nothing
-                CONCLAVE_PROBE("etcd.verdict-compacted");
-                return write(std::move(call), std::move(request));
-              }
-              api::Status status = response.error();
-              if (answer->changed)
-                status.text += fmt::format("; the changes are made, in revision {}", answer->revision);
-              call->finish(status);
-            });
+  const size_t bytes = encoded.size();
+  cell_.ask(std::move(encoded), [this, call = std::move(call), request = std::move(request),
+                                 bytes](Cell::Answer answer) mutable {
+    auto& txn = std::get<keys::TxnRequest>(request.body);
+    if (cell_.records()) record(*call, txn, answer);
+    if (!answer || answer->code != keys::Code::ok) return call->finish(status_of(answer));
+    if (!call->is_open()) return;
+    auto response = respond(*call, txn, *answer);
+    if (response) return reply(call, *std::move(response), std::move(txn), bytes, *answer);
+    if (response.error() == keys::Code::compacted && !answer->changed) {  // the verdict came late, and did nothing
+      CONCLAVE_PROBE("etcd.verdict-compacted");
+      return write(std::move(call), std::move(request));
+    }
+    api::Status status = api::status_of(response.error());
+    status.text += note_of_changes(*answer);
+    call->finish(status);
+  });
 }
 
-std::expected<keys::TxnResponse, api::Status> KvCalls::respond(const keys::TxnRequest& txn,
-                                                               const keys::Verdict& verdict) {
-  constexpr size_t kShortBytes = 4096;
-  const bool is_flooded = cell_.is_flooded();
-  auto response = keys::respond(cell_.keyspace(), txn, verdict,
-                                is_flooded ? kShortBytes : cell_.settings().limits.answer_bytes_max);
-  if (response) return *std::move(response);
-  const bool must_wait = is_flooded && response.error() == keys::Code::answer_too_large;
-  return std::unexpected(must_wait ? status_of(api::Trouble::too_many_requests) : api::status_of(response.error()));
+std::expected<keys::Response, keys::Code> KvCalls::respond(const Call& call, const keys::TxnRequest& txn,
+                                                           const keys::Verdict& verdict) {
+  const size_t copied_bytes_max = call.is_blocked() ? 4 << 10 : 64 << 10;
+  return cell_.context().executor.jobs().within_turn(
+      [&](Budget& budget) { return keys::respond(cell_.keyspace(), txn, verdict, copied_bytes_max, budget); });
 }
 
-void KvCalls::reply(Call& call, keys::TxnResponse response) const {
-  const keys::Header header = cell_.header(response.header.revision);
-  const auto send = [&](auto& message) {
-    message.header = header;
-    call.reply(message);
-  };
-  if (call.method() == api::Method::txn) return send(response);
-  std::visit(Overloaded{send, [](std::monostate&) {}}, response.responses.front().response);
+void KvCalls::reply(const CallPtr& call, keys::Response&& response, keys::TxnRequest&& txn, size_t bytes,
+                    const keys::Verdict& verdict) {
+  const keys::Header header = cell_.header(verdict.revision);
+  if (response.selections.empty()) {
+    return with_message(*call, header, response.message, [&](const auto& message) { call->reply(message); });
+  }
+  constexpr size_t kOperationBytes = 600;  // with its response and its selection
+  keys::all_operations(txn, [&](const keys::Operation&) { return (bytes += kOperationBytes) != 0; });
+  const auto kept = std::make_shared<std::pair<keys::TxnRequest, keys::Response>>(std::move(txn), std::move(response));
+  std::optional<LongMessage> streamed;
+  with_message(*call, header, kept->second.message, [&](const auto& message) { streamed.emplace(*call, &message); });
+  LongAnswer answer{.name = "etcd range",
+                    .pin = std::move(kept->second.pin),
+                    .bytes = bytes,
+                    .prepare = [kept](Budget& budget) { return kept->second.prepare(budget); },
+                    .message = *std::move(streamed),
+                    .note = note_of_changes(verdict)};
+  for (const auto& selection : kept->second.selections) {
+    answer.scratch_bytes += selection->scratch_bytes();
+    answer.message.fill(std::visit([](const void* field) { return field; }, selection->field()),
+                        [&selection = *selection](Budget& budget, LongMessage& message) {
+                          return selection.read(budget, [&](const keys::Entry& entry) { message.add(entry, budget); });
+                        });
+  }
+  long_answers_.send(call, std::move(answer));
 }
 
 // Without a course, since it was refused or is in doubt, all that the transaction might have done is recorded.

@@ -1,13 +1,15 @@
 // Range, put, delete, transaction, compaction and import. Loop thread only.
 #pragma once
 
+#include "frontend/etcd/calls/long_answers.h"
 #include "frontend/etcd/core/cell.h"
+#include "state/keys/read/reader.h"
 
 namespace conclave::frontend::etcd {
 
 class KvCalls {
  public:
-  explicit KvCalls(Cell& cell) : cell_(cell) {}
+  KvCalls(Cell& cell, LongAnswers& long_answers) : cell_(cell), long_answers_(long_answers) {}
 
   // `bytes`: about the size of the request.
   void range(const CallPtr& call, keys::RangeRequest request, size_t bytes);
@@ -18,15 +20,16 @@ class KvCalls {
   void import_keys(const CallPtr& call, keys::ImportRequest request);
 
  private:
-  void read(Call& call, const keys::TxnRequest& txn);
+  void read(const CallPtr& call, keys::TxnRequest txn, size_t bytes);
   void write(CallPtr call, keys::Request request);
-  // Errors: as keys::respond has them, in the words for the client.
-  std::expected<keys::TxnResponse, api::Status> respond(const keys::TxnRequest& txn, const keys::Verdict& verdict);
-  // The response in the form that the method of the call has.
-  void reply(Call& call, keys::TxnResponse response) const;
+  std::expected<keys::Response, keys::Code> respond(const Call& call, const keys::TxnRequest& txn,
+                                                    const keys::Verdict& verdict);
+  void reply(const CallPtr& call, keys::Response&& response, keys::TxnRequest&& txn, size_t bytes,
+             const keys::Verdict& verdict);
   void record(const Call& call, const keys::TxnRequest& txn, const Cell::Answer& answer) const;
 
   Cell& cell_;
+  LongAnswers& long_answers_;
 };
 
 }  // namespace conclave::frontend::etcd

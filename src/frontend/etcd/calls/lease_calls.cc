@@ -1,13 +1,81 @@
 #include "frontend/etcd/calls/lease_calls.h"
 
+#include <deque>
 #include <fmt/format.h>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "state/keys/lease_walk.h"
 
 namespace conclave::frontend::etcd {
 namespace {
 
+constexpr size_t kSortedLeasesMax = 1000;  // the master sorts a list by expiry in one step
+
 bool is_about_no_lease(const Cell::Answer& answer) {
   return answer && answer->code == keys::Code::lease_not_found;
 }
+
+// The keys of a lease. One that joins or leaves the lease while they are collected may be listed or not.
+struct LeaseKeys {
+  std::expected<bool, keys::Code> collect(const keys::Keyspace& keyspace, const keys::Caller& caller, Budget& budget) {
+    const keys::Users& users = keyspace.users();
+    if (const keys::Code code = users.admit(caller); code != keys::Code::ok) return std::unexpected(code);
+    const auto lease = keyspace.leases().find(response.id);
+    if (lease == keyspace.leases().end()) {
+      response.ttl = -1;
+      response.granted_ttl = 0;
+      found.clear();
+      return true;
+    }
+    const keys::Index& all = lease->second.keys;
+    for (auto key = found.empty() ? all.begin() : all.upper_bound(found.back()->name()); key != all.end(); ++key) {
+      if (budget.is_spent()) return false;
+      budget.spend(cost::kItem);
+      const bool may_read = users.permits(caller, keys::Access::read, {(*key)->name(), {}});
+      if (!may_read) return std::unexpected(keys::Code::permission_denied);
+      found.push_back(*key);
+    }
+    return true;
+  }
+
+  bool read(Budget& budget, LongMessage& message) {
+    while (next < found.size()) {
+      if (budget.is_spent()) return false;
+      message.add(found[next++]->name(), budget);
+    }
+    next = 0;
+    return true;
+  }
+
+  api::TimeToLiveResponse response;
+  std::deque<const keys::Key*> found = {};
+  size_t next = 0;
+};
+
+struct LeaseIds {
+  bool read(Budget& budget, LongMessage& message) {
+    for (; !budget.is_spent(); budget.spend(cost::kItem)) {
+      const auto lease = walks.back().next();
+      if (!lease) {
+        walks.pop_back();
+        return true;
+      }
+      if (lease->ttl_seconds != 0) message.add(api::LeaseId{lease->lease}, budget);
+    }
+    return false;
+  }
+
+  size_t bytes() const {
+    size_t sum = 32 << 10;  // this also limits the number of walks, which every grant must update
+    for (const keys::LeaseWalk& walk : walks) sum += walk.bytes();
+    return sum;
+  }
+
+  api::LeasesResponse response;
+  std::vector<keys::LeaseWalk> walks;  // one for each pass of the message
+};
 
 }  // namespace
 
@@ -54,30 +122,48 @@ void LeaseCalls::time_to_live(const CallPtr& call, const api::TimeToLiveRequest&
                                                .id = request.id,
                                                .ttl = status.ok() ? answer->seconds_left : -1,
                                                .granted_ttl = answer->ttl_seconds};
-              if (!request.keys || add_keys(*call, &response)) call->reply(response);
+              request.keys&& status.ok() ? reply_with_keys(call, std::move(response)) : call->reply(response);
             });
 }
 
-bool LeaseCalls::add_keys(Call& call, api::TimeToLiveResponse* response) const {
+void LeaseCalls::reply_with_keys(const CallPtr& call, api::TimeToLiveResponse response) {
   const keys::Keyspace& keyspace = cell_.keyspace();
-  const auto lease = keyspace.leases().find(response->id);
-  if (lease == keyspace.leases().end() || response->ttl < 0) return true;
-  if (!cell_.admits(call)) return false;
-  size_t bytes = 0;
-  const bool is_flooded = cell_.is_flooded();
-  for (const keys::Key* const key : lease->second.keys) {
-    bytes += sizeof(Bytes) + key->size;
-    if (!keyspace.users().permits(call.caller(), keys::Access::read, {key->name(), {}}))
-      call.finish(keys::Code::permission_denied);
-    if (bytes > cell_.settings().limits.answer_bytes_max) call.finish(keys::Code::answer_too_large);
-    if (is_flooded) call.finish(api::Trouble::too_many_requests);
-    if (!call.is_open()) return false;
-    response->keys.emplace_back(key->name());
-  }
-  return true;
+  const auto lease = keyspace.leases().find(response.id);
+  if (lease == keyspace.leases().end()) return call->reply(response);
+  const auto list = std::make_shared<LeaseKeys>(LeaseKeys{std::move(response)});
+  LongAnswer answer{
+      .name = "etcd lease keys",
+      .pin = keyspace.pin(keyspace.end_of_changes()),
+      .scratch_bytes = lease->second.keys.size() * sizeof(void*),
+      .prepare = [list, call, &keyspace](Budget& budget) { return list->collect(keyspace, call->caller(), budget); },
+      .message = LongMessage(*call, &list->response)};
+  answer.message.fill(&list->response.keys, std::bind_front(&LeaseKeys::read, list));
+  long_answers_.send(call, std::move(answer));
+}
+
+void LeaseCalls::list_by_id(const CallPtr& call) {
+  if (!cell_.admits(*call)) return;
+  const keys::Keyspace& keyspace = cell_.keyspace();
+  const auto list = std::make_shared<LeaseIds>();
+  const auto begin = [this, list](Budget&) {
+    list->response.header = cell_.header();
+    list->walks = {keys::LeaseWalk(cell_.keyspace()), keys::LeaseWalk(cell_.keyspace())};
+    return true;
+  };
+  LongAnswer answer{.name = "etcd lease list",
+                    .pin = keyspace.pin(UINT64_MAX),  // it needs no history, but the same keyspace
+                    .bytes = list->bytes(),
+                    .grown_bytes = std::bind_front(&LeaseIds::bytes, list),
+                    .prepare = begin,
+                    .message = LongMessage(*call, &list->response)};
+  answer.message.fill(&list->response.leases, std::bind_front(&LeaseIds::read, list));
+  long_answers_.send(call, std::move(answer));
 }
 
 void LeaseCalls::list(const CallPtr& call) {
+  if (cell_.keyspace().leases().size() > kSortedLeasesMax) {
+    return cell_.after_sync(call, 0, [this, call] { list_by_id(call); });
+  }
   cell_.ask(encode(keys::Request{call->caller(), keys::ListLeasesRequest{}}), [this, call](const Cell::Answer& answer) {
     if (const api::Status status = status_of(answer); !status.ok()) return call->finish(status);
     api::LeasesResponse response{.header = cell_.header(answer->revision)};

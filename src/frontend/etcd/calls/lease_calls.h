@@ -1,13 +1,15 @@
-// Leases. All of these calls go to the master, which alone keeps their time. Loop thread only.
+// Leases. These calls go to the master, which alone keeps their time; only long lists are read locally. Loop thread
+// only.
 #pragma once
 
+#include "frontend/etcd/calls/long_answers.h"
 #include "frontend/etcd/core/cell.h"
 
 namespace conclave::frontend::etcd {
 
 class LeaseCalls {
  public:
-  explicit LeaseCalls(Cell& cell) : cell_(cell) {}
+  LeaseCalls(Cell& cell, LongAnswers& long_answers) : cell_(cell), long_answers_(long_answers) {}
 
   void grant(const CallPtr& call, const api::LeaseGrantRequest& request);
   void revoke(const CallPtr& call, const api::LeaseId& request);
@@ -19,10 +21,11 @@ class LeaseCalls {
   void list(const CallPtr& call);
 
  private:
-  // False: the call has ended, since its caller may not read all of them, or they are too many.
-  bool add_keys(Call& call, api::TimeToLiveResponse* response) const;
+  void reply_with_keys(const CallPtr& call, api::TimeToLiveResponse response);
+  void list_by_id(const CallPtr& call);
 
   Cell& cell_;
+  LongAnswers& long_answers_;
 };
 
 }  // namespace conclave::frontend::etcd

@@ -48,9 +48,7 @@ void JsonOverHttp::read(BytesView* in) {
   }
   if (reader_.is_between_requests() && in->empty()) reading_since_.reset();
   // Requests that wait for their turn stay with the client.
-  if (const bool pauses = in->size() > http::kHeadBytesMax; pauses != std::exchange(is_paused_, pauses)) {
-    pauses ? stream_.pause_reading() : stream_.resume_reading();
-  }
+  set_paused(kPipelined, in->size() > http::kHeadBytesMax);
 }
 
 void JsonOverHttp::on_head() {
@@ -60,7 +58,7 @@ void JsonOverHttp::on_head() {
   // Any page that its user visits could make a browser send calls, whatever the content type.
   if (head.has_origin) return refuse(403, "pages of the web cannot use this API");
   method_ = head.method == "POST" ? api::method_of_json(head.path) : std::nullopt;
-  if (head.expects_continue) stream_.write(Bytes(http::kContinue));
+  if (head.expects_continue) write(Bytes(http::kContinue));
   if (!method_ || !is_stream(*method_)) return;
   reading_since_.reset();
   begin_call(*method_);
@@ -131,7 +129,7 @@ void JsonOverHttp::answer(unsigned status, BytesView body, std::string_view fiel
   out.reserve(body.size() + 128);
   http::write_head(reader_.head(), status, fields, body.size(), &out);
   if (reader_.head().method != "HEAD") out.append(body);
-  stream_.write(std::move(out));
+  write(std::move(out));
   has_answer_ = true;
 }
 
@@ -139,24 +137,38 @@ void JsonOverHttp::refuse(unsigned status, std::string_view why) {
   if (call_ == nullptr || !has_answer_) {
     Bytes out;
     http::write_head({.is_last = true}, status, kText, why.size() + 1, &out);
-    stream_.write(std::move(out.append(why).append("\n")));
+    write(std::move(out.append(why).append("\n")));
   }
   if (call_ != nullptr) abandon(*std::exchange(call_, nullptr));
   is_closing_ = true;
   stream_.close_after_writes();
 }
 
-void JsonOverHttp::send(uint64_t, Bytes message) {
-  calls_.cell().note_sent(message.size());
-  if (!is_stream(call_->method())) return answer(200, message, kJson);
+void JsonOverHttp::send(uint64_t, Part part) {
+  calls_.cell().note_sent(part.bytes.size());
+  is_within_message_ = part.left > 0;
+  const http::RequestHead& head = reader_.head();
+  const bool has_many = is_stream(call_->method());
+  const std::string_view before = has_many ? R"({"result":)" : "", after = has_many ? "}\n" : "";
+  const bool is_chunk = has_many && head.takes_chunks;
+  const size_t size = before.size() + part.bytes.size() + part.left + after.size();
   Bytes out;
-  if (!std::exchange(has_answer_, true)) http::write_head(reader_.head(), 200, kJson, std::nullopt, &out);
-  message.insert(0, R"({"result":)").append("}\n");
-  reader_.head().takes_chunks ? http::write_chunk(message, &out) : static_cast<void>(out.append(message));
-  stream_.write(std::move(out));
+  out.reserve(part.bytes.size() + 128);
+  if (!std::exchange(has_answer_, true)) {
+    http::write_head(head, 200, kJson, has_many ? std::nullopt : std::optional(size), &out);
+  }
+  if (part.is_first) out.append(is_chunk ? fmt::format("{:x}\r\n", size) : "").append(before);
+  out.append(part.bytes);
+  if (part.left == 0) out.append(after).append(is_chunk ? "\r\n" : "");
+  write(std::move(out));
 }
 
 void JsonOverHttp::finish(uint64_t, const api::Status& status) {
+  if (is_within_message_) {  // HTTP can only report this by closing the connection early
+    release(std::exchange(call_, nullptr));
+    is_closing_ = true;
+    return stream_.close_after_writes();
+  }
   const bool streams = is_stream(call_->method());
   const Bytes error = status.ok() ? Bytes() : api::error_json(status, streams);
   if (!has_answer_) {
@@ -164,9 +176,9 @@ void JsonOverHttp::finish(uint64_t, const api::Status& status) {
   } else if (streams && reader_.head().takes_chunks) {
     Bytes out;
     if (!error.empty()) http::write_chunk(error + "\n", &out);
-    stream_.write(std::move(out.append(http::kLastChunk)));
+    write(std::move(out.append(http::kLastChunk)));
   } else if (!error.empty()) {
-    stream_.write(error + "\n");
+    write(error + "\n");
   }
   release(std::exchange(call_, nullptr));
   if (reader_.is_between_requests()) return on_answered();
@@ -187,6 +199,7 @@ void JsonOverHttp::on_answered() {
 bool JsonOverHttp::on_tick(Instant now) {
   if (call_ != nullptr) end_if_late(*CallPtr(call_), now);
   if (!unread_.empty() && reader_.is_between_requests() && !reading_since_) read_on();
+  if (reading_since_ && is_paused(kShortOfMemory)) reading_since_ = now;
   return !reading_since_ || now - *reading_since_ < settings().limits.patience;
 }
 

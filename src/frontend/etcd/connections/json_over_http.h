@@ -22,7 +22,7 @@ class JsonOverHttp final : public Protocol {
   void end_calls(const api::Status& status) override;
   size_t held_bytes() const override { return unread_.size() + body_.size(); }
 
-  void send(uint64_t call, Bytes message) override;
+  void send(uint64_t call, Part part) override;
   void finish(uint64_t call, const api::Status& status) override;
   bool congested(uint64_t) const override { return is_congested() || calls_.cell().is_flooded(); }
 
@@ -51,7 +51,7 @@ class JsonOverHttp final : public Protocol {
   std::optional<Instant> reading_since_;
   CallPtr call_;
   bool has_answer_ = false;  // or a part of it
-  bool is_paused_ = false;
+  bool is_within_message_ = false;
   bool is_closing_ = false;
   bool has_all_data_ = false;
   Alive alive_;

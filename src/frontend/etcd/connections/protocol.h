@@ -7,6 +7,7 @@
 #include "base/alive.h"
 #include "env/network.h"
 #include "frontend/etcd/calls/calls.h"
+#include "wire/etcd/relay.h"
 
 namespace conclave::frontend::etcd {
 
@@ -24,12 +25,29 @@ class Protocol : public Carrier {
   virtual void end_calls(const api::Status& status) = 0;
   // Of requests that have not arrived whole.
   virtual size_t held_bytes() const = 0;
+  // Of answers that are not in the stream yet.
+  virtual size_t queued_bytes() const { return deferred_bytes; }
+  size_t message_bytes_max() const override { return api::kMessageBytesMax; }
+  // It grows whenever the client reads.
+  int64_t bytes_taken() const { return static_cast<int64_t>(written_ - stream_.unsent_bytes()); }
+
+  // The stream is read while there is no reason for a pause.
+  enum Pause : unsigned { kPipelined = 1, kShortOfMemory = 2 };
+  bool is_paused(Pause reason) const { return (pauses_ & reason) != 0; }
+  void set_paused(Pause reason, bool paused) {
+    const bool was_paused = std::exchange(pauses_, paused ? pauses_ | reason : pauses_ & ~reason) != 0;
+    if (was_paused != (pauses_ != 0)) was_paused ? stream_.resume_reading() : stream_.pause_reading();
+  }
 
  protected:
+  void write(Bytes&& bytes) {
+    written_ += bytes.size();
+    stream_.write(std::move(bytes));
+  }
   const Settings& settings() const { return calls_.cell().settings(); }
   bool is_congested() const { return stream_.unsent_bytes() > settings().limits.congested_bytes; }
   void end_if_late(Call& call, Instant now) const {
-    if (!is_stream(call.method()) && now - call.start().began > settings().request_timeout) {
+    if (!is_stream(call.method()) && !call.has_outcome && now - call.start().began > settings().request_timeout) {
       call.finish(api::Trouble::timed_out);
     }
   }
@@ -47,6 +65,10 @@ class Protocol : public Carrier {
   Calls& calls_;
   env::Stream& stream_;
   const std::string address_;
+
+ private:
+  uint64_t written_ = 0;
+  unsigned pauses_ = 0;
 };
 
 }  // namespace conclave::frontend::etcd

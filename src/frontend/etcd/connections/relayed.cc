@@ -31,7 +31,9 @@ bool Relayed::take(const api::RelayFrame& frame) {
     begin(frame);
     return true;
   }
-  if (frame.kind == FrameKind::begin || frame.kind == FrameKind::status) return false;
+  if (frame.kind == FrameKind::begin || frame.kind == FrameKind::status || frame.kind == FrameKind::part) return false;
+  if (frame.kind == api::kAcceptParts.kind && frame.bytes == api::kAcceptParts.bytes && !assembly_)
+    accepts_parts_ = true;
   if (open == open_.end()) return true;  // it has ended here
   const CallPtr call = open->second.call;
   if (frame.kind == FrameKind::message) {
@@ -39,6 +41,7 @@ bool Relayed::take(const api::RelayFrame& frame) {
   } else if (frame.kind == FrameKind::end) {
     calls_.on_last_request(call);
   } else if (frame.kind == FrameKind::cancel) {
+    if (assembly_ && assembly_->call == frame.call) assembly_.reset();
     open_.erase(open);
     abandon(*call);
   } else {
@@ -57,16 +60,42 @@ void Relayed::begin(const api::RelayFrame& frame) {
   open_.emplace_hint(open_.end(), frame.call, Open{calls_.begin(*this, std::move(start), frame.token)});
 }
 
+bool Relayed::congested(uint64_t call) const {
+  if (assembly_) return assembly_->call != call;
+  return is_congested() || open_.at(call).paused || calls_.cell().is_flooded();
+}
+
+void Relayed::send(uint64_t call, Part part) {
+  const bool is_whole = part.is_first && part.left == 0;
+  if (!is_whole && !accepts_parts_) return assemble(call, std::move(part));
+  calls_.cell().note_sent(part.bytes.size());
+  write_frame(
+      {.kind = is_whole ? FrameKind::message : FrameKind::part, .call = call, .bytes = part.bytes, .left = part.left});
+}
+
+void Relayed::assemble(uint64_t call, Part part) {
+  if (part.is_first) {
+    assembly_ = Assembly{.call = call, .size = part.bytes.size() + part.left};
+    calls_.cell().note_sent(assembly_->size);
+  }
+  assembly_->parts.push_back(std::move(part.bytes));
+  if (part.left > 0) return;
+  write_frame({.call = call}, assembly_->size);
+  for (Bytes& bytes : assembly_->parts) write(std::move(bytes));
+  assembly_.reset();
+}
+
 void Relayed::finish(uint64_t call, const api::Status& status) {
-  write({.kind = FrameKind::status, .call = call, .bytes = status.text, .code = status.code});
+  if (assembly_ && assembly_->call == call) assembly_.reset();
+  write_frame({.kind = FrameKind::status, .call = call, .bytes = status.text, .code = status.code});
   if (auto open = open_.extract(call)) release(std::move(open.mapped().call));
 }
 
-void Relayed::write(const api::RelayFrame& frame) {
+void Relayed::write_frame(const api::RelayFrame& frame, size_t omitted) {
   Bytes bytes;
-  bytes.reserve(frame.bytes.size() + 15);
-  write_frame(frame, &bytes);
-  stream_.write(std::move(bytes));
+  bytes.reserve(frame.bytes.size() + 20);
+  api::write_frame(frame, &bytes, omitted);
+  write(std::move(bytes));
 }
 
 bool Relayed::on_tick(Instant now) {

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <vector>
 
 #include "base/codec/frame.h"
 #include "frontend/etcd/connections/protocol.h"
@@ -22,14 +24,13 @@ class Relayed final : public Protocol {
   bool on_tick(Instant now) override;
   void end_calls(const api::Status& status) override;
   size_t held_bytes() const override { return frames_.pending_bytes(); }
+  size_t queued_bytes() const override { return deferred_bytes + (assembly_ ? assembly_->size : 0); }
 
-  void send(uint64_t call, Bytes message) override {
-    calls_.cell().note_sent(message.size());
-    write({.call = call, .bytes = message});
-  }
+  void send(uint64_t call, Part part) override;
   void finish(uint64_t call, const api::Status& status) override;
-  bool congested(uint64_t call) const override {
-    return is_congested() || open_.at(call).paused || calls_.cell().is_flooded();
+  bool congested(uint64_t call) const override;
+  size_t message_bytes_max() const override {
+    return accepts_parts_ ? api::kMessageBytesMax : settings().limits.answer_bytes_max;
   }
 
  private:
@@ -37,14 +38,23 @@ class Relayed final : public Protocol {
     CallPtr call;
     bool paused = false;
   };
+  // A relay of release 0.1.0 needs each message in one frame. One message at a time is collected for it.
+  struct Assembly {
+    uint64_t call = 0;
+    size_t size = 0;
+    std::vector<Bytes> parts;
+  };
 
   // False: it breaks the protocol.
   bool take(const api::RelayFrame& frame);
   void begin(const api::RelayFrame& frame);
-  void write(const api::RelayFrame& frame);
+  void assemble(uint64_t call, Part part);
+  void write_frame(const api::RelayFrame& frame, size_t omitted = 0);
 
   FrameReader frames_{api::kRelayFrameBytesMax};
   std::map<uint64_t, Open> open_;
+  std::optional<Assembly> assembly_;
+  bool accepts_parts_ = false;
   bool broken_ = false;
 };
 

@@ -1,12 +1,14 @@
 // One call of a client, whatever carries it. The connection and whatever works on it share it. Loop thread only.
 //
 //   C1  A call ends once: by finish(), or because its client has gone. Afterwards nothing is sent.
+//   C2  No other message comes between the parts of a message, or between the fragments of a revision.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/time.h"
 #include "state/keys/users.h"
@@ -18,14 +20,24 @@ namespace conclave::frontend::etcd {
 
 namespace api = wire::etcd;
 
+// Some consecutive bytes of a message.
+struct Part {
+  Bytes bytes;
+  bool is_first = true;
+  size_t left = 0;  // the bytes that follow in later parts
+};
+
 // The connection of a call. None of these calls back, or destroys anything, before it returns.
 class Carrier {
  public:
   virtual ~Carrier() = default;
-  virtual void send(uint64_t call, Bytes message) = 0;
+  virtual void send(uint64_t call, Part part) = 0;
   virtual void finish(uint64_t call, const api::Status& status) = 0;
   // The client has not read what was sent before.
   virtual bool congested(uint64_t call) const = 0;
+  virtual size_t message_bytes_max() const = 0;
+
+  size_t deferred_bytes = 0;  // of its calls, which keep this up to date
 };
 
 class Call {
@@ -46,11 +58,26 @@ class Call {
   api::Method method() const { return start_.method; }
   const keys::Caller& caller() const { return start_.caller; }
   bool is_open() const { return carrier_ != nullptr; }
-  bool congested() const { return carrier_ != nullptr && carrier_->congested(start_.number); }
+  // The client must read before another part is sent.
+  bool is_blocked() const { return is_open() && carrier_->congested(start_.number); }
+  // Likewise for another message.
+  bool congested() const { return deferred_bytes_ > kDeferredBytesMax || is_blocked(); }
+  // REQUIRES of both: the call is open.
+  size_t message_bytes_max() const { return carrier_->message_bytes_max(); }
+  void send_part(Part part) { carrier_->send(start_.number, std::move(part)); }
+  // Between these two, send() only queues its messages (C2).
+  void defer_messages() { defers_ = true; }
+  void send_deferred() {
+    for (Bytes& message : take_deferred()) send_part({std::move(message)});
+  }
 
   template <class Message>
   void send(const Message& message) {
-    if (is_open()) carrier_->send(start_.number, api::encode(start_.format, message));
+    if (!is_open()) return;
+    if (!defers_) return send_part({api::encode(start_.format, message)});
+    const size_t bytes = sizeof(Bytes) + deferred_.emplace_back(api::encode(start_.format, message)).size();
+    deferred_bytes_ += bytes;
+    carrier_->deferred_bytes += bytes;
   }
   template <class Message>
   void reply(const Message& message) {
@@ -58,20 +85,37 @@ class Call {
     finish(api::Status());
   }
   void finish(const api::Status& status) {
+    if (defers_) take_deferred();
     if (is_open()) std::exchange(carrier_, nullptr)->finish(start_.number, status);
   }
   void finish(keys::Code code) { finish(api::status_of(code)); }
   void finish(api::Trouble trouble) { finish(api::status_of(trouble)); }
   // The client has gone.
-  void abandon() { carrier_ = nullptr; }
+  void abandon() {
+    take_deferred();
+    carrier_ = nullptr;
+  }
 
   // Of a stream: its requests without a response, and whether more may come.
   size_t unanswered = 0;
   bool has_all_requests = false;
+  // Only a long answer remains to be sent, which may take longer than the request timeout.
+  bool has_outcome = false;
 
  private:
+  static constexpr size_t kDeferredBytesMax = 64 << 10;
+
+  std::vector<Bytes> take_deferred() {
+    if (is_open()) carrier_->deferred_bytes -= std::exchange(deferred_bytes_, 0);
+    defers_ = false;
+    return std::exchange(deferred_, {});
+  }
+
   Carrier* carrier_;
   const Start start_;
+  bool defers_ = false;
+  std::vector<Bytes> deferred_;
+  size_t deferred_bytes_ = 0;
 };
 
 using CallPtr = std::shared_ptr<Call>;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/log.h"
+
 namespace conclave::frontend::etcd {
 namespace {
 
@@ -41,16 +43,34 @@ api::Status Cell::why_unavailable() const {
 bool Cell::has_room_for(size_t bytes) const {
   constexpr size_t kShortBytes = 100;  // keep-alives are not refused for the long requests of others
   const Limits& limits = settings_.limits;
-  const bool fits = bytes <= kShortBytes || bytes_under_way_ + bytes <= limits.request_bytes_max;
+  // Large requests wait at request_bytes_max (connections/intake.h), but those that are being read still arrive.
+  const bool fits = bytes <= kShortBytes || bytes_under_way_ + bytes <= 3 * limits.request_bytes_max;
   return under_way_ == 0 || (under_way_ < limits.calls_max && fits);
 }
 
 bool Cell::is_flooded() {
-  if (unsent_ > settings_.limits.unsent_bytes_max && !std::exchange(has_counted_, true)) {
+  if (unsent_ > flood_bytes() && !std::exchange(has_counted_, true)) {
     unsent_ = count_unsent_();
     context_.executor.post(alive_.guard([this] { has_counted_ = false; }));
   }
-  return unsent_ > settings_.limits.unsent_bytes_max;
+  return unsent_ > flood_bytes();
+}
+
+bool Cell::may_keep(const keys::Pin& pin, const Call& call) {
+  if (!pin.holds() || context_.replica.healing()) return false;
+  const uint64_t held = keyspace().bytes_held_by(pin);
+  const bool is_needed = held > 0 && context_.replica.state().memory_bytes() + held > context_.state_bytes_max();
+  if (!is_needed || !call.is_blocked()) return true;
+  note_slow_reader(call);
+  return false;
+}
+
+void Cell::note_slow_reader(const Call& call) {
+  const Instant now = context_.clock.now();
+  if (now < next_warning_) return;
+  next_warning_ = now + Duration::seconds(10);
+  log::warning("etcd", "aborted a large response, because its client reads too slowly and its memory is needed",
+               {{"client", call.start().address}});
 }
 
 void Cell::ask(Bytes request, std::move_only_function<void(Answer)> done) {

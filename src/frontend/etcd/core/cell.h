@@ -51,10 +51,17 @@ class Cell {
   // --- what all clients together have not read
   void count_unsent_by(std::function<size_t()> count) { count_unsent_ = std::move(count); }
   void note_sent(size_t bytes) { unsent_ += bytes; }
-  // It is more than the limit: only short answers may be added.
+  // It is near the limit: only short answers may be added, and long ones wait.
   bool is_flooded();
+  size_t flood_bytes() const { return settings_.limits.unsent_bytes_max / 4 * 3; }
+
+  // False: a long message must be given up. The state was replaced or is wrong, or writes need the pinned memory.
+  bool may_keep(const keys::Pin& pin, const Call& call);
+  // Logs that a long message was given up for its memory.
+  void note_slow_reader(const Call& call);
 
   size_t under_way() const { return under_way_; }
+  size_t bytes_under_way() const { return bytes_under_way_; }
 
  private:
   struct Waiting {
@@ -74,6 +81,7 @@ class Cell {
   std::function<size_t()> count_unsent_;
   size_t unsent_ = 0;         // at most: the last count, and all that was sent since
   bool has_counted_ = false;  // in this turn of the loop
+  Instant next_warning_{0};
   Alive alive_;
 };
 

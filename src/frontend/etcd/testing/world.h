@@ -10,6 +10,7 @@
 
 #include "audit/testing/kept_log.h"
 #include "base/codec/frame.h"
+#include "env/jobs.h"
 #include "env/testing/fakes.h"
 #include "frontend/etcd/server.h"
 #include "replica/testing/fake_replica.h"
@@ -26,9 +27,15 @@ class World final : env::Worker {
   explicit World(Settings settings = {}) {
     settings.listen = {{"127.0.0.1", 2379}};
     settings.url = "http://a:2379";
-    server = std::make_unique<Server>(
-        Context{clock, executor, entropy, replica, this, {.log_n = 1, .r = 1, .p = 1}, &audit_log},
-        std::move(settings));
+    server = std::make_unique<Server>(Context{clock,
+                                              executor,
+                                              entropy,
+                                              replica,
+                                              this,
+                                              {.log_n = 1, .r = 1, .p = 1},
+                                              &audit_log,
+                                              [this] { return state_bytes_max; }},
+                                      std::move(settings));
     static_cast<void>(server->listen(network));
     replica.begin_mastership(Epoch(2));
     replica.start_epoch();  // with the secret of the cell
@@ -44,6 +51,7 @@ class World final : env::Worker {
     executor.advance({});
   }
 
+  uint64_t state_bytes_max = UINT64_MAX;
   env::FakeClock clock;
   env::FakeExecutor executor{&clock};
   env::FakeEntropy entropy;
@@ -61,8 +69,10 @@ class World final : env::Worker {
 
 class Client {
  public:
-  explicit Client(World& world) : pipe(world.network.connect({"10.0.0.9", 999})), world_(world) {
+  explicit Client(World& world, bool accepts_parts = true)
+      : pipe(world.network.connect({"10.0.0.9", 999})), world_(world) {
     world.feed(*pipe, api::kRelayPreface);
+    if (accepts_parts) write(api::kAcceptParts);
   }
 
   uint64_t begin(api::Method method) {
@@ -101,13 +111,19 @@ class Client {
 
   const std::shared_ptr<env::Pipe> pipe;
   std::string token;
+  size_t parts = 0;  // frames of that kind so far
 
  private:
   void read() {
     static_cast<void>(FrameReader(INT32_MAX).feed(std::exchange(pipe->received, {}), [this](BytesView bytes) {
       const api::RelayFrame frame = api::read_frame(bytes).value();
-      (frame.kind == api::RelayFrame::Kind::status ? statuses_[frame.call] : messages_[frame.call].emplace_back()) =
-          frame.bytes;
+      if (frame.kind == api::RelayFrame::Kind::status) {
+        statuses_[frame.call] = frame.bytes;
+        return true;
+      }
+      parts += frame.kind == api::RelayFrame::Kind::part ? 1 : 0;
+      partial_[frame.call] += frame.bytes;
+      if (frame.left == 0) messages_[frame.call].push_back(std::exchange(partial_[frame.call], {}));
       return true;
     }));
   }
@@ -115,6 +131,7 @@ class Client {
   World& world_;
   uint64_t last_ = 0;
   std::map<uint64_t, std::vector<Bytes>> messages_;
+  std::map<uint64_t, Bytes> partial_;
   std::map<uint64_t, std::string> statuses_;
 };
 

@@ -31,10 +31,11 @@ class SpanIndex {
   }
   // REQUIRES: it is in the index.
   void erase(const Node* node) { root_ = without(root_, *node); }
-  // By first key and number. `visit(Node&)` does not change the index.
+  // By first key and number, from behind `after` on, which may be null and need not be in the index. `visit(Node&)`
+  // does not change the index, and returns false to stop. Then the result is false too.
   template <class Visit>
-  void for_each(BytesView key, const Visit& visit) const {
-    visit_below(root_, key, visit);
+  bool for_each(BytesView key, const Node* after, const Visit& visit) const {
+    return visit_below(root_, key, after, visit);
   }
 
  private:
@@ -83,12 +84,14 @@ class SpanIndex {
     return refreshed(top);
   }
   template <class Visit>
-  static void visit_below(Node* top, BytesView key, const Visit& visit) {
+  static bool visit_below(Node* top, BytesView key, const Node* after, const Visit& visit) {
     for (; top != nullptr && !top->furthest_->span.ends_before(key); top = top->right_) {
-      visit_below(top->left_, key, visit);
-      if (key < top->span.key) return;
-      if (!top->span.ends_before(key)) visit(*top);
+      if (after != nullptr && !precedes(*after, *top)) continue;
+      if (!visit_below(top->left_, key, after, visit)) return false;
+      if (key < top->span.key) break;
+      if (!top->span.ends_before(key) && !visit(*top)) return false;
     }
+    return true;
   }
 
   Node* root_ = nullptr;

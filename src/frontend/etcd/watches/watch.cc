@@ -31,35 +31,20 @@ size_t Watch::bytes_of(const keys::Version& change) const {
   return size(change) + (before == nullptr ? 0 : size(*before));
 }
 
-bool Watch::send(const Cell& cell, std::span<const uint64_t> changes, int64_t through) {
-  const keys::Keyspace& keyspace = cell.keyspace();
-  size_t bytes = 0;
-  for (const uint64_t position : changes) bytes += bytes_of(keyspace.change(position));
-  if (bytes > cell.settings().limits.answer_bytes_max) return false;
+api::EventView Watch::event_of(const keys::Version& change, int64_t compacted) const {
+  const keys::Version* const before = asked.prev_kv && change.mod_revision > compacted ? replaced_by(change) : nullptr;
+  return {change.is_deletion() ? api::EventType::deletion : api::EventType::put, change.entry(),
+          before == nullptr ? std::nullopt : std::optional(before->entry())};
+}
 
+void Watch::send(const Cell& cell, std::span<const uint64_t> changes, int64_t through) const {
   api::WatchResponse response{.header = cell.header(through), .watch_id = asked.watch_id};
-  bytes = 0;
+  response.events.reserve(changes.size());
   for (const uint64_t position : changes) {
-    const keys::Version& change = keyspace.change(position);
-    if (bytes += bytes_of(change); asked.fragment && bytes > api::kWriteBytesMax && !response.events.empty()) {
-      response.fragment = true;
-      call.send(response);
-      response.events.clear();
-      bytes = bytes_of(change);
-    }
-    api::Event& event = response.events.emplace_back();
-    event.type = change.is_deletion() ? api::EventType::deletion : api::EventType::put;
-    event.kv = change.entry().copy();
-    // A watch that is level loses nothing to a compaction that came in the same turn.
-    const bool knows_before = asked.prev_kv && (is_level || change.mod_revision > keyspace.compacted());
-    if (const keys::Version* const before = knows_before ? replaced_by(change) : nullptr) {
-      event.prev_kv = before->entry().copy();
-    }
+    const api::EventView event = event_of(cell.keyspace().change(position), 0);
+    response.events.push_back({event.type, event.kv.copy(), event.prev_kv.transform(&keys::Entry::copy)});
   }
-  response.fragment = false;
   call.send(response);
-  has_heard = true;
-  return true;
 }
 
 }  // namespace conclave::frontend::etcd

@@ -2,15 +2,19 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <vector>
 
 #include "frontend/etcd/core/cell.h"
 #include "frontend/etcd/watches/span_index.h"
+#include "wire/etcd/long_fields.h"
 
 namespace conclave::frontend::etcd {
 
-struct Watch : SpanIndex::Node {
+inline constexpr size_t kWatchMessageBytes = 256 << 10;  // at which the next revision goes into the next message
+
+struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
   // `id` is the one in the request, or the one that was chosen for it.
   Watch(Call& its_call, api::WatchCreate request, uint64_t its_number);
   Watch(const Watch&) = delete;
@@ -20,20 +24,23 @@ struct Watch : SpanIndex::Node {
   bool wants(const keys::Version& change) const { return change.is_deletion() ? wants_deletions : wants_puts; }
   size_t bytes() const { return sizeof(Watch) + 64 + asked.key.size() + asked.range_end.size(); }
 
-  // Sends these changes of the history, which are whole revisions, in one message or its fragments. `through`: the
-  // watch has all revisions up to this one with them. False: they are too large, and nothing was sent.
-  bool send(const Cell& cell, std::span<const uint64_t> changes, int64_t through);
+  // Sends these changes of the history, which are whole revisions, in one message. `through`: the watch has all
+  // revisions up to this one with them.
+  void send(const Cell& cell, std::span<const uint64_t> changes, int64_t through) const;
+  // What a change at or before `compacted` has replaced is left out.
+  api::EventView event_of(const keys::Version& change, int64_t compacted) const;
   // What a change adds to a message, about.
   size_t bytes_of(const keys::Version& change) const;
 
-  Call& call;
+  Call& call;  // may be gone once the watch is removed
   const api::WatchCreate asked;
   const bool wants_puts;
   const bool wants_deletions;
-  int64_t next = 0;           // revision: none before it is wanted any more
-  bool is_level = false;      // it is in the index; otherwise it catches up
-  bool has_heard = false;     // of anything, since progress was last reported
-  std::vector<uint64_t> due;  // positions in the history, while they are distributed
+  int64_t next = 0;            // revision: none before it is wanted any more
+  uint64_t users_changes = 0;  // after which its permission was last checked
+  bool is_level = false;       // it is in the index; otherwise it catches up
+  bool has_heard = false;      // of anything, since progress was last reported
+  std::vector<uint64_t> due;   // positions in the history, while they are distributed
 };
 
 }  // namespace conclave::frontend::etcd

@@ -3,20 +3,12 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
-#include <vector>
 
 #include "base/plant.h"
 #include "base/probe.h"
 
 namespace conclave::frontend::etcd {
 namespace {
-
-constexpr size_t kDueMax = 1000;             // changes for a level watch in one turn; with more it catches up
-constexpr size_t kDueInAllMax = 400'000;     // likewise for all of them
-constexpr size_t kMessageBytes = 256 << 10;  // at which the next revision goes into the next message
-constexpr size_t kPassedOverBytes = 16;      // the work of looking at a change that is not wanted
-constexpr size_t kCatchUpBytes = 4 << 20;    // in one turn of the loop
-constexpr Duration kCongestedPause = Duration::millis(5);
 
 // As etcd words an error in a reason, which clients compare.
 std::string reason_of(keys::Code code) {
@@ -30,11 +22,38 @@ std::string reason_of(keys::Code code) {
 
 }  // namespace
 
+template <class Visit>
+bool Watches::visit_all(uint64_t* next, Budget& budget, Visit visit) {
+  for (auto one = all_.lower_bound(*next); one != all_.end(); budget.spend(cost::kUpdate)) {
+    *next = one->first;
+    if (budget.is_spent()) return false;
+    visit(*(one++)->second);
+  }
+  *next = 0;
+  return true;
+}
+
 Watches::Watches(Cell& cell)
     : cell_(cell),
-      next_(cell.keyspace().revision() + 1),
+      distribution_(cell.keyspace(), *this),
+      compacted_(cell.keyspace().compacted()),
       users_revision_(cell.keyspace().users().revision()),
-      next_progress_(cell.context().clock.now() + cell.settings().progress_interval) {}
+      next_progress_(cell.context().clock.now() + cell.settings().progress_interval),
+      distribute_(cell.context().executor, "etcd watch events", [this](Budget& budget) { return distribute(budget); }),
+      check_permissions_(
+          cell.context().executor, "etcd watch permissions",
+          [this](Budget& budget) {
+            return env::done_if(visit_all(&next_to_check_, budget, [this](Watch& watch) { is_permitted(watch); }));
+          }),
+      report_progress_(cell.context().executor, "etcd watch progress", [this](Budget& budget) {
+        return env::done_if(visit_all(&next_to_report_, budget, [this](Watch& watch) { report_progress(watch); }));
+      }) {}
+
+Watches::Stream::Stream(Watches& all, CallPtr its_call)
+    : call(std::move(its_call)),
+      number(++all.last_number_),
+      job(all.cell_.context().executor, "etcd watch stream",
+          [&all, this](Budget& budget) { return all.serve(*this, budget); }) {}
 
 // --- requests
 
@@ -46,9 +65,9 @@ void Watches::on_request(const CallPtr& call, api::WatchRequest request) {
     cell_.context().executor.schedule(Duration::millis(200), [call, status] { call->finish(status); });
     return;
   }
-  Stream& stream = streams_[call.get()];
-  stream.call = call;
-  distribute();
+  Stream& stream = streams_.try_emplace(call.get(), *this, call).first->second;
+  stream.progress_min = cell_.keyspace().revision();
+  distribute_.run_now();
   if (auto* const asked = std::get_if<api::WatchCreate>(&request.request)) {
     create(stream, std::move(*asked));
   } else if (const auto* const unwanted = std::get_if<api::WatchCancel>(&request.request)) {
@@ -57,7 +76,7 @@ void Watches::on_request(const CallPtr& call, api::WatchRequest request) {
   } else if (std::holds_alternative<api::WatchProgress>(request.request) && !stream.wants_progress) {
     stream.wants_progress = true;
     answer_progress(stream);
-    if (stream.wants_progress) wanting_progress_.emplace(++last_number_, call.get());
+    if (stream.wants_progress) stream.job.wake();
   }
 }
 
@@ -102,16 +121,15 @@ void Watches::create(Stream& stream, api::WatchCreate request) {
     return (std::exchange(seen, seen | bit) & bit) == bit;
   });
   request.filters.shrink_to_fit();
-  auto made = std::make_unique<Watch>(*stream.call, std::move(request), ++last_number_);
+  auto made = std::make_shared<Watch>(*stream.call, std::move(request), ++last_number_);
   Watch& watch = *(stream.watches[response.watch_id] = std::move(made));
   all_.emplace(watch.number, &watch);
   bytes_ += watch.bytes();
-  watch.next = watch.asked.start_revision == 0 ? next_ : watch.asked.start_revision;
-  watch.is_level = watch.next >= next_;
-  if (watch.next != next_) stream.has_all_before = 0;
-  if (watch.is_level) return level_.insert(&watch);
-  behind_.emplace(watch.number, &watch);
-  catch_up_after({});
+  watch.users_changes = users_changes_;
+  const int64_t start = watch.asked.start_revision;
+  if (start != 0) stream.starts.insert(start);
+  watch.next = start == 0 ? cell_.keyspace().revision() + 1 : start;
+  watch.next >= std::max(distribution_.next(), compacted_) ? distribution_.add(watch) : put_behind(watch);
 }
 
 void Watches::cancel(Watch& watch, api::WatchResponse response) {
@@ -119,201 +137,196 @@ void Watches::cancel(Watch& watch, api::WatchResponse response) {
   response.canceled = true;
   watch.call.send(response);
   remove(watch);
-  streams_.at(&watch.call).watches.erase(response.watch_id);
 }
 
 void Watches::remove(Watch& watch) {
-  if (watch.is_level) level_.erase(&watch);
-  behind_.erase(watch.number);
+  Stream& stream = streams_.at(&watch.call);
+  distribution_.remove(watch);
+  behind_ -= stream.behind.erase(watch.number);
+  stream.starts.extract(watch.asked.start_revision);
   all_.erase(watch.number);
   bytes_ -= watch.bytes();
+  stream.watches.erase(stream.watches.find(watch.asked.watch_id));
 }
 
 void Watches::forget(const Call& call) {
-  const auto stream = streams_.extract(&call);
-  if (stream.empty()) return;
-  for (const auto& [id, watch] : stream.mapped().watches) remove(*watch);
-  if (stream.mapped().wants_progress)
-    std::erase_if(wanting_progress_, [&](const auto& one) { return one.second == &call; });
+  if (const auto stream = streams_.find(&call); stream != streams_.end()) stream->second.job.wake();
 }
 
 // Clients of etcd give up a stream that ends with "no leader", and resume one that ends otherwise.
 void Watches::end_all() {
-  while (!all_.empty()) {
-    const CallPtr call = streams_.at(&all_.begin()->second->call).call;
-    call->finish(call->start().needs_leader ? api::Trouble::no_leader : api::Trouble::timed_out);
-    forget(*call);
+  std::map<uint64_t, Call*> in_order;
+  for (const auto& [call, stream] : streams_) {
+    if (!stream.watches.empty()) in_order.emplace(stream.number, stream.call.get());
   }
+  for (const auto& [number, call] : in_order) {
+    call->finish(call->start().needs_leader ? api::Trouble::no_leader : api::Trouble::timed_out);
+  }
+}
+
+bool Watches::is_permitted(Watch& watch) {
+  if (std::exchange(watch.users_changes, users_changes_) == users_changes_) return true;
+  const keys::Code code = check_right(watch.call, watch.span);
+  if (code != keys::Code::ok) cancel(watch, {.header = cell_.header(), .cancel_reason = reason_of(code)});
+  return code == keys::Code::ok;
 }
 
 // --- changes
 
 void Watches::on_applied() {
   const keys::Keyspace& keyspace = cell_.keyspace();
-  if (keyspace.compacted() > keyspace.revision() && keyspace.revision() >= next_) return on_state_replaced();  // import
-  if (keyspace.users().revision() != users_revision_) {
-    distribute();
-    return cancel_forbidden();
+  if (std::exchange(compacted_, keyspace.compacted()) != keyspace.compacted()) {
+    if (compacted_ > keyspace.revision()) return on_state_replaced();  // an import
+    distribution_.keep_history();
+    distribute_.run_now();
   }
-  if (keyspace.revision() < next_) return;
-  if (keyspace.compacted() >= next_ || all_.empty()) return distribute();  // before anything is swept
+  if (std::exchange(users_revision_, keyspace.users().revision()) != keyspace.users().revision()) {
+    distribute_.run_now();  // under the former permissions
+    return recheck_permissions();
+  }
+  if (keyspace.revision() < distribution_.next()) return;
+  if (all_.empty()) return distribution_.skip();
   if (std::exchange(distributes_soon_, true)) return;
   cell_.context().executor.post(alive_.guard([this] {
     distributes_soon_ = false;
-    distribute();
+    distribute_.run_now();
   }));
 }
 
 void Watches::on_state_replaced() {
-  all_fall_behind();
-  next_ = cell_.keyspace().revision() + 1;
-  cancel_forbidden();
-}
-
-void Watches::cancel_forbidden() {
-  users_revision_ = cell_.keyspace().users().revision();
-  for (auto one = all_.begin(); one != all_.end();) {
-    Watch& watch = *(one++)->second;
-    const keys::Code code = check_right(watch.call, watch.span);
-    if (code != keys::Code::ok) cancel(watch, {.header = cell_.header(), .cancel_reason = reason_of(code)});
-  }
-}
-
-void Watches::distribute() {
   const keys::Keyspace& keyspace = cell_.keyspace();
-  const int64_t first = std::exchange(next_, keyspace.revision() + 1);
-  if (first == next_ || all_.size() == behind_.size()) return;
-  std::vector<Watch*> told, flooded;
-  size_t due_in_all = 0;
-  for (uint64_t position = keyspace.first_change_of(first); position < keyspace.end_of_changes(); ++position) {
-    const keys::Version& change = keyspace.change(position);
-    level_.for_each(change.key->name(), [&](SpanIndex::Node& node) {
-      auto& watch = static_cast<Watch&>(node);
-      if (change.mod_revision < watch.next || !watch.wants(change)) return;
-      if (watch.due.empty()) told.push_back(&watch);
-      watch.due.push_back(position);
-      if (++due_in_all > kDueInAllMax || watch.due.size() > kDueMax) flooded.push_back(&watch);
-    });
-    for (; !flooded.empty(); flooded.pop_back()) fall_behind(*flooded.back(), first);
-  }
-  for (Watch* const watch : told) {
-    const std::vector<uint64_t> due = std::exchange(watch->due, {});
-    if (!watch->is_level) continue;
-    size_t bytes = 0;
-    for (const uint64_t position : due) bytes += watch->bytes_of(keyspace.change(position));
-    const bool is_one_revision = keyspace.change(due.front()).mod_revision == keyspace.change(due.back()).mod_revision;
-    const bool fits = (bytes <= kMessageBytes || is_one_revision) && !watch->call.congested();
-    if (!fits || !watch->send(cell_, due, keyspace.revision())) fall_behind(*watch, first);
-  }
+  reset_to_ = std::min(reset_to_.value_or(distribution_.delivered() + 1), keyspace.revision() + 1);
+  next_to_reset_ = 0;
+  distribution_.skip();
+  distribute_.wake();
+  compacted_ = keyspace.compacted();
+  users_revision_ = keyspace.users().revision();
+  recheck_permissions();
+}
+
+void Watches::recheck_permissions() {
+  ++users_changes_;
+  next_to_check_ = 0;
+  check_permissions_.run_now();
+}
+
+env::Progress Watches::distribute(Budget& budget) {
+  const auto reset = [this](Watch& watch) {
+    if (watch.is_level) fall_behind(watch, *reset_to_);
+  };
+  if (!cell_.why_unreadable().ok()) return env::Progress::done;  // on_state_replaced() follows
+  if (reset_to_ && !visit_all(&next_to_reset_, budget, reset)) return env::Progress::more;
+  reset_to_.reset();
+  return env::done_if(distribution_.advance(budget));
+}
+
+bool Watches::deliver(Watch& watch, std::span<const uint64_t> changes, int64_t through, Budget& budget) {
+  if (!watch.call.is_open() || !is_permitted(watch)) return true;
+  size_t bytes = 0;
+  for (const uint64_t position : changes) bytes += watch.bytes_of(cell_.keyspace().change(position));
+  budget.spend(changes.size() * cost::kItem);
+  if (bytes > kWatchMessageBytes || watch.call.congested()) return false;
+  budget.spend(bytes * cost::kByte);
+  watch.send(cell_, changes, through);
+  watch.has_heard = true;
+  watch.next = through + 1;
+  int64_t& progress_min = streams_.at(&watch.call).progress_min;
+  progress_min = std::max(progress_min, through);
+  return true;
 }
 
 // --- watches that are behind
 
 void Watches::fall_behind(Watch& watch, int64_t next) {
   CONCLAVE_PROBE("etcd.watch-falls-behind");
-  level_.erase(&watch);
-  watch.is_level = false;
-  watch.next = std::max(watch.next, CONCLAVE_PLANT(watch_resumes_at_last) ? next - 1 : next);
-  behind_.emplace(watch.number, &watch);
-  catch_up_after({});
+  distribution_.remove(watch);
+  watch.next = std::max(watch.next, next) - (CONCLAVE_PLANT(watch_resumes_at_last) ? 1 : 0);
+  put_behind(watch);
 }
 
-void Watches::all_fall_behind() {
-  for (const auto& [number, watch] : all_) {
-    if (watch->is_level) fall_behind(*watch, next_);
-  }
+void Watches::put_behind(Watch& watch) {
+  Stream& stream = streams_.at(&watch.call);
+  stream.behind.emplace(watch.number, &watch);
+  ++behind_;
+  stream.job.wake();
 }
 
-void Watches::catch_up_after(Duration pause) {
-  if (std::exchange(catches_up_soon_, true)) return;
-  cell_.context().executor.schedule(pause, alive_.guard([this] {
-    catches_up_soon_ = false;
-    catch_up();
-  }));
-}
-
-void Watches::catch_up() {
-  distribute();
-  size_t work = 0;
-  for (size_t turns = behind_.size(); turns > 0 && work < kCatchUpBytes; --turns) {
-    auto next = behind_.lower_bound(turn_);
-    if (next == behind_.end()) next = behind_.begin();
-    turn_ = next->first + 1;
-    if (!next->second->call.congested()) work += catch_up(*next->second);
-  }
-  std::erase_if(wanting_progress_, [this](const auto& one) {
-    Stream& stream = streams_.at(one.second);
-    answer_progress(stream);
-    return !stream.wants_progress;
-  });
-  if (!behind_.empty()) catch_up_after(work > 0 ? Duration() : kCongestedPause);
-}
-
-size_t Watches::catch_up(Watch& watch) {
-  const keys::Keyspace& keyspace = cell_.keyspace();
-  if (watch.next < keyspace.compacted()) {  // W3
-    CONCLAVE_PROBE("etcd.watch-compacted");
-    cancel(watch, {.header = cell_.header(0), .compact_revision = keyspace.compacted()});
-    return kPassedOverBytes;
-  }
-  std::vector<uint64_t> changes;
-  size_t work = kPassedOverBytes;
-  int64_t through = watch.next - 1;
-  uint64_t position = keyspace.first_change_of(watch.next);
-  for (; position < keyspace.end_of_changes(); ++position) {
-    const keys::Version& change = keyspace.change(position);
-    if (change.mod_revision > through ? work > kMessageBytes
-                                      : !changes.empty() && CONCLAVE_PLANT(batch_cut_in_revision)) {
-      break;
+env::Progress Watches::serve(Stream& stream, Budget& budget) {
+  Call& call = *stream.call;
+  if (stream.catch_up && !cell_.may_keep(stream.catch_up->pin(), call)) call.finish(api::Trouble::timed_out);
+  if (!call.is_open()) {
+    stream.catch_up.reset();
+    for (; !stream.watches.empty(); budget.spend(cost::kUpdate)) {
+      if (budget.is_spent()) return env::Progress::more;
+      remove(*stream.watches.begin()->second);
     }
-    through = change.mod_revision;
-    const bool is_wanted = watch.span.contains(change.key->name()) && watch.wants(change);
-    if (is_wanted) changes.push_back(position);
-    work += is_wanted ? watch.bytes_of(change) : kPassedOverBytes;
+    streams_.erase(&call);
+    return env::Progress::done;
   }
-  const bool is_level = position == keyspace.end_of_changes();
-  if (is_level) through = std::max(through, keyspace.revision());
-  if (!changes.empty() && !watch.send(cell_, changes, through)) {
-    cancel(watch, {.header = cell_.header(), .cancel_reason = reason_of(keys::Code::answer_too_large)});
-    return work;
+  for (; stream.catch_up || !stream.behind.empty(); budget.spend(2 * cost::kUpdate)) {
+    if (budget.is_spent()) return env::Progress::more;
+    if (!stream.catch_up && (reset_to_ || call.is_blocked())) return env::Progress::blocked;
+    if (!stream.catch_up) begin_catch_up(stream);
+    if (!stream.catch_up) continue;
+    const auto progress = stream.catch_up->step(budget);
+    if (progress && *progress != env::Progress::done) return *progress;
+    end_catch_up(stream, progress ? keys::Code::ok : progress.error());
   }
-  watch.next = through + 1;
-  if (is_level) {
-    behind_.erase(watch.number);
-    watch.is_level = true;
-    level_.insert(&watch);
+  if (stream.wants_progress) answer_progress(stream);
+  return stream.wants_progress ? env::Progress::blocked : env::Progress::done;
+}
+
+void Watches::begin_catch_up(Stream& stream) {
+  auto next = stream.behind.lower_bound(stream.turn);
+  if (next == stream.behind.end()) next = stream.behind.begin();
+  stream.turn = next->first + 1;
+  Watch& watch = *next->second;
+  if (!is_permitted(watch)) return;
+  if (watch.next < compacted_) {  // W3
+    CONCLAVE_PROBE("etcd.watch-compacted");
+    return cancel(watch, {.header = cell_.header(0), .compact_revision = compacted_});
   }
-  return work;
+  stream.catch_up = std::make_unique<CatchUp>(cell_, watch.shared_from_this(), distribution_.next() - 1);
+  stream.progress_min = std::max(stream.progress_min, distribution_.next() - 1);
+  stream.call->defer_messages();
+}
+
+void Watches::end_catch_up(Stream& stream, keys::Code code) {
+  const std::unique_ptr<CatchUp> done = std::move(stream.catch_up);
+  stream.call->send_deferred();
+  Watch& watch = done->watch();
+  if (!stream.behind.contains(watch.number)) return;  // it was canceled meanwhile
+  if (code != keys::Code::ok) return cancel(watch, {.header = cell_.header(), .cancel_reason = reason_of(code)});
+  watch.next = done->through() + 1;
+  if (watch.next < distribution_.next()) return;
+  behind_ -= stream.behind.erase(watch.number);
+  distribution_.add(watch);
 }
 
 // --- progress. Clients resume behind its revision, so a watch that starts later gets none.
 
-// REQUIRES: all is distributed.
 void Watches::answer_progress(Stream& stream) {
-  const auto has_all = [this](const auto& one) {
-    return (one.second->is_level || CONCLAVE_PLANT(progress_overtakes_events)) && one.second->next <= next_;
-  };
-  if (stream.has_all_before != next_ && !std::ranges::all_of(stream.watches, has_all)) return;
-  stream.has_all_before = next_;
+  const int64_t revision = distribution_.delivered();
+  const bool is_level = (stream.behind.empty() && !reset_to_) || CONCLAVE_PLANT(progress_overtakes_events);
+  if (!is_level || revision < stream.progress_min || stream.starts.upper_bound(revision + 1) != stream.starts.end()) {
+    return;
+  }
   stream.wants_progress = false;
-  stream.call->send(api::WatchResponse{.header = cell_.header(), .watch_id = api::WatchResponse::kNoWatch});
+  stream.call->send(api::WatchResponse{.header = cell_.header(revision), .watch_id = api::WatchResponse::kNoWatch});
 }
 
-void Watches::report_progress() {
-  distribute();
-  for (const auto& [number, watch] : all_) {
-    if (std::exchange(watch->has_heard, false) || !watch->asked.progress_notify) continue;
-    if (!watch->is_level || watch->next > next_ || watch->call.congested()) continue;
-    watch->call.send(api::WatchResponse{.header = cell_.header(), .watch_id = watch->asked.watch_id});
-  }
+void Watches::report_progress(Watch& watch) {
+  if (std::exchange(watch.has_heard, false) || !watch.asked.progress_notify) return;
+  const int64_t revision = distribution_.delivered();
+  if (!watch.is_level || reset_to_ || watch.next > revision + 1 || watch.call.congested()) return;
+  watch.call.send(api::WatchResponse{.header = cell_.header(revision), .watch_id = watch.asked.watch_id});
 }
 
 void Watches::on_tick() {
-  if (!wanting_progress_.empty()) catch_up_after({});
   const Instant now = cell_.context().clock.now();
   if (now < next_progress_) return;
   next_progress_ = now + cell_.settings().progress_interval;
-  report_progress();
+  if (!all_.empty()) report_progress_.wake();
 }
 
 }  // namespace conclave::frontend::etcd

@@ -1,25 +1,28 @@
-// All watches of a replica. Those that are level are in an index, and get the changes of a turn of the loop at its end.
+// All watches of a replica. Those that are level get new changes from the distribution.
 // One whose client is slow, or that starts in the past, has no queue: it reads the history, in turns with the others,
-// until it is level. Loop thread only.
+// until it is level. Whatever concerns many watches is a job. Loop thread only.
 //
 // Invariants:
 //   W1  A watch gets each change of its range from its start on once, in order; a message has whole revisions.
 //   W2  The revision in the header of events, or of progress, says that the watch has all changes up to it.
 //   W3  A watch that would miss a change, since that is compacted, is canceled and told so.
-//   W4  No change reaches a watch whose user has lost the right to read its range before that change.
+//   W4  No change reaches a watch while its user lacks the right to read its range.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <unordered_map>
 
 #include "base/alive.h"
-#include "frontend/etcd/watches/watch.h"
+#include "frontend/etcd/watches/catch_up.h"
+#include "frontend/etcd/watches/distribution.h"
 
 namespace conclave::frontend::etcd {
 
-class Watches {
+class Watches final : Distribution::Receiver {
  public:
   explicit Watches(Cell& cell);
 
@@ -36,15 +39,23 @@ class Watches {
   void on_tick();
 
   size_t size() const { return all_.size(); }
-  size_t behind() const { return behind_.size(); }
+  size_t behind() const { return behind_; }
 
  private:
   struct Stream {
-    CallPtr call;
-    std::map<int64_t, std::unique_ptr<Watch>> watches;
+    Stream(Watches& all, CallPtr its_call);
+
+    const CallPtr call;
+    const uint64_t number;
+    std::map<int64_t, std::shared_ptr<Watch>> watches;
     int64_t next_id = 0;
+    std::map<uint64_t, Watch*> behind;  // by number
+    uint64_t turn = 0;                  // the number at which the catching up goes on
+    std::unique_ptr<CatchUp> catch_up;
+    std::multiset<int64_t> starts;  // of the watches that have asked for a start revision
+    int64_t progress_min = 0;       // progress must not go back behind a revision that the client has seen
     bool wants_progress = false;
-    int64_t has_all_before = 0;  // the last revision for which all its watches were found level
+    env::Job job;
   };
 
   void create(Stream& stream, api::WatchCreate request);
@@ -54,32 +65,46 @@ class Watches {
   // `response`: with the reason.
   void cancel(Watch& watch, api::WatchResponse response);
   void remove(Watch& watch);
+  // Cancels the watch if not.
+  bool is_permitted(Watch& watch);
+  void recheck_permissions();
+  // Calls `visit(Watch&)` for the watches from the number `*next` on. Returns true after the last one.
+  template <class Visit>
+  bool visit_all(uint64_t* next, Budget& budget, Visit visit);
 
-  void distribute();
-  void fall_behind(Watch& watch, int64_t next);
-  void all_fall_behind();
-  void catch_up_after(Duration pause);
-  void catch_up();
-  // One message at most. Returns the work done, in bytes.
-  size_t catch_up(Watch& watch);
-  void cancel_forbidden();
+  env::Progress distribute(Budget& budget);
+  bool deliver(Watch& watch, std::span<const uint64_t> changes, int64_t through, Budget& budget) override;
+  void fall_behind(Watch& watch, int64_t next) override;
+  void put_behind(Watch& watch);
+
+  // The job of a stream.
+  env::Progress serve(Stream& stream, Budget& budget);
+  void begin_catch_up(Stream& stream);
+  void end_catch_up(Stream& stream, keys::Code code);
   void answer_progress(Stream& stream);
-  void report_progress();
+  void report_progress(Watch& watch);
 
   Cell& cell_;
   std::unordered_map<const Call*, Stream> streams_;  // never iterated where order matters
   std::map<uint64_t, Watch*> all_;                   // by number
-  std::map<uint64_t, Watch*> behind_;
-  std::map<uint64_t, const Call*> wanting_progress_;  // in the order of their requests
-  SpanIndex level_;
+  Distribution distribution_;
   uint64_t last_number_ = 0;
-  uint64_t turn_ = 0;  // the number at which the catching up goes on
+  size_t behind_ = 0;
   size_t bytes_ = 0;
-  int64_t next_;  // the first revision that is not distributed
+  int64_t compacted_;
   uint64_t users_revision_;
+  uint64_t users_changes_ = 0;
+  // After the state was replaced, all level watches fall behind to this revision before anything else is sent.
+  std::optional<int64_t> reset_to_;
+  // Where the passes over all watches are.
+  uint64_t next_to_reset_ = 0;
+  uint64_t next_to_check_ = 0;
+  uint64_t next_to_report_ = 0;
   bool distributes_soon_ = false;
-  bool catches_up_soon_ = false;
   Instant next_progress_;
+  env::Job distribute_;
+  env::Job check_permissions_;
+  env::Job report_progress_;
   Alive alive_;
 };
 

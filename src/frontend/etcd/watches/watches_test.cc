@@ -120,8 +120,68 @@ TEST_F(WatchesTest, ManyChangesForManyWatchesAreSpreadOverTurns) {
   const uint64_t call = client.begin(api::Method::watch);
   for (int i = 0; i < 600; ++i) client.send(call, api::WatchRequest{api::WatchCreate{.key = "k", .range_end = "l"}});
   for (int i = 0; i < 900; ++i) world.elsewhere(txn(put(fmt::format("k{}", i))));
-  world.executor.run();
-  EXPECT_EQ(world.server->figures().watches_behind, 600U);
+  size_t events = 0, behind_max = 0;
+  while (world.executor.run_turn()) {
+    const size_t before = events;
+    for (const auto& response : client.responses<api::WatchResponse>(call)) events += response.events.size();
+    ASSERT_LT(events - before, 3000U);
+    behind_max = std::max(behind_max, world.server->figures().watches_behind);
+  }
+  EXPECT_EQ(behind_max, 600U);
+  EXPECT_EQ(events, 600U * 900);
+}
+
+TEST_F(WatchesTest, FilteredChangesCostNothingAndAClosedStreamIsRemovedInSlices) {
+  for (int i = 0; i < 2000; ++i) world.elsewhere(txn(put(fmt::format("k{}", i))));
+  const uint64_t call = client.begin(api::Method::watch);
+  const api::WatchCreate puts{.key = "k", .range_end = "l", .filters = {api::WatchFilter::no_delete}};
+  for (int i = 0; i < 5000; ++i) client.send(call, api::WatchRequest{puts});
+  const auto turns = [this] {
+    int count = 0;
+    while (world.executor.run_turn()) ++count;
+    return count;
+  };
+  world.elsewhere(txn(keys::DeleteRequest{"k", "l"}));
+  EXPECT_LE(turns(), 3);
+  EXPECT_THAT(told(call), IsEmpty());
+  world.elsewhere(txn(put("k")));
+  EXPECT_GE(turns(), 10);
+  EXPECT_EQ(told(call).size(), 5000U);
+  client.pipe->handler->on_closed({});
+  EXPECT_GE(turns(), 10);
+  EXPECT_EQ(world.server->figures().watches, 0U);
+}
+
+TEST_F(WatchesTest, NothingComesBetweenTheFragmentsOfARevision) {
+  for (const char* key : {"a", "b", "c"}) world.elsewhere(txn(put(key, Bytes(1'100'000, 'x'))));
+  const uint64_t call = watch({.key = "a", .range_end = "d", .prev_kv = true, .fragment = true});
+  client.send(call, api::WatchRequest{api::WatchCreate{.key = "z"}});
+  client.pipe->stuck = true;
+  world.elsewhere(txn(keys::DeleteRequest{"a", "d"}));
+  EXPECT_THAT(told(call), ElementsAre("-a5 @5"));
+  client.send(call, api::WatchRequest{api::WatchCancel{0}});
+  client.pipe->stuck = false;
+  client.pipe->unsent = 0;
+  world.elsewhere(txn(put("z")));
+  EXPECT_THAT(told(call), ElementsAre("-b5 @5", "-c5 @5", "", "z6 @6"));
+}
+
+TEST_F(WatchesTest, ALongDistributionLosesNothingToACompactionOrASnapshot) {
+  world.executor.jobs().set_slice(Duration::micros(1));
+  const uint64_t call = client.begin(api::Method::watch);
+  for (int i = 0; i < 50; ++i) client.send(call, api::WatchRequest{api::WatchCreate{.key = "a"}});
+  world.elsewhere(txn(put("a")));
+  world.elsewhere(txn(put("a")));
+  world.elsewhere(keys::CompactRequest{4});
+  world.elsewhere(txn(put("b")));
+  client.send(call, api::WatchRequest{api::WatchProgress{}});
+  std::vector<std::string> wanted(50, "a2 a3 @4");
+  wanted.emplace_back("@5");
+  EXPECT_EQ(told(call), wanted);
+  world.elsewhere(txn(put("a")));
+  while (client.pipe->received.empty()) ASSERT_TRUE(world.executor.run_turn());
+  world.replica.state_replaced();
+  EXPECT_EQ(told(call), std::vector<std::string>(50, "a6 @6"));
 }
 
 TEST_F(WatchesTest, TheyEndWithTheRightToRead) {
@@ -163,7 +223,14 @@ TEST(SpanIndexTest, FindsWhatAListWouldFind) {
     }
     const BytesView key = name();
     std::vector<uint64_t> found, wanted;
-    index.for_each(key, [&](const SpanIndex::Node& node) { found.push_back(node.number); });
+    const SpanIndex::Node* last = nullptr;
+    const auto take_some = [&](const SpanIndex::Node& node) {
+      last = &node;
+      found.push_back(node.number);
+      return random.chance(2, 3);
+    };
+    while (!index.for_each(key, last, take_some)) {
+    }
     for (const auto& node : nodes) {
       if (node && node->span.contains(key)) wanted.push_back(node->number);
     }

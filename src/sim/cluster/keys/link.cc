@@ -16,7 +16,10 @@ void Link::connect() {
     if (!stream) return connect();
     stream_ = *std::move(stream);
     stream_->set_handler(this);
-    stream_->write(Bytes(api::kRelayPreface));
+    Bytes greeting(api::kRelayPreface);
+    if (server_ % 4 != 0) api::write_frame(api::kAcceptParts, &greeting);  // or it acts as a relay of release 0.1.0
+    stream_->write(std::move(greeting));
+    parts_.clear();
     frames_ = FrameReader(SIZE_MAX);
     calls_.clear();
     on_connected_();
@@ -68,6 +71,12 @@ void Link::take(const api::RelayFrame& frame) {
   const auto call = calls_.find(frame.call);
   CONCLAVE_ASSERT(call != calls_.end());  // nothing follows a status
   if (frame.kind == api::RelayFrame::Kind::message) return call->second.on_message(frame.bytes);
+  if (frame.kind == api::RelayFrame::Kind::part) {
+    parts_[frame.call].append(frame.bytes);
+    if (frame.left == 0) call->second.on_message(parts_.extract(frame.call).mapped());
+    return;
+  }
+  parts_.erase(frame.call);
   calls_.extract(call).mapped().on_status({frame.code, std::string(frame.bytes)});
 }
 

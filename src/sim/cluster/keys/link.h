@@ -59,6 +59,7 @@ class Link final : env::StreamHandler {
   std::unique_ptr<env::Stream> stream_;
   FrameReader frames_{SIZE_MAX};
   std::map<uint64_t, Handlers> calls_;
+  std::map<uint64_t, Bytes> parts_;  // of messages that are not complete, by call
   uint64_t last_call_ = 0;
   bool is_closed_ = false;
   Alive alive_;

@@ -14,8 +14,8 @@ Cursor::Cursor(Keyspace& keyspace)
       change_turn_(keyspace.first_kept_),
       end_of_changes_(keyspace.end_of_changes()) {
   CONCLAVE_ASSERT(keyspace.is_open());
-  CONCLAVE_ASSERT(!keyspace.in_snapshot_);
-  keyspace.in_snapshot_ = true;
+  CONCLAVE_ASSERT(!keyspace.snapshot_needs_);
+  keyspace.snapshot_needs_ = change_turn_;
   Encoder out(&head_);
   codec::put(out, Record::head);
   out.zigzag(keyspace.revision());
@@ -23,21 +23,32 @@ Cursor::Cursor(Keyspace& keyspace)
   out.raw(keyspace.users().encoded());
   out.varint(keyspace.urls().size());
   for (const auto& [member, url] : keyspace.urls()) codec::put(out, AnnounceRequest{member, url});
-  for (const auto& [id, lease] : keyspace.leases()) {
-    codec::put(out, Record::lease);
-    codec::put(out, GrantRequest{id, lease.ttl_seconds});
-  }
 }
 
 bool Cursor::next(size_t size_hint, Bytes* out) {
   const size_t end = out->size() + size_hint;
   out->append(std::exchange(head_, {}));
+  if (!emit_leases(size_hint, out)) return true;
   if (key_turn_) emit_base(end, out);
   if (key_turn_) return true;
   for (bool first = true; change_turn_ < end_of_changes_ && (first || out->size() < end); first = false) {
     emit(false, keyspace_.change(change_turn_++), out);
   }
+  keyspace_.snapshot_needs_ = change_turn_;
   return change_turn_ < end_of_changes_;
+}
+
+bool Cursor::emit_leases(size_t bytes, Bytes* out) {
+  constexpr size_t kLeaseRecordBytes = 16;
+  Encoder encoder(out);
+  for (size_t emitted = 0; emitted <= bytes; emitted += kLeaseRecordBytes) {
+    const auto lease = leases_.next();
+    if (!lease) return true;
+    if (lease->ttl_seconds == 0) continue;
+    codec::put(encoder, Record::lease);
+    codec::put(encoder, *lease);
+  }
+  return false;
 }
 
 void Cursor::emit_base(size_t end, Bytes* out) {

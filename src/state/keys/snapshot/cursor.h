@@ -1,11 +1,12 @@
 // Emits the keyspace as it was when the cursor was made, while facts go on being applied. Nothing has to be copied for
-// that: versions never change, and none is freed while the cursor lives. Loop thread only.
+// that: versions never change, and none is freed before the cursor has passed it. Loop thread only.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
 #include "state/keys/keyspace.h"
+#include "state/keys/lease_walk.h"
 
 namespace conclave::keys {
 
@@ -13,7 +14,7 @@ class Cursor {
  public:
   // REQUIRES: the keyspace is open, has no other cursor, and outlives this one.
   explicit Cursor(Keyspace& keyspace);
-  ~Cursor() { keyspace_.in_snapshot_ = false; }
+  ~Cursor() { keyspace_.snapshot_needs_.reset(); }
   Cursor(const Cursor&) = delete;
   Cursor& operator=(const Cursor&) = delete;
 
@@ -23,11 +24,14 @@ class Cursor {
   bool intact() const { return intact_; }
 
  private:
+  // True: all are emitted.
+  bool emit_leases(size_t bytes, Bytes* out);
   void emit_base(size_t end, Bytes* out);
   void emit(bool of_base, const Version& version, Bytes* out);
 
   Keyspace& keyspace_;
-  Bytes head_;  // with the leases
+  Bytes head_;
+  LeaseWalk leases_{keyspace_};
   const int64_t base_revision_;
   const uint32_t imports_;
   std::optional<Bytes> key_turn_ = Bytes();  // nothing: the base is emitted

@@ -7,8 +7,9 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/overloaded.h"
 #include "state/keys/planner/planner.h"
-#include "state/keys/reader.h"
+#include "state/keys/read/reader.h"
 #include "state/keys/snapshot/cursor.h"
 #include "state/keys/snapshot/loader.h"
 
@@ -23,6 +24,30 @@ inline PutRequest put(Bytes key, Bytes value = "v", int64_t lease = 0) {
 }
 inline RangeRequest all_keys(int64_t revision = 0) {
   return {.key = Bytes(Span::kToTheEnd), .range_end = Bytes(Span::kToTheEnd), .revision = revision};
+}
+
+// The response with all fields filled in, made in slices of `slice` nanoseconds with a call of `between` before each.
+// Errors: as respond(), and not_open if the pin is lost.
+inline std::expected<TxnResponse, Code> whole_response(
+    const Keyspace& keyspace, const TxnRequest& request, const Verdict& verdict, int64_t slice = INT64_MAX,
+    absl::FunctionRef<void()> between = [] {}) {
+  Budget budget(slice);
+  auto response = respond(keyspace, request, verdict, SIZE_MAX, budget);
+  if (!response) return std::unexpected(response.error());
+  for (auto next = response->selections.begin(); next != response->selections.end();) {
+    between();
+    if (!response->pin.holds()) return std::unexpected(Code::not_open);
+    budget = Budget(slice);
+    const auto is_ready = response->prepare(budget);
+    if (!is_ready) return std::unexpected(is_ready.error());
+    const auto add = [&](const Entry& entry) {
+      std::visit(Overloaded{[&](std::vector<KeyValue>* list) { list->push_back(entry.copy()); },
+                            [&](std::optional<KeyValue>* one) { *one = entry.copy(); }},
+                 (*next)->field());
+    };
+    if (*is_ready && (*next)->read(budget, add)) ++next;
+  }
+  return std::move(response->message);
 }
 
 class Master {
@@ -48,7 +73,7 @@ class Master {
   std::expected<TxnResponse, Code> ask(const TxnRequest& request, const Caller& caller = Caller::cell()) {
     const Verdict verdict = run(request, caller);
     if (verdict.code != Code::ok) return std::unexpected(verdict.code);
-    return respond(keyspace, request, verdict, SIZE_MAX);
+    return whole_response(keyspace, request, verdict);
   }
 
   Keyspace keyspace;

@@ -1,0 +1,98 @@
+#include "frontend/etcd/calls/long_answers.h"
+
+#include <utility>
+
+namespace conclave::frontend::etcd {
+namespace {
+
+constexpr size_t kJobBytes = 1024;
+
+void end_call(Call& call, api::Status status, const LongAnswer& answer) {
+  if (!status.ok()) status.text += answer.note;
+  call.finish(status);
+}
+
+}  // namespace
+
+struct LongAnswers::Running {
+  CallPtr call;
+  LongAnswer answer;
+  env::Job job;
+  Instant last_progress;
+  bool is_admitted = false;
+  bool is_prepared = false;
+};
+
+LongAnswers::LongAnswers(Cell& cell) : cell_(cell) {}
+LongAnswers::~LongAnswers() = default;
+
+void LongAnswers::send(CallPtr call, LongAnswer answer) {
+  if (bytes_ > bytes_max()) return end_call(*call, status_of(api::Trouble::too_many_requests), answer);
+  call->has_outcome = true;
+  if (answer.scratch_bytes <= kJobBytes) answer.bytes += std::exchange(answer.scratch_bytes, 0);
+  bytes_ += answer.bytes += kJobBytes;
+  const uint64_t number = ++last_number_;
+  const std::string_view name = answer.name;
+  const auto step = [this, number](Budget& budget) { return this->step(number, budget); };
+  auto& running = running_[number];
+  running.reset(new Running{
+      std::move(call), std::move(answer), {cell_.context().executor, name, step}, cell_.context().clock.now()});
+  running->is_admitted = running->answer.scratch_bytes == 0;
+  running->job.wake();
+  if (!running->is_admitted) waiting_.insert(number);
+  admit();
+}
+
+void LongAnswers::admit() {
+  for (; !waiting_.empty(); waiting_.erase(waiting_.begin())) {
+    Running& next = *running_.at(*waiting_.begin());
+    if (scratch_bytes_ > 0 && scratch_bytes_ + next.answer.scratch_bytes > bytes_max()) return;
+    scratch_bytes_ += next.answer.scratch_bytes;
+    next.is_admitted = true;
+    next.last_progress = cell_.context().clock.now();
+    next.job.wake();
+  }
+}
+
+env::Progress LongAnswers::step(uint64_t number, Budget& budget) {
+  Running& running = *running_.at(number);
+  if (LongAnswer& answer = running.answer; answer.grown_bytes) {
+    bytes_ -= std::exchange(answer.bytes, kJobBytes + answer.grown_bytes());
+    bytes_ += answer.bytes;
+  }
+  const auto progress = advance(running, budget);
+  if (progress && *progress != env::Progress::done) return *progress;
+  end_call(*running.call, progress ? api::Status() : progress.error(), running.answer);
+  bytes_ -= running.answer.bytes;
+  if (running.is_admitted) scratch_bytes_ -= running.answer.scratch_bytes;
+  waiting_.erase(number);
+  running_.erase(number);
+  admit();
+  return env::Progress::done;
+}
+
+std::expected<env::Progress, api::Status> LongAnswers::advance(Running& running, Budget& budget) {
+  LongAnswer& answer = running.answer;
+  if (!running.call->is_open()) return env::Progress::done;
+  if (!cell_.may_keep(answer.pin, *running.call)) return std::unexpected(status_of(api::Trouble::timed_out));
+  if (!running.is_admitted) return env::Progress::blocked;
+  const Instant now = cell_.context().clock.now();
+  if (!running.is_prepared) {
+    const auto prepared = answer.prepare(budget);
+    if (!prepared) return std::unexpected(api::status_of(prepared.error()));
+    if (!*prepared) return env::Progress::more;
+    running.is_prepared = true;
+    running.last_progress = now;
+  }
+  const auto progress = answer.message.step(budget);
+  if (!progress) return std::unexpected(api::status_of(progress.error()));
+  if (*progress != env::Progress::blocked || cell_.is_flooded()) running.last_progress = now;
+  const bool is_in_the_way = (answer.scratch_bytes > 0 && !waiting_.empty()) || bytes_ > bytes_max() / 2;
+  if (is_in_the_way && now - running.last_progress > cell_.settings().limits.stall_timeout) {
+    cell_.note_slow_reader(*running.call);
+    return std::unexpected(status_of(api::Trouble::timed_out));
+  }
+  return *progress;
+}
+
+}  // namespace conclave::frontend::etcd

@@ -1,0 +1,56 @@
+// The answers that take more than one turn of the loop. Each is a job. Those that need memory of their own, for example
+// to sort, wait for it in order. A client that does not read loses its answer once others need what that holds. Loop
+// thread only.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "frontend/etcd/core/cell.h"
+#include "frontend/etcd/core/long_message.h"
+
+namespace conclave::frontend::etcd {
+
+struct LongAnswer {
+  std::string_view name;  // of the job
+  keys::Pin pin;
+  size_t bytes = 0;                     // that it takes from the start
+  size_t scratch_bytes = 0;             // that it takes besides, once prepare has been called
+  std::function<size_t()> grown_bytes;  // what `bytes` has become, if it can grow
+  // Is called until it returns true, before the message is read. It owns what the message points to.
+  std::move_only_function<std::expected<bool, keys::Code>(Budget&)> prepare;
+  LongMessage message;
+  std::string note;  // is appended to the text of an error
+};
+
+class LongAnswers {
+ public:
+  explicit LongAnswers(Cell& cell);
+  ~LongAnswers();
+
+  // Sends the answer and ends the call, maybe from inside.
+  void send(CallPtr call, LongAnswer answer);
+  size_t size() const { return running_.size(); }
+
+ private:
+  struct Running;
+
+  env::Progress step(uint64_t number, Budget& budget);
+  std::expected<env::Progress, api::Status> advance(Running& running, Budget& budget);
+  void admit();
+  size_t bytes_max() const { return cell_.settings().limits.unsent_bytes_max / 4; }
+
+  Cell& cell_;
+  std::map<uint64_t, std::unique_ptr<Running>> running_;
+  std::set<uint64_t> waiting_;  // for scratch memory
+  uint64_t last_number_ = 0;
+  size_t bytes_ = 0;
+  size_t scratch_bytes_ = 0;
+};
+
+}  // namespace conclave::frontend::etcd

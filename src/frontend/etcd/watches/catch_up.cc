@@ -1,0 +1,89 @@
+#include "frontend/etcd/watches/catch_up.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "base/plant.h"
+
+namespace conclave::frontend::etcd {
+
+CatchUp::CatchUp(const Cell& cell, std::shared_ptr<Watch> watch, int64_t last)
+    : cell_(cell),
+      keyspace_(cell.keyspace()),
+      watch_(std::move(watch)),
+      last_(last),
+      compacted_(keyspace_.compacted()),
+      through_(watch_->next - 1),
+      position_(keyspace_.first_change_of(watch_->next)),
+      pin_(keyspace_.pin(position_)) {}
+
+bool CatchUp::wants(const keys::Version& change) const {
+  return watch_->wants(change) && watch_->span.contains(change.key->name());
+}
+
+std::expected<env::Progress, keys::Code> CatchUp::step(Budget& budget) {
+  if (!has_end_) {
+    if (!find_end(budget)) return env::Progress::more;
+    has_end_ = true;
+    position_ = begin_;
+    bytes_ = 0;
+    response_ = {.header = cell_.header(through_), .watch_id = watch_->asked.watch_id};
+  }
+  for (; begin_ < end_; position_ = begin_ = end_of_message_, bytes_ = 0, message_.reset()) {
+    if (!message_) {
+      if (watch_->asked.fragment && !find_end_of_fragment(budget)) return env::Progress::more;
+      end_of_message_ = watch_->asked.fragment ? std::exchange(position_, begin_) : end_;
+      response_.fragment = end_of_message_ < end_;
+      message_.emplace(watch_->call, &response_).fill(&response_.events, std::bind_front(&CatchUp::read, this));
+      watch_->has_heard = true;
+    }
+    if (const auto progress = message_->step(budget); progress != env::Progress::done) return progress;
+  }
+  return env::Progress::done;
+}
+
+bool CatchUp::find_end(Budget& budget) {
+  constexpr size_t kSkippedBytes = 16;  // for a change that is not wanted, so that the other watches get their turn
+  for (; position_ < keyspace_.end_of_changes(); ++position_, budget.spend(cost::kStep)) {
+    const keys::Version& change = keyspace_.change(position_);
+    if (change.mod_revision > last_) break;
+    if (budget.is_spent()) return false;
+    if (change.mod_revision > through_ ? bytes_ > kWatchMessageBytes
+                                       : begin_ < end_ && CONCLAVE_PLANT(batch_cut_in_revision)) {
+      return true;
+    }
+    through_ = change.mod_revision;
+    if (!wants(change)) {
+      bytes_ += kSkippedBytes;
+      continue;
+    }
+    bytes_ += watch_->bytes_of(change);
+    if (begin_ == end_) begin_ = position_;
+    end_ = position_ + 1;
+  }
+  through_ = std::max(through_, last_);
+  return true;
+}
+
+bool CatchUp::find_end_of_fragment(Budget& budget) {
+  for (; position_ < end_; ++position_, budget.spend(cost::kStep)) {
+    if (budget.is_spent()) return false;
+    const keys::Version& change = keyspace_.change(position_);
+    if (!wants(change)) continue;
+    if (bytes_ += watch_->bytes_of(change); bytes_ > api::kWriteBytesMax && position_ > begin_) break;
+  }
+  return true;
+}
+
+bool CatchUp::read(Budget& budget, LongMessage& message) {
+  for (; position_ < end_of_message_; ++position_, budget.spend(cost::kStep)) {
+    if (budget.is_spent()) return false;
+    const keys::Version& change = keyspace_.change(position_);
+    if (wants(change)) message.add(watch_->event_of(change, compacted_), budget);
+  }
+  position_ = begin_;
+  return true;
+}
+
+}  // namespace conclave::frontend::etcd

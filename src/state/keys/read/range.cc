@@ -1,0 +1,149 @@
+#include "state/keys/read/range.h"
+
+#include <algorithm>
+#include <compare>
+#include <iterator>
+#include <utility>
+
+#include "base/assert.h"
+
+namespace conclave::keys {
+namespace {
+
+constexpr size_t kBytesOfALook = 128;  // to compare so many takes the time of looking at a key
+
+bool passes_filters(const Version& version, const RangeRequest& range) {
+  const auto within = [](int64_t value, int64_t min, int64_t max) {
+    return value >= min && (max == 0 || value <= max);
+  };
+  return within(version.mod_revision, range.min_mod_revision, range.max_mod_revision) &&
+         within(version.create_revision, range.min_create_revision, range.max_create_revision);
+}
+
+std::strong_ordering order_by(SortTarget target, const Version& a, const Version& b) {
+  switch (target) {
+    case SortTarget::key:
+      return a.key->name() <=> b.key->name();
+    case SortTarget::version:
+      return a.version <=> b.version;
+    case SortTarget::create:
+      return a.create_revision <=> b.create_revision;
+    case SortTarget::mod:
+      return a.mod_revision <=> b.mod_revision;
+    case SortTarget::value:
+      return a.value() <=> b.value();
+  }
+  std::unreachable();
+}
+
+}  // namespace
+
+bool Range::Order::operator()(const Version* a, const Version* b) const {
+  const std::strong_ordering order = order_by(request->sort_target, *a, *b);
+  if (std::is_eq(order)) return a->key->name() < b->key->name();
+  return std::is_lt(order) != (request->sort_order == SortOrder::descend);
+}
+
+Range::Range(const Keyspace& keyspace, const RangeRequest& request, Moment moment, RangeResponse* response)
+    : keyspace_(keyspace),
+      request_(request),
+      moment_(moment),
+      limit_(request.limit > 0 ? static_cast<size_t>(request.limit) : SIZE_MAX),
+      response_(response),
+      scan_(keyspace, span_of(request), moment) {
+  const bool sorts = request.sort_target != SortTarget::key || request.sort_order == SortOrder::descend;
+  if (!sorts || request.count_only || span_of(request).is_one_key()) return;
+  sorted_ = std::make_unique<Sorted>(Sorted{decltype(Sorted::versions)(Order{&request}), {}});
+}
+
+size_t Range::scratch_bytes() const {
+  constexpr size_t kBytesInTree = 12;
+  return sorted_ == nullptr ? 0 : std::min(limit_, keyspace_.index_size()) * kBytesInTree;
+}
+
+bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
+  if (stage_ != Stage::select) return count(budget, looked_at);
+  const bool is_complete = scan_.advance(budget, looked_at, [&](const Version& version) {
+    ++response_->count;
+    if (request_.count_only || !passes_filters(version, request_)) return !has_enough();
+    ++matches_;
+    if (sorted_ != nullptr) {
+      sort_in(version, budget, looked_at);
+    } else if (selected != nullptr && matches_ <= limit_) {
+      selected->push_back(&version);
+    }
+    return !has_enough();
+  });
+  if (!is_complete) return false;
+  if (sorted_ != nullptr && selected != nullptr) selected->assign(sorted_->versions.begin(), sorted_->versions.end());
+  response_->more = matches_ > limit_;
+  stage_ = Stage::count_changes;
+  if (response_->count == 0 || !has_enough() || span_of(request_).is_one_key()) return true;
+  begin_count(budget, looked_at);
+  return count(budget, looked_at);
+}
+
+void Range::sort_in(const Version& version, Budget& budget, size_t* looked_at) {
+  const size_t compared = request_.sort_target == SortTarget::value ? version.value_size : 0;
+  *looked_at += compared / kBytesOfALook;
+  budget.spend(compared);
+  auto& versions = sorted_->versions;
+  if (versions.size() == limit_) {
+    if (!versions.key_comp()(&version, *versions.rbegin())) return;
+    versions.erase(std::prev(versions.end()));
+  }
+  versions.insert(&version);
+  budget.spend(cost::kUpdate);
+}
+
+// The scan has stopped at the limit, but the response counts the whole range. The census knows the present count, and
+// the changes since the moment correct it, unless they outnumber the keys.
+void Range::begin_count(Budget& budget, size_t* looked_at) {
+  const size_t before = *looked_at;
+  const Census::Counts present = keyspace_.count(span_of(request_), looked_at);
+  budget.spend((*looked_at - before) * cost::kStep / 4);
+  next_change_ = keyspace_.first_change_after(moment_);
+  end_of_changes_ = keyspace_.end_of_changes();
+  response_->count = static_cast<int64_t>(present.existing);
+  if (end_of_changes_ - next_change_ <= present.indexed) return;
+  stage_ = Stage::count_keys;
+  next_change_ = end_of_changes_;
+  response_->count = 0;
+}
+
+bool Range::count(Budget& budget, size_t* looked_at) {
+  int64_t& total = response_->count;
+  if (stage_ == Stage::count_keys) {
+    if (!scan_.advance(budget, looked_at, [&total](const Version&) { return ++total != 0; })) return false;
+    stage_ = Stage::count_changes;
+  }
+  for (; next_change_ < end_of_changes_ && !budget.is_spent(); ++*looked_at, budget.spend(cost::kStep)) {
+    const Version& since = keyspace_.change(next_change_++);
+    const bool existed = since.previous != nullptr && !since.previous->is_deletion();
+    if (existed == since.is_deletion() && span_of(request_).contains(since.key->name())) total += existed ? 1 : -1;
+  }
+  return next_change_ == end_of_changes_;
+}
+
+bool Range::read(Budget& budget, Visit visit) {
+  const size_t selected = std::min(matches_, limit_);
+  const auto take = [&](const Version& version) {
+    if (!passes_filters(version, request_)) return true;
+    Entry entry = version.entry();
+    if (request_.keys_only) entry.value = {};
+    visit(entry);
+    return ++read_ < selected;
+  };
+  if (sorted_ != nullptr) {
+    if (read_ == 0) sorted_->next = sorted_->versions.begin();
+    for (; read_ < selected && !budget.is_spent(); budget.spend(cost::kItem)) take(**sorted_->next++);
+  } else if (selected > 0) {
+    size_t looked_at = 0;
+    if (scan_.advance(budget, &looked_at, take)) CONCLAVE_ASSERT(read_ == selected);
+  }
+  if (read_ < selected) return false;
+  read_ = 0;
+  return true;
+}
+
+}  // namespace conclave::keys

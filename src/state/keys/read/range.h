@@ -1,0 +1,61 @@
+// The keys that a range request selects. In the order of keys it needs no memory, because each pass reads the index
+// again. In any other order it keeps a pointer to each version within the limit. Pure.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "absl/container/btree_set.h"
+#include "absl/container/inlined_vector.h"
+#include "state/keys/read/scan.h"
+#include "state/keys/read/selection.h"
+
+namespace conclave::keys {
+
+class Range final : public Selection {
+ public:
+  using Versions = absl::InlinedVector<const Version*, 4>;
+
+  // Request and response outlive it. prepare() sets `count` and `more` of the response.
+  Range(const Keyspace& keyspace, const RangeRequest& request, Moment moment, RangeResponse* response);
+
+  Field field() const override { return &response_->kvs; }
+  uint64_t first_needed() const override { return keyspace_.first_change_after(moment_); }
+  size_t scratch_bytes() const override;
+  bool prepare(Budget& budget, size_t* looked_at) override { return prepare(budget, looked_at, nullptr); }
+  // If the first call completes, `*selected` has the result, and no second pass is needed.
+  bool prepare(Budget& budget, size_t* looked_at, Versions* selected);
+  bool read(Budget& budget, Visit visit) override;
+
+ private:
+  enum class Stage : uint8_t { select, count_keys, count_changes };
+  struct Order {
+    const RangeRequest* request;
+    bool operator()(const Version* a, const Version* b) const;
+  };
+  struct Sorted {
+    absl::btree_set<const Version*, Order> versions;
+    absl::btree_set<const Version*, Order>::const_iterator next;
+  };
+
+  bool has_enough() const { return request_.count_only || (sorted_ == nullptr && matches_ > limit_); }
+  void sort_in(const Version& version, Budget& budget, size_t* looked_at);
+  void begin_count(Budget& budget, size_t* looked_at);
+  bool count(Budget& budget, size_t* looked_at);
+
+  const Keyspace& keyspace_;
+  const RangeRequest& request_;
+  const Moment moment_;
+  const size_t limit_;
+  RangeResponse* const response_;
+  Scan scan_;
+  std::unique_ptr<Sorted> sorted_;  // null: in the order of keys
+  Stage stage_ = Stage::select;
+  size_t matches_ = 0;  // keys that have passed the filters
+  size_t read_ = 0;     // in this pass
+  // The changes since the moment, by which the count must still be corrected.
+  uint64_t next_change_ = 0;
+  uint64_t end_of_changes_ = 0;
+};
+
+}  // namespace conclave::keys

@@ -1,0 +1,41 @@
+// Makes the response to a transaction from a replica's own keyspace. Responses are not in the log: each range, and what
+// each write has replaced, is read at its place within the revision. Pure.
+#pragma once
+
+#include <cstddef>
+#include <expected>
+#include <memory>
+#include <vector>
+
+#include "state/keys/course.h"
+#include "state/keys/keyspace.h"
+#include "state/keys/operations.h"
+#include "state/keys/read/selection.h"
+#include "state/keys/request.h"
+
+namespace conclave::keys {
+
+// Of a transaction that only reads, as of now. REQUIRES: check_form() is ok.
+Verdict judge_read(const Keyspace& keyspace, const TxnRequest& txn, const Caller& caller);
+
+// Moving it, or its request, does not invalidate the selections, which point into both.
+struct Response {
+  TxnResponse message;
+  // For the fields that were too long to fill in, in the order of the message. They need `pin`.
+  std::vector<std::unique_ptr<Selection>> selections;
+  Pin pin;
+  Effort effort;
+  size_t prepared = 0;
+
+  // Prepares the selections, and returns true when all are ready. Errors: too_much_work.
+  std::expected<bool, Code> prepare(Budget& budget);
+};
+
+// Copies keys and values into the message while they fit into `bytes_max` and the budget, and makes selections for the
+// rest. Errors: too_much_work; compacted, if the transaction has changed nothing and its revisions were compacted since
+// the verdict; malformed, if the verdict is not its own.
+// REQUIRES: the verdict is ok, and applied here; if it has changed the keyspace, nothing was applied since.
+std::expected<Response, Code> respond(const Keyspace& keyspace, const TxnRequest& txn, const Verdict& verdict,
+                                      size_t bytes_max, Budget& budget);
+
+}  // namespace conclave::keys
