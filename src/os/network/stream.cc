@@ -271,8 +271,20 @@ void TcpStream::pop_front() {
   head_ = 0;
 }
 
+// The kernel reports a socket as writable only when a third of its buffer is free. Without these attempts,
+// unsent_bytes() could not tell a slow reader from one that has stopped.
+void TcpStream::retry_later() {
+  if (std::exchange(retries_, true)) return;
+  loop_.schedule(Duration::seconds(1), [this, alive = alive_] {
+    if (!*alive) return;
+    retries_ = false;
+    if (blocked_) send_queued();
+  });
+}
+
 // May destroy *this.
 void TcpStream::finish_sending() {
+  if (blocked_) retry_later();
   if (queue_empty() && state_ == State::closing && fin_received_) return broke(closed_by_peer());
   if (queue_empty() && data_ended_ && !fin_sent_) {
     fin_sent_ = true;

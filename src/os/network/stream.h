@@ -63,6 +63,7 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   bool reads() const;
   void on_fin();
   void linger();
+  void retry_later();
   void broke(Error reason);
   void close(const Error& reason);
   bool queue_empty() const { return unsent_ == 0; }
@@ -82,6 +83,7 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   std::optional<Error> lost_;             // why it closed, if there was no handler to tell
   std::shared_ptr<Newcomers> newcomers_;  // null: it is none of them
   uint64_t newcomer_ = 0;                 // its number there
+  bool retries_ = false;
   env::TimerId linger_ = 0;
   size_t unsent_before_ = 0;  // when linger_ was set
   std::vector<Bytes> queue_;  // from head_ on: an idle connection owns nothing here either
