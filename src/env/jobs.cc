@@ -7,6 +7,7 @@ namespace conclave::env {
 struct Job::State {
   std::string_view name;
   Step step;
+  Urgency urgency;
   bool is_queued = false;
   TimerId poll = 0;
   Duration pause{0};  // before the last poll
@@ -17,8 +18,8 @@ Jobs& Executor::jobs() {
   return *jobs_;
 }
 
-Job::Job(Executor& executor, std::string_view name, Step step)
-    : jobs_(executor.jobs()), state_(std::make_shared<State>(State{name, std::move(step)})) {}
+Job::Job(Executor& executor, std::string_view name, Step step, Urgency urgency)
+    : jobs_(executor.jobs()), state_(std::make_shared<State>(State{name, std::move(step), urgency})) {}
 
 void Job::wake() {
   jobs_.enqueue(state_);
@@ -32,7 +33,7 @@ void Job::run_now() {
 
 void Jobs::enqueue(const State& job) {
   if (std::exchange(job->is_queued, true)) return;
-  queue_.push_back(job);
+  (job->urgency == Urgency::urgent ? urgent_ : normal_).push_back(job);
   post_turn();
 }
 
@@ -54,9 +55,14 @@ void Jobs::post_turn() {
 void Jobs::run_turn() {
   is_posted_ = false;
   spent_by_requests_ = 0;
-  for (Budget budget(slice_); !queue_.empty() && !budget.is_spent(); budget.spend(cost::kUpdate)) {
-    const State job = queue_.front().lock();
-    queue_.pop_front();
+  run(urgent_, Budget(8 * slice_));
+  run(normal_, Budget(slice_));
+}
+
+void Jobs::run(Queue& queue, Budget budget) {
+  for (; !queue.empty() && !budget.is_spent(); budget.spend(cost::kUpdate)) {
+    const State job = queue.front().lock();
+    queue.pop_front();
     if (job == nullptr) continue;
     job->is_queued = false;
     const Activity activity(executor_, job->name);
@@ -64,7 +70,7 @@ void Jobs::run_turn() {
     const Progress progress = job->step(budget);
     settle(job, progress, budget.left() != before);
   }
-  if (!queue_.empty()) post_turn();
+  if (!queue.empty()) post_turn();
 }
 
 }  // namespace conclave::env

@@ -2,7 +2,8 @@
 // small requests are served in between. Loop thread only.
 //
 // Invariants:
-//   J1  All jobs together get one slice in each turn, in round-robin order, however many there are.
+//   J1  All jobs together get one slice in each turn, in round-robin order, however many there are. Urgent jobs
+//       share eight more.
 //   J2  Requests that try to finish without yielding share four more slices. When those are spent, each request gets
 //       only enough to read a few items.
 #pragma once
@@ -29,6 +30,9 @@ inline Progress done_if(bool is_done) {
   return is_done ? Progress::done : Progress::more;
 }
 
+// An urgent job has a backlog that grows while it waits, as that of watch events grows with each write.
+enum class Urgency : uint8_t { normal, urgent };
+
 // Destroying a job cancels it. Its own step may do that.
 class Job {
  public:
@@ -36,7 +40,7 @@ class Job {
   using Step = std::move_only_function<Progress(Budget&)>;
 
   // `name` is a literal that operators see in reports of stalls. The job sleeps at first.
-  Job(Executor& executor, std::string_view name, Step step);
+  Job(Executor& executor, std::string_view name, Step step, Urgency urgency = Urgency::normal);
   Job(const Job&) = delete;
   Job& operator=(const Job&) = delete;
 
@@ -76,17 +80,20 @@ class Jobs {
  private:
   friend class Job;
   using State = std::shared_ptr<Job::State>;
+  using Queue = std::deque<std::weak_ptr<Job::State>>;
   static constexpr int64_t kRequestMin = 2000;
 
   void enqueue(const State& job);
   void settle(const State& job, Progress progress, bool has_worked);
   void post_turn();
   void run_turn();
+  void run(Queue& queue, Budget budget);
 
   Executor& executor_;
   int64_t slice_ = kSlice.us * 1000;
   int64_t spent_by_requests_ = 0;  // since run_turn()
-  std::deque<std::weak_ptr<Job::State>> queue_;
+  Queue normal_;
+  Queue urgent_;
   bool is_posted_ = false;
 };
 

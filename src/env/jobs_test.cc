@@ -35,6 +35,13 @@ TEST_F(JobsTest, AllJobsShareOneSliceOfEachTurn) {
   EXPECT_EQ(turns(), "aaaa|bbbb|caaa|baa|");
 }
 
+TEST_F(JobsTest, UrgentJobsGetMoreButDoNotStarveOthers) {
+  Job a(executor, "a", writes('a', 5)), b(executor, "b", writes('b', 33), Urgency::urgent);
+  a.wake();
+  b.wake();
+  EXPECT_EQ(turns(), std::string(32, 'b') + "aaaa|ba|");
+}
+
 TEST_F(JobsTest, RequestsShareABudgetThatTheNextTurnRenews) {
   const auto take_all = [this] {
     return executor.jobs().within_turn([](Budget& budget) {

@@ -36,6 +36,8 @@ class RequestReader {
   // Of the last Got::head.
   const RequestHead& head() const { return head_; }
   bool is_between_requests() const { return stage_ == Stage::head; }
+  // The bytes of the body, or of its present chunk, that have yet to arrive.
+  size_t bytes_left() const { return left_; }
 
  private:
   enum class Stage : uint8_t { head, body, chunk_size, chunk, chunk_end, trailer };

@@ -114,6 +114,7 @@ class Server::Impl final : replica::ReplicaObserver {
   void drop_stalled(Instant now) {
     size_t bytes = buffered_bytes();
     if (bytes <= cell_.flood_bytes()) return;
+    cell_.note_sent(bytes);                                     // so that it counts again, with the partial requests
     std::vector<std::tuple<Instant, int64_t, uint64_t>> order;  // the longest stall first, then the most bytes
     for (const auto& [number, connection] : connections_) {
       const auto buffered = static_cast<int64_t>(connection->buffered_bytes());

@@ -219,6 +219,23 @@ TEST_F(EtcdServerTest, AStalledClientIsDroppedBeforeALargerOneThatReads) {
   EXPECT_FALSE(client.pipe->closed);
 }
 
+TEST(EtcdIntake, SlowUploadsDelayNeitherRelaysNorModestRequests) {
+  World world{{.limits = {.request_bytes_max = 100'000}}};
+  const auto begin_put = [&](size_t bytes, size_t sent) {
+    auto pipe = world.network.connect({"10.0.0.8", 999});
+    world.feed(*pipe, post("kv/put", Bytes(bytes, ' ')).substr(0, sent));
+    return pipe;
+  };
+  for (int i = 0; i < 5; ++i) begin_put(1'000'000, 60'000);
+  EXPECT_TRUE(begin_put(1'000'000, 4000)->paused);
+  EXPECT_FALSE(begin_put(20'000, 4000)->paused);
+  const Client relay(world);
+  Bytes frame;
+  api::write_frame({.call = 1, .bytes = Bytes(4000, 'x')}, &frame, 1'000'000);
+  world.feed(*relay.pipe, frame);
+  EXPECT_FALSE(relay.pipe->paused);
+}
+
 TEST(EtcdIntake, LargeRequestsWaitForMemoryAndNoneIsRefused) {
   World world{{.limits = {.request_bytes_max = 100'000}}};
   world.replica.hold = true;

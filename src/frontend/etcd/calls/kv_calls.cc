@@ -66,6 +66,7 @@ void KvCalls::txn(const CallPtr& call, keys::TxnRequest request, size_t bytes) {
   if (const keys::Code code = keys::check_form(request); code != keys::Code::ok) return call->finish(code);
   if (!keys::only_reads(request)) {
     if (bytes > api::kWriteBytesMax) return call->finish(api::Trouble::too_large);
+    if (!long_answers_.has_room_for(*call)) return call->finish(api::Trouble::too_many_requests);
     return write(call, {call->caller(), std::move(request)});
   }
   if (keys::is_serializable(request) || CONCLAVE_PLANT(range_without_barrier)) {

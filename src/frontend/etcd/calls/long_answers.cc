@@ -6,6 +6,7 @@ namespace conclave::frontend::etcd {
 namespace {
 
 constexpr size_t kJobBytes = 1024;
+constexpr size_t kSmallScratchBytes = 16 << 10;  // is not worth waiting for
 
 void end_call(Call& call, api::Status status, const LongAnswer& answer) {
   if (!status.ok()) status.text += answer.note;
@@ -27,9 +28,9 @@ LongAnswers::LongAnswers(Cell& cell) : cell_(cell) {}
 LongAnswers::~LongAnswers() = default;
 
 void LongAnswers::send(CallPtr call, LongAnswer answer) {
-  if (bytes_ > bytes_max()) return end_call(*call, status_of(api::Trouble::too_many_requests), answer);
+  if (answer.note.empty() && !has_room_for(*call)) return call->finish(api::Trouble::too_many_requests);
   call->has_outcome = true;
-  if (answer.scratch_bytes <= kJobBytes) answer.bytes += std::exchange(answer.scratch_bytes, 0);
+  if (answer.scratch_bytes <= kSmallScratchBytes) answer.bytes += std::exchange(answer.scratch_bytes, 0);
   bytes_ += answer.bytes += kJobBytes;
   const uint64_t number = ++last_number_;
   const std::string_view name = answer.name;
@@ -86,7 +87,7 @@ std::expected<env::Progress, api::Status> LongAnswers::advance(Running& running,
   }
   const auto progress = answer.message.step(budget);
   if (!progress) return std::unexpected(api::status_of(progress.error()));
-  if (*progress != env::Progress::blocked || cell_.is_flooded()) running.last_progress = now;
+  if (*progress != env::Progress::blocked || !running.call->is_blocked(0)) running.last_progress = now;
   const bool is_in_the_way = (answer.scratch_bytes > 0 && !waiting_.empty()) || bytes_ > bytes_max() / 2;
   if (is_in_the_way && now - running.last_progress > cell_.settings().limits.stall_timeout) {
     cell_.note_slow_reader(*running.call);

@@ -25,7 +25,7 @@ struct LongAnswer {
   // Is called until it returns true, before the message is read. It owns what the message points to.
   std::move_only_function<std::expected<bool, keys::Code>(Budget&)> prepare;
   LongMessage message;
-  std::string note;  // is appended to the text of an error
+  std::string note;  // if the request has changed something; it is appended to the text of an error
 };
 
 class LongAnswers {
@@ -33,6 +33,10 @@ class LongAnswers {
   explicit LongAnswers(Cell& cell);
   ~LongAnswers();
 
+  // A client that does not read is refused before the others. Ask before a write: its answer is never refused.
+  bool has_room_for(const Call& call) const {
+    return bytes_ <= bytes_max() || (bytes_ <= 2 * bytes_max() && !call.is_blocked(0));
+  }
   // Sends the answer and ends the call, maybe from inside.
   void send(CallPtr call, LongAnswer answer);
   size_t size() const { return running_.size(); }

@@ -29,7 +29,7 @@ Bytes transcript(Duration slice, size_t* parts) {
   keys::testing::Draw draw(random);
   Bytes all;
   for (int step = 0; step < 2500; ++step) {
-    world.elsewhere(txn(put(Bytes(1, static_cast<char>('a' + step % 8)), Bytes(random.below(3000), 'v'))));
+    world.elsewhere(txn(put(Bytes(1, static_cast<char>('a' + step % 8)), Bytes(random.below(9000), 'v'))));
     const auto body = draw.request(world.replica.state().keyspace().revision());
     const auto* const request = std::get_if<keys::TxnRequest>(&body);
     if (request == nullptr) continue;
@@ -103,10 +103,26 @@ TEST_F(LongAnswersTest, SortedRangesWaitForMemoryButNotForEver) {
   const keys::RangeRequest sorted{"0", "a", 0, 0, keys::SortOrder::descend};
   const uint64_t first = slow.call(Method::range, sorted), second = fast.call(Method::range, sorted);
   EXPECT_EQ(fast.status(fast.call(Method::range, all_keys())), "");
+  EXPECT_EQ(fast.status(fast.call(Method::range, keys::RangeRequest{"10", "11", 0, 0, keys::SortOrder::descend})), "");
   EXPECT_EQ(fast.status(second), "open");
   world.executor.advance(Duration::seconds(4));
   EXPECT_EQ(slow.status(first), "etcdserver: request timed out");
   EXPECT_EQ(fast.responses<keys::RangeResponse>(second).at(0).kvs.at(0).key, "999");
+}
+
+TEST_F(LongAnswersTest, AWriteIsRefusedBeforeItIsMadeOrNotAtAll) {
+  world.replica.hold = true;
+  const uint64_t made = slow.call(Method::delete_range, keys::DeleteRequest{"1", "2", true});
+  for (int i = 0; i < 100; ++i)
+    slow.call(Method::range, keys::RangeRequest{.key = "0", .range_end = "a", .serializable = true});
+  world.replica.hold = false;
+  world.replica.let_go();
+  EXPECT_EQ(slow.status(slow.call(Method::delete_range, keys::DeleteRequest{"2", "3", true})),
+            "etcdserver: too many requests");
+  EXPECT_NE(keyspace().find("2"), nullptr);
+  EXPECT_EQ(fast.status(fast.call(Method::delete_range, keys::DeleteRequest{"3", "4", true})), "");
+  read_on();
+  EXPECT_EQ(slow.status(made), "");
 }
 
 TEST_F(LongAnswersTest, AnOldRelayKeepsItsLimitAndLearnsThatAWriteWasMade) {

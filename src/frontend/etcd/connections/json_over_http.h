@@ -21,10 +21,11 @@ class JsonOverHttp final : public Protocol {
   bool on_tick(Instant now) override;
   void end_calls(const api::Status& status) override;
   size_t held_bytes() const override { return unread_.size() + body_.size(); }
+  std::optional<size_t> expected_bytes() const override { return held_bytes() + reader_.bytes_left(); }
 
   void send(uint64_t call, Part part) override;
   void finish(uint64_t call, const api::Status& status) override;
-  bool congested(uint64_t) const override { return is_congested() || calls_.cell().is_flooded(); }
+  bool congested(uint64_t, size_t bytes) const override { return is_congested() || lacks_memory_for(bytes); }
 
  private:
   // Takes what it can off the front of `*in`.

@@ -1,6 +1,7 @@
 // What is spoken on a connection, once its first bytes have told. Loop thread only.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -25,6 +26,9 @@ class Protocol : public Carrier {
   virtual void end_calls(const api::Status& status) = 0;
   // Of requests that have not arrived whole.
   virtual size_t held_bytes() const = 0;
+  // The size that the request in progress will have, as far as that is announced. Nothing: it comes from a relay,
+  // which has all of it and sends it at once.
+  virtual std::optional<size_t> expected_bytes() const = 0;
   // Of answers that are not in the stream yet.
   virtual size_t queued_bytes() const { return deferred_bytes; }
   size_t message_bytes_max() const override { return api::kMessageBytesMax; }
@@ -46,6 +50,11 @@ class Protocol : public Carrier {
   }
   const Settings& settings() const { return calls_.cell().settings(); }
   bool is_congested() const { return stream_.unsent_bytes() > settings().limits.congested_bytes; }
+  // A client that keeps up gets short messages however many others do not.
+  bool lacks_memory_for(size_t bytes) const {
+    constexpr size_t kShortBytes = 4 << 10;
+    return (bytes > kShortBytes || stream_.unsent_bytes() > kShortBytes) && calls_.cell().is_flooded();
+  }
   void end_if_late(Call& call, Instant now) const {
     if (!is_stream(call.method()) && !call.has_outcome && now - call.start().began > settings().request_timeout) {
       call.finish(api::Trouble::timed_out);

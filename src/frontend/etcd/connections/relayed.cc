@@ -60,9 +60,9 @@ void Relayed::begin(const api::RelayFrame& frame) {
   open_.emplace_hint(open_.end(), frame.call, Open{calls_.begin(*this, std::move(start), frame.token)});
 }
 
-bool Relayed::congested(uint64_t call) const {
+bool Relayed::congested(uint64_t call, size_t bytes) const {
   if (assembly_) return assembly_->call != call;
-  return is_congested() || open_.at(call).paused || calls_.cell().is_flooded();
+  return is_congested() || open_.at(call).paused || lacks_memory_for(bytes);
 }
 
 void Relayed::send(uint64_t call, Part part) {

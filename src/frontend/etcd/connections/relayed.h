@@ -24,11 +24,12 @@ class Relayed final : public Protocol {
   bool on_tick(Instant now) override;
   void end_calls(const api::Status& status) override;
   size_t held_bytes() const override { return frames_.pending_bytes(); }
+  std::optional<size_t> expected_bytes() const override { return std::nullopt; }
   size_t queued_bytes() const override { return deferred_bytes + (assembly_ ? assembly_->size : 0); }
 
   void send(uint64_t call, Part part) override;
   void finish(uint64_t call, const api::Status& status) override;
-  bool congested(uint64_t call) const override;
+  bool congested(uint64_t call, size_t bytes) const override;
   size_t message_bytes_max() const override {
     return accepts_parts_ ? api::kMessageBytesMax : settings().limits.answer_bytes_max;
   }

@@ -33,8 +33,8 @@ class Carrier {
   virtual ~Carrier() = default;
   virtual void send(uint64_t call, Part part) = 0;
   virtual void finish(uint64_t call, const api::Status& status) = 0;
-  // The client has not read what was sent before.
-  virtual bool congested(uint64_t call) const = 0;
+  // The client has not read what was sent before, or there is no memory for so many more bytes.
+  virtual bool congested(uint64_t call, size_t bytes) const = 0;
   virtual size_t message_bytes_max() const = 0;
 
   size_t deferred_bytes = 0;  // of its calls, which keep this up to date
@@ -59,9 +59,9 @@ class Call {
   const keys::Caller& caller() const { return start_.caller; }
   bool is_open() const { return carrier_ != nullptr; }
   // The client must read before another part is sent.
-  bool is_blocked() const { return is_open() && carrier_->congested(start_.number); }
+  bool is_blocked(size_t bytes = SIZE_MAX) const { return is_open() && carrier_->congested(start_.number, bytes); }
   // Likewise for another message.
-  bool congested() const { return deferred_bytes_ > kDeferredBytesMax || is_blocked(); }
+  bool congested(size_t bytes) const { return deferred_bytes_ > kDeferredBytesMax || is_blocked(bytes); }
   // REQUIRES of both: the call is open.
   size_t message_bytes_max() const { return carrier_->message_bytes_max(); }
   void send_part(Part part) { carrier_->send(start_.number, std::move(part)); }

@@ -56,11 +56,14 @@ bool Cell::is_flooded() {
   return unsent_ > flood_bytes();
 }
 
+bool Cell::is_in_the_way(const keys::Pin& pin) const {
+  const uint64_t held = keyspace().bytes_held_by(pin);
+  return held > 0 && context_.replica.state().memory_bytes() + held > context_.state_bytes_max();
+}
+
 bool Cell::may_keep(const keys::Pin& pin, const Call& call) {
   if (!pin.holds() || context_.replica.healing()) return false;
-  const uint64_t held = keyspace().bytes_held_by(pin);
-  const bool is_needed = held > 0 && context_.replica.state().memory_bytes() + held > context_.state_bytes_max();
-  if (!is_needed || !call.is_blocked()) return true;
+  if (!is_in_the_way(pin) || !call.is_blocked()) return true;
   note_slow_reader(call);
   return false;
 }

@@ -55,6 +55,8 @@ class Cell {
   bool is_flooded();
   size_t flood_bytes() const { return settings_.limits.unsent_bytes_max / 4 * 3; }
 
+  // The pin holds back more memory than writes have left.
+  bool is_in_the_way(const keys::Pin& pin) const;
   // False: a long message must be given up. The state was replaced or is wrong, or writes need the pinned memory.
   bool may_keep(const keys::Pin& pin, const Call& call);
   // Logs that a long message was given up for its memory.

@@ -8,12 +8,12 @@
 
 namespace conclave::frontend::etcd {
 
-CatchUp::CatchUp(const Cell& cell, std::shared_ptr<Watch> watch, int64_t last)
+CatchUp::CatchUp(const Cell& cell, std::shared_ptr<Watch> watch, int64_t last, int64_t compacted)
     : cell_(cell),
       keyspace_(cell.keyspace()),
       watch_(std::move(watch)),
       last_(last),
-      compacted_(keyspace_.compacted()),
+      compacted_(compacted),
       through_(watch_->next - 1),
       position_(keyspace_.first_change_of(watch_->next)),
       pin_(keyspace_.pin(position_)) {}

@@ -14,8 +14,9 @@ namespace conclave::frontend::etcd {
 
 class CatchUp {
  public:
-  // It reads no revision after `last`. REQUIRES: the watch's next revision is not compacted.
-  CatchUp(const Cell& cell, std::shared_ptr<Watch> watch, int64_t last);
+  // It reads no revision after `last`. `compacted` is as in Watch::event_of.
+  // REQUIRES: the watch's next revision has not been swept.
+  CatchUp(const Cell& cell, std::shared_ptr<Watch> watch, int64_t last, int64_t compacted);
   CatchUp(const CatchUp&) = delete;
   CatchUp& operator=(const CatchUp&) = delete;
 

@@ -39,6 +39,7 @@ struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
   int64_t next = 0;            // revision: none before it is wanted any more
   uint64_t users_changes = 0;  // after which its permission was last checked
   bool is_level = false;       // it is in the index; otherwise it catches up
+  bool is_pinned = false;      // it fell behind because of the amount of events, not because of its client
   bool has_heard = false;      // of anything, since progress was last reported
   std::vector<uint64_t> due;   // positions in the history, while they are distributed
 };

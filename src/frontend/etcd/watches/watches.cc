@@ -10,6 +10,8 @@
 namespace conclave::frontend::etcd {
 namespace {
 
+constexpr Duration kPinTime = Duration::seconds(10);
+
 // As etcd words an error in a reason, which clients compare.
 std::string reason_of(keys::Code code) {
   const api::Status status = api::status_of(code);
@@ -39,7 +41,9 @@ Watches::Watches(Cell& cell)
       compacted_(cell.keyspace().compacted()),
       users_revision_(cell.keyspace().users().revision()),
       next_progress_(cell.context().clock.now() + cell.settings().progress_interval),
-      distribute_(cell.context().executor, "etcd watch events", [this](Budget& budget) { return distribute(budget); }),
+      distribute_(
+          cell.context().executor, "etcd watch events", [this](Budget& budget) { return distribute(budget); },
+          env::Urgency::urgent),
       check_permissions_(
           cell.context().executor, "etcd watch permissions",
           [this](Budget& budget) {
@@ -52,8 +56,9 @@ Watches::Watches(Cell& cell)
 Watches::Stream::Stream(Watches& all, CallPtr its_call)
     : call(std::move(its_call)),
       number(++all.last_number_),
-      job(all.cell_.context().executor, "etcd watch stream",
-          [&all, this](Budget& budget) { return all.serve(*this, budget); }) {}
+      job(
+          all.cell_.context().executor, "etcd watch stream",
+          [&all, this](Budget& budget) { return all.serve(*this, budget); }, env::Urgency::urgent) {}
 
 // --- requests
 
@@ -225,7 +230,7 @@ bool Watches::deliver(Watch& watch, std::span<const uint64_t> changes, int64_t t
   size_t bytes = 0;
   for (const uint64_t position : changes) bytes += watch.bytes_of(cell_.keyspace().change(position));
   budget.spend(changes.size() * cost::kItem);
-  if (bytes > kWatchMessageBytes || watch.call.congested()) return false;
+  if (bytes > kWatchMessageBytes || watch.call.congested(bytes)) return false;
   budget.spend(bytes * cost::kByte);
   watch.send(cell_, changes, through);
   watch.has_heard = true;
@@ -241,6 +246,12 @@ void Watches::fall_behind(Watch& watch, int64_t next) {
   CONCLAVE_PROBE("etcd.watch-falls-behind");
   distribution_.remove(watch);
   watch.next = std::max(watch.next, next) - (CONCLAVE_PLANT(watch_resumes_at_last) ? 1 : 0);
+  watch.is_pinned = !reset_to_ && !watch.call.is_blocked();
+  if (Stream& stream = streams_.at(&watch.call); watch.is_pinned && !stream.pin.holds()) {
+    stream.pin = cell_.keyspace().pin(cell_.keyspace().first_change_after({.revision = next - 1}));
+    stream.pinned_from = next;
+    stream.pinned_at = cell_.context().clock.now();
+  }
   put_behind(watch);
 }
 
@@ -254,6 +265,10 @@ void Watches::put_behind(Watch& watch) {
 env::Progress Watches::serve(Stream& stream, Budget& budget) {
   Call& call = *stream.call;
   if (stream.catch_up && !cell_.may_keep(stream.catch_up->pin(), call)) call.finish(api::Trouble::timed_out);
+  if (stream.pin.holds() &&
+      (cell_.context().clock.now() - stream.pinned_at > kPinTime || cell_.is_in_the_way(stream.pin))) {
+    stream.pin = {};
+  }
   if (!call.is_open()) {
     stream.catch_up.reset();
     for (; !stream.watches.empty(); budget.spend(cost::kUpdate)) {
@@ -272,6 +287,7 @@ env::Progress Watches::serve(Stream& stream, Budget& budget) {
     if (progress && *progress != env::Progress::done) return *progress;
     end_catch_up(stream, progress ? keys::Code::ok : progress.error());
   }
+  stream.pin = {};
   if (stream.wants_progress) answer_progress(stream);
   return stream.wants_progress ? env::Progress::blocked : env::Progress::done;
 }
@@ -282,11 +298,13 @@ void Watches::begin_catch_up(Stream& stream) {
   stream.turn = next->first + 1;
   Watch& watch = *next->second;
   if (!is_permitted(watch)) return;
-  if (watch.next < compacted_) {  // W3
+  const bool is_pinned = watch.is_pinned && stream.pin.holds() && watch.next >= stream.pinned_from;
+  if (watch.next < compacted_ && !is_pinned) {  // W3
     CONCLAVE_PROBE("etcd.watch-compacted");
     return cancel(watch, {.header = cell_.header(0), .compact_revision = compacted_});
   }
-  stream.catch_up = std::make_unique<CatchUp>(cell_, watch.shared_from_this(), distribution_.next() - 1);
+  stream.catch_up =
+      std::make_unique<CatchUp>(cell_, watch.shared_from_this(), distribution_.next() - 1, is_pinned ? 0 : compacted_);
   stream.progress_min = std::max(stream.progress_min, distribution_.next() - 1);
   stream.call->defer_messages();
 }
@@ -318,7 +336,7 @@ void Watches::answer_progress(Stream& stream) {
 void Watches::report_progress(Watch& watch) {
   if (std::exchange(watch.has_heard, false) || !watch.asked.progress_notify) return;
   const int64_t revision = distribution_.delivered();
-  if (!watch.is_level || reset_to_ || watch.next > revision + 1 || watch.call.congested()) return;
+  if (!watch.is_level || reset_to_ || watch.next > revision + 1 || watch.call.congested(0)) return;
   watch.call.send(api::WatchResponse{.header = cell_.header(revision), .watch_id = watch.asked.watch_id});
 }
 

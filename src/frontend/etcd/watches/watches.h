@@ -52,6 +52,10 @@ class Watches final : Distribution::Receiver {
     std::map<uint64_t, Watch*> behind;  // by number
     uint64_t turn = 0;                  // the number at which the catching up goes on
     std::unique_ptr<CatchUp> catch_up;
+    // For a while, a compaction does not affect the watches with `is_pinned`.
+    keys::Pin pin;
+    int64_t pinned_from = 0;  // a revision
+    Instant pinned_at{0};
     std::multiset<int64_t> starts;  // of the watches that have asked for a start revision
     int64_t progress_min = 0;       // progress must not go back behind a revision that the client has seen
     bool wants_progress = false;

@@ -117,6 +117,7 @@ TEST_F(WatchesTest, ProgressWaitsForAWatchThatIsAddedInThePast) {
 }
 
 TEST_F(WatchesTest, ManyChangesForManyWatchesAreSpreadOverTurns) {
+  world.executor.jobs().set_slice(Duration::micros(62));
   const uint64_t call = client.begin(api::Method::watch);
   for (int i = 0; i < 600; ++i) client.send(call, api::WatchRequest{api::WatchCreate{.key = "k", .range_end = "l"}});
   for (int i = 0; i < 900; ++i) world.elsewhere(txn(put(fmt::format("k{}", i))));
@@ -127,11 +128,12 @@ TEST_F(WatchesTest, ManyChangesForManyWatchesAreSpreadOverTurns) {
     ASSERT_LT(events - before, 3000U);
     behind_max = std::max(behind_max, world.server->figures().watches_behind);
   }
-  EXPECT_EQ(behind_max, 600U);
+  EXPECT_GE(behind_max, 597U) << "all, except the three that can catch up within one turn";
   EXPECT_EQ(events, 600U * 900);
 }
 
 TEST_F(WatchesTest, FilteredChangesCostNothingAndAClosedStreamIsRemovedInSlices) {
+  world.executor.jobs().set_slice(Duration::micros(62));
   for (int i = 0; i < 2000; ++i) world.elsewhere(txn(put(fmt::format("k{}", i))));
   const uint64_t call = client.begin(api::Method::watch);
   const api::WatchCreate puts{.key = "k", .range_end = "l", .filters = {api::WatchFilter::no_delete}};
@@ -150,6 +152,30 @@ TEST_F(WatchesTest, FilteredChangesCostNothingAndAClosedStreamIsRemovedInSlices)
   client.pipe->handler->on_closed({});
   EXPECT_GE(turns(), 10);
   EXPECT_EQ(world.server->figures().watches, 0U);
+}
+
+TEST_F(WatchesTest, ACompactionRightAfterAHugeRevisionCancelsNoPromptReader) {
+  for (int i = 0; i < 3000; ++i) world.elsewhere(txn(put(fmt::format("k{}", i))));
+  const uint64_t call = watch({.key = "k", .range_end = "l", .prev_kv = true});
+  world.elsewhere(txn(keys::DeleteRequest{"k", "l"}));
+  world.elsewhere(keys::CompactRequest{3003});
+  world.elsewhere(txn(put("a")));
+  world.executor.run();
+  const auto responses = client.responses<api::WatchResponse>(call);
+  ASSERT_EQ(responses.size(), 2U);
+  ASSERT_EQ(responses[1].events.size(), 3000U);
+  EXPECT_TRUE(responses[1].events.front().prev_kv);
+}
+
+TEST_F(WatchesTest, SmallEventsDoNotWaitForTheUnreadAnswersOfOthers) {
+  const uint64_t call = watch({.key = "a"});
+  const Client stalled(world);
+  stalled.pipe->unsent = size_t{900} << 20;
+  world.executor.advance(Duration::millis(200));
+  world.elsewhere(txn(put("a")));
+  EXPECT_THAT(told(call), ElementsAre("a2 @2"));
+  world.elsewhere(txn(put("a", Bytes(10'000, 'x'))));
+  EXPECT_THAT(told(call), IsEmpty());
 }
 
 TEST_F(WatchesTest, NothingComesBetweenTheFragmentsOfARevision) {

@@ -58,7 +58,11 @@ Range::Range(const Keyspace& keyspace, const RangeRequest& request, Moment momen
 
 size_t Range::scratch_bytes() const {
   constexpr size_t kBytesInTree = 12;
-  return sorted_ == nullptr ? 0 : std::min(limit_, keyspace_.index_size()) * kBytesInTree;
+  if (sorted_ == nullptr) return 0;
+  if (stage_ != Stage::select) return sorted_->versions.size() * kBytesInTree;
+  // A transaction may have thousands of ranges that have not begun, and an extent takes too long for that.
+  const size_t keys = response_->count > 0 ? keyspace_.extent(span_of(request_)) : keyspace_.index_size();
+  return std::min(limit_, keys) * kBytesInTree;
 }
 
 bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {

@@ -30,7 +30,7 @@ class Responder {
         verdict_(verdict),
         branches_(verdict.branches),
         revision_(verdict.changed ? verdict.revision - 1 : verdict.revision),
-        bytes_left_(bytes_max),
+        bytes_max_(bytes_max),
         budget_(budget),
         out_(*out) {}
 
@@ -103,8 +103,10 @@ class Responder {
   }
 
   bool take_room(size_t bytes) {
-    if (bytes > bytes_left_ || std::cmp_greater(bytes, budget_.left())) return false;
-    bytes_left_ -= bytes;
+    constexpr size_t kCheaperThanAJob = 8 << 10;
+    const bool has_time = copied_ + bytes <= kCheaperThanAJob || std::cmp_less_equal(bytes, budget_.left());
+    if (copied_ + bytes > bytes_max_ || !has_time) return false;
+    copied_ += bytes;
     budget_.spend(bytes * cost::kByte);
     return true;
   }
@@ -128,7 +130,8 @@ class Responder {
   BytesView branches_;  // that are still to come
   int64_t revision_;    // the new one from the first write on that changes something
   uint32_t writes_ = 0;
-  size_t bytes_left_;
+  const size_t bytes_max_;
+  size_t copied_ = 0;
   Budget& budget_;
   Response& out_;
   Code code_ = Code::ok;

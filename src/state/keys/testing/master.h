@@ -32,7 +32,7 @@ inline std::expected<TxnResponse, Code> whole_response(
     const Keyspace& keyspace, const TxnRequest& request, const Verdict& verdict, int64_t slice = INT64_MAX,
     absl::FunctionRef<void()> between = [] {}) {
   Budget budget(slice);
-  auto response = respond(keyspace, request, verdict, SIZE_MAX, budget);
+  auto response = respond(keyspace, request, verdict, static_cast<size_t>(slice), budget);
   if (!response) return std::unexpected(response.error());
   for (auto next = response->selections.begin(); next != response->selections.end();) {
     between();
