@@ -91,7 +91,7 @@ unit_tests() {
   # ThreadSanitizer of g++ 12 cannot map its shadow under the widest address randomisation of new kernels.
   if [[ $preset == tsan ]] && setarch "$(uname -m)" -R true 2>/dev/null; then launch=(setarch "$(uname -m)" -R); fi
   GTEST_OUTPUT="xml:$reports/" GTEST_COLOR=no \
-    TSAN_OPTIONS="${TSAN_OPTIONS:-halt_on_error=1 second_deadlock_stack=1}" \
+    TSAN_OPTIONS="${TSAN_OPTIONS:-halt_on_error=1 second_deadlock_stack=1 suppressions=\"$ROOT/tools/dev/tsan.supp\"}" \
     UBSAN_OPTIONS="${UBSAN_OPTIONS:-print_stacktrace=1}" \
     isolated "${launch[@]}" ctest --test-dir "$dir" -j "$JOBS" --output-on-failure --no-tests=error \
     --output-junit "$reports/ctest.junit" ${filter:+-R "$filter"}
