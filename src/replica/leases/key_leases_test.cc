@@ -50,35 +50,33 @@ TEST_F(KeyLeasesTest, AKeepAliveCountsWhileItWaitsBehindOtherRequests) {
   EXPECT_TRUE(lives());
 }
 
-TEST_F(KeyLeasesTest, ANewMasterServesLeasesBeforeItHasStartedAllTimers) {
-  for (int64_t lease = 10; lease < 3000; ++lease) {
-    ask(keys::GrantRequest{lease, 5});
-    settle();
-  }
-  begin(3);
-  KeyLeases& timers = deadlines.key_leases();
-  pass(3000);
-  EXPECT_EQ(timers.seconds_left(2999), 5) << "its timer has not started";
-  EXPECT_TRUE(timers.renew(2999));
-  settle();
-  ask(keys::RevokeRequest{2000});
+TEST(KeyLeaseTimers, ANewMasterServesLeasesBeforeItHasStartedAllTimers) {
+  env::FakeClock clock;
+  keys::Keyspace keyspace;
+  for (int64_t lease = 1; lease <= 3000; ++lease) keyspace.apply(keys::GrantRequest{lease, 5});
+  KeyLeases timers(clock, keyspace);
+  const auto expired_within = [&](int64_t ms) {
+    size_t count = 0;
+    for (; ms > 0; ms -= 100) {
+      clock.time = clock.time + Duration::millis(100);
+      count += timers.expired().size();
+    }
+    return count;
+  };
+  timers.begin();
+  EXPECT_EQ(expired_within(3000), 0U);
+  EXPECT_EQ(timers.seconds_left(3000), 5) << "its timer has not started";
+  EXPECT_TRUE(timers.renew(3000));
+  timers.ended(2000);
+  timers.ended(2001);
   EXPECT_FALSE(timers.renew(2000));
-  ask(keys::GrantRequest{2000, 100});
-  ask(keys::GrantRequest{5000, 100});
-  settle();
+  timers.granted(2001, 100);
   int slices = 0;
   for (Budget budget(0); !timers.catch_up(budget); ++slices) budget = Budget(100 * cost::kUpdate);
-  EXPECT_GT(slices, 25);
-  pass(4900);
-  settle();
-  const size_t before = service.keyspace().leases().size();
-  EXPECT_GT(before, 2800U);
-  pass(100);
-  settle();
-  EXPECT_EQ(service.keyspace().leases().size(), before - SessionLeases::kChecksMax) << "they expire in batches";
-  pass(200);
-  settle();
-  EXPECT_EQ(service.keyspace().leases().size(), 2U);
+  EXPECT_EQ(slices, 29);
+  EXPECT_EQ(expired_within(4900), 100U) << "those that begin() has started";
+  EXPECT_EQ(expired_within(100), SessionLeases::kChecksMax) << "they expire in batches";
+  EXPECT_EQ(expired_within(1000), 1898U);
 }
 
 }  // namespace key_leases_test
