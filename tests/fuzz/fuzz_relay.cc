@@ -79,10 +79,13 @@ class Run {
       has_bytes_ = true;
       bytes = in_.bytes();
     } else {
-      api::write_frame({.kind = what < 8 ? Kind::status : Kind::message,
+      api::write_frame({.kind = what < 8    ? Kind::status
+                                : what < 28 ? Kind::message
+                                            : Kind::part,
                         .call = what == 3 ? in_.number() : static_cast<uint64_t>(some_call()),
                         .bytes = in_.bytes(),
-                        .code = static_cast<api::StatusCode>(in_.byte())},
+                        .code = static_cast<api::StatusCode>(in_.byte()),
+                        .left = what % 4},
                        &bytes);
     }
     is_over_ = !session_.from_server(bytes, now_);
@@ -104,6 +107,7 @@ class Run {
   bool at_server(BytesView bytes) {
     const auto frame = api::read_frame(bytes);
     require(frame && frame->kind != Kind::status, "the server gets well-formed frames");
+    if (begun_.empty() && frame->kind == api::kAcceptParts.kind && frame->bytes == api::kAcceptParts.bytes) return true;
     if (frame->kind == Kind::begin) require(begun_.insert(frame->call).second, "a number is used once");
     require(begun_.contains(frame->call) && !cancelled_.contains(frame->call), "frames are of open calls");
     if (frame->kind == Kind::cancel) cancelled_.insert(frame->call);
