@@ -11,3 +11,6 @@ conclave_module(server COLD WITHOUT ${unused}
        state/service commit consensus/factory tls sasl login os os/log env base/printing base/version base
   LIBS fmt::fmt ${MICROHTTPD_LIBRARY} ${kerberos} TEST_DEPS sim/world)
 target_compile_definitions(server_test PRIVATE CONCLAVE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+if(NOT HAS_KERBEROS)
+  target_compile_definitions(server_test PRIVATE CONCLAVE_WITHOUT_KERBEROS)
+endif()

@@ -41,13 +41,17 @@ TEST_F(UsersFileTest, ErrorsNameTheFileAndTheLine) {
 }
 
 TEST_F(UsersFileTest, NamesTheServersKeysForKerberos) {
+#ifdef CONCLAVE_WITHOUT_KERBEROS
+  const std::string why = " cannot be used: this program was built without Kerberos";
+#else
+  const std::string why = " cannot be read";
+#endif
   EXPECT_EQ(error("Server { Krb5LoginModule required; };"),
             path_ + ": its module for Kerberos names no keytab, as keyTab=\"PATH\" does");
-  EXPECT_THAT(error("Server { Krb5LoginModule required keyTab=\"/none.keytab\"; };"),
-              HasSubstr("/none.keytab cannot be read"));
+  EXPECT_THAT(error("Server { Krb5LoginModule required keyTab=\"/none.keytab\"; };"), HasSubstr("/none.keytab" + why));
   const auto settings = read_logins({.users = {}, .keytab = "/other.keytab"}, path_ + ".replays");
   ASSERT_FALSE(settings);
-  EXPECT_THAT(settings.error().message, HasSubstr("/other.keytab cannot be read"));
+  EXPECT_THAT(settings.error().message, HasSubstr("/other.keytab" + why));
 }
 
 TEST_F(UsersFileTest, AsEditorsSaveIt) {
