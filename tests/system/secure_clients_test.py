@@ -249,12 +249,16 @@ class Refuser:
         environment = os.environ | refusal.proof.environment()
         before, deadline = len(self.said()), time.monotonic() + REFUSAL_S
         process: subprocess.Popen[bytes] | None = None
+        restart_at = deadline
         try:
             while refusal.words not in output.read_text() or refusal.line not in self.said()[before:]:
                 if time.monotonic() > deadline:
                     return name, (f"not both \"{refusal.words}\" and \"{refusal.line}\"\n{output.read_text()[-2000:]}"
                                   f"\n{self.said()[before:][-2000:]}")
+                if process is not None and time.monotonic() > restart_at and refusal.words in output.read_text():
+                    process.kill()  # kazoo sometimes hangs after it has reported a failed login
                 if process is None or process.poll() is not None:
+                    restart_at = time.monotonic() + REFUSAL_S / 3
                     # A client that gives up comes again: of a second the server's log has one line.
                     with open(output, "a") as file:
                         process = subprocess.Popen([*command, server, *asks], env=environment, stdin=subprocess.DEVNULL,
