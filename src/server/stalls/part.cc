@@ -7,6 +7,17 @@
 #include "os/clock.h"
 
 namespace conclave::server {
+namespace {
+
+PartFigures longest_turn(std::string_view window, const LongestTurn::Turn& turn) {
+  return {.kind = PartFigures::Kind::gauge,
+          .help = "CPU time of the longest turn of the event loop within the window, in microseconds",
+          .figures = {{"loop_longest_turn_cpu_us", static_cast<uint64_t>(turn.cpu.us)}},
+          .in_mntr = false,
+          .labels = fmt::format(R"(window="{}",job_name="{}")", window, turn.job)};
+}
+
+}  // namespace
 
 void StallsPart::begin() {
   meter_.emplace(world_.env().clock, os::thread_cpu_time, [this](const Stall& stall) { report(stall); });
@@ -43,6 +54,10 @@ std::vector<PartFigures> StallsPart::figures() const {
   }
   add("loop_turn_ms_sum", static_cast<uint64_t>(totals.time.ms()), "");
   add("loop_turn_ms_count", turns, "");
+  if (meter_) {
+    all.push_back(longest_turn("1s", meter_->longest_of_second()));
+    all.push_back(longest_turn("1m", meter_->longest_of_minute()));
+  }
   return all;
 }
 

@@ -27,13 +27,18 @@ void TurnMeter::on_turn_ends() {
   while (bucket < kBoundsMs.size() && time > Duration::millis(kBoundsMs[bucket])) ++bucket;
   ++totals_.turns[bucket];
   totals_.time = totals_.time + time;
-  if (totals_.time - time_at_cpu_ < Duration::millis(1)) return;
+  of_second_.advance(last_switch_);
+  of_minute_.advance(last_switch_);
+  if (activities_.empty() || totals_.time - time_at_cpu_ < Duration::millis(1)) return;
   time_at_cpu_ = totals_.time;
   const Duration cpu_before = std::exchange(cpu_, cpu_time_());
+  const auto longest = std::ranges::max_element(activities_, {}, [](const auto& one) { return one.second; });
+  const LongestTurn::Turn turn{.cpu = std::min(cpu_ - cpu_before, time), .job = longest->first};
+  of_second_.add(turn);
+  of_minute_.add(turn);
   if (time <= kStall) return;
   ++totals_.stalls;
-  const auto longest = std::ranges::max_element(activities_, {}, [](const auto& one) { return one.second; });
-  on_stall_({.at_ms = clock_.wall_ms(), .time = time, .cpu = std::min(cpu_ - cpu_before, time), .job = longest->first});
+  on_stall_({.at_ms = clock_.wall_ms(), .time = time, .cpu = turn.cpu, .job = turn.job});
 }
 
 }  // namespace conclave::server

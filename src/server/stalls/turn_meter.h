@@ -12,6 +12,7 @@
 #include "env/clock.h"
 #include "os/loop.h"
 #include "server/past/stall.h"
+#include "server/stalls/longest_turn.h"
 
 namespace conclave::server {
 
@@ -32,6 +33,9 @@ class TurnMeter final : public os::TurnObserver {
       : clock_(clock), cpu_time_(std::move(cpu_time)), on_stall_(std::move(on_stall)) {}
 
   const Totals& totals() const { return totals_; }
+  // The CPU time of a turn may include that of the short turns before it, up to about a millisecond.
+  LongestTurn::Turn longest_of_second() const { return of_second_.get(); }
+  LongestTurn::Turn longest_of_minute() const { return of_minute_.get(); }
 
   void on_turn_begins() override;
   void on_activity_ends(std::string_view name) override;
@@ -42,6 +46,8 @@ class TurnMeter final : public os::TurnObserver {
   const std::function<Duration()> cpu_time_;
   const std::function<void(const Stall&)> on_stall_;
   Totals totals_;
+  LongestTurn of_second_{Duration::seconds(1)};
+  LongestTurn of_minute_{Duration::seconds(60)};
   Instant began_ = clock_.now();
   Instant last_switch_ = began_;
   std::vector<std::pair<std::string_view, Duration>> activities_;  // of this turn

@@ -32,4 +32,59 @@ TEST(TurnMeter, AStallNamesTheActivityWithTheMostTimeInThatTurn) {
   EXPECT_THAT(meter.totals().turns, ::testing::ElementsAre(1, 0, 0, 0, 1, 1, 0, 0, 0));
 }
 
+class LongestTurnTest : public ::testing::Test {
+ protected:
+  void turn(std::string_view job, Duration time, Duration cpu) {
+    meter_.on_turn_begins();
+    clock_.time = clock_.time + time;
+    cpu_ = cpu_ + cpu;
+    meter_.on_activity_ends(job);
+    meter_.on_turn_ends();
+  }
+
+  // A short turn every 10 ms.
+  void idle(int64_t ms) {
+    for (int64_t passed = 0; passed < ms; passed += 10) {
+      clock_.time = clock_.time + Duration{9'990};
+      turn("timers", Duration{10}, Duration{10});
+    }
+  }
+
+  env::FakeClock clock_;
+  Duration cpu_{0};
+  int cpu_reads_ = 0;
+  TurnMeter meter_{clock_,
+                   [this] {
+                     ++cpu_reads_;
+                     return cpu_;
+                   },
+                   [](const Stall&) {}};
+};
+
+TEST_F(LongestTurnTest, IsChosenByCpuTimeAndForgottenAfterItsWindow) {
+  turn("range", Duration::millis(8), Duration::millis(7));
+  turn("descheduled", Duration::millis(20), Duration::millis(2));
+  idle(970);
+  EXPECT_EQ(meter_.longest_of_second().job, "range");
+  EXPECT_EQ(meter_.longest_of_second().cpu.ms(), 7);
+  idle(300);
+  EXPECT_LT(meter_.longest_of_second().cpu, Duration::millis(1));
+  idle(58'000);
+  EXPECT_EQ(meter_.longest_of_minute().job, "range");
+  idle(16'000);
+  EXPECT_EQ(meter_.longest_of_minute().job, "timers");
+}
+
+TEST_F(LongestTurnTest, SurvivesAStallThatIsLongerThanTheWindow) {
+  turn("range", Duration::millis(8), Duration::millis(8));
+  turn("descheduled", Duration::seconds(5), Duration::millis(1));
+  EXPECT_EQ(meter_.longest_of_second().job, "range");
+}
+
+TEST_F(LongestTurnTest, ReadsTheCpuClockOncePerMillisecondOfWork) {
+  cpu_reads_ = 0;
+  idle(10'000);
+  EXPECT_EQ(cpu_reads_, 10);
+}
+
 }  // namespace conclave::server::turn_meter_test
