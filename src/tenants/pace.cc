@@ -6,10 +6,15 @@
 
 namespace conclave::tenants {
 
+constexpr uint64_t kMicrosPerSecond = 1'000'000;
+
+Duration Pace::time_for(uint64_t amount) const {
+  return Duration::micros(per_second_ == 0 ? 0 : static_cast<int64_t>(amount * kMicrosPerSecond / per_second_));
+}
+
 Instant Pace::use(uint64_t amount, Instant now) {
   if (per_second_ == 0) return now;
   constexpr Duration kSavedMax = Duration::seconds(1);
-  constexpr uint64_t kMicrosPerSecond = 1'000'000;
   const Instant begins = std::max(used_until_, now - kSavedMax);
   const uint64_t due = amount * kMicrosPerSecond + remainder_;
   const Instant from = CONCLAVE_PLANT(turns_given_twice) ? std::min(begins, now) : begins;

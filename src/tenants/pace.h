@@ -18,6 +18,8 @@ class Pace {
 
   // Uses `amount`, which may be more than a second's. Returns when all that was used before it is paid for.
   Instant use(uint64_t amount, Instant now);
+  // Returns the time in which the limit allows `amount`; 0 without a limit.
+  Duration time_for(uint64_t amount) const;
   uint64_t per_second() const { return per_second_; }
 
  private:

@@ -20,6 +20,10 @@ struct Demand {
 
 class Tenancy {
  public:
+  // Waiting requests are released together at multiples of this interval, so that their writes share a commit. Evenly
+  // spaced writes would each take a disk sync of their own, and delay the writes of all other clients.
+  static constexpr Duration kBatchInterval = Duration::millis(10);
+
   // `resumed`: the session began at another replica, or under another master. It is served whatever the limits of
   // sessions are, so that a fail-over locks no client out. `tenants` outlives *this.
   Tenancy(const Tenants& tenants, bool resumed) : tenants_(tenants), resumed_(resumed) {}
@@ -41,6 +45,9 @@ class Tenancy {
   void leave();
 
  private:
+  void use_share(const Tenant& tenant, Duration time, Instant now);
+  void stop_waiting();
+
   const Tenants& tenants_;
   const bool resumed_;
   // What was found for these identities, in this version of the tenants.
@@ -50,6 +57,8 @@ class Tenancy {
   Tenant* of_user_ = nullptr;
 
   Tenant* last_ = nullptr;
+  Tenant* waits_for_ = nullptr;  // null: the session does not wait
+  Instant share_used_until_{0};  // keeps the first session of a batch from taking all of its turns
   std::vector<Tenant*> joined_;  // it counts as a session of each
 };
 

@@ -44,6 +44,7 @@ struct Tenant {
   Usage usage = {};
   Pace operations = Pace();
   Pace traffic = Pace();
+  uint32_t waiting = 0;  // sessions that wait for their turn
 
   bool has_room_for_watch() const {
     return definition.limits.watches == 0 || usage.watches < definition.limits.watches;

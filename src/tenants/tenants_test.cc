@@ -1,6 +1,9 @@
 #include "tenants/tenants.h"
 
+#include <deque>
 #include <gtest/gtest.h>
+#include <map>
+#include <set>
 
 #include "tenants/tenancy.h"
 
@@ -28,6 +31,37 @@ TEST(Pace, ALargeAmountGoesAtOnceAndIsPaidForAfterwards) {
   const Instant later = kStart + Duration::seconds(3600);
   EXPECT_EQ(pace.use(300, later), later);
   EXPECT_EQ(pace.use(1, later), later + Duration::seconds(2));
+}
+
+TEST(Tenants, WaitingRequestsAreReleasedInBatchesThatTheSessionsShareEvenly) {
+  for (const size_t count : {1u, 2u, 3u, 6u, 9u, 13u, 21u, 200u}) {
+    Tenants all;
+    all.define({{.name = "t", .subtrees = {"/"}, .limits = {.operations_per_second = 1000}}});
+    const Demand demand{.tenant = all.of_path("/")};
+    std::deque<Tenancy> sessions;
+    std::multimap<Instant, size_t> turns;
+    for (size_t n = 0; n < count; ++n) turns.emplace(sessions.emplace_back(all, false).ask_turn(demand, kStart), n);
+    // Each session always has another request. The first second, with its saved turns, is not counted.
+    std::vector<double> done(count);
+    std::set<Instant> batches;
+    while (turns.begin()->first < kStart + Duration::seconds(11)) {
+      const auto [now, n] = *turns.begin();
+      turns.erase(turns.begin());
+      Instant next = now;
+      for (; next == now; next = sessions[n].ask_turn(demand, now)) {
+        sessions[n].begin(demand);
+        if (now < kStart + Duration::seconds(1)) continue;
+        ++done[n];
+        batches.insert(now);
+      }
+      turns.emplace(next, n);
+    }
+    EXPECT_LE(batches.size(), 1000u) << count;
+    const double even = 10'000.0 / static_cast<double>(count);
+    for (const double one : done) EXPECT_NEAR(one, even, even / 50) << count;
+    sessions.clear();
+    EXPECT_EQ(demand.tenant->waiting, 0u);
+  }
 }
 
 TEST(Tenants, ARequestBelongsToItsUserAndElseToItsPath) {

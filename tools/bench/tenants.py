@@ -5,20 +5,23 @@
 
 The modest client does 1,000 operations a second on 4 connections, two reads to a write of 1 KiB; a latency counts from
 when the operation was due. The greedy one keeps 16 writes of 1 KiB in flight on each of 64 connections. Apache
-ZooKeeper has no limits for one tenant. Each figure is the median of the rounds; every reply is checked.
+ZooKeeper has no limits for one tenant. Each figure is the median of the rounds; every reply is checked. The last column
+counts the writes of the master's journal, each with a disk sync, while both clients run.
 """
 import argparse
 import json
 import pathlib
+import re
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tools" / "bench"), str(ROOT / "tests" / "system")]
-from cell import Cell, Ensemble, EnsembleError, conclave_binary
+from cell import HOST, Cell, Ensemble, EnsembleError, Replica, conclave_binary, free_ports
 from hosts import end_with_parent
 from zk_ensemble import ZooKeeperEnsemble
 
@@ -43,10 +46,27 @@ def result_of(load: subprocess.Popen[str]) -> Figures:
     return {"rate": result["ops_per_s"], **{name: result[f"{name}_us"] / 1000 for name in QUANTILES}}
 
 
+class CellWithMetrics(Cell):
+    def configure(self, replica: Replica) -> None:
+        self.settings |= {"admin.serverAddress": HOST, "admin.serverPort": free_ports(1)[0]}
+        super().configure(replica)
+
+
+def syncs(servers: Ensemble, number: int) -> float:
+    if not isinstance(servers, Cell):
+        return float(servers.mntr(number)["zk_cnt_fsynctime"])
+    port = re.findall(r"admin.serverPort=(\d+)", servers.replicas[number].config.read_text())[0]
+    with urllib.request.urlopen(f"http://{HOST}:{port}/metrics", timeout=10) as answer:
+        return float(re.findall(r"\nfsynctime_count (\S+)", answer.read().decode())[0])
+
+
 def measure(servers: Ensemble, greedy: bool, seconds: float) -> Figures:
     beside = start_load(servers, *GREEDY, "--warmup", 1, "--seconds", seconds + 1.5) if greedy else None
     time.sleep(1 if greedy else 0)
+    master = servers.master()
+    before, began = syncs(servers, master), time.monotonic()
     modest = result_of(start_load(servers, *MODEST, "--warmup", 0.5, "--seconds", seconds))
+    modest["syncs"] = (syncs(servers, master) - before) / (time.monotonic() - began)
     return modest | {"rate": result_of(beside)["rate"] if beside else 0}
 
 
@@ -63,7 +83,7 @@ def show(name: str, servers: Ensemble, arguments: argparse.Namespace, warm_up_s:
     alone, beside = ({key: statistics.median(run[key] for run in figures) for key in figures[0]}
                      for figures in runs.values())
     times = [" / ".join(f"{figures[quantile]:.1f}" for quantile in QUANTILES) for figures in (alone, beside)]
-    print(f"| {name} | {times[0]} | {times[1]} | {beside['rate']:,.0f} |", flush=True)
+    print(f"| {name} | {times[0]} | {times[1]} | {beside['rate']:,.0f} | {beside['syncs']:,.0f} |", flush=True)
 
 
 def main() -> int:
@@ -73,14 +93,14 @@ def main() -> int:
     parser.add_argument("--limit", type=int, default=1000, help="operations a second at each of the three replicas")
     parser.add_argument("--without-zookeeper", action="store_true")
     arguments = parser.parse_args()
-    print("| | modest client alone, p50 / p99 / p99.9 in ms | beside the greedy one | greedy writes a second |\n"
-          "| --- | ---: | ---: | ---: |")
+    print("| | modest client alone, p50 / p99 / p99.9 in ms | beside the greedy one | greedy writes a second "
+          "| syncs a second |\n| --- | ---: | ---: | ---: | ---: |")
     with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
         file.write(f'[greedy]\nsubtrees = ["/greedy"]\noperations_per_second = {arguments.limit}\n')
         file.flush()
-        show(f"Conclave, limit of {arguments.limit:,} a replica", Cell(settings={"conclave.tenants.file": file.name}),
-             arguments)
-    show("Conclave, no limit", Cell(), arguments)
+        show(f"Conclave, limit of {arguments.limit:,} a replica",
+             CellWithMetrics(settings={"conclave.tenants.file": file.name}), arguments)
+    show("Conclave, no limit", CellWithMetrics(), arguments)
     if not arguments.without_zookeeper:
         show("ZooKeeper 3.8", ZooKeeperEnsemble(), arguments, warm_up_s=10)
     return 0
