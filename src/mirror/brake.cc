@@ -11,15 +11,7 @@ namespace {
 
 constexpr size_t kFew = 10;  // so many nodes may always be deleted
 
-struct Effects {
-  size_t nodes = 0;  // of the copy
-  size_t created = 0;
-  size_t overwritten = 0;
-  size_t deleted = 0;
-  size_t ephemeral = 0;  // of the deleted nodes: the source still has them
-  bool loses_data = false;
-  std::string_view unexplained;  // a node that differs although the source has not changed it
-};
+using Effects = Brake::Effects;
 
 // The nearest node above that the source has must have lost a child since, or be new itself.
 bool was_deleted_since(std::string_view path, Zxid since, const subtree::TreeNodes& source) {
@@ -30,36 +22,30 @@ bool was_deleted_since(std::string_view path, Zxid since, const subtree::TreeNod
   return false;
 }
 
-Effects effects_of(const Comparison& c) {
-  Effects effects;
-  const Options& options = c.options;
+void count(const Comparison& c, const std::string& path, const std::optional<Copy>& copy, Effects& effects) {
   // Releases without an identity do not mark the ephemeral nodes of the lock service, which then look like new nodes.
   const bool is_earlier_release = c.shown.cell_uid != CellUid() && c.found.cell_uid == CellUid();
-  for (const auto& [path, node] : c.target) effects.nodes += state::within(path, options.into) ? 1 : 0;
-  for (const auto& [path, copy] : c.differences) {
-    const std::string original = moved(path, options.into, options.path);
-    const auto there = c.target.find(path);
-    bool is_explained = true;
-    if (!copy) {
-      ++effects.deleted;
-      effects.loses_data = true;
-      is_explained = was_deleted_since(original, c.shown.zxid, c.source);
-    } else if (there == c.target.end()) {
-      ++effects.created;
-      is_explained = c.source.at(original).created > c.shown.zxid || is_earlier_release;
-    } else if (there->second.data != copy->data) {
-      ++effects.overwritten;
-      effects.loses_data |= !there->second.data.empty();
-      is_explained = copy->written > c.shown.zxid;
-    }
-    // Whether an ephemeral node of the lock service is copied depends on its children, and on the source's release.
-    if (const auto node = c.source.find(original); node != c.source.end() && node->second.ephemeral) {
-      effects.ephemeral += copy ? 0 : 1;
-      continue;
-    }
-    if (!is_explained && effects.unexplained.empty()) effects.unexplained = path;
+  const std::string original = moved(path, c.options.into, c.options.path);
+  const auto there = c.target.find(path);
+  bool is_explained = true;
+  if (!copy) {
+    ++effects.deleted;
+    effects.loses_data = true;
+    is_explained = was_deleted_since(original, c.shown.zxid, c.source);
+  } else if (there == c.target.end()) {
+    ++effects.created;
+    is_explained = c.source.at(original).created > c.shown.zxid || is_earlier_release;
+  } else if (there->second.data != copy->data) {
+    ++effects.overwritten;
+    effects.loses_data |= !there->second.data->empty();
+    is_explained = copy->written > c.shown.zxid;
   }
-  return effects;
+  // Whether an ephemeral node of the lock service is copied depends on its children, and on the source's release.
+  if (const auto node = c.source.find(original); node != c.source.end() && node->second.ephemeral) {
+    effects.ephemeral += copy ? 0 : 1;
+    return;
+  }
+  if (!is_explained && effects.unexplained.empty()) effects.unexplained = path;
 }
 
 // A restored cell has a new identity too, but also a new id and the same subtree. If the source has no identity, a
@@ -99,15 +85,32 @@ std::string doubt_of(const Comparison& c, const Effects& effects) {
 
 }  // namespace
 
-Trouble reason_to_hold(const Comparison& comparison) {
-  const Effects effects = effects_of(comparison);
-  const bool is_equal = effects.created + effects.overwritten + effects.deleted == 0;
+Brake::Brake(const Comparison& comparison) : comparison_(comparison), next_(comparison.differences.begin()) {
+  effects_.nodes = comparison.target.size();
+  for (std::string_view above = comparison.options.into; above != state::kRootPath;) {
+    above = state::parent_path(above);
+    effects_.nodes -= comparison.target.count(above);
+  }
+}
+
+bool Brake::run(Budget& budget) {
+  for (; next_ != comparison_.differences.end(); ++next_) {
+    if (budget.is_spent()) return false;
+    const auto& [path, copy] = *next_;
+    count(comparison_, path, copy, effects_);
+    budget.spend(cost::kUpdate + (copy ? cost_of(copy->data, {}) : 0));
+  }
+  return true;
+}
+
+Trouble Brake::reason_to_hold() const {
+  const bool is_equal = effects_.created + effects_.overwritten + effects_.deleted == 0;
   // Even if another cell has equal data now, the mirror would pass on its later deletions.
-  if (is_equal && !may_be_another_cell(comparison.shown, comparison.found)) return {};
-  const std::string doubt = doubt_of(comparison, effects);
+  if (is_equal && !may_be_another_cell(comparison_.shown, comparison_.found)) return {};
+  const std::string doubt = doubt_of(comparison_, effects_);
   if (doubt.empty()) return {};
-  return Trouble::held(fmt::format("would delete {} of {} nodes, overwrite {} and create {}; {}", effects.deleted,
-                                   effects.nodes, effects.overwritten, effects.created, doubt));
+  return Trouble::held(fmt::format("would delete {} of {} nodes, overwrite {} and create {}; {}", effects_.deleted,
+                                   effects_.nodes, effects_.overwritten, effects_.created, doubt));
 }
 
 const Origin* ring_through(const std::vector<Origin>& origins, std::string_view into,

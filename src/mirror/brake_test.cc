@@ -30,9 +30,15 @@ class MirrorBrake : public testing::Test {
   }
   std::string reason() const {
     const client::Acl writers;
-    const Changes differences =
-        *Copier{.options = options, .writers = writers, .room = 1000}.differences(source, target);
-    return reason_to_hold({options, source, target, shown, found, differences}).reason;
+    Copier copier{.options = options, .writers = writers, .room = 1000};
+    Budget unlimited = Budget::unlimited();
+    Scan scan(copier, source, target);
+    scan.run(unlimited);
+    Brake brake({options, source, target, shown, found, *scan.result()});
+    size_t slices = 1;
+    for (Budget budget(1); !brake.run(budget); budget = Budget(1)) ++slices;
+    EXPECT_GE(slices, scan.result()->size());
+    return brake.reason_to_hold().reason;
   }
 
   Options options = {.path = "/g", .into = "/g"};
@@ -56,6 +62,13 @@ TEST_F(MirrorBrake, MoreThanATenthOfTheNodesAreGone) {
             "would delete 11 of 100 nodes, overwrite 0 and create 0; the source lacks more than 10 % of the nodes");
   options.deleted_percent_max = 11;
   EXPECT_EQ(reason(), "");
+}
+
+TEST_F(MirrorBrake, NodesAboveTheCopyDoNotCount) {
+  options.into = "/a/b";
+  target = {{"/a", {}}, {"/a/b", {.data = "its own"}}};
+  shown = {};
+  EXPECT_THAT(reason(), HasSubstr("would delete 0 of 1 nodes"));
 }
 
 TEST_F(MirrorBrake, ASourceThatWasRestored) {

@@ -1,6 +1,8 @@
 #include "mirror/changes.h"
 
+#include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
 #include "state/tree/path.h"
 
@@ -11,44 +13,15 @@ namespace {
 constexpr size_t kOperationBytes = 25;
 constexpr size_t kEntryBytes = 12;
 
-client::Acl acl_of_copy(const Copier& copier, const client::Acl& original) {
-  static const GroupMembers none;
-  client::Acl acl = readers_of(original, copier.groups != nullptr ? *copier.groups : none);
-  acl.insert(acl.end(), copier.writers.begin(), copier.writers.end());
-  return acl;
-}
-
 const subtree::TreeNode* lasting(const subtree::TreeNodes& nodes, std::string_view path) {
   return subtree::is_lasting(nodes, path) ? &nodes.find(path)->second : nullptr;
 }
 
-Result<> add_copy(const Copier& copier, std::string_view original, const subtree::TreeNode& node, Changes* changes) {
-  const Options& options = copier.options;
-  if (node.is_marker) {
-    return fail(ErrorKind::unsupported,
-                fmt::format("{} is a spread directory, whose children are in several cells and cannot be mirrored: "
-                            "leave it out with --except",
-                            original));
-  }
-  std::optional copy = Copy{.data = node.data, .acl = acl_of_copy(copier, node.acl), .written = node.written};
-  if (options.target.auth.empty() && !lets_read(copy->acl, client::AclEntry())) {
-    return fail(ErrorKind::invalid_argument,
-                fmt::format("not everybody may read {} at the source, and its copy would be open to the mirrors' "
-                            "common identity: give the mirror its own with --auth, or leave the node out with --except",
-                            original));
-  }
-  std::string path = moved(original, options.path, options.into);
-  if (const size_t bytes = request_bytes(path, copy); bytes > copier.room) {
-    return fail(ErrorKind::limit,
-                fmt::format("{} needs a request of {} bytes: raise clients.frame_bytes_max at the target and "
-                            "--request-bytes, or leave the node out with --except",
-                            original, options.request_bytes_max - copier.room + bytes));
-  }
-  changes->emplace(std::move(path), std::move(copy));
-  return {};
-}
-
 }  // namespace
+
+size_t cost_of(const subtree::Shared<Bytes>& data, const subtree::Shared<client::Acl>& acl) {
+  return data->size() / 4 + acl->size() * cost::kItem;
+}
 
 std::string moved(std::string_view path, std::string_view from, std::string_view to) {
   return std::string(to).append(path.substr(from.size()));
@@ -57,51 +30,111 @@ std::string moved(std::string_view path, std::string_view from, std::string_view
 size_t request_bytes(std::string_view path, const std::optional<Copy>& copy) {
   size_t bytes = kOperationBytes + path.size();
   if (!copy) return bytes;
-  for (const client::AclEntry& entry : copy->acl) bytes += kEntryBytes + entry.scheme.size() + entry.id.size();
-  return bytes + copy->data.size();
+  for (const client::AclEntry& entry : *copy->acl) bytes += kEntryBytes + entry.scheme.size() + entry.id.size();
+  return bytes + copy->data->size();
 }
 
-Result<Changes> Copier::differences(const subtree::TreeNodes& source, const subtree::TreeNodes& target) const {
-  Changes out;
-  for (const auto& [path, node] : target) {
-    if (!state::within(path, options.into)) continue;
-    if (node.hidden || node.ephemeral) {
-      return fail(ErrorKind::unavailable, node.hidden ? fmt::format("the mirror may not read {} at the target", path)
-                                                      : fmt::format("{} at the target is an ephemeral node", path));
-    }
-    if (lasting(source, moved(path, options.into, options.path)) == nullptr) out.emplace(path, std::nullopt);
+Result<Copy> Copier::copy(std::string_view path, const subtree::TreeNode& original) {
+  if (original.is_marker) {
+    return fail(ErrorKind::unsupported,
+                fmt::format("{} is a spread directory, whose children are in several cells and cannot be mirrored: "
+                            "leave it out with --except",
+                            path));
   }
-  for (const auto& [path, node] : source) {
-    if (node.ephemeral && !subtree::is_lasting(source, path)) continue;
-    const subtree::TreeNode* const copy = lasting(target, moved(path, options.path, options.into));
-    const bool is_equal = copy != nullptr && copy->data == node.data && copy->acl == acl_of_copy(*this, node.acl);
-    if (is_equal && !node.is_marker) continue;
-    if (auto added = add_copy(*this, path, node, &out); !added) return std::unexpected(added.error());
+  Copy copy{.data = original.data, .acl = acl_of(original), .written = original.written};
+  if (options.target.auth.empty() && !lets_read(*copy.acl, client::AclEntry())) {
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("not everybody may read {} at the source, and its copy would be open to the mirrors' "
+                            "common identity: give the mirror its own with --auth, or leave the node out with --except",
+                            path));
   }
-  return out;
+  if (const size_t bytes = request_bytes(moved(path, options.path, options.into), copy); bytes > room) {
+    return fail(ErrorKind::limit,
+                fmt::format("{} needs a request of {} bytes: raise clients.frame_bytes_max at the target and "
+                            "--request-bytes, or leave the node out with --except",
+                            path, options.request_bytes_max - room + bytes));
+  }
+  return copy;
 }
 
-Result<Changes> Copier::changes(const subtree::TreeNodes& source, const std::set<std::string>& paths) const {
-  Changes out;
-  // An ephemeral directory is copied while it has a permanent node below it.
-  std::set<std::string> affected = paths;
-  for (std::string_view path : paths) {
-    while (path != options.path && path != state::kRootPath) {
-      path = state::parent_path(path);
-      const auto above = source.find(path);
-      if (above == source.end() || !above->second.ephemeral) break;
-      affected.emplace(path);
+subtree::Shared<client::Acl> Copier::acl_of(const subtree::TreeNode& original) {
+  static const GroupMembers none;
+  client::Acl acl = readers_of(*original.acl, groups != nullptr ? *groups : none);
+  acl.insert(acl.end(), writers.begin(), writers.end());
+  return acls.share(std::move(acl));
+}
+
+Scan::Scan(Copier& copier, const subtree::TreeNodes& source, const subtree::TreeNodes& target)
+    : copier_(copier), source_(source), target_(&target), next_source_(source.begin()), next_target_(target.begin()) {}
+
+Scan::Scan(Copier& copier, const subtree::TreeNodes& source, Changed changed)
+    : copier_(copier),
+      source_(source),
+      changed_(std::move(changed)),
+      next_source_(changed_.groups.empty() ? source.end() : source.begin()) {}
+
+bool Scan::run(Budget& budget) {
+  const auto has_changed = [this](const std::string& group) { return changed_.groups.contains(group); };
+  for (; result_; budget.spend(cost::kUpdate)) {
+    const bool has_copies_left = target_ != nullptr && next_target_ != target_->end();
+    if (!has_copies_left && changed_.paths.empty() && next_source_ == source_.end()) break;
+    if (budget.is_spent()) return false;
+    if (has_copies_left) {
+      const auto& [path, node] = *next_target_++;
+      check_copy(path, node);
+    } else if (!changed_.paths.empty()) {
+      add_with_parents(changed_.paths.extract(changed_.paths.begin()).value(), budget);
+    } else if (const auto& [path, node] = *next_source_++; target_ != nullptr) {
+      compare(path, node, budget);
+    } else if (std::ranges::any_of(reading_groups(*node.acl), has_changed)) {
+      add_with_parents(path, budget);
     }
   }
-  for (const std::string& path : affected) {
-    const subtree::TreeNode* const node = lasting(source, path);
-    if (node == nullptr) {
-      out.emplace(moved(path, options.path, options.into), std::nullopt);
-    } else if (auto added = add_copy(*this, path, *node, &out); !added) {
-      return std::unexpected(added.error());
-    }
+  return true;
+}
+
+void Scan::check_copy(const std::string& path, const subtree::TreeNode& node) {
+  const Options& options = copier_.options;
+  if (!state::within(path, options.into)) return;
+  if (node.hidden || node.ephemeral) {
+    result_ = fail(ErrorKind::unavailable, node.hidden ? fmt::format("the mirror may not read {} at the target", path)
+                                                       : fmt::format("{} at the target is an ephemeral node", path));
+  } else if (!subtree::is_lasting(source_, moved(path, options.into, options.path))) {
+    result_->emplace(path, std::nullopt);
   }
-  return out;
+}
+
+void Scan::compare(const std::string& path, const subtree::TreeNode& node, Budget& budget) {
+  if (hidden_reader_.empty() && has_hidden_reader(*node.acl)) hidden_reader_ = path;
+  if (node.ephemeral && !subtree::is_lasting(source_, path)) return;
+  if (const auto* const copy = lasting(*target_, moved(path, copier_.options.path, copier_.options.into))) {
+    budget.spend(cost_of(node.data, copy->acl));
+    if (copy->data == node.data && copy->acl == copier_.acl_of(node) && !node.is_marker) return;
+  }
+  add(path, budget);
+}
+
+// An ephemeral directory is copied while it has a permanent node below it.
+void Scan::add_with_parents(std::string_view path, Budget& budget) {
+  add(path, budget);
+  while (result_ && path != copier_.options.path && path != state::kRootPath) {
+    path = state::parent_path(path);
+    const auto above = source_.find(path);
+    if (above == source_.end() || !above->second.ephemeral) break;
+    add(path, budget);
+  }
+}
+
+void Scan::add(std::string_view path, Budget& budget) {
+  const auto [change, is_new] = result_->try_emplace(moved(path, copier_.options.path, copier_.options.into));
+  const subtree::TreeNode* const node = is_new ? lasting(source_, path) : nullptr;
+  if (node == nullptr) return;
+  if (auto copy = copier_.copy(path, *node)) {
+    budget.spend(cost::kUpdate + cost_of({}, copy->acl));
+    change->second = *std::move(copy);
+  } else {
+    result_ = std::unexpected(std::move(copy).error());
+  }
 }
 
 }  // namespace conclave::mirror

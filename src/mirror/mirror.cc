@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "base/plant.h"
-#include "mirror/brake.h"
+#include "state/tree/path.h"
 
 namespace conclave::mirror {
 namespace {
@@ -19,15 +19,6 @@ std::string names_of(const std::vector<env::Address>& servers) {
   std::string names;
   for (const env::Address& server : servers) names += (names.empty() ? "" : ",") + env::to_string(server);
   return names;
-}
-
-void warn_of_hidden_readers(const subtree::TreeNodes& nodes) {
-  const auto found = std::ranges::find_if(nodes, [](const auto& entry) { return has_hidden_reader(entry.second.acl); });
-  if (found == nodes.end()) return;
-  log::warning("mirror",
-               "`digest` readers cannot read the copy: the source shows their hashes only if --from-auth has the admin "
-               "permission on the node",
-               {{"first_node", found->first}});
 }
 
 }  // namespace
@@ -48,7 +39,9 @@ Mirror::Mirror(const World& world, Options options, std::function<void(Error)> o
                    [this] {
                      if (!stopped_) source_.reset();
                    },
-               .on_failure = [this](Error error) { fail(std::move(error)); }}) {
+               .on_failure = [this](Error error) { fail(std::move(error)); }}),
+      scanner_(world.executor, "comparing a mirror's source and copy",
+               [this](Budget& budget) { return scan(budget); }) {
   timer_ = world_.executor.schedule(kTick, [this] { tick(); });
 }
 
@@ -80,37 +73,38 @@ void Mirror::tick() {
 void Mirror::advance() {
   if (stopped_ || !target_.idle()) return;
   if (source_ == nullptr) {
-    source_ = std::make_unique<Source>(
-        world_, options_,
-        Source::Listener{.on_state = [this](const std::set<std::string>& changed) { on_state(changed); },
-                         .on_gap = [this] { stop_following(); },
-                         .on_failure = [this](Error error) { fail(std::move(error)); }});
+    source_ =
+        std::make_unique<Source>(world_, options_,
+                                 Source::Listener{.on_state = [this](Changed changed) { on_state(std::move(changed)); },
+                                                  .on_gap = [this] { stop_following(); },
+                                                  .on_failure = [this](Error error) { fail(std::move(error)); }});
   }
-  while (target_.idle() && !backlog_.empty()) {
+  if (!backlog_.empty()) {
     Backlog::State state = backlog_.take();
-    write(std::move(state.changes), state.zxid, /*always=*/false);
+    return write(std::move(state.changes), state.zxid, /*always=*/false);
   }
-  if (target_.idle() && !following_ && source_->exact() && (may_compare_ || target_.has_acceptance())) compare();
-  if (!stopped_ && target_.idle()) note_trouble();
+  if (!scan_ && !following_ && source_->exact() && (may_compare_ || target_.has_acceptance())) compare();
+  const bool is_comparing = scan_ && !following_;
+  if (!stopped_ && target_.idle() && !is_comparing) note_trouble();
 }
 
-void Mirror::on_state(const std::set<std::string>& changed) {
+void Mirror::on_state(Changed changed) {
   source_changed_ |= !changed.empty();
   if (following_ && !changed.empty()) {
     const auto top = source_->nodes().find(options_.path);
-    const bool has_top = subtree::is_lasting(source_->nodes(), options_.path) &&
-                         top->second.created == position_.origins.front().created;
-    auto changes = copier().changes(source_->nodes(), changed);
-    if (has_top && changes) {
-      backlog_.add(*std::move(changes), source_->zxid(), room_);
-    } else {
-      stop_following();  // the comparison says why
+    if (subtree::is_lasting(source_->nodes(), options_.path) &&
+        top->second.created == position_.origins.front().created) {
+      source_->pause();
+      scan_.emplace(*copier_, source_->nodes(), std::move(changed));
+      return scanner_.run_now();
     }
+    stop_following();  // the comparison says why
   }
   advance();
 }
 
 void Mirror::stop_following() {
+  end_scan();
   following_ = false;
   may_compare_ = true;
   trouble_ = {};
@@ -118,12 +112,17 @@ void Mirror::stop_following() {
 
 void Mirror::compare() {
   may_compare_ = source_changed_ = false;
-  const bool is_accepted = target_.take_acceptance() && target_.record().trouble.kind == Trouble::Kind::held;
+  copier_.emplace(Copier{.options = options_, .writers = target_.writers(), .groups = &source_->groups()});
   if (!subtree::is_lasting(source_->nodes(), options_.path)) {
+    target_.take_acceptance();
     trouble_ = Trouble::waiting(fmt::format("the source has no lasting node {}", options_.path));
     if (!CONCLAVE_PLANT(mirror_trusts_an_empty_read)) return;
     room_ = options_.request_bytes_max;
-    return write(*copier().differences({}, target_.nodes()), source_->zxid(), /*always=*/false);
+    Changes nothing_left;
+    for (const auto& [path, node] : target_.nodes()) {
+      if (state::within(path, options_.into)) nothing_left.emplace(path, std::nullopt);
+    }
+    return write(std::move(nothing_left), source_->zxid(), /*always=*/false);
   }
   position_ = source_->position();
   position_.source = source_name_;
@@ -136,27 +135,67 @@ void Mirror::compare() {
   const size_t beside = kRequestBytes + record_path(options_.into).size() + source_name_.size() +
                         std::max(padded_text(position_).size(), padded_text(target_.record()).size());
   room_ = options_.request_bytes_max - std::min(options_.request_bytes_max, beside);
-  auto differences = copier().differences(source_->nodes(), target_.nodes());
-  if (!differences) {
-    trouble_ = Trouble::waiting(differences.error().message);
-    return;
+  copier_->room = room_;
+  source_->pause();
+  scan_.emplace(*copier_, source_->nodes(), target_.nodes());
+  scanner_.wake();
+}
+
+env::Progress Mirror::scan(Budget& budget) {
+  if (stopped_ || !scan_) return env::Progress::done;
+  if (!scan_->run(budget)) return env::Progress::more;
+  Result<Changes>& changes = scan_->result();
+  if (following_ && changes) {
+    backlog_.add(*std::move(changes), source_->zxid(), room_);
+  } else if (following_) {
+    stop_following();  // the comparison says why
+  } else if (changes) {
+    if (!brake_) {
+      brake_.emplace(Comparison{.options = options_,
+                                .source = source_->nodes(),
+                                .target = target_.nodes(),
+                                .shown = target_.record(),
+                                .found = position_,
+                                .differences = *changes});
+    }
+    if (!brake_->run(budget)) return env::Progress::more;
+    on_compared();
+  } else {
+    target_.take_acceptance();
+    trouble_ = Trouble::waiting(changes.error().message);
   }
-  trouble_ = reason_to_hold({.options = options_,
-                             .source = source_->nodes(),
-                             .target = target_.nodes(),
-                             .shown = target_.record(),
-                             .found = position_,
-                             .differences = *differences});
-  if (is_accepted) log::info("mirror", "an operator has accepted", {{"reason", std::exchange(trouble_, {}).reason}});
+  end_scan();
+  advance();
+  return env::Progress::done;
+}
+
+void Mirror::on_compared() {
+  Changes& differences = *scan_->result();
+  trouble_ = brake_->reason_to_hold();
+  if (target_.take_acceptance() && target_.record().trouble.kind == Trouble::Kind::held) {
+    log::info("mirror", "an operator has accepted", {{"reason", std::exchange(trouble_, {}).reason}});
+  }
   if (trouble_.kind != Trouble::Kind::none) return;
-  if (!target_.record().origins.empty() && CONCLAVE_PLANT(mirror_forgets_what_it_missed)) differences->clear();
+  if (!target_.record().origins.empty() && CONCLAVE_PLANT(mirror_forgets_what_it_missed)) differences.clear();
   log::info("mirror", "follows the source",
             {{"nodes", source_->nodes().size()},
-             {"differences", differences->size()},
+             {"differences", differences.size()},
              {"zxid", fmt::format("{:#x}", position_.zxid.value)}});
-  warn_of_hidden_readers(source_->nodes());
+  if (!scan_->hidden_reader().empty()) {
+    log::warning("mirror",
+                 "`digest` readers cannot read the copy: the source shows their hashes only if --from-auth has the "
+                 "admin permission on the node",
+                 {{"first_node", scan_->hidden_reader()}});
+  }
   following_ = true;
-  write(*std::move(differences), position_.zxid, /*always=*/true);
+  write(std::move(differences), position_.zxid, /*always=*/true);
+}
+
+void Mirror::end_scan() {
+  if (!scan_) return;
+  brake_.reset();
+  scan_.reset();
+  source_->resume();
 }
 
 void Mirror::write(Changes changes, Zxid zxid, bool always) {
@@ -179,10 +218,6 @@ void Mirror::note_trouble() {
   record.source = source_name_;
   record.trouble = trouble;
   target_.write({}, std::move(record), room_, /*always=*/true);
-}
-
-Copier Mirror::copier() const {
-  return {.options = options_, .writers = target_.writers(), .room = room_, .groups = &source_->groups()};
 }
 
 }  // namespace conclave::mirror

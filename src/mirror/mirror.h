@@ -10,15 +10,17 @@
 //       back to an earlier state.
 //
 // It compares source and copy whenever it has not seen one of them for a time, or another client has changed the copy,
-// and from then on passes on changes.
+// and from then on passes on changes. Both are done in slices, while the source is paused.
 #pragma once
 
 #include <functional>
 #include <memory>
-#include <set>
+#include <optional>
 #include <string>
 
+#include "env/jobs.h"
 #include "mirror/backlog.h"
+#include "mirror/brake.h"
 #include "mirror/options.h"
 #include "mirror/source.h"
 #include "mirror/target.h"
@@ -40,13 +42,15 @@ class Mirror {
  private:
   void tick();
   void advance();
-  void on_state(const std::set<std::string>& changed);
+  void on_state(Changed changed);
   void compare();
+  env::Progress scan(Budget& budget);
+  void on_compared();
+  void end_scan();
   void stop_following();
   void write(Changes changes, Zxid zxid, bool always);
   void note_trouble();
   void fail(Error error);
-  Copier copier() const;
 
   const World world_;
   const Options options_;
@@ -56,6 +60,9 @@ class Mirror {
   std::unique_ptr<Source> source_;  // null: another process writes
   Record position_;                 // of the source at the last comparison that succeeded
   size_t room_ = 0;                 // for changes in a transaction, beside that record
+  std::optional<Copier> copier_;    // valid from a comparison until the next gap
+  std::optional<Scan> scan_;        // of a state's changes if following_, otherwise a comparison
+  std::optional<Brake> brake_;      // judges the result of that comparison
   Backlog backlog_;
   bool following_ = false;  // copy and backlog together are the source's last state
   Trouble trouble_;         // why the last comparison did not lead to that
@@ -63,6 +70,7 @@ class Mirror {
   bool source_changed_ = false;  // since the last comparison
   bool stopped_ = false;
   env::TimerId timer_ = 0;
+  env::Job scanner_;
 };
 
 }  // namespace conclave::mirror

@@ -22,6 +22,16 @@ std::optional<Copy> copy(Bytes data, uint64_t written = 1, client::Acl acl = {kA
   return Copy{.data = std::move(data), .acl = std::move(acl), .written = Zxid(written)};
 }
 
+// Plans in the shortest possible slices.
+std::vector<Request> plan(Changes changes, size_t room, subtree::TreeNodes* target) {
+  std::vector<Request> out;
+  for (Plan plan(std::move(changes), room, target); !plan.has_ended();) {
+    Budget budget(1);
+    if (auto request = plan.next(budget)) out.push_back(*std::move(request));
+  }
+  return out;
+}
+
 // A text for each request.
 std::vector<std::string> requests(Changes changes, subtree::TreeNodes target, size_t room = 10'000) {
   const Overloaded word{[](const client::CreateOperation& part) { return "+" + part.path; },
@@ -33,7 +43,7 @@ std::vector<std::string> requests(Changes changes, subtree::TreeNodes target, si
     if (const auto* transaction = std::get_if<Transaction>(&request)) {
       for (const client::Operation& operation : *transaction) words.push_back(std::visit(word, operation));
     } else {
-      for (const client::AclEntry& entry : std::get<AclChanges>(request).front().acl) words.push_back(entry.id);
+      for (const client::AclEntry& entry : *std::get<AclChanges>(request).front().acl) words.push_back(entry.id);
     }
     out.push_back(fmt::format("{}", fmt::join(words, " ")));
   }
@@ -53,8 +63,8 @@ TEST(MirrorPlan, ALargeChangeIsCutInTheOrderOfTheSourceAndDeletesLast) {
 TEST(MirrorPlan, NodesAboveTheCopyAreCreatedOpenToAll) {
   subtree::TreeNodes target = {{"/a", {}}};
   plan({{"/a/b/c", copy("x")}}, 1000, &target);
-  EXPECT_THAT(target.at("/a/b").acl, ElementsAre(client::AclEntry()));
-  EXPECT_THAT(target.at("/a/b/c").acl, ElementsAre(kAnyone, kWriter));
+  EXPECT_THAT(*target.at("/a/b").acl, ElementsAre(client::AclEntry()));
+  EXPECT_THAT(*target.at("/a/b/c").acl, ElementsAre(kAnyone, kWriter));
 }
 
 TEST(MirrorPlan, NoReaderSeesDataThatItCouldNotReadAtTheSource) {
@@ -66,10 +76,27 @@ TEST(MirrorPlan, NoReaderSeesDataThatItCouldNotReadAtTheSource) {
   EXPECT_THAT(change({kAnn, kWriter}, {kBob, kWriter}), ElementsAre("mirror:hash", "=/g", "bob mirror:hash"));
 }
 
+TEST(MirrorPlan, ARequestIsBuiltOnlyWhenItIsAskedFor) {
+  Changes changes;
+  for (uint64_t n = 0; n < 1000; ++n) changes.emplace(fmt::format("/{}", n), copy(Bytes(1000, 'x'), n));
+  subtree::TreeNodes target;
+  Plan plan(std::move(changes), 11'000, &target);
+  Budget slice(100 * cost::kUpdate);
+  EXPECT_FALSE(plan.next(slice));
+  EXPECT_GT(slice.left(), -10 * static_cast<int64_t>(cost::kUpdate));
+  Budget unlimited = Budget::unlimited();
+  EXPECT_EQ(std::get<Transaction>(plan.next(unlimited).value()).size(), 10u);
+  EXPECT_LE(target.size(), 11u);
+}
+
 class MirrorCopier : public testing::Test {
  protected:
-  Result<Changes> differences() const {
-    return Copier{.options = options, .writers = writers, .room = 1000, .groups = &groups}.differences(source, target);
+  Result<Changes> differences() { return run(Scan(copier, source, target)); }
+  Result<Changes> changes(Changed changed) { return run(Scan(copier, source, std::move(changed))); }
+  Result<Changes> run(Scan scan) {
+    slices = 1;
+    for (Budget budget(1); !scan.run(budget); budget = Budget(1)) ++slices;
+    return std::move(scan.result());
   }
 
   Options options = {.path = "/from", .into = "/to", .request_bytes_max = 1200};
@@ -77,6 +104,8 @@ class MirrorCopier : public testing::Test {
   GroupMembers groups;
   subtree::TreeNodes source = {{"/from", {.acl = {client::AclEntry()}}}};
   subtree::TreeNodes target = {{"/to", {.acl = {kAnyone, kWriter}}}};
+  Copier copier{.options = options, .writers = writers, .room = 1000, .groups = &groups};
+  size_t slices = 0;  // of the last scan
 };
 
 TEST_F(MirrorCopier, ReadersStayAndEphemeralNodesAndWritersDoNot) {
@@ -86,7 +115,7 @@ TEST_F(MirrorCopier, ReadersStayAndEphemeralNodesAndWritersDoNot) {
   target["/to/e"] = {};
   const Changes changes = differences().value();
   ASSERT_EQ(changes.size(), 2u);
-  EXPECT_THAT(changes.at("/to/a")->acl, ElementsAre(kAnyone, kWriter));
+  EXPECT_THAT(*changes.at("/to/a")->acl, ElementsAre(kAnyone, kWriter));
   EXPECT_FALSE(changes.at("/to/e"));
 }
 
@@ -94,7 +123,7 @@ TEST_F(MirrorCopier, ASecretIsNotGivenToTheCommonIdentity) {
   source["/from/secret"] = {.acl = {kAnn}};
   EXPECT_THAT(differences().error().message, HasSubstr("not everybody may read /from/secret"));
   options.target.auth = {"digest:mirror:own"};
-  EXPECT_THAT(differences()->at("/to/secret")->acl, ElementsAre(kAnn, kWriter));
+  EXPECT_THAT(*differences()->at("/to/secret")->acl, ElementsAre(kAnn, kWriter));
 }
 
 TEST_F(MirrorCopier, AGroupIsReplacedByItsMembersAtTheSource) {
@@ -108,21 +137,39 @@ TEST_F(MirrorCopier, AGroupIsReplacedByItsMembersAtTheSource) {
   source["/from/missing"] = {.acl = {group(1, "nobody")}};
   source["/from/open"] = {.acl = {kAnyone, group(31, "editors")}};
   const Changes changes = differences().value();
-  EXPECT_THAT(changes.at("/to/closed")->acl, ElementsAre(kAnn, kBob, kWriter));
-  EXPECT_THAT(changes.at("/to/missing")->acl, ElementsAre(kWriter));
-  EXPECT_THAT(changes.at("/to/open")->acl, ElementsAre(kAnyone, kWriter));
+  EXPECT_THAT(*changes.at("/to/closed")->acl, ElementsAre(kAnn, kBob, kWriter));
+  EXPECT_THAT(*changes.at("/to/missing")->acl, ElementsAre(kWriter));
+  EXPECT_THAT(*changes.at("/to/open")->acl, ElementsAre(kAnyone, kWriter));
+}
+
+TEST_F(MirrorCopier, AChangedGroupChangesTheNodesThatItMayRead) {
+  options.target.auth = {"digest:mirror:own"};
+  groups["payroll"] = {kAnn};
+  source["/from/closed"] = {.acl = {{.permissions = 1, .scheme = "aclfile", .id = "payroll"}}};
+  source["/from/other"] = {.acl = {{.permissions = 1, .scheme = "aclfile", .id = "editors"}}};
+  const Changes found = changes({.groups = {"payroll"}}).value();
+  ASSERT_EQ(found.size(), 1u);
+  EXPECT_THAT(*found.at("/to/closed")->acl, ElementsAre(kAnn, kWriter));
+  EXPECT_GE(slices, source.size());
+}
+
+TEST_F(MirrorCopier, AFirstCopyIsComparedInSlicesAndDuplicatesNeitherDataNorAccessLists) {
+  for (int n = 0; n < 100; ++n) source[fmt::format("/from/{}", n)] = {.data = Bytes(100, 'x'), .acl = {kAnyone}};
+  plan(differences().value(), 1000, &target);
+  EXPECT_GE(slices, source.size());
+  EXPECT_EQ(&*target.at("/to/7").data, &*source.at("/from/7").data);
+  EXPECT_EQ(&*target.at("/to/7").acl, &*target.at("/to/99").acl);
 }
 
 TEST_F(MirrorCopier, AnEphemeralDirectoryIsCopiedWhileItHasAPermanentChild) {
-  const Copier copier{.options = options, .writers = writers, .room = 1000};
   source["/from/d"] = source["/from/d/e"] = {.acl = {kAnyone}, .ephemeral = true};
   source["/from/d-beside"] = target["/to/d-beside"] = {.acl = {kAnyone, kWriter}};
   EXPECT_FALSE(differences()->contains("/to/d"));
   source["/from/d/file"] = {.acl = {kAnyone}};
   EXPECT_TRUE(differences()->at("/to/d"));
-  EXPECT_TRUE(copier.changes(source, {"/from/d/file"})->at("/to/d"));
+  EXPECT_TRUE(changes({.paths = {"/from/d/file"}})->at("/to/d"));
   source.erase("/from/d/file");
-  EXPECT_FALSE(copier.changes(source, {"/from/d/file"})->at("/to/d"));
+  EXPECT_FALSE(changes({.paths = {"/from/d/file"}})->at("/to/d"));
 }
 
 TEST_F(MirrorCopier, ASpreadDirectoryIsRefusedEvenIfItsMarkerWasCopiedBefore) {

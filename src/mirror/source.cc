@@ -28,8 +28,6 @@ struct Source::Connection {
   std::unique_ptr<client::Client> client;
   std::unique_ptr<subtree::Reader> reader;  // null: the records of the source's own mirrors are being read
   std::unique_ptr<Groups> groups;           // is set together with `reader`
-  bool has_read_all = false;
-  std::set<std::string> changed;  // since the last state that was reported
   std::vector<Origin> upstream;
   size_t records_missing = 0;
   std::optional<Instant> since;  // connected
@@ -51,6 +49,7 @@ Source::~Source() {
 }
 
 void Source::connect() {
+  if (closing_ != nullptr) closing_->reader.reset();  // frees its nodes before they are read again
   connection_ = std::make_unique<Connection>();
   connection_->client = make_client(world_, world_.to_source, options_.source, options_.session_timeout);
   connection_->client->start(connection_->alive.guard([this](client::SessionState state) { on_session(state); }));
@@ -96,9 +95,11 @@ void Source::read() {
       std::make_unique<Groups>(*connection_->client, connection_->alive.guard([this] { on_groups(); }));
   connection_->reader = std::make_unique<subtree::Reader>(*connection_->client, world_.executor,
                                                           connection_->alive.guard([this] { on_read(); }));
-  connection_->reader->start({.subtrees = {options_.path},
-                              .left_out = options_.left_out,
-                              .follow = by_watch_ ? subtree::Follow::by_watch : subtree::Follow::by_opcode});
+  connection_->reader->start(
+      {.subtrees = {options_.path},
+       .left_out = options_.left_out,
+       .follow = by_watch_ ? subtree::Follow::by_watch : subtree::Follow::by_opcode,
+       .on_acl = connection_->alive.guard([this](const client::Acl& acl) { connection_->groups->require(acl); })});
 }
 
 void Source::on_read() {
@@ -121,28 +122,16 @@ void Source::on_groups() {
   if (connection_->reader->exact()) on_exact();
 }
 
-// A state is reported once the groups that it names are known. A group that changes, changes the nodes that name it.
+// A state is reported once the groups that it names are known. New members of a group must not be paired with nodes
+// that are older than they are, so queued changes are applied first.
 void Source::on_exact() {
-  Connection& connection = *connection_;
-  Groups& groups = *connection.groups;
-  if (!std::exchange(connection.has_read_all, true)) {
-    for (const auto& [path, node] : nodes()) groups.require(node.acl);
-  }
-  for (const std::string& path : connection.reader->take_changed()) {
-    if (const auto node = nodes().find(path); node != nodes().end()) groups.require(node->second.acl);
-    connection.changed.insert(path);
-  }
-  if (!groups.ready()) return;
-  if (const std::set<std::string> changed = groups.take_changed(); !changed.empty()) {
-    const auto has_changed = [&](const std::string& name) { return changed.contains(name); };
-    for (const auto& [path, node] : nodes()) {
-      if (std::ranges::any_of(reading_groups(node.acl), has_changed)) connection.changed.insert(path);
-    }
-  }
+  subtree::Reader& reader = *connection_->reader;
+  Groups& groups = *connection_->groups;
+  if (reader.is_paused() || !groups.ready() || (groups.has_changed() && reader.has_queued_changes())) return;
   exact_at_ = world_.clock.now();
   pause_ = kRefusedPauseMin;
   trouble_ = {};
-  listener_.on_state(std::exchange(connection.changed, {}));
+  listener_.on_state({.paths = reader.take_changed(), .groups = groups.take_changed()});
 }
 
 void Source::on_refused(client::ErrorCode error, const std::string& if_denied) {
@@ -196,9 +185,17 @@ void Source::close(Task done) {
   closing_->client->close(kCloseTimeout, std::move(done));
 }
 
+void Source::pause() {
+  connection_->reader->pause();
+}
+
+void Source::resume() {
+  if (connection_ != nullptr && connection_->reader != nullptr) connection_->reader->resume();
+}
+
 bool Source::exact() const {
   return connection_ != nullptr && connection_->reader != nullptr && connection_->reader->exact() &&
-         connection_->groups->ready();
+         connection_->groups->ready() && !connection_->groups->has_changed();
 }
 
 const GroupMembers& Source::groups() const {

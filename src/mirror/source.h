@@ -5,10 +5,9 @@
 
 #include <functional>
 #include <memory>
-#include <set>
-#include <string>
 
 #include "mirror/acl/readers.h"
+#include "mirror/changes.h"
 #include "mirror/options.h"
 #include "mirror/record.h"
 #include "subtree/nodes.h"
@@ -19,7 +18,7 @@ class Source {
  public:
   // None of these may destroy the source.
   struct Listener {
-    std::function<void(const std::set<std::string>& changed)> on_state;
+    std::function<void(Changed changed)> on_state;
     std::function<void()> on_gap;           // what changes until the next state is not reported
     std::function<void(Error)> on_failure;  // it has stopped for good
   };
@@ -33,6 +32,10 @@ class Source {
   void tick();
   // Ends the session, and reports nothing more.
   void close(Task done);
+  // Until resume() or a gap, no state is reported, and nodes(), groups() and zxid() stay valid and unchanged.
+  // REQUIRES: exact().
+  void pause();
+  void resume();
 
   // nodes() is a state that the source had.
   bool exact() const;

@@ -30,8 +30,11 @@ struct Target::Attempt {
   std::unique_ptr<Lock> lock;
   Lock::Taken taken;  // its record and version follow our writes
   std::unique_ptr<subtree::Reader> reader;
-  std::deque<Request> requests;           // not sent yet
-  Record next;                            // after the last of them
+  std::optional<Plan> plan;               // nothing: all requests are built
+  std::deque<Request> requests;           // built and not sent yet
+  bool must_write = false;                // the record is written even if the plan has no requests
+  bool is_waiting = false;                // for the answer to a request
+  Record next;                            // after the last request
   std::map<Zxid, std::string> unclaimed;  // changes of the copy that no reply has shown to be ours yet
   Instant read_at;
   Zxid accepted;  // the creation of that node; 0: there is none
@@ -40,7 +43,11 @@ struct Target::Attempt {
 };
 
 Target::Target(const World& world, const Options& options, Listener listener)
-    : world_(world), options_(options), listener_(std::move(listener)), lost_at_(world.clock.now()) {
+    : world_(world),
+      options_(options),
+      listener_(std::move(listener)),
+      lost_at_(world.clock.now()),
+      planner_(world.executor, "planning a mirror's writes", [this](Budget& budget) { return plan(budget); }) {
   open_session();
 }
 
@@ -201,7 +208,10 @@ void Target::close(Task done) {
                     client::RemoveOperation{record_path(options_.into), attempt_->taken.version}},
                    [](const client::Outcome<client::MultiOutcome>&) {});
   }
-  if (attempt_ != nullptr) attempt_->alive.end();
+  if (attempt_ != nullptr) {
+    attempt_->alive.end();
+    attempt_->phase = Attempt::Phase::over;
+  }
   client_->close(kCloseTimeout, std::move(done));
 }
 
@@ -240,27 +250,55 @@ bool Target::take_acceptance() {
 // --- writing
 
 void Target::write(Changes changes, Record record, size_t room, bool always) {
-  std::vector<Request> planned = plan(std::move(changes), room, &attempt_->reader->nodes());
-  if (planned.empty() && !always) return;
-  std::deque<Request>& requests = attempt_->requests;
-  requests.assign(std::make_move_iterator(planned.begin()), std::make_move_iterator(planned.end()));
-  // Access lists cannot be set behind the fence, so a transaction goes before them and one after them.
-  if (requests.empty() || !std::holds_alternative<Transaction>(requests.front())) requests.emplace_front(Transaction());
-  if (!std::holds_alternative<Transaction>(requests.back())) requests.emplace_back(Transaction());
+  attempt_->plan.emplace(std::move(changes), room, &attempt_->reader->nodes());
+  attempt_->must_write = always;
   attempt_->next = std::move(record);
   attempt_->phase = Attempt::Phase::writing;
-  send_next();
+  planner_.wake();
 }
 
+// It builds two requests ahead, since a transaction's record depends on whether another request follows.
+env::Progress Target::plan(Budget& budget) {
+  if (attempt_ == nullptr || attempt_->phase != Attempt::Phase::writing) return env::Progress::done;
+  Attempt& attempt = *attempt_;
+  std::deque<Request>& requests = attempt.requests;
+  // Access lists cannot be set behind the fence, so a transaction goes before them and one after them.
+  while (attempt.plan && requests.size() < 2) {
+    if (auto request = attempt.plan->next(budget)) {
+      const bool is_acls = std::holds_alternative<AclChanges>(*request);
+      if (is_acls && requests.empty()) requests.emplace_back(Transaction());
+      requests.push_back(*std::move(request));
+    } else if (attempt.plan->has_ended()) {
+      attempt.plan.reset();
+      const bool needs_fence =
+          requests.empty() ? attempt.must_write : std::holds_alternative<AclChanges>(requests.back());
+      if (needs_fence) requests.emplace_back(Transaction());
+    } else {
+      return env::Progress::more;
+    }
+  }
+  if (!attempt.is_waiting) send_next();
+  return env::Progress::done;
+}
+
+// A request is sent even if another client has changed the copy: the fence shows whether that was another mirror.
 void Target::send_next() {
-  if (!attempt_->unclaimed.empty()) return on_foreign_change(attempt_->unclaimed.begin()->second);
   if (attempt_->requests.empty()) {
+    if (!attempt_->unclaimed.empty()) return on_foreign_change(attempt_->unclaimed.begin()->second);
     attempt_->phase = Attempt::Phase::idle;
     return listener_.on_idle();
   }
   Request request = std::move(attempt_->requests.front());
   attempt_->requests.pop_front();
+  attempt_->is_waiting = true;
   std::visit([this](auto& one) { send(std::move(one)); }, request);
+  if (attempt_->plan) planner_.wake();
+}
+
+void Target::on_written() {
+  if (!attempt_->unclaimed.empty()) return on_foreign_change(attempt_->unclaimed.begin()->second);
+  attempt_->is_waiting = false;
+  attempt_->plan ? planner_.wake() : send_next();
 }
 
 void Target::send(Transaction transaction) {
@@ -294,7 +332,7 @@ void Target::send(Transaction transaction) {
     attempt_->unclaimed.erase(client_->reply_zxid());
     attempt_->taken.record = std::move(written);
     attempt_->taken.version = outcome->parts.front().stat.value_or(client::Stat()).version;
-    send_next();
+    on_written();
   }));
 }
 
@@ -302,11 +340,11 @@ void Target::send(const AclChanges& changes) {
   for (const AclChange& change : changes) {
     const bool is_last = &change == &changes.back();
     client_->set_acl(
-        change.path, change.acl, client::kAnyVersion,
+        change.path, *change.acl, client::kAnyVersion,
         attempt_->alive.guard([this, is_last, path = change.path](const client::Outcome<client::Stat>& set) {
           if (!set) return on_refused(set.error(), path);
           attempt_->unclaimed.erase(client_->reply_zxid());
-          if (is_last) send_next();
+          if (is_last) on_written();
         }));
   }
 }

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "client/zookeeper/client.h"
+#include "env/jobs.h"
 #include "mirror/lock.h"
 #include "mirror/plan.h"
 #include "mirror/record.h"
@@ -47,7 +48,8 @@ class Target {
   bool take_acceptance();
   bool has_acceptance() const;
 
-  // Makes the changes; afterwards the record is `record`. If there are none, only `always` writes it. REQUIRES: idle().
+  // Makes the changes; afterwards the record is `record`. If there are none, only `always` writes it. on_idle or
+  // on_gap follows in a later turn. REQUIRES: idle().
   void write(Changes changes, Record record, size_t room, bool always);
 
  private:
@@ -64,7 +66,9 @@ class Target {
   void read();
   void on_read();
   void watch_acceptance();
+  env::Progress plan(Budget& budget);
   void send_next();
+  void on_written();
   void send(Transaction transaction);
   void send(const AclChanges& changes);
   void on_refused(client::ErrorCode error, std::string_view path);
@@ -82,6 +86,7 @@ class Target {
   bool knows_follow_ = true;        // the target reports changes of the copy; early releases cannot
   bool needs_new_session_ = false;
   env::TimerId timer_ = 0;
+  env::Job planner_;
   Alive alive_;
 };
 

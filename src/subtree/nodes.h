@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "client/zookeeper/types.h"
+#include "subtree/shared.h"
 
 namespace conclave::subtree {
 
@@ -24,8 +25,8 @@ struct FileNode {
 using FileNodes = std::map<std::string, FileNode, std::less<>>;
 
 struct TreeNode {
-  Bytes data;
-  client::Acl acl;
+  Shared<Bytes> data;
+  Shared<client::Acl> acl;
   int64_t next_number = 0;  // that a numbered node made below it gets
   int32_t version = 0;
   Zxid created;

@@ -29,6 +29,14 @@ void take_stat(const client::Stat& stat, TreeNode* node) {
   node->ephemeral = stat.ephemeral_owner != 0;
 }
 
+size_t bytes_of(const client::Changes& changes) {
+  size_t bytes = sizeof changes;
+  for (const client::NodeChange& change : changes.nodes) {
+    bytes += sizeof change + change.path.size() + change.data.size() + change.acl.size() * sizeof(client::AclEntry);
+  }
+  return bytes;
+}
+
 }  // namespace
 
 bool is_lost(client::ErrorCode error) {
@@ -36,10 +44,17 @@ bool is_lost(client::ErrorCode error) {
   return error == connection_loss || error == session_expired || error == session_moved || error == operation_timeout;
 }
 
+Reader::Reader(client::Client& client, env::Executor& executor, std::function<void()> done)
+    : client_(client),
+      executor_(executor),
+      done_(std::move(done)),
+      catch_up_(executor, "applying changes of a subtree", [this](Budget& budget) { return catch_up(budget); }) {}
+
 void Reader::start(const ReadOrder& order) {
   for (const std::string& path : order.nodes) waiting_.push_back({.path = path});
   for (const std::string& path : order.subtrees) waiting_.push_back({.path = path, .with_children = true});
   compared_ = order.compared;
+  on_acl_ = order.on_acl;
   left_out_ = order.left_out;
   follow_ = order.follow;
   if (waiting_.empty()) return finish();
@@ -85,7 +100,7 @@ size_t Reader::requests_max() const {
 }
 
 void Reader::go_on() {
-  if (finished_) return;
+  if (finished_ || is_paused_) return;
   exact_ = false;
   while (under_way_ < requests_max() && !waiting_.empty()) {
     const Wanted next = std::move(waiting_.front());
@@ -147,7 +162,7 @@ void Reader::on_acl(const std::string& path, client::Outcome<client::NodeAcl> ou
   const auto node = nodes_.find(path);
   if (node == nodes_.end()) return;  // if it was made since its data was asked for, an event says so
   if (outcome && compared_ == nullptr) {
-    node->second.acl = std::move(outcome->acl);
+    set_acl(std::move(outcome->acl), &node->second);
   } else if (outcome) {
     const auto other = compared_->find(path);
     node->second.same_acl = other != compared_->end() && outcome->acl == other->second.acl;
@@ -184,6 +199,30 @@ void Reader::on_event(const client::WatchEvent& event) {
 
 void Reader::on_changes(client::Changes changes) {
   if (finished_) return;
+  if (!is_paused_ && queued_.empty()) return apply(std::move(changes));
+  queued_bytes_ += bytes_of(changes);
+  queued_.push_back(std::move(changes));
+  if (queued_bytes_ > kQueuedBytesMax) finish(client::ErrorCode::connection_loss);
+}
+
+void Reader::resume() {
+  if (std::exchange(is_paused_, false)) catch_up_.wake();
+}
+
+env::Progress Reader::catch_up(Budget& budget) {
+  if (queued_.empty()) go_on();
+  while (!queued_.empty() && !is_paused_ && !finished_) {
+    if (budget.is_spent()) return env::Progress::more;
+    client::Changes changes = std::move(queued_.front());
+    queued_.pop_front();
+    queued_bytes_ -= bytes_of(changes);
+    budget.spend(changes.nodes.size() * cost::kUpdate);
+    apply(std::move(changes));
+  }
+  return env::Progress::done;
+}
+
+void Reader::apply(client::Changes changes) {
   last_ = changes.zxid;
   for (client::NodeChange& change : changes.nodes) {
     if (!state::valid_path(change.path) || !state::within(change.path, followed_)) {
@@ -199,10 +238,15 @@ void Reader::on_changes(client::Changes changes) {
     TreeNode& node = nodes_[change.path];
     node.is_marker = chubby::is_marker(change.data);
     node.data = std::move(change.data);
-    node.acl = std::move(change.acl);
+    set_acl(std::move(change.acl), &node);
     take_stat(change.stat, &node);
   }
   go_on();
+}
+
+void Reader::set_acl(client::Acl acl, TreeNode* node) {
+  node->acl = acls_.share(std::move(acl));
+  if (on_acl_) on_acl_(*node->acl);
 }
 
 void Reader::erase(const std::string& path) {

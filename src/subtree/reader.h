@@ -18,6 +18,7 @@
 #include "base/alive.h"
 #include "client/zookeeper/client.h"
 #include "env/executor.h"
+#include "env/jobs.h"
 #include "subtree/nodes.h"
 
 namespace conclave::subtree {
@@ -36,6 +37,7 @@ struct ReadOrder {
   std::vector<std::string> left_out;    // subtrees within those
   Follow follow = Follow::no;           // REQUIRES otherwise: one subtree, and no `nodes`
   const FileNodes* compared = nullptr;  // if there: data and rights are compared with these, and not kept
+  std::function<void(const client::Acl&)> on_acl = nullptr;  // is called with each access list that a node gets
 };
 
 // Is the connection or the session gone, so that another one may do better?
@@ -45,16 +47,23 @@ class Reader {
  public:
   // How long it follows a tree that never rests, once it has read all of it.
   static constexpr Duration kPatience = Duration::seconds(5);
+  static constexpr size_t kQueuedBytesMax = 64 << 20;
 
   // `done` is called from the loop at the end, and by a reader that goes on also at each exact state. It must not
   // destroy the reader.
-  Reader(client::Client& client, env::Executor& executor, std::function<void()> done)
-      : client_(client), executor_(executor), done_(std::move(done)) {}
+  Reader(client::Client& client, env::Executor& executor, std::function<void()> done);
   ~Reader() { executor_.cancel(timer_); }
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
   void start(const ReadOrder& order);
+  // Keeps nodes() and last() unchanged, so that the caller can work on them for several turns of the loop. Changes are
+  // queued meanwhile; more than kQueuedBytesMax count as a lost connection. REQUIRES: exact().
+  void pause() { is_paused_ = true; }
+  // Applies the queued changes in later turns. It reports at least one state, even if nothing has changed.
+  void resume();
+  bool is_paused() const { return is_paused_; }
+  bool has_queued_changes() const { return !queued_.empty(); }
 
   bool finished() const { return finished_; }
   // Why it has ended before its end.
@@ -91,6 +100,9 @@ class Reader {
   void on_children(const std::string& path, const client::Outcome<client::Children>& outcome);
   void on_event(const client::WatchEvent& event);
   void on_changes(client::Changes changes);
+  env::Progress catch_up(Budget& budget);
+  void apply(client::Changes changes);
+  void set_acl(client::Acl acl, TreeNode* node);
   void erase(const std::string& path);
   void hide(const std::string& path);
   // What a request is completed with: `then` hears the answer, unless there is none.
@@ -101,7 +113,11 @@ class Reader {
   client::Client& client_;
   env::Executor& executor_;
   std::function<void()> done_;
+  std::function<void(const client::Acl&)> on_acl_;
   TreeNodes nodes_;
+  RecentAcls acls_;
+  std::deque<client::Changes> queued_;
+  size_t queued_bytes_ = 0;
   std::deque<Wanted> waiting_;
   std::set<std::string, std::less<>> missing_;
   std::set<std::string> stale_;  // changed since they were read
@@ -114,6 +130,7 @@ class Reader {
   Follow follow_ = Follow::no;
   const FileNodes* compared_ = nullptr;
   bool following_ = false;
+  bool is_paused_ = false;
   bool patient_ = true;
   bool finished_ = false;
   bool exact_ = false;
@@ -123,6 +140,7 @@ class Reader {
   Zxid first_;
   Zxid last_;
   env::TimerId timer_ = 0;
+  env::Job catch_up_;
   Alive alive_;
 };
 

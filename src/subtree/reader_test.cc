@@ -6,6 +6,7 @@
 
 #include "client/zookeeper/testing/client.h"
 #include "state/tree/path.h"
+#include "wire/zookeeper/follow.h"
 
 namespace conclave::subtree::reader_test {
 namespace {
@@ -42,10 +43,16 @@ class ReaderTest : public client::ClientTest {
     ++transaction;
     if (watching) notify(EventType::node_deleted, path);
   }
+  // As the opcode `follow` does.
+  void report(BytesView path, BytesView data) {
+    using namespace wire::zookeeper;
+    send(frame(ReplyHeader{.xid = kXidChanges, .zxid = Zxid(++transaction)},
+               ChangesEvent{.nodes = {{.path = path, .data = data}}}));
+  }
 
   std::vector<std::string> found() {
     std::vector<std::string> out;
-    for (const auto& [path, node] : reader.nodes()) out.push_back(path + "=" + node.data);
+    for (const auto& [path, node] : reader.nodes()) out.push_back(path + "=" + *node.data);
     return out;
   }
   std::vector<std::string> whole_tree() {
@@ -76,6 +83,7 @@ class ReaderTest : public client::ClientTest {
     const std::string path(in.get<PathRequest>().path.value_or(""));
     const auto node = tree.find(path);
     if (request.header.op == OpCode::sync) return say(request, ErrorCode::ok, PathResponse{.path = path});
+    if (request.header.op == OpCode::follow) return say(request, ErrorCode::ok, FollowResponse{.cell = 1});
     if (request.header.op == OpCode::add_watch) {
       watching = knows_watches;
       return watching ? say(request, ErrorCode::ok, ErrorResponse{}) : say(request, ErrorCode::unimplemented);
@@ -130,6 +138,43 @@ TEST_P(ReaderAtAnyMoment, ATreeThatChangesMeanwhile) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Moments, ReaderAtAnyMoment, testing::Range<size_t>(0, 12));
+
+TEST_F(ReaderTest, NodesShareEqualAccessLists) {
+  begin({.subtrees = {"/"}});
+  answer();
+  EXPECT_EQ(&*reader.nodes().at("/a").acl, &*reader.nodes().at("/c").acl);
+}
+
+TEST_F(ReaderTest, APausedReaderReadsChangedNodesWhenItIsResumed) {
+  begin({.subtrees = {"/"}, .follow = Follow::by_watch});
+  answer();
+  const std::vector<std::string> before = found();
+  reader.pause();
+  change("/a", "new");
+  answer();
+  EXPECT_TRUE(reader.exact());
+  EXPECT_EQ(found(), before);
+  reader.resume();
+  loop.run();
+  answer();
+  EXPECT_EQ(found(), whole_tree());
+}
+
+TEST_F(ReaderTest, APausedReaderQueuesReportedChangesUpToALimit) {
+  begin({.subtrees = {"/a"}, .follow = Follow::by_opcode});
+  answer();
+  reader.pause();
+  report("/a/b", "first");
+  reader.resume();
+  report("/a/b", "second");
+  EXPECT_THAT(found(), ElementsAre("/a=1", "/a/b=second"));
+
+  reader.pause();
+  const std::string large(512 << 10, 'x');
+  for (size_t bytes = 0; bytes <= Reader::kQueuedBytesMax; bytes += large.size()) report("/a/b", large);
+  EXPECT_EQ(*reader.nodes().at("/a/b").data, "second");
+  EXPECT_EQ(reader.failure(), client::ErrorCode::connection_loss);
+}
 
 TEST_F(ReaderTest, ATreeThatNeverRests) {
   begin({.subtrees = {"/"}, .follow = Follow::until_exact});

@@ -99,11 +99,17 @@ class Source {
       require(state::valid_path(path) && state::within(path, options_.path), "only nodes of the subtree are kept");
     }
     const client::Acl writers = {{.scheme = "digest", .id = "mirror:hash"}};
-    auto changes = mirror::Copier{options_, writers, 200}.differences(reader_.nodes(), target_);
+    mirror::Copier copier{options_, writers, 200};
+    Budget budget = Budget::unlimited();
+    mirror::Scan scan(copier, reader_.nodes(), target_);
+    scan.run(budget);
+    Result<mirror::Changes>& changes = scan.result();
     if (!changes) return;
     const mirror::Record record{.origins = {{.path = options_.path}}, .zxid = Zxid(100)};
-    mirror::reason_to_hold({options_, reader_.nodes(), target_, record, record, *changes});
-    mirror::plan(*std::move(changes), 200, &target_);
+    mirror::Brake brake({options_, reader_.nodes(), target_, record, record, *changes});
+    brake.run(budget);
+    brake.reason_to_hold();
+    for (mirror::Plan plan(*std::move(changes), 200, &target_); !plan.has_ended();) plan.next(budget);
     for (const auto& [path, node] : target_)
       require(state::within(path, options_.into), "nothing is written beside the copy");
   }

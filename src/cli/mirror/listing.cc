@@ -30,11 +30,11 @@ std::vector<ListedMirror> list_mirrors(const subtree::TreeNodes& nodes) {
   std::vector<ListedMirror> out;
   for (const auto& [path, node] : nodes) {
     if (state::parent_path(path) != mirror::kDirectory) continue;
-    auto record = mirror::parse_record(node.data);
+    auto record = mirror::parse_record(*node.data);
     if (!record) continue;
     ListedMirror listed{.path = mirror::into_of(state::name_of(path)), .record = *std::move(record)};
     if (const auto lock = nodes.find(mirror::writer_path(listed.path)); lock != nodes.end()) {
-      listed.writer = lock->second.data;
+      listed.writer = *lock->second.data;
     }
     out.push_back(std::move(listed));
   }

@@ -22,7 +22,7 @@ namespace {
 // The cell shows the secrets of an access list only to whom it lets change the list.
 bool has_hidden_secret(const TreeNode& node) {
   return std::ranges::any_of(
-      node.acl, [](const client::AclEntry& entry) { return entry.scheme == "digest" && entry.id.ends_with(":x"); });
+      *node.acl, [](const client::AclEntry& entry) { return entry.scheme == "digest" && entry.id.ends_with(":x"); });
 }
 
 Result<> check_readable(const TreeNodes& nodes) {
@@ -71,7 +71,7 @@ std::string quotas_of(const ExportOptions& options) {
 
 std::string groups_of(const TreeNodes& nodes) {
   std::set<std::string> paths;
-  for (const auto& [path, node] : nodes) add_group_files(node.acl, &paths);
+  for (const auto& [path, node] : nodes) add_group_files(*node.acl, &paths);
   std::string notes;
   for (const std::string& path : paths) {
     if (!nodes.contains(path))
@@ -87,7 +87,7 @@ Result<std::string> check_spread(const ExportOptions& options, TreeNodes* nodes)
     const auto node = at++;
     if (!node->second.is_marker) continue;
     const std::string path = printable(node->first);
-    const std::string part = part_of(node->second.data);
+    const std::string part = part_of(*node->second.data);
     if (options.without_spread && node->first != options.path) {
       notes += fmt::format("not in it: the spread directory {}\n", path);
       nodes->erase(node);
@@ -146,7 +146,7 @@ Result<> export_tree(const ExportOptions& options) {
   leave_needless_numbers(&tree->nodes);
   auto written = write_whole(options.file, [&](FILE* out) {
     for (const auto& [path, node] : tree->nodes) {
-      fmt::print(out, "{}\n", line_of(path, node.data, node.acl, options.without_numbers ? 0 : node.next_number));
+      fmt::print(out, "{}\n", line_of(path, *node.data, *node.acl, options.without_numbers ? 0 : node.next_number));
     }
   });
   if (!written) return written;

@@ -10,6 +10,15 @@ void Groups::require(const client::Acl& acl) {
   }
 }
 
+std::set<std::string> Groups::take_changed() {
+  std::set<std::string> names;
+  for (auto& [name, members] : std::exchange(changed_, {})) {
+    names.insert(name);
+    members_[name] = std::move(members);
+  }
+  return names;
+}
+
 // A missing file is a group without members. Only `exists` can watch for it to appear.
 void Groups::read(const std::string& name) {
   ++reads_;
@@ -30,7 +39,8 @@ void Groups::on_file(const std::string& name, const client::Outcome<client::Node
     return done_();
   }
   const client::Acl now = file ? members_of(file->data) : client::Acl();
-  if (std::exchange(members_[name], now) != now) changed_.insert(name);
+  changed_.erase(name);
+  if (now != members_[name]) changed_.emplace(name, now);
   if (reads_ == 0) done_();
 }
 

@@ -26,12 +26,14 @@ class Groups {
 
   // Starts to read the groups that decide who may read a node with this access list.
   void require(const client::Acl& acl);
-  // Whether members() is complete and current. A watch event arrives before any later change of a node.
+  // Whether all groups have been read and are current. A watch event arrives before any later change of a node.
   bool ready() const { return reads_ == 0 && !failure_; }
   const std::optional<Failure>& failure() const { return failure_; }
+  // Returns the members as of the last take_changed().
   const GroupMembers& members() const { return members_; }
-  // Returns the groups whose members have changed since the last call.
-  std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
+  bool has_changed() const { return !changed_.empty(); }
+  // Updates members(), and returns the groups whose members have changed since the last call.
+  std::set<std::string> take_changed();
 
  private:
   void read(const std::string& name);
@@ -40,7 +42,7 @@ class Groups {
   client::Client& client_;
   const std::function<void()> done_;
   GroupMembers members_;
-  std::set<std::string> changed_;
+  GroupMembers changed_;
   size_t reads_ = 0;  // in flight
   std::optional<Failure> failure_;
   Alive alive_;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "env/jobs.h"
 #include "mirror/mirror.h"
 
 namespace conclave::sim::mirror {
@@ -37,6 +38,7 @@ void Processes::start(uint32_t host) {
   if (are_held_down_ || world_.host(host).running()) return;
   world_.host(host).boot([this, host](const env::World& env) {
     conclave::mirror::Options own = options;
+    if (host % 2 == 0) env.executor.jobs().set_slice(Duration::micros(1));  // so that small subtrees take many slices
     own.process = fmt::format("host {}", host);
     return std::make_shared<Process>(env, std::move(own), findings_);
   });
