@@ -151,8 +151,8 @@ class EtcdEnsemble(Ensemble):
 
     name = "etcd"
 
-    def __init__(self):
-        self.program = shutil.which("etcd")
+    def __init__(self, program=None, options=()):
+        self.program, self.options = program or shutil.which("etcd"), options
         if not self.program:
             raise EnsembleError("etcd is not installed (Debian package etcd-server)")
         super().__init__()
@@ -167,7 +167,7 @@ class EtcdEnsemble(Ensemble):
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                 "--initial-cluster", ",".join(f"m{r.number}={self.peer_url(r)}" for r in self.replicas.values()),
                 "--initial-cluster-token", self.directory.name, "--quota-backend-bytes", str(8 << 30),
-                "--logger", "zap", "--log-level", "warn"]
+                "--logger", "zap", "--log-level", "warn", *self.options]
 
     @staticmethod
     def peer_url(replica):

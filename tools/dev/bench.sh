@@ -37,6 +37,10 @@ cmd_bench() {
     setup_groups build bench && build_preset release conclave conclave_keys_load chubby_measure || return 1
     exec "$PYTHON" "$ROOT/tools/bench/etcd.py" "${@:2}"
   fi
+  if [[ ${1:-} == stalls ]]; then
+    setup_groups build bench && build_preset release conclave conclave_lock_sessions || return 1
+    exec "$PYTHON" "$ROOT/tools/bench/stalls/main.py" "${@:2}"
+  fi
   if [[ ${1:-} == builds ]]; then
     setup_groups build && build_preset release conclave && build_optimized || return 1
     exec "$PYTHON" "$ROOT/tools/bench/builds.py" "$ROOT"/build/{archive,release}/conclave "${@:2}"
