@@ -1,6 +1,6 @@
 # ./dev test --long: the checks that CI has no time for (docs/testing.md). Each part is the function long_PART.
 
-LONG_PARTS=(asan tsan packages release image debian13 arm64 peers consistency)
+LONG_PARTS=(asan tsan packages release image debian13 arm64 peers consistency memory)
 
 long_asan() { cmd_test --asan; }
 long_tsan() { cmd_test --tsan; }
@@ -11,6 +11,11 @@ long_consistency() { cmd_consistency; }
 
 long_peers() {
   setup_groups build test && build_preset release conclave && "$PYTHON" -u "$ROOT/tests/system/zookeeper_39.py"
+}
+
+long_memory() {
+  setup_groups build test && build_preset release conclave &&
+    as_root "$PYTHON" -B -u "$ROOT/tests/system/memory_limit_test.py"
 }
 
 # The README's two commands, in a Debian 13 that has nothing but apt.

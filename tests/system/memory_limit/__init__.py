@@ -1,0 +1,1 @@
+"""The parts of memory_limit_test.py."""
