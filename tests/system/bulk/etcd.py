@@ -48,8 +48,9 @@ class Client(Channel):
         """Opens a stream with that many equal watches, and waits until all of them are created."""
         stream = self.open(WATCH)
         self.send(stream, message(create_request_1=request), times)
-        while times:
+        created = 0
+        while created < times:
             response = fields(self.receive(stream))
-            expect(4 not in response, lambda: f"a watch was canceled: {response.get(6)}")
-            times -= 3 in response
+            expect(4 not in response, lambda: f"a watch was canceled after {created:,} were created: {response.get(6)}")
+            created += 3 in response
         return stream

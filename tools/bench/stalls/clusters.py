@@ -72,7 +72,6 @@ class ObservedCell(RelayedCell):
         self.http_ports = dict(enumerate(free_ports(3), 1))
         super().__init__(settings=SESSION_TIMEOUT | {
             "conclave.tree.container_check_interval_ms": REAPER_INTERVAL_MS,
-            "conclave.chubby.handles_per_session_max": 10_000_000,
             # Like etcd, the cell keeps the history until a client compacts it.
             "conclave.etcd.history_ms": 0, "conclave.etcd.history_bytes": 8192 * MIB})
 

@@ -1,15 +1,18 @@
 """The lock service, which has no peer."""
+import contextlib
+import functools
 import resource
 from typing import Any
 
 import replica_operations
-from bulk import locks
+from bulk import locks, zookeeper
 from bulk.protobuf import repeated
 from cases import expect
 from proxies import FILES_OF_ITS_OWN, SESSIONS_OF_A_LOAD, Load, split
-from trial import Group, Operation, Trial, names
+from trial import Group, Operation, Trial, names, together
 
 DIRECTORY = 1  # its handle
+HOLDERS = 100  # The master commits the calls of one session one after the other.
 CACHING_SESSIONS_MAX = 19_600
 
 
@@ -17,15 +20,19 @@ def new_session(trial: Trial) -> Any:
     return trial.keep(locks.Session(trial.master_port("locks"), trial.timeout_s))
 
 
-def holder(trial: Trial) -> Any:
-    """Returns a session that holds the locks of N files in one directory."""
-    session, paths = new_session(trial), names(b"/locks/", trial.size)
-    session.calls([locks.open_node(DIRECTORY, b"/locks", locks.IF_MISSING, directory=True)])
-    for first in range(0, len(paths), 10_000):
-        files = dict(enumerate(paths[first:first + 10_000], DIRECTORY + 1 + first))
-        session.calls(locks.open_node(handle, path, locks.IF_MISSING) for handle, path in files.items())
-        session.calls(map(locks.acquire, files))
-    return session
+def holders(trial: Trial) -> list[Any]:
+    """Returns sessions that together hold the locks of N files in one directory."""
+    sessions, paths = [new_session(trial) for _ in range(HOLDERS)], names(b"/locks/", trial.size)
+    sessions[0].calls([locks.open_node(DIRECTORY, b"/locks", locks.IF_MISSING, directory=True)])
+    trial.zookeeper().write_all(map(zookeeper.create, paths))
+
+    def lock_share(index: int) -> None:
+        files = dict(enumerate(paths[index::HOLDERS], DIRECTORY + 1))
+        sessions[index].calls(locks.open_node(handle, path) for handle, path in files.items())
+        sessions[index].calls(map(locks.acquire, files))
+
+    together([functools.partial(lock_share, index) for index in range(HOLDERS)])
+    return sessions
 
 
 def caching(trial: Trial) -> tuple[Any, list[Any], int]:
@@ -49,39 +56,39 @@ def list_entries(trial: Trial, session: Any, call: bytes, field: int) -> int:
 
 
 def lock_fill(trial: Trial) -> None:
-    """One session creates N files and acquires their locks."""
+    """100 sessions open N files and acquire their locks."""
     with trial.measured():
-        trial.need(holder)
+        trial.need(holders)
 
 
 def lock_list(trial: Trial) -> None:
     """N locks are listed, as by `conclave locks`."""
-    expect(list_entries(trial, trial.need(holder), locks.LIST_LOCKS, 12) == trial.size, "locks are missing")
+    expect(list_entries(trial, trial.need(holders)[0], locks.LIST_LOCKS, 12) == trial.size, "locks are missing")
 
 
 def lock_directory(trial: Trial) -> None:
     """A directory with N files is read."""
-    count = list_entries(trial, trial.need(holder), locks.read_directory(DIRECTORY), 9)
+    count = list_entries(trial, trial.need(holders)[0], locks.read_directory(DIRECTORY), 9)
     expect(count == trial.size, "files are missing")
 
 
 def lock_monitoring(trial: Trial) -> None:
     """/metrics, the commands and the console's routes are read with N locks."""
-    trial.need(holder)
+    trial.need(holders)
     replica_operations.monitor(trial, "znode_count", trial.size)
 
 
 def lock_snapshot(trial: Trial) -> None:
     """All replicas write a snapshot of N locks."""
-    trial.need(holder)
+    trial.need(holders)
     replica_operations.take_snapshot(trial)
 
 
 def lock_session_end(trial: Trial) -> None:
-    """The session with N locks ends."""
-    session = trial.need(holder)
+    """The 100 sessions with N locks end at once."""
+    sessions = trial.need(holders)
     with trial.measured():
-        session.calls([locks.END_SESSION])
+        together([functools.partial(session.calls, [locks.END_SESSION]) for session in sessions])
     reply, = new_session(trial).calls([locks.LIST_LOCKS])
     expect(not reply.get(12), "locks are still held")
 
@@ -99,7 +106,8 @@ def cached_change(trial: Trial) -> None:
         writer.say("write changed")
         writer.wait_for("written")
         for reader in readers:
-            reader.say("read changed")
+            with contextlib.suppress(BrokenPipeError):  # wait_for() reports why the process has exited.
+                reader.say("read changed")
         for reader in readers:
             reader.wait_for("read")
 
