@@ -13,6 +13,7 @@ namespace conclave::env {
 using TimerId = uint64_t;  // 0 is never given out
 
 class Jobs;
+class Memory;
 
 class Executor {
  public:
@@ -26,11 +27,20 @@ class Executor {
 
   // The long-running work of this loop (env/jobs.h). Loop thread only.
   Jobs& jobs();
+  // The account of the memory that this loop holds (env/memory.h). Loop thread only.
+  Memory& memory();
   // Names what the loop does from now on, for reports of stalls, and returns the previous name. Use Activity.
   virtual std::string_view switch_activity(std::string_view /*name*/) { return {}; }
+  // Is told the estimated cost of work that was just done. The simulator lets that much time pass.
+  virtual void on_work(int64_t /*nanoseconds*/) {}
+
+ protected:
+  // Renews the budgets of jobs. Implementations call it at the start of each turn.
+  void begin_turn();
 
  private:
   std::shared_ptr<Jobs> jobs_;
+  std::shared_ptr<Memory> memory_;
 };
 
 // Names the work of the loop until the end of a scope. The name is a literal.

@@ -7,19 +7,14 @@ namespace conclave::env {
 struct Job::State {
   std::string_view name;
   Step step;
-  Urgency urgency;
+  Lane lane;
   bool is_queued = false;
   TimerId poll = 0;
   Duration pause{0};  // before the last poll
 };
 
-Jobs& Executor::jobs() {
-  if (jobs_ == nullptr) jobs_ = std::make_shared<Jobs>(*this);
-  return *jobs_;
-}
-
-Job::Job(Executor& executor, std::string_view name, Step step, Urgency urgency)
-    : jobs_(executor.jobs()), state_(std::make_shared<State>(State{name, std::move(step), urgency})) {}
+Job::Job(Executor& executor, std::string_view name, Step step, Lane lane)
+    : jobs_(executor.jobs()), state_(std::make_shared<State>(State{name, std::move(step), lane})) {}
 
 void Job::wake() {
   jobs_.enqueue(state_);
@@ -33,7 +28,7 @@ void Job::run_now() {
 
 void Jobs::enqueue(const State& job) {
   if (std::exchange(job->is_queued, true)) return;
-  (job->urgency == Urgency::urgent ? urgent_ : normal_).push_back(job);
+  queues_[std::to_underlying(job->lane)].push_back(job);
   post_turn();
 }
 
@@ -49,26 +44,24 @@ void Jobs::settle(const State& job, Progress progress, bool has_worked) {
 }
 
 void Jobs::post_turn() {
-  if (!std::exchange(is_posted_, true)) executor_.post([this] { run_turn(); });
+  if (std::exchange(is_posted_, true)) return;
+  executor_.post([this] {
+    is_posted_ = false;
+    for (const Lane lane : {Lane::applying, Lane::evaluating, Lane::events, Lane::background}) run(lane);
+  });
 }
 
-void Jobs::run_turn() {
-  is_posted_ = false;
-  spent_by_requests_ = 0;
-  run(urgent_, Budget(8 * slice_));
-  run(normal_, Budget(slice_));
-}
-
-void Jobs::run(Queue& queue, Budget budget) {
-  for (; !queue.empty() && !budget.is_spent(); budget.spend(cost::kUpdate)) {
+void Jobs::run(Lane lane) {
+  auto& queue = queues_[std::to_underlying(lane)];
+  for (; !queue.empty() && left_in(lane) > 0; spent_[std::to_underlying(lane)] += cost::kUpdate) {
     const State job = queue.front().lock();
     queue.pop_front();
     if (job == nullptr) continue;
     job->is_queued = false;
     const Activity activity(executor_, job->name);
-    const int64_t before = budget.left();
-    const Progress progress = job->step(budget);
-    settle(job, progress, budget.left() != before);
+    const int64_t before = left_in(lane);
+    const Progress progress = within_lane(lane, std::ref(job->step));
+    settle(job, progress, left_in(lane) != before);
   }
   if (!queue.empty()) post_turn();
 }

@@ -2,18 +2,19 @@
 // small requests are served in between. Loop thread only.
 //
 // Invariants:
-//   J1  All jobs together get one slice in each turn, in round-robin order, however many there are. Urgent jobs
-//       share eight more.
+//   J1  The jobs of a lane share that lane's slices of each turn, in round-robin order, however many there are.
 //   J2  Requests that try to finish without yielding share four more slices. When those are spent, each request gets
 //       only enough to read a few items.
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "base/work/budget.h"
 #include "env/executor.h"
@@ -30,8 +31,13 @@ inline Progress done_if(bool is_done) {
   return is_done ? Progress::done : Progress::more;
 }
 
-// An urgent job has a backlog that grows while it waits, as that of watch events grows with each write.
-enum class Urgency : uint8_t { normal, urgent };
+// Each lane has its own share of a turn, so that none starves another. They run in this order.
+enum class Lane : uint8_t {
+  applying,    // committed transactions: four slices
+  evaluating,  // requests at the master: three slices
+  events,      // watch events, whose backlog grows with each write: four slices
+  background,  // everything else: one slice
+};
 
 // Destroying a job cancels it. Its own step may do that.
 class Job {
@@ -40,7 +46,7 @@ class Job {
   using Step = std::move_only_function<Progress(Budget&)>;
 
   // `name` is a literal that operators see in reports of stalls. The job sleeps at first.
-  Job(Executor& executor, std::string_view name, Step step, Urgency urgency = Urgency::normal);
+  Job(Executor& executor, std::string_view name, Step step, Lane lane = Lane::background);
   Job(const Job&) = delete;
   Job& operator=(const Job&) = delete;
 
@@ -69,31 +75,57 @@ class Jobs {
   // Returns `work(Budget&)`, called with a request's share of this turn (J2).
   template <class Work>
   auto within_turn(Work work) {
-    const int64_t granted = std::min(slice_ / 2, std::max(4 * slice_ - spent_by_requests_, kRequestMin));
-    Budget budget(granted);
-    auto result = work(budget);
-    spent_by_requests_ += granted - budget.left();
-    if (spent_by_requests_ > slice_) post_turn();
-    return result;
+    return spend(&spent_by_requests_, std::min(slice_ / 2, std::max(4 * slice_ - spent_by_requests_, kRequestMin)),
+                 work);
+  }
+  // Returns `work(Budget&)`, called with what the lane has left of this turn, which may be nothing. It is for work that
+  // usually needs no job, and wakes one if it does.
+  template <class Work>
+  auto within_lane(Lane lane, Work work) {
+    return spend(&spent_[std::to_underlying(lane)], left_in(lane), work);
+  }
+  // Counts work that is done without a budget at hand, for example by an observer of a transaction. It is taken from
+  // the budget that is in use, if there is one.
+  void charge(size_t nanoseconds) {
+    current_ != nullptr ? current_->spend(nanoseconds) : executor_.on_work(static_cast<int64_t>(nanoseconds));
   }
 
  private:
+  friend class Executor;
   friend class Job;
   using State = std::shared_ptr<Job::State>;
-  using Queue = std::deque<std::weak_ptr<Job::State>>;
   static constexpr int64_t kRequestMin = 2000;
+  static constexpr std::array<int64_t, 4> kSlices = {4, 3, 4, 1};  // by lane
 
+  template <class Work>
+  auto spend(int64_t* spent, int64_t granted, Work& work) {
+    Budget budget(granted);
+    Budget* const outer = std::exchange(current_, &budget);
+    auto result = work(budget);
+    current_ = outer;
+    *spent += granted - budget.left();
+    executor_.on_work(granted - budget.left());
+    return result;
+  }
+  int64_t left_in(Lane lane) const {
+    return kSlices[std::to_underlying(lane)] * slice_ - spent_[std::to_underlying(lane)];
+  }
+  void renew() {
+    spent_ = {};
+    spent_by_requests_ = 0;
+  }
   void enqueue(const State& job);
   void settle(const State& job, Progress progress, bool has_worked);
   void post_turn();
-  void run_turn();
-  void run(Queue& queue, Budget budget);
+  void run(Lane lane);
 
   Executor& executor_;
   int64_t slice_ = kSlice.us * 1000;
-  int64_t spent_by_requests_ = 0;  // since run_turn()
-  Queue normal_;
-  Queue urgent_;
+  // In this turn.
+  std::array<int64_t, kSlices.size()> spent_{};
+  int64_t spent_by_requests_ = 0;
+  Budget* current_ = nullptr;
+  std::array<std::deque<std::weak_ptr<Job::State>>, kSlices.size()> queues_;
   bool is_posted_ = false;
 };
 

@@ -35,11 +35,11 @@ TEST_F(JobsTest, AllJobsShareOneSliceOfEachTurn) {
   EXPECT_EQ(turns(), "aaaa|bbbb|caaa|baa|");
 }
 
-TEST_F(JobsTest, UrgentJobsGetMoreButDoNotStarveOthers) {
-  Job a(executor, "a", writes('a', 5)), b(executor, "b", writes('b', 33), Urgency::urgent);
+TEST_F(JobsTest, EventsGetMoreButDoNotStarveOthers) {
+  Job a(executor, "a", writes('a', 5)), b(executor, "b", writes('b', 17), Lane::events);
   a.wake();
   b.wake();
-  EXPECT_EQ(turns(), std::string(32, 'b') + "aaaa|ba|");
+  EXPECT_EQ(turns(), std::string(16, 'b') + "aaaa|ba|");
 }
 
 TEST_F(JobsTest, RequestsShareABudgetThatTheNextTurnRenews) {
@@ -54,6 +54,19 @@ TEST_F(JobsTest, RequestsShareABudgetThatTheNextTurnRenews) {
   EXPECT_EQ(take_all(), 2000);
   executor.run_turn();
   EXPECT_EQ(take_all(), 200'000);
+}
+
+TEST_F(JobsTest, ChargedWorkCountsForTheLaneThatIsRunning) {
+  Jobs& jobs = executor.jobs();
+  const auto left = [&] { return jobs.within_lane(Lane::applying, [](Budget& budget) { return budget.left(); }); };
+  EXPECT_EQ(left(), 1'600'000);
+  EXPECT_TRUE(jobs.within_lane(Lane::applying, [&](Budget& budget) {
+    jobs.charge(1'600'000);
+    return budget.is_spent();
+  }));
+  EXPECT_EQ(left(), 0);
+  executor.run_turn();
+  EXPECT_EQ(left(), 1'600'000);
 }
 
 TEST_F(JobsTest, ADestroyedJobDoesNotRunAgain) {

@@ -38,7 +38,7 @@ class FakeExecutor final : public Executor {
   }
   // Runs what is posted, and what that posts.
   void run() {
-    while (!tasks_.empty()) {
+    for (begin_turn(); !tasks_.empty(); begin_turn()) {
       Task task = std::move(tasks_.front());
       tasks_.pop_front();
       task();
@@ -47,6 +47,7 @@ class FakeExecutor final : public Executor {
   // Runs only what is posted now, as one turn of a loop does. Returns false if there was nothing.
   bool run_turn() {
     std::deque<Task> turn = std::exchange(tasks_, {});
+    begin_turn();
     for (Task& task : turn) task();
     return !turn.empty();
   }

@@ -37,7 +37,8 @@ void Life::be_busy() {
   busy_ = true;
   const auto low = static_cast<uint64_t>(slow_min_.us);
   const auto high = static_cast<uint64_t>(slow_max_.us);
-  scheduler_.after(Duration::micros(static_cast<int64_t>(random_.between(low, high))), [this] {
+  const auto slow_us = static_cast<int64_t>(high == 0 ? 0 : random_.between(low, high));
+  scheduler_.after(Duration::micros(slow_us + std::exchange(work_ns_, 0) / 1000), [this] {
     busy_ = false;
     drain();
   });
@@ -48,12 +49,13 @@ void Life::drain() {
   if (!alive || paused_ || busy_ || waiting_.empty()) return;
   for (size_t turn = waiting_.size(); turn > 0 && alive; --turn) {
     Task event = std::move(waiting_.front());
+    begin_event();
     event();  // still first in the queue, so that nothing that enters meanwhile overtakes
     if (!alive) return;
     waiting_.pop_front();
     event_done();
   }
-  if (alive && slow_max_.us > 0) be_busy();
+  if (alive && (slow_max_.us > 0 || work_ns_ >= kWorkNsMin)) be_busy();
 }
 
 }  // namespace conclave::sim

@@ -38,9 +38,10 @@ class Life {
       waiting_.push_back(std::forward<F>(event));
       return;
     }
+    begin_event();
     event();
     event_done();
-    if (slow_max_.us > 0) be_busy();
+    if (slow_max_.us > 0 || work_ns_ >= kWorkNsMin) be_busy();
   }
   bool free() const { return !paused_ && !busy_ && waiting_.empty(); }
   // Called between two events that entered as one, such as the tasks of a turn: a place where the life may end.
@@ -59,6 +60,16 @@ class Life {
   // After each turn the loop is busy for a random time up to `max`, at least `min`. Zero: no time, the default.
   void set_slow(Duration min, Duration max);
 
+  // Each event is a turn for the budgets of jobs, which `renew` renews.
+  void on_each_event(std::function<void()> renew) { renew_ = std::move(renew); }
+  // The event has done work that takes so long. The loop is busy for that time afterwards.
+  void charge(int64_t nanoseconds) {
+    work_ns_ += nanoseconds;
+    event_work_ns_ += nanoseconds;
+  }
+  // Of the event that is running, or ran last.
+  Duration event_work() const { return Duration::micros(event_work_ns_ / 1000); }
+
   // Calls `crash` once, after the `events`th event from now. Zero: never.
   void crash_after(uint64_t events, std::function<void()> crash);
 
@@ -66,6 +77,12 @@ class Life {
   void end();
 
  private:
+  static constexpr int64_t kWorkNsMin = 100'000;  // less is saved up
+
+  void begin_event() {
+    event_work_ns_ = 0;
+    if (renew_) renew_();
+  }
   void count_down();
   void be_busy();
   void drain();
@@ -80,6 +97,9 @@ class Life {
   uint64_t events_run_ = 0;
   uint64_t events_left_ = 0;  // until crash_; 0: none is planned
   std::function<void()> crash_;
+  std::function<void()> renew_;
+  int64_t work_ns_ = 0;  // for which no time has passed yet
+  int64_t event_work_ns_ = 0;
 };
 
 }  // namespace conclave::sim

@@ -1,5 +1,7 @@
 #include "sim/world/loop.h"
 
+#include "env/jobs.h"
+
 namespace conclave::sim {
 namespace {
 
@@ -60,6 +62,16 @@ void Executor::run_timer(env::TimerId id) {
 void Executor::cancel(env::TimerId id) {
   const auto timer = timers_.extract(id);
   if (!timer.empty() && timer.mapped().event != 0) scheduler_.cancel(timer.mapped().event);
+}
+
+void Executor::charge_for_work(int64_t factor) {
+  work_factor_ = factor;
+  jobs().set_slice(Duration::micros(env::Jobs::kSlice.us / factor));
+}
+
+void Executor::on_work(int64_t nanoseconds) {
+  life_->charge(nanoseconds * work_factor_);
+  if (life_->event_work() > longest_turn_.work) longest_turn_ = {life_->event_work(), activity_};
 }
 
 void Executor::clock_changed() {

@@ -36,10 +36,24 @@ class Entropy final : public env::Entropy {
 class Executor final : public env::Executor {
  public:
   Executor(Scheduler& scheduler, Trace& trace, const HostClock& clock, std::shared_ptr<Life> life)
-      : scheduler_(scheduler), trace_(trace), clock_(clock), life_(std::move(life)) {}
+      : scheduler_(scheduler), trace_(trace), clock_(clock), life_(std::move(life)) {
+    life_->on_each_event([this] { begin_turn(); });
+  }
   void post(Task task) override;
   env::TimerId schedule(Duration delay, Task task) override;
   void cancel(env::TimerId timer) override;
+
+  void on_work(int64_t nanoseconds) override;
+
+  // From now on work takes time: `factor` times its estimate. Slices are that much shorter, so that a small state
+  // behaves like one that is `factor` times as large. By default work takes no time.
+  void charge_for_work(int64_t factor);
+  struct LongestTurn {
+    Duration work{0};
+    std::string_view job;  // that was running at its end
+  };
+  const LongestTurn& longest_turn() const { return longest_turn_; }
+  std::string_view switch_activity(std::string_view name) override { return std::exchange(activity_, name); }
 
   // The host's clock runs differently now.
   void clock_changed();
@@ -64,6 +78,9 @@ class Executor final : public env::Executor {
   bool turn_pending_ = false;
   std::map<env::TimerId, Timer> timers_;
   env::TimerId last_timer_ = 0;
+  int64_t work_factor_ = 0;
+  std::string_view activity_;
+  LongestTurn longest_turn_;
 };
 
 class Worker final : public env::Worker {

@@ -43,7 +43,7 @@ Watches::Watches(Cell& cell)
       next_progress_(cell.context().clock.now() + cell.settings().progress_interval),
       distribute_(
           cell.context().executor, "etcd watch events", [this](Budget& budget) { return distribute(budget); },
-          env::Urgency::urgent),
+          env::Lane::events),
       check_permissions_(
           cell.context().executor, "etcd watch permissions",
           [this](Budget& budget) {
@@ -58,7 +58,7 @@ Watches::Stream::Stream(Watches& all, CallPtr its_call)
       number(++all.last_number_),
       job(
           all.cell_.context().executor, "etcd watch stream",
-          [&all, this](Budget& budget) { return all.serve(*this, budget); }, env::Urgency::urgent) {}
+          [&all, this](Budget& budget) { return all.serve(*this, budget); }, env::Lane::events) {}
 
 // --- requests
 
@@ -100,7 +100,8 @@ std::string Watches::why_refused(const Stream& stream, const api::WatchCreate& r
     return "mvcc: duplicate watch ID provided on the WatchStream";
   }
   const Limits& limits = cell_.settings().limits;
-  const bool is_full = all_.size() >= limits.watches_max || bytes_ >= limits.watch_bytes_max;
+  const bool is_full = all_.size() >= limits.watches_max || memory_.bytes() >= limits.watch_bytes_max ||
+                       !memory_.may_keep(sizeof(Watch));
   return is_full ? "conclave: this replica has too many watches" : "";
 }
 
@@ -129,7 +130,7 @@ void Watches::create(Stream& stream, api::WatchCreate request) {
   auto made = std::make_shared<Watch>(*stream.call, std::move(request), ++last_number_);
   Watch& watch = *(stream.watches[response.watch_id] = std::move(made));
   all_.emplace(watch.number, &watch);
-  bytes_ += watch.bytes();
+  memory_.add(watch.bytes());
   watch.users_changes = users_changes_;
   const int64_t start = watch.asked.start_revision;
   if (start != 0) stream.starts.insert(start);
@@ -150,7 +151,7 @@ void Watches::remove(Watch& watch) {
   behind_ -= stream.behind.erase(watch.number);
   stream.starts.extract(watch.asked.start_revision);
   all_.erase(watch.number);
-  bytes_ -= watch.bytes();
+  memory_.remove(watch.bytes());
   stream.watches.erase(stream.watches.find(watch.asked.watch_id));
 }
 

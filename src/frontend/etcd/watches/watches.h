@@ -94,7 +94,7 @@ class Watches final : Distribution::Receiver {
   Distribution distribution_;
   uint64_t last_number_ = 0;
   size_t behind_ = 0;
-  size_t bytes_ = 0;
+  env::Reservation memory_{cell_.context().executor.memory(), env::Use::watches};
   int64_t compacted_;
   uint64_t users_revision_;
   uint64_t users_changes_ = 0;
