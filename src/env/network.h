@@ -37,6 +37,13 @@ class StreamHandler {
   virtual void on_closed(const Error& reason) = 0;
 };
 
+// When a turn of the loop has more input or output than it has time for.
+enum class Priority : uint8_t {
+  normal,  // served in each turn in which it is reported
+  client,  // may wait for a later turn, and is read in small pieces
+  peer,    // served in every turn, however many others are ready
+};
+
 // An open connection. Destroying it closes at once; no handler is called afterwards.
 class Stream {
  public:
@@ -55,6 +62,7 @@ class Stream {
   virtual void close_after_writes() = 0;
   // The other side has said what it comes for. Until then the network may close the connection to make room for others.
   virtual void keep() {}
+  virtual void set_priority(Priority /*priority*/) {}
   // Whether nobody on the way can read or change what goes through from now on.
   virtual bool encrypted() const { return false; }
   // Its literal address, whatever name was connected to.

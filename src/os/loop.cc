@@ -16,6 +16,8 @@ namespace conclave::os {
 namespace {
 
 constexpr int kEventsMax = 256;  // per turn
+constexpr Duration kInputTime = Duration::micros(1500);
+constexpr Duration kOutputTime = Duration::micros(1500);
 thread_local const Loop* loop_of_this_thread = nullptr;
 
 }  // namespace
@@ -107,7 +109,7 @@ void Loop::run() {
 }
 
 int Loop::timeout_us() {
-  if (!tasks_.empty() || remote_ || stopping_ || !flushers_.empty()) return 0;
+  if (!tasks_.empty() || remote_ || stopping_ || !flushers_.empty() || !patient_flushers_.empty()) return 0;
   const auto next = timers_.next();
   if (!next) return -1;
   const int64_t left = (*next - clock_.now()).us;
@@ -119,16 +121,19 @@ void Loop::wait() {
   const int count = wait_for_events(epoll_.get(), events, timeout_us());
   const int code = errno;
   if (observer_ != nullptr) observer_->on_turn_begins();
+  begin_turn();
+  ++turn_;
   if (count < 0) {
     CONCLAVE_ASSERT(code == EINTR);
     return;
   }
   ready_.clear();
-  ready_events_.clear();
+  if (count == kEventsMax) {
+    for (Watcher* const watcher : always_served_) ready_.push_back({watcher, EPOLLIN | EPOLLOUT});
+  }
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<size_t>(i)];
-    ready_.push_back(static_cast<Watcher*>(event.data.ptr));
-    ready_events_.push_back(event.events);
+    ready_.push_back({static_cast<Watcher*>(event.data.ptr), event.events});
     if (event.data.ptr != nullptr) continue;
     uint64_t wake_ups = 0;
     [[maybe_unused]] const ssize_t n = read(wake_.get(), &wake_ups, sizeof(wake_ups));
@@ -137,27 +142,43 @@ void Loop::wait() {
   ready_.clear();
 }
 
-void Loop::dispatch() {
-  const auto serve = [this](size_t i) {
-    Watcher* const watcher = std::exchange(ready_[i], nullptr);  // null: the wake-up, or unwatched meanwhile
-    if (watcher != nullptr) watcher->on_ready(ready_events_[i]);
-  };
-  size_t with_little = 0;
-  for (size_t i = 0; i < ready_.size(); ++i) {
-    if (ready_[i] != nullptr && ready_[i]->receives_from(ready_events_[i]) >= 0) {
-      ++with_little;
-    } else {
-      serve(i);
-    }
-  }
-  if (with_little >= SocketCalls::kTogetherMin) {
-    for (size_t i = 0; i < ready_.size();) i = receive_together(i);
-  } else {
-    for (size_t i = 0; i < ready_.size(); ++i) serve(i);
+void Loop::serve(size_t i) {
+  if (Watcher* const watcher = std::exchange(ready_[i].watcher, nullptr)) {
+    watcher->served_in_ = turn_;
+    watcher->on_ready(ready_[i].events);
   }
 }
 
-// Serves the next SocketCalls::kMax of ready_, from place `i` on; returns where to go on.
+// Sockets that are left are reported again, since they are level-triggered. The least recently served ones go first
+// then.
+void Loop::dispatch() {
+  if (std::exchange(has_left_input_, false)) {
+    std::ranges::stable_sort(ready_, {}, [](const Ready& one) { return one.watcher ? one.watcher->served_in_ : 0; });
+  }
+  const auto has_little = [](const Ready& one) { return one.watcher && one.watcher->receives_from(one.events) >= 0; };
+  const bool together = std::cmp_greater_equal(std::ranges::count_if(ready_, has_little), SocketCalls::kTogetherMin);
+  input_until_ = clock_.now() + kInputTime;
+  for (size_t i = 0; i < ready_.size(); ++i) {
+    const Ready& one = ready_[i];
+    if (one.watcher != nullptr && !one.watcher->may_wait() && !(together && has_little(one))) serve(i);
+  }
+  input_until_ = clock_.now() + kInputTime;
+  bool is_first = true;
+  for (size_t i = 0; i < ready_.size();) {
+    if (ready_[i].watcher == nullptr) {
+      ++i;
+    } else if (ready_[i].watcher->may_wait() && !std::exchange(is_first, false) && !has_time_for_input()) {
+      has_left_input_ = true;
+      ++i;
+    } else if (together && has_little(ready_[i])) {
+      i = receive_together(i);
+    } else {
+      serve(i++);
+    }
+  }
+}
+
+// Serves the next sockets with little input, from place `i` on, up to one that has more; returns where to continue.
 size_t Loop::receive_together(size_t i) {
   if (small_buffers_ == nullptr) {
     small_buffers_ = std::make_unique_for_overwrite<char[]>(SocketCalls::kMax * kSmallBytes);
@@ -165,15 +186,18 @@ size_t Loop::receive_together(size_t i) {
   const auto buffer = [this](size_t call) { return small_buffers_.get() + call * kSmallBytes; };
   std::array<size_t, SocketCalls::kMax> places;
   for (; i < ready_.size() && calls_.size() < SocketCalls::kMax; ++i) {
-    const int fd = ready_[i] == nullptr ? -1 : ready_[i]->receives_from(ready_events_[i]);
-    if (fd < 0) continue;  // it changed its mind: the next turn asks again
+    if (ready_[i].watcher == nullptr) continue;
+    const int fd = ready_[i].watcher->receives_from(ready_[i].events);
+    if (fd < 0) break;
     places[calls_.size()] = i;
     calls_.receive(fd, buffer(calls_.size()), kSmallBytes);
   }
   const std::span<const ssize_t> received = calls_.run();
   for (size_t call = 0; call < received.size(); ++call) {
-    Watcher* const watcher = ready_[places[call]];  // null: unwatched meanwhile
-    if (watcher != nullptr) watcher->on_received(received[call], buffer(call));
+    Watcher* const watcher = ready_[places[call]].watcher;
+    if (watcher == nullptr) continue;
+    watcher->served_in_ = turn_;
+    watcher->on_received(received[call], buffer(call));
   }
   return i;
 }
@@ -198,24 +222,33 @@ void Loop::run_tasks() {
   for (Task& task : local) task();
 }
 
+// A flush may add to the queues, and forget() clears places in them.
 void Loop::run_flushes() {
-  for (size_t i = 0; i < flushers_.size(); ++i) {  // a flush may add to the list, and forget() clears places in it
-    if (flushers_[i] == nullptr) continue;
-    if (sendings_.empty()) sendings_.resize(SocketCalls::kMax);
-    if (flushers_[i]->describe(&sendings_[senders_.size()])) {
-      flushers_[i]->queued_ = false;
-      senders_.push_back(std::exchange(flushers_[i], nullptr));
-      if (senders_.size() == SocketCalls::kMax) send_together();
+  if (flushers_.empty() && patient_flushers_.empty()) return;
+  const Instant until = clock_.now() + kOutputTime;
+  for (bool is_first = true;;) {
+    const bool takes_patient = flushers_.empty();
+    if (takes_patient && (patient_flushers_.empty() || (!is_first && senders_.empty() && clock_.now() >= until))) {
+      if (senders_.empty()) return;
+      send_together();
       continue;
     }
-    send_together();
-    Flusher* const flusher = std::exchange(flushers_[i], nullptr);
-    if (flusher == nullptr) continue;
-    flusher->queued_ = false;
-    flusher->flush();
+    is_first = is_first && !takes_patient;
+    flush_next(takes_patient ? patient_flushers_ : flushers_);
   }
-  send_together();
-  flushers_.clear();
+}
+
+void Loop::flush_next(std::deque<Flusher*>& queue) {
+  if (sendings_.empty()) sendings_.resize(SocketCalls::kMax);
+  const bool joins = queue.front() != nullptr && queue.front()->describe(&sendings_[senders_.size()]);
+  if (!joins && queue.front() != nullptr) send_together();
+  Flusher* const flusher = queue.front();
+  queue.pop_front();
+  if (flusher == nullptr) return;
+  flusher->queued_ = false;
+  if (!joins) return flusher->flush();
+  senders_.push_back(flusher);
+  if (senders_.size() == SocketCalls::kMax) send_together();
 }
 
 void Loop::send_together() {
@@ -249,18 +282,25 @@ void Loop::rewatch(int fd, uint32_t epoll_events, Watcher* watcher) {
 
 void Loop::unwatch(int fd, Watcher* watcher) {
   epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, fd, nullptr);
-  std::replace(ready_.begin(), ready_.end(), watcher, static_cast<Watcher*>(nullptr));
+  for (Ready& one : ready_) {
+    if (one.watcher == watcher) one.watcher = nullptr;
+  }
 }
 
-void Loop::flush_later(Flusher* flusher) {
-  if (std::exchange(flusher->queued_, true)) return;
-  flushers_.push_back(flusher);
+void Loop::set_always_served(Watcher* watcher, bool is_served) {
+  std::erase(always_served_, watcher);
+  if (is_served) always_served_.push_back(watcher);
+}
+
+void Loop::flush_later(Flusher* flusher, bool may_wait) {
+  if (!std::exchange(flusher->queued_, true)) (may_wait ? patient_flushers_ : flushers_).push_back(flusher);
 }
 
 void Loop::forget(Flusher* flusher) {
-  std::replace(senders_.begin(), senders_.end(), flusher, static_cast<Flusher*>(nullptr));
+  std::ranges::replace(senders_, flusher, nullptr);
   if (!std::exchange(flusher->queued_, false)) return;
-  std::replace(flushers_.begin(), flushers_.end(), flusher, static_cast<Flusher*>(nullptr));
+  std::ranges::replace(flushers_, flusher, nullptr);
+  std::ranges::replace(patient_flushers_, flusher, nullptr);
 }
 
 }  // namespace conclave::os

@@ -4,12 +4,16 @@
 // written meanwhile. So what a turn writes to one socket leaves in one system call, and a batch of requests that
 // arrived together is answered together.
 //
+// The input and the output of clients each get a limited time in a turn, and what is left waits for the next one. Peers
+// are served in every turn.
+//
 // post() and stop() are safe from any thread; everything else is for the loop thread, or the time before run().
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <sys/uio.h>
@@ -36,6 +40,12 @@ class Watcher {
   virtual int receives_from(uint32_t /*epoll_events*/) const { return -1; }
   // What recv() returned, or minus its errno. There was room for Loop::kSmallBytes; valid during the call.
   virtual void on_received(ssize_t /*n*/, const char* /*bytes*/) {}
+  // True: its input may wait for a later turn.
+  virtual bool may_wait() const { return false; }
+
+ private:
+  friend class Loop;
+  uint64_t served_in_ = 0;  // a turn
 };
 
 // One sendmsg(), and what it needs while it is made.
@@ -103,8 +113,13 @@ class Loop final : public env::Executor {
   void rewatch(int fd, uint32_t epoll_events, Watcher* watcher);
   void unwatch(int fd, Watcher* watcher);
 
-  // Calls flusher->flush() once at the end of this turn.
-  void flush_later(Flusher* flusher);
+  // While more sockets are ready than a turn hears of, such a watcher is tried in every turn, ready or not.
+  void set_always_served(Watcher* watcher, bool is_served);
+  // False: this turn has read enough.
+  bool has_time_for_input() const { return clock_.now() < input_until_; }
+
+  // Calls flusher->flush() once at the end of this turn, or of a later one if it may wait.
+  void flush_later(Flusher* flusher, bool may_wait = false);
   void forget(Flusher* flusher);
 
   // One buffer for whoever reads right now: valid until control returns to the loop.
@@ -114,6 +129,8 @@ class Loop final : public env::Executor {
   void wait();
   void dispatch();
   size_t receive_together(size_t from);
+  void serve(size_t i);
+  void flush_next(std::deque<Flusher*>& queue);
   void send_together();
   void run_timers();
   void run_tasks();
@@ -130,13 +147,22 @@ class Loop final : public env::Executor {
   std::unique_ptr<char[]> read_buffer_;
   TimerQueue timers_;
   std::vector<Task> tasks_;  // posted from the loop thread
-  std::vector<Flusher*> flushers_;
+  std::deque<Flusher*> flushers_;
+  std::deque<Flusher*> patient_flushers_;
   SocketCalls calls_;
   std::vector<Sending> sendings_;  // being made, by
   std::vector<Flusher*> senders_;
   std::unique_ptr<char[]> small_buffers_;  // SocketCalls::kMax times kSmallBytes, once needed
-  std::vector<Watcher*> ready_;            // what is left of the batch being dispatched
-  std::vector<uint32_t> ready_events_;
+  struct Ready {
+    Watcher* watcher;  // null: the wake-up, served, or unwatched meanwhile
+    uint32_t events;
+  };
+  std::vector<Ready> ready_;  // the batch being dispatched
+  std::vector<Watcher*> always_served_;
+  uint64_t turn_ = 0;
+  Instant input_until_{0};
+  bool has_left_input_ = false;  // in the last turn
+
   std::atomic<bool> stopping_{false};
 
   std::mutex mutex_;

@@ -3,7 +3,10 @@
 
 #include <algorithm>
 #include <csignal>
+#include <deque>
 #include <gtest/gtest.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <thread>
 #include <vector>
 
@@ -193,6 +196,64 @@ TEST(Entropy, AMillionPasswordsDiffer) {
   for (Bytes& password : passwords) password = entropy.bytes(16);
   std::ranges::sort(passwords);
   EXPECT_EQ(std::ranges::adjacent_find(passwords), passwords.end());
+}
+
+// Is always ready, and uses up the whole time that a turn has for clients.
+struct Busy final : Watcher, Flusher {
+  Busy(Loop& its_loop, char its_letter, std::string* its_log) : loop(its_loop), letter(its_letter), log(its_log) {
+    loop.watch(fd.get(), EPOLLIN, this);
+  }
+  ~Busy() override { loop.unwatch(fd.get(), this); }
+  bool may_wait() const override { return letter != 'P'; }
+  void on_ready(uint32_t) override { flush(); }
+  void flush() override {
+    *log += letter;
+    if (may_wait()) std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  }
+
+  Loop& loop;
+  const char letter;
+  std::string* const log;
+  Fd fd{eventfd(1, 0)};
+};
+
+class LoopTurns : public ::testing::Test {
+ protected:
+  void run(int turns) {
+    std::function<void()> count = [&] {
+      log += '|';
+      --turns == 0 ? loop.stop() : loop.post(count);
+    };
+    loop.post(count);
+    loop.run();
+  }
+
+  Loop loop;
+  std::string log;
+  std::deque<Busy> sockets;
+};
+
+TEST_F(LoopTurns, ClientsTakeTurnsAndPeersAreServedInEach) {
+  for (const char letter : {'a', 'b', 'c', 'P'}) sockets.emplace_back(loop, letter, &log);
+  run(5);
+  EXPECT_EQ(log, "Pa|Pb|Pc|Pa|Pb|");
+}
+
+TEST_F(LoopTurns, APeerIsServedHoweverManyClientsAreReady) {
+  for (int i = 0; i < 600; ++i) sockets.emplace_back(loop, 'c', &log);
+  loop.set_always_served(&sockets.emplace_back(loop, 'P', &log), true);
+  run(2);
+  EXPECT_EQ(log, "Pc|Pc|");
+}
+
+TEST_F(LoopTurns, OutputToClientsIsSpreadOverTurnsInOrder) {
+  for (const char letter : {'a', 'b', 'P'}) {
+    Busy& socket = sockets.emplace_back(loop, letter, &log);
+    loop.rewatch(socket.fd.get(), 0, &socket);
+    loop.flush_later(&socket, socket.may_wait());
+  }
+  run(3);
+  EXPECT_EQ(log, "|Pa|b|");
 }
 
 }  // namespace

@@ -53,6 +53,9 @@ class TlsStream final : public env::Stream, private env::StreamHandler {
   void keep() override {
     if (under_ != nullptr) under_->keep();
   }
+  void set_priority(env::Priority priority) override {
+    if (under_ != nullptr) under_->set_priority(priority);
+  }
   bool encrypted() const override { return state_ == State::open; }
   void end_data() override;
   void close_after_writes() override;

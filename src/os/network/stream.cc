@@ -16,6 +16,9 @@ constexpr size_t kJoinBelow = 4 << 10;   // smaller writes are copied behind the
 constexpr size_t kJoinedMax = 16 << 10;  // until it is this long
 constexpr size_t kPartsMax = 64;         // of one sendmsg
 constexpr int kReadsPerTurnMax = 4;      // full buffers; then others get their turn
+// One read of a client. Even of the shortest requests, so many bytes take only a few milliseconds.
+constexpr size_t kClientReadBytes = 32 << 10;
+constexpr size_t kSentTogetherBytesMax = 64 << 10;  // a longer send is made alone, so that the loop can stop after it
 
 Error closed_by_peer() {
   return Error{ErrorKind::closed, "closed by the other side"};
@@ -31,6 +34,7 @@ TcpStream::~TcpStream() {
   loop_.forget(this);
   if (linger_ != 0) loop_.cancel(linger_);
   if (watched_) loop_.unwatch(fd_.get(), this);
+  if (priority_ == env::Priority::peer) loop_.set_always_served(this, false);
 }
 
 void TcpStream::enter(std::shared_ptr<Newcomers> newcomers) {
@@ -40,6 +44,11 @@ void TcpStream::enter(std::shared_ptr<Newcomers> newcomers) {
 
 void TcpStream::keep() {
   if (const auto left = std::exchange(newcomers_, nullptr)) left->leave(newcomer_);
+}
+
+void TcpStream::set_priority(env::Priority priority) {
+  priority_ = priority;
+  loop_.set_always_served(this, priority == env::Priority::peer && watched_);
 }
 
 void TcpStream::make_room() {
@@ -72,7 +81,7 @@ void TcpStream::write(Bytes bytes) {
   } else {
     queue_.push_back(std::move(bytes));
   }
-  if (!blocked_) loop_.flush_later(this);
+  if (!blocked_) loop_.flush_later(this, may_wait());
 }
 
 void TcpStream::pause_reading() {
@@ -91,7 +100,7 @@ void TcpStream::resume_reading() {
 
 void TcpStream::end_data() {
   if (state_ != State::open || std::exchange(data_ended_, true)) return;
-  loop_.flush_later(this);
+  loop_.flush_later(this, may_wait());
 }
 
 void TcpStream::close_after_writes() {
@@ -100,7 +109,7 @@ void TcpStream::close_after_writes() {
   data_ended_ = true;
   linger();
   update_watch();
-  loop_.flush_later(this);  // sends the FIN too, in a turn of its own
+  loop_.flush_later(this, may_wait());  // sends the FIN too, in a turn of its own
 }
 
 // A slow reader gets its whole answer; one that does not read at all is given up.
@@ -136,6 +145,7 @@ void TcpStream::update_watch() {
     });
   }
   watched_ = wanted;
+  if (priority_ == env::Priority::peer) loop_.set_always_served(this, watched_.has_value());
 }
 
 void TcpStream::on_ready(uint32_t events) {
@@ -156,9 +166,11 @@ void TcpStream::on_ready(uint32_t events) {
 }
 
 void TcpStream::read_some() {
-  for (int reads = 0; reads < kReadsPerTurnMax; ++reads) {
+  const size_t full = may_wait() ? kClientReadBytes : Loop::kReadBufferBytes;
+  for (size_t read = 0; read < kReadsPerTurnMax * Loop::kReadBufferBytes; read += full) {
+    if (read > 0 && priority_ != env::Priority::normal && !loop_.has_time_for_input()) return;
     const bool little = state_ == State::open && handler_ != nullptr && handler_->wants_little();
-    const size_t room = little ? Loop::kSmallBytes : Loop::kReadBufferBytes;
+    const size_t room = little ? Loop::kSmallBytes : full;
     const ssize_t n = recv(fd_.get(), loop_.read_buffer(), room, 0);
     if (!took_in(n < 0 ? -errno : n, loop_.read_buffer(), room)) return;
   }
@@ -170,7 +182,7 @@ int TcpStream::receives_from(uint32_t events) const {
 }
 
 void TcpStream::on_received(ssize_t n, const char* bytes) {
-  if (took_in(n, bytes, Loop::kSmallBytes)) read_some();
+  if (took_in(n, bytes, Loop::kSmallBytes) && (!may_wait() || loop_.has_time_for_input())) read_some();
 }
 
 // `n` as SocketCalls has it. True: there may be more to read.
@@ -203,6 +215,7 @@ void TcpStream::flush() {
 
 bool TcpStream::describe(Sending* sending) {
   if (state_ != State::open || blocked_ || queue_empty() || queue_.size() - head_ > sending->parts.size()) return false;
+  if (may_wait() && unsent_ > kSentTogetherBytesMax) return false;
   sending->fd = fd_.get();
   sending->bytes = gather(sending->parts, &sending->message);
   return true;
@@ -210,7 +223,7 @@ bool TcpStream::describe(Sending* sending) {
 
 void TcpStream::on_sent(const Sending& sending, ssize_t n) {
   if (!sent(n, sending.bytes)) return;
-  if (!blocked_ && !queue_empty()) return loop_.flush_later(this);  // it was interrupted
+  if (!blocked_ && !queue_empty()) return loop_.flush_later(this, may_wait());  // it was interrupted
   finish_sending();
 }
 

@@ -40,6 +40,7 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   void end_data() override;
   void close_after_writes() override;
   void keep() override;
+  void set_priority(env::Priority priority) override;
   const env::Address& peer() const override { return peer_; }
 
  private:
@@ -48,6 +49,7 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   void on_ready(uint32_t events) override;
   int receives_from(uint32_t events) const override;
   void on_received(ssize_t n, const char* bytes) override;
+  bool may_wait() const override { return priority_ == env::Priority::client; }
   void flush() override;
   bool describe(Sending* sending) override;
   void on_sent(const Sending& sending, ssize_t n) override;
@@ -73,6 +75,7 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   env::Address peer_;
   env::StreamHandler* handler_ = nullptr;
   State state_ = State::open;
+  env::Priority priority_ = env::Priority::normal;
   bool paused_ = false;
   bool blocked_ = false;     // the socket is full; EPOLLOUT tells when it is not
   bool data_ended_ = false;  // by us: a FIN follows what is queued

@@ -33,6 +33,7 @@ void PeerLink::open(ReplicaId peer) {
   peer_ = peer;
   open_ = true;
   stream_->keep();
+  stream_->set_priority(env::Priority::peer);
   loop_.cancel(std::exchange(handshake_timer_, 0));
 }
 
