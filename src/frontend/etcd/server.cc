@@ -14,7 +14,6 @@ class Server::Impl final : replica::ReplicaObserver {
  public:
   Impl(Context context, Settings settings) : context_(std::move(context)), settings_(std::move(settings)) {
     if (is_on()) context_.replica.add_observer(this);
-    cell_.count_unsent_by([this] { return buffered_bytes(); });
     tick();
   }
   ~Impl() override {
@@ -83,15 +82,19 @@ class Server::Impl final : replica::ReplicaObserver {
   bool is_on() const { return !settings_.listen.empty(); }
 
   void accept(std::unique_ptr<env::Stream> stream) {
-    if (connections_.size() >= settings_.limits.connections_max) {
+    const bool are_too_many = connections_.size() >= settings_.limits.connections_max;
+    if (are_too_many || !cell_.buffers().has_room_for_connection()) {
       if (!std::exchange(told_of_connections_, true)) {
-        log::warning("etcd", "refuses connections: there are etcd.connections_max", {{"count", connections_.size()}});
+        log::warning("etcd",
+                     are_too_many ? "refuses connections: there are etcd.connections_max"
+                                  : "refuses connections: there is no memory for more",
+                     {{"count", connections_.size()}});
       }
       return;
     }
     const uint64_t number = ++last_connection_;
-    connections_[number] = std::make_unique<Connection>(calls_, intake_, std::move(stream),
-                                                        [this, number] { connections_.erase(number); });
+    connections_[number] =
+        std::make_unique<Connection>(calls_, std::move(stream), [this, number] { connections_.erase(number); });
   }
 
   void tick() {
@@ -100,39 +103,6 @@ class Server::Impl final : replica::ReplicaObserver {
     announce(now);
     watches_.on_tick();
     std::erase_if(connections_, [now](const auto& one) { return !one.second->on_tick(now); });
-    drop_stalled(now);
-  }
-
-  size_t buffered_bytes() const {
-    size_t bytes = 0;
-    for (const auto& [number, connection] : connections_) bytes += connection->buffered_bytes();
-    return bytes;
-  }
-
-  // Long answers wait from flood_bytes() on, so that only clients that have stalled need to be dropped. Short answers
-  // can still pile up to the limit itself, and then no client is waited for.
-  void drop_stalled(Instant now) {
-    size_t bytes = buffered_bytes();
-    if (bytes <= cell_.flood_bytes()) return;
-    cell_.note_sent(bytes);                                     // so that it counts again, with the partial requests
-    std::vector<std::tuple<Instant, int64_t, uint64_t>> order;  // the longest stall first, then the most bytes
-    for (const auto& [number, connection] : connections_) {
-      const auto buffered = static_cast<int64_t>(connection->buffered_bytes());
-      if (buffered > 0) order.emplace_back(connection->last_progress(), -buffered, number);
-    }
-    std::ranges::sort(order);
-    const Limits& limits = settings_.limits;
-    for (const auto& [since, ignored, number] : order) {
-      const bool has_stalled = now - since > limits.stall_timeout;
-      if (bytes <= limits.unsent_bytes_max / (has_stalled ? 2 : 1)) return;
-      const Connection& connection = *connections_.at(number);
-      log::warning("etcd", "closed the connection that has been stalled longest, to stay within etcd.unsent_bytes_max",
-                   {{"client", connection.address()},
-                    {"bytes", connection.buffered_bytes()},
-                    {"stalled_ms", (now - since).ms()}});
-      bytes -= connection.buffered_bytes();
-      connections_.erase(number);
-    }
   }
 
   // The first announcement of a cell opens its keyspace.
@@ -160,7 +130,6 @@ class Server::Impl final : replica::ReplicaObserver {
   Cell cell_{context_, settings_};
   Watches watches_{cell_};
   Calls calls_{cell_, watches_};
-  Intake intake_{cell_};
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<env::Listener>> listeners_;
   uint64_t last_connection_ = 0;

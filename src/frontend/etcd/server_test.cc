@@ -165,8 +165,10 @@ TEST_F(EtcdServerTest, WhoIsSilentInARequestOrHoldsTheMostMemoryIsDropped) {
   answer("POST /v3/kv/put HTTP/1.1\r\nContent-Length: 5\r\n\r\n{");
   world.executor.advance(Duration::seconds(31));
   EXPECT_TRUE(silent->closed && http->closed);
-  idle->unsent = 2 << 20;
   client.pipe->unsent = 4 << 20;
+  client.call(Method::status, api::Empty{});
+  idle->unsent = 2 << 20;
+  world.feed(*idle, "GET /version HTTP/1.1\r\n\r\n");
   world.executor.advance(Duration::seconds(1));
   EXPECT_TRUE(client.pipe->closed);
   EXPECT_FALSE(idle->closed);
@@ -208,9 +210,10 @@ TEST_F(EtcdServerTest, AReplicaThatOffersItNoMoreLeavesTheListOfMembers) {
 }
 
 TEST_F(EtcdServerTest, AStalledClientIsDroppedBeforeALargerOneThatReads) {
-  answer("GET /version HTTP/1.1\r\n\r\n");
   http->unsent = 1 << 20;
+  answer("GET /version HTTP/1.1\r\n\r\n");
   client.pipe->unsent = 3 << 20;
+  client.call(Method::status, api::Empty{});
   for (int tick = 0; tick < 50; ++tick, --client.pipe->unsent) {
     world.executor.advance(Duration::millis(100));
     ASSERT_TRUE(tick >= 29 || !http->closed) << "it gets three seconds";

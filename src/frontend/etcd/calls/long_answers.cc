@@ -24,7 +24,7 @@ struct LongAnswers::Running {
   bool is_prepared = false;
 };
 
-LongAnswers::LongAnswers(Cell& cell) : cell_(cell) {}
+LongAnswers::LongAnswers(Cell& cell) : cell_(cell), memory_(cell.context().executor.memory(), env::Use::responses) {}
 LongAnswers::~LongAnswers() = default;
 
 void LongAnswers::send(CallPtr call, LongAnswer answer) {
@@ -47,12 +47,13 @@ void LongAnswers::send(CallPtr call, LongAnswer answer) {
 void LongAnswers::admit() {
   for (; !waiting_.empty(); waiting_.erase(waiting_.begin())) {
     Running& next = *running_.at(*waiting_.begin());
-    if (scratch_bytes_ > 0 && scratch_bytes_ + next.answer.scratch_bytes > bytes_max()) return;
+    if (scratch_bytes_ > 0 && scratch_bytes_ + next.answer.scratch_bytes > bytes_max()) break;
     scratch_bytes_ += next.answer.scratch_bytes;
     next.is_admitted = true;
     next.last_progress = cell_.context().clock.now();
     next.job.wake();
   }
+  memory_.set(bytes_ + scratch_bytes_);
 }
 
 env::Progress LongAnswers::step(uint64_t number, Budget& budget) {

@@ -47,7 +47,7 @@ class LongAnswers {
   env::Progress step(uint64_t number, Budget& budget);
   std::expected<env::Progress, api::Status> advance(Running& running, Budget& budget);
   void admit();
-  size_t bytes_max() const { return cell_.settings().limits.unsent_bytes_max / 4; }
+  size_t bytes_max() const { return cell_.buffers().unsent_bytes_max() / 4; }
 
   Cell& cell_;
   std::map<uint64_t, std::unique_ptr<Running>> running_;
@@ -55,6 +55,7 @@ class LongAnswers {
   uint64_t last_number_ = 0;
   size_t bytes_ = 0;
   size_t scratch_bytes_ = 0;
+  env::Reservation memory_;  // both of these
 };
 
 }  // namespace conclave::frontend::etcd

@@ -16,10 +16,9 @@ bool may_become(BytesView bytes, std::string_view preface) {
 
 }  // namespace
 
-Connection::Connection(Calls& calls, Intake& intake, std::unique_ptr<env::Stream> stream, std::function<void()> closed)
+Connection::Connection(Calls& calls, std::unique_ptr<env::Stream> stream, std::function<void()> closed)
     : calls_(calls),
-      intake_(intake),
-      stream_(std::move(stream)),
+      stream_(calls.cell().buffers().track(std::move(stream), *this)),
       closed_(std::move(closed)),
       began_(calls.cell().context().clock.now()),
       address_(stream_->peer().host) {
@@ -28,7 +27,7 @@ Connection::Connection(Calls& calls, Intake& intake, std::unique_ptr<env::Stream
 
 void Connection::on_data(BytesView bytes) {
   if (is_closing_) return;
-  if (protocol_ != nullptr) return pass_on(bytes);
+  if (protocol_ != nullptr) return protocol_->on_data(bytes);
   BytesView in = first_bytes_.append(bytes);
   if (!take_proxy_line(&in) || may_become(in, api::kRelayPreface) || may_become(in, api::kHttp2Preface)) return;
   if (in.starts_with(api::kHttp2Preface)) return refuse_http2();
@@ -40,15 +39,8 @@ void Connection::on_data(BytesView bytes) {
   } else {
     protocol_ = std::make_unique<JsonOverHttp>(calls_, *stream_, address_);
   }
-  sender_.protocol = protocol_.get();
-  pass_on(in);
+  protocol_->on_data(in);
   Bytes().swap(first_bytes_);
-}
-
-void Connection::pass_on(BytesView bytes) {
-  has_sent_ = true;
-  protocol_->on_data(bytes);
-  intake_.on_read(sender_, bytes.size());
 }
 
 // Only a proxy on this machine is believed: the address counts for the audit log, and for guesses of passwords.
@@ -88,15 +80,8 @@ void Connection::end(const api::Status& status) {
 
 bool Connection::on_tick(Instant now) {
   if (protocol_ == nullptr) return now - began_ < calls_.cell().settings().limits.patience;
-  intake_.on_read(sender_, 0);
-  const int64_t taken_before = std::exchange(bytes_taken_, protocol_->bytes_taken());
-  const bool sends = std::exchange(has_sent_, false) || sender_.held == 0 || sender_.ticket != 0;
-  if (bytes_taken_ > taken_before || (stream_->unsent_bytes() == 0 && sends)) last_progress_ = now;
+  stream_->recount();
   return protocol_->on_tick(now);
-}
-
-size_t Connection::buffered_bytes() const {
-  return stream_->unsent_bytes() + (protocol_ == nullptr ? 0 : protocol_->held_bytes() + protocol_->queued_bytes());
 }
 
 }  // namespace conclave::frontend::etcd

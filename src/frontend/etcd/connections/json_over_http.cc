@@ -48,7 +48,7 @@ void JsonOverHttp::read(BytesView* in) {
   }
   if (reader_.is_between_requests() && in->empty()) reading_since_.reset();
   // Requests that wait for their turn stay with the client.
-  set_paused(kPipelined, in->size() > http::kHeadBytesMax);
+  in->size() > http::kHeadBytesMax ? stream_.pause_reading() : stream_.resume_reading();
 }
 
 void JsonOverHttp::on_head() {
@@ -145,7 +145,6 @@ void JsonOverHttp::refuse(unsigned status, std::string_view why) {
 }
 
 void JsonOverHttp::send(uint64_t, Part part) {
-  calls_.cell().note_sent(part.bytes.size());
   is_within_message_ = part.left > 0;
   const http::RequestHead& head = reader_.head();
   const bool has_many = is_stream(call_->method());
@@ -199,7 +198,7 @@ void JsonOverHttp::on_answered() {
 bool JsonOverHttp::on_tick(Instant now) {
   if (call_ != nullptr) end_if_late(*CallPtr(call_), now);
   if (!unread_.empty() && reader_.is_between_requests() && !reading_since_) read_on();
-  if (reading_since_ && is_paused(kShortOfMemory)) reading_since_ = now;
+  if (reading_since_ && stream_.waits_for_memory()) reading_since_ = now;
   return !reading_since_ || now - *reading_since_ < settings().limits.patience;
 }
 

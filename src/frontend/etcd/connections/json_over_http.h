@@ -25,7 +25,7 @@ class JsonOverHttp final : public Protocol {
 
   void send(uint64_t call, Part part) override;
   void finish(uint64_t call, const api::Status& status) override;
-  bool congested(uint64_t, size_t bytes) const override { return is_congested() || lacks_memory_for(bytes); }
+  bool congested(uint64_t, size_t bytes) const override { return is_congested() || stream_.lacks_memory_for(bytes); }
 
  private:
   // Takes what it can off the front of `*in`.

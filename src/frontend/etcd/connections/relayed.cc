@@ -62,13 +62,12 @@ void Relayed::begin(const api::RelayFrame& frame) {
 
 bool Relayed::congested(uint64_t call, size_t bytes) const {
   if (assembly_) return assembly_->call != call;
-  return is_congested() || open_.at(call).paused || lacks_memory_for(bytes);
+  return is_congested() || open_.at(call).paused || stream_.lacks_memory_for(bytes);
 }
 
 void Relayed::send(uint64_t call, Part part) {
   const bool is_whole = part.is_first && part.left == 0;
   if (!is_whole && !accepts_parts_) return assemble(call, std::move(part));
-  calls_.cell().note_sent(part.bytes.size());
   write_frame(
       {.kind = is_whole ? FrameKind::message : FrameKind::part, .call = call, .bytes = part.bytes, .left = part.left});
 }
@@ -76,7 +75,7 @@ void Relayed::send(uint64_t call, Part part) {
 void Relayed::assemble(uint64_t call, Part part) {
   if (part.is_first) {
     assembly_ = Assembly{.call = call, .size = part.bytes.size() + part.left};
-    calls_.cell().note_sent(assembly_->size);
+    stream_.recount();
   }
   assembly_->parts.push_back(std::move(part.bytes));
   if (part.left > 0) return;

@@ -43,17 +43,9 @@ api::Status Cell::why_unavailable() const {
 bool Cell::has_room_for(size_t bytes) const {
   constexpr size_t kShortBytes = 100;  // keep-alives are not refused for the long requests of others
   const Limits& limits = settings_.limits;
-  // Large requests wait at request_bytes_max (connections/intake.h), but those that are being read still arrive.
-  const bool fits = bytes <= kShortBytes || bytes_under_way_ + bytes <= 3 * limits.request_bytes_max;
+  // Large requests wait at request_bytes_max (env/clients/intake.h), but those that are being read still arrive.
+  const bool fits = bytes <= kShortBytes || buffers_.in_flight() + bytes <= 3 * limits.request_bytes_max;
   return under_way_ == 0 || (under_way_ < limits.calls_max && fits);
-}
-
-bool Cell::is_flooded() {
-  if (unsent_ > flood_bytes() && !std::exchange(has_counted_, true)) {
-    unsent_ = count_unsent_();
-    context_.executor.post(alive_.guard([this] { has_counted_ = false; }));
-  }
-  return unsent_ > flood_bytes();
 }
 
 bool Cell::is_in_the_way(const keys::Pin& pin) const {
@@ -81,11 +73,11 @@ void Cell::ask(Bytes request, std::move_only_function<void(Answer)> done) {
   const size_t bytes = request.size();
   if (!has_room_for(bytes)) return done(std::unexpected(status_of(api::Trouble::too_many_requests)));
   ++under_way_;
-  bytes_under_way_ += bytes;
+  buffers_.add_in_flight(bytes);
   context_.replica.submit({.body = state::KeysRequest{std::move(request)}},
                           alive_.guard([this, bytes, done = std::move(done)](const replica::Reply& reply) mutable {
                             --under_way_;
-                            bytes_under_way_ -= bytes;
+                            buffers_.remove_in_flight(bytes);
                             done(answer_of(reply));
                           }));
 }
@@ -94,7 +86,7 @@ void Cell::after_sync(CallPtr call, size_t request_bytes, Task then) {
   if (!context_.replica.serving()) return call->finish(api::Trouble::no_leader);
   if (!has_room_for(request_bytes)) return call->finish(api::Trouble::too_many_requests);
   ++under_way_;
-  bytes_under_way_ += request_bytes;
+  buffers_.add_in_flight(request_bytes);
   if (gathered_.empty()) context_.executor.post(alive_.guard([this] { sync_gathered(); }));
   gathered_.push_back({std::move(call), request_bytes, std::move(then)});
 }
@@ -105,7 +97,7 @@ void Cell::sync_gathered() {
         reply.outcome.code == state::Code::ok ? why_unreadable() : status_of(api::Trouble::timed_out);
     for (Waiting& one : all) {
       --under_way_;
-      bytes_under_way_ -= one.bytes;
+      buffers_.remove_in_flight(one.bytes);
       if (!status.ok()) one.call->finish(status);
       if (one.call->is_open()) one.then();
     }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/alive.h"
+#include "env/clients/client_buffers.h"
 #include "frontend/etcd/core/call.h"
 #include "frontend/etcd/core/context.h"
 #include "frontend/etcd/settings.h"
@@ -22,10 +23,16 @@ class Cell {
   // The verdict, which may be a refusal; or why there is none.
   using Answer = std::expected<keys::Verdict, api::Status>;
 
-  Cell(const Context& context, const Settings& settings) : context_(context), settings_(settings) {}
+  Cell(const Context& context, const Settings& settings)
+      : context_(context),
+        settings_(settings),
+        buffers_(context.clock, context.executor,
+                 {settings.limits.request_bytes_max, settings.limits.unsent_bytes_max, settings.limits.stall_timeout}) {
+  }
 
   const Context& context() const { return context_; }
   const Settings& settings() const { return settings_; }
+  env::ClientBuffers& buffers() { return buffers_; }
   const keys::Keyspace& keyspace() const { return context_.replica.state().keyspace(); }
   keys::Header header(int64_t revision) const;
   keys::Header header() const { return header(keyspace().revision()); }
@@ -48,13 +55,6 @@ class Cell {
   void record(const Call& call, audit::Operation operation, std::string_view about, const api::Status& status) const;
   bool records() const { return context_.audit_log != nullptr; }
 
-  // --- what all clients together have not read
-  void count_unsent_by(std::function<size_t()> count) { count_unsent_ = std::move(count); }
-  void note_sent(size_t bytes) { unsent_ += bytes; }
-  // It is near the limit: only short answers may be added, and long ones wait.
-  bool is_flooded();
-  size_t flood_bytes() const { return settings_.limits.unsent_bytes_max / 4 * 3; }
-
   // The pin holds back more memory than writes have left.
   bool is_in_the_way(const keys::Pin& pin) const;
   // False: a long message must be given up. The state was replaced or is wrong, or writes need the pinned memory.
@@ -63,7 +63,6 @@ class Cell {
   void note_slow_reader(const Call& call);
 
   size_t under_way() const { return under_way_; }
-  size_t bytes_under_way() const { return bytes_under_way_; }
 
  private:
   struct Waiting {
@@ -77,12 +76,9 @@ class Cell {
 
   const Context& context_;
   const Settings& settings_;
+  env::ClientBuffers buffers_;
   std::vector<Waiting> gathered_;
   size_t under_way_ = 0;
-  size_t bytes_under_way_ = 0;
-  std::function<size_t()> count_unsent_;
-  size_t unsent_ = 0;         // at most: the last count, and all that was sent since
-  bool has_counted_ = false;  // in this turn of the loop
   Instant next_warning_{0};
   Alive alive_;
 };
