@@ -10,9 +10,6 @@
 namespace conclave::state {
 
 void SubtreeMeter::limit(std::vector<SubtreeLimit> limits, const Tree& tree) {
-  const bool same_subtrees = std::ranges::equal(limits, accounts_, [](const SubtreeLimit& limit, const Account& old) {
-    return limit.subtrees == old.limit.subtrees;
-  });
   accounts_.resize(limits.size());
   places_ = {};
   for (size_t place = 0; place < limits.size(); ++place) {
@@ -22,21 +19,17 @@ void SubtreeMeter::limit(std::vector<SubtreeLimit> limits, const Tree& tree) {
       CONCLAVE_ASSERT(is_new);
     }
   }
-  if (!same_subtrees) count_again(tree);
+  count_again(tree);
 }
 
 void SubtreeMeter::count_again(const Tree& tree) {
+  for (Account& account : accounts_) account.bytes = 0;
   for (Account& account : accounts_) {
-    account.bytes = 0;
-    const std::vector<std::string>& subtrees = account.limit.subtrees;
-    for (const std::string& subtree : subtrees) {
-      const auto is_above = [&](const std::string& other) { return other != subtree && within(subtree, other); };
-      if (std::ranges::any_of(subtrees, is_above)) continue;  // it is read with that one
-      Node* const top = tree.find(subtree);
-      for (Walk walk(top, top); walk.node() != nullptr; walk.next()) {
-        const std::string path = Tree::path_of(walk.node());
-        if (covering(path) == &account) account.bytes += bytes_of(path, walk.node()->data_size, 1);
-      }
+    for (const std::string& subtree : account.limit.subtrees) {
+      const Totals all = Tree::totals_of(tree.find(subtree));
+      const auto bytes = static_cast<int64_t>(all.data_bytes + all.path_bytes + all.nodes * SubtreeLimit::kNodeBytes);
+      account.bytes += bytes;
+      if (subtree != kRootPath) charge(parent_path(subtree), -bytes);  // it does not count for the subtree above it
     }
   }
 }

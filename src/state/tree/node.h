@@ -15,6 +15,7 @@
 #include "absl/types/compare.h"
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "state/tree/descendants.h"
 
 namespace conclave::state {
 
@@ -54,6 +55,7 @@ struct Extension {
   Zxid pzxid;           // of the last create or delete of a child; at first the node's own czxid
   int64_t creates = 0;  // children ever created here: the next sequence number
   int64_t owner = 0;    // ephemeral: the session; ttl: its milliseconds
+  Descendants below = {};
 };
 
 struct Node {

@@ -43,6 +43,27 @@ size_t block_bytes(const Node& node) {
   return node.data_is_in_room() ? 0 : allocated(Node::kHashBytes + node.data_size);
 }
 
+void add(const Totals& more, Totals* totals) {
+  totals->nodes += more.nodes;
+  totals->path_bytes += more.path_bytes;
+  totals->data_bytes += more.data_bytes;
+  totals->child_name_bytes += more.child_name_bytes;
+}
+
+// The paths of the children begin with `prefix_bytes` and a slash. It recurses only into small subtrees.
+Totals totals_below(const Node& node, size_t prefix_bytes) {
+  if (!node.extension) return {};
+  if (const Totals* const kept = node.extension->below.totals()) return *kept;
+  Totals totals;
+  for (const Node* const child : node.extension->children) {
+    const size_t path_bytes = prefix_bytes + 1 + child->name_size;
+    const Totals below = totals_below(*child, path_bytes);
+    add({below.nodes + 1, below.path_bytes + path_bytes, below.data_bytes + child->data_size, child->name_size},
+        &totals);
+  }
+  return totals;
+}
+
 }  // namespace
 
 Node* Tree::make(std::string_view name, size_t data_size) {
@@ -107,7 +128,9 @@ Node* Tree::insert(Node* parent, std::string_view name, BytesView data, bool dat
   }
   node->parent = parent;
   ++node_count_;
-  data_bytes_ += path_size(node);
+  const size_t path_bytes = path_size(node);
+  data_bytes_ += path_bytes;
+  Tree::count(node, {.nodes = 1, .path_bytes = path_bytes, .child_name_bytes = name.size()});
   memory_bytes_ += node_bytes(*node) + (count == 0 ? kParentBytes : 0);
   set_data(node, data, data_is_null);
   return node;
@@ -117,7 +140,9 @@ void Tree::erase(Node* node) {
   CONCLAVE_ASSERT(node->parent != nullptr);
   CONCLAVE_ASSERT(node->child_count() == 0);
   --node_count_;
-  data_bytes_ -= path_size(node) + node->data_size;
+  const size_t path_bytes = path_size(node);
+  data_bytes_ -= path_bytes + node->data_size;
+  count(node, {UINT64_MAX, 0 - path_bytes, uint64_t{0} - node->data_size, uint64_t{0} - node->name_size});
   node->parent->extension->children.erase(node);
   memory_bytes_ -= node_bytes(*node) + block_bytes(*node) + (node->parent->child_count() == 0 ? kParentBytes : 0);
   recent_.forget(node);
@@ -130,6 +155,7 @@ void Tree::set_data(Node* node, BytesView data, bool is_null) {
   node->null_bit = is_null ? 1 : 0;
   data_bytes_ = data_bytes_ - node->data_size + data.size();
   if (node->data_size != data.size()) {
+    count(node, {.data_bytes = data.size() - node->data_size});
     free_block(node);
     memory_bytes_ -= block_bytes(*node);
     node->data_size = static_cast<uint32_t>(data.size());
@@ -158,6 +184,25 @@ void Tree::clear() {
   node_count_ = 1;
   data_bytes_ = 1;
   memory_bytes_ = 0;
+}
+
+void Tree::count(const Node* node, Totals change) {
+  for (const Node* above = node->parent; above != nullptr; above = above->parent, change.child_name_bytes = 0) {
+    Descendants& below = above->extension->below;
+    if (Totals* const totals = below.totals()) {
+      add(change, totals);
+    } else if (below.count(change.nodes)) {
+      below.keep(totals_below(*above, above->parent == nullptr ? 0 : path_size(above)));
+    }
+  }
+}
+
+Totals Tree::totals_of(const Node* node) {
+  if (node == nullptr) return {};
+  const size_t path_bytes = path_size(node);
+  Totals totals = totals_below(*node, node->parent == nullptr ? 0 : path_bytes);
+  add({1, path_bytes, node->data_size}, &totals);
+  return totals;
 }
 
 size_t Tree::path_size(const Node* node) {

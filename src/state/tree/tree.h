@@ -40,6 +40,8 @@ class Tree {
   void clear();
 
   static std::string path_of(const Node* node);
+  // Of the node and its descendants; nothing for null.
+  static Totals totals_of(const Node* node);
   static constexpr size_t kNameBytesMax = 0xFFFF;
 
   uint64_t node_count() const { return node_count_; }
@@ -53,6 +55,8 @@ class Tree {
   static void free(Node* node);
   static void free_block(Node* node);  // of its data, if they have one
   static size_t path_size(const Node* node);
+  // Adds `change`, which may wrap around, to the totals of the ancestors.
+  static void count(const Node* node, Totals change);
 
   Node* root_;
   mutable RecentNodes recent_;

@@ -243,5 +243,34 @@ TEST(Path, Parts) {
   EXPECT_FALSE(is_special_path("/zookeeper/other"));
 }
 
+TEST(Tree, TheTotalsOfEverySubtreeAreThoseOfAWalk) {
+  Random random(1);
+  Tree tree;
+  std::vector<Node*> nodes{tree.root()};
+  for (int step = 0; step < 3000; ++step) {
+    Node*& some = nodes[random.below(nodes.size())];
+    if (random.chance(1, 4) && some->parent != nullptr && some->child_count() == 0) {
+      tree.erase(std::exchange(some, nodes.back()));
+      nodes.pop_back();
+    } else if (random.chance(1, 4)) {
+      tree.set_data(some, Bytes(random.below(400), 'x'));
+    } else {
+      nodes.push_back(tree.insert(some, std::to_string(step), Bytes(random.below(9), 'x')));
+    }
+  }
+  for (Node* const top : nodes) {
+    Totals walked;
+    for (Walk walk(top, top); walk.node() != nullptr; walk.next()) {
+      ++walked.nodes;
+      walked.path_bytes += Tree::path_of(walk.node()).size();
+      walked.data_bytes += walk.node()->data_size;
+      if (walk.node()->parent == top) walked.child_name_bytes += walk.node()->name_size;
+    }
+    const Totals kept = Tree::totals_of(top);
+    ASSERT_EQ(std::tie(kept.nodes, kept.path_bytes, kept.data_bytes, kept.child_name_bytes),
+              std::tie(walked.nodes, walked.path_bytes, walked.data_bytes, walked.child_name_bytes));
+  }
+}
+
 }  // namespace
 }  // namespace conclave::state
