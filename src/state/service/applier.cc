@@ -42,6 +42,7 @@ void Applier::apply(const CreateTxn& fact) {
   state_.before_change(parent);
   const uint64_t parent_hash = path_hash(parent_at);
   state_.leave_children(*parent, parent_hash);
+  if (!state_.frozen.empty()) state_.frozen.before_child_changes(*parent, name_of(fact.path), /*exists=*/false);
   Node* node = state_.tree.insert(parent, name_of(fact.path), fact.data, fact.data_is_null);
   CONCLAVE_ASSERT(node != nullptr);
   parent->extension->creates = fact.parent_sequence;
@@ -109,6 +110,7 @@ void Applier::apply(const SetDataTxn& fact) {
   const uint64_t hash = path_hash(fact.path);
   const auto grown = static_cast<int64_t>(fact.data.size()) - static_cast<int64_t>(node->data_size);
   state_.leave_own(*node, hash);
+  if (!state_.frozen.empty()) state_.frozen.before_data_changes(*node);
   state_.tree.set_data(node, fact.data, fact.data_is_null);
   if (state_.cursor == nullptr || !CONCLAVE_PLANT(local_dependence)) node->mtime_ms = txn_.time_ms;
   node->mzxid = txn_.zxid;
@@ -214,13 +216,9 @@ void Applier::charge_quota(std::string_view path, int64_t bytes, int64_t nodes) 
 
 void Applier::count_subtree(std::string_view subtree) {
   QuotaFigures figures;
-  figures.set_count(0);
-  figures.set_bytes(0);
-  Node* top = state_.tree.find(subtree);
-  for (Walk walk(top, top); walk.node() != nullptr; walk.next()) {
-    figures.set_count(figures.count() + 1);
-    figures.set_bytes(figures.bytes() + static_cast<int64_t>(walk.node()->data_size));
-  }
+  const Totals totals = Tree::totals_of(state_.tree.find(subtree));
+  figures.set_count(static_cast<int64_t>(totals.nodes));
+  figures.set_bytes(static_cast<int64_t>(totals.data_bytes));
   const std::string stat_path = quota_stat_path(subtree);
   state_.overwrite_data(state_.tree.find(stat_path), stat_path, figures.text());
 }

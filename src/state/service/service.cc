@@ -83,6 +83,13 @@ std::expected<Stat, Code> Service::stat(std::string_view path, const Identities&
   return impl_->state.stat_of(*node);
 }
 
+std::expected<std::unique_ptr<FrozenNode>, Code> Service::freeze(std::string_view path, const Identities& who,
+                                                                 FrozenNode::Part part) const {
+  const auto node = impl_->readable(path, kRead, who);
+  if (!node) return std::unexpected(node.error());
+  return impl_->state.frozen.freeze(**node, impl_->state.stat_of(**node), part);
+}
+
 std::expected<std::vector<std::string_view>, Code> Service::children(std::string_view path,
                                                                      const Identities& who) const {
   const auto node = impl_->readable(path, kRead, who);
@@ -104,10 +111,7 @@ std::expected<Acl, Code> Service::acl(std::string_view path, const Identities& w
 std::expected<int32_t, Code> Service::count_descendants(std::string_view path, const Identities& who) const {
   const auto top = impl_->readable(path, kRead, who);
   if (!top) return std::unexpected(top.error());
-  if (*top == impl_->state.tree.root()) return static_cast<int32_t>(impl_->state.tree.node_count() - 1);
-  int32_t count = -1;  // the node itself
-  for (Walk walk(*top, *top); walk.node() != nullptr; walk.next()) ++count;
-  return count;
+  return static_cast<int32_t>(Tree::totals_of(*top).nodes - 1);
 }
 
 std::vector<std::pair<std::string_view, int64_t>> Service::promises() const {
@@ -171,6 +175,15 @@ std::vector<std::string> Service::ephemerals(SessionId id) const {
   const SessionRecord* record = impl_->state.sessions.find(id);
   if (record == nullptr) return {};
   return {record->ephemerals.begin(), record->ephemerals.end()};
+}
+
+std::vector<std::string_view> Service::ephemerals_after(SessionId id, std::string_view after, size_t most) const {
+  std::vector<std::string_view> paths;
+  const SessionRecord* const record = impl_->state.sessions.find(id);
+  if (record == nullptr) return paths;
+  const auto& all = record->ephemerals;
+  for (auto path = all.upper_bound(after); path != all.end() && paths.size() < most; ++path) paths.emplace_back(*path);
+  return paths;
 }
 
 const CallReply* Service::call_reply(SessionId id, uint64_t number) const {

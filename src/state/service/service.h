@@ -28,6 +28,7 @@
 #include "base/result.h"
 #include "base/work/budget.h"
 #include "state/lock/lock_table.h"
+#include "state/service/frozen/frozen_node.h"
 #include "state/txn/outcome.h"
 #include "state/txn/request.h"
 #include "state/txn/transaction.h"
@@ -143,6 +144,9 @@ class Service {
   // Number of all descendants. Needs kRead.
   std::expected<int32_t, Code> count_descendants(std::string_view path, const Identities& who) const;
   bool exists(std::string_view path) const;
+  // Keeps the data or the children as they are now, for a response that is too long for one turn. Needs kRead.
+  std::expected<std::unique_ptr<FrozenNode>, Code> freeze(std::string_view path, const Identities& who,
+                                                          FrozenNode::Part part) const;
   // Does `acl` grant `permission` to one of `who`? "super" may do everything. The files that it names (CH-26) are read
   // as they are now.
   bool permitted(const Acl& acl, uint32_t permission, const Identities& who) const;
@@ -152,6 +156,8 @@ class Service {
   std::vector<SessionView> sessions() const;  // sorted by id
   size_t session_count() const;
   std::vector<std::string> ephemerals(SessionId id) const;  // sorted paths
+  // Returns up to `most` of those that follow `after`. They are valid until the next apply.
+  std::vector<std::string_view> ephemerals_after(SessionId id, std::string_view after, size_t most) const;
   // The reply kept for a numbered request (S6). Null: not done, or acknowledged. Valid until the next apply.
   const CallReply* call_reply(SessionId id, uint64_t number) const;
   // Container nodes that are empty and had a child once, TTL nodes that are empty and past their time: due at `now_ms`.
@@ -186,7 +192,7 @@ class Service {
   uint64_t memory_bytes() const;
 
   // --- limits of subtrees. They are this replica's own, and count while it is the master; facts apply regardless.
-  // Replaces them, and reads all of their nodes if the subtrees are new. REQUIRES: valid paths, each named once.
+  // Replaces them. REQUIRES: valid paths, each named once.
   void limit_subtrees(std::vector<SubtreeLimit> limits);
   // What the subtrees of the limit with this name hold; 0 if there is none.
   uint64_t subtree_bytes(std::string_view name) const;

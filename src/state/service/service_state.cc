@@ -83,6 +83,7 @@ void ServiceState::check_tables() {
 void ServiceState::reset_bare() {
   CONCLAVE_ASSERT(cursor == nullptr);
   changes.forget();
+  frozen.clear();
   tree.clear();
   sessions.clear();
   locks.clear();
@@ -201,6 +202,7 @@ void ServiceState::before_erase(Node* node, std::string_view path) {
   before_change(node);
   if (cursor != nullptr) cursor->before_erase(node);
   changes.before_erase(node, path);
+  if (!frozen.empty()) frozen.before_erase(*node);
   if (scrub.turn != node) return;
   Walk walk(node);
   walk.next();
@@ -211,6 +213,7 @@ void ServiceState::overwrite_data(Node* node, std::string_view path, BytesView d
   before_change(node);
   const uint64_t hash = path_hash(path);
   leave_own(*node, hash);
+  if (!frozen.empty()) frozen.before_data_changes(*node);
   meter.charge(path, static_cast<int64_t>(data.size()) - node->data_size);
   tree.set_data(node, data);
   enter_own(*node, hash);

@@ -21,6 +21,7 @@
 #include "state/service/acl/acl_rules.h"
 #include "state/service/acl/acl_table.h"
 #include "state/service/change_set.h"
+#include "state/service/frozen/frozen_node.h"
 #include "state/service/kept_replies.h"
 #include "state/service/service.h"
 #include "state/service/subtree_meter.h"
@@ -64,6 +65,7 @@ struct ServiceState final : AclFiles {
   CopyOnUpdateCursor* cursor = nullptr;  // the snapshot under way, or null
   ChangeSet changes;                     // since a snapshot wrote all nodes
   SubtreeMeter meter;
+  mutable FrozenNodes frozen;
   uint64_t listed_bytes = 0;   // of memory, for the nodes in the lists of C3
   uint64_t unchanged_sum = 0;  // of the digests of the nodes that are not among `changes`, if those are known
   ScrubPass scrub;

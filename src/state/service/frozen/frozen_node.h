@@ -1,0 +1,91 @@
+// A node as it was at one moment, for a response that is sent over many turns of the loop. Nothing is copied until the
+// node changes: then its old data is, or the name of a child that is created or deleted before its turn.
+// Service::freeze() makes one. Loop thread only.
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/work/budget.h"
+#include "state/txn/outcome.h"
+
+namespace conclave::state {
+
+struct Node;
+class FrozenNodes;
+
+class FrozenNode {
+ public:
+  enum class Part : uint8_t { data, children };
+
+  ~FrozenNode();
+  FrozenNode(const FrozenNode&) = delete;
+  FrozenNode& operator=(const FrozenNode&) = delete;
+
+  // False: the state was replaced, and the reader must give up. It is required by data() and read_children().
+  bool holds() const { return all_ != nullptr; }
+  const Stat& stat() const { return stat_; }
+  // The memory of its copies.
+  size_t bytes() const { return bytes_; }
+
+  // --- Part::data
+  bool data_is_null() const { return data_is_null_; }
+  // Valid until the next apply.
+  BytesView data() const;
+
+  // --- Part::children. stat() has their number.
+  uint64_t name_bytes() const { return name_bytes_; }
+  // Calls `visit(std::string_view)` for the next names, in order, until it returns false or the budget is spent.
+  // Returns true after the last one.
+  bool read_children(Budget& budget, const std::function<bool(std::string_view)>& visit);
+
+ private:
+  friend class FrozenNodes;
+  FrozenNode(FrozenNodes& all, const Node& node, const Stat& stat, Part part);
+
+  FrozenNodes* all_;
+  const Node* node_;  // null: it was deleted, or its data was copied
+  const Part part_;
+  const Stat stat_;
+  const bool data_is_null_;
+  const uint64_t name_bytes_;
+  std::shared_ptr<const Bytes> old_data_;
+  std::string listed_;                                       // the last name
+  absl::btree_map<std::string, bool, std::less<>> existed_;  // of the later names that have changed
+  size_t bytes_ = 0;
+};
+
+// The frozen nodes of one state, which announces every change here. Private to state/service.
+class FrozenNodes {
+ public:
+  FrozenNodes() = default;
+  ~FrozenNodes() { clear(); }
+  FrozenNodes(const FrozenNodes&) = delete;
+  FrozenNodes& operator=(const FrozenNodes&) = delete;
+
+  std::unique_ptr<FrozenNode> freeze(const Node& node, const Stat& stat, FrozenNode::Part part);
+  bool empty() const { return readers_.empty(); }
+  void before_data_changes(const Node& node);
+  void before_child_changes(const Node& parent, std::string_view name, bool exists);
+  void before_erase(const Node& node);
+  // The state is about to be replaced.
+  void clear();
+
+ private:
+  friend class FrozenNode;
+  using Key = std::pair<const Node*, FrozenNode::Part>;
+
+  // Calls `visit(FrozenNode&)`, in no order that matters.
+  template <class Visit>
+  void for_each(Key key, Visit visit);
+  void detach(Key key);
+
+  absl::btree_set<std::pair<Key, FrozenNode*>> readers_;  // those without a node are under null
+};
+
+}  // namespace conclave::state
