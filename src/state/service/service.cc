@@ -101,6 +101,18 @@ std::expected<std::vector<std::string_view>, Code> Service::children(std::string
   return names;
 }
 
+std::vector<std::string_view> Service::children_after(std::string_view path, std::string_view after,
+                                                      size_t most) const {
+  std::vector<std::string_view> names;
+  const Node* const node = impl_->state.tree.find(path);
+  if (node == nullptr || !node->extension) return names;
+  const Children& children = node->extension->children;
+  for (auto next = children.upper_bound(after); next != children.end() && names.size() < most; ++next) {
+    names.push_back((*next)->name());
+  }
+  return names;
+}
+
 std::expected<Acl, Code> Service::acl(std::string_view path, const Identities& who) const {
   const auto node = impl_->readable(path, kRead | kAdmin, who);
   if (!node) return std::unexpected(node.error());
@@ -164,10 +176,17 @@ size_t Service::session_count() const {
 }
 
 std::vector<SessionView> Service::sessions() const {
+  return sessions_after(std::nullopt, SIZE_MAX);
+}
+
+std::vector<SessionView> Service::sessions_after(std::optional<SessionId> after, size_t most) const {
+  const auto& all = impl_->state.sessions.all();
   std::vector<SessionView> out;
-  out.reserve(impl_->state.sessions.size());
-  for (const auto& [id, record] : impl_->state.sessions.all())
+  out.reserve(std::min(most, all.size()));
+  for (auto next = after ? all.upper_bound(*after) : all.begin(); next != all.end() && out.size() < most; ++next) {
+    const auto& [id, record] = *next;
     out.push_back({id, record.timeout_ms, record.password, record.owner, record.caching});
+  }
   return out;
 }
 
@@ -190,11 +209,14 @@ const CallReply* Service::call_reply(SessionId id, uint64_t number) const {
   return impl_->state.calls.reply(id, number);
 }
 
-std::vector<std::pair<std::string, Zxid>> Service::nodes_that_live_while_open() const {
+std::vector<std::pair<std::string, Zxid>> Service::nodes_that_live_while_open(std::string_view after,
+                                                                              size_t most) const {
   const ServiceState& state = impl_->state;
   std::vector<std::pair<std::string, Zxid>> out;
-  out.reserve(state.live_while_open.size());
-  for (const std::string& path : state.live_while_open) out.emplace_back(path, state.tree.find(path)->czxid);
+  const auto& paths = state.live_while_open;
+  for (auto path = paths.upper_bound(after); path != paths.end() && out.size() < most; ++path) {
+    out.emplace_back(*path, state.tree.find(*path)->czxid);
+  }
   return out;
 }
 

@@ -139,6 +139,8 @@ class Service {
   std::expected<Stat, Code> stat(std::string_view path, const Identities& who) const;     // ZooKeeper: no permission
   // Names, sorted. Needs kRead.
   std::expected<std::vector<std::string_view>, Code> children(std::string_view path, const Identities& who) const;
+  // Returns up to `most` of those names that follow `after`, without a check of permissions; none if there is no node.
+  std::vector<std::string_view> children_after(std::string_view path, std::string_view after, size_t most) const;
   // Needs kRead or kAdmin; without kAdmin the hashes of `digest` ids are hidden.
   std::expected<Acl, Code> acl(std::string_view path, const Identities& who) const;
   // Number of all descendants. Needs kRead.
@@ -154,6 +156,8 @@ class Service {
   // --- sessions
   std::optional<SessionView> session(SessionId id) const;
   std::vector<SessionView> sessions() const;  // sorted by id
+  // Returns up to `most` of them: the first ones, or those that follow `after`.
+  std::vector<SessionView> sessions_after(std::optional<SessionId> after, size_t most) const;
   size_t session_count() const;
   std::vector<std::string> ephemerals(SessionId id) const;  // sorted paths
   // Returns up to `most` of those that follow `after`. They are valid until the next apply.
@@ -162,8 +166,9 @@ class Service {
   const CallReply* call_reply(SessionId id, uint64_t number) const;
   // Container nodes that are empty and had a child once, TTL nodes that are empty and past their time: due at `now_ms`.
   std::vector<std::string> due_for_reaping(int64_t now_ms) const;
-  // Nodes that go when nobody has them open, with their instance (CH-23), by path.
-  std::vector<std::pair<std::string, Zxid>> nodes_that_live_while_open() const;
+  // Nodes that go when nobody has them open, with their instance (CH-23), by path: up to `most` after `after`.
+  std::vector<std::pair<std::string, Zxid>> nodes_that_live_while_open(std::string_view after = {},
+                                                                       size_t most = SIZE_MAX) const;
 
   // Changes that are promised and not decided (PrepareRequest): their names, sorted, and the stamps of their beginning.
   std::vector<std::pair<std::string_view, int64_t>> promises() const;
