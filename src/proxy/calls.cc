@@ -81,6 +81,7 @@ bool Calls::answer_from_cache(ClientId client, const Caller& caller, const wire:
   if (frame.size() - kFrameLengthBytes > caller.frame_bytes_max) return false;
   CONCLAVE_PROBE("proxy.read-from-the-cache");
   ++figures_.cache_hits;
+  bytes_from_cache_ += frame.size();
   cachers_.cached(client, handle->path);
   ports_.to_client(client, std::move(frame));
   return true;
@@ -167,9 +168,18 @@ void Calls::on_tick() {
 void Calls::end_fetch(const std::string& path) {
   const auto fetch = fetches_.extract(path);
   if (fetch.empty()) return;
-  for (const ClientId client : fetch.mapped().waiting) {
-    if (const auto caller = callers_.find(client); caller != callers_.end()) end_waiting(client, caller->second);
+  woken_.insert(woken_.end(), fetch.mapped().waiting.begin(), fetch.mapped().waiting.end());
+  if (!woken_.empty()) job_.run_now();
+}
+
+env::Progress Calls::wake_readers(Budget& budget) {
+  for (; !woken_.empty() && !budget.is_spent(); woken_.pop_front()) {
+    const uint64_t before = bytes_from_cache_;
+    if (const auto caller = callers_.find(woken_.front()); caller != callers_.end())
+      end_waiting(caller->first, caller->second);
+    budget.spend(kSendCost + (bytes_from_cache_ - before) * cost::kByte);
   }
+  return env::done_if(woken_.empty());
 }
 
 // A read waits once: the node may be one that is never cached.

@@ -9,12 +9,14 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "env/jobs.h"
 #include "proxy/cachers.h"
 #include "proxy/ports.h"
 #include "proxy/settings.h"
@@ -24,8 +26,15 @@ namespace conclave::proxy {
 
 class Calls {
  public:
-  Calls(Ports& ports, SharedCache& cache, Cachers& cachers, Figures& figures, uint64_t epoch)
-      : ports_(ports), cache_(cache), cachers_(cachers), figures_(figures), epoch_(epoch) {}
+  Calls(env::Executor& executor, Ports& ports, SharedCache& cache, Cachers& cachers, Figures& figures, uint64_t epoch)
+      : ports_(ports),
+        cache_(cache),
+        cachers_(cachers),
+        figures_(figures),
+        epoch_(epoch),
+        job_(
+            executor, "reads of a proxy", [this](Budget& budget) { return wake_readers(budget); },
+            env::Urgency::urgent) {}
 
   // `frame_bytes_max`: as in its Hello.
   void welcomed(ClientId client, uint64_t frame_bytes_max);
@@ -74,6 +83,7 @@ class Calls {
   bool answer_from_cache(ClientId client, const Caller& caller, const wire::Call& call);
   void relay(ClientId client, Caller& caller, const wire::ClientMessage& message, std::string fetches = {});
   void end_fetch(const std::string& path);
+  env::Progress wake_readers(Budget& budget);
   void end_waiting(ClientId client, Caller& caller);
   static void close(Caller& caller, uint64_t handle);
   static void learn(Caller& caller, const Relayed& call, const wire::Reply& reply, const wire::Cacheable* cacheable);
@@ -86,6 +96,9 @@ class Calls {
   std::map<ClientId, Caller> callers_;
   absl::btree_map<std::string, Fetch> fetches_;
   std::optional<wire::Cacheable> cacheable_;  // of the next reply
+  std::deque<ClientId> woken_;                // their reads have waited for a fetch that has ended
+  uint64_t bytes_from_cache_ = 0;
+  env::Job job_;
 };
 
 }  // namespace conclave::proxy

@@ -11,6 +11,9 @@ namespace conclave::proxy {
 namespace {
 
 constexpr size_t kNoticeBytesMax = 1 << 20;  // in one answer
+constexpr size_t kNoticesMax = 1000;         // in one answer
+// The master handles a Renew in one step.
+constexpr size_t kRenewedTogetherMax = wire::kRenewClientsMax / 10;
 
 constexpr Duration period_of(Duration lease) {
   return std::max(lease / 24, Duration::millis(1));
@@ -26,7 +29,8 @@ Leases::Leases(const env::Clock& clock, env::Executor& executor, Ports& ports, F
       figures_(figures),
       epoch_(epoch),
       period_(period_of(lease)),
-      timer_(executor) {
+      timer_(executor),
+      job_(executor, "leases of a proxy", [this](Budget& budget) { return work(budget); }, env::Urgency::urgent) {
   timer_.arm(period_, [this] { tick(); });
 }
 
@@ -128,10 +132,10 @@ void Leases::pass_on(ClientId client, const wire::Notice& notice) {
   notify(client, notice);
 }
 
-void Leases::invalidate(ClientId client, const std::string& path) {
-  wire::Notice notice;
-  notice.mutable_invalidation()->set_path(path);
-  notify(client, std::move(notice));
+void Leases::invalidate(const std::vector<ClientId>& clients, std::string path) {
+  if (clients.empty()) return;
+  invalidations_.push_back({.path = std::move(path), .clients = {clients.begin(), clients.end()}});
+  job_.run_now();
 }
 
 void Leases::notify(ClientId client, wire::Notice notice) {
@@ -149,11 +153,11 @@ void Leases::notify(ClientId client, wire::Notice notice) {
 void Leases::ask_for(ClientId client, Lease& lease) {
   if (const auto due = std::exchange(lease.keep_alive->due, std::nullopt)) due_.erase({*due, client});
   next_.keep_alives.push_back(client);
-  if (next_.keep_alives.size() + next_.datagrams.size() >= wire::kRenewClientsMax) renew();
+  if (next_.keep_alives.size() + next_.datagrams.size() >= kRenewedTogetherMax) renew();
 }
 
 void Leases::renew_soon() {
-  if (next_.keep_alives.size() + next_.datagrams.size() >= wire::kRenewClientsMax) return renew();
+  if (next_.keep_alives.size() + next_.datagrams.size() >= kRenewedTogetherMax) return renew();
   if (std::exchange(renewal_posted_, true)) return;
   executor_.post(alive_.guard([this] {
     renewal_posted_ = false;
@@ -164,11 +168,12 @@ void Leases::renew_soon() {
 void Leases::tick() {
   timer_.arm(period_, [this] { tick(); });
   const Instant now = clock_.now();
-  while (!due_.empty() && due_.begin()->first <= now) {
+  for (size_t n = 0; n < kRenewedTogetherMax && !due_.empty() && due_.begin()->first <= now; ++n) {
     const ClientId client = due_.begin()->second;
     ask_for(client, leases_.at(client));
   }
   renew();
+  if (!due_.empty() && due_.begin()->first <= now) timer_.arm(Duration::millis(1), [this] { tick(); });
 }
 
 void Leases::renew() {
@@ -192,13 +197,36 @@ Result<> Leases::on_renewed(const wire::Renewed& renewed) {
   // They are being disconnected.
   const absl::btree_set<ClientId> refused(renewed.refused().begin(), renewed.refused().end());
   Renewal& renewal = asked.mapped();
-  for (const ClientId client : renewal.keep_alives) {
-    if (!refused.contains(client)) grant(client, renewal.sent);
-  }
-  for (Datagram& datagram : renewal.datagrams) {
-    if (!refused.contains(datagram.client)) grant(datagram, renewal.sent);
-  }
+  std::erase_if(renewal.keep_alives, [&](ClientId client) { return refused.contains(client); });
+  std::erase_if(renewal.datagrams, [&](const Datagram& datagram) { return refused.contains(datagram.client); });
+  renewed_.push_back(std::move(renewal));
+  job_.run_now();
   return {};
+}
+
+env::Progress Leases::work(Budget& budget) {
+  for (; !renewed_.empty(); budget.spend(kSendCost)) {
+    if (budget.is_spent()) return env::Progress::more;
+    Renewal& renewal = renewed_.front();
+    if (!renewal.keep_alives.empty()) {
+      grant(renewal.keep_alives.front(), renewal.sent);
+      renewal.keep_alives.pop_front();
+    } else if (!renewal.datagrams.empty()) {
+      grant(renewal.datagrams.front(), renewal.sent);
+      renewal.datagrams.pop_front();
+    } else {
+      renewed_.pop_front();
+    }
+  }
+  for (; !invalidations_.empty() && !budget.is_spent(); budget.spend(2 * cost::kUpdate)) {
+    Invalidation& first = invalidations_.front();
+    wire::Notice notice;
+    notice.mutable_invalidation()->set_path(first.path);
+    notify(first.clients.front(), std::move(notice));
+    first.clients.pop_front();
+    if (first.clients.empty()) invalidations_.pop_front();
+  }
+  return env::done_if(invalidations_.empty());
 }
 
 void Leases::grant(ClientId client, Instant asked) {
@@ -215,7 +243,7 @@ void Leases::grant(ClientId client, Instant asked) {
   size_t bytes = 0;
   for (const wire::Notice& notice : lease.notices) {
     bytes += notice.ByteSizeLong();
-    if (bytes > kNoticeBytesMax && lease.told > 0) break;
+    if ((bytes > kNoticeBytesMax && lease.told > 0) || lease.told == kNoticesMax) break;
     wire::Notice& told = *reply.add_notices() = notice;
     told.set_sequence(*lease.acknowledged + ++lease.told);
   }

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -21,7 +22,7 @@
 #include "base/alive.h"
 #include "client/chubby/session/timer.h"
 #include "env/clock.h"
-#include "env/executor.h"
+#include "env/jobs.h"
 #include "proxy/ports.h"
 #include "proxy/settings.h"
 
@@ -47,7 +48,7 @@ class Leases {
 
   // --- what a client is told; nothing if it is not known
   void pass_on(ClientId client, const wire::Notice& notice);
-  void invalidate(ClientId client, const std::string& path);
+  void invalidate(const std::vector<ClientId>& clients, std::string path);  // in slices
 
   // An error: the master broke the protocol.
   Result<> on_renewed(const wire::Renewed& renewed);
@@ -77,11 +78,16 @@ class Leases {
   };
   // What one Renew is for.
   struct Renewal {
-    std::vector<ClientId> keep_alives;
-    std::vector<Datagram> datagrams;
+    std::deque<ClientId> keep_alives;
+    std::deque<Datagram> datagrams;
     Instant sent;
   };
+  struct Invalidation {
+    std::string path;
+    std::deque<ClientId> clients;  // that are not told yet
+  };
 
+  env::Progress work(Budget& budget);
   std::vector<std::string> acknowledge(ClientId client, Lease& lease);
   void notify(ClientId client, wire::Notice notice);
   void ask_for(ClientId client, Lease& lease);
@@ -102,9 +108,12 @@ class Leases {
   absl::btree_set<std::pair<Instant, ClientId>> due_;
   Renewal next_;
   std::map<uint64_t, Renewal> asked_;  // by number
+  std::deque<Renewal> renewed_;        // their leases are not all granted yet
+  std::deque<Invalidation> invalidations_;
   uint64_t last_number_ = 0;
   bool renewal_posted_ = false;
   chubby::Timer timer_;
+  env::Job job_;
   Alive alive_;
 };
 

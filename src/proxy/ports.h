@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "base/bytes.h"
+#include "base/work/budget.h"
 #include "wire/chubby/relay.h"
 
 namespace conclave::proxy {
@@ -12,6 +13,9 @@ namespace wire = conclave::wire::chubby;
 
 // The number by which the master knows the connection of a client.
 using ClientId = uint64_t;
+
+// The work of sending a small message to a client, with its system call.
+inline constexpr size_t kSendCost = 10 * cost::kUpdate;
 
 class Ports {
  public:

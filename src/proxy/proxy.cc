@@ -51,7 +51,7 @@ struct Proxy::Relaying {
   Relaying(Proxy& proxy, uint64_t epoch, Duration lease)
       : cache(proxy.settings_.cache_bytes_max),
         leases(proxy.clock_, proxy.executor_, proxy, proxy.figures_, epoch, lease),
-        calls(proxy, cache, cachers, proxy.figures_, epoch) {}
+        calls(proxy.executor_, proxy, cache, cachers, proxy.figures_, epoch) {}
 
   absl::btree_map<ClientId, Client*> clients;
   ClientId last_id = 0;
@@ -67,7 +67,10 @@ Proxy::Proxy(const Surroundings& around, Settings settings)
       settings_(std::move(settings)),
       uplink_(around.clock, around.executor, around.network, settings_, around.entropy.u64(), *this),
       unlinked_since_(around.clock.now()),
-      timer_(around.executor) {}
+      timer_(around.executor),
+      job_(
+          around.executor, "waiting clients of a proxy", [this](Budget& budget) { return answer_waiting(budget); },
+          env::Urgency::urgent) {}
 
 Proxy::~Proxy() = default;
 
@@ -132,11 +135,27 @@ void Proxy::tick() {
     send_stranded_elsewhere(kStrandedEachTick);
     return relaying_->calls.on_tick();
   }
-  if (now - unlinked_since_ < kElection && !uplink_.refusing_master()) return;
-  send_stranded_elsewhere(stranded_.size());
-  for (const uint64_t number : std::exchange(waiting_, {})) {
-    if (const auto client = clients_.find(number); client != clients_.end()) turn_away(*client->second);
+  if (has_given_up()) job_.run_now();
+}
+
+// Returns whether clients no longer wait for a link.
+bool Proxy::has_given_up() const {
+  return relaying_ == nullptr && (clock_.now() - unlinked_since_ >= kElection || uplink_.refusing_master());
+}
+
+env::Progress Proxy::answer_waiting(Budget& budget) {
+  for (; !stranded_.empty() && has_given_up(); budget.spend(2 * kSendCost)) {
+    if (budget.is_spent()) return env::Progress::more;
+    send_stranded_elsewhere(1);
   }
+  for (; !waiting_.empty() && (relaying_ != nullptr || has_given_up()); budget.spend(kSendCost)) {
+    if (budget.is_spent()) return env::Progress::more;
+    const auto client = clients_.find(waiting_.front());
+    waiting_.pop_front();
+    if (client == clients_.end() || !client->second->is_open()) continue;
+    relaying_ != nullptr ? introduce(*client->second) : turn_away(*client->second);
+  }
+  return env::Progress::done;
 }
 
 // --- clients speak
@@ -173,7 +192,7 @@ void Proxy::on_hello(Client& client, wire::ClientMessage message) {
   client.stream().keep();
   client.hello = std::make_unique<wire::ClientMessage>(std::move(message));
   if (relaying_ != nullptr) return introduce(client);
-  if (clock_.now() - unlinked_since_ >= kElection || uplink_.refusing_master()) return turn_away(client);
+  if (has_given_up()) return turn_away(client);
   waiting_.push_back(client.number);
 }
 
@@ -265,10 +284,7 @@ void Proxy::to_client(ClientId client, Bytes frame) {
 void Proxy::on_linked(uint64_t epoch, Duration lease) {
   ++figures_.links;
   relaying_ = std::make_unique<Relaying>(*this, epoch, lease);
-  for (const uint64_t number : std::exchange(waiting_, {})) {
-    const auto client = clients_.find(number);
-    if (client != clients_.end() && client->second->is_open()) introduce(*client->second);
-  }
+  job_.run_now();
   send_stranded_elsewhere(kStrandedEachTick);
 }
 
@@ -339,7 +355,7 @@ void Proxy::on_drop(const std::string& path) {
   ++figures_.drops;
   relaying_->cache.drop(path);
   const std::vector<ClientId> clients = relaying_->cachers.invalidate(path);
-  for (const ClientId client : clients) relaying_->leases.invalidate(client, path);
+  relaying_->leases.invalidate(clients, path);
   if (clients.empty() || CONCLAVE_PLANT(proxy_acknowledges_early)) tell_dropped(path);
 }
 

@@ -20,7 +20,7 @@
 #include "client/chubby/session/timer.h"
 #include "env/clock.h"
 #include "env/entropy.h"
-#include "env/executor.h"
+#include "env/jobs.h"
 #include "env/network.h"
 #include "proxy/ports.h"
 #include "proxy/settings.h"
@@ -83,6 +83,8 @@ class Proxy final : Ports, UplinkUser {
   void tell_dropped(const std::string& path);
 
   void tick();
+  bool has_given_up() const;
+  env::Progress answer_waiting(Budget& budget);
 
   const env::Clock& clock_;
   env::Executor& executor_;
@@ -93,13 +95,14 @@ class Proxy final : Ports, UplinkUser {
   std::vector<std::unique_ptr<env::DatagramSocket>> sockets_;
   absl::btree_map<uint64_t, std::unique_ptr<Client>> clients_;  // by the order in which they connected
   std::deque<uint64_t> newcomers_;                              // whose time for Hello is not over
-  std::vector<uint64_t> waiting_;                               // for a link
+  std::deque<uint64_t> waiting_;                                // for a link
   std::deque<uint64_t> stranded_;                               // of a link that has ended, and not told yet
   std::vector<uint64_t> ended_;                                 // to be destroyed
   uint64_t last_number_ = 0;
   std::unique_ptr<Relaying> relaying_;  // null: there is no link
   Instant unlinked_since_;
   chubby::Timer timer_;
+  env::Job job_;
   Alive alive_;
 };
 

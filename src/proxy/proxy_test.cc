@@ -144,6 +144,25 @@ TEST_F(ProxyTest, Y2_AClientThatHasGoneCountsUntilTheMasterReleasesIt) {
   EXPECT_THAT(heard(), ElementsAre("dropped /f"));
 }
 
+TEST_F(ProxyTest, ManyClientsGetTheirLeasesInSlices) {
+  link();
+  std::vector<Peer> peers;
+  while (peers.size() < 100) peers.push_back(caching_client());
+  executor.jobs().set_slice(Duration::micros(10));
+  drop("/f");
+  heard();
+  const uint64_t before = proxy->figures().leases;
+  for (const wire::Renew& asked : std::exchange(renews, {})) {
+    wire::FromMaster message;
+    message.mutable_renewed()->set_number(asked.number());
+    cell.pipe->handler->on_data(wire::frame_of(message));
+  }
+  executor.run_turn();
+  EXPECT_LT(proxy->figures().leases - before, 30u);
+  executor.run();
+  for (Peer& peer : peers) EXPECT_THAT(told(peer), ElementsAre("lease", "1 /f"));
+}
+
 TEST_F(ProxyTest, AReleasedClientCachesNothingMore) {
   link();
   Peer peer = caching_client();
