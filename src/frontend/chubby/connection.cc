@@ -8,14 +8,16 @@
 namespace conclave::frontend::chubby {
 namespace {
 
-constexpr size_t kRefusalBytesMax = 1'000;  // every client takes a refusal
-constexpr char kTlsHandshake = 0x16;        // the first byte of whoever speaks TLS
+constexpr size_t kRefusalBytesMax = 1'000;     // every client takes a refusal
+constexpr char kTlsHandshake = 0x16;           // the first byte of whoever speaks TLS
+constexpr size_t kBacklogBytesMax = 16 << 10;  // beyond it the connection is not read
 
 }  // namespace
 
-Connection::Connection(ConnectionHost* host, uint64_t number, std::unique_ptr<env::Stream> stream,
-                       size_t unsent_bytes_max, Instant opened, Route route)
+Connection::Connection(ConnectionHost* host, env::Executor& executor, uint64_t number,
+                       std::unique_ptr<env::Stream> stream, size_t unsent_bytes_max, Instant opened, Route route)
     : host_(host),
+      executor_(executor),
       number_(number),
       stream_(std::move(stream)),
       unsent_bytes_max_(unsent_bytes_max),
@@ -34,6 +36,13 @@ void Connection::send(Bytes frame) {
     return fail("the client does not read what it asked for");
   }
   stream_->write(std::move(frame));
+}
+
+void Connection::send_pieces(std::span<Bytes> frame) {
+  if (!route_.direct()) return ClientLink::send_pieces(frame);  // a proxy takes only whole frames
+  send(std::move(frame.front()));
+  if (closed_ || finishing_) return;
+  for (Bytes& piece : frame.subspan(1)) stream_->write(std::move(piece));
 }
 
 void Connection::finish() {
@@ -57,31 +66,58 @@ void Connection::close(std::string_view reason) {
 void Connection::on_data(BytesView bytes) {
   if (closed_ || finishing_) return;
   const bool speaks_tls = !greeted_ && bytes.starts_with(kTlsHandshake);
-  const auto read = frames_.feed(bytes, [this](BytesView frame) {
-    if (taker_ != nullptr) {
-      if (const auto taken = taker_->take(frame); !taken) fail(taken.error().message);
-      return !closed_ && !finishing_;
-    }
-    auto message = wire::decode_client_message(frame);
-    if (!message) {
-      fail(message.error().message);
-    } else if (session_ != SessionId() && !message->has_hello()) {
-      host_->on_message(this, std::move(*message));
-    } else if (!message->has_hello() || std::exchange(greeted_, true)) {
-      fail("the first message of a connection is Hello, and the next waits for its answer");
-    } else {
-      stream_->keep();
-      const uint64_t takes = message->hello().frame_bytes_max();
-      plain_ = !stream_->encrypted();
-      const size_t most = wire::kServerFrameBytesMax - (route_.direct() ? 0 : wire::kEnvelopeBytesMax);
-      if (takes != 0) frame_bytes_max_ = std::clamp<uint64_t>(takes, kRefusalBytesMax, most);
-      host_->on_hello(this, message->hello());
-    }
-    return !closed_ && !finishing_;
-  });
-  if (read || closed_) return;
+  const auto feed = [&](Budget& budget) {
+    const auto read = frames_.feed(bytes, [&](BytesView frame) { return on_frame(frame, budget); });
+    if (!read) on_fault(read.error(), speaks_tls);
+    return budget.is_spent();
+  };
+  if (Budget unlimited = Budget::unlimited(); !route_.direct()) {
+    feed(unlimited);  // it is charged to the connection of its proxy
+  } else if (executor_.jobs().within_turn(feed) && backlog_ == nullptr) {
+    backlog_ = std::make_unique<env::Job>(
+        executor_, "requests of lock clients", [this](Budget& budget) { return go_on_reading(budget); },
+        env::Urgency::urgent);
+    backlog_->wake();
+  }
+  if (backlog_ == nullptr || closed_ || frames_.pending_bytes() <= kBacklogBytesMax) return;
+  if (!std::exchange(paused_, true)) stream_->pause_reading();
+}
+
+env::Progress Connection::go_on_reading(Budget& budget) {
+  if (closed_ || finishing_) return env::Progress::done;
+  const auto read = frames_.resume([&](BytesView frame) { return on_frame(frame, budget); });
+  if (!read) on_fault(read.error(), /*speaks_tls=*/false);
+  if (budget.is_spent()) return env::Progress::more;
+  if (std::exchange(paused_, false)) stream_->resume_reading();
+  backlog_.reset();
+  return env::Progress::done;
+}
+
+// Returns whether to continue with the next frame.
+bool Connection::on_frame(BytesView frame, Budget& budget) {
+  budget.spend(3 * cost::kUpdate + frame.size() * cost::kByte);
+  if (taker_ != nullptr) {
+    if (const auto taken = taker_->take(frame); !taken) fail(taken.error().message);
+  } else if (auto message = wire::decode_client_message(frame); !message) {
+    fail(message.error().message);
+  } else if (session_ != SessionId() && !message->has_hello()) {
+    host_->on_message(this, std::move(*message));
+  } else if (!message->has_hello() || std::exchange(greeted_, true)) {
+    fail("the first message of a connection is Hello, and the next waits for its answer");
+  } else {
+    stream_->keep();
+    const uint64_t takes = message->hello().frame_bytes_max();
+    plain_ = !stream_->encrypted();
+    const size_t most = wire::kServerFrameBytesMax - (route_.direct() ? 0 : wire::kEnvelopeBytesMax);
+    if (takes != 0) frame_bytes_max_ = std::clamp<uint64_t>(takes, kRefusalBytesMax, most);
+    host_->on_hello(this, message->hello());
+  }
+  return !closed_ && !finishing_ && !budget.is_spent();
+}
+
+void Connection::on_fault(const FrameFault& fault, bool speaks_tls) {
   fail(speaks_tls ? "the client speaks TLS, which tls.lock_service does not allow here"
-                  : read.error().message() + ": not a Chubby client?");
+                  : fault.message() + ": not a Chubby client?");
 }
 
 void Connection::on_closed(const Error& reason) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "env/jobs.h"
 #include "env/network.h"
 #include "frontend/chubby/session.h"
 
@@ -25,14 +26,15 @@ class ConnectionHost {
 
 class Connection final : public ClientLink, private env::StreamHandler {
  public:
-  Connection(ConnectionHost* host, uint64_t number, std::unique_ptr<env::Stream> stream, size_t unsent_bytes_max,
-             Instant opened, Route route = {});
+  Connection(ConnectionHost* host, env::Executor& executor, uint64_t number, std::unique_ptr<env::Stream> stream,
+             size_t unsent_bytes_max, Instant opened, Route route = {});
   void start() { stream_->set_handler(this); }
 
   // ClientLink
   std::string peer() const override { return env::to_string(stream_->peer()); }
   using ClientLink::send;
   void send(Bytes frame) override;
+  void send_pieces(std::span<Bytes> frame) override;
   size_t frame_bytes_max() const override { return frame_bytes_max_; }
   void finish() override;
   void fail(std::string_view reason) override;
@@ -53,6 +55,9 @@ class Connection final : public ClientLink, private env::StreamHandler {
   // The session that it has, or is coming back to.
   SessionId claimed() const { return claimed_; }
   void claim(SessionId session) { claimed_ = session; }
+  // Counts the changes of mastership up to the moment at which its Hello was answered.
+  uint64_t term() const { return term_; }
+  void set_term(uint64_t term) { term_ = term; }
   Route route() const { return route_; }
   // It is a proxy's: `taker` gets all further messages, and the server looks after what is unsent.
   void relay_to(FrameTaker* taker);
@@ -62,8 +67,12 @@ class Connection final : public ClientLink, private env::StreamHandler {
   void on_data(BytesView bytes) override;
   void on_closed(const Error& reason) override;
   void close(std::string_view reason);
+  bool on_frame(BytesView frame, Budget& budget);
+  env::Progress go_on_reading(Budget& budget);
+  void on_fault(const FrameFault& fault, bool speaks_tls);
 
   ConnectionHost* host_;
+  env::Executor& executor_;
   const uint64_t number_;
   std::unique_ptr<env::Stream> stream_;
   const size_t unsent_bytes_max_;
@@ -78,7 +87,10 @@ class Connection final : public ClientLink, private env::StreamHandler {
   bool plain_ = false;
   bool finishing_ = false;  // nothing more is read
   bool closed_ = false;
+  bool paused_ = false;
   std::string why_closed_;
+  uint64_t term_ = 0;
+  std::unique_ptr<env::Job> backlog_;  // handles the frames that did not fit into their turn; null: there are none
 };
 
 }  // namespace conclave::frontend::chubby

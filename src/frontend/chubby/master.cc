@@ -7,19 +7,26 @@
 
 namespace conclave::frontend::chubby {
 
+constexpr size_t kEventsQueuedMax = 100'000;
+
 Master::Master(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica,
-               const Settings& settings, Unsettled& unsettled, Epoch epoch)
+               const Settings& settings, Unsettled& unsettled, Epoch epoch, Task on_ready)
     : clock_(clock),
       replica_(replica),
       tenants_(settings.tenants.get()),
       epoch_(epoch),
+      on_ready_(std::move(on_ready)),
       barrier_(clock, executor, replica),
-      leases_(clock, replica, sessions_, barrier_, steps_, epoch, settings.limits.notices_max),
-      gate_(executor, replica, sessions_, steps_, settings.limits.cached_max),
+      leases_(clock, executor, replica, sessions_, barrier_, steps_, epoch, settings.limits.notices_max),
+      gate_(executor, replica, sessions_, steps_, settings.limits.cached_max,
+            [this](SessionId cacher, std::string path) {
+              if (!proxies_.invalidate(cacher, path)) leases_.invalidate(cacher, std::move(path));
+            }),
       proxies_(replica, sessions_, barrier_, gate_),
-      events_(handles_, leases_),
+      events_(executor, handles_, leases_, kEventsQueuedMax),
       reaper_(executor, replica, handles_, steps_, epoch, settings.unopened_grace),
       replies_(clock, sessions_, settings.limits, settings.audit_log),
+      listings_(executor, replies_),
       requests_(replica, sessions_, barrier_, replies_, unsettled, epoch),
       calls_(Parts{.clock_ = clock,
                    .executor_ = executor,
@@ -35,23 +42,37 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
                    .events_ = events_,
                    .reaper_ = reaper_,
                    .replies_ = replies_,
-                   .requests_ = requests_}) {
+                   .listings_ = listings_,
+                   .requests_ = requests_}),
+      take_over_(
+          executor, "taking over the sessions of the lock service",
+          [this](Budget& budget) { return take_over(budget); }, env::Urgency::urgent) {
   steps_.reach(FailOverStep::new_epoch);
 }
 
 // Everything of earlier masters is known: takes over, from step 3 on (CH-77).
-void Master::become_ready() {
+env::Progress Master::take_over(Budget& budget) {
+  constexpr size_t kPage = 64;
+  for (size_t found = kPage; found == kPage; budget.spend(found * cost::kUpdate)) {
+    if (budget.is_spent()) return env::Progress::more;
+    const std::vector<state::SessionView> page = replica_.state().sessions_after(last_taken_over_, kPage);
+    found = page.size();
+    for (const state::SessionView& known : page) {
+      last_taken_over_ = known.id;
+      if (!known.caching) continue;
+      sessions_[known.id] = {
+          .lease = Duration::millis(known.timeout_ms), .identities = {}, .tenancy = new_tenancy(/*resumed=*/true)};
+      leases_.take_over(known.id);
+      gate_.take_over(known.id);
+    }
+  }
   ready_ = true;
   steps_.reach(FailOverStep::sessions);
-  for (const state::SessionView& known : replica_.state().sessions()) {
-    if (!known.caching) continue;
-    sessions_[known.id] = {
-        .lease = Duration::millis(known.timeout_ms), .identities = {}, .tenancy = new_tenancy(/*resumed=*/true)};
-    leases_.take_over(known.id);
-  }
   reaper_.begin(clock_.now());
   log::info("chubby", "master of the lock service", {{"epoch", to_string(epoch_)}, {"sessions", sessions_.size()}});
   gate_.begin();
+  on_ready_();
+  return env::Progress::done;
 }
 
 // --- sessions
@@ -111,18 +132,12 @@ void Master::on_lease_request(SessionId id, uint64_t number, Leases::Answer answ
 // --- the replica
 
 bool Master::admit(const state::Transaction& txn, uint64_t ticket) {
-  auto held = gate_.hold(txn, ticket);
-  if (!held) return true;
-  for (CacheTable::Invalidation& invalidation : *held) {
-    if (proxies_.invalidate(invalidation.session, invalidation.path)) continue;
-    leases_.invalidate(invalidation.session, std::move(invalidation.path));
-  }
-  return false;
+  return gate_.admit(txn, ticket);
 }
 
 void Master::on_applied(const state::Applied& applied) {
-  if (!ready_ && applied.zxid.epoch() == epoch_) become_ready();
-  if (!ready_) return;
+  if (applied.zxid.epoch() == epoch_ && !std::exchange(is_taking_over_, true)) take_over_.run_now();
+  if (!is_taking_over_) return;
   gate_.applied(applied.zxid);
   for (const state::NodeEvent& event : applied.events) on_node_event(event);
   for (const std::string& path : applied.acquired_locks) {
@@ -152,6 +167,18 @@ void Master::on_tick() {
   leases_.on_tick(now);
   calls_.locks().on_tick(now);
   reaper_.on_tick(now);
+}
+
+void Master::dispose(Disposal& disposal) {
+  if (tenants_ != nullptr) {
+    for (auto& [id, session] : sessions_) session.tenancy.reset();
+  }
+  disposal.take(sessions_);
+  handles_.dispose(disposal);
+  leases_.dispose(disposal);
+  gate_.dispose(disposal);
+  replies_.dispose(disposal);
+  calls_.locks().dispose(disposal);
 }
 
 MasterFigures Master::figures() const {

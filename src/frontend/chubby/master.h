@@ -42,14 +42,14 @@ struct MasterFigures {
 
 class Master {
  public:
-  // `unsettled` is that of all masterships of this replica.
+  // `unsettled` is that of all masterships of this replica. `on_ready` is called once, when ready() becomes true.
   Master(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica, const Settings& settings,
-         Unsettled& unsettled, Epoch epoch);
+         Unsettled& unsettled, Epoch epoch, Task on_ready);
   Master(const Master&) = delete;
   Master& operator=(const Master&) = delete;
 
   Epoch epoch() const { return epoch_; }
-  // Its first transaction is applied: it knows everything that earlier masters did.
+  // Its first transaction is applied and it has taken over the sessions: it knows everything that earlier masters did.
   bool ready() const { return ready_; }
   const FailOverSteps& steps() const { return steps_; }
   // A client came before it was ready, and waits.
@@ -78,9 +78,11 @@ class Master {
   }
   const LockQueue& lock_queue() const { return calls_.locks().queue(); }
   MasterFigures figures() const;
+  // Hands over its large tables. Afterwards it may only be destroyed.
+  void dispose(Disposal& disposal);
 
  private:
-  void become_ready();
+  env::Progress take_over(Budget& budget);
   std::shared_ptr<tenants::Tenancy> new_tenancy(bool resumed) const;
   void on_node_event(const state::NodeEvent& event);
   void end_session(SessionId id);
@@ -89,6 +91,9 @@ class Master {
   replica::ReplicaPort& replica_;
   const tenants::Tenants* const tenants_;  // null: there are none
   const Epoch epoch_;
+  Task on_ready_;
+  bool is_taking_over_ = false;  // stays true
+  std::optional<SessionId> last_taken_over_;
   bool ready_ = false;
   FailOverSteps steps_;
   Sessions sessions_;
@@ -102,8 +107,10 @@ class Master {
   Events events_;
   Reaper reaper_;
   Replies replies_;
+  Listings listings_;
   Requests requests_;
   Calls calls_;
+  env::Job take_over_;
 };
 
 }  // namespace conclave::frontend::chubby

@@ -11,6 +11,7 @@
 #include "frontend/chubby/handles/served_handles.h"
 #include "frontend/chubby/leases/leases.h"
 #include "frontend/chubby/proxies/proxies.h"
+#include "frontend/chubby/requests/listings.h"
 #include "frontend/chubby/requests/replies.h"
 #include "frontend/chubby/requests/requests.h"
 #include "frontend/chubby/session.h"
@@ -35,6 +36,7 @@ struct Parts {
   Events& events_;
   Reaper& reaper_;
   Replies& replies_;
+  Listings& listings_;
   Requests& requests_;
 
   const state::Service& state() const { return replica_.state(); }

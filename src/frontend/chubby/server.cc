@@ -5,6 +5,7 @@
 
 #include "base/crypto/secret.h"
 #include "base/log.h"
+#include "frontend/chubby/costs.h"
 #include "frontend/chubby/login/session_password.h"
 #include "frontend/chubby/proxies/trust.h"
 #include "login/identities.h"
@@ -29,7 +30,15 @@ Server::Server(env::Clock& clock, env::Executor& executor, env::Entropy& entropy
       entropy_(entropy),
       replica_(replica),
       settings_(std::move(settings)),
-      passwords_(clock, executor, entropy, settings_.login.worker) {
+      passwords_(clock, executor, entropy, settings_.login.worker),
+      disposal_(executor),
+      upkeep_(
+          executor, "connections of the lock service",
+          [this](Budget& budget) {
+            return env::done_if(close_relays(budget) && dismiss_former_clients(budget) && answer_waiting(budget) &&
+                                close_silent_connections(budget));
+          },
+          env::Urgency::urgent) {
   replica_.add_observer(this);
   replica_.set_gate(this);
 }
@@ -84,8 +93,9 @@ void Server::stop() {
 void Server::accept(std::unique_ptr<env::Stream> stream, Route route) {
   if (connections_.size() >= settings_.limits.connections_max) return turn_away(std::move(stream));
   const uint64_t number = ++last_number_;
-  auto connection = std::make_unique<Connection>(static_cast<ConnectionHost*>(this), number, std::move(stream),
-                                                 settings_.limits.unsent_bytes_max, clock_.now(), route);
+  auto connection =
+      std::make_unique<Connection>(static_cast<ConnectionHost*>(this), executor_, number, std::move(stream),
+                                   settings_.limits.unsent_bytes_max, clock_.now(), route);
   Connection* const started = connection.get();
   connections_.emplace(number, std::move(connection));
   newcomers_.push_back(number);
@@ -118,8 +128,9 @@ void Server::gone(Connection* connection) {
   }
   if (const auto relay = relays_.extract(number); !relay.empty()) {
     log::info("chubby", "a proxy has gone", {{"proxy", connection->peer()}, {"reason", connection->why_closed()}});
-    relay.mapped()->close();
-    if (master_ != nullptr) master_->proxies().closed(number);
+    lost_proxies_.push_back(
+        {.link = std::move(connections_.extract(number).mapped()), .relay = std::move(relay.mapped())});
+    return upkeep_.wake();
   }
   if (master_ != nullptr && connection->session() != SessionId()) master_->detach(connection->session(), connection);
   if (settings_.connection_ended && connection->session() != SessionId() && !connection->why_closed().empty()) {
@@ -128,7 +139,15 @@ void Server::gone(Connection* connection) {
   const auto self = connections_.find(number);
   buried_.push_back(std::move(self->second));
   connections_.erase(self);
-  executor_.post(alive_.guard([this] { buried_.clear(); }));
+  if (buried_.size() == 1) executor_.post(alive_.guard([this] { buried_.clear(); }));
+}
+
+bool Server::close_relays(Budget& budget) {
+  for (; !lost_proxies_.empty(); lost_proxies_.pop_front()) {
+    if (!lost_proxies_.front().relay->close(budget)) return false;
+    if (master_ != nullptr) master_->proxies().closed(lost_proxies_.front().link->number());
+  }
+  return true;
 }
 
 std::string Server::client_of(SessionId session) const {
@@ -140,30 +159,53 @@ std::string Server::client_of(SessionId session) const {
 // --- the replica speaks
 
 void Server::on_mastership(std::optional<Epoch> epoch) {
+  if (master_ != nullptr) master_->dispose(disposal_);
   master_.reset();
-  holders_.clear();
-  if (epoch) master_ = std::make_unique<Master>(clock_, executor_, replica_, settings_, unsettled_, *epoch);
-  // The clients of the former master, here or elsewhere, reconnect.
-  std::vector<Connection*> greeted;
-  for (auto& [number, connection] : connections_) {
-    if (relays_.contains(number)) connection->finish();  // the proxy tells its clients
-    if (connection->greeted() && connection->route().direct() && !waiting_.contains(number)) {
-      greeted.push_back(connection.get());
+  disposal_.take(holders_);
+  ++term_;
+  if (epoch) {
+    master_ = std::make_unique<Master>(clock_, executor_, replica_, settings_, unsettled_, *epoch,
+                                       [this] { upkeep_.wake(); });
+  }
+  for (const auto& [number, relay] : relays_) connections_.at(number)->finish();  // the proxy tells its clients
+  next_dismissed_ = 0;
+  upkeep_.wake();
+}
+
+// The clients of the former master reconnect, here or elsewhere.
+bool Server::dismiss_former_clients(Budget& budget) {
+  while (next_dismissed_) {
+    if (budget.is_spent()) return false;
+    const auto next = connections_.lower_bound(*next_dismissed_);
+    if (next == connections_.end()) break;
+    Connection* const connection = next->second.get();
+    next_dismissed_ = next->first + 1;
+    budget.spend(cost::kItem);
+    if (!connection->greeted() || connection->term() == term_ || !connection->route().direct()) continue;
+    if (waiting_.contains(next->first)) continue;
+    send_elsewhere(connection, "the master has changed");
+    budget.spend(2 * kSendCost);
+  }
+  next_dismissed_.reset();
+  return true;
+}
+
+bool Server::answer_waiting(Budget& budget) {
+  for (; !waiting_.empty() && (master_ == nullptr || master_->ready()); budget.spend(kSubmitCost + kSendCost)) {
+    if (budget.is_spent()) return false;
+    const auto first = waiting_.extract(waiting_.begin());
+    Connection* const connection = connections_.at(first.key()).get();
+    if (master_ != nullptr) {
+      answer_hello(connection, first.mapped());
+    } else {
+      send_elsewhere(connection, "this replica is not the master");
     }
   }
-  for (Connection* connection : greeted) send_elsewhere(connection, "the master has changed");
-  if (epoch) return;
-  for (auto& [number, hello] : std::exchange(waiting_, {})) {
-    send_elsewhere(connections_.at(number).get(), "this replica is not the master");
-  }
+  return true;
 }
 
 void Server::on_applied(const state::Applied& applied) {
-  if (master_ == nullptr) return;
-  const bool was_ready = master_->ready();
-  master_->on_applied(applied);
-  if (was_ready || !master_->ready()) return;
-  for (auto& [number, hello] : std::exchange(waiting_, {})) answer_hello(connections_.at(number).get(), hello);
+  if (master_ != nullptr) master_->on_applied(applied);
 }
 
 bool Server::admit(const state::Transaction& txn, uint64_t ticket) {
@@ -190,6 +232,7 @@ void Server::on_hello(Connection* connection, const wire::Hello& hello) {
 }
 
 void Server::answer_hello(Connection* connection, const wire::Hello& hello) {
+  connection->set_term(term_);
   if (is_of_proxy(hello)) return answer_proxy(connection, hello);
   const Login& rules = settings_.login;
   Asked asked{.session = SessionId(hello.session()),
@@ -408,7 +451,7 @@ void Server::send_elsewhere(Connection* connection, std::string reason) {
 void Server::on_message(Connection* connection, wire::ClientMessage message) {
   const SessionId session = connection->session();
   // Its session has ended, or its master: the connection is about to be closed.
-  if (master_ == nullptr || !master_->has(session)) return;
+  if (master_ == nullptr || connection->term() != term_ || !master_->has(session)) return;
   switch (message.body_case()) {
     case wire::ClientMessage::kKeepAlive:
       return master_->on_keep_alive(session, message.keep_alive());
@@ -438,18 +481,22 @@ void Server::tick() {
   timer_ = executor_.schedule(kTick, alive_.guard([this] { tick(); }));
   turned_away_.clear();
   if (master_ != nullptr) master_->on_tick();
-  close_silent_connections();
+  if (!newcomers_.empty()) upkeep_.wake();
   close_lost_proxies();
 }
 
-void Server::close_silent_connections() {
+bool Server::close_silent_connections(Budget& budget) {
   const Instant late = clock_.now() - settings_.limits.hello_timeout;
   for (; !newcomers_.empty(); newcomers_.pop_front()) {
+    if (budget.is_spent()) return false;
+    budget.spend(cost::kItem);
     const auto found = connections_.find(newcomers_.front());
     if (found == connections_.end() || found->second->greeted()) continue;
-    if (found->second->opened() >= late) return;
+    if (found->second->opened() >= late) break;
     found->second->fail("no Hello came");
+    budget.spend(2 * kSendCost);
   }
+  return true;
 }
 
 // Silence is counted in ticks: a pause of this process is no fault of the proxy.

@@ -10,6 +10,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/alive.h"
@@ -88,7 +89,11 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   // Null: it has gone meanwhile, or this replica is not the master of that epoch any more.
   Connection* still_here(uint64_t number, Epoch epoch) const;
   void tick();
-  void close_silent_connections();
+  // Each of these returns false if the budget was not enough.
+  bool close_relays(Budget& budget);
+  bool dismiss_former_clients(Budget& budget);
+  bool answer_waiting(Budget& budget);
+  bool close_silent_connections(Budget& budget);
   void close_lost_proxies();
 
   env::Clock& clock_;
@@ -104,12 +109,21 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   std::vector<std::unique_ptr<Connection>> buried_;
   std::vector<std::unique_ptr<env::Stream>> turned_away_;
   std::map<uint64_t, std::unique_ptr<Relay>> relays_;  // by connection; destroyed before their streams
-  std::deque<uint64_t> newcomers_;                     // connections whose time for Hello is not over, by age
+  struct LostProxy {
+    std::unique_ptr<Connection> link;
+    std::unique_ptr<Relay> relay;
+  };
+  std::deque<LostProxy> lost_proxies_;  // some of their clients are still connected
+  std::deque<uint64_t> newcomers_;      // connections whose time for Hello is not over, by age
   uint64_t last_number_ = 0;
+  uint64_t term_ = 0;                       // counts the changes of mastership
+  std::optional<uint64_t> next_dismissed_;  // connections from this number on may be those of a former master
   size_t plain_connections_ = 0;
   login::PasswordChecks passwords_;
   Unsettled unsettled_;
   std::unique_ptr<Master> master_;  // null: this replica is not
+  Disposal disposal_;
+  env::Job upkeep_;
   env::TimerId timer_ = 0;
   Alive alive_;
 };

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,6 +36,11 @@ class ClientLink {
     Bytes frame;
     put_frame(message, &frame);
     send(std::move(frame));
+  }
+  // Sends one frame that is in several pieces, and may move from them.
+  virtual void send_pieces(std::span<Bytes> frame) {
+    for (const Bytes& piece : frame.subspan(1)) frame.front() += piece;
+    send(std::move(frame.front()));
   }
   // The longest that the client takes.
   virtual size_t frame_bytes_max() const = 0;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "frontend/chubby/costs.h"
 
 namespace conclave::frontend::chubby {
 namespace {
@@ -67,21 +68,52 @@ void Calls::go_on(SessionId session) {
 
 void Calls::cancel(SessionId session, uint64_t number) {
   if (throttle_.cancel(session, number)) return replies_.answer(session, number, wire::CANCELLED);
-  if (const auto deferred = deferred_.find(session); deferred != deferred_.end()) {
-    const auto erased = std::erase_if(deferred->second, [number](const AskedPtr& asked) {
-      return asked->call.number() == number && asked->call.has_await_lock();
-    });
-    if (erased > 0) return replies_.answer(session, number, wire::CANCELLED);
+  const auto is_cancelled = [number](const AskedPtr& asked) {
+    return asked->call.number() == number && asked->call.has_await_lock();
+  };
+  size_t erased = 0;
+  if (const auto at = deferred_.find(session); at != deferred_.end()) erased += std::erase_if(at->second, is_cancelled);
+  if (const auto at = reopening_.find(session); at != reopening_.end()) {
+    erased += std::erase_if(at->second.calls, is_cancelled);
   }
+  if (erased > 0) return replies_.answer(session, number, wire::CANCELLED);
   locks_.cancel(session, number);
 }
 
 void Calls::begin(const AskedPtr& asked) {
+  if (const auto at = reopening_.find(asked->session); at != reopening_.end()) return at->second.calls.push_back(asked);
+  dispatch(asked);
+}
+
+void Calls::reopen(const AskedPtr& asked) {
+  wire::Reply reply;
+  if (executor_.jobs().within_turn([&](Budget& budget) { return handle_calls_.reopen(*asked, &reply, budget); }))
+    return;
+  reopening_[asked->session] = {.calls = {asked}, .reply = std::move(reply)};
+  job_.wake();
+}
+
+env::Progress Calls::go_on_reopening(Budget& budget) {
+  for (; !reopening_.empty() && !budget.is_spent(); budget.spend(kSubmitCost)) {
+    auto& [session, reopening] = *reopening_.begin();
+    if (reopening.calls.empty() || !sessions_.contains(session)) {
+      reopening_.erase(reopening_.begin());
+      continue;
+    }
+    const AskedPtr asked = reopening.calls.front();
+    if (asked->call.has_reopen() && !handle_calls_.reopen(*asked, &reopening.reply, budget)) break;
+    reopening.calls.pop_front();
+    if (!asked->call.has_reopen()) dispatch(asked);
+  }
+  return env::done_if(reopening_.empty());
+}
+
+void Calls::dispatch(const AskedPtr& asked) {
   switch (asked->call.body_case()) {
     case wire::Call::kOpen:
       return open_calls_.open(asked);
     case wire::Call::kReopen:
-      return handle_calls_.reopen(asked);
+      return reopen(asked);
     case wire::Call::kClose:
       return handle_calls_.close(asked);
     case wire::Call::kGetContents:

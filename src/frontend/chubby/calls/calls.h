@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 
 #include "absl/container/btree_map.h"
 #include "frontend/chubby/calls/handle_calls.h"
@@ -32,11 +33,20 @@ class Calls : private Parts {
   Throttle& throttle() { return throttle_; }
 
  private:
+  // A Reopen that takes several turns, and the calls that its session has sent since.
+  struct Reopening {
+    std::deque<AskedPtr> calls;
+    wire::Reply reply;  // to the first of them, so far
+  };
+
   void begin_or_defer(const AskedPtr& asked);
   void begin(const AskedPtr& asked);
+  void dispatch(const AskedPtr& asked);
   // Until it is known what became of all that the session asked for under former masterships.
   void defer(const AskedPtr& asked);
   void go_on(SessionId session);
+  void reopen(const AskedPtr& asked);
+  env::Progress go_on_reopening(Budget& budget);
 
   Locks locks_{*this};
   OpenCalls open_calls_{*this};
@@ -46,6 +56,8 @@ class Calls : private Parts {
   PromiseCalls promise_calls_{*this};
   Throttle throttle_{*this, [this](const AskedPtr& asked) { begin_or_defer(asked); }};
   absl::btree_map<SessionId, std::deque<AskedPtr>> deferred_;  // in their order
+  std::map<SessionId, Reopening> reopening_;
+  env::Job job_{executor_, "reopening handles", [this](Budget& budget) { return go_on_reopening(budget); }};
 };
 
 }  // namespace conclave::frontend::chubby

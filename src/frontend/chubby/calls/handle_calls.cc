@@ -3,8 +3,15 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "frontend/chubby/costs.h"
 
 namespace conclave::frontend::chubby {
+
+HandleCalls::HandleCalls(const Parts& parts, Locks& locks)
+    : Parts(parts),
+      locks_(locks),
+      job_(executor_, "closing the handles of ended sessions", [this](Budget& budget) { return close_ended(budget); }) {
+}
 
 bool HandleCalls::was_closed(SessionId session, uint64_t handle) const {
   const auto closed = closed_.find(session);
@@ -13,12 +20,14 @@ bool HandleCalls::was_closed(SessionId session, uint64_t handle) const {
 
 // --- Reopen
 
-void HandleCalls::reopen(const AskedPtr& asked) {
-  wire::Reply reply;
-  for (const wire::Handle& presented : asked->call.reopen().handles()) {
-    reply.mutable_reopened()->add_codes(reopen(asked->session, presented));
+bool HandleCalls::reopen(const Asked& asked, wire::Reply* reply, Budget& budget) {
+  const auto& presented = asked.call.reopen().handles();
+  for (int n = reply->reopened().codes_size(); n < presented.size(); ++n, budget.spend(5 * cost::kUpdate)) {
+    if (budget.is_spent()) return false;
+    reply->mutable_reopened()->add_codes(reopen(asked.session, presented[n]));
   }
-  replies_.answer(*asked, std::move(reply));
+  replies_.answer(asked, std::exchange(*reply, {}));
+  return true;
 }
 
 // Its check digits say whether a master of this cell made it (CH-30).
@@ -105,10 +114,23 @@ void HandleCalls::lock_acquired(SessionId session, const std::string& path) {
 
 void HandleCalls::session_ended(SessionId session) {
   closed_.erase(session);
-  for (const Handle& handle : handles_.remove_all(session)) {
-    locks_.handle_closed(handle.path, {session, handle.number});
-    if (handle.counted) reaper_.review(handle.path, handle.instance);
+  ended_.push_back(session);
+  if (ended_.size() == 1) job_.run_now();
+}
+
+env::Progress HandleCalls::close_ended(Budget& budget) {
+  for (; !ended_.empty() && !budget.is_spent(); budget.spend(2 * cost::kUpdate)) {
+    const auto handle = handles_.remove_any(ended_.front());
+    if (!handle) {
+      ended_.pop_front();
+      continue;
+    }
+    const uint64_t before = replies_.work();
+    locks_.handle_closed(handle->path, {ended_.front(), handle->number});
+    if (handle->counted) reaper_.review(handle->path, handle->instance);
+    budget.spend(replies_.work() - before + (handle->counted ? kSubmitCost : 0));
   }
+  return env::done_if(ended_.empty());
 }
 
 }  // namespace conclave::frontend::chubby

@@ -1,8 +1,10 @@
 #include "frontend/chubby/calls/node_calls.h"
 
+#include <ranges>
 #include <utility>
 
 #include "frontend/chubby/translate.h"
+#include "state/tree/path.h"
 
 namespace conclave::frontend::chubby {
 namespace {
@@ -72,16 +74,26 @@ void NodeCalls::answer_stat(const AskedPtr& asked, const Handle& handle, const s
 
 void NodeCalls::answer_directory(const AskedPtr& asked, const Handle& handle, const state::NodeView& node) {
   if (!is_directory(node.kind)) return replies_.answer(*asked, wire::NOT_A_DIRECTORY);
-  const auto names = state().children(handle.path, sessions_.at(asked->session).identities);
-  list(asked, std::make_shared<Listing>(asked->call.number(), handle.path, *names));
-}
-
-// A turn of the loop for each part. The client may be elsewhere meanwhile, and the answer goes to where it is then.
-void NodeCalls::list(const AskedPtr& asked, const std::shared_ptr<Listing>& listing) {
-  if (!sessions_.contains(asked->session)) return;
-  const bool whole = listing->go_on([this](const std::string& path) { return stat_of(path); });
-  if (whole) return replies_.answer(asked->session, asked->call.number(), listing->take());
-  executor_.post(alive_.guard([this, asked, listing] { list(asked, listing); }));
+  // The names are those that exist when the first part is made, except for those that are deleted before their part.
+  listings_.answer(*asked, [this, path = handle.path, instance = handle.instance, began = Zxid(), last = std::string()](
+                               wire::Reply& part, Budget& budget) mutable {
+    wire::Directory& directory = *part.mutable_directory();
+    const auto still = state().get(path, state::super_identities());
+    if (!still || still->stat.czxid != instance) return true;
+    if (last.empty()) began = state().last_zxid();
+    const std::string prefix = path == state::kRootPath ? path : path + '/';
+    const std::vector<std::string_view> names = state().children_after(path, last, Listing::kEntriesOfPart + 1);
+    for (const std::string_view name : names | std::views::take(Listing::kEntriesOfPart)) {
+      last = name;
+      budget.spend(2 * cost::kUpdate);
+      std::optional<wire::Stat> stat = stat_of(prefix + last);
+      if (!stat || Zxid(stat->instance()) > began) continue;
+      wire::Directory::Entry& entry = *directory.add_entries();
+      entry.set_name(last);
+      *entry.mutable_stat() = *std::move(stat);
+    }
+    return names.size() <= Listing::kEntriesOfPart;
+  });
 }
 
 // --- changes

@@ -2,13 +2,10 @@
 // (CH-47 … CH-49). Loop thread only.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "base/alive.h"
-#include "frontend/chubby/handles/listing.h"
 #include "frontend/chubby/parts.h"
 
 namespace conclave::frontend::chubby {
@@ -33,12 +30,9 @@ class NodeCalls : private Parts {
   void answer_contents(const AskedPtr& asked, const Handle& handle, const state::NodeView& node);
   void answer_stat(const AskedPtr& asked, const Handle& handle, const state::NodeView& node);
   void answer_directory(const AskedPtr& asked, const Handle& handle, const state::NodeView& node);
-  void list(const AskedPtr& asked, const std::shared_ptr<Listing>& listing);
   void contents_set(const Asked& asked, const state::Outcome& outcome, const std::string& path);
   void acl_set(const Asked& asked);
   std::optional<wire::Stat> stat_of(std::string_view path) const;
-
-  Alive alive_;
 };
 
 }  // namespace conclave::frontend::chubby

@@ -33,16 +33,21 @@ void SessionCalls::list(const AskedPtr& asked) {
 }
 
 void SessionCalls::answer_list(const Asked& asked) {
-  wire::Reply reply;
-  for (const auto& [id, session] : sessions_) {
-    wire::Sessions::Session& entry = *reply.mutable_sessions()->add_sessions();
-    entry.set_id(id.value);
-    if (session.link != nullptr) entry.set_client(session.link->peer());
-    entry.set_handles(handles_.count(id));
-    entry.set_cached(gate_.cached_by(id));
-    entry.set_acknowledged(leases_.acted_on_all(id));
-  }
-  replies_.answer(asked, std::move(reply));
+  listings_.answer(asked, [this, from = SessionId(INT64_MIN)](wire::Reply& part, Budget& budget) mutable {
+    auto next = sessions_.lower_bound(from);
+    for (size_t n = 0; next != sessions_.end() && n < Listing::kEntriesOfPart; ++n, ++next) {
+      const auto& [id, session] = *next;
+      wire::Sessions::Session& entry = *part.mutable_sessions()->add_sessions();
+      entry.set_id(id.value);
+      if (session.link != nullptr) entry.set_client(session.link->peer());
+      entry.set_handles(handles_.count(id));
+      entry.set_cached(gate_.cached_by(id));
+      entry.set_acknowledged(leases_.acted_on_all(id));
+      budget.spend(cost::kUpdate);
+    }
+    if (next != sessions_.end()) from = next->first;
+    return next == sessions_.end();
+  });
 }
 
 }  // namespace conclave::frontend::chubby

@@ -27,30 +27,55 @@ bool CacheTable::admit(const std::vector<std::string_view>& paths, Zxid zxid) {
   return true;
 }
 
-std::vector<CacheTable::Invalidation> CacheTable::hold(const std::vector<std::string_view>& paths, Ticket ticket) {
-  std::vector<Invalidation> out;
+CacheTable::Round& CacheTable::begin_round(std::string_view path) {
+  const auto round = rounds_.try_emplace(std::string(path)).first;
+  if (const auto cachers = cachers_.find(round->first); cachers != cachers_.end()) {
+    round->second.waiting = std::move(cachers->second);
+    round->second.last_told.reset();
+    cachers_.erase(cachers);
+    untold_.push_back(round->first);
+  }
+  return round->second;
+}
+
+void CacheTable::hold(const std::vector<std::string_view>& paths, Ticket ticket) {
   Held held;
   held.paths.assign(paths.begin(), paths.end());  // first: they may be views of our own, which move below
   std::ranges::sort(held.paths);
   held.paths.erase(std::ranges::unique(held.paths).begin(), held.paths.end());
   for (const std::string& path : held.paths) {
-    Round& round = rounds_[path];
+    Round& round = begin_round(path);
     round.tickets.insert(ticket);
-    if (const auto cachers = cachers_.find(path); cachers != cachers_.end()) {
-      for (const SessionId session : cachers->second) {
-        out.push_back({session, path});
-        waiting_for_[session].emplace(path);
-        const auto by = cached_by_.find(session);
-        by->second.erase(path);
-        if (by->second.empty()) cached_by_.erase(by);
-      }
-      round.waiting = std::move(cachers->second);
-      cachers_.erase(cachers);
-    }
     if (!round.waiting.empty()) ++held.not_ready;
   }
   tickets_.emplace(ticket, std::move(held));
-  return out;
+}
+
+void CacheTable::wait_also_for(std::string_view path, Ticket ticket) {
+  Round& round = begin_round(path);
+  if (round.waiting.empty()) return;
+  round.others.push_back(ticket);
+  ++tickets_.at(ticket).not_ready;
+}
+
+std::optional<CacheTable::Invalidation> CacheTable::take_invalidation() {
+  for (; !untold_.empty(); untold_.pop_front()) {
+    const auto found = rounds_.find(untold_.front());
+    if (found == rounds_.end()) continue;
+    Round& round = found->second;
+    const auto next = round.last_told ? round.waiting.upper_bound(*round.last_told) : round.waiting.begin();
+    if (next == round.waiting.end()) continue;
+    round.last_told = *next;
+    return Invalidation{*next, found->first};
+  }
+  return std::nullopt;
+}
+
+const std::string* CacheTable::next_name(std::string_view path) const {
+  const auto cached = cachers_.upper_bound(path);
+  const auto round = rounds_.upper_bound(path);
+  if (round == rounds_.end()) return cached == cachers_.end() ? nullptr : &cached->first;
+  return cached == cachers_.end() || round->first < cached->first ? &round->first : &cached->first;
 }
 
 void CacheTable::hold_until_open(Ticket ticket) {
@@ -60,11 +85,9 @@ void CacheTable::hold_until_open(Ticket ticket) {
 }
 
 void CacheTable::open() {
-  std::vector<Ticket> waiting;
   for (auto& [ticket, held] : tickets_) {
-    if (std::exchange(held.until_open, false)) waiting.push_back(ticket);
+    if (std::exchange(held.until_open, false) && --held.not_ready == 0) ready_.push_back(ticket);
   }
-  for (const Ticket ticket : waiting) one_less(ticket);
 }
 
 void CacheTable::one_less(Ticket ticket) {
@@ -72,31 +95,32 @@ void CacheTable::one_less(Ticket ticket) {
 }
 
 void CacheTable::acknowledged(SessionId session, std::string_view path) {
-  const auto waiting = waiting_for_.find(session);
-  if (waiting == waiting_for_.end()) return;
-  const auto at = waiting->second.find(path);
-  if (at == waiting->second.end()) return;
-  waiting->second.erase(at);
-  if (waiting->second.empty()) waiting_for_.erase(waiting);
   const auto round = rounds_.find(path);
-  round->second.waiting.erase(session);
+  if (round == rounds_.end() || round->second.waiting.erase(session) == 0) return;
+  const auto by = cached_by_.find(session);
+  by->second.erase(round->first);
+  if (by->second.empty()) cached_by_.erase(by);
   if (!round->second.waiting.empty()) return;
   for (const Ticket ticket : round->second.tickets) one_less(ticket);
+  for (const Ticket ticket : std::exchange(round->second.others, {})) one_less(ticket);
   if (round->second.tickets.empty()) rounds_.erase(round);
 }
 
-void CacheTable::session_ended(SessionId session) {
-  if (const auto by = cached_by_.find(session); by != cached_by_.end()) {
-    for (const std::string& path : by->second) {
-      const auto cachers = cachers_.find(path);
-      cachers->second.erase(session);
-      if (cachers->second.empty()) cachers_.erase(cachers);
+bool CacheTable::session_ended(SessionId session, Budget& budget) {
+  for (auto by = cached_by_.find(session); by != cached_by_.end(); by = cached_by_.find(session)) {
+    if (budget.is_spent()) return false;
+    budget.spend(cost::kUpdate);
+    const auto cachers = cachers_.find(*by->second.begin());
+    if (cachers == cachers_.end()) {
+      acknowledged(session, std::string(*by->second.begin()));
+      continue;
     }
-    cached_by_.erase(by);
+    cachers->second.erase(session);
+    if (cachers->second.empty()) cachers_.erase(cachers);
+    by->second.erase(by->second.begin());
+    if (by->second.empty()) cached_by_.erase(by);
   }
-  if (const auto waiting = waiting_for_.find(session); waiting != waiting_for_.end()) {
-    for (const Paths paths = waiting->second; const std::string& path : paths) acknowledged(session, path);
-  }
+  return true;
 }
 
 void CacheTable::applied(Zxid zxid) {

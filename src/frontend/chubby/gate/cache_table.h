@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +19,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "base/ids.h"
+#include "base/work/budget.h"
 
 namespace conclave::frontend::chubby {
 
@@ -40,36 +42,51 @@ class CacheTable {
   bool admit(const std::vector<std::string_view>& paths, Zxid zxid);
   // Transaction `zxid` was admitted and nobody looked at what it changes: until it is applied nothing may be cached.
   void passed(Zxid zxid) { passed_ = zxid; }
-  // If not: who must drop what first. The change is known by `ticket` from now on.
-  std::vector<Invalidation> hold(const std::vector<std::string_view>& paths, Ticket ticket);
+  // If not, the change waits until the names are dropped. It is known by `ticket` from now on.
+  void hold(const std::vector<std::string_view>& paths, Ticket ticket);
+  // Returns the next name that a session must be told to drop, each once. Nothing: all are told.
+  std::optional<Invalidation> take_invalidation();
+  // The change also waits until this name is dropped, but does not keep it from being cached again.
+  void wait_also_for(std::string_view path, Ticket ticket);
+  // The change also waits until resume() is called for it.
+  void suspend(Ticket ticket) { ++tickets_.at(ticket).not_ready; }
+  void resume(Ticket ticket) { one_less(ticket); }
   // Additionally waits for `open()`: what a new master's clients cached is not known (CH-77, step 6).
   void hold_until_open(Ticket ticket);
   void open();
 
   void acknowledged(SessionId session, std::string_view path);
-  void session_ended(SessionId session);
+  // Returns whether all names of the session are dropped. If not, call it again.
+  bool session_ended(SessionId session, Budget& budget);
   void applied(Zxid zxid);
   // Those of the held changes that became ready since the last call, in that order. Then `forget` each, when it has
   // asked again.
   std::vector<Ticket> take_ready() { return std::exchange(ready_, {}); }
   void forget(Ticket ticket);
 
-  // Every name that some session may have cached.
-  template <class Visit>
-  void for_each_cached(Visit visit) const {
-    for (const auto& [path, sessions] : cachers_) visit(path);
-  }
+  // Returns the first name after `path` that some session may have cached or is just dropping; null if there is none.
+  const std::string* next_name(std::string_view path) const;
   // Names that are not cacheable now.
   size_t closed() const { return rounds_.size() + changing_.size(); }
   size_t held() const { return tickets_.size(); }
   size_t names() const { return cachers_.size(); }
+
+  template <class Disposal>
+  void dispose(Disposal& disposal) {
+    disposal.take(cachers_);
+    disposal.take(cached_by_);
+    disposal.take(rounds_);
+    disposal.take(tickets_);
+  }
 
  private:
   using Sessions = absl::btree_set<SessionId>;
   using Paths = absl::btree_set<std::string, std::less<>>;
   struct Round {
     Sessions waiting;
+    std::optional<SessionId> last_told;  // they are told in the order of their ids
     absl::btree_set<Ticket> tickets;
+    std::vector<Ticket> others;  // of wait_also_for()
   };
   struct Held {
     std::vector<std::string> paths;
@@ -77,12 +94,13 @@ class CacheTable {
     bool until_open = false;
   };
 
+  Round& begin_round(std::string_view path);
   void one_less(Ticket ticket);
 
   absl::btree_map<std::string, Sessions, std::less<>> cachers_;
-  absl::btree_map<SessionId, Paths> cached_by_;
+  absl::btree_map<SessionId, Paths> cached_by_;  // with the names that they are dropping
   absl::btree_map<std::string, Round, std::less<>> rounds_;
-  absl::btree_map<SessionId, Paths> waiting_for_;
+  std::deque<std::string> untold_;  // names whose rounds may have sessions that are not told yet
   absl::btree_map<Ticket, Held> tickets_;
   absl::btree_map<std::string, Zxid, std::less<>> changing_;  // admitted and not applied: the last such transaction
   std::deque<std::pair<Zxid, std::string>> admitted_;         // in order

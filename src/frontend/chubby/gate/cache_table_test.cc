@@ -19,11 +19,24 @@ Zxid zxid(uint32_t counter) {
   return Zxid(Epoch(1), counter);
 }
 
+// Returns who must drop what.
+std::vector<CacheTable::Invalidation> hold_names(CacheTable& table, const std::vector<std::string_view>& paths,
+                                                 CacheTable::Ticket ticket) {
+  table.hold(paths, ticket);
+  std::vector<CacheTable::Invalidation> out;
+  while (auto next = table.take_invalidation()) out.push_back(*std::move(next));
+  return out;
+}
+
+void end_session(CacheTable& table, SessionId session) {
+  for (Budget budget(1); !table.session_ended(session, budget);) budget = Budget(1);
+}
+
 class CacheTableTest : public testing::Test {
  protected:
   std::vector<SessionId> hold(const std::string& path, CacheTable::Ticket ticket) {
     std::vector<SessionId> out;
-    for (const auto& invalidation : table.hold({path}, ticket)) out.push_back(invalidation.session);
+    for (const auto& invalidation : hold_names(table, {path}, ticket)) out.push_back(invalidation.session);
     return out;
   }
   CacheTable table;
@@ -67,12 +80,12 @@ TEST_F(CacheTableTest, G1_AChangeWaitsForEveryoneWhoMayHaveCachedIt) {
 TEST_F(CacheTableTest, G1_NamesMayBeThoseThatTheTableItselfGaveOut) {
   for (char name = 'a'; name <= 'h'; ++name) table.cached(std::string("/") + name, kA);
   std::vector<std::string_view> names;
-  table.for_each_cached([&](const std::string& name) {
-    if (name != "/h") names.push_back(name);
-  });
+  for (const std::string* name = table.next_name(""); *name != "/h"; name = table.next_name(*name)) {
+    names.push_back(*name);
+  }
   names.push_back("/a");  // twice
   std::vector<std::string> dropped;
-  for (const auto& invalidation : table.hold(names, 1)) dropped.push_back(invalidation.path);
+  for (const auto& invalidation : hold_names(table, names, 1)) dropped.push_back(invalidation.path);
   EXPECT_THAT(dropped, ElementsAre("/a", "/b", "/c", "/d", "/e", "/f", "/g"));
   for (const std::string& name : dropped) table.acknowledged(kA, name);
   EXPECT_THAT(table.take_ready(), ElementsAre(1));
@@ -82,7 +95,7 @@ TEST_F(CacheTableTest, G3_TheEndOfASessionIsAsGoodAsItsWord) {
   table.cached("/a", kA);
   table.cached("/b", kA);
   hold("/a", 1);
-  table.session_ended(kA);
+  end_session(table, kA);
   EXPECT_THAT(table.take_ready(), ElementsAre(1));
   EXPECT_TRUE(table.admit({"/b"}, zxid(1)));
 }
@@ -138,7 +151,7 @@ TEST_F(CacheTableTest, AChangeOfSeveralNamesWaitsForAllOfThem) {
   table.cached("/a", kA);
   table.cached("/b", kB);
   EXPECT_FALSE(table.admit({"/a", "/b"}, zxid(1)));
-  EXPECT_EQ(table.hold({"/a", "/b", "/a"}, 1).size(), 2u);
+  EXPECT_EQ(hold_names(table, {"/a", "/b", "/a"}, 1).size(), 2u);
   table.acknowledged(kB, "/b");
   EXPECT_THAT(table.take_ready(), IsEmpty());
   EXPECT_FALSE(table.may_cache("/b")) << "or it would never end";
@@ -176,7 +189,7 @@ TEST_F(CacheTableTest, RandomRunsKeepG1AndG2) {
         }
         return;
       }
-      for (const auto& invalidation : cache.hold(views, ++tickets))
+      for (const auto& invalidation : hold_names(cache, views, ++tickets))
         ++told[{invalidation.path, invalidation.session.value}];
       held[tickets] = names;
     };
@@ -208,7 +221,7 @@ TEST_F(CacheTableTest, RandomRunsKeepG1AndG2) {
           break;
         case 3:
           if (random.chance(1, 4)) {
-            cache.session_ended(SessionId(session));
+            end_session(cache, SessionId(session));
             std::erase_if(told, [&](const auto& entry) { return entry.first.second == session; });
             std::erase_if(may_have, [&](const auto& entry) { return entry.second == session; });
           }
@@ -225,7 +238,7 @@ TEST_F(CacheTableTest, RandomRunsKeepG1AndG2) {
         cache.forget(ticket);
       }
     }
-    for (int64_t session = 1; session <= 3; ++session) cache.session_ended(SessionId(session));
+    for (int64_t session = 1; session <= 3; ++session) end_session(cache, SessionId(session));
     told.clear();
     may_have.clear();
     for (auto ready = cache.take_ready(); !ready.empty(); ready = cache.take_ready()) {

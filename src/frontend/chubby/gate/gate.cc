@@ -9,6 +9,7 @@
 #include "base/probe.h"
 #include "commit/names.h"
 #include "commit/record.h"
+#include "frontend/chubby/costs.h"
 #include "frontend/chubby/translate.h"
 #include "state/tree/path.h"
 
@@ -18,6 +19,7 @@ namespace {
 constexpr std::string_view kAclDirectory = "/acl";
 constexpr Duration kComeBackSoon = Duration::seconds(2);
 constexpr size_t kSessionsNamedMax = 5;
+constexpr size_t kUnusedListsMax = 100;
 
 // Of process groups (src/group), and of flows and the locks of their processes (src/flow).
 constexpr std::array<std::string_view, 2> kOfPrograms = {"/groups", "/flows"};
@@ -53,13 +55,21 @@ std::optional<std::string_view> acl_file(std::string_view path) {
 }  // namespace
 
 Gate::Gate(env::Executor& executor, replica::ReplicaPort& replica, const Sessions& sessions, FailOverSteps& steps,
-           size_t cached_max)
-    : executor_(executor), replica_(replica), sessions_(sessions), steps_(steps), cached_max_(cached_max) {}
+           size_t cached_max, Invalidate invalidate)
+    : executor_(executor),
+      replica_(replica),
+      sessions_(sessions),
+      steps_(steps),
+      cached_max_(cached_max),
+      invalidate_(std::move(invalidate)),
+      job_(
+          executor, "invalidating the caches of lock clients", [this](Budget& budget) { return work(budget); },
+          env::Urgency::urgent) {}
 
 // --- a fail-over (CH-77)
 
 void Gate::begin() {
-  for (const auto& [id, session] : sessions_) unaware_.insert(id);
+  has_begun_ = true;
   if (unaware_.empty() || CONCLAVE_PLANT(fail_over_not_waited_for)) return open();
   executor_.schedule(kComeBackSoon, alive_.guard([this] {
     if (open_) return;
@@ -79,7 +89,7 @@ void Gate::open() {
   steps_.reach(FailOverStep::open);
   if (!sessions_.empty()) log::info("chubby", "every session knows of the fail-over", {{"sessions", sessions_.size()}});
   cache_.open();
-  release_ready();
+  job_.wake();
 }
 
 void Gate::acted_on(SessionId id, const std::vector<std::string>& dropped, bool fail_over) {
@@ -91,13 +101,13 @@ void Gate::acted_on(SessionId id, const std::vector<std::string>& dropped, bool 
       steps_.reach(FailOverStep::waiting);
     }
   }
-  release_ready();
+  if (cache_.held() > 0) job_.wake();
 }
 
 void Gate::ended(SessionId id) {
-  cache_.session_ended(id);
-  if (unaware_.erase(id) > 0 && unaware_.empty()) open();
-  release_ready();
+  ended_.push_back(id);
+  if (unaware_.erase(id) > 0 && unaware_.empty() && has_begun_) open();
+  job_.wake();
 }
 
 // --- what may be cached
@@ -127,6 +137,10 @@ bool Gate::let_cache(SessionId id, std::string_view path, state::NodeKind kind) 
     return false;
   if (cache_.cached_by(id) >= cached_max_) return false;
   cache_.cached(path, id);
+  if (unused_lists_.empty()) return true;
+  for (const state::AclEntry& entry : state().acl(path, state::super_identities()).value_or(state::Acl())) {
+    if (entry.scheme == "aclfile") unused_lists_.erase(entry.id);
+  }
   return true;
 }
 
@@ -147,57 +161,101 @@ bool Gate::concerns_cachers(const state::FactBody& fact) const {
   return is_ours(create != nullptr ? state::parent_path(name) : name);
 }
 
-void Gate::add_names(const state::FactBody& fact, std::vector<std::string_view>* names) const {
-  const std::string_view name = changed_name(fact);
-  if (name.empty()) return;
-  names->push_back(name);
-  // Clients that may read a node by this list may have it cached, and may lose that permission now (AP-04).
-  const auto list = acl_file(name);
-  if (!list) return;
-  cache_.for_each_cached([&](const std::string& cached) {
-    const auto acl = state().acl(cached, state::super_identities());
-    const bool governed = acl && std::ranges::any_of(*acl, [&](const state::AclEntry& entry) {
-                            return entry.scheme == "aclfile" && entry.id == *list;
-                          });
-    if (governed && cached != name) names->push_back(cached);
-  });
-}
-
-std::optional<std::vector<CacheTable::Invalidation>> Gate::hold(const state::Transaction& txn, uint64_t ticket) {
+bool Gate::admit(const state::Transaction& txn, uint64_t ticket) {
   if (open_ && sessions_.empty() && cache_.names() == 0) {  // a proxy keeps its cache without clients
     cache_.passed(txn.zxid);                                // one that is being opened may read before this is applied
-    return std::nullopt;
+    return true;
   }
   std::vector<std::string_view> names;
+  Search search{.ticket = ticket, .lists = {}};
+  bool must_search = false;
   for (const state::FactBody& fact : txn.facts) {
-    if (open_ || concerns_cachers(fact)) add_names(fact, &names);
+    const std::string_view name = changed_name(fact);
+    if (name.empty() || (!open_ && !concerns_cachers(fact))) continue;
+    names.push_back(name);
+    // Clients that may read a node by this list may have it cached, and may lose that permission now (AP-04).
+    if (const auto list = acl_file(name)) {
+      search.lists.emplace(*list);
+      must_search |= !unused_lists_.contains(*list) && cache_.next_name("") != nullptr;
+    }
   }
   if (names.empty()) {
     if (!open_) cache_.passed(txn.zxid);
-    return std::nullopt;
+    return true;
   }
-  if (open_ && (cache_.admit(names, txn.zxid) || CONCLAVE_PLANT(caches_not_waited_for))) return std::nullopt;
+  if (open_ && ((!must_search && cache_.admit(names, txn.zxid)) || CONCLAVE_PLANT(caches_not_waited_for))) {
+    for (const std::string& list : search.lists) unused_lists_.erase(list);
+    return true;
+  }
   CONCLAVE_PROBE("chubby.change-waits-for-caches");
-  auto invalidations = cache_.hold(names, ticket);
+  cache_.hold(names, ticket);
+  if (!search.lists.empty()) {
+    cache_.suspend(ticket);
+    searches_.push_back(std::move(search));
+  }
   if (!open_) {
     CONCLAVE_PROBE("chubby.change-waits-for-fail-over");
     cache_.hold_until_open(ticket);
   }
-  return invalidations;
+  job_.wake();
+  return false;
 }
 
-void Gate::release_ready() {
-  if (release_posted_) return;
-  release_posted_ = true;
-  executor_.post(alive_.guard([this] {
-    release_posted_ = false;
-    const auto life = alive_.watch();
-    for (const CacheTable::Ticket ticket : cache_.take_ready()) {
-      replica_.release(ticket);
-      if (life.expired()) return;
-      cache_.forget(ticket);
+// Each round of the loop does one step of every kind, so that a long task of one kind does not hold up the others.
+env::Progress Gate::work(Budget& budget) {
+  const auto life = alive_.watch();
+  while (!budget.is_spent()) {
+    const int64_t before = budget.left();
+    if (auto invalidation = cache_.take_invalidation()) {
+      budget.spend(2 * cost::kUpdate);
+      invalidate_(invalidation->session, std::move(invalidation->path));
     }
-  }));
+    if (!ended_.empty()) {
+      Budget one_name(1);
+      if (cache_.session_ended(ended_.front(), one_name)) ended_.pop_front();
+      budget.spend(cost::kUpdate);
+    }
+    if (!searches_.empty()) {
+      search_next();
+      budget.spend(2 * cost::kUpdate);
+    }
+    for (const uint64_t ticket : cache_.take_ready()) ready_.push_back(ticket);
+    if (!ready_.empty()) {
+      release(ready_.front());
+      if (life.expired()) return env::Progress::done;
+      ready_.pop_front();
+      budget.spend(kSubmitCost);
+    }
+    if (budget.left() == before) return env::Progress::done;
+  }
+  return env::Progress::more;
+}
+
+// No node that names one of the lists can be cached meanwhile, since the lists are closed.
+void Gate::search_next() {
+  Search& search = searches_.front();
+  if (const std::string* const name = cache_.next_name(search.last_name)) {
+    search.last_name = *name;
+    const auto acl = state().acl(search.last_name, state::super_identities());
+    const bool governed = acl && std::ranges::any_of(*acl, [&](const state::AclEntry& entry) {
+                            return entry.scheme == "aclfile" && search.lists.contains(entry.id);
+                          });
+    if (governed) cache_.wait_also_for(search.last_name, search.ticket);
+    return;
+  }
+  cache_.resume(search.ticket);
+  searched_.emplace(search.ticket, std::move(search));
+  searches_.pop_front();
+}
+
+void Gate::release(uint64_t ticket) {
+  if (auto search = searched_.extract(ticket); !search.empty()) {
+    if (unused_lists_.size() > kUnusedListsMax) unused_lists_.clear();  // their changes were refused
+    unused_lists_.merge(search.mapped().lists);
+  }
+  const auto life = alive_.watch();
+  replica_.release(ticket);
+  if (!life.expired()) cache_.forget(ticket);
 }
 
 }  // namespace conclave::frontend::chubby

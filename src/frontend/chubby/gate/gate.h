@@ -1,19 +1,22 @@
 // The gate before the log: may this change be made now, or does a client still rely on the old state? All clients that
-// may have cached a name drop it before it changes (CH-57). Loop thread only.
+// may have cached a name drop it before it changes (CH-57). They are told in slices. Loop thread only.
 //
 // Invariants:
 //   H3  Nothing that may be cached is changed until every session of earlier masters has acknowledged the fail-over, or
 //       has ended (CH-77, step 6).
 #pragma once
 
-#include <optional>
+#include <deque>
+#include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/btree_set.h"
 #include "base/alive.h"
-#include "env/executor.h"
+#include "env/jobs.h"
+#include "frontend/chubby/disposal.h"
 #include "frontend/chubby/gate/cache_table.h"
 #include "frontend/chubby/gate/fail_over.h"
 #include "frontend/chubby/session.h"
@@ -23,15 +26,19 @@ namespace conclave::frontend::chubby {
 
 class Gate {
  public:
+  // Tells a session, which may have ended, to drop a name.
+  using Invalidate = std::function<void(SessionId id, std::string path)>;
+
   // `cached_max`: names that one session may have cached.
   Gate(env::Executor& executor, replica::ReplicaPort& replica, const Sessions& sessions, FailOverSteps& steps,
-       size_t cached_max);
+       size_t cached_max, Invalidate invalidate);
 
-  // All sessions of now are those of earlier masters. Called once.
+  // The session is that of an earlier master. After the last of these, call begin() once.
+  void take_over(SessionId id) { unaware_.insert(id); }
   void begin();
 
-  // Nothing: the change is made now. Else it is held under this ticket, and these sessions have to drop these names.
-  std::optional<std::vector<CacheTable::Invalidation>> hold(const state::Transaction& txn, uint64_t ticket);
+  // Returns whether the change is made now. If not, it is held under this ticket until its names are dropped.
+  bool admit(const state::Transaction& txn, uint64_t ticket);
   // The session has dropped these names, and knows of the fail-over or not.
   void acted_on(SessionId id, const std::vector<std::string>& dropped, bool fail_over);
   void ended(SessionId id);
@@ -46,12 +53,21 @@ class Gate {
   size_t closed_names() const { return cache_.closed(); }  // not cacheable now
   size_t held_changes() const { return cache_.held(); }
   size_t fail_overs_pending() const { return unaware_.size(); }
+  void dispose(Disposal& disposal) { cache_.dispose(disposal); }
 
  private:
+  // The search for the cached nodes whose access lists name a list of principals that is about to change (AP-04).
+  struct Search {
+    uint64_t ticket = 0;
+    std::set<std::string, std::less<>> lists;
+    std::string last_name = {};
+  };
+
   void open();
-  void release_ready();
+  env::Progress work(Budget& budget);
+  void search_next();
+  void release(uint64_t ticket);
   bool concerns_cachers(const state::FactBody& fact) const;
-  void add_names(const state::FactBody& fact, std::vector<std::string_view>* names) const;
   bool is_ours(std::string_view path) const;
   std::string_view record_at(std::string_view path) const;  // what a file holds that may be one; empty: it is none
   bool is_list_closed(std::string_view path) const;
@@ -62,10 +78,17 @@ class Gate {
   const Sessions& sessions_;
   FailOverSteps& steps_;
   const size_t cached_max_;
+  const Invalidate invalidate_;
   CacheTable cache_;
-  absl::btree_set<SessionId> unaware_;  // of the fail-over
-  bool open_ = false;                   // H3 holds for all sessions
-  bool release_posted_ = false;
+  std::deque<SessionId> ended_;  // their names are not all dropped yet
+  std::deque<Search> searches_;
+  absl::btree_map<uint64_t, Search> searched_;       // by ticket, until it is released
+  std::set<std::string, std::less<>> unused_lists_;  // were searched for, and no cached node names them
+  std::deque<uint64_t> ready_;                       // tickets
+  absl::btree_set<SessionId> unaware_;               // of the fail-over
+  bool open_ = false;                                // H3 holds for all sessions
+  bool has_begun_ = false;
+  env::Job job_;
   Alive alive_;
 };
 

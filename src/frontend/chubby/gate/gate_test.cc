@@ -26,21 +26,34 @@ class GateTest : public testing::Test {
     txn.facts.emplace_back(state::SetDataTxn{.path = "/f", .data = {}});
     return txn;
   }
+  void begin() {
+    for (const auto& [id, session] : sessions) gate.take_over(id);
+    gate.begin();
+  }
+  // Nothing: the change is made now. Otherwise, who is told to drop what.
+  std::optional<std::vector<CacheTable::Invalidation>> hold(const state::Transaction& txn, uint64_t ticket) {
+    if (gate.admit(txn, ticket)) return std::nullopt;
+    executor.run();
+    return std::exchange(told, {});
+  }
 
+  std::vector<CacheTable::Invalidation> told;
   env::FakeClock clock;
   env::FakeExecutor executor{&clock};
   replica::FakeReplica replica{&executor};
   Sessions sessions;
   FailOverSteps steps;
-  Gate gate{executor, replica, sessions, steps, /*cached_max=*/10};
+  Gate gate{executor,          replica,
+            sessions,          steps,
+            /*cached_max=*/10, [this](SessionId id, std::string path) { told.push_back({id, std::move(path)}); }};
   uint32_t counter = 1;
 };
 
 TEST_F(GateTest, H3_AChangeWaitsForEverySessionOfBefore) {
   sessions[SessionId(1)];
   sessions[SessionId(2)];
-  gate.begin();
-  EXPECT_THAT(gate.hold(change(), 1), Optional(IsEmpty())) << "there is nobody to tell";
+  begin();
+  EXPECT_THAT(hold(change(), 1), Optional(IsEmpty())) << "there is nobody to tell";
   gate.acted_on(SessionId(1), {}, /*fail_over=*/true);
   executor.run();
   EXPECT_EQ(gate.held_changes(), 1u);
@@ -49,21 +62,38 @@ TEST_F(GateTest, H3_AChangeWaitsForEverySessionOfBefore) {
   gate.ended(SessionId(2));
   executor.run();
   EXPECT_EQ(gate.held_changes(), 0u);
-  EXPECT_EQ(gate.hold(change(), 2), std::nullopt);
+  EXPECT_EQ(hold(change(), 2), std::nullopt);
 }
 
 TEST_F(GateTest, WhoMayHaveTheNameIsNamed) {
-  gate.begin();
+  begin();
   sessions[SessionId(1)];
   ASSERT_TRUE(gate.let_cache(SessionId(1), "/f", state::NodeKind::file));
-  const auto held = gate.hold(change(), 1);
+  const auto held = hold(change(), 1);
   ASSERT_TRUE(held);
   ASSERT_EQ(held->size(), 1u);
   EXPECT_EQ(held->front().session, SessionId(1));
   EXPECT_EQ(held->front().path, "/f");
   gate.acted_on(SessionId(1), {"/f"}, /*fail_over=*/false);
   executor.run();
-  EXPECT_EQ(gate.hold(change(), 2), std::nullopt);
+  EXPECT_EQ(hold(change(), 2), std::nullopt);
+}
+
+TEST_F(GateTest, AP_04_EveryChangeOfAListWaitsForTheNodesThatNameIt) {
+  replica.apply(state::SetAclRequest{.path = "/f", .acl = {{31, "aclfile", "staff"}}}, {}, state::super_identities());
+  begin();
+  sessions[SessionId(1)];
+  ASSERT_TRUE(gate.let_cache(SessionId(1), "/f", state::NodeKind::file));
+  state::Transaction txn = change();
+  std::get<state::SetDataTxn>(txn.facts.front()).path = "/acl/staff";
+  EXPECT_THAT(hold(txn, 1), Optional(testing::SizeIs(1)));
+  EXPECT_THAT(hold(txn, 2), Optional(IsEmpty()));
+  EXPECT_EQ(gate.held_changes(), 2u);
+  gate.acted_on(SessionId(1), {"/f"}, /*fail_over=*/false);
+  executor.run();
+  EXPECT_EQ(gate.held_changes(), 0u);
+  ASSERT_TRUE(gate.let_cache(SessionId(1), "/f", state::NodeKind::file));
+  EXPECT_THAT(hold(txn, 3), Optional(testing::SizeIs(1))) << "it was cached again since the search";
 }
 
 // Of a transaction over several databases: its record, what its recovery marks, and what a cell has promised. Of a
@@ -78,14 +108,14 @@ constexpr const char* kNeverCached[] = {"/txn/0123456789abcdef01234567",
 TEST_F(GateTest, TransactionsGroupsAndFlowsWaitForNobody) {
   for (const char* directory : {"/txn", "/txn/held", "/groups", "/flows"}) make(directory, state::NodeKind::directory);
   sessions[SessionId(1)];
-  gate.begin();
+  begin();
   for (const char* path : kNeverCached) {
     make(path, state::NodeKind::file);
     state::Transaction txn = change();
     std::get<state::SetDataTxn>(txn.facts.front()).path = path;
-    EXPECT_EQ(gate.hold(txn, counter), std::nullopt) << "though a session of before has not acknowledged the fail-over";
+    EXPECT_EQ(hold(txn, counter), std::nullopt) << "though a session of before has not acknowledged the fail-over";
   }
-  EXPECT_TRUE(gate.hold(change(), counter));
+  EXPECT_TRUE(hold(change(), counter));
 }
 
 // Programs may keep them there: txn::Options::directory.
@@ -96,11 +126,11 @@ TEST_F(GateTest, RecordsInAnotherDirectoryAreKnownByWhatTheySay) {
   const auto waits = [this](state::FactBody fact) {
     state::Transaction txn = change();
     txn.facts = {std::move(fact)};
-    return gate.hold(txn, counter).has_value();
+    return hold(txn, counter).has_value();
   };
   make("/mine", state::NodeKind::directory);
   sessions[SessionId(1)];
-  gate.begin();
+  begin();
   for (const auto& [path, text] : contents) {
     const bool others_wait = path == document;
     EXPECT_EQ(waits(state::CreateTxn{.path = path, .data = text, .acl = {}}), others_wait) << path;
@@ -117,7 +147,7 @@ TEST_F(GateTest, RecordsInAnotherDirectoryAreKnownByWhatTheySay) {
 
 TEST_F(GateTest, NobodyCachesWhatTransactionsGroupsAndFlowsWrite) {
   for (const char* directory : {"/txn", "/txn/held", "/groups", "/flows"}) make(directory, state::NodeKind::directory);
-  gate.begin();
+  begin();
   sessions[SessionId(1)];
   for (const char* path : kNeverCached) {
     EXPECT_FALSE(gate.let_cache(SessionId(1), path, state::NodeKind::file)) << path;

@@ -28,6 +28,7 @@ struct Handle {
   bool valid = true;                  // the node is there
   uint32_t acquiring = 0;             // requests for its lock that are under way
   tenants::Tenant* tenant = nullptr;  // for which it counts as a watch; null: none
+  uint64_t serial = 0;                // counts the handles of this master, in the order in which they were added
 
   bool may(wire::Mode what) const { return (mode & static_cast<uint32_t>(what)) != 0; }
 };

@@ -55,7 +55,8 @@ TEST(ServedHandles, FindsBySessionAndByNode) {
   EXPECT_FALSE(table.is_open("/a", Zxid(Epoch(1), 9)));
   EXPECT_TRUE(table.is_open("/a", Zxid(Epoch(1), 20)));
   EXPECT_FALSE(table.remove(kSession, 3));
-  EXPECT_EQ(table.remove_all(kSession).size(), 1u);
+  EXPECT_TRUE(table.remove_any(kSession));
+  EXPECT_FALSE(table.remove_any(kSession));
   EXPECT_EQ(table.size(), 0u);
 }
 

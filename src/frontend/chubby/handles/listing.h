@@ -1,6 +1,4 @@
-// The answer to ReadDirectory, made in parts, so that a directory with a million names does not block the loop, which
-// could cost the mastership. The names are those of one moment; the stat of each is taken when its part is made, and
-// nodes that are gone by then are left out. Pure.
+// An answer that is made in parts, so that a directory with a million names does not block the loop. Pure.
 //
 // Each part is a valid message. Protobuf reads their concatenation as one message again, so the client gets one frame
 // like any other.
@@ -8,11 +6,9 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
-#include <string>
-#include <string_view>
 #include <vector>
 
+#include "base/work/budget.h"
 #include "wire/chubby/message.h"
 
 namespace conclave::frontend::chubby {
@@ -21,24 +17,23 @@ namespace wire = conclave::wire::chubby;
 
 class Listing {
  public:
-  static constexpr size_t kNamesOfPart = 1000;
-  using StatOf = std::function<std::optional<wire::Stat>(const std::string& path)>;
+  static constexpr size_t kEntriesOfPart = 1000;  // a list of so many shows one moment
+  // Adds about the next kEntriesOfPart entries to the reply, and returns whether they were the last. It keeps its own
+  // position, so a copy that was never called begins again.
+  using Source = std::function<bool(wire::Reply& part, Budget& budget)>;
 
   // `call`: the number of the call that is answered.
-  Listing(uint64_t call, std::string_view directory, const std::vector<std::string_view>& names);
+  Listing(uint64_t call, Source source) : call_(call), source_(std::move(source)) {}
 
   // Makes the next part; true: it was the last.
-  bool go_on(const StatOf& stat_of);
-  // The frame. REQUIRES: every part is made.
-  Bytes take();
+  bool go_on(Budget& budget);
+  // The frame, in pieces. REQUIRES: every part is made.
+  std::vector<Bytes> take();
 
  private:
-  const uint64_t call_;
-  const std::string prefix_;
-  const std::vector<std::string> names_;
-  size_t next_ = 0;
-  Bytes bytes_;
-  FrameWriter frame_{&bytes_};
+  uint64_t call_;
+  Source source_;
+  std::vector<Bytes> pieces_;
 };
 
 }  // namespace conclave::frontend::chubby

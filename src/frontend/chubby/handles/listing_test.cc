@@ -7,25 +7,35 @@ namespace conclave::frontend::chubby {
 namespace {
 
 wire::Reply answer(Listing& listing) {
-  const Bytes frame = listing.take();
-  return wire::decode_server_message(BytesView(frame).substr(kFrameLengthBytes))->reply();
+  Bytes bytes;
+  for (const Bytes& piece : listing.take()) bytes += piece;
+  wire::Reply reply;
+  const auto decode = [&](BytesView message) {
+    reply = wire::decode_server_message(message)->reply();
+    return true;
+  };
+  EXPECT_TRUE(FrameReader(1 << 20).feed(bytes, decode));
+  return reply;
+}
+
+Listing::Source numbers_below(size_t end) {
+  return [end, next = size_t{0}](wire::Reply& part, Budget&) mutable {
+    wire::Directory& directory = *part.mutable_directory();
+    for (size_t n = 0; n < Listing::kEntriesOfPart && next < end; ++n, ++next) {
+      if (next == 1001) continue;  // it has gone
+      wire::Directory::Entry& entry = *directory.add_entries();
+      entry.set_name(std::to_string(next));
+      entry.mutable_stat()->set_length(entry.name().size() + 3);
+    }
+    return next == end;
+  };
 }
 
 TEST(ListingTest, PartsAreOneMessage) {
-  std::vector<std::string> names;
-  for (size_t n = 0; n < 2 * Listing::kNamesOfPart + 7; ++n) names.push_back(std::to_string(n));
-  Listing listing(42, "/d", {names.begin(), names.end()});
-  size_t parts = 0;
-  bool whole = false;
-  while (!whole) {
-    ++parts;
-    whole = listing.go_on([](const std::string& path) -> std::optional<wire::Stat> {
-      if (path == "/d/1001") return std::nullopt;  // it has gone
-      wire::Stat stat;
-      stat.set_length(path.size());
-      return stat;
-    });
-  }
+  Listing listing(42, numbers_below(2 * Listing::kEntriesOfPart + 7));
+  Budget budget = Budget::unlimited();
+  size_t parts = 1;
+  while (!listing.go_on(budget)) ++parts;
   EXPECT_EQ(parts, 3u);
   const wire::Reply reply = answer(listing);
   EXPECT_EQ(reply.number(), 42u);
@@ -35,8 +45,9 @@ TEST(ListingTest, PartsAreOneMessage) {
 }
 
 TEST(ListingTest, AnEmptyDirectoryHasAnAnswer) {
-  Listing listing(7, "/", {});
-  EXPECT_TRUE(listing.go_on([](const std::string&) { return wire::Stat(); }));
+  Listing listing(7, numbers_below(0));
+  Budget budget(1);
+  EXPECT_TRUE(listing.go_on(budget));
   const wire::Reply reply = answer(listing);
   EXPECT_TRUE(reply.has_directory());
   EXPECT_EQ(reply.directory().entries_size(), 0);

@@ -2,18 +2,43 @@
 
 #include <utility>
 
+#include "frontend/chubby/costs.h"
+
 namespace conclave::frontend::chubby {
 
 Reaper::Reaper(env::Executor& executor, replica::ReplicaPort& replica, const ServedHandles& handles,
                FailOverSteps& steps, Epoch epoch, Duration grace)
-    : executor_(executor), replica_(replica), handles_(handles), steps_(steps), epoch_(epoch), grace_(grace) {}
+    : executor_(executor),
+      replica_(replica),
+      handles_(handles),
+      steps_(steps),
+      epoch_(epoch),
+      grace_(grace),
+      job_(executor, "deleting unopened ephemeral nodes", [this](Budget& budget) { return review_all(budget); }) {}
 
 void Reaper::on_tick(Instant now) {
   if (now < next_review_) return;
   reaps_ = true;
   steps_.reach(FailOverStep::reaping);
   next_review_ = now + grace_;  // again, for what could not be decided
-  for (const auto& [path, instance] : replica_.state().nodes_that_live_while_open()) review(path, instance);
+  if (last_reviewed_) return;
+  last_reviewed_.emplace();
+  job_.run_now();
+}
+
+env::Progress Reaper::review_all(Budget& budget) {
+  constexpr size_t kPage = 32;
+  constexpr size_t kReapingMax = 1000;
+  while (last_reviewed_) {
+    if (budget.is_spent()) return env::Progress::more;
+    if (reaping_.size() >= kReapingMax) return env::Progress::blocked;
+    const auto nodes = replica_.state().nodes_that_live_while_open(*last_reviewed_, kPage);
+    const size_t before = reaping_.size();
+    for (const auto& [path, instance] : nodes) review(path, instance);
+    budget.spend(nodes.size() * cost::kUpdate + (reaping_.size() - before) * kSubmitCost);
+    last_reviewed_ = nodes.size() == kPage ? std::optional(nodes.back().first) : std::nullopt;
+  }
+  return env::Progress::done;
 }
 
 void Reaper::review(const std::string& path, Zxid instance) {

@@ -1,13 +1,14 @@
 // Deletes nodes that live while open when no client has them open any more (CH-23). Loop thread only.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "base/alive.h"
 #include "base/task.h"
-#include "env/executor.h"
+#include "env/jobs.h"
 #include "frontend/chubby/gate/fail_over.h"
 #include "frontend/chubby/handles/served_handles.h"
 #include "replica/replica_port.h"
@@ -32,6 +33,8 @@ class Reaper {
   void after(const std::string& path, Task then) { reaping_.at(path).push_back(std::move(then)); }
 
  private:
+  env::Progress review_all(Budget& budget);
+
   env::Executor& executor_;
   replica::ReplicaPort& replica_;
   const ServedHandles& handles_;
@@ -41,6 +44,8 @@ class Reaper {
   bool reaps_ = false;  // who has such nodes open has had the time to say so
   Instant next_review_{INT64_MAX};
   absl::btree_map<std::string, std::vector<Task>> reaping_;  // names, and who waits until it is settled
+  std::optional<std::string> last_reviewed_;                 // nothing: no review of all nodes is running
+  env::Job job_;
   Alive alive_;
 };
 

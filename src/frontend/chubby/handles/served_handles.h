@@ -4,11 +4,12 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
-#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
@@ -18,6 +19,9 @@ namespace conclave::frontend::chubby {
 
 class ServedHandles {
  public:
+  using Place =
+      std::tuple<Zxid, SessionId, uint64_t>;  // of a handle among those on one name: instance, session, number
+
   ServedHandles() = default;
   ~ServedHandles();
   ServedHandles(const ServedHandles&) = delete;
@@ -31,28 +35,43 @@ class ServedHandles {
   void add(SessionId session, Handle handle);
   // Nothing: it was not open.
   std::optional<Handle> remove(SessionId session, uint64_t number);
-  std::vector<Handle> remove_all(SessionId session);
+  // Nothing: the session has none left.
+  std::optional<Handle> remove_any(SessionId session);
   size_t count(SessionId session) const;
   size_t size() const { return handles_.size(); }
 
   // Does anybody have this very node open?
   bool is_open(std::string_view path, Zxid instance) const;
-  // Calls `visit(SessionId, Handle&)` for each handle on a node of that name. It may not add or remove.
-  template <class Visit>
-  void for_each_on(std::string_view path, Visit visit) {
-    const auto on = by_path_.find(path);
-    if (on == by_path_.end()) return;
-    for (const Key& key : on->second) visit(key.first, handles_.at(key));
+  bool has_any(std::string_view path) const { return by_path_.contains(path); }
+  // Returns whether a handle on this name has asked for events.
+  bool has_listener(std::string_view path) const;
+  // Returns the handle on this name that follows `place`, or the first one, and moves `place` to it. Null: none is
+  // left.
+  Handle* next_on(std::string_view path, std::optional<Place>* place);
+  uint64_t last_serial() const { return last_serial_; }
+
+  template <class Disposal>
+  void dispose(Disposal& disposal) {
+    disposal.take(handles_);
+    disposal.take(by_path_);
   }
 
  private:
   using Key = std::pair<SessionId, uint64_t>;
   using Handles = absl::btree_map<Key, Handle>;
+  struct OnPath {
+    absl::btree_set<Place> places;
+    size_t listeners = 0;
+    size_t size() const { return places.size(); }
+  };
 
   Handle take(Handles::iterator at);
 
   Handles handles_;
-  absl::btree_map<std::string, absl::btree_set<Key>, std::less<>> by_path_;
+  absl::btree_map<std::string, OnPath, std::less<>> by_path_;
+  absl::btree_map<SessionId, size_t> counts_;
+  std::map<tenants::Tenant*, uint64_t> of_tenants_;  // how many handles count for each
+  uint64_t last_serial_ = 0;
 };
 
 }  // namespace conclave::frontend::chubby

@@ -1,13 +1,17 @@
 #include "frontend/chubby/leases/leases.h"
 
+#include <algorithm>
 #include <span>
 
 #include "base/probe.h"
+#include "frontend/chubby/costs.h"
 
 namespace conclave::frontend::chubby {
 namespace {
 
 constexpr size_t kNoticeBytesMax = 1 << 20;  // in one answer
+constexpr int kNoticesMax = 1000;            // in one answer, which bounds the work of its acknowledgement
+constexpr size_t kPushedMax = 16;            // notices at a time
 
 // How long a KeepAlive waits (CH-68).
 constexpr Duration hold(Duration lease) {
@@ -16,15 +20,16 @@ constexpr Duration hold(Duration lease) {
 
 }  // namespace
 
-Leases::Leases(const env::Clock& clock, replica::ReplicaPort& replica, const Sessions& sessions, ReadBarrier& barrier,
-               FailOverSteps& steps, Epoch epoch, size_t notices_max)
+Leases::Leases(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica,
+               const Sessions& sessions, ReadBarrier& barrier, FailOverSteps& steps, Epoch epoch, size_t notices_max)
     : clock_(clock),
       replica_(replica),
       sessions_(sessions),
       barrier_(barrier),
       steps_(steps),
       epoch_(epoch),
-      notices_max_(notices_max) {}
+      notices_max_(notices_max),
+      job_(executor, "KeepAlives of the lock service", [this](Budget& budget) { return work(budget); }) {}
 
 // --- sessions come and go
 
@@ -41,11 +46,13 @@ void Leases::connected(SessionId id) {
 
 void Leases::disconnected(SessionId id) {
   forget_keep_alive(id, leases_.at(id));
+  unpushed_.erase(id);
 }
 
 void Leases::ended(SessionId id) {
   const auto lease = leases_.find(id);
   forget_keep_alive(id, lease->second);
+  unpushed_.erase(id);
   leases_.erase(lease);
 }
 
@@ -97,15 +104,16 @@ void Leases::wait(SessionId id, uint64_t keep_alive) {
 void Leases::answer(SessionId id, Lease& lease) {
   lease.keep_alive->being_answered = true;
   due_.erase({lease.keep_alive->due, id});
-  barrier_.after([this, id, number = lease.keep_alive->number, link = sessions_.at(id).link](Instant asked) {
-    const auto found = leases_.find(id);
-    if (found == leases_.end() || sessions_.at(id).link != link) return;
-    Lease& still = found->second;
-    if (still.keep_alive && still.keep_alive->number == number) grant(id, still, asked);
-  });
+  barrier_.after(
+      [this, id, number = lease.keep_alive->number, link = sessions_.at(id).link](Instant asked, Budget& budget) {
+        const auto found = leases_.find(id);
+        if (found == leases_.end() || sessions_.at(id).link != link) return;
+        Lease& still = found->second;
+        if (still.keep_alive && still.keep_alive->number == number) grant(id, still, asked, budget);
+      });
 }
 
-void Leases::grant(SessionId id, Lease& lease, Instant asked) {
+void Leases::grant(SessionId id, Lease& lease, Instant asked, Budget& budget) {
   if (!replica_.renew(id)) return;  // H4: the client hears of the end when that is applied
   const Session& session = sessions_.at(id);
   wire::ServerMessage message;
@@ -118,21 +126,33 @@ void Leases::grant(SessionId id, Lease& lease, Instant asked) {
   size_t bytes = 0;
   for (const wire::Notice& notice : lease.notices.waiting()) {
     bytes += notice.ByteSizeLong();
-    if (bytes > kNoticeBytesMax && reply.notices_size() > 0) break;
+    if ((bytes > kNoticeBytesMax && reply.notices_size() > 0) || reply.notices_size() == kNoticesMax) break;
+    budget.spend(cost::kItem);
     *reply.add_notices() = notice;
     lease.told = notice.sequence();
     if (notice.has_fail_over() && notice.sequence() == 1) steps_.reach(FailOverStep::telling);
   }
   lease.granted = true;
   lease.keep_alive.reset();
+  budget.spend(kSendCost + bytes * cost::kByte);
   session.link->send(message);
 }
 
 void Leases::on_tick(Instant now) {
-  while (!due_.empty() && due_.begin()->first <= now) {
+  if (!due_.empty() && due_.begin()->first <= now) job_.run_now();
+}
+
+env::Progress Leases::work(Budget& budget) {
+  for (const Instant now = clock_.now(); !due_.empty() && due_.begin()->first <= now; budget.spend(cost::kUpdate)) {
+    if (budget.is_spent()) return env::Progress::more;
     const SessionId id = due_.begin()->second;
     answer(id, leases_.at(id));
   }
+  for (; !unpushed_.empty() && !budget.is_spent(); budget.spend(kPushedMax * 2 * cost::kUpdate)) {
+    const SessionId id = unpushed_.extract(unpushed_.begin()).value();
+    if (!sessions_.at(id).route.direct()) push(id, leases_.at(id));
+  }
+  return env::done_if(unpushed_.empty());
 }
 
 // --- datagrams
@@ -141,36 +161,42 @@ void Leases::request(SessionId id, uint64_t number, Answer answer) {
   const auto asking = leases_.find(id);
   if (asking == leases_.end() || number <= asking->second.requests) return;
   asking->second.requests = number;
-  barrier_.after([this, id, number, arrived = clock_.now(), answer = std::move(answer)](Instant asked) mutable {
-    const auto found = leases_.find(id);
-    if (found == leases_.end()) return;
-    wire::LeaseAnswer out;
-    out.set_session(id.value);
-    out.set_epoch(epoch_.value);
-    out.set_number(number);
-    if (found->second.notices.empty()) {
-      if (!replica_.renew(id)) return;
-      out.set_held_us(static_cast<uint64_t>((asked - arrived).us));
-      out.set_lease_us(static_cast<uint64_t>(sessions_.at(id).lease.us));
-    } else {
-      CONCLAVE_PROBE("chubby.no-lease-in-a-datagram");
-    }
-    answer(out);
-  });
+  barrier_.after(
+      [this, id, number, arrived = clock_.now(), answer = std::move(answer)](Instant asked, Budget& budget) mutable {
+        const auto found = leases_.find(id);
+        if (found == leases_.end()) return;
+        wire::LeaseAnswer out;
+        out.set_session(id.value);
+        out.set_epoch(epoch_.value);
+        out.set_number(number);
+        if (found->second.notices.empty()) {
+          if (!replica_.renew(id)) return;
+          out.set_held_us(static_cast<uint64_t>((asked - arrived).us));
+          out.set_lease_us(static_cast<uint64_t>(sessions_.at(id).lease.us));
+        } else {
+          CONCLAVE_PROBE("chubby.no-lease-in-a-datagram");
+        }
+        budget.spend(kSendCost);
+        answer(out);
+      });
 }
 
 // --- notices
 
 void Leases::push(SessionId id, Lease& lease) {
-  const auto untold = static_cast<size_t>(lease.notices.last() - lease.told);
-  for (const wire::Notice& notice : std::span(lease.notices.waiting()).last(untold)) {
+  const auto untold = std::min<size_t>(lease.notices.last() - lease.told, lease.notices.size());
+  for (const wire::Notice& notice :
+       std::span(lease.notices.waiting()).last(untold).first(std::min(untold, kPushedMax))) {
+    lease.told = notice.sequence();
     wire::ServerMessage message;
     message.mutable_keep_alive()->set_epoch(epoch_.value);
     *message.mutable_keep_alive()->add_notices() = notice;
     sessions_.at(id).link->send(message);
     if (notice.has_fail_over() && notice.sequence() == 1) steps_.reach(FailOverStep::telling);
   }
-  lease.told = lease.notices.last();
+  if (untold <= kPushedMax) return;
+  unpushed_.insert(id);
+  job_.wake();
 }
 
 void Leases::notify(SessionId id, Lease& lease) {
@@ -179,15 +205,27 @@ void Leases::notify(SessionId id, Lease& lease) {
 }
 
 void Leases::invalidate(SessionId id, std::string path) {
-  Lease& lease = leases_.at(id);
-  lease.notices.invalidate(std::move(path));
-  notify(id, lease);
+  const auto lease = leases_.find(id);
+  if (lease == leases_.end()) return;
+  lease->second.notices.invalidate(std::move(path));
+  notify(id, lease->second);
 }
 
 void Leases::event(SessionId id, const wire::Event& event) {
-  Lease& lease = leases_.at(id);
-  lease.notices.event(event, notices_max_);
-  notify(id, lease);
+  const auto lease = leases_.find(id);
+  if (lease == leases_.end()) return;
+  lease->second.notices.event(event, notices_max_);
+  notify(id, lease->second);
+}
+
+void Leases::events_lost(SessionId id) {
+  const auto lease = leases_.find(id);
+  if (lease == leases_.end()) return;
+  // A FailOver that the client has not been sent yet covers these events too.
+  Notices& notices = lease->second.notices;
+  if (notices.last() > lease->second.told && !notices.empty() && notices.waiting().back().has_fail_over()) return;
+  notices.fail_over();
+  notify(id, lease->second);
 }
 
 size_t Leases::notices() const {

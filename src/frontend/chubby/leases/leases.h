@@ -24,6 +24,8 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "env/clock.h"
+#include "env/jobs.h"
+#include "frontend/chubby/disposal.h"
 #include "frontend/chubby/gate/fail_over.h"
 #include "frontend/chubby/leases/notices.h"
 #include "frontend/chubby/requests/read_barrier.h"
@@ -37,8 +39,8 @@ class Leases {
   using Answer = std::move_only_function<void(const wire::LeaseAnswer&)>;
 
   // `notices_max`: of one session, not acted on; beyond it events are dropped.
-  Leases(const env::Clock& clock, replica::ReplicaPort& replica, const Sessions& sessions, ReadBarrier& barrier,
-         FailOverSteps& steps, Epoch epoch, size_t notices_max);
+  Leases(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica, const Sessions& sessions,
+         ReadBarrier& barrier, FailOverSteps& steps, Epoch epoch, size_t notices_max);
 
   // --- sessions come and go
   // It is that of an earlier master. The first thing that it is told is the fail-over.
@@ -55,11 +57,13 @@ class Leases {
   // A request for a lease that came in a datagram (CH-98). `answer` is called at most once.
   void request(SessionId id, uint64_t number, Answer answer);
 
-  // --- what it is told, as soon as it has a KeepAlive waiting
+  // --- what it is told, as soon as it has a KeepAlive waiting; nothing if the session has ended
   void invalidate(SessionId id, std::string path);
   void event(SessionId id, const wire::Event& event);
+  void events_lost(SessionId id);
 
   void on_tick(Instant now);
+  void dispose(Disposal& disposal) { disposal.take(leases_); }
 
   // Has it acted on all that it was to be told?
   bool acted_on_all(SessionId id) const { return leases_.at(id).notices.empty(); }
@@ -82,10 +86,11 @@ class Leases {
     uint64_t requests = 0;                // the highest number that came in a datagram
   };
 
+  env::Progress work(Budget& budget);
   void notify(SessionId id, Lease& lease);
   void push(SessionId id, Lease& lease);
   void answer(SessionId id, Lease& lease);
-  void grant(SessionId id, Lease& lease, Instant asked);
+  void grant(SessionId id, Lease& lease, Instant asked, Budget& budget);
   void forget_keep_alive(SessionId id, Lease& lease);
 
   const env::Clock& clock_;
@@ -97,6 +102,8 @@ class Leases {
   const size_t notices_max_;
   absl::btree_map<SessionId, Lease> leases_;            // of every session
   absl::btree_set<std::pair<Instant, SessionId>> due_;  // KeepAlives to answer then
+  absl::btree_set<SessionId> unpushed_;                 // clients of proxies with notices that are not sent yet
+  env::Job job_;
 };
 
 }  // namespace conclave::frontend::chubby

@@ -1,8 +1,9 @@
 #include "frontend/chubby/locks/lock_queue.h"
 
-#include <algorithm>
+#include <ranges>
 
 #include "base/plant.h"
+#include "frontend/chubby/costs.h"
 
 namespace conclave::frontend::chubby {
 
@@ -23,84 +24,95 @@ auto LockQueue::change(std::string_view path, How how, bool offers) {
 }
 
 void LockQueue::serve(std::string_view path, Line& line) {
-  for (Waiter& waiter : line) {
+  const auto deleted = deleted_.find(path);
+  if (deleted != deleted_.end() && line.front().arrival <= deleted->second) return;
+  for (Waiter& waiter : line | std::views::take(kWindow)) {
     const bool first = &waiter == &line.front();
     if (!first && (waiter.mode == LockMode::exclusive || line.front().mode == LockMode::exclusive)) break;
     if (waiter.offered) continue;
     if (!desk_.is_free_for(path, waiter)) break;
     waiter.until = desk_.offer(waiter);
     waiter.offered = true;
+    offers_.emplace_back(waiter.until, Place(waiter.holder, path));
   }
 }
 
-Waiter LockQueue::remove(Line& line, const Line::iterator& waiter) {
-  const Waiter gone = *waiter;
-  calls_.erase({gone.holder.session, gone.call});
-  line.erase(waiter);
-  return gone;
+// REQUIRES: a waiter has this place, and `place` does not refer into one of our tables.
+Waiter LockQueue::remove(const Place& place, bool offers) {
+  const auto how = [&](Line& line) {
+    const Line::iterator waiter = places_.extract(place).mapped();
+    const Waiter gone = *waiter;
+    set_gives_way(*waiter, 0);
+    calls_.erase({gone.holder.session, gone.call});
+    line.erase(waiter);
+    return gone;
+  };
+  return change(place.second, how, offers);
 }
 
 void LockQueue::set_call(std::string_view path, Waiter& waiter, uint64_t call) {
   calls_.erase({waiter.holder.session, waiter.call});
   waiter.call = call;
-  calls_.insert_or_assign({waiter.holder.session, call}, std::string(path));
+  calls_.insert_or_assign({waiter.holder.session, call}, Place(waiter.holder, path));
+}
+
+void LockQueue::set_gives_way(Waiter& waiter, uint64_t number) {
+  const SessionId session = waiter.holder.session;
+  if (number != 0) ++giving_way_[session];
+  if (std::exchange(waiter.gives_way, number) != 0 && --giving_way_.at(session) == 0) giving_way_.erase(session);
 }
 
 uint64_t LockQueue::wait(std::string_view path, LockHolder holder, LockMode mode, uint64_t call, bool gives_way) {
   return change(path, [&](Line& line) {
-    auto waiter = std::ranges::find(line, holder, &Waiter::holder);
-    if (waiter == line.end()) waiter = line.insert(line.end(), {.holder = holder});
-    const uint64_t before = waiter->unanswered();
-    set_call(path, *waiter, call);
-    waiter->mode = mode;
-    waiter->offered = false;
-    if (!gives_way || waiter->gives_way == 0) waiter->gives_way = gives_way ? ++came_ : 0;
+    const auto [place, is_new] = places_.try_emplace(Place(holder, path));
+    if (is_new) place->second = line.insert(line.end(), {.holder = holder, .arrival = ++arrivals_});
+    Waiter& waiter = *place->second;
+    const uint64_t before = waiter.unanswered();
+    set_call(path, waiter, call);
+    waiter.mode = mode;
+    waiter.offered = false;
+    if (!gives_way || waiter.gives_way == 0) set_gives_way(waiter, gives_way ? ++came_ : 0);
     return before;
   });
 }
 
 uint64_t LockQueue::leave(std::string_view path, LockHolder holder) {
   if (!lines_.contains(path)) return 0;
-  return change(path, [&](Line& line) {
-    const auto waiter = std::ranges::find(line, holder, &Waiter::holder);
-    return waiter == line.end() ? 0 : remove(line, waiter).unanswered();
-  });
+  const Place place(holder, path);
+  return places_.contains(place) ? remove(place).unanswered() : 0;
 }
 
 uint64_t LockQueue::cancel(SessionId session, uint64_t call) {
   const auto known = calls_.find({session, call});
   if (known == calls_.end()) return 0;
-  const std::string path = known->second;
-  const auto how = [&](Line& line) {
-    const auto gives_up = [&](const Waiter& waiter) { return waiter.holder.session == session && waiter.call == call; };
-    const auto waiter = std::ranges::find_if(line, gives_up);
-    return waiter == line.end() ? 0 : remove(line, waiter).unanswered();  // its client uses a number twice
-  };
-  return change(path, how, /*offers=*/!CONCLAVE_PLANT(nobody_follows_who_gives_up));
+  const Place place = known->second;
+  return remove(place, /*offers=*/!CONCLAVE_PLANT(nobody_follows_who_gives_up)).unanswered();
 }
 
-std::vector<Waiter> LockQueue::leave_all(std::string_view path) {
-  if (!lines_.contains(path)) return {};
-  return change(path, [&](Line& line) {
-    std::vector<Waiter> out;
-    while (!line.empty()) out.push_back(remove(line, line.begin()));
-    return out;
-  });
+void LockQueue::node_deleted(std::string_view path) {
+  if (lines_.contains(path)) deleted_[std::string(path)] = arrivals_;
 }
 
-void LockQueue::drop_late(Instant now) {
-  const auto late = [now](const Waiter& waiter) { return waiter.offered && waiter.until <= now; };
-  std::vector<std::string> paths;
-  for (const auto& [path, line] : lines_) {
-    if (std::ranges::any_of(line, late)) paths.push_back(path);
+std::optional<Waiter> LockQueue::take_orphan() {
+  for (; !deleted_.empty(); deleted_.erase(deleted_.begin())) {
+    const auto& [path, last] = *deleted_.begin();
+    const Line* const line = waiting(path);
+    if (line != nullptr && line->front().arrival <= last) return remove({line->front().holder, path});
   }
-  for (const std::string& path : paths) {
-    change(path, [&](Line& line) {
-      auto waiter = line.begin();
-      while ((waiter = std::ranges::find_if(line, late)) != line.end()) remove(line, waiter);
-      return true;
-    });
+  return std::nullopt;
+}
+
+bool LockQueue::drop_late(Instant now, Budget& budget) {
+  for (; !offers_.empty() && offers_.front().first <= now; budget.spend(cost::kUpdate)) {
+    if (budget.is_spent()) return false;
+    const Place place = std::move(offers_.front().second);
+    offers_.pop_front();
+    const auto found = places_.find(place);
+    if (found == places_.end() || !found->second->offered || found->second->until > now) continue;
+    remove(place);
+    budget.spend(kSendCost);
   }
+  return true;
 }
 
 void LockQueue::lock_changed(std::string_view path) {
@@ -111,7 +123,7 @@ bool LockQueue::may_try(std::string_view path, LockHolder holder, LockMode mode,
   const auto line = lines_.find(path);
   if (line == lines_.end()) return true;
   Waiter* place = nullptr;
-  for (Waiter& waiter : line->second) {
+  for (Waiter& waiter : line->second | std::views::take(kWindow)) {
     if (waiter.holder == holder) {
       place = &waiter;
     } else if ((place == nullptr || waiter.offered) &&
@@ -119,19 +131,14 @@ bool LockQueue::may_try(std::string_view path, LockHolder holder, LockMode mode,
       return false;
     }
   }
+  if (place == nullptr && line->second.size() > kWindow) return false;
   if (place != nullptr && place->offered) set_call(line->first, *place, call);
   return true;
 }
 
-const std::deque<Waiter>* LockQueue::waiting(std::string_view path) const {
+const LockQueue::Line* LockQueue::waiting(std::string_view path) const {
   const auto line = lines_.find(path);
   return line == lines_.end() ? nullptr : &line->second;
-}
-
-size_t LockQueue::size() const {
-  size_t sum = 0;
-  for (const auto& [path, line] : lines_) sum += line.size();
-  return sum;
 }
 
 }  // namespace conclave::frontend::chubby

@@ -28,6 +28,15 @@ class LockQueueTest : public testing::Test, private LockDesk {
     queue.lock_changed("/l");
   }
   bool may_try(int64_t session, LockMode mode) { return queue.may_try("/l", holder(session), mode, 99); }
+  void drop_late(Instant now) {
+    for (Budget budget(1); !queue.drop_late(now, budget);) budget = Budget(1);
+  }
+  std::vector<Waiter> leave_all(std::string_view path) {
+    queue.node_deleted(path);
+    std::vector<Waiter> out;
+    while (const auto waiter = queue.take_orphan()) out.push_back(*waiter);
+    return out;
+  }
 
   LockQueue queue{*this};
   Free free_for = Free::nobody;
@@ -96,7 +105,7 @@ TEST_F(LockQueueTest, Q3_EveryWayToLeaveALineOffersTheLockToWhoIsNext) {
   const std::vector<std::pair<std::string, std::function<void()>>> ways = {
       {"leaves", [&] { queue.leave("/l", holder(1)); }},
       {"cancels", [&] { queue.cancel(SessionId(1), 11); }},
-      {"lets its time pass", [&] { queue.drop_late(Instant{10}); }},
+      {"lets its time pass", [&] { drop_late(Instant{10}); }},
       {"becomes a reader", [&] { queue.wait("/l", holder(1), LockMode::shared, 14); }},
   };
   for (const auto& [way, go] : ways) {
@@ -108,7 +117,7 @@ TEST_F(LockQueueTest, Q3_EveryWayToLeaveALineOffersTheLockToWhoIsNext) {
     offered();
     go();
     EXPECT_THAT(offered(), testing::IsSupersetOf({12, 13})) << way;
-    queue.leave_all("/l");
+    leave_all("/l");
   }
 }
 
@@ -117,11 +126,11 @@ TEST_F(LockQueueTest, WhoLetsItsTimePassLosesItsTurn) {
   queue.wait("/l", holder(1), LockMode::exclusive, 11);
   queue.wait("/l", holder(2), LockMode::exclusive, 12);
   EXPECT_THAT(offered(), ElementsAre(11));
-  queue.drop_late(Instant{9});
+  drop_late(Instant{9});
   EXPECT_THAT(offered(), IsEmpty());
-  queue.drop_late(Instant{10});
+  drop_late(Instant{10});
   EXPECT_THAT(offered(), ElementsAre(12));
-  queue.drop_late(Instant{10});
+  drop_late(Instant{10});
   EXPECT_EQ(queue.size(), 0u);
 }
 
@@ -156,15 +165,37 @@ TEST_F(LockQueueTest, ANumberThatIsUsedTwiceIsNoHarm) {
   EXPECT_EQ(queue.cancel(SessionId(1), 11), 0u);
   queue.wait("/m", holder(1), LockMode::exclusive, 11);
   queue.wait("/l", {SessionId(1), 2}, LockMode::exclusive, 11);
-  EXPECT_EQ(queue.leave_all("/l").size(), 2u);
+  EXPECT_EQ(leave_all("/l").size(), 2u);
   EXPECT_EQ(queue.cancel(SessionId(1), 11), 0u);
-  EXPECT_EQ(queue.leave_all("/m").size(), 1u);
+  EXPECT_EQ(leave_all("/m").size(), 1u);
+}
+
+TEST_F(LockQueueTest, Q4_ManyReadersAreOfferedTheLockAsTheQueueMovesUp) {
+  for (int64_t n = 1; n <= 1000; ++n) queue.wait("/l", holder(n), LockMode::shared, static_cast<uint64_t>(n));
+  set_free(true);
+  EXPECT_EQ(offered().size(), LockQueue::kWindow);
+  EXPECT_TRUE(may_try(1, LockMode::shared));
+  EXPECT_FALSE(may_try(1001, LockMode::shared));
+  queue.leave("/l", holder(1));
+  EXPECT_THAT(offered(), ElementsAre(LockQueue::kWindow + 1));
+}
+
+TEST_F(LockQueueTest, WaitersOfADeletedNodeAreNotOfferedTheLockOfItsSuccessor) {
+  queue.wait("/l", holder(1), LockMode::exclusive, 11);
+  queue.wait("/l", holder(2), LockMode::exclusive, 12);
+  queue.node_deleted("/l");
+  queue.wait("/l", holder(3), LockMode::exclusive, 13);
+  set_free(true);
+  EXPECT_EQ(queue.take_orphan().value().call, 11u);
+  EXPECT_EQ(queue.take_orphan().value().call, 12u);
+  EXPECT_FALSE(queue.take_orphan());
+  EXPECT_THAT(offered(), ElementsAre(13));
 }
 
 TEST_F(LockQueueTest, AllLeaveWhenTheNodeGoes) {
   queue.wait("/l", holder(1), LockMode::exclusive, 11);
   queue.wait("/l", holder(2), LockMode::exclusive, 12);
-  EXPECT_EQ(queue.leave_all("/l").size(), 2u);
+  EXPECT_EQ(leave_all("/l").size(), 2u);
   EXPECT_EQ(queue.leave("/l", holder(1)), 0u);
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "frontend/chubby/costs.h"
 #include "frontend/chubby/translate.h"
 #include "wire/chubby/sequencer.h"
 
@@ -80,6 +81,9 @@ void Locks::await(const AskedPtr& asked) {
   const auto handle = handles_.find_for(asked->session, await.handle(), wire::MODE_WRITE);
   if (!handle) return replies_.answer(*asked, handle.error());
   const std::string path = (*handle)->path;
+  // The handle may not have had the event of its node's deletion yet.
+  const auto node = state().get(path, state::super_identities());
+  if (!node || node->stat.czxid != (*handle)->instance) return replies_.answer(*asked, wire::HANDLE_INVALID);
   const LockHolder holder{asked->session, (*handle)->number};
   const LockMode mode = await.shared() ? LockMode::shared : LockMode::exclusive;
   if (const uint64_t before = queue_.wait(path, holder, mode, asked->call.number(), await.gives_way()); before != 0) {
@@ -139,9 +143,18 @@ void Locks::handle_is_back(std::string_view path, LockHolder holder) {
 }
 
 void Locks::node_deleted(std::string_view path) {
-  for (const Waiter& waiter : queue_.leave_all(path)) {
-    if (waiter.unanswered() != 0) replies_.answer(waiter.holder.session, waiter.call, wire::HANDLE_INVALID);
+  if (queue_.waiting(path) == nullptr) return;
+  queue_.node_deleted(path);
+  job_.run_now();
+}
+
+env::Progress Locks::remove_waiters(Budget& budget) {
+  for (; !budget.is_spent(); budget.spend(kSendCost)) {
+    const auto waiter = queue_.take_orphan();
+    if (!waiter) return env::done_if(queue_.drop_late(clock_.now(), budget));
+    if (waiter->unanswered() != 0) replies_.answer(waiter->holder.session, waiter->call, wire::HANDLE_INVALID);
   }
+  return env::Progress::more;
 }
 
 // --- what holders are told
@@ -166,7 +179,7 @@ void Locks::tell_holders_of_waiters(std::string_view path) {
 // --- deadlocks
 
 void Locks::on_tick(Instant now) {
-  queue_.drop_late(now);
+  job_.run_now();
   if (now < next_look_) return;
   next_look_ = now + kBetweenLooks;
   end_deadlocks();
@@ -174,21 +187,45 @@ void Locks::on_tick(Instant now) {
 
 void Locks::end_deadlocks() {
   std::map<uint64_t, std::pair<SessionId, uint64_t>> calls;  // of those who give way
-  for (const auto& [path, line] : queue_.lines()) {
-    for (const Waiter& waiter : line) {
+  const std::set<std::string_view> paths = locks_near_ending_waits();
+  for (const std::string_view path : paths) {
+    for (const Waiter& waiter : *queue_.waiting(path)) {
       if (waiter.gives_way != 0) calls[waiter.gives_way] = {waiter.holder.session, waiter.call};
     }
   }
   if (calls.empty()) return;
-  for (const wire::GivingWay& way : wire::giving_way(who_waits())) {
+  for (const wire::GivingWay& way : wire::giving_way(who_waits(paths))) {
     const auto [session, call] = calls.at(way.number);
     if (queue_.cancel(session, call) != 0) replies_.answer(session, call, wire::GAVE_WAY, to_text(way.cycle));
   }
 }
 
-std::vector<wire::WaitLine> Locks::who_waits() const {
+// Returns the locks that a cycle through a wait with `gives_way` can pass. Without such waits it costs nothing.
+std::set<std::string_view> Locks::locks_near_ending_waits() const {
+  std::set<std::string_view> paths;
+  std::set<SessionId> seen;
+  std::vector<SessionId> open;
+  const auto reach = [&](SessionId session) {
+    if (seen.insert(session).second) open.push_back(session);
+  };
+  for (const auto& [session, waits] : queue_.giving_way()) reach(session);
+  while (!open.empty()) {
+    const SessionId session = open.back();
+    open.pop_back();
+    queue_.for_each_wait(session, [&](const std::string& path) {
+      if (!paths.insert(path).second) return;
+      for (const Waiter& waiter : *queue_.waiting(path)) reach(waiter.holder.session);
+      const state::Lock* const lock = state().lock(path);
+      if (lock == nullptr) return;
+      for (const state::LockPlace& place : lock->places()) reach(place.holder.session);
+    });
+  }
+  return paths;
+}
+
+std::vector<wire::WaitLine> Locks::who_waits(const std::set<std::string_view>& paths) const {
   std::vector<wire::WaitLine> out;
-  for (const auto& [path, line] : queue_.lines()) {
+  for (const std::string_view path : paths) {
     wire::WaitLine& at = out.emplace_back();
     at.path = path;
     if (const state::Lock* const lock = state().lock(path)) {
@@ -197,7 +234,7 @@ std::vector<wire::WaitLine> Locks::who_waits() const {
             {.session = place.holder.session, .shared = place.mode == LockMode::shared, .lost = place.lost});
       }
     }
-    for (const Waiter& waiter : line) {
+    for (const Waiter& waiter : *queue_.waiting(path)) {
       at.waiters.push_back({.session = waiter.holder.session,
                             .shared = waiter.mode == LockMode::shared,
                             .gives_way = waiter.offered ? 0 : waiter.gives_way});
@@ -233,20 +270,28 @@ void Locks::answer_list(const Asked& asked) {
     place.set_shared(mode == LockMode::shared);
     place.set_lost(lost);
   };
-  wire::Reply reply;
-  for (const auto& [path, lock] : state().locks()) {
-    const auto* const waiting = queue_.waiting(path);
-    if (lock.places().empty() && waiting == nullptr) continue;
-    wire::Locks::Lock& entry = *reply.mutable_locks()->add_locks();
-    entry.set_path(path);
-    entry.set_generation(lock.generation().value);
-    for (const state::LockPlace& place : lock.places()) {
-      put(*entry.add_holders(), place.holder, place.mode, place.lost);
+  listings_.answer(asked, [this, put, from = std::string()](wire::Reply& part, Budget& budget) mutable {
+    const state::LockTable::Map& locks = state().locks();
+    auto next = locks.lower_bound(from);
+    for (size_t n = 0; next != locks.end() && n < Listing::kEntriesOfPart; ++n, ++next) {
+      const auto& [path, lock] = *next;
+      const auto* const waiting = queue_.waiting(path);
+      const size_t places = lock.places().size() + (waiting == nullptr ? 0 : waiting->size());
+      budget.spend(cost::kItem * (1 + places));
+      if (places == 0) continue;
+      n += places / 10;
+      wire::Locks::Lock& entry = *part.mutable_locks()->add_locks();
+      entry.set_path(path);
+      entry.set_generation(lock.generation().value);
+      for (const state::LockPlace& place : lock.places()) {
+        put(*entry.add_holders(), place.holder, place.mode, place.lost);
+      }
+      if (waiting == nullptr) continue;
+      for (const Waiter& waiter : *waiting) put(*entry.add_waiters(), waiter.holder, waiter.mode, false);
     }
-    if (waiting == nullptr) continue;
-    for (const Waiter& waiter : *waiting) put(*entry.add_waiters(), waiter.holder, waiter.mode, false);
-  }
-  replies_.answer(asked, std::move(reply));
+    if (next != locks.end()) from = next->first;
+    return next == locks.end();
+  });
 }
 
 }  // namespace conclave::frontend::chubby

@@ -7,6 +7,7 @@
 //       (TP-11).
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,7 @@ class Locks final : private LockDesk, private Parts {
   void on_tick(Instant now);
 
   const LockQueue& queue() const { return queue_; }
+  void dispose(Disposal& disposal) { queue_.dispose(disposal); }
 
  private:
   // LockDesk
@@ -57,11 +59,14 @@ class Locks final : private LockDesk, private Parts {
   void tell_holders_of_conflict(std::string_view path, state::LockHolder asking);
   // If others wait for the lock: of those who waited before it was the holder, or before it was back.
   void tell_holders_of_waiters(std::string_view path);
+  env::Progress remove_waiters(Budget& budget);
   void end_deadlocks();
-  std::vector<wire::WaitLine> who_waits() const;
+  std::set<std::string_view> locks_near_ending_waits() const;
+  std::vector<wire::WaitLine> who_waits(const std::set<std::string_view>& paths) const;
 
   Instant next_look_{0};  // for deadlocks
   LockQueue queue_{*this};
+  env::Job job_{executor_, "removing waiters of locks", [this](Budget& budget) { return remove_waiters(budget); }};
 };
 
 }  // namespace conclave::frontend::chubby

@@ -41,7 +41,10 @@ void Proxies::end_if_unused(uint64_t proxy) {
 }
 
 void Proxies::renew(uint64_t proxy, uint64_t number, std::vector<uint64_t> clients) {
-  barrier_.after([this, proxy, number, clients = std::move(clients)](Instant) { confirm(proxy, number, clients); });
+  barrier_.after([this, proxy, number, clients = std::move(clients)](Instant, Budget& budget) {
+    budget.spend(clients.size() * cost::kItem);
+    confirm(proxy, number, clients);
+  });
 }
 
 void Proxies::confirm(uint64_t proxy, uint64_t number, const std::vector<uint64_t>& clients) {

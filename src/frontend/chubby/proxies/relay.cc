@@ -117,8 +117,11 @@ void Relay::end(uint64_t client, const char* reason) {
   if (const auto stream = streams_.extract(client); !stream.empty()) stream.mapped()->end(reason);
 }
 
-void Relay::close() {
-  while (!streams_.empty()) end(streams_.begin()->first, "the connection of its proxy has ended");
+bool Relay::close(Budget& budget) {
+  for (; !streams_.empty() && !budget.is_spent(); budget.spend(5 * cost::kUpdate)) {
+    end(streams_.begin()->first, "the connection of its proxy has ended");
+  }
+  return streams_.empty();
 }
 
 }  // namespace conclave::frontend::chubby

@@ -30,8 +30,8 @@ class Relay final : public FrameTaker {
   ~Relay() override;
 
   Result<> take(BytesView message) override;
-  // The link has ended: so do all streams.
-  void close();
+  // The link has ended: so do all streams. Returns false if the budget was not enough.
+  bool close(Budget& budget);
   // Counts a tick of the server. Gives the number of ticks since the last message.
   int64_t tick() { return ++silent_ticks_; }
 

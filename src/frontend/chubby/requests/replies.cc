@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "frontend/chubby/costs.h"
 #include "frontend/chubby/translate.h"
 #include "tenants/tenancy.h"
 
@@ -58,27 +59,30 @@ void Replies::answer(SessionId session, wire::Reply reply) {
     *message.mutable_reply() = std::move(reply);
     put_frame(message, &frame);
   }
-  answer(session, call, std::move(frame));
+  answer(session, call, std::span(&frame, 1));
 }
 
-void Replies::answer(SessionId session, uint64_t call, Bytes frame) {
+void Replies::answer(SessionId session, uint64_t call, std::span<Bytes> frame) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end() || !is_expected(session, call)) return;
   ClientLink* const link = found->second.link;
-  if (link != nullptr && frame.size() > kFrameLengthBytes + link->frame_bytes_max()) {
+  size_t bytes = 0;
+  for (const Bytes& piece : frame) bytes += piece.size();
+  if (link != nullptr && bytes > kFrameLengthBytes + link->frame_bytes_max()) {
     wire::Reply refusal;
     refusal.set_number(call);
     refusal.set_code(wire::TOO_LARGE);
-    refusal.set_message(fmt::format("the answer has {} bytes, and this client takes no more than {}", frame.size(),
-                                    link->frame_bytes_max()));
+    refusal.set_message(
+        fmt::format("the answer has {} bytes, and this client takes no more than {}", bytes, link->frame_bytes_max()));
     return answer(session, std::move(refusal));
   }
   Expected& expected = expected_.at(session);
   expected.calls.erase(call);
   expected.waits.erase(call);
   if (link == nullptr) return;
-  if (const auto& tenancy = found->second.tenancy) tenancy->sent(frame.size(), clock_.now());
-  link->send(std::move(frame));
+  if (const auto& tenancy = found->second.tenancy) tenancy->sent(bytes, clock_.now());
+  work_ += (std::exchange(last_answered_, session) == session ? cost::kUpdate : kSendCost) + bytes * cost::kByte;
+  link->send_pieces(frame);
 }
 
 // A client that has a file open may read it from its cache, without a message.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -12,6 +13,7 @@
 #include "absl/container/btree_set.h"
 #include "audit/log.h"
 #include "env/clock.h"
+#include "frontend/chubby/disposal.h"
 #include "frontend/chubby/requests/asked.h"
 #include "frontend/chubby/session.h"
 #include "frontend/chubby/settings.h"
@@ -39,11 +41,14 @@ class Replies {
   void answer(const Asked& asked, state::Code code);
   void answer(const Asked& asked, wire::Reply reply);
   void answer(SessionId session, uint64_t call, wire::Code code, std::string message = {});
-  // The answer is a frame already.
-  void answer(SessionId session, uint64_t call, Bytes frame);
+  // The answer is a frame already, in one or several pieces.
+  void answer(SessionId session, uint64_t call, std::span<Bytes> frame);
 
   // Calls without an answer.
   size_t size() const;
+  // Returns the estimated work of all answers so far, so that a job can charge what its callees have sent.
+  uint64_t work() const { return work_; }
+  void dispose(Disposal& disposal) { disposal.take(expected_); }
 
  private:
   // A client may wait long for a lock, and must be able to do everything else meanwhile.
@@ -60,6 +65,8 @@ class Replies {
   const Limits& limits_;
   audit::Log* const log_;
   absl::btree_map<SessionId, Expected> expected_;
+  uint64_t work_ = 0;
+  SessionId last_answered_;
 };
 
 }  // namespace conclave::frontend::chubby

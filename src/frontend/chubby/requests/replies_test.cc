@@ -67,7 +67,8 @@ TEST_F(RepliesTest, WaitsForLocksAreCountedApart) {
 
 TEST_F(RepliesTest, AnAnswerThatIsTooLongForTheClientIsRefused) {
   expect(1);
-  replies.answer(kSession, 1, Bytes(1000, 'x'));
+  Bytes frame(1000, 'x');
+  replies.answer(kSession, 1, std::span(&frame, 1));
   ASSERT_EQ(first.frames.size(), 1u);
   EXPECT_LE(first.frames[0].size(), 200u);
 }

@@ -16,8 +16,10 @@ Requests::Requests(replica::ReplicaPort& replica, const Sessions& sessions, Read
       epoch_(epoch) {}
 
 void Requests::confirm(const AskedPtr& asked, Task then) {
-  barrier_.after([this, session = asked->session, then = std::move(then)](Instant) mutable {
+  barrier_.after([this, session = asked->session, then = std::move(then)](Instant, Budget& budget) mutable {
+    const uint64_t before = replies_.work();
     if (sessions_.contains(session)) then();
+    budget.spend(replies_.work() - before);
   });
 }
 
