@@ -33,8 +33,7 @@ class Calls {
         figures_(figures),
         epoch_(epoch),
         job_(
-            executor, "reads of a proxy", [this](Budget& budget) { return wake_readers(budget); },
-            env::Urgency::urgent) {}
+            executor, "reads of a proxy", [this](Budget& budget) { return wake_readers(budget); }, env::Lane::events) {}
 
   // `frame_bytes_max`: as in its Hello.
   void welcomed(ClientId client, uint64_t frame_bytes_max);

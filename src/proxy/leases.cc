@@ -30,7 +30,7 @@ Leases::Leases(const env::Clock& clock, env::Executor& executor, Ports& ports, F
       epoch_(epoch),
       period_(period_of(lease)),
       timer_(executor),
-      job_(executor, "leases of a proxy", [this](Budget& budget) { return work(budget); }, env::Urgency::urgent) {
+      job_(executor, "leases of a proxy", [this](Budget& budget) { return work(budget); }, env::Lane::events) {
   timer_.arm(period_, [this] { tick(); });
 }
 

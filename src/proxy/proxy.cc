@@ -70,7 +70,7 @@ Proxy::Proxy(const Surroundings& around, Settings settings)
       timer_(around.executor),
       job_(
           around.executor, "waiting clients of a proxy", [this](Budget& budget) { return answer_waiting(budget); },
-          env::Urgency::urgent) {}
+          env::Lane::events) {}
 
 Proxy::~Proxy() = default;
 

@@ -76,7 +76,7 @@ void Connection::on_data(BytesView bytes) {
   } else if (executor_.jobs().within_turn(feed) && backlog_ == nullptr) {
     backlog_ = std::make_unique<env::Job>(
         executor_, "requests of lock clients", [this](Budget& budget) { return go_on_reading(budget); },
-        env::Urgency::urgent);
+        env::Lane::events);
     backlog_->wake();
   }
   if (backlog_ == nullptr || closed_ || frames_.pending_bytes() <= kBacklogBytesMax) return;

@@ -46,7 +46,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
                    .requests_ = requests_}),
       take_over_(
           executor, "taking over the sessions of the lock service",
-          [this](Budget& budget) { return take_over(budget); }, env::Urgency::urgent) {
+          [this](Budget& budget) { return take_over(budget); }, env::Lane::events) {
   steps_.reach(FailOverStep::new_epoch);
 }
 

@@ -17,9 +17,8 @@ namespace {
 
 constexpr Duration kTick = Duration::millis(50);
 constexpr size_t kCredentialsMax = 16;
-constexpr size_t kUserBytesMax = 4'096;      // with the password
-constexpr size_t kTurnedAwayMax = 1'000;     // at once; more are closed without a word
-constexpr size_t kUnsentClientsOfProxy = 8;  // a proxy may leave as much unread as so many clients
+constexpr size_t kUserBytesMax = 4'096;   // with the password
+constexpr size_t kTurnedAwayMax = 1'000;  // at once; more are closed without a word
 
 }  // namespace
 
@@ -35,10 +34,11 @@ Server::Server(env::Clock& clock, env::Executor& executor, env::Entropy& entropy
       upkeep_(
           executor, "connections of the lock service",
           [this](Budget& budget) {
-            return env::done_if(close_relays(budget) && dismiss_former_clients(budget) && answer_waiting(budget) &&
-                                close_silent_connections(budget));
+            return env::done_if(
+                proxy_links_.disconnect_clients(master_ == nullptr ? nullptr : &master_->proxies(), budget) &&
+                dismiss_former_clients(budget) && answer_waiting(budget) && close_silent_connections(budget));
           },
-          env::Urgency::urgent) {
+          env::Lane::events) {
   replica_.add_observer(this);
   replica_.set_gate(this);
 }
@@ -126,10 +126,8 @@ void Server::gone(Connection* connection) {
   if (const auto holder = holders_.find(connection->claimed()); holder != holders_.end() && holder->second == number) {
     holders_.erase(holder);
   }
-  if (const auto relay = relays_.extract(number); !relay.empty()) {
-    log::info("chubby", "a proxy has gone", {{"proxy", connection->peer()}, {"reason", connection->why_closed()}});
-    lost_proxies_.push_back(
-        {.link = std::move(connections_.extract(number).mapped()), .relay = std::move(relay.mapped())});
+  if (proxy_links_.contains(number)) {
+    proxy_links_.gone(std::move(connections_.extract(number).mapped()));
     return upkeep_.wake();
   }
   if (master_ != nullptr && connection->session() != SessionId()) master_->detach(connection->session(), connection);
@@ -140,14 +138,6 @@ void Server::gone(Connection* connection) {
   buried_.push_back(std::move(self->second));
   connections_.erase(self);
   if (buried_.size() == 1) executor_.post(alive_.guard([this] { buried_.clear(); }));
-}
-
-bool Server::close_relays(Budget& budget) {
-  for (; !lost_proxies_.empty(); lost_proxies_.pop_front()) {
-    if (!lost_proxies_.front().relay->close(budget)) return false;
-    if (master_ != nullptr) master_->proxies().closed(lost_proxies_.front().link->number());
-  }
-  return true;
 }
 
 std::string Server::client_of(SessionId session) const {
@@ -167,7 +157,7 @@ void Server::on_mastership(std::optional<Epoch> epoch) {
     master_ = std::make_unique<Master>(clock_, executor_, replica_, settings_, unsettled_, *epoch,
                                        [this] { upkeep_.wake(); });
   }
-  for (const auto& [number, relay] : relays_) connections_.at(number)->finish();  // the proxy tells its clients
+  proxy_links_.finish_all();
   next_dismissed_ = 0;
   upkeep_.wake();
 }
@@ -285,9 +275,7 @@ void Server::answer_proxy(Connection* connection, const wire::Hello& hello) {
   auto relay = std::make_unique<Relay>(
       executor_, number, *connection, master_->proxies(),
       [this](std::unique_ptr<env::Stream> stream, Route route) { accept(std::move(stream), route); });
-  connection->relay_to(relay.get());
-  relays_.emplace(number, std::move(relay));
-  log::info("chubby", "a proxy has connected", {{"proxy", connection->peer()}});
+  proxy_links_.add(connection, std::move(relay));
 }
 
 void Server::check_user(Connection* connection, BytesView user_and_password, Asked asked) {
@@ -482,7 +470,7 @@ void Server::tick() {
   turned_away_.clear();
   if (master_ != nullptr) master_->on_tick();
   if (!newcomers_.empty()) upkeep_.wake();
-  close_lost_proxies();
+  proxy_links_.on_tick(kTick, settings_);
 }
 
 bool Server::close_silent_connections(Budget& budget) {
@@ -497,19 +485,6 @@ bool Server::close_silent_connections(Budget& budget) {
     budget.spend(2 * kSendCost);
   }
   return true;
-}
-
-// Silence is counted in ticks: a pause of this process is no fault of the proxy.
-void Server::close_lost_proxies() {
-  for (auto next = relays_.begin(); next != relays_.end();) {
-    const auto& [number, relay] = *next++;
-    Connection& link = *connections_.at(number);
-    if (kTick * relay->tick() > settings_.lease / 2) {
-      link.fail("the proxy has been silent for half a lease");
-    } else if (link.unsent_bytes() / kUnsentClientsOfProxy > settings_.limits.unsent_bytes_max) {
-      link.fail("the proxy does not read what its clients asked for");
-    }
-  }
 }
 
 ServerFigures Server::figures() const {

@@ -18,7 +18,7 @@
 #include "env/network.h"
 #include "frontend/chubby/connection.h"
 #include "frontend/chubby/master.h"
-#include "frontend/chubby/proxies/relay.h"
+#include "frontend/chubby/proxy_links.h"
 #include "frontend/chubby/settings.h"
 #include "replica/replica_port.h"
 
@@ -90,11 +90,9 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   Connection* still_here(uint64_t number, Epoch epoch) const;
   void tick();
   // Each of these returns false if the budget was not enough.
-  bool close_relays(Budget& budget);
   bool dismiss_former_clients(Budget& budget);
   bool answer_waiting(Budget& budget);
   bool close_silent_connections(Budget& budget);
-  void close_lost_proxies();
 
   env::Clock& clock_;
   env::Executor& executor_;
@@ -108,13 +106,8 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   std::map<SessionId, uint64_t> holders_;    // the connection that a session is at, or comes back at
   std::vector<std::unique_ptr<Connection>> buried_;
   std::vector<std::unique_ptr<env::Stream>> turned_away_;
-  std::map<uint64_t, std::unique_ptr<Relay>> relays_;  // by connection; destroyed before their streams
-  struct LostProxy {
-    std::unique_ptr<Connection> link;
-    std::unique_ptr<Relay> relay;
-  };
-  std::deque<LostProxy> lost_proxies_;  // some of their clients are still connected
-  std::deque<uint64_t> newcomers_;      // connections whose time for Hello is not over, by age
+  ProxyLinks proxy_links_;          // destroyed before the streams of their clients
+  std::deque<uint64_t> newcomers_;  // connections whose time for Hello is not over, by age
   uint64_t last_number_ = 0;
   uint64_t term_ = 0;                       // counts the changes of mastership
   std::optional<uint64_t> next_dismissed_;  // connections from this number on may be those of a former master

@@ -64,7 +64,7 @@ Gate::Gate(env::Executor& executor, replica::ReplicaPort& replica, const Session
       invalidate_(std::move(invalidate)),
       job_(
           executor, "invalidating the caches of lock clients", [this](Budget& budget) { return work(budget); },
-          env::Urgency::urgent) {}
+          env::Lane::events) {}
 
 // --- a fail-over (CH-77)
 

@@ -10,7 +10,7 @@ Events::Events(env::Executor& executor, ServedHandles& handles, Leases& leases, 
       queued_max_(queued_max),
       job_(
           executor, "events of the lock service", [this](Budget& budget) { return deliver(budget); },
-          env::Urgency::urgent) {}
+          env::Lane::events) {}
 
 void Events::changed(const state::NodeEvent& event) {
   const std::string_view name = state::name_of(event.path);

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "env/jobs.h"
-#include "frontend/chubby/handles/listing.h"
+#include "frontend/chubby/requests/listing.h"
 #include "frontend/chubby/requests/replies.h"
 
 namespace conclave::frontend::chubby {

@@ -26,7 +26,7 @@ class ReadBarrier {
         replica_(replica),
         job_(
             executor, "reads and leases of the lock service", [this](Budget& budget) { return run(budget); },
-            env::Urgency::urgent) {}
+            env::Lane::events) {}
 
   // Never called from inside; not at all if *this dies before.
   void after(Confirmed then) {

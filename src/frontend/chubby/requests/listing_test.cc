@@ -1,5 +1,5 @@
 // CH-47: a listing in parts is one message.
-#include "frontend/chubby/handles/listing.h"
+#include "frontend/chubby/requests/listing.h"
 
 #include <gtest/gtest.h>
 

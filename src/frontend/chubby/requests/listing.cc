@@ -1,4 +1,4 @@
-#include "frontend/chubby/handles/listing.h"
+#include "frontend/chubby/requests/listing.h"
 
 #include <utility>
 

@@ -1,0 +1,46 @@
+#include "frontend/chubby/proxy_links.h"
+
+#include <utility>
+
+#include "base/log.h"
+
+namespace conclave::frontend::chubby {
+
+void ProxyLinks::add(Connection* link, std::unique_ptr<Relay> relay) {
+  link->relay_to(relay.get());
+  open_[link->number()] = {.link = link, .relay = std::move(relay)};
+  log::info("chubby", "a proxy has connected", {{"proxy", link->peer()}});
+}
+
+void ProxyLinks::gone(std::unique_ptr<Connection> link) {
+  log::info("chubby", "a proxy has gone", {{"proxy", link->peer()}, {"reason", link->why_closed()}});
+  std::unique_ptr<Relay> relay = std::move(open_.extract(link->number()).mapped().relay);
+  gone_.push_back({.link = std::move(link), .relay = std::move(relay)});
+}
+
+bool ProxyLinks::disconnect_clients(Proxies* proxies, Budget& budget) {
+  for (; !gone_.empty(); gone_.pop_front()) {
+    if (!gone_.front().relay->close(budget)) return false;
+    if (proxies != nullptr) proxies->closed(gone_.front().link->number());
+  }
+  return true;
+}
+
+void ProxyLinks::finish_all() {
+  for (const auto& [number, proxy] : open_) proxy.link->finish();
+}
+
+// Silence is counted in ticks: a pause of this process is no fault of the proxy.
+void ProxyLinks::on_tick(Duration tick, const Settings& settings) {
+  constexpr size_t kUnsentClientsOfProxy = 8;  // a proxy may leave as much unread as so many clients
+  for (auto next = open_.begin(); next != open_.end();) {
+    const Open& proxy = (next++)->second;
+    if (tick * proxy.relay->tick() > settings.lease / 2) {
+      proxy.link->fail("the proxy has been silent for half a lease");
+    } else if (proxy.link->unsent_bytes() / kUnsentClientsOfProxy > settings.limits.unsent_bytes_max) {
+      proxy.link->fail("the proxy does not read what its clients asked for");
+    }
+  }
+}
+
+}  // namespace conclave::frontend::chubby
