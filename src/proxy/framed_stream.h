@@ -19,6 +19,7 @@ class FramedStream : private env::StreamHandler {
 
   void start() { stream_->set_handler(this); }
   env::Stream& stream() { return *stream_; }
+  size_t pending_bytes() const { return frames_.pending_bytes(); }
   bool is_open() const { return state_ == State::open; }
   // A whole frame.
   void write(Bytes frame) {

@@ -23,10 +23,10 @@ constexpr size_t kStrandedEachTick = 100;
 
 }  // namespace
 
-class Proxy::Client final : public FramedStream {
+class Proxy::Client final : private env::ClientHoldings, public FramedStream {
  public:
   Client(Proxy* proxy, uint64_t order, std::unique_ptr<env::Stream> stream)
-      : FramedStream(std::move(stream), wire::kClientFrameBytesMax),
+      : FramedStream(proxy->buffers_.track(std::move(stream), *this), wire::kClientFrameBytesMax),
         number(order),
         opened(proxy->clock_.now()),
         proxy_(proxy) {}
@@ -40,6 +40,9 @@ class Proxy::Client final : public FramedStream {
   ClientId id = 0;  // 0: the master does not know of it, or no longer
 
  private:
+  size_t held_bytes() const override { return pending_bytes(); }
+  std::optional<size_t> expected_bytes() const override { return pending_bytes(); }
+  size_t queued_bytes() const override { return 0; }
   void on_message(BytesView message) override { proxy_->on_message(*this, message); }
   void on_end(const std::string&) override { proxy_->on_end(*this); }
 

@@ -18,6 +18,7 @@
 #include "absl/container/btree_map.h"
 #include "base/alive.h"
 #include "client/chubby/session/timer.h"
+#include "env/clients/client_buffers.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/jobs.h"
@@ -89,6 +90,7 @@ class Proxy final : Ports, UplinkUser {
   const env::Clock& clock_;
   env::Executor& executor_;
   const Settings settings_;
+  env::ClientBuffers buffers_{clock_, executor_, settings_.buffers};
   Figures figures_;
   Uplink uplink_;
   std::vector<std::unique_ptr<env::Listener>> listeners_;

@@ -163,6 +163,16 @@ TEST_F(ProxyTest, ManyClientsGetTheirLeasesInSlices) {
   for (Peer& peer : peers) EXPECT_THAT(told(peer), ElementsAre("lease", "1 /f"));
 }
 
+TEST_F(ProxyTest, TheUnreadAnswersOfAllClientsHaveOneLimit) {
+  link({.buffers = {.unsent_bytes_max = 1000}});
+  Peer healthy = caching_client(), stalled = caching_client();
+  stalled.pipe->stuck = true;
+  while (stalled.pipe->unsent < 2000) read(stalled);
+  executor.advance(Duration::millis(300));
+  EXPECT_TRUE(stalled.pipe->closed);
+  EXPECT_FALSE(healthy.pipe->closed);
+}
+
 TEST_F(ProxyTest, AReleasedClientCachesNothingMore) {
   link();
   Peer peer = caching_client();

@@ -8,6 +8,7 @@
 
 #include "base/time.h"
 #include "client/chubby/encryption.h"
+#include "env/clients/client_limits.h"
 #include "env/network.h"
 
 namespace conclave::proxy {
@@ -21,6 +22,7 @@ struct Settings {
   size_t cache_bytes_max = 256 << 20;
   size_t unsent_bytes_max = 128 << 20;  // to a client, or to the master; beyond it the client is disconnected
   Duration hello_timeout = Duration::seconds(5);
+  env::ClientLimits buffers = {};  // of all clients together
 };
 
 // Since the start.

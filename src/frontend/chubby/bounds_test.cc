@@ -152,6 +152,35 @@ TEST_F(BoundsTest, ASlowReaderIsCutOff) {
   EXPECT_EQ(server->figures().master.sessions, 1u) << "it may come back";
 }
 
+TEST_F(BoundsTest, TheUnreadAnswersOfAllClientsHaveOneLimit) {
+  Settings settings;
+  settings.limits.buffers.unsent_bytes_max = 1'000'000;
+  lead(2, settings);
+  TestClient healthy = client(), stalled = client();
+  healthy.make(1, "/f", std::string(100'000, 'x'));
+  stalled.open(1, "/f");
+  stalled.pipe().stuck = true;
+  for (int i = 0; i < 30; ++i) stalled.ask(TestClient::get_call(1));
+  EXPECT_LT(stalled.pipe().unsent, 1'000'000u);
+  EXPECT_EQ(healthy.get(1).code(), wire::BUSY);
+  advance(Duration::seconds(4));
+  EXPECT_TRUE(stalled.closed());
+  EXPECT_EQ(healthy.get(1).code(), wire::OK);
+}
+
+TEST_F(BoundsTest, CallsAreInTheMemoryAccountUntilTheyAreAnswered) {
+  lead();
+  TestClient one = client();
+  one.make(1, "/f");
+  one.set(1, "drops the cache");
+  replica.hold = true;
+  one.ask(TestClient::set_call(1, std::string(100'000, 'x')));
+  EXPECT_GT(executor.memory().used(env::Use::requests), 100'000u);
+  replica.let_go();
+  executor.run();
+  EXPECT_EQ(executor.memory().used(env::Use::requests), 0u);
+}
+
 TEST_F(BoundsTest, OneAnswerMayBeLongerThanWhatMayBeLeftUnread) {
   Settings settings;
   settings.limits.unsent_bytes_max = 3'000;

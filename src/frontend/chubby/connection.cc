@@ -14,7 +14,7 @@ constexpr size_t kBacklogBytesMax = 16 << 10;  // beyond it the connection is no
 
 }  // namespace
 
-Connection::Connection(ConnectionHost* host, env::Executor& executor, uint64_t number,
+Connection::Connection(ConnectionHost* host, env::Executor& executor, env::ClientBuffers& buffers, uint64_t number,
                        std::unique_ptr<env::Stream> stream, size_t unsent_bytes_max, Instant opened, Route route)
     : host_(host),
       executor_(executor),
@@ -22,7 +22,12 @@ Connection::Connection(ConnectionHost* host, env::Executor& executor, uint64_t n
       stream_(std::move(stream)),
       unsent_bytes_max_(unsent_bytes_max),
       opened_(opened),
-      route_(route) {}
+      route_(route) {
+  if (!route.direct()) return;
+  auto tracked = buffers.track(std::move(stream_), *this);
+  tracked_ = tracked.get();
+  stream_ = std::move(tracked);
+}
 
 void Connection::relay_to(FrameTaker* taker) {
   taker_ = taker;
@@ -87,6 +92,7 @@ env::Progress Connection::go_on_reading(Budget& budget) {
   if (closed_ || finishing_) return env::Progress::done;
   const auto read = frames_.resume([&](BytesView frame) { return on_frame(frame, budget); });
   if (!read) on_fault(read.error(), /*speaks_tls=*/false);
+  tracked_->recount();
   if (budget.is_spent()) return env::Progress::more;
   if (std::exchange(paused_, false)) stream_->resume_reading();
   backlog_.reset();

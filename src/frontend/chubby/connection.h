@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "env/clients/client_buffers.h"
 #include "env/jobs.h"
 #include "env/network.h"
 #include "frontend/chubby/session.h"
@@ -24,10 +25,10 @@ class ConnectionHost {
   virtual void gone(Connection* connection) = 0;
 };
 
-class Connection final : public ClientLink, private env::StreamHandler {
+class Connection final : public ClientLink, private env::StreamHandler, private env::ClientHoldings {
  public:
-  Connection(ConnectionHost* host, env::Executor& executor, uint64_t number, std::unique_ptr<env::Stream> stream,
-             size_t unsent_bytes_max, Instant opened, Route route = {});
+  Connection(ConnectionHost* host, env::Executor& executor, env::ClientBuffers& buffers, uint64_t number,
+             std::unique_ptr<env::Stream> stream, size_t unsent_bytes_max, Instant opened, Route route = {});
   void start() { stream_->set_handler(this); }
 
   // ClientLink
@@ -36,6 +37,9 @@ class Connection final : public ClientLink, private env::StreamHandler {
   void send(Bytes frame) override;
   void send_pieces(std::span<Bytes> frame) override;
   size_t frame_bytes_max() const override { return frame_bytes_max_; }
+  bool lacks_memory_for(size_t bytes) const override {
+    return tracked_ != nullptr && tracked_->lacks_memory_for(bytes);
+  }
   void finish() override;
   void fail(std::string_view reason) override;
 
@@ -64,6 +68,11 @@ class Connection final : public ClientLink, private env::StreamHandler {
   size_t unsent_bytes() const { return stream_->unsent_bytes(); }
 
  private:
+  size_t held_bytes() const override { return frames_.pending_bytes(); }
+  std::optional<size_t> expected_bytes() const override {
+    return taker_ != nullptr ? std::nullopt : std::optional(held_bytes());
+  }
+  size_t queued_bytes() const override { return 0; }
   void on_data(BytesView bytes) override;
   void on_closed(const Error& reason) override;
   void close(std::string_view reason);
@@ -75,6 +84,7 @@ class Connection final : public ClientLink, private env::StreamHandler {
   env::Executor& executor_;
   const uint64_t number_;
   std::unique_ptr<env::Stream> stream_;
+  env::ClientStream* tracked_ = nullptr;  // the same stream; null for a client of a proxy, which has no buffers here
   const size_t unsent_bytes_max_;
   const Instant opened_;
   const Route route_;

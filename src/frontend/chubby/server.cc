@@ -94,7 +94,7 @@ void Server::accept(std::unique_ptr<env::Stream> stream, Route route) {
   if (connections_.size() >= settings_.limits.connections_max) return turn_away(std::move(stream));
   const uint64_t number = ++last_number_;
   auto connection =
-      std::make_unique<Connection>(static_cast<ConnectionHost*>(this), executor_, number, std::move(stream),
+      std::make_unique<Connection>(static_cast<ConnectionHost*>(this), executor_, buffers_, number, std::move(stream),
                                    settings_.limits.unsent_bytes_max, clock_.now(), route);
   Connection* const started = connection.get();
   connections_.emplace(number, std::move(connection));
@@ -488,12 +488,10 @@ bool Server::close_silent_connections(Budget& budget) {
 }
 
 ServerFigures Server::figures() const {
-  ServerFigures figures{.connections = connections_.size(),
-                        .plain_connections = plain_connections_,
-                        .waiting = waiting_.size(),
-                        .master = {}};
-  if (master_ != nullptr) figures.master = master_->figures();
-  return figures;
+  return {.connections = connections_.size(),
+          .plain_connections = plain_connections_,
+          .waiting = waiting_.size(),
+          .master = master_ != nullptr ? master_->figures() : MasterFigures()};
 }
 
 }  // namespace conclave::frontend::chubby

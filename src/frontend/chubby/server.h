@@ -99,6 +99,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   env::Entropy& entropy_;
   replica::ReplicaPort& replica_;
   const Settings settings_;
+  env::ClientBuffers buffers_{clock_, executor_, settings_.limits.buffers};
   std::vector<std::unique_ptr<env::Listener>> listeners_;
   std::vector<std::unique_ptr<env::DatagramSocket>> sockets_;
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;

@@ -42,6 +42,8 @@ class ClientLink {
     for (const Bytes& piece : frame.subspan(1)) frame.front() += piece;
     send(std::move(frame.front()));
   }
+  // Returns whether an answer of this size must wait, because the unread answers of all clients take too much memory.
+  virtual bool lacks_memory_for(size_t /*bytes*/) const { return false; }
   // The longest that the client takes.
   virtual size_t frame_bytes_max() const = 0;
   // Closes when everything is sent.

@@ -11,6 +11,7 @@
 
 #include "audit/log.h"
 #include "base/time.h"
+#include "env/clients/client_limits.h"
 #include "env/network.h"
 #include "login/password_checks.h"
 
@@ -28,6 +29,7 @@ struct Limits {
   size_t notices_max = 10'000;          // of one session, not acknowledged; beyond it events are dropped: rescan
   size_t unsent_bytes_max = 128 << 20;  // of a connection, when more is to be sent; beyond it is closed
   Duration hello_timeout = Duration::seconds(5);
+  env::ClientLimits buffers = {};  // of all clients together
 };
 
 // How clients prove who they are. What a proof gives them is the same as with ZooKeeper's protocol

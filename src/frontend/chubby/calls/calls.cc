@@ -33,7 +33,10 @@ void Calls::take(SessionId session, wire::Call call) {
   const uint64_t number = call.number();
   // Sent again, and under way: the answer goes to where the client is now.
   if (replies_.is_expected(session, number)) return;
-  const auto asked = std::make_shared<const Asked>(Asked{session, std::move(call)});
+  const auto asked = std::make_shared<Asked>();
+  asked->session = session;
+  asked->call = std::move(call);
+  asked->memory.emplace(executor_.memory(), env::Use::requests).set(sizeof(Asked) + asked->call.ByteSizeLong());
   const bool has_room = replies_.expect(session, asked->call);
   if (asked->call.epoch() != epoch_.value) return replies_.answer(*asked, wire::WRONG_EPOCH);
   if (!has_room) return replies_.answer(*asked, wire::BUSY);

@@ -58,6 +58,7 @@ void NodeCalls::read(const AskedPtr& asked, uint64_t number, Answer answer) {
 
 void NodeCalls::answer_contents(const AskedPtr& asked, const Handle& handle, const state::NodeView& node) {
   if (!is_file(node.kind)) return replies_.answer(*asked, wire::NOT_A_FILE);
+  if (replies_.is_put_off(asked->session, asked->call.number(), node.data.size())) return;
   wire::Reply reply;
   reply.mutable_contents()->set_contents(std::string(node.data));
   *reply.mutable_contents()->mutable_stat() = *stat_of(handle.path);

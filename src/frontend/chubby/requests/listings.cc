@@ -35,7 +35,7 @@ env::Progress Listings::work(Budget& budget) {
 bool Listings::advance(const Order& order, Listing& listing, Budget& budget) {
   budget.spend(kSendCost);
   if (!replies_.is_expected(order.session, order.call)) return true;  // its session has ended
-  if (!listing.go_on(budget)) return false;
+  if (!listing.go_on(budget)) return replies_.is_put_off(order.session, order.call, SIZE_MAX);
   std::vector<Bytes> frame = listing.take();
   replies_.answer(order.session, order.call, frame);
   return true;

@@ -24,6 +24,14 @@ bool Replies::expect(SessionId session, const wire::Call& call) {
   return has_room;
 }
 
+bool Replies::is_put_off(SessionId session, uint64_t call, size_t bytes) {
+  const auto found = sessions_.find(session);
+  const ClientLink* const link = found == sessions_.end() ? nullptr : found->second.link;
+  if (link == nullptr || !link->lacks_memory_for(bytes)) return false;
+  answer(session, call, wire::BUSY);
+  return true;
+}
+
 void Replies::answer(const Asked& asked, wire::Code code, std::string message) {
   wire::Reply reply;
   reply.set_code(code);

@@ -37,6 +37,8 @@ class Replies {
   bool expect(SessionId session, const wire::Call& call);
   void session_ended(SessionId session) { expected_.erase(session); }
 
+  // Answers BUSY and returns true if memory is too short for an answer of this size. The client then asks again.
+  bool is_put_off(SessionId session, uint64_t call, size_t bytes);
   void answer(const Asked& asked, wire::Code code, std::string message = {});
   void answer(const Asked& asked, state::Code code);
   void answer(const Asked& asked, wire::Reply reply);
