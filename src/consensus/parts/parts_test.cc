@@ -59,6 +59,18 @@ TEST(Progress, TheWindowClosesInSlotsAndBytesAndOpensWithAnswers) {
   EXPECT_EQ(peer.room({10, 100}).slots, 6u);
 }
 
+TEST(Progress, APeerWithASlowDiskIsSentNoMoreUntilItHasWritten) {
+  constexpr Progress::Window kWindow{.slots = 10, .bytes = 10'000, .undurable_bytes = 5000};
+  Progress peer;
+  peer.report(Index(0), Index(0), ms(0));
+  peer.sent(Index(1), 3000);
+  peer.sent(Index(2), 3000);
+  peer.report(Index(2), Index(0), ms(1));
+  EXPECT_EQ(peer.room(kWindow).bytes, 0u);
+  peer.report(Index(2), Index(1), ms(2));
+  EXPECT_EQ(peer.room(kWindow).bytes, 10'000u);
+}
+
 TEST(Progress, AnAcceptanceBeyondAGapCountsWhenTheGapCloses) {
   Progress peer;
   peer.report(Index(0), Index(0), ms(0));

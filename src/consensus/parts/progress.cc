@@ -10,13 +10,15 @@ constexpr Duration kSnapshotPause = Duration::seconds(1);
 // its window lets it.
 constexpr size_t kCatchUpSlots = 64;
 constexpr size_t kBytesATick = 8 << 20;
+constexpr size_t kEntryBytes = 128;  // in memory, beside its payload
 
 }  // namespace
 
 Progress::Window Progress::window(const Config& config, const Distance& distance) {
   const auto ticks = static_cast<size_t>(1 + distance.get().us / config.tick.us);
   return {.slots = std::max(config.slots_in_flight_max, kCatchUpSlots),
-          .bytes = std::min(config.bytes_in_flight_max, kBytesATick * ticks)};
+          .bytes = std::min(config.bytes_in_flight_max, kBytesATick * ticks),
+          .undurable_bytes = std::max<size_t>(config.bytes_in_flight_max, 64 << 10)};
 }
 
 void Progress::report(Index received, Index durable, Instant sent) {
@@ -25,6 +27,8 @@ void Progress::report(Index received, Index durable, Instant sent) {
   if (newest && received < received_) {
     received_ = received;
     durable_ = durable;
+    undurable_.clear();
+    undurable_bytes_ = 0;
     rewind();
   }
   if (newest) reported_at_ = sent;
@@ -50,21 +54,28 @@ void Progress::accepted(Index first, Index last) {
 
 void Progress::forget_received() {
   while (!unacknowledged_.empty() && unacknowledged_.front().last <= received_) {
-    bytes_ -= unacknowledged_.front().bytes;
+    const Batch& batch = undurable_.emplace_back(unacknowledged_.front());
+    bytes_ -= batch.bytes;
+    undurable_bytes_ += batch.bytes + batch.slots * kEntryBytes;
     unacknowledged_.pop_front();
   }
+  auto durable = undurable_.begin();
+  for (; durable != undurable_.end() && durable->last <= durable_; ++durable) {
+    undurable_bytes_ -= durable->bytes + durable->slots * kEntryBytes;
+  }
+  undurable_.erase(undurable_.begin(), durable);
 }
 
 Progress::Window Progress::room(Window window) const {
-  if (!placed() || !reachable_) return {0, 0};
+  if (!placed() || !reachable_ || undurable_bytes_ > window.undurable_bytes) return {0, 0};
   const size_t slots = next_ - received_ - 1;
   return {.slots = pace_.bound(next_, window.slots > slots ? window.slots - slots : 0),
           .bytes = window.bytes > bytes_ ? window.bytes - bytes_ : 0};
 }
 
 void Progress::sent(Index last, size_t bytes) {
+  unacknowledged_.push_back({.last = last, .bytes = bytes, .slots = last.next() - next_});
   next_ = last.next();
-  unacknowledged_.push_back({.last = last, .bytes = bytes});
   bytes_ += bytes;
 }
 
@@ -78,6 +89,8 @@ void Progress::rewind() {
 
 void Progress::probe(Index next) {
   received_ = Index();
+  undurable_.clear();
+  undurable_bytes_ = 0;
   rewind();
   state_ = State::probed;
   next_ = next;

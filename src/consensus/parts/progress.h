@@ -4,6 +4,7 @@
 //
 //   1  durable() <= received() < next().
 //   2  Sent and not known received is bounded by the window given, in slots and bytes.
+//      So is what it has received and not made durable: a slow disk must not fill its memory.
 //   3  Only who is streaming is sent entries; who is probed is asked whether its log is ours before next().
 #pragma once
 
@@ -11,6 +12,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
@@ -32,6 +34,7 @@ class Progress {
   struct Window {
     size_t slots;
     size_t bytes;
+    size_t undurable_bytes = SIZE_MAX;  // received, and not durable yet
   };
   // What a peer may be sent ahead of its answers: enough to keep it busy for a round trip. One that is far behind would
   // otherwise be sent all of bytes_in_flight_max at once, while clients wait.
@@ -88,6 +91,7 @@ class Progress {
   struct Batch {
     Index last;
     size_t bytes;
+    size_t slots;
   };
   void forget_received();
 
@@ -98,7 +102,9 @@ class Progress {
   Index durable_;
   std::map<Index, Index> ahead_;  // durable beyond a gap, when acknowledgements overtake each other: first to last
   std::deque<Batch> unacknowledged_;
-  size_t bytes_ = 0;  // of these
+  size_t bytes_ = 0;              // of these
+  std::vector<Batch> undurable_;  // with the memory of their entries
+  size_t undurable_bytes_ = 0;
   Pace pace_;
   LossDetector losses_;
   std::optional<Instant> heard_;
