@@ -89,6 +89,15 @@ class Jobs {
   void charge(size_t nanoseconds) {
     current_ != nullptr ? current_->spend(nanoseconds) : executor_.on_work(static_cast<int64_t>(nanoseconds));
   }
+  // For work of a lane that is spread over too many calls to pass a budget along.
+  int64_t left_in(Lane lane) const {
+    return kSlices[std::to_underlying(lane)] * slice_ - spent_[std::to_underlying(lane)];
+  }
+  void charge(Lane lane, int64_t nanoseconds) {
+    spent_[std::to_underlying(lane)] += nanoseconds;
+    executor_.on_work(nanoseconds);
+  }
+  int64_t slice() const { return slice_; }
 
  private:
   friend class Executor;
@@ -106,9 +115,6 @@ class Jobs {
     *spent += granted - budget.left();
     executor_.on_work(granted - budget.left());
     return result;
-  }
-  int64_t left_in(Lane lane) const {
-    return kSlices[std::to_underlying(lane)] * slice_ - spent_[std::to_underlying(lane)];
   }
   void renew() {
     spent_ = {};

@@ -143,7 +143,7 @@ void Reconfiguration::finish(std::expected<bool, Code> verdict) {
 
 // One step at a time: a step that is under way already is refused by the engine, and offered again.
 void Reconfiguration::advance(Instant now) {
-  if (!active_) return;
+  if (!active_ || driver_.has_unapplied_membership()) return;
   if (handing_over()) return hand_over(now);
   const bool was_wanted = change_.wanted();
   const auto next = change_.next_step(members_.all(), met_);

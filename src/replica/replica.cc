@@ -15,6 +15,7 @@ namespace conclave::replica {
 namespace {
 
 constexpr Duration kReportIntervalMax = Duration::millis(100);
+constexpr size_t kBacklogBytesMin = 128 << 10;
 constexpr Duration kLeftoverCheck = Duration::seconds(2);
 
 // A cell of one whose configuration lists three voters or more is either about to grow, or was left on the machine by
@@ -98,7 +99,8 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
             error.kind == ErrorKind::invalid_argument ? on_foreign_data(error) : on_fatal(error);
           }),
       driver_(world_, turns_, std::move(engine), std::move(recovered.journal), recovered.log.snapshot_index,
-              recovered.log.snapshot_ballot, *this, options_.engine_observer),
+              recovered.log.snapshot_ballot, *this, options_.engine_observer,
+              std::max<size_t>(2 * options_.transaction_bytes_in_flight_max, kBacklogBytesMin)),
       admission_(world_, options_.consensus.self, roster_, driver_, *this),
       reconfiguration_(options_.consensus.self, roster_.members(), roster_.met(), driver_, options_.newcomer_patience,
                        [this](uint64_t ticket) { release(ticket); }),
@@ -110,7 +112,7 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       laggards_(world_, keeper_, driver_, longest_silence(options_.consensus.election_timeout_max)),
       transfer_(world_, options_, *snapshots_, keeper_, laggards_, driver_, turns_,
                 [this](const storage::SnapshotFile& file) { install(file); }),
-      healing_(world_, options_, *service_, *snapshots_, driver_, roster_, keeper_, transfer_, *this),
+      healing_(world_, options_, *service_, *snapshots_, driver_, roster_, keeper_, transfer_, loader_, *this),
       digests_(world_, options_, *service_, driver_, roster_, transfer_, healing_),
       ranks_(static_cast<uint32_t>(options_.rank), options_.rank_wait),
       departure_(world_, options_, driver_, roster_, ranks_, requests_),
@@ -218,16 +220,17 @@ void Replica::tick() {
     mind_ranks();
   }
   requests_.on_tick();
-  sweep_.run_now();
+  upkeep_.on_tick(driver_.backlog_bytes() + requests_.bytes_in_flight());
+  keeper_.account();
   lease_timers_.run_now();
   reconfiguration_.advance(time);
   if (witness_log_ == nullptr) witness_peers_.on_tick();
   laggards_.on_tick();
   transfer_.on_tick();
   roster_.on_tick();
-  if (roster_.cell_uid() == CellUid()) note_cell();
+  if (roster_.cell_uid() == CellUid() && !loader_.active()) note_cell();
   admission_.on_tick();
-  digests_.on_tick();
+  if (!loader_.active() || healing_.active()) digests_.on_tick();
   if (healing_.active() && role_.role == consensus::Role::master) departure_.hand_over();
   serving_.review();
   turns_.end_now();
@@ -252,8 +255,23 @@ void Replica::mind_ranks() {
 
 // --- the engine's outputs
 
-void Replica::on_committed(const consensus::Entry& entry) {
-  if (witness_log_ != nullptr) return on_committed_at_witness(entry);
+env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budget) {
+  if (witness_log_ != nullptr) return on_committed_at_witness(entry), env::Progress::done;
+  if (loader_.active() || healing_.is_replacing()) return env::Progress::blocked;
+  if (keeper_.holds_up_applying()) return turns_.end_soon(), env::Progress::blocked;
+  const auto txn = healing_.active() ? std::nullopt : transaction_of(entry);
+  if (txn) {
+    // Each transaction may take a whole slice, so that only large ones are ever applied in part.
+    const int64_t slice = world_.executor.jobs().slice();
+    Budget own(slice);
+    const bool is_prepared = service_->prepare(*txn, own);
+    budget.spend(static_cast<size_t>(slice - own.left()));
+    if (!is_prepared) {
+      CONCLAVE_PROBE("replica.applied-in-slices");
+      return env::Progress::more;
+    }
+  }
+  budget.spend(cost::kUpdate / 2 + entry.payload.size() / 2);
   keeper_.on_applied(entry.index, entry.payload.size());
   if (entry.kind == consensus::EntryKind::membership) {
     requests_.on_members(roster_.apply(entry));
@@ -261,16 +279,15 @@ void Replica::on_committed(const consensus::Entry& entry) {
     turns_.end_soon();
   } else if (healing_.active()) {
     healing_.hold(entry);
-  } else {
-    apply(entry);
+  } else if (txn) {
+    apply(*txn, entry);
   }
   if (!healing_.active()) digests_.on_applied(entry.index);
+  return env::Progress::done;
 }
 
-void Replica::apply(const consensus::Entry& entry) {
-  const auto txn = transaction_of(entry);
-  if (!txn) return;
-  const state::Applied applied = service_->apply(*txn);
+void Replica::apply(const state::Transaction& txn, const consensus::Entry& entry) {
+  const state::Applied applied = service_->apply(txn);
   if (applied.skipped) return;
   if (CONCLAVE_PLANT(reply_before_event)) requests_.complete(applied, entry.index);
   for (ReplicaObserver* observer : observers_) observer->on_applied(applied);
@@ -336,10 +353,10 @@ void Replica::on_role(const consensus::RoleChange& reported) {
   const bool parted = roster_.left_out() && !leads && !follows && !was_master;
   if (!parted) requests_.on_master(leads || follows ? role.master : ReplicaId(), role.ballot.epoch());
   if (leads) leads_since_ = now();
-  if (leads && !healing_.active()) {  // or it hands over at the next tick
-    requests_.lead(role.ballot.epoch());
-    for (ReplicaObserver* observer : observers_) observer->on_mastership(role.ballot.epoch());
-    signs_.lead();
+  wants_to_lead_ = leads;
+  if (leads) {
+    lead_if_ready();
+    if (wants_to_lead_) end_mastership();  // of an earlier epoch
   } else if (follows) {
     signs_.follow(role.ballot);
   }
@@ -349,6 +366,16 @@ void Replica::on_role(const consensus::RoleChange& reported) {
   }
   if (master_known_) gap_.on_master();
   serving_.on_master(master_known_);
+  turns_.end_soon();
+}
+
+// The evaluator needs everything of earlier epochs applied. A replica that heals hands over instead.
+void Replica::lead_if_ready() {
+  if (!wants_to_lead_ || healing() || driver_.applied() < driver_.committed()) return;
+  wants_to_lead_ = false;
+  requests_.lead(role_.ballot.epoch());
+  for (ReplicaObserver* observer : observers_) observer->on_mastership(role_.ballot.epoch());
+  signs_.lead();
   turns_.end_soon();
 }
 
@@ -370,14 +397,18 @@ void Replica::install(const storage::SnapshotFile& file) {
   if (healing_.active()) return healing_.on_snapshot(file);
   keeper_.abandon();
   end_mastership();
-  const auto loaded = load_snapshot(*snapshots_, file, *service_);
-  if (!loaded) {
-    on_fatal(loaded.error());
-    return;
-  }
-  CONCLAVE_PROBE("replica.state-replaced");
-  log::info("replica", "state replaced by a snapshot of a peer", {{"index", to_string(file.meta.index)}});
-  adopt(file);
+  const auto waits = [this] {
+    transfer_.close();
+    serving_.on_replacing(true);
+  };
+  loader_.load(file, waits, [this, file](const Result<>& loaded) {
+    if (!loaded) return on_fatal(loaded.error());
+    CONCLAVE_PROBE("replica.state-replaced");
+    log::info("replica", "state replaced by a snapshot of a peer", {{"index", to_string(file.meta.index)}});
+    if (transfer_.is_closed()) transfer_.want_from(std::nullopt);
+    adopt(file);
+    serving_.on_replacing(false);
+  });
 }
 
 // The state is that of the file now. One that heals may be behind what the engine has given out.
@@ -390,21 +421,20 @@ void Replica::adopt(const storage::SnapshotFile& file) {
   requests_.on_state_replaced();
   for (ReplicaObserver* observer : observers_) observer->on_state_replaced();
   if (ahead) driver_.installed(file.meta.index, file.meta.ballot, roster_.current());
+  driver_.resume_applying();
+  lead_if_ready();
   turns_.end_soon();
 }
 
 void Replica::on_healing_begins() {
   end_mastership();
-  serving_.on_healing(true);
+  serving_.on_replacing(true);
 }
 
-void Replica::on_healed(const storage::SnapshotFile& file, const std::deque<consensus::Entry>& held) {
+void Replica::on_healed(const storage::SnapshotFile& file, uint64_t entries, uint64_t payload_bytes) {
   adopt(file);
-  for (const consensus::Entry& entry : held) {
-    keeper_.on_replayed(1, entry.payload.size());
-    apply(entry);
-  }
-  serving_.on_healing(false);
+  keeper_.on_replayed(entries, payload_bytes);
+  serving_.on_replacing(false);
 }
 
 void Replica::on_healing_failed(const Error& error) {
@@ -435,6 +465,7 @@ void Replica::start_log_anew(const storage::SnapshotFile& file) {
 }
 
 void Replica::on_snapshot_needed(const consensus::SnapshotNeeded& needed) {
+  if (loader_.active()) return;  // the engine asks again
   if (witness_log_ == nullptr) {
     if (roster_.current().is_witness(needed.to)) return witness_peers_.on_needed(needed.to, needed.at_least);
     return transfer_.on_needed(needed.to, needed.at_least);

@@ -23,7 +23,9 @@
 #include "replica/log/snapshot_copies.h"
 #include "replica/log/snapshot_keeper.h"
 #include "replica/log/snapshot_transfer.h"
+#include "replica/log/state_loader.h"
 #include "replica/members/roster.h"
+#include "replica/memory/upkeep.h"
 #include "replica/options.h"
 #include "replica/ranks.h"
 #include "replica/reconfiguration.h"
@@ -87,7 +89,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   const state::Service& state() const override { return *service_; }
   void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) override;
   bool serving() const override { return serving_.serves(); }
-  bool healing() const override { return healing_.active(); }
+  bool healing() const override { return healing_.active() || loader_.active(); }
   CellId cell() const override { return options_.cell; }
   bool alone() const override { return roster_.current().members.size() == 1; }
   Status status() const override;
@@ -104,6 +106,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   void suspected(ReplicaId peer);
   // As state::Service::limit_subtrees.
   void limit_subtrees(std::vector<state::SubtreeLimit> limits) { service_->limit_subtrees(std::move(limits)); }
+  Upkeep& upkeep() { return upkeep_; }
   // What the engine reported last: its role, ballot and master.
   const consensus::RoleChange& role() const { return role_; }
 
@@ -112,7 +115,8 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
           std::unique_ptr<consensus::Engine> engine);
 
   // DriverHandler
-  void on_committed(const consensus::Entry& entry) override;
+  env::Progress on_committed(const consensus::Entry& entry, Budget& budget) override;
+  void on_caught_up() override { lead_if_ready(); }
   void on_reads_granted(const std::vector<consensus::ReadGrant>& reads) override;
   void on_reads_refused(const std::vector<uint64_t>& tokens) override { requests_.on_reads_refused(tokens); }
   void on_role(const consensus::RoleChange& reported) override;
@@ -123,7 +127,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
 
   // HealingHandler
   void on_healing_begins() override;
-  void on_healed(const storage::SnapshotFile& file, const std::deque<consensus::Entry>& held) override;
+  void on_healed(const storage::SnapshotFile& file, uint64_t entries, uint64_t payload_bytes) override;
   void on_healing_failed(const Error& error) override;
 
   // AdmissionHandler
@@ -139,7 +143,8 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   void mind_ranks();
   void install(const storage::SnapshotFile& file);
   void adopt(const storage::SnapshotFile& file);
-  void apply(const consensus::Entry& entry);
+  void apply(const state::Transaction& txn, const consensus::Entry& entry);
+  void lead_if_ready();
   void end_mastership();
   void on_committed_at_witness(const consensus::Entry& entry);
   void start_log_anew(const storage::SnapshotFile& file);
@@ -160,6 +165,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   SnapshotCopies copies_;
   Laggards laggards_;
   SnapshotTransfer transfer_;
+  StateLoader loader_{world_.executor, *service_, *snapshots_};
   Healing healing_;
   DigestCheck digests_;
   Ranks ranks_;
@@ -169,15 +175,15 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   WitnessPeers witness_peers_;
   std::unique_ptr<WitnessLog> witness_log_;  // null: this is a full replica
   LogGap gap_;
-  env::Job sweep_{world_.executor, "freeing compacted keys",
-                  [this](Budget& budget) { return env::done_if(service_->sweep_keys(budget)); }};
+  Upkeep upkeep_{world_.executor, *service_, [this] { return healing(); }};
   env::Job lease_timers_{world_.executor, "lease timers",
-                         [this](Budget& budget) { return env::done_if(deadlines_.key_leases().catch_up(budget)); }};
+                         [this](Budget& budget) { return env::done_if(deadlines_.catch_up(budget)); }};
   std::vector<ReplicaObserver*> observers_;
   std::move_only_function<void(Error)> fatal_;
 
   consensus::RoleChange role_;
   bool master_known_ = false;
+  bool wants_to_lead_ = false;    // the engine is the master, and the state has yet to catch up
   Duration recovery_{0};          // from the disk
   bool may_be_leftover_ = false;  // a cell of one, configured as a member of a larger cell
   uint64_t elections_ = 0;

@@ -221,7 +221,7 @@ class ReplicaPort {
   // many are being read; those of the disk.
   virtual void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) = 0;
   virtual bool serving() const = 0;
-  // The state is known to be wrong, and is being replaced: not even a client that accepts stale data may read it.
+  // The state is wrong or far behind, and is being replaced: not even a client that accepts stale data may read it.
   virtual bool healing() const { return false; }
   // This replica is the only member of its cell: nobody else keeps what it forgets.
   virtual bool alone() const = 0;

@@ -17,9 +17,9 @@ void Serving::on_master(bool known) {
   review();
 }
 
-void Serving::on_healing(bool healing) {
-  healing_ = healing;
-  if (healing && !serves_) tell_(false);  // clients that are content with reads have to go elsewhere, too
+void Serving::on_replacing(bool replacing) {
+  replacing_ = replacing;
+  if (replacing && !serves_) tell_(false);  // clients that are content with reads have to go elsewhere, too
   review();
 }
 
@@ -27,7 +27,7 @@ void Serving::on_healing(bool healing) {
 void Serving::review() {
   if (options_.consensus.witness) return;
   const Instant now = clock_.now();
-  if (healing_) return change(false, "the state of this replica is wrong");
+  if (replacing_) return change(false, "the state of this replica is being replaced");
   if (roster_.left_out()) {
     if (!left_at_) {
       left_at_ = now;

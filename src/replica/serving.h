@@ -26,7 +26,7 @@ class Serving {
   bool has_master() const { return has_master_; }
   void on_master(bool known);
   // While the state is being replaced nobody is served.
-  void on_healing(bool healing);
+  void on_replacing(bool replacing);
   // Call it regularly, and when the members have changed.
   void review();
 
@@ -41,7 +41,7 @@ class Serving {
   const std::function<void(bool)> tell_;
   bool serves_ = false;
   bool has_master_ = false;
-  bool healing_ = false;
+  bool replacing_ = false;
   Instant master_lost_at_{0};       // valid while it serves without one
   std::optional<Instant> left_at_;  // it has left the cell
 };

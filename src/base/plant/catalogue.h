@@ -311,7 +311,11 @@ namespace conclave::plant {
   X(restore_repeats_revisions, "", "state/keys/planner/planner.cc",                                                    \
     "a restored cell goes on with the revisions of its backup (K7)", "keys")                                           \
   X(range_without_barrier, "", "frontend/etcd/calls/kv_calls.cc",                                                      \
-    "a linearizable range is answered from the local state at once (K2)", "keys")
+    "a linearizable range is answered from the local state at once (K2)", "keys")                                      \
+  X(deletion_ignores_budget, "", "state/keys/keyspace.cc",                                                             \
+    "a range of keys is deleted in one turn, however large it is", "turns")                                            \
+  X(log_for_peers_ignores_account, "", "replica/log/snapshot_keeper.cc",                                               \
+    "the log is kept for a peer that is away, whatever memory is left", "memory")
 
 #define CONCLAVE_PLANT_NAME(name, ...) name,
 enum class Plant : uint8_t { CONCLAVE_PLANTED_BUGS(CONCLAVE_PLANT_NAME) };

@@ -15,7 +15,7 @@ struct Limits {
   size_t calls_max = 100'000;                     // under way, in all
   size_t request_bytes_max = 64 << 20;            // of requests under way, in all
   size_t watches_max = 1'000'000;                 // in all
-  size_t watch_bytes_max = 256 << 20;             // that these take
+  size_t watch_bytes_max = 512 << 20;             // that these take
   size_t answer_bytes_max = 256 << 20;            // of one message to a relay that cannot take it in parts
   size_t unsent_bytes_max = size_t{1} << 30;      // that clients have not read, in all
   size_t congested_bytes = 1 << 20;               // unsent on a connection, above which its calls wait

@@ -17,7 +17,7 @@ namespace {
 // Reports come at different moments: it takes some intervals until a majority shares a mark behind a difference.
 constexpr int64_t kIntervalsUntilDisputed = 5;
 constexpr Duration kReportValidMin = Duration::seconds(10);  // peers may have other intervals
-constexpr Duration kScrubSliceMax = Duration::millis(50);    // time that the loop was busy is not made up for
+constexpr Duration kScrubSliceMax = Duration::millis(20);    // time that the loop was busy is not made up for
 
 std::string names_of(const std::vector<ReplicaId>& replicas) {
   std::string names;
@@ -62,8 +62,9 @@ void DigestCheck::on_tick() {
   const Duration elapsed = now - std::exchange(last_tick_, now);
   if (healing_.active()) healing_.on_tick(sources());
   if (!takes_part()) return;
-  if (!wrong_) scrub(elapsed);
-  if (!wrong_ && std::exchange(has_news_, false)) judge(now);
+  const bool is_whole = !service_.keyspace().is_applying();  // healing may begin
+  if (!wrong_ && is_whole) scrub(elapsed);
+  if (!wrong_ && is_whole && std::exchange(has_news_, false)) judge(now);
   if (now >= next_report_) report(now);
 }
 

@@ -9,6 +9,7 @@
 #include "base/probe.h"
 #include "base/server_number.h"
 #include "replica/digests/tally.h"
+#include "replica/log/committed_entry.h"
 #include "replica/log/recovery.h"
 #include "state/keys/keyspace.h"
 
@@ -41,7 +42,13 @@ void Healing::hold(const consensus::Entry& entry) {
   if (entry.index <= floor_) return;
   held_.push_back(entry);
   held_bytes_ += entry.payload.size() + kItemBytes;
-  while (held_bytes_ > held_bytes_max_) raise_floor(held_.front().index);
+  const uint64_t bytes_max = std::min<uint64_t>(held_bytes_max_, memory_.room() / 2);
+  while (held_bytes_ > bytes_max) raise_floor(held_.front().index);
+  account();
+}
+
+void Healing::account() {
+  memory_.set(held_bytes_ + (kept_ == nullptr ? 0 : kept_->memory_bytes()));
 }
 
 void Healing::raise_floor(Index floor) {
@@ -59,7 +66,8 @@ void Healing::on_snapshot(const storage::SnapshotFile& file) {
 }
 
 void Healing::on_tick(const std::vector<ReplicaId>& sources) {
-  if (given_up_) return;
+  account();
+  if (given_up_ || replacing_) return;
   const Instant now = world_.clock.now();
   if (kept_->finished() && !kept_->file().empty()) kept_file_ = kept_->file();
   const bool only_voter = voters_with_tree(roster_.current()) == std::vector{options_.consensus.self};
@@ -114,22 +122,56 @@ void Healing::ask(const std::vector<ReplicaId>& sources, Instant now) {
 
 void Healing::replace(const storage::SnapshotFile& file, Instant now) {
   loads_.push_back(now);
-  const Bytes membership(service_.membership());  // it was not held back
-  const auto loaded = load_snapshot(store_, file, service_);
+  replacing_ = Replacing{file};
+  const auto waits = [this] {
+    transfer_.close();
+    wait_for("the snapshot to be loaded");
+  };
+  loader_.load(file, waits, [this, membership = Bytes(service_.membership())](const Result<>& loaded) {
+    on_loaded(loaded, membership);  // which was not held back
+  });
+}
+
+void Healing::on_loaded(const Result<>& loaded, const Bytes& membership) {
+  const storage::SnapshotFile file = replacing_->file;
   if (!loaded || file.meta.index <= driver_.applied()) service_.set_membership(membership);
   if (!loaded) {
     log::error("replica", "a snapshot from a peer is not usable", {{"reason", loaded.error().message}});
     put_aside(file);
-    source_since_ = now - kAskAnother;
+    replacing_.reset();
+    source_since_ = world_.clock.now() - kAskAnother;
     return raise_floor(file.meta.index.next());
   }
   for (const storage::SnapshotFile& own : std::vector(store_.list())) {
     if (own.meta.index == file.meta.index && own.name != file.name) put_aside(own);  // a start might prefer it
   }
-  std::exchange(kept_, nullptr)->log_differences();
-  std::deque<consensus::Entry> held = std::exchange(held_, {});
-  if (!held.empty() && CONCLAVE_PLANT(held_entry_dropped)) held.pop_back();
+  if (!held_.empty() && CONCLAVE_PLANT(held_entry_dropped)) held_.pop_back();
+  const auto progress =
+      world_.executor.jobs().within_lane(env::Lane::applying, [this](Budget& budget) { return catch_up(budget); });
+  if (progress == env::Progress::done) return;
+  transfer_.close();
+  catch_up_.wake();
+}
+
+env::Progress Healing::catch_up(Budget& budget) {
+  if (kept_ != nullptr && !kept_->log_differences(budget)) return env::Progress::more;
+  kept_.reset();
+  for (; !held_.empty(); held_.pop_front()) {
+    const auto txn = transaction_of(held_.front());
+    if (budget.is_spent() || (txn && !service_.prepare(*txn, budget))) return env::Progress::more;
+    if (txn) service_.apply(*txn);
+    budget.spend(cost::kUpdate + held_.front().payload.size() / 2);
+    ++replacing_->entries;
+    replacing_->payload_bytes += held_.front().payload.size();
+  }
+  finish();
+  return env::Progress::done;
+}
+
+void Healing::finish() {
+  const auto [file, entries, payload_bytes] = *std::exchange(replacing_, std::nullopt);
   held_bytes_ = 0;
+  account();
   active_ = false;
   waits_for_.clear();
   ++heals_;
@@ -137,9 +179,9 @@ void Healing::replace(const storage::SnapshotFile& file, Instant now) {
   CONCLAVE_PROBE("replica.healed");
   log::info("replica", "healed: the state is that of another replica",
             {{"index", to_string(file.meta.index)},
-             {"entries_behind_it", held.size()},
+             {"entries_behind_it", entries},
              {"ms", (world_.clock.now() - began_).ms()}});
-  handler_.on_healed(file, held);
+  handler_.on_healed(file, entries, payload_bytes);
 }
 
 void Healing::put_aside(const storage::SnapshotFile& file) {

@@ -20,6 +20,7 @@
 #include "replica/log/driver.h"
 #include "replica/log/snapshot_keeper.h"
 #include "replica/log/snapshot_transfer.h"
+#include "replica/log/state_loader.h"
 #include "replica/members/roster.h"
 #include "replica/options.h"
 #include "replica/replica_port.h"
@@ -31,8 +32,8 @@ class HealingHandler {
   virtual ~HealingHandler() = default;
   // Clients are not served from now on, and a mastership ends.
   virtual void on_healing_begins() = 0;
-  // The state is that of `file`, and `held` are the transactions from there to what the driver has applied.
-  virtual void on_healed(const storage::SnapshotFile& file, const std::deque<consensus::Entry>& held) = 0;
+  // The state is that of `file`, with the transactions from there to what the driver has applied.
+  virtual void on_healed(const storage::SnapshotFile& file, uint64_t entries, uint64_t payload_bytes) = 0;
   // No other replica helps, and a start would: the process must stop.
   virtual void on_healing_failed(const Error& error) = 0;
 };
@@ -46,7 +47,7 @@ class Healing {
 
   Healing(env::World& world, const Options& options, state::Service& service, storage::SnapshotStore& store,
           const Driver& driver, const Roster& roster, SnapshotKeeper& keeper, SnapshotTransfer& transfer,
-          HealingHandler& handler)
+          StateLoader& loader, HealingHandler& handler)
       : world_(world),
         options_(options),
         service_(service),
@@ -55,9 +56,12 @@ class Healing {
         roster_(roster),
         keeper_(keeper),
         transfer_(transfer),
+        loader_(loader),
         handler_(handler) {}
 
   bool active() const { return active_; }
+  // The snapshot has come. No entry may be given to hold() until it is loaded and has caught up.
+  bool is_replacing() const { return replacing_.has_value(); }
   // REQUIRES: not active; the engine is not being stepped.
   void begin(Cause cause, const std::string& why);
 
@@ -74,6 +78,10 @@ class Healing {
   bool must_rest(Instant now);
   void ask(const std::vector<ReplicaId>& sources, Instant now);
   void replace(const storage::SnapshotFile& file, Instant now);
+  void on_loaded(const Result<>& loaded, const Bytes& membership);
+  env::Progress catch_up(Budget& budget);
+  void finish();
+  void account();
   void put_aside(const storage::SnapshotFile& file);
   void wait_for(std::string what);
   void give_up(std::string_view why);
@@ -86,6 +94,7 @@ class Healing {
   const Roster& roster_;
   SnapshotKeeper& keeper_;
   SnapshotTransfer& transfer_;
+  StateLoader& loader_;
   HealingHandler& handler_;
 
   bool active_ = false;
@@ -107,6 +116,15 @@ class Healing {
   std::deque<Instant> loads_;  // within the window
   uint64_t heals_ = 0;
   std::string kept_file_;
+  struct Replacing {
+    storage::SnapshotFile file;
+    uint64_t entries = 0;  // applied behind it
+    uint64_t payload_bytes = 0;
+  };
+  std::optional<Replacing> replacing_;
+  env::Reservation memory_{world_.executor.memory(), env::Use::snapshots};
+  env::Job catch_up_{world_.executor, "healing the state", [this](Budget& budget) { return catch_up(budget); },
+                     env::Lane::applying};
 };
 
 }  // namespace conclave::replica

@@ -101,11 +101,12 @@ void KeptState::write(Bytes slice, bool last) {
       });
 }
 
-void KeptState::log_differences() const {
-  if (file_.empty()) return;
-  const state::StateDump::Differences found = dump_.differences(kPathsLogged);
-  if (found.count == 0) return;
-  log::warning("replica", "nodes that were wrong", {{"count", found.count}, {"paths", json_strings(found.paths)}});
+bool KeptState::log_differences(Budget& budget) {
+  if (file_.empty()) return true;
+  if (!dump_.find_differences(kPathsLogged, budget, &found_)) return false;
+  if (found_.count == 0) return true;
+  log::warning("replica", "nodes that were wrong", {{"count", found_.count}, {"paths", json_strings(found_.paths)}});
+  return true;
 }
 
 }  // namespace conclave::replica

@@ -22,8 +22,9 @@ class KeptState {
   bool finished() const { return finished_; }
   // Below the data directory; empty: it is not written, or not yet.
   const std::string& file() const { return file_; }
-  // Logs in which nodes the state that the service has now differs.
-  void log_differences() const;
+  // Logs in which nodes the state that the service has now differs. Returns false if it has to be called again.
+  bool log_differences(Budget& budget);
+  uint64_t memory_bytes() const { return dump_.memory_bytes(); }
 
  private:
   struct Writer;
@@ -33,6 +34,7 @@ class KeptState {
   env::World& world_;
   state::StateDump dump_;
   const std::shared_ptr<Writer> writer_;
+  state::StateDump::Differences found_;
   bool finished_ = false;
   std::string file_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -9,33 +9,58 @@
 
 namespace conclave::replica {
 
-std::vector<SessionId> Deadlines::begin() {
+void Deadlines::begin() {
   end();
-  running_ = true;
-  const Instant now = clock_.now();
-  std::vector<SessionId> ending;
-  for (const state::SessionView& session : service_.sessions()) {
-    if (session.owner == state::kNobody && !CONCLAVE_PLANT(ending_forgotten)) {
-      ending.push_back(session.id);
-      continue;
-    }
-    const int64_t timeout_ms = CONCLAVE_PLANT(leases_shortened_by_new_master) ? 0 : session.timeout_ms;
-    leases_.add(session.id, timeout_ms, now, session.caching);
-  }
+  running_ = is_starting_ = true;
   for (const state::LockClaim& lost : service_.locks_lost()) on_lock_lost(lost);
+  Budget first(500 * cost::kUpdate);
+  start_sessions(first);
   key_leases_.begin();
-  next_reaping_ = now + options_.container_check_interval;
-  return ending;
+  next_reaping_ = clock_.now() + options_.container_check_interval;
+}
+
+bool Deadlines::catch_up(Budget& budget) {
+  return start_sessions(budget) && key_leases_.catch_up(budget);
+}
+
+bool Deadlines::start_sessions(Budget& budget) {
+  while (is_starting_ && !budget.is_spent()) {
+    const auto sessions = service_.sessions_after(last_started_, 16);
+    for (const state::SessionView& session : sessions) {
+      if (started_early_.erase(session.id) == 0) start(session);
+      last_started_ = session.id;
+      budget.spend(cost::kUpdate);
+    }
+    is_starting_ = sessions.size() == 16;
+  }
+  if (!is_starting_) started_early_.clear();
+  return !is_starting_;
+}
+
+void Deadlines::start(SessionId id) {
+  if (!is_starting_ || id <= last_started_ || !started_early_.insert(id).second) return;
+  if (const auto session = service_.session(id)) start(*session);
+}
+
+void Deadlines::start(const state::SessionView& session) {
+  if (session.owner == state::kNobody && !CONCLAVE_PLANT(ending_forgotten)) return ending_.push_back(session.id);
+  const int64_t timeout_ms = CONCLAVE_PLANT(leases_shortened_by_new_master) ? 0 : session.timeout_ms;
+  leases_.add(session.id, timeout_ms, clock_.now(), session.caching);
 }
 
 void Deadlines::end() {
-  running_ = false;
+  running_ = is_starting_ = false;
+  last_started_.reset();
+  started_early_.clear();
+  ending_.clear();
+  reaping_.reset();
   leases_.clear();
   lock_delays_.clear();
   key_leases_.end();
 }
 
 bool Deadlines::touch(ReplicaId replica, SessionId id) {
+  start(id);
   const auto session = service_.session(id);
   return session && session->owner == replica && leases_.touch(id, clock_.now());
 }
@@ -45,7 +70,9 @@ void Deadlines::on_request(const state::Request& request) {
 }
 
 void Deadlines::on_transaction(const state::Request& request) {
+  start(request.session);
   if (const auto* created = std::get_if<state::CreateSessionRequest>(&request.body)) {
+    start(created->id);
     leases_.add(created->id, created->timeout_ms, clock_.now(), created->caching);
   } else if (std::holds_alternative<state::CloseSessionRequest>(request.body)) {
     leases_.remove(request.session);
@@ -62,12 +89,18 @@ void Deadlines::on_lock_lost(const state::LockClaim& lost) {
   lock_delays_.begin(lost, lock->place_of(lost.holder)->delay_ms, clock_.now());
 }
 
-std::vector<std::string> Deadlines::nodes_to_reap() {
-  const Instant now = clock_.now();
-  if (now < next_reaping_) return {};
-  next_reaping_ = now + options_.container_check_interval;
-  std::vector<std::string> due = service_.due_for_reaping(clock_.wall_ms());
-  due.resize(std::min(due.size(), options_.reaped_per_check_max));
+std::vector<std::string> Deadlines::nodes_to_reap(Budget& budget) {
+  if (const Instant now = clock_.now(); !reaping_ && now >= next_reaping_) {
+    next_reaping_ = now + options_.container_check_interval;
+    reaping_.emplace();
+    reaped_ = 0;
+  }
+  std::vector<std::string> due;
+  if (!reaping_) return due;
+  const bool is_complete = service_.find_due_for_reaping(clock_.wall_ms(), &*reaping_, budget, &due);
+  due.resize(std::min(due.size(), options_.reaped_per_check_max - reaped_));
+  reaped_ += due.size();
+  if (is_complete || reaped_ == options_.reaped_per_check_max) reaping_.reset();
   return due;
 }
 

@@ -25,9 +25,13 @@ class Deadlines {
   Deadlines(const env::Clock& clock, const Options& options, const state::Service& service)
       : clock_(clock), options_(options), service_(service), leases_(options.touch_interval * 2) {}
 
-  // Every session has its whole timeout, and every lock-delay its whole time. Returns the sessions that have begun to
-  // end.
-  std::vector<SessionId> begin();
+  // Every session has its whole timeout, and every lock-delay its whole time. With many sessions, catch_up() starts
+  // most of the timers, which can only extend them.
+  void begin();
+  // Starts or frees some timers of sessions and leases. Returns true when that is complete.
+  bool catch_up(Budget& budget);
+  // The sessions that had begun to end under an earlier master. Each is given once.
+  std::vector<SessionId> take_ending() { return std::exchange(ending_, {}); }
   void end();
   bool running() const { return running_; }
 
@@ -44,7 +48,7 @@ class Deadlines {
   std::vector<SessionId> expired_sessions() { return leases_.expire(clock_.now()); }
   std::vector<state::LockClaim> past_lock_delays() { return lock_delays_.over(clock_.now()); }
   // Looked for once in options.container_check_interval.
-  std::vector<std::string> nodes_to_reap();
+  std::vector<std::string> nodes_to_reap(Budget& budget);
 
   KeyLeases& key_leases() { return key_leases_; }
   std::vector<state::KeysRequest> ends_of_key_leases();
@@ -54,6 +58,11 @@ class Deadlines {
   size_t sessions() const { return leases_.size(); }
 
  private:
+  bool start_sessions(Budget& budget);
+  // Starts the timer of a session, unless catch_up() or this has dealt with it.
+  void start(SessionId id);
+  void start(const state::SessionView& session);
+
   const env::Clock& clock_;
   const Options& options_;
   const state::Service& service_;
@@ -61,7 +70,14 @@ class Deadlines {
   LockDelays lock_delays_;
   KeyLeases key_leases_{clock_, service_.keyspace()};
   HistoryBound history_{options_.history};
+  // While the timers of sessions are being started: the last one so far, and the later ones that did not wait for it.
+  bool is_starting_ = false;
+  std::optional<SessionId> last_started_;
+  absl::btree_set<SessionId> started_early_;
+  std::vector<SessionId> ending_;
   Instant next_reaping_{0};
+  std::optional<state::Service::ReapPosition> reaping_;
+  size_t reaped_ = 0;  // in that search
   bool running_ = false;
 };
 

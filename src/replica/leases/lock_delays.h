@@ -14,6 +14,8 @@ namespace conclave::replica {
 
 class LockDelays {
  public:
+  static constexpr size_t kEndedAtOnceMax = 100;
+
   void clear() { ends_.clear(); }
   void begin(state::LockClaim lost, int64_t delay_ms, Instant now) {
     ends_.emplace(now + Duration::millis(delay_ms), std::move(lost));
@@ -21,7 +23,7 @@ class LockDelays {
   // Those that are over, each given once, in the order of their ends.
   std::vector<state::LockClaim> over(Instant now) {
     std::vector<state::LockClaim> out;
-    while (!ends_.empty() && ends_.begin()->first <= now) {
+    while (out.size() < kEndedAtOnceMax && !ends_.empty() && ends_.begin()->first <= now) {
       out.push_back(std::move(ends_.extract(ends_.begin()).value().second));
     }
     return out;

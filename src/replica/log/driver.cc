@@ -5,14 +5,23 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
+#include "base/probe.h"
 #include "replica/peer_words.h"
 #include "wire/peer/engine_message.h"
 
 namespace conclave::replica {
 
+namespace {
+
+size_t bytes_of(const consensus::Entry& entry) {
+  return 2 * sizeof(entry) + entry.payload.size();
+}
+
+}  // namespace
+
 Driver::Driver(env::World& world, Turns& turns, std::unique_ptr<consensus::Engine> engine,
                std::unique_ptr<storage::Journal> journal, Index applied, consensus::Ballot applied_ballot,
-               DriverHandler& handler, EngineObserver* observer)
+               DriverHandler& handler, EngineObserver* observer, size_t backlog_bytes_max)
     : world_(world),
       turns_(turns),
       engine_(std::move(engine)),
@@ -20,7 +29,8 @@ Driver::Driver(env::World& world, Turns& turns, std::unique_ptr<consensus::Engin
       handler_(handler),
       observer_(observer),
       applied_(applied),
-      applied_ballot_(applied_ballot) {
+      applied_ballot_(applied_ballot),
+      backlog_bytes_max_(backlog_bytes_max) {
   journal_->on_failure([this](const Error& error) {
     failed_ = true;
     queue_.clear();
@@ -31,7 +41,10 @@ Driver::Driver(env::World& world, Turns& turns, std::unique_ptr<consensus::Engin
 void Driver::feed(consensus::EventBody body) {
   if (failed_) return;
   queue_.push_back(std::move(body));
-  if (draining_) return;
+  if (!draining_) drain();
+}
+
+void Driver::drain() {
   draining_ = true;
   while (!queue_.empty()) {
     const consensus::Event event{.now = world_.clock.now(), .body = std::move(queue_.front())};
@@ -84,13 +97,53 @@ void Driver::perform(consensus::Output output) {
 
 void Driver::apply(const std::vector<consensus::Entry>& committed) {
   const env::Activity activity(world_.executor, "applying transactions");
-  for (const consensus::Entry& entry : committed) {
-    CONCLAVE_ASSERT(entry.index == applied_.next());
-    applied_ = entry.index;
-    applied_ballot_ = entry.ballot;
-    handler_.on_committed(entry);
+  auto entry = world_.executor.jobs().within_lane(env::Lane::applying, [&](Budget& budget) {
+    auto next = committed.begin();
+    while (unapplied_.empty() && next != committed.end() && apply_one(*next, budget) == env::Progress::done) ++next;
+    return next;
+  });
+  if (entry != committed.begin()) queue_.push_back(consensus::Applied{applied_});
+  if (entry != committed.end()) CONCLAVE_PROBE("replica.applying-lags");
+  for (; entry != committed.end(); ++entry) {
+    unapplied_bytes_ += bytes_of(unapplied_.emplace_back(*entry));
+    if (entry->kind == consensus::EntryKind::membership) ++unapplied_memberships_;
   }
-  queue_.push_back(consensus::Applied{applied_});
+  resume_applying();
+}
+
+env::Progress Driver::apply_one(const consensus::Entry& entry, Budget& budget) {
+  if (budget.is_spent()) return env::Progress::more;
+  CONCLAVE_ASSERT(entry.index == applied_.next());
+  applied_ = entry.index;
+  const consensus::Ballot before = std::exchange(applied_ballot_, entry.ballot);
+  const env::Progress progress = handler_.on_committed(entry, budget);
+  if (progress != env::Progress::done) {
+    applied_ = applied_.prev();
+    applied_ballot_ = before;
+  }
+  return progress;
+}
+
+// The engine is not stepped meanwhile, as it is not when entries are applied at once.
+env::Progress Driver::apply_backlog(Budget& budget) {
+  if (failed_ || unapplied_.empty()) return env::Progress::done;
+  env::Progress progress = env::Progress::done;
+  draining_ = true;
+  while (!unapplied_.empty() && !failed_ && progress == env::Progress::done) {
+    progress = apply_one(unapplied_.front(), budget);
+    if (progress == env::Progress::done) drop_unapplied();
+  }
+  if (!failed_) queue_.push_back(consensus::Applied{applied_});
+  if (unapplied_.empty() && !failed_) handler_.on_caught_up();
+  drain();
+  report_durable();
+  return progress;
+}
+
+void Driver::drop_unapplied() {
+  unapplied_bytes_ -= bytes_of(unapplied_.front());
+  if (unapplied_.front().kind == consensus::EntryKind::membership) --unapplied_memberships_;
+  unapplied_.pop_front();
 }
 
 void Driver::send(const std::vector<consensus::Envelope>& messages) {
@@ -100,21 +153,32 @@ void Driver::send(const std::vector<consensus::Envelope>& messages) {
 }
 
 void Driver::on_durable(uint64_t persist) {
-  if (failed_) return;
-  CONCLAVE_ASSERT(persist > persist_durable_);
-  persist_durable_ = persist;
-  while (!waiting_.empty() && waiting_.front().persist <= persist) {
-    send(waiting_.front().messages);
-    waiting_.pop_front();
+  unreported_.push_back(persist);
+  report_durable();
+}
+
+void Driver::report_durable() {
+  while (!failed_ && !unreported_.empty() && unapplied_bytes_ <= backlog_bytes_max_) {
+    const uint64_t persist = unreported_.front();
+    unreported_.pop_front();
+    CONCLAVE_ASSERT(persist > persist_durable_);
+    persist_durable_ = persist;
+    while (!waiting_.empty() && waiting_.front().persist <= persist) {
+      send(waiting_.front().messages);
+      waiting_.pop_front();
+    }
+    feed(consensus::Persisted{persist});
   }
-  feed(consensus::Persisted{persist});
 }
 
 void Driver::installed(Index index, consensus::Ballot ballot, const consensus::Membership& membership) {
   CONCLAVE_ASSERT(index > applied_);
+  const bool is_news = index > committed();
+  while (!unapplied_.empty() && unapplied_.front().index <= index) drop_unapplied();
   applied_ = index;
   applied_ballot_ = ballot;
-  feed(consensus::SnapshotInstalled{.index = index, .ballot = ballot, .membership = membership});
+  if (is_news) feed(consensus::SnapshotInstalled{.index = index, .ballot = ballot, .membership = membership});
+  report_durable();
 }
 
 }  // namespace conclave::replica

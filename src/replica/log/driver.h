@@ -6,6 +6,8 @@
 //   D1  No message of `send_when_durable` leaves before the persists of its output and all earlier ones are durable.
 //   D2  Entries are applied in index order, each once.
 //   D3  After a failed write nothing is stepped, sent or applied any more (fail-stop, B36).
+//   D4  Applying takes a limited share of each turn, and may lag behind the engine, which never waits for it. While it
+//       lags much, persists are reported late, as by a slow disk, so that the master sends no more.
 #pragma once
 
 #include <deque>
@@ -13,6 +15,7 @@
 #include <vector>
 
 #include "consensus/api/engine.h"
+#include "env/jobs.h"
 #include "env/world.h"
 #include "replica/engine_observer.h"
 #include "replica/turns.h"
@@ -23,7 +26,10 @@ namespace conclave::replica {
 class DriverHandler {
  public:
   virtual ~DriverHandler() = default;
-  virtual void on_committed(const consensus::Entry& entry) = 0;
+  // Applies it, and takes the cost from the budget. Unless that is done, it gets the same entry again later.
+  virtual env::Progress on_committed(const consensus::Entry& entry, Budget& budget) = 0;
+  // Applying had lagged, and has caught up.
+  virtual void on_caught_up() {}
   virtual void on_reads_granted(const std::vector<consensus::ReadGrant>& reads) = 0;
   virtual void on_reads_refused(const std::vector<uint64_t>& tokens) = 0;
   virtual void on_role(const consensus::RoleChange& role) = 0;
@@ -40,7 +46,7 @@ class Driver final : public env::PeerReceiver {
  public:
   Driver(env::World& world, Turns& turns, std::unique_ptr<consensus::Engine> engine,
          std::unique_ptr<storage::Journal> journal, Index applied, consensus::Ballot applied_ballot,
-         DriverHandler& handler, EngineObserver* observer = nullptr);
+         DriverHandler& handler, EngineObserver* observer = nullptr, size_t backlog_bytes_max = SIZE_MAX);
 
   // Steps the engine with `body` now, or right after the event being performed.
   void feed(consensus::EventBody body);
@@ -50,7 +56,17 @@ class Driver final : public env::PeerReceiver {
 
   Index applied() const { return applied_; }
   consensus::Ballot applied_ballot() const { return applied_ballot_; }
-  // The state was replaced by a snapshot; tells the engine.
+  // The last entry that the engine has given out (D4).
+  Index committed() const { return unapplied_.empty() ? applied_ : unapplied_.back().index; }
+  bool has_unapplied_membership() const { return unapplied_memberships_ > 0; }
+  // The memory of entries that wait to be applied, or to be written.
+  size_t backlog_bytes() const { return unapplied_bytes_ + journal_->holdings().bytes_waiting; }
+  bool is_congested() const { return backlog_bytes() > backlog_bytes_max_; }
+  // The handler may take entries again.
+  void resume_applying() {
+    if (!unapplied_.empty()) applying_.wake();
+  }
+  // The state was replaced by a snapshot; tells the engine, unless that has come as far by itself.
   void installed(Index index, consensus::Ballot ballot, const consensus::Membership& membership);
 
   consensus::EngineStatus status() const { return engine_->status(world_.clock.now()); }
@@ -74,7 +90,12 @@ class Driver final : public env::PeerReceiver {
   };
 
   void perform(consensus::Output output);
+  void drain();
   void apply(const std::vector<consensus::Entry>& committed);
+  env::Progress apply_one(const consensus::Entry& entry, Budget& budget);
+  env::Progress apply_backlog(Budget& budget);
+  void drop_unapplied();
+  void report_durable();
   void send(const std::vector<consensus::Envelope>& messages);
   void on_durable(uint64_t persist);
 
@@ -92,8 +113,15 @@ class Driver final : public env::PeerReceiver {
   bool proposal_taken_ = false;  // the last of them
   uint64_t persist_started_ = 0;
   uint64_t persist_durable_ = 0;
+  std::deque<uint64_t> unreported_;  // durable (D4)
   std::deque<Waiting> waiting_;
   bool failed_ = false;
+  std::deque<consensus::Entry> unapplied_;
+  size_t unapplied_bytes_ = 0;
+  size_t unapplied_memberships_ = 0;
+  const size_t backlog_bytes_max_;
+  env::Job applying_{world_.executor, "applying transactions", [this](Budget& budget) { return apply_backlog(budget); },
+                     env::Lane::applying};
 };
 
 }  // namespace conclave::replica

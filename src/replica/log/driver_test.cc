@@ -74,7 +74,12 @@ class NotedPeers final : public env::PeerNetwork {
 
 class DriverTest : public testing::Test, public DriverHandler {
  protected:
-  void on_committed(const Entry& entry) override { done.push_back("apply " + to_string(entry.index)); }
+  env::Progress on_committed(const Entry& entry, Budget&) override {
+    if (is_busy) return env::Progress::blocked;
+    done.push_back("apply " + to_string(entry.index));
+    return env::Progress::done;
+  }
+  void on_caught_up() override { done.push_back("caught up"); }
   void on_reads_granted(const std::vector<consensus::ReadGrant>&) override {
     done.push_back("read");
     if (proposes_inside) driver.propose({Blob("too late to tell")});
@@ -114,6 +119,7 @@ class DriverTest : public testing::Test, public DriverHandler {
   env::World world = with_noted_peers();
   std::deque<Output> script;
   bool proposes_inside = false;
+  bool is_busy = false;
   std::deque<Task> writes;
   std::vector<std::string> told;
   std::vector<std::string> done;
@@ -125,7 +131,9 @@ class DriverTest : public testing::Test, public DriverHandler {
                 std::unique_ptr<storage::Journal>(journal),
                 Index(0),
                 {},
-                *this};
+                *this,
+                nullptr,
+                /*backlog_bytes_max=*/3 * sizeof(Entry)};
 };
 
 TEST_F(DriverTest, D1_NothingLeavesBeforeWhatItClaimsIsDurable) {
@@ -190,6 +198,21 @@ TEST_F(DriverTest, EverythingElseReachesItsHandler) {
   output.snapshots_needed = {{kPeer, Index(5)}};
   tick(std::move(output));
   EXPECT_THAT(done, ElementsAre("read refused", "snapshot"));
+}
+
+TEST_F(DriverTest, D4_TheEngineContinuesWhileApplyingLagsButAcknowledgesNothingMore) {
+  is_busy = true;
+  tick({.persist = {.number = 1}, .send = {message(1)}, .send_when_durable = {message(2)}, .committed = {entry(1)}});
+  write_completes();
+  tick({.persist = {.number = 2}, .send = {message(3)}, .send_when_durable = {message(4)}, .committed = {entry(2)}});
+  write_completes();
+  EXPECT_THAT(peers.sent, ElementsAre(1, 2, 3));
+  EXPECT_EQ(driver.applied(), Index(0));
+  EXPECT_EQ(driver.committed(), Index(2));
+  is_busy = false;
+  simulated.run_for(Duration::millis(10));
+  EXPECT_THAT(done, ElementsAre("apply 1", "apply 2", "caught up"));
+  EXPECT_THAT(peers.sent, ElementsAre(1, 2, 3, 4));
 }
 
 }  // namespace

@@ -83,6 +83,10 @@ Result<> load_snapshot(storage::SnapshotStore& snapshots, const storage::Snapsho
   const auto loader = service.begin_load();
   auto loaded = snapshots.load(file, [&loader](BytesView chunk) { return loader->feed(chunk); });
   if (loaded) loaded = loader->finish();
+  return check_loaded(file, service, std::move(loaded));
+}
+
+Result<> check_loaded(const storage::SnapshotFile& file, const state::Service& service, Result<> loaded) {
   if (loaded) {
     if (auto membership = membership_of(service); !membership) loaded = std::unexpected(membership.error());
   }

@@ -31,6 +31,9 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options);
 // Loads one snapshot file into the service, replacing its state.
 Result<> load_snapshot(storage::SnapshotStore& snapshots, const storage::SnapshotFile& file, state::Service& service);
 
+// Its last step: checks the membership, and names the file in an error.
+Result<> check_loaded(const storage::SnapshotFile& file, const state::Service& service, Result<> loaded);
+
 // What a witness writes in place of a state: the payload of the membership in force.
 Bytes witness_state(BytesView membership);
 

@@ -93,7 +93,17 @@ bool SnapshotKeeper::lags() const {
 bool SnapshotKeeper::holds_too_much(bool for_snapshot) const {
   const uint64_t state = for_snapshot ? 2 * state_bytes_ : state_bytes_;
   const uint64_t for_peers = kLogForPeers * options_.log_bytes_in_memory + state;
-  return tail_.bytes() > options_.log_bytes_in_memory + std::min(for_peers, options_.log_bytes_for_peers_max);
+  const uint64_t room = CONCLAVE_PLANT(log_for_peers_ignores_account) ? UINT64_MAX : log_memory_.room() / 2;
+  return tail_.bytes() > options_.log_bytes_in_memory + std::min({for_peers, options_.log_bytes_for_peers_max, room});
+}
+
+void SnapshotKeeper::account() {
+  log_memory_.set(tail_.bytes());
+  snapshot_memory_.set(service_.snapshot_memory_bytes());
+}
+
+size_t SnapshotKeeper::held_bytes() const {
+  return job_->cursor == nullptr ? 0 : job_->cursor->held_bytes();
 }
 
 void SnapshotKeeper::begin_interval() {
@@ -114,20 +124,28 @@ bool SnapshotKeeper::is_paid() const {
 // Compacted keys cannot be freed before the snapshot has written them, and they must not fill the memory meanwhile.
 bool SnapshotKeeper::is_urgent() const {
   const uint64_t held = service_.keyspace().bytes_held_by_snapshot();
-  return held > 0 && service_.memory_bytes() + 8 * held > options_.evaluator.state_limit();
+  return held_bytes() > held_bytes_max() / 2 ||
+         (held > 0 && service_.memory_bytes() + 8 * held > options_.evaluator.state_limit());
 }
 
 void SnapshotKeeper::maintain() {
   give_back();
   if (job_ && job_->pause != 0 && (is_paid() || is_urgent())) step();
   if (!abandoned_) hand_out();
+  if (service_.keyspace().is_applying()) return;
+  if (auto waiting = std::exchange(postponed_, std::nullopt)) {
+    begin_now({});
+    for (auto& done : *waiting) begin_now(std::move(done));
+  }
   if (job_) return;
   if (!wanted_.empty() || (due() && world_.clock.now() >= retry_at_)) begin_now({});
 }
 
 void SnapshotKeeper::give_back() {
   Index upto = std::min(needless(), needed_by_peers_);
-  if (job_ && !job_->waiting.empty()) upto = std::min(upto, job_->meta.index);  // whoever gets it goes on from there
+  if (job_ && !job_->waiting.empty() && !holds_too_much(/*for_snapshot=*/true)) {
+    upto = std::min(upto, job_->meta.index);  // whoever gets it goes on from there
+  }
   if (upto <= released_) return;
   if (upto - released_ > kReleasedAtOnce) {
     released_ = std::max(released_, driver_.status().first_in_memory.prev());
@@ -144,6 +162,11 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
     return;
   }
   if (abandoned_) return failed({ErrorKind::unavailable, "the state of this replica is being replaced"});
+  if (service_.keyspace().is_applying()) {
+    if (!postponed_) postponed_.emplace();
+    if (done) postponed_->push_back(std::move(done));
+    return;
+  }
   auto job = std::make_unique<Job>(world_.executor);
   job->meta = {.cell = options_.cell,
                .index = driver_.applied(),
@@ -175,13 +198,22 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
 
 void SnapshotKeeper::step() {
   if (job_->pause != 0) world_.executor.cancel(std::exchange(job_->pause, 0));
-  if (job_->base && job_->written > 0) return take_over();
+  if (job_->base && !job_->cursor->is_in_head()) return take_over();
   const Instant began = world_.clock.now();
   const env::Activity activity(world_.executor, "writing a snapshot");
   Bytes chunk;
   const bool more = job_->cursor->next(options_.snapshot_slice_bytes, &chunk);
   const bool lasting = job_->cursor->part() == state::SnapshotPart::nodes;
   const uint64_t bytes = chunk.size();
+  world_.executor.jobs().charge(bytes * 2 * cost::kByte);
+  driver_.resume_applying();
+  if (bytes == 0 && more) {  // it has only passed over what is not due
+    job_->pause = world_.executor.schedule(Duration{0}, [this] {
+      job_->pause = 0;
+      step();
+    });
+    return;
+  }
   job_->writer->append(std::move(chunk), lasting ? storage::ChunkLife::lasting : storage::ChunkLife::once,
                        [this, number = job_number_, more, bytes, began](Result<> written) {
                          if (!job_ || number != job_number_) return;
@@ -234,8 +266,8 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
                  {{"reason", file.error().message}});
     job->cursor.reset();
     begin_now({});
-    if (job_) {
-      job_->waiting = std::move(job->waiting);
+    if (job_ || postponed_) {
+      for (auto& done : job->waiting) begin_now(std::move(done));
       return;
     }
   }
@@ -293,6 +325,7 @@ void SnapshotKeeper::trim() {
 
 void SnapshotKeeper::abandon() {
   abandoned_ = true;
+  postponed_.reset();  // the engine asks again
   if (!job_) return;
   ++job_number_;
   const std::unique_ptr<Job> job = std::move(job_);

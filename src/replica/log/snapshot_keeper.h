@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/recent_times.h"
+#include "env/memory.h"
 #include "env/world.h"
 #include "replica/log/driver.h"
 #include "replica/log/log_tail.h"
@@ -37,6 +38,10 @@ class SnapshotKeeper {
   // More of the log is in memory than may be kept for a peer: the state would be no dearer. One that is getting the
   // state needs the log behind it, and the larger the state, the more of that there is by then.
   bool holds_too_much(bool for_snapshot) const;
+  // The snapshot in progress holds so many old copies of what has changed that nothing more may be applied for now.
+  bool holds_up_applying() const { return job_ != nullptr && held_bytes() > held_bytes_max(); }
+  // Updates the memory account. Call it regularly.
+  void account();
   // Up to here the log need not be in memory, but for peers.
   Index needless() { return std::max(covered_, tail_.surplus()); }
   // Some peer still needs the entries behind `index`: they stay in memory. The highest Index: none does.
@@ -75,6 +80,10 @@ class SnapshotKeeper {
   uint64_t log_since() const;
   bool is_paid() const;
   bool is_urgent() const;
+  size_t held_bytes() const;
+  size_t held_bytes_max() const {
+    return std::max<size_t>(options_.log_bytes_in_memory / 4, options_.snapshot_slice_bytes * 8);
+  }
   bool continues() const;
   void begin_interval();
   void give_back();
@@ -106,6 +115,10 @@ class SnapshotKeeper {
   bool abandoned_ = false;
   RecentTimes times_;  // of those taken
   std::vector<Wanted> wanted_;
+  // A snapshot is to begin when the transaction that is being applied in slices is complete; these wait for it.
+  std::optional<std::vector<std::move_only_function<void()>>> postponed_;
+  env::Reservation log_memory_{world_.executor.memory(), env::Use::log};
+  env::Reservation snapshot_memory_{world_.executor.memory(), env::Use::snapshots};
   std::unique_ptr<Job> job_;
   uint64_t job_number_ = 0;  // completions of an abandoned job find another number and do nothing
 };

@@ -31,6 +31,9 @@ class SnapshotTransfer final : public env::PeerReceiver {
   // Our state is wrong: none of our snapshots is sent, and one of a peer is installed if it reaches this far, ahead of
   // what is applied or not. Nothing: that is over.
   void want_from(std::optional<Index> index);
+  // No snapshot is sent or taken, since one is being loaded. want_from() ends that.
+  void close() { want_from(Index(UINT64_MAX)); }
+  bool is_closed() const { return wanted_from_ == Index(UINT64_MAX); }
   void on_tick();
   bool receiving() const { return incoming_ != nullptr; }
   size_t sending() const { return outgoing_.size(); }  // peers for which a snapshot is kept
@@ -50,7 +53,7 @@ class SnapshotTransfer final : public env::PeerReceiver {
   // --- receiver
   void on(ReplicaId from, const wire::peer::SnapshotOffer& offered);
   void on(ReplicaId from, wire::peer::SnapshotChunk& chunk);
-  bool is_of_use(Index index) const { return wanted_from_ ? index >= *wanted_from_ : index > driver_.applied(); }
+  bool is_of_use(Index index) const { return wanted_from_ ? index >= *wanted_from_ : index > driver_.committed(); }
   void pull();
   void finish();
 

@@ -22,10 +22,13 @@ namespace conclave::replica {
 
 class Offers {
  public:
-  void add(const state::Transaction& fact) {
+  // Returns its size.
+  size_t add(const state::Transaction& fact) {
     encode(fact, fresh_.begin());
-    bytes_in_flight_ += fresh_.end();
+    const size_t bytes = fresh_.end();
+    bytes_in_flight_ += bytes;
     ++in_flight_;
+    return bytes;
   }
   void applied(size_t bytes) {
     CONCLAVE_ASSERT(in_flight_ > 0);

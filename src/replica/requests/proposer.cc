@@ -28,17 +28,29 @@ void renew_early(const state::Request& request, keys::LeaseClock& clock) {
     clock.renew(renewal->lease);
 }
 
+template <class Evaluated>
+int64_t cost_of(const state::Request& request, const Evaluated& evaluated) {
+  const auto* const txn = std::get_if<state::Transaction>(&evaluated);
+  const auto* const multi = std::get_if<state::MultiRequest>(&request.body);
+  const size_t changes = txn != nullptr ? count_changes(*txn) : multi != nullptr ? multi->ops.size() : 1;
+  return static_cast<int64_t>(changes * 3 * cost::kUpdate / 2);
+}
+
 }  // namespace
 
 void Proposer::begin(Epoch epoch, Bytes secret) {
   end();
   epoch_ = epoch;
   evaluator_ = std::make_unique<state::Evaluator>(service_, epoch, options_.evaluator);
-  const std::vector<SessionId> ending = deadlines_.begin();
+  deadlines_.begin();
   own_request(state::EpochStartRequest{std::move(secret)}, SessionId());
-  for (const SessionId session : ending) {
+  close_ending_sessions();
+}
+
+void Proposer::close_ending_sessions() {
+  for (const SessionId session : deadlines_.take_ending()) {
     CONCLAVE_PROBE("replica.ending-goes-on");
-    own_request(state::CloseSessionRequest{.expired = true}, session);
+    own_request_first(state::CloseSessionRequest{.expired = true}, session);
   }
 }
 
@@ -47,6 +59,7 @@ void Proposer::end() {
   deadlines_.end();
   streams_.clear();
   backlog_.clear();
+  unfinished_.reset();
   holds_.clear();
   offers_.clear();
   confirmations_.clear();
@@ -73,6 +86,10 @@ void Proposer::handle(TakenRequest&& taken) {
     backlog_.push_back(std::move(taken));
     return;
   }
+  carry_out(taken);
+}
+
+void Proposer::carry_out(const TakenRequest& taken) {
   switch (taken.kind) {
     case ForwardKind::request:
       return evaluate(taken.request, taken.tag, taken.waits_since);
@@ -81,16 +98,26 @@ void Proposer::handle(TakenRequest&& taken) {
   }
 }
 
-void Proposer::evaluate(const state::Request& request, const state::RequestTag& tag, Instant since) {
+void Proposer::evaluate(const state::Request& request, const state::RequestTag& tag, Instant since, bool continues) {
   if (holds_.keep_behind(request, tag, since)) return;
+  const int64_t granted = std::max<int64_t>(ports_.time_left(), 1);
+  Budget budget(granted);
   std::optional<state::Request> with_members;  // the transaction points into it
   auto evaluated = std::holds_alternative<state::ReconfigRequest>(request.body)
                        ? evaluate_reconfig(request, tag, &with_members)
                        : evaluator_->evaluate(request, {.time_ms = clock_.wall_ms(),
                                                         .origin = tag,
                                                         .admission = this,
-                                                        .lease_clock = &deadlines_.key_leases()});
+                                                        .lease_clock = &deadlines_.key_leases(),
+                                                        .budget = &budget,
+                                                        .continues = continues});
+  ports_.spend(granted - budget.left() + cost_of(request, evaluated));
   if (const auto* const held = std::get_if<state::NotAdmitted>(&evaluated)) {
+    if (held->is_unfinished) {
+      CONCLAVE_PROBE("replica.evaluated-in-slices");
+      unfinished_ = TakenRequest{.tag = tag, .request = request};
+      return;
+    }
     CONCLAVE_PROBE("replica.change-held");
     deadlines_.on_request(request);
     if (held->until_gone.empty()) return holds_.hold(request, tag, since);
@@ -106,7 +133,7 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
     CONCLAVE_PROBE("replica.session-ends-in-parts");
     holds_.session_ends(request, tag, txn.zxid);
   }
-  offers_.add(txn);
+  ports_.spend(static_cast<int64_t>(offers_.add(txn)));  // about a nanosecond for each byte
   if (!holds_.any_until_gone()) return;
   // Now, before anybody else can be promised what they wait for.
   for (const TakenRequest& waited : holds_.deleted_by(txn)) evaluate(waited.request, waited.tag, waited.waits_since);
@@ -199,18 +226,19 @@ void Proposer::go_on_ending(Zxid zxid) {
 }
 
 void Proposer::drain_backlog() {
+  if (!active()) return;
+  while (unfinished_ && ports_.time_left() > 0) {
+    const TakenRequest taken = *std::exchange(unfinished_, std::nullopt);
+    evaluate(taken.request, taken.tag, {}, /*continues=*/true);
+  }
   while (!backlog_.empty() && has_capacity()) {
-    std::deque<TakenRequest> rest;
-    rest.swap(backlog_);  // so that handle() sees an empty backlog and takes the first one
-    TakenRequest first = std::move(rest.front());
-    rest.pop_front();
-    handle(std::move(first));
-    CONCLAVE_ASSERT(backlog_.empty());
-    backlog_.swap(rest);
+    const TakenRequest first = std::move(backlog_.front());
+    backlog_.pop_front();
+    carry_out(first);
   }
 }
 
-bool Proposer::has_capacity() const {
+bool Proposer::has_room() const {
   return !offers_.refused() && !evaluator_->epoch_nearly_exhausted() &&
          offers_.in_flight() < options_.transactions_in_flight_max &&
          offers_.bytes_in_flight() < options_.transaction_bytes_in_flight_max;
@@ -252,6 +280,7 @@ void Proposer::on_tick() {
               {{"epoch", to_string(epoch_)}});
     return ports_.take_next_ballot();
   }
+  close_ending_sessions();
   for (const SessionId session : deadlines_.expired_sessions()) expire(session);
   for (state::LockClaim& lost : deadlines_.past_lock_delays()) {
     log::info("replica", "lock-delay is over", {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
@@ -263,7 +292,11 @@ void Proposer::on_tick() {
   }
   if (compaction) own_request(*std::move(compaction), SessionId());
   refuse_who_waited_long();
-  for (std::string& path : deadlines_.nodes_to_reap()) own_request(state::ReapRequest{std::move(path)}, SessionId());
+  const int64_t granted = std::max<int64_t>(ports_.time_left() / 3, 1);
+  Budget budget(granted);
+  for (std::string& path : deadlines_.nodes_to_reap(budget))
+    own_request(state::ReapRequest{std::move(path)}, SessionId());
+  ports_.spend(granted - budget.left());
   drain_backlog();
   flush();
 }
@@ -325,7 +358,7 @@ void Proposer::publish_members() {
 
 ProposerFigures Proposer::figures() const {
   return {.in_flight = offers_.in_flight(),
-          .backlog = backlog_.size(),
+          .backlog = backlog_.size() + (unfinished_ ? 1 : 0),
           .sessions = deadlines_.sessions(),
           .unconfirmed = confirmations_.size(),
           .unanswered = streams_.unanswered(),

@@ -44,6 +44,9 @@ class ProposerPorts {
   virtual std::string member_config(std::string_view shown, Zxid at) const = 0;
   // May this be proposed now? False: hold it until Proposer::release(ticket).
   virtual bool admit(const state::Transaction& txn, uint64_t ticket) = 0;
+  // How much evaluating this turn still allows, in nanoseconds. If that is nothing, Proposer::drain_backlog() is due.
+  virtual int64_t time_left() { return INT64_MAX; }
+  virtual void spend(int64_t /*nanoseconds*/) {}
 };
 
 struct ProposerFigures {
@@ -80,6 +83,9 @@ class Proposer final : private state::Admission {
   // Evaluates what was held under this ticket, and what came behind it.
   void release(uint64_t ticket);
 
+  // Evaluates what waits, as far as there is room in flight and time in this turn.
+  void drain_backlog();
+
   void on_applied(const state::Applied& applied, size_t payload_bytes);
   // What the engine refused it may take now: a change of members is over.
   void offer_again();
@@ -93,14 +99,17 @@ class Proposer final : private state::Admission {
   // Makes facts of what is due, offers a refused batch again. Call it every few tens of milliseconds.
   void on_tick();
 
+  size_t bytes_in_flight() const { return offers_.bytes_in_flight(); }
   ProposerFigures figures() const;
 
  private:
   using Evaluated = std::variant<state::Transaction, state::Refusal, state::NotAdmitted>;
 
   void handle(TakenRequest&& taken);
+  void carry_out(const TakenRequest& taken);
   // `since`: as in TakenRequest.
-  void evaluate(const state::Request& request, const state::RequestTag& tag, Instant since = {});
+  void evaluate(const state::Request& request, const state::RequestTag& tag, Instant since = {},
+                bool continues = false);
   void refuse(const state::Request& request, const state::RequestTag& tag, const state::Refusal& refusal);
   // A request was evaluated: if it was the return of a client, that is granted from here on (M7).
   void note_return(const state::Request& request, const Evaluated& evaluated);
@@ -112,9 +121,10 @@ class Proposer final : private state::Admission {
   void go_on_ending(Zxid zxid);
   bool admits(const state::Transaction& txn) override { return ports_.admit(txn, holds_.next_ticket()); }
   void answer(Confirmations::Answer answer);
-  void drain_backlog();
   void handle_first(std::deque<TakenRequest> earlier);
-  bool has_capacity() const;
+  bool has_room() const;
+  bool has_capacity() const { return !unfinished_ && has_room() && ports_.time_left() > 0; }
+  void close_ending_sessions();
   void refuse_late(const state::Request& request, const state::RequestTag& tag);
   void refuse_who_waited_long();
   void expire(SessionId session);
@@ -131,7 +141,8 @@ class Proposer final : private state::Admission {
   Epoch epoch_;
   std::unique_ptr<state::Evaluator> evaluator_;
   Streams streams_;
-  std::deque<TakenRequest> backlog_;  // waiting for room in flight
+  std::deque<TakenRequest> backlog_;        // waiting for room in flight
+  std::optional<TakenRequest> unfinished_;  // its searches in the keyspace continue, and the backlog waits for it
   Holds holds_{clock_};
   Offers offers_;
   Confirmations confirmations_;

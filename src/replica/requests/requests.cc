@@ -147,6 +147,7 @@ void Requests::on_tick() {
 }
 
 void Requests::flush() {
+  const env::Activity activity(world_.executor, "evaluating requests");
   if (leads() && members_to_publish_) publish_members();
   forwarder_.flush(service_.last_zxid(), driver_.applied(), world_.clock.now());
   propose_gathered();

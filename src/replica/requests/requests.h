@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "env/jobs.h"
 #include "env/world.h"
 #include "replica/log/driver.h"
 #include "replica/members/roster.h"
@@ -66,6 +67,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   void flush();
 
   const MessageSizes& proposals() const { return proposals_; }
+  size_t bytes_in_flight() const { return proposer_.bytes_in_flight(); }
   ProposerFigures proposer_figures() const { return proposer_.figures(); }
   ForwarderFigures forwarder_figures() const { return forwarder_.figures(); }
 
@@ -74,7 +76,9 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   void on_peer_frame(ReplicaId from, BytesView frame) override;
   void on_peer_up(ReplicaId peer) override;
   // ProposerPorts
-  bool propose(std::vector<Blob> facts) override { return driver_.propose(std::move(facts)); }
+  bool propose(std::vector<Blob> facts) override {
+    return !driver_.is_congested() && driver_.propose(std::move(facts));
+  }
   void ask_read_barrier(uint64_t token) override { driver_.feed(consensus::ReadBarrier{token}); }
   void take_next_ballot() override { driver_.feed(consensus::TransferLead{self_}); }
   void answer(ReplicaId origin, wire::peer::Answers answers) override;
@@ -83,6 +87,15 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   std::string member_config(std::string_view shown, Zxid at) const override { return shown_.text(shown, at); }
   bool admit(const state::Transaction& txn, uint64_t ticket) override {
     return gate_ == nullptr || gate_->admit(txn, ticket);
+  }
+  int64_t time_left() override {
+    const int64_t left = jobs_.left_in(env::Lane::evaluating);
+    if (left <= 0) evaluating_.wake();
+    return left;
+  }
+  void spend(int64_t nanoseconds) override {
+    jobs_.charge(env::Lane::evaluating, nanoseconds);
+    time_left();
   }
   // ForwarderPorts
   void forward(ReplicaId master, wire::peer::Forward forward) override;
@@ -109,6 +122,15 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   MessageSizes proposals_;
   bool members_to_publish_ = false;
   env::TimerId gathering_ = 0;
+  env::Jobs& jobs_ = world_.executor.jobs();
+  // The proposer takes its time from the lane directly, since it also evaluates outside of this job.
+  env::Job evaluating_{world_.executor, "evaluating requests",
+                       [this](Budget&) {
+                         proposer_.drain_backlog();
+                         turns_.end_soon();
+                         return env::Progress::done;
+                       },
+                       env::Lane::evaluating};
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -41,7 +41,7 @@ bool holds_for(const Entry& entry, const Compare& compare) {
 
 struct Decider {
   const View& view;
-  Effort& effort;
+  Searches& searches;
   Course course = {};
 
   // It must hold for every key of its range. Without any the numbers are 0, and no compare of values holds.
@@ -52,13 +52,20 @@ struct Decider {
         return holds_for({put->key, put->value, view.revision() + 1, view.revision() + 1, 1, put->lease}, compare);
       }
     }
-    bool any = false, all = true;
-    const size_t looked_at = view.for_each(span_of(compare), [&](const Entry& entry) {
-      any = true;
-      return all = holds_for(entry, compare);
+    bool any = false;
+    const auto fails = searches.run([&](Searches::Progress at) -> std::optional<bool> {
+      return view.any_of(span_of(compare), at, [&](const Entry& entry) {
+        at.budget.spend(compare.value.size() / 8);
+        any = true;
+        return !holds_for(entry, compare);
+      });
     });
-    if (!effort.spend(looked_at)) return std::unexpected(Code::too_much_work);
-    return any ? all : compare.target != CompareTarget::value && holds_for({}, compare);
+    if (!fails) return fails;
+    if (*fails) return false;
+    if (compare.target != CompareTarget::value && holds_for({}, compare)) return true;
+    return searches.run([&](Searches::Progress at) {
+      return any ? true : view.any_of(span_of(compare), at, [](const Entry&) { return true; });
+    });
   }
 
   Code follow(const TxnRequest& txn) {
@@ -87,8 +94,8 @@ struct Decider {
 
 }  // namespace
 
-std::expected<Course, Code> decide(const TxnRequest& txn, const View& view, Effort& effort) {
-  Decider decider{view, effort};
+std::expected<Course, Code> decide(const TxnRequest& txn, const View& view, Searches& searches) {
+  Decider decider{view, searches};
   if (const Code code = decider.follow(txn); code != Code::ok) return std::unexpected(code);
   return std::move(decider.course);
 }

@@ -28,16 +28,61 @@ class Effort {
   int64_t left_;
 };
 
+// The searches that one request needs, which may take several turns of the loop. The request is decided from its start
+// again in each turn, on the same keys: searches that are complete give their results, and the last one continues.
+class Searches {
+ public:
+  explicit Searches(const Keyspace& keyspace) : effort_(keyspace) {}
+
+  // Call it before each attempt.
+  void begin(Budget& budget) {
+    budget_ = &budget;
+    next_ = 0;
+    is_unfinished_ = false;
+  }
+  // The attempt has stopped for lack of budget, and its error means nothing.
+  bool is_unfinished() const { return is_unfinished_; }
+
+  // What a search works with.
+  struct Progress {
+    Bytes* next_key;  // empty at first
+    Budget& budget;
+    size_t* looked_at;
+  };
+  // `search(Progress)` returns nothing if it has to continue later. Errors: too_much_work.
+  template <class Search>
+  std::expected<bool, Code> run(Search search) {
+    if (next_ < results_.size()) return results_[next_++];
+    size_t looked_at = 0;
+    const bool may_begin = !budget_->is_spent() || results_.empty();
+    const std::optional<bool> found = may_begin ? search(Progress{&next_key_, *budget_, &looked_at}) : std::nullopt;
+    budget_->spend(cost::kItem);
+    if (!effort_.spend(looked_at)) return std::unexpected(Code::too_much_work);
+    if (is_unfinished_ = !found.has_value(); is_unfinished_) return std::unexpected(Code::too_much_work);
+    next_key_.clear();
+    ++next_;
+    return results_.emplace_back(*found);
+  }
+
+ private:
+  Effort effort_;
+  Budget* budget_ = nullptr;
+  absl::InlinedVector<bool, 8> results_;
+  size_t next_ = 0;
+  Bytes next_key_;
+  bool is_unfinished_ = false;
+};
+
 // The keys before a transaction.
 class View {
  public:
-  using Visit = absl::FunctionRef<bool(const Entry&)>;
+  using Test = absl::FunctionRef<bool(const Entry&)>;
 
   virtual ~View() = default;
   virtual int64_t revision() const = 0;
   virtual int64_t compacted() const = 0;
-  // As Keyspace::for_each.
-  virtual size_t for_each(Span span, Visit visit) const = 0;
+  // As Keyspace::any_of.
+  virtual std::optional<bool> any_of(Span span, Searches::Progress at, Test test) const = 0;
 };
 
 struct Course {
@@ -48,6 +93,6 @@ struct Course {
 };
 
 // Errors: too_much_work. REQUIRES: check_form() is ok.
-std::expected<Course, Code> decide(const TxnRequest& txn, const View& view, Effort& effort);
+std::expected<Course, Code> decide(const TxnRequest& txn, const View& view, Searches& searches);
 
 }  // namespace conclave::keys

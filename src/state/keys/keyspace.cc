@@ -1,12 +1,14 @@
 #include "state/keys/keyspace.h"
 
 #include <algorithm>
+#include <cstring>
 #include <new>
 #include <utility>
 #include <vector>
 
 #include "base/assert.h"
 #include "base/checksum.h"
+#include "base/overloaded.h"
 #include "base/plant.h"
 
 namespace conclave::keys {
@@ -17,12 +19,32 @@ uint64_t digest_of_words(const uint64_t (&words)[kCount]) {
   return xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)});
 }
 
-// An object with bytes behind it.
+// An object with `size` more bytes behind it.
 template <class T>
-T* make_with(BytesView bytes, const T& head) {
-  T* const made = new (::operator new(sizeof(T) + bytes.size())) T(head);
-  std::ranges::copy(bytes, reinterpret_cast<char*>(made + 1));
-  return made;
+T* make_with(size_t size, const T& head) {
+  return new (::operator new(sizeof(T) + size)) T(head);
+}
+
+Version* make_version(Key* key, const Entry& entry, uint32_t place) {
+  Version head{key->newest, key, entry.mod_revision, static_cast<uint32_t>(entry.value.size()), place};
+  if (entry.version == 0) {
+    head.size_or_check = static_cast<uint32_t>(entry.digest()) | Version::kDeletion;
+    return make_with(0, head);
+  }
+  Version* const version = make_with(sizeof(Version::Put) + entry.value.size(), head);
+  auto* const put = new (version + 1) Version::Put{entry.create_revision, entry.version, entry.lease, entry.digest()};
+  std::ranges::copy(entry.value, reinterpret_cast<char*>(put + 1));
+  return version;
+}
+
+template <class T>
+T* copy_of(const T* object, size_t size) {
+  return static_cast<T*>(std::memcpy(::operator new(size), object, size));
+}
+
+// The order of the set stays, because the name does.
+void replace_in(Index::iterator place, Key* moved) {
+  const_cast<Key*&>(*place) = moved;  // NOLINT(cppcoreguidelines-pro-type-const-cast)
 }
 
 const Version* existing(const Version* version) {
@@ -41,61 +63,98 @@ Keyspace::~Keyspace() {
 }
 
 void Keyspace::clear() {
+  Discarded discarded;
+  clear(discarded);
+}
+
+void Keyspace::clear(Discarded& discarded) {
   CONCLAVE_ASSERT(!snapshot_needs_);
   pins_ = std::make_shared<Pin::Positions>();
   lease_walks_.clear();
-  leases_.clear();
-  for (Key* const key : std::exchange(keys_, {})) free_key(key);
+  discarded.take(leases_);
+  discarded.take(keys_, [](Key* key, Discarded&) {
+    while (key->newest != nullptr) ::operator delete(std::exchange(key->newest, key->newest->previous));
+    ::operator delete(key);
+  });
   census_.clear();
-  history_.clear();
+  discarded.take(history_);
+  deleted_before_.clear();
+  partial_.reset();
   users_ = {};
   urls_.clear();
   open_ = false;
   revision_ = 1;
   compacted_ = -1;
   totals_ = {};
-  swept_ = first_kept_ = live_digest_ = live_count_ = leases_digest_ = bytes_ = 0;
+  deleted_ = swept_ = first_kept_ = live_digest_ = live_count_ = leases_digest_ = bytes_ = 0;
 }
 
 // --- facts
 
 Verdict Keyspace::apply(const Fact& fact) {
+  Budget all = Budget::unlimited();
+  return *apply(fact, all);
+}
+
+std::optional<Verdict> Keyspace::apply(const Fact& fact, Budget& budget) {
   const int64_t before = revision_;
   Verdict verdict;
   open_ = true;
-  std::visit([&](const auto& one) { apply_one(one, &verdict); }, fact);
+  if (!partial_) partial_.emplace(end_of_changes(), Sums{live_digest_, totals_.digest});
+  const Overloaded apply_slice{[&](const ChangeFact& change) {
+                                 verdict.branches = change.branches;
+                                 return apply_some(change, *partial_, budget);
+                               },
+                               [&](const LeaseEndFact& end) { return apply_some(end, budget); },
+                               [&](const auto& other) { return apply_one(other, &verdict), true; }};
+  if (!std::visit(apply_slice, fact)) return std::nullopt;
+  partial_.reset();
   verdict.revision = revision_;
   verdict.changed = revision_ != before;
   return verdict;
 }
 
-void Keyspace::apply_one(const ChangeFact& fact, Verdict* verdict) {
+bool Keyspace::apply_some(const ChangeFact& fact, Partial& at, Budget& budget) {
   CONCLAVE_ASSERT(fact.revision == revision_ + 1);
+  for (; at.place < fact.writes.size(); ++at.place) {
+    if (budget.is_spent()) return false;
+    if (const auto* const put = std::get_if<PutFact>(&fact.writes[at.place])) {
+      write(*put, fact.revision, at.place);
+      budget.spend(2 * cost::kUpdate + put->value.size() / 2);
+    } else if (!delete_some(std::get<Span>(fact.writes[at.place]), fact.revision, at, budget)) {
+      return false;
+    }
+  }
   revision_ = fact.revision;
-  uint32_t place = 0;
-  for (const auto& one : fact.writes) std::visit([&](const auto& what) { write(what, place++); }, one);
-  verdict->branches = fact.branches;
+  return true;
 }
 
-void Keyspace::write(const PutFact& put, uint32_t place) {
+void Keyspace::write(const PutFact& put, int64_t revision, uint32_t place) {
   Key* const key = key_named(put.key);
   const Version* const before = existing(key->newest);
-  CONCLAVE_ASSERT(put.version == (before == nullptr ? 1 : before->version + 1));
+  CONCLAVE_ASSERT(put.version == (before == nullptr ? 1 : before->put().version + 1));
   if (put.keeps_value) CONCLAVE_ASSERT(before != nullptr);
   const BytesView value = put.keeps_value ? before->value() : put.value;
   Version* const version =
-      add_version(key, {put.key, value, put.create_revision, revision_, put.version, put.lease}, place);
+      add_version(key, {put.key, value, put.create_revision, revision, put.version, put.lease}, place);
   add_to_history(version);
   move_to_lease(*version);
 }
 
-void Keyspace::write(Span deletion, uint32_t place) {
-  for_each(deletion, {}, [&](const Version& last) {
-    Version* const version = add_version(last.key, {.key = last.key->name(), .mod_revision = revision_}, place);
+bool Keyspace::delete_some(Span deletion, int64_t revision, Partial& at, Budget& budget) {
+  const auto remove = [&](const Version& last) {
+    Version* const version = add_version(last.key, {.key = last.key->name(), .mod_revision = revision}, at.place);
     add_to_history(version);
     move_to_lease(*version);
-    return true;
-  });
+    budget.spend(last.lease() == 0 ? cost::kUpdate / 2 : 2 * cost::kUpdate);
+    return false;
+  };
+  size_t looked_at = 0;
+  while (!any_of(deletion, {}, &at.next_key, budget, &looked_at, remove).has_value()) {
+    if (!CONCLAVE_PLANT(deletion_ignores_budget)) return false;
+  }
+  at.next_key.clear();
+  return true;
 }
 
 void Keyspace::apply_one(const CompactRequest& fact, Verdict*) {
@@ -112,16 +171,21 @@ void Keyspace::apply_one(const GrantRequest& fact, Verdict* verdict) {
   verdict->ttl_seconds = fact.ttl_seconds;
 }
 
-void Keyspace::apply_one(const LeaseEndFact& fact, Verdict*) {
-  const auto lease = leases_.extract(fact.lease);
-  CONCLAVE_ASSERT(!lease.empty());
-  CONCLAVE_ASSERT(fact.revision == revision_ + (lease.mapped().keys.empty() ? 0 : 1));
-  tell_lease_walks(fact.lease, lease.mapped().ttl_seconds);
-  leases_digest_ -= digest_of(fact.lease, lease.mapped().ttl_seconds);
-  revision_ = fact.revision;
-  for (Key* const key : lease.mapped().keys) {
-    add_to_history(add_version(key, {.key = key->name(), .mod_revision = revision_}, 0));
+bool Keyspace::apply_some(const LeaseEndFact& fact, Budget& budget) {
+  const auto lease = leases_.find(fact.lease);
+  CONCLAVE_ASSERT(lease != leases_.end());
+  Index& keys = lease->second.keys;
+  CONCLAVE_ASSERT(fact.revision == revision_ + (keys.empty() ? 0 : 1));
+  for (; !keys.empty(); keys.erase(keys.begin()), budget.spend(cost::kUpdate)) {
+    if (budget.is_spent()) return false;
+    Key* const key = *keys.begin();
+    add_to_history(add_version(key, {.key = key->name(), .mod_revision = fact.revision}, 0));
   }
+  tell_lease_walks(fact.lease, lease->second.ttl_seconds);
+  leases_digest_ -= digest_of(fact.lease, lease->second.ttl_seconds);
+  leases_.erase(lease);
+  revision_ = fact.revision;
+  return true;
 }
 
 void Keyspace::tell_lease_walks(int64_t lease, int64_t ttl_seconds) {
@@ -170,7 +234,9 @@ Key* Keyspace::key_named(BytesView name) {
   const auto next = keys_.lower_bound(name);
   if (next != keys_.end() && (*next)->name() == name) return *next;
   bytes_ += key_bytes(name.size());
-  Key* const key = *keys_.insert(next, make_with(name, Key{.newest = nullptr, .size = name.size()}));
+  Key* const key = make_with(name.size(), Key{.newest = nullptr, .size = name.size()});
+  std::ranges::copy(name, reinterpret_cast<char*>(key + 1));
+  keys_.insert(next, key);
   census_.entered(name);
   return key;
 }
@@ -179,45 +245,42 @@ Version* Keyspace::add_version(Key* key, const Entry& entry, uint32_t place) {
   const Version* const before = existing(key->newest);
   if ((before == nullptr) != (entry.version == 0)) census_.changed(entry.key, before == nullptr);
   if (before != nullptr) {
-    live_digest_ -= before->digest;
+    live_digest_ -= before->put().digest;
     --live_count_;
   }
-  key->newest = make_with(entry.value, Version{.previous = key->newest,
-                                               .key = key,
-                                               .create_revision = entry.create_revision,
-                                               .mod_revision = entry.mod_revision,
-                                               .version = entry.version,
-                                               .lease = entry.lease,
-                                               .digest = entry.digest(),
-                                               .value_size = static_cast<uint32_t>(entry.value.size()),
-                                               .place = place});
-  bytes_ += version_bytes(entry.value.size());
+  key->newest = make_version(key, entry, place);
+  bytes_ += version_bytes(*key->newest);
   if (!key->newest->is_deletion()) {
-    live_digest_ += key->newest->digest;
+    live_digest_ += key->newest->put().digest;
     ++live_count_;
   }
   return key->newest;
 }
 
 void Keyspace::add_to_history(Version* version) {
+  if (end_of_changes() % kChangesPerSample == 0) deleted_before_.push_back(deleted_);
   history_.push_back({version, totals_});
   bytes_ += kHistoryEntryBytes;
-  totals_.digest += version->digest;
-  totals_.bytes += kHistoryEntryBytes;
-  if (version->is_deletion()) totals_.bytes += version_bytes(0) + key_bytes(version->key->size);
+  totals_.digest += version->digest();
+  uint64_t bytes = kHistoryEntryBytes;
   if (const Version* const replaced = existing(version->previous)) {
-    totals_.digest += 3 * replaced->digest;
-    totals_.bytes += version_bytes(replaced->value_size);
+    totals_.digest += 3 * replaced->put().digest;
+    bytes += version_bytes(*replaced);
   }
+  if (version->is_deletion()) {
+    bytes += version_bytes(*version) + key_bytes(version->key->size);
+    deleted_ += bytes;
+  }
+  totals_.bytes += bytes;
 }
 
 void Keyspace::move_to_lease(const Version& version) {
-  const int64_t former = version.previous == nullptr ? 0 : version.previous->lease;
-  if (former == version.lease) return;
+  const int64_t former = version.previous == nullptr ? 0 : version.previous->lease();
+  if (former == version.lease()) return;
   if (former != 0 && (version.is_deletion() || !CONCLAVE_PLANT(key_stays_with_lease))) {
     leases_.at(former).keys.erase(version.key);
   }
-  if (version.lease != 0) leases_.at(version.lease).keys.insert(version.key);
+  if (version.lease() != 0) leases_.at(version.lease()).keys.insert(version.key);
 }
 
 const Version* Keyspace::find(BytesView key, Moment moment) const {
@@ -256,6 +319,12 @@ int64_t Keyspace::compaction_for(uint64_t history_bytes) const {
   return std::min(std::prev(first)->version->mod_revision + 1, revision_);
 }
 
+uint64_t Keyspace::deleted_bytes() const {
+  const auto samples_before = [](uint64_t position) { return (position + kChangesPerSample - 1) / kChangesPerSample; };
+  const uint64_t sample = samples_before(first_kept_) - samples_before(swept_);
+  return sample < deleted_before_.size() ? deleted_ - deleted_before_[sample] : 0;
+}
+
 uint64_t Keyspace::first_needed() const {
   return std::min(snapshot_needs_.value_or(UINT64_MAX), pins_->empty() ? UINT64_MAX : *pins_->begin());
 }
@@ -269,27 +338,45 @@ void Keyspace::sweep(size_t versions) {
   for (; versions > 0 && can_sweep(); --versions, ++swept_) {
     Version* const version = history_.front().version;
     history_.pop_front();
+    if (swept_ % kChangesPerSample == 0) deleted_before_.pop_front();
     bytes_ -= kHistoryEntryBytes;
     free_from(std::exchange(version->previous, nullptr));
     if (Key* const key = version->key; version->is_deletion() && key->newest == version) {
       keys_.erase(key);
       census_.left(key->name());
-      free_key(key);
+      free_from(version);
+      bytes_ -= key_bytes(key->size);
+      ::operator delete(key);
     }
   }
 }
 
 void Keyspace::free_from(Version* version) {
   while (version != nullptr) {
-    bytes_ -= version_bytes(version->value_size);
+    bytes_ -= version_bytes(*version);
     ::operator delete(std::exchange(version, version->previous));
   }
 }
 
-void Keyspace::free_key(Key* key) {
-  free_from(key->newest);
-  bytes_ -= key_bytes(key->size);
-  ::operator delete(key);
+// Readers and the history point to versions, so only keys that neither of them has can move.
+bool Keyspace::defragment(Bytes* next, Budget& budget) {
+  if (!pins_->empty()) return true;
+  const int64_t in_history = history_.empty() ? INT64_MAX : history_.front().version->mod_revision;
+  for (auto place = keys_.lower_bound(BytesView(*next)); place != keys_.end(); ++place, budget.spend(cost::kItem)) {
+    Key* const key = *place;
+    if (budget.is_spent()) return *next = key->name(), false;
+    Version* const version = key->newest;
+    if (version->previous != nullptr || version->mod_revision >= in_history) continue;
+    Key* const moved = copy_of(key, sizeof(Key) + key->size);
+    moved->newest = copy_of(version, version->allocated_bytes());
+    moved->newest->key = moved;
+    if (version->lease() != 0) replace_in(leases_.at(version->lease()).keys.find(key), moved);
+    replace_in(place, moved);
+    budget.spend(cost::kUpdate + version->allocated_bytes());
+    ::operator delete(version);
+    ::operator delete(key);
+  }
+  return true;
 }
 
 // --- figures
@@ -300,16 +387,18 @@ uint64_t Keyspace::digest_of(int64_t lease, int64_t ttl_seconds) {
 
 uint64_t Keyspace::digest() const {
   if (!open_) return 0;
+  const Sums sums = partial_ ? partial_->sums : Sums{live_digest_, totals_.digest};
   uint64_t urls = 0;
   for (const auto& [member, url] : urls_) urls += xxh3_64(url, member);
   const int64_t compacted = CONCLAVE_PLANT(snapshot_forgets_mark) ? 0 : compacted_;
-  return digest_of_words({static_cast<uint64_t>(revision_), static_cast<uint64_t>(compacted), live_digest_,
-                          totals_.digest - totals_at(first_kept_).digest, leases_digest_, users_.digest(), urls});
+  return digest_of_words({static_cast<uint64_t>(revision_), static_cast<uint64_t>(compacted), sums.live,
+                          sums.history - totals_at(first_kept_).digest, leases_digest_, users_.digest(), urls});
 }
 
 uint64_t room_in(const Keyspace& keyspace, uint64_t state_bytes, uint64_t proposed, uint64_t bytes_max) {
   const auto left = [&](uint64_t used, uint64_t max) { return max - std::min(max, used + proposed); };
-  return std::min(left(state_bytes, bytes_max), left(keyspace.history_bytes(), bytes_max / 2));
+  return std::min(left(state_bytes, bytes_max),
+                  left(keyspace.history_bytes() - keyspace.deleted_bytes(), bytes_max / 2));
 }
 
 }  // namespace conclave::keys

@@ -8,6 +8,8 @@
 //   Y1  The history is in the order of revisions and, within one, of its writes. It has no gap from the mark on.
 //   Y2  A lease lists exactly the keys whose newest version names it.
 //   Y3  The digest depends on base, history, leases, users and members, and not on how far the sweep has come.
+//   Y4  A large fact is applied in slices. Until the last one, its versions lie beyond revision(), so that whoever reads
+//       at that revision sees the state before it.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +21,8 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "base/work/budget.h"
+#include "base/work/discarded.h"
 #include "state/keys/census.h"
 #include "state/keys/fact.h"
 #include "state/keys/pin.h"
@@ -41,11 +45,18 @@ class Keyspace {
 
   // REQUIRES: a Planner has made it for this state.
   Verdict apply(const Fact& fact);
+  // Applies a slice of it. Nothing: the same fact must be given again, before any other (Y4).
+  std::optional<Verdict> apply(const Fact& fact, Budget& budget);
+  // No snapshot may begin meanwhile.
+  bool is_applying() const { return partial_.has_value(); }
   // Frees up to so many compacted versions, except those that a pin or a snapshot still needs.
   void sweep(size_t versions);
   bool can_sweep() const { return swept_ < first_kept_ && swept_ < first_needed(); }
   // As it was before the first fact. REQUIRES: no snapshot is being taken.
   void clear();
+  void clear(Discarded& discarded);
+  // Moves keys to new allocations, from the key `*next` on. Returns true after the last one.
+  bool defragment(Bytes* next, Budget& budget);
 
   // Until then it is in no snapshot and no digest, so that former releases can read those.
   bool is_open() const { return open_; }
@@ -65,6 +76,22 @@ class Keyspace {
     }
     return looked_at;
   }
+  // Returns whether `test(const Version&)` holds for a key at that moment, from the key `*next` on if that is set.
+  // Nothing: the budget is spent, and `*next` is where to continue.
+  template <class Test>
+  std::optional<bool> any_of(Span span, Moment moment, Bytes* next, Budget& budget, size_t* looked_at,
+                             Test test) const {
+    auto key = keys_.lower_bound(next->empty() ? span.key : BytesView(*next));
+    for (bool is_first = true; key != keys_.end() && !span.ends_before((*key)->name()); ++key, is_first = false) {
+      if (!is_first && budget.is_spent()) return *next = (*key)->name(), std::nullopt;
+      const size_t before = (*looked_at)++;
+      const Version* const version = (*key)->newest->at(moment, looked_at);
+      budget.spend((*looked_at - before) * 2 * cost::kStep);
+      if (version != nullptr && test(*version)) return true;
+      if (span.is_one_key()) break;
+    }
+    return false;
+  }
   // Of the keys that exist now, in about the time of a search. Adds what it has looked at to `*looked_at`.
   Census::Counts count(Span span, size_t* looked_at) const { return census_.count(span, looked_at); }
   // At how many keys for_each would look.
@@ -80,6 +107,8 @@ class Keyspace {
   uint64_t first_change_of(int64_t revision) const;  // or of a later one
   uint64_t first_change_after(Moment moment) const;
   uint64_t end_of_changes() const { return swept_ + history_.size(); }
+  // Likewise, without the changes of a fact that is being applied.
+  uint64_t end_of_revisions() const { return partial_ ? partial_->first_change : end_of_changes(); }
   const Version& change(uint64_t position) const { return *history_[position - swept_].version; }
   // REQUIRES: the position has not been swept.
   Pin pin(uint64_t position) const { return {pins_, position}; }
@@ -88,6 +117,8 @@ class Keyspace {
   uint64_t bytes_held_by_snapshot() const { return snapshot_needs_ ? compacted_bytes_from(*snapshot_needs_) : 0; }
   // What a compaction of everything would free.
   uint64_t history_bytes() const { return totals_.bytes - totals_at(first_kept_).bytes; }
+  // About how much of that belongs to deleted keys, and was in use before they were deleted.
+  uint64_t deleted_bytes() const;
   // The lowest revision at which a compaction leaves at most so much of that, or revision().
   int64_t compaction_for(uint64_t history_bytes) const;
 
@@ -99,7 +130,11 @@ class Keyspace {
   uint64_t digest() const;
   uint64_t key_count() const { return live_count_; }
   size_t index_size() const { return keys_.size(); }  // with deleted keys that are still in the history
-  uint64_t memory_bytes() const { return bytes_ + leases_.size() * kLeaseBytes + 4 * users_.bytes(); }
+  uint64_t memory_bytes() const {
+    return bytes_ + reserved_bytes() + leases_.size() * kLeaseBytes + 4 * users_.bytes();
+  }
+  // The part of that which is set aside for deletions.
+  uint64_t reserved_bytes() const { return live_count_ * kDeletionBytes; }
 
  private:
   friend class Cursor;
@@ -123,17 +158,30 @@ class Keyspace {
     absl::btree_map<int64_t, int64_t> ttls;  // by ID; 0: it did not exist
   };
 
-  void apply_one(const ChangeFact& fact, Verdict* verdict);
+  // The parts of the digest that a fact in slices changes.
+  struct Sums {
+    uint64_t live, history;
+  };
+  // How far a fact has been applied.
+  struct Partial {
+    uint64_t first_change;
+    Sums sums;  // before it
+    uint32_t place = 0;
+    Bytes next_key = {};  // of the deletion at that place
+  };
+  static constexpr uint64_t kChangesPerSample = 256;
+
+  // These three return true when they are complete.
+  bool apply_some(const ChangeFact& fact, Partial& at, Budget& budget);
+  bool apply_some(const LeaseEndFact& fact, Budget& budget);
+  bool delete_some(Span deletion, int64_t revision, Partial& at, Budget& budget);
   void apply_one(const CompactRequest& fact, Verdict* verdict);
   void apply_one(const GrantRequest& fact, Verdict* verdict);
-  void apply_one(const LeaseEndFact& fact, Verdict* verdict);
   void apply_one(const UsersChange& fact, Verdict* verdict);
   void apply_one(const AnnounceRequest& fact, Verdict* verdict);
   void apply_one(const ImportRequest& fact, Verdict* verdict);
   void apply_one(const RestoreRequest& fact, Verdict* verdict);
-  void write(const PutFact& put, uint32_t place);
-  void write(Span deletion, uint32_t place);
-
+  void write(const PutFact& put, int64_t revision, uint32_t place);
   // Made without a version if it is not there.
   Key* key_named(BytesView name);
   // Makes it the newest version of its key. Leases are the caller's business.
@@ -142,7 +190,6 @@ class Keyspace {
   // Y2, after `version` was added.
   void move_to_lease(const Version& version);
   void free_from(Version* version);
-  void free_key(Key* key);
   void compact(int64_t revision);
   Totals totals_at(uint64_t position) const {
     return position == end_of_changes() ? totals_ : history_[position - swept_].before;
@@ -162,6 +209,11 @@ class Keyspace {
   uint64_t swept_ = 0;       // the position of history_.front()
   uint64_t first_kept_ = 0;  // the position of the compacted revision
   Totals totals_;
+  // The bytes of deleted keys that have entered the history: in all, and before every kChangesPerSample-th position
+  // from swept_ on.
+  uint64_t deleted_ = 0;
+  std::deque<uint64_t> deleted_before_;
+  std::optional<Partial> partial_;
   absl::btree_map<int64_t, Lease> leases_;
   Users users_;
   std::map<uint8_t, std::string> urls_;
@@ -178,8 +230,9 @@ class Keyspace {
   mutable std::vector<std::weak_ptr<FormerLeases>> lease_walks_;
 };
 
-// What a request may still add, where the whole state may take `bytes_max`: the history gets at most half of that, so
-// that a burst of writes here leaves room for the tree. `proposed`: what is not applied yet will add.
+// What a request may still add, where the whole state may take `bytes_max`: the history gets at most half of that
+// (without deleted keys), so that a burst of writes here leaves room for the tree. `proposed`: what is not applied yet
+// will add.
 uint64_t room_in(const Keyspace& keyspace, uint64_t state_bytes, uint64_t proposed, uint64_t bytes_max);
 
 }  // namespace conclave::keys

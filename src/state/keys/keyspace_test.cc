@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <map>
 #include <optional>
 
 #include "base/random.h"
@@ -233,6 +234,52 @@ TEST(KeyspaceTest, NeitherLagNorSweepChangesADecisionOrTheDigest) {
     EXPECT_EQ(prompt.keyspace.digest(), late.keyspace.digest());
     EXPECT_EQ(snapshot_of(prompt.keyspace), snapshot_of(late.keyspace));
   }
+}
+
+TEST(KeyspaceTest, Y4_SlicesChangeNoDecisionAndNoReaderSeesAPartOfAFact) {
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    Random random(seed);
+    Draw draw(random);
+    Master prompt, sliced(seed % 4);
+    sliced.slice = 1;
+    std::map<int64_t, size_t> counts{{1, 0}};  // by revision
+    sliced.between = [&] {
+      const Verdict verdict = judge_read(sliced.keyspace, txn(all_keys()), Caller::cell());
+      const auto range =
+          std::get<RangeResponse>(whole_response(sliced.keyspace, txn(all_keys()), verdict)->responses[0].response);
+      if (counts.contains(verdict.revision)) {
+        ASSERT_EQ(range.kvs.size(), counts.at(verdict.revision));
+      }
+    };
+    for (int step = 0; step < 300; ++step) {
+      const Request::Body request = draw.request(prompt.keyspace.revision());
+      prompt.run(request);
+      counts[prompt.keyspace.revision()] = prompt.keyspace.key_count();
+      if (std::holds_alternative<ImportRequest>(request)) counts.erase(prompt.keyspace.revision());
+      sliced.run(request);
+      ASSERT_EQ(prompt.said, sliced.said) << "seed " << seed << ", step " << step;
+      sliced.keyspace.sweep(random.below(4));
+      Bytes next;
+      Budget all = Budget::unlimited();
+      sliced.keyspace.defragment(&next, all);
+    }
+    sliced.apply_all();
+    EXPECT_GT(sliced.slices, 100U);
+    EXPECT_EQ(snapshot_of(prompt.keyspace), snapshot_of(sliced.keyspace));
+  }
+}
+
+TEST(KeyspaceTest, ALargeDeletionTakesManySlicesAndNoMemory) {
+  Master master;
+  for (int i = 0; i < 2000; ++i) master.run(txn(put(std::to_string(i))));
+  const uint64_t bytes = master.keyspace.memory_bytes(), digest = master.keyspace.digest();
+  const uint64_t room = room_in(master.keyspace, bytes, 0, bytes + 1000);
+  master.slice = 10 * cost::kUpdate;
+  master.between = [&] { EXPECT_EQ(master.keyspace.digest(), digest); };
+  EXPECT_EQ(master.run(txn(DeleteRequest{"0", "a"})).revision, 2002);
+  EXPECT_GT(master.slices, 50U);
+  EXPECT_EQ(master.keyspace.memory_bytes(), bytes);
+  EXPECT_EQ(room_in(master.keyspace, bytes, 0, bytes + 1000), room);
 }
 
 // Thousands of keys, so that stretches of the census split and go, and the overlay purges.

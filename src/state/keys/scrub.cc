@@ -45,7 +45,7 @@ uint64_t Scrub::check(const Version& version) {
   if (!version.is_intact()) {
     damage_ = fmt::format("a key of revision {} does not match its digest", version.mod_revision);
   }
-  return key_bytes(version.key->size) + version_bytes(version.value_size);
+  return key_bytes(version.key->size) + version_bytes(version.value_size());
 }
 
 }  // namespace conclave::keys

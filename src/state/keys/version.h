@@ -45,21 +45,39 @@ struct Key {
 struct Version {
   // In `place`, with the number of the import: it was born later than its revision says.
   static constexpr uint32_t kImported = uint32_t{1} << 31;
+  static constexpr uint32_t kDeletion = uint32_t{1} << 31;
+
+  // Lies behind the version, before the value. A deletion has neither, because each key reserves the room for one.
+  struct Put {
+    int64_t create_revision;
+    int64_t version;
+    int64_t lease;
+    uint64_t digest;
+  };
 
   Version* previous;  // null: there was none, or it is compacted
   Key* key;
-  int64_t create_revision;
   int64_t mod_revision;
-  int64_t version;
-  int64_t lease;
-  uint64_t digest;
-  uint32_t value_size;
-  uint32_t place;  // of its write in its revision; known only to the process that applied it
+  uint32_t size_or_check;  // the size of the value; or kDeletion, with the lower bits of the digest
+  uint32_t place;          // of its write in its revision; known only to the process that applied it
 
-  bool is_deletion() const { return version == 0; }
-  BytesView value() const { return {reinterpret_cast<const char*>(this + 1), value_size}; }
-  Entry entry() const { return {key->name(), value(), create_revision, mod_revision, version, lease}; }
-  bool is_intact() const { return entry().digest() == digest; }
+  bool is_deletion() const { return size_or_check >= kDeletion; }
+  // REQUIRES: it is no deletion.
+  const Put& put() const { return *reinterpret_cast<const Put*>(this + 1); }
+  size_t value_size() const { return is_deletion() ? 0 : size_or_check; }
+  int64_t lease() const { return is_deletion() ? 0 : put().lease; }
+  uint64_t digest() const { return is_deletion() ? entry().digest() : put().digest; }
+  // REQUIRES: it is no deletion.
+  BytesView value() const { return {reinterpret_cast<const char*>(&put() + 1), size_or_check}; }
+  size_t allocated_bytes() const { return sizeof(Version) + (is_deletion() ? 0 : sizeof(Put) + size_or_check); }
+  Entry entry() const {
+    if (is_deletion()) return {.key = key->name(), .value = {}, .mod_revision = mod_revision};
+    return {key->name(), value(), put().create_revision, mod_revision, put().version, put().lease};
+  }
+  bool is_intact() const {
+    const uint64_t read = entry().digest();
+    return is_deletion() ? (static_cast<uint32_t>(read) | kDeletion) == size_or_check : read == put().digest;
+  }
   bool is_after(Moment moment) const {
     return mod_revision > moment.revision || (mod_revision == moment.revision && place >= moment.writes);
   }
@@ -90,9 +108,14 @@ constexpr uint64_t key_bytes(size_t name_size) {
   return sizeof(Key) + name_size + 16;
 }
 constexpr uint64_t version_bytes(size_t value_size) {
-  return sizeof(Version) + value_size + value_size / 16 + 8;
+  return sizeof(Version) + sizeof(Version::Put) + value_size + value_size / 16 + 8;
+}
+inline uint64_t version_bytes(const Version& version) {
+  return version.is_deletion() ? sizeof(Version) : version_bytes(version.value_size());
 }
 inline constexpr uint64_t kHistoryEntryBytes = 24;
+// What the deletion of a key will add. It counts as used while the key exists, so that deleting never takes more.
+inline constexpr uint64_t kDeletionBytes = sizeof(Version) + kHistoryEntryBytes;
 inline constexpr uint64_t kLeaseBytes = 192;  // with its clock at the master
 
 }  // namespace conclave::keys

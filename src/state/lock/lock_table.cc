@@ -68,10 +68,11 @@ void LockTable::restore(std::string_view path, Lock lock) {
   CONCLAVE_ASSERT(inserted);
 }
 
-void LockTable::clear() {
-  locks_.clear();
-  held_.clear();
-  lost_.clear();
+void LockTable::clear(Discarded& discarded) {
+  discarded.take(locks_);
+  for (BySession* const claims : {&held_, &lost_}) {
+    discarded.take(*claims, [](auto& session, Discarded& all) { all.take(session.second.places); });
+  }
   digest_ = 0;
   memory_bytes_ = 0;
 }

@@ -10,6 +10,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "base/work/discarded.h"
 #include "state/lock/lock.h"
 
 namespace conclave::state {
@@ -39,7 +40,7 @@ class LockTable {
   void forget(std::string_view path);
   // From a snapshot. REQUIRES: there is none for the path.
   void restore(std::string_view path, Lock lock);
-  void clear();
+  void clear(Discarded& discarded);
 
   // What the session holds, by path and handle.
   std::vector<LockClaim> held_by(SessionId session) const;

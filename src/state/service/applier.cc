@@ -14,6 +14,7 @@ void Applier::run() {
   applied_.outcome.ops.reserve(txn_.facts.size());
   for (const FactBody& fact : txn_.facts) std::visit([&](const auto& f) { apply(f); }, fact);
   if (txn_.call.number != 0 && state_.sessions.find(txn_.session) != nullptr) {  // not the fact that closed it
+    state_.before_change(&TablesWalk::calls, txn_.session);
     state_.calls.done(txn_.session, txn_.call, {txn_.zxid, applied_.outcome});
   }
 }
@@ -55,7 +56,7 @@ void Applier::apply(const CreateTxn& fact) {
   node->set_lifetime(static_cast<Lifetime>(fact.kind));
   if (fact.kind == NodeKind::ephemeral) node->extend().owner = fact.owner.value;
   if (fact.kind == NodeKind::ttl) node->extend().owner = fact.ttl_ms;
-  node->acl = state_.acls.acquire(fact.acl);
+  node->acl = state_.acquire_acl(fact.acl);
   state_.changes.born(node);
   if (!CONCLAVE_PLANT(newborn_not_scrubbed)) state_.scrub.add(node);
   state_.enter(*node, path_hash(fact.path));
@@ -89,7 +90,7 @@ void Applier::remove(const DeleteTxn& fact) {
   }
   state_.leave(*node, path_hash(fact.path));
   state_.unlist(*node, fact.path);
-  state_.acls.release(node->acl);
+  state_.release_acl(node->acl);
   const auto bytes = static_cast<int64_t>(node->data_size);
 
   const uint64_t parent_hash = path_hash(parent_at);
@@ -129,8 +130,8 @@ void Applier::apply(const SetAclTxn& fact) {
   const uint64_t hash = path_hash(fact.path);
   state_.leave_own(*node, hash);
   const uint32_t old = node->acl;
-  node->acl = state_.acls.acquire(fact.acl);
-  state_.acls.release(old);
+  node->acl = state_.acquire_acl(fact.acl);
+  state_.release_acl(old);
   node->aversion = fact.aversion;
   state_.enter_own(*node, hash);
   outcome(OpKind::set_acl, fact.path).stat = state_.stat_of(*node);
@@ -141,11 +142,13 @@ void Applier::apply(const CheckTxn& fact) {
 }
 
 void Applier::apply(const CreateSessionTxn& fact) {
+  state_.before_change(&TablesWalk::sessions, fact.id);
   state_.sessions.open(fact.id, fact.timeout_ms, fact.password, fact.owner, fact.caching);
   outcome(OpKind::create_session, {});
 }
 
 void Applier::apply(const MoveSessionTxn& fact) {
+  state_.before_change(&TablesWalk::sessions, fact.id);
   state_.sessions.move(fact.id, fact.owner, fact.timeout_ms);
   applied_.moved_sessions.push_back(fact);
   outcome(OpKind::resume_session, {});
@@ -161,6 +164,7 @@ void Applier::apply(const CloseSessionTxn& fact) {
   }
   for (const CloseSessionTxn::Lock& lock : fact.locks) {
     if (lock.lost) {
+      state_.before_change(&TablesWalk::locks, lock.path);
       state_.locks.lose(lock.path, {fact.id, lock.handle});
       applied_.lost_locks.push_back({lock.path, {fact.id, lock.handle}});
     } else {
@@ -169,6 +173,8 @@ void Applier::apply(const CloseSessionTxn& fact) {
   }
   const SessionRecord* const session = state_.sessions.find(fact.id);
   applied_.session_end = {.timeout_ms = session->timeout_ms, .owner = session->owner};
+  state_.before_change(&TablesWalk::calls, fact.id);
+  state_.before_change(&TablesWalk::sessions, fact.id);
   state_.calls.forget(fact.id);
   state_.sessions.close(fact.id);
   applied_.closed_sessions.push_back(fact.id);
@@ -177,6 +183,7 @@ void Applier::apply(const CloseSessionTxn& fact) {
 
 void Applier::apply(const AcquireLockTxn& fact) {
   CONCLAVE_ASSERT(state_.tree.find(fact.path) != nullptr);
+  state_.before_change(&TablesWalk::locks, fact.path);
   state_.locks.acquire(fact.path, {fact.session, fact.handle}, fact.exclusive ? LockMode::exclusive : LockMode::shared,
                        fact.delay_ms, txn_.zxid);
   applied_.acquired_locks.push_back(fact.path);
@@ -188,16 +195,24 @@ void Applier::apply(const ReleaseLockTxn& fact) {
   outcome(OpKind::release_lock, fact.path);
 }
 
-void Applier::apply(const KeysTxn& fact) {
+bool Applier::prepare(ServiceState& state, const KeysTxn& fact, Budget& budget) {
   constexpr size_t kSweptVersions = 32;  // also where no replica ticks, as in a restore
   const auto decoded = keys::decode_fact(fact.encoded);
   CONCLAVE_ASSERT(decoded.has_value());
-  state_.keyspace.sweep(kSweptVersions);
-  outcome(OpKind::keys, encode(state_.keyspace.apply(*decoded)));
+  if (!state.keyspace.is_applying()) state.keyspace.sweep(kSweptVersions);
+  state.keys_verdict = state.keyspace.apply(*decoded, budget);
+  return state.keys_verdict.has_value();
+}
+
+void Applier::apply(const KeysTxn& fact) {
+  if (Budget all = Budget::unlimited(); !state_.keys_verdict) prepare(state_, fact, all);
+  outcome(OpKind::keys, encode(*state_.keys_verdict));
+  state_.keys_verdict.reset();
 }
 
 // Sessions that wait for the lock may try again.
 void Applier::release_lock(std::string_view path, LockHolder holder) {
+  state_.before_change(&TablesWalk::locks, path);
   state_.locks.release(path, holder);
   applied_.released_locks.emplace_back(path);
 }

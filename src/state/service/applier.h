@@ -15,6 +15,8 @@ class Applier {
       : state_(state), txn_(txn), applied_(*applied) {}
 
   void run();
+  // Applies a slice of a fact of the keyspace ahead of run(). Returns true when it is complete.
+  static bool prepare(ServiceState& state, const KeysTxn& fact, Budget& budget);
 
  private:
   void apply(const EpochStartTxn& fact);

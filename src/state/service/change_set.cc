@@ -32,9 +32,9 @@ void ChangeSet::end_changed() {
 void ChangeSet::forget() {
   CONCLAVE_ASSERT(!read_);
   known_ = false;
-  nodes_ = {};
+  std::vector<Node*>().swap(nodes_);
   places_ = {};
-  erased_ = {};
+  Bytes().swap(erased_);
   erased_count_ = 0;
 }
 
@@ -60,6 +60,13 @@ void ChangeSet::before_erase(const Node* node, std::string_view path) {
   if (node->czxid > since_) return;  // that snapshot has never heard of it
   snapshot::put_record(snapshot::Record::erased, path, &erased_);
   ++erased_count_;
+}
+
+void ChangeSet::on_moved(const Node* from, Node* to) {
+  const auto place = places_.extract(from);
+  if (place.empty()) return;
+  nodes_[place.mapped()] = to;
+  places_.emplace(to, place.mapped());
 }
 
 }  // namespace conclave::state

@@ -48,6 +48,11 @@ class ChangeSet {
   }
   void before_erase(const Node* node, std::string_view path);
 
+  void on_moved(const Node* from, Node* to);
+  size_t memory_bytes() const {
+    return (nodes_.capacity() + 2 * places_.capacity()) * sizeof(void*) + erased_.capacity();
+  }
+
   uint32_t whole() const { return whole_; }
   Zxid since() const { return since_; }
   // In the order in which they first changed, hence none before a parent that was born since. Null: erased.

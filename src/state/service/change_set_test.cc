@@ -22,11 +22,13 @@ struct Chain {
     const auto cursor = service.begin_snapshot(scope);
     Bytes out;
     bool more = true;
-    for (bool first = true; more; first = false) {
+    while (more) {
       between();
+      const bool was_in_head = cursor->is_in_head();
       Bytes got;
       more = cursor->next(piece, &got);
       out += got;
+      const bool first = was_in_head && !cursor->is_in_head();
       if (first && scope == SnapshotScope::whole) nodes.clear();
       if (first && scope == SnapshotScope::changed) out += nodes;
       if (cursor->part() == SnapshotPart::nodes) nodes += got;

@@ -44,7 +44,7 @@ void KeptReplies::done(SessionId id, const CallNumber& call, CallReply reply) {
   calls.marks.answered_below = std::max(calls.marks.answered_below, call.answered_below);
   digest_ += marks_digest(id, calls.marks);
   const auto kept = calls.replies.lower_bound(calls.marks.answered_below);
-  for (auto known = calls.replies.begin(); known != kept; ++known) digest_ -= known->second.digest;
+  for (auto known = calls.replies.begin(); known != kept; ++known, --replies_) digest_ -= known->second.digest;
   calls.replies.erase(calls.replies.begin(), kept);
   keep(id, calls, call.number, std::move(reply));
 }
@@ -54,6 +54,7 @@ void KeptReplies::keep(SessionId id, Calls& calls, uint64_t number, CallReply re
   entry.digest = reply_digest(id, number, reply);
   entry.reply = std::make_shared<const CallReply>(std::move(reply));
   digest_ += entry.digest;
+  ++replies_;
 }
 
 void KeptReplies::forget(SessionId id) {
@@ -61,6 +62,7 @@ void KeptReplies::forget(SessionId id) {
   if (it == calls_.end()) return;
   digest_ -= marks_digest(id, it->second.marks);
   for (const auto& [number, entry] : it->second.replies) digest_ -= entry.digest;
+  replies_ -= it->second.replies.size();
   calls_.erase(it);
 }
 
@@ -75,18 +77,15 @@ void KeptReplies::restore_reply(SessionId id, uint64_t number, CallReply reply) 
   keep(id, calls_.find(id)->second, number, std::move(reply));
 }
 
-uint64_t KeptReplies::reread() const {
-  uint64_t sum = 0;
-  for (const auto& [id, calls] : calls_) {
-    sum += marks_digest(id, calls.marks);
-    for (const auto& [number, entry] : calls.replies) sum += reply_digest(id, number, *entry.reply);
-  }
+uint64_t KeptReplies::reread(SessionId id, const Calls& calls) {
+  uint64_t sum = marks_digest(id, calls.marks);
+  for (const auto& [number, entry] : calls.replies) sum += reply_digest(id, number, *entry.reply);
   return sum;
 }
 
-void KeptReplies::clear() {
-  calls_.clear();
-  digest_ = 0;
+void KeptReplies::clear(Discarded& discarded) {
+  discarded.take(calls_);
+  digest_ = replies_ = 0;
 }
 
 }  // namespace conclave::state

@@ -11,6 +11,7 @@
 
 #include "absl/container/btree_map.h"
 #include "base/ids.h"
+#include "base/work/discarded.h"
 #include "state/service/service.h"
 #include "state/txn/request.h"
 
@@ -46,18 +47,22 @@ class KeptReplies {
   // From a snapshot. REQUIRES: the session is not listed; R1 will hold, numbers come in their order.
   void restore(SessionId id, const CallMarks& marks);
   void restore_reply(SessionId id, uint64_t number, CallReply reply);
-  void clear();
+  void clear(Discarded& discarded);
 
   const Map& all() const { return calls_; }  // sorted by session
   // Sum, wrapping, over all marks and replies; 0 when nothing is numbered.
   uint64_t digest() const { return digest_; }
-  // The same, computed from the contents.
-  uint64_t reread() const;
+  // The part of one session, computed from the contents.
+  static uint64_t reread(SessionId id, const Calls& calls);
+  uint64_t memory_bytes() const { return replies_ * kReplyBytes; }
 
  private:
   void keep(SessionId id, Calls& calls, uint64_t number, CallReply reply);
 
+  static constexpr uint64_t kReplyBytes = 256;
+
   Map calls_;
+  uint64_t replies_ = 0;
   uint64_t digest_ = 0;
 };
 

@@ -13,6 +13,17 @@
 
 namespace conclave::state {
 
+namespace {
+
+// S2
+bool is_next(Zxid last, Zxid zxid) {
+  const bool next = zxid.epoch() == last.epoch() && uint64_t{zxid.counter()} == uint64_t{last.counter()} + 1;
+  const bool first_of_higher = zxid.epoch() > last.epoch() && zxid.counter() == 1;
+  return next || first_of_higher || CONCLAVE_PLANT(primary_order_ignored);
+}
+
+}  // namespace
+
 Service::Service() : impl_(std::make_unique<Impl>()) {}
 
 Service::~Service() {
@@ -22,10 +33,7 @@ Service::~Service() {
 Applied Service::apply(const Transaction& txn) {
   ServiceState& state = impl_->state;
   Applied applied{.zxid = txn.zxid, .session = txn.session, .origin = txn.origin};
-  const bool next = txn.zxid.epoch() == state.last_zxid.epoch() &&
-                    uint64_t{txn.zxid.counter()} == uint64_t{state.last_zxid.counter()} + 1;
-  const bool first_of_higher = txn.zxid.epoch() > state.last_zxid.epoch() && txn.zxid.counter() == 1;
-  if (!next && !first_of_higher && !CONCLAVE_PLANT(primary_order_ignored)) {  // S2
+  if (!is_next(state.last_zxid, txn.zxid)) {
     applied.skipped = true;
     return applied;
   }
@@ -34,6 +42,32 @@ Applied Service::apply(const Transaction& txn) {
   if (txn.time_ms < state.last_time_ms) state.turned_back_ms = txn.time_ms;
   state.last_time_ms = txn.time_ms;
   return applied;
+}
+
+bool Service::prepare(const Transaction& txn, Budget& budget) {
+  if (txn.facts.empty()) return true;
+  if (const auto* const fact = std::get_if<KeysTxn>(&txn.facts.front())) {
+    return !is_next(impl_->state.last_zxid, txn.zxid) || Applier::prepare(impl_->state, *fact, budget);
+  }
+  budget.spend(2 * cost::kUpdate * count_changes(txn));
+  return true;
+}
+
+void Service::clear(Discarded& discarded) {
+  impl_->state.reset(discarded);
+}
+
+bool Service::defragment(DefragmentPosition* at, Budget& budget) {
+  if (!at->is_at_keys) {
+    if (!impl_->state.defragment(&at->next, budget)) return false;
+    *at = {.is_at_keys = true, .next = {}};
+  }
+  return impl_->state.keyspace.defragment(&at->next, budget);
+}
+
+uint64_t Service::snapshot_memory_bytes() const {
+  const ServiceState& state = impl_->state;
+  return state.changes.memory_bytes() + (state.cursor == nullptr ? 0 : 2 * state.cursor->held_bytes());
 }
 
 Zxid Service::last_zxid() const {
@@ -221,20 +255,30 @@ std::vector<std::pair<std::string, Zxid>> Service::nodes_that_live_while_open(st
 }
 
 std::vector<std::string> Service::due_for_reaping(int64_t now_ms) const {
-  const ServiceState& state = impl_->state;
   std::vector<std::string> due;
-  for (const auto* paths : {&state.containers, &state.ttls})
-    for (const std::string& path : *paths) {
-      const Node* node = state.tree.find(path);
-      if (is_reapable({.lifetime = node->lifetime(),
-                       .children = node->child_count(),
-                       .creates = node->creates(),
-                       .mtime_ms = state.used_ms(*node, now_ms),
-                       .ttl_ms = node->owner()},
-                      now_ms))
-        due.push_back(path);
-    }
+  ReapPosition at;
+  Budget all = Budget::unlimited();
+  find_due_for_reaping(now_ms, &at, all, &due);
   return due;
+}
+
+bool Service::find_due_for_reaping(int64_t now_ms, ReapPosition* at, Budget& budget,
+                                   std::vector<std::string>* due) const {
+  const ServiceState& state = impl_->state;
+  const auto& paths = at->is_at_ttls ? state.ttls : state.containers;
+  for (auto path = paths.upper_bound(at->last); path != paths.end(); at->last = *path++, budget.spend(cost::kUpdate)) {
+    if (budget.is_spent()) return false;
+    const Node* node = state.tree.find(*path);
+    const ReapCandidate candidate{.lifetime = node->lifetime(),
+                                  .children = node->child_count(),
+                                  .creates = node->creates(),
+                                  .mtime_ms = state.used_ms(*node, now_ms),
+                                  .ttl_ms = node->owner()};
+    if (is_reapable(candidate, now_ms)) due->push_back(*path);
+  }
+  if (at->is_at_ttls) return true;
+  *at = {.is_at_ttls = true, .last = {}};
+  return find_due_for_reaping(now_ms, at, budget, due);
 }
 
 bool is_reapable(const ReapCandidate& node, int64_t now_ms) {

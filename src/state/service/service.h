@@ -27,6 +27,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/work/budget.h"
+#include "base/work/discarded.h"
 #include "state/lock/lock_table.h"
 #include "state/service/frozen/frozen_node.h"
 #include "state/txn/outcome.h"
@@ -104,10 +105,16 @@ struct SubtreeLimit {
   friend bool operator==(const SubtreeLimit&, const SubtreeLimit&) = default;
 };
 
+// The number of nodes, sessions and locks that it changes, about.
+inline size_t count_changes(const Transaction& txn) {
+  const auto* const close = txn.facts.empty() ? nullptr : std::get_if<CloseSessionTxn>(&txn.facts.front());
+  return txn.facts.size() + (close == nullptr ? 0 : close->ephemerals.size() + close->locks.size());
+}
+
 class SnapshotCursor;
 
 // What a snapshot emits of the nodes: all, or those that changed since the last one that emitted all. In its place
-// whoever writes the other takes over the nodes of that one, SnapshotPart::nodes, right after the first piece.
+// whoever writes the other takes over the nodes of that one, SnapshotPart::nodes, right after the head.
 enum class SnapshotScope : uint8_t { whole, changed };
 enum class SnapshotPart : uint8_t { nodes, rest };
 
@@ -120,6 +127,10 @@ class Service {
 
   // Applies a transaction of the log. Never fails: a fact that does not fit the state is a broken invariant (asserts).
   Applied apply(const Transaction& txn);
+  // Does as much of the work of apply() as the budget allows, and takes the cost of the rest from it. True: apply()
+  // must follow at once. False: call it again with the same transaction. Until then readers see the state before that,
+  // and no snapshot may begin.
+  bool prepare(const Transaction& txn, Budget& budget);
 
   Zxid last_zxid() const;
   int64_t last_time_ms() const;
@@ -166,6 +177,12 @@ class Service {
   const CallReply* call_reply(SessionId id, uint64_t number) const;
   // Container nodes that are empty and had a child once, TTL nodes that are empty and past their time: due at `now_ms`.
   std::vector<std::string> due_for_reaping(int64_t now_ms) const;
+  // The same in slices: appends to `*due`, and returns true at the end.
+  struct ReapPosition {
+    bool is_at_ttls = false;
+    std::string last;
+  };
+  bool find_due_for_reaping(int64_t now_ms, ReapPosition* at, Budget& budget, std::vector<std::string>* due) const;
   // Nodes that go when nobody has them open, with their instance (CH-23), by path: up to `most` after `after`.
   std::vector<std::pair<std::string, Zxid>> nodes_that_live_while_open(std::string_view after = {},
                                                                        size_t most = SIZE_MAX) const;
@@ -195,6 +212,16 @@ class Service {
   uint64_t approximate_data_bytes() const;
   // What nodes, lists of rights, sessions, locks and the keyspace take in this process, about.
   uint64_t memory_bytes() const;
+  // What it takes besides for snapshots: the old forms that the present one has yet to emit, and the changes for the
+  // next.
+  uint64_t snapshot_memory_bytes() const;
+  // Moves what the state consists of to new allocations, so that the allocator can give up pages that are mostly free.
+  // It invalidates views as apply() does. Returns true at the end of a pass.
+  struct DefragmentPosition {
+    bool is_at_keys = false;
+    std::string next;
+  };
+  bool defragment(DefragmentPosition* at, Budget& budget);
 
   // --- limits of subtrees. They are this replica's own, and count while it is the master; facts apply regardless.
   // Replaces them. REQUIRES: valid paths, each named once.
@@ -213,6 +240,8 @@ class Service {
   // loader dies unfinished, the state is that of a fresh cell. REQUIRES: no cursor and no evaluator is alive.
   class Loader;
   std::unique_ptr<Loader> begin_load();
+  // Makes it the state of a fresh cell, and leaves it to the caller to free the former one. REQUIRES: as begin_load().
+  void clear(Discarded& discarded);
 
  private:
   friend class Evaluator;
@@ -230,6 +259,10 @@ class SnapshotCursor {
   virtual bool next(size_t size_hint, Bytes* out) = 0;
   // What next() appended last; never of both.
   virtual SnapshotPart part() const = 0;
+  // True until next() has appended the last piece of the head.
+  virtual bool is_in_head() const = 0;
+  // The memory of old forms that next() has yet to append.
+  virtual size_t held_bytes() const = 0;
   virtual uint64_t nodes_total() const = 0;
   virtual uint64_t nodes_emitted() const = 0;
   // After the last next(): what was emitted matches the digest. False: memory is damaged, and so is the snapshot.
@@ -240,7 +273,9 @@ class Service::Loader {
  public:
   virtual ~Loader() = default;
   virtual Result<> feed(BytesView chunk) = 0;  // chunks may be cut anywhere
-  virtual Result<> finish() = 0;               // checks completeness and the digest
+  // Does a slice of the work of finish(), and returns true when little is left.
+  virtual bool settle(Budget& budget) = 0;
+  virtual Result<> finish() = 0;  // checks completeness and the digest
 };
 
 }  // namespace conclave::state

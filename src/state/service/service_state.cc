@@ -15,8 +15,6 @@
 namespace conclave::state {
 namespace {
 
-constexpr uint64_t kSessionBytes = 256;  // with its lease, and its connection aside
-
 // Its place in the list of its kind, and its extension.
 uint64_t listed_bytes_of(const Node& node, std::string_view path) {
   constexpr uint64_t kPlaceBytes = 128;
@@ -28,7 +26,7 @@ uint64_t listed_bytes_of(const Node& node, std::string_view path) {
 }  // namespace
 
 uint64_t ServiceState::memory_bytes() const {
-  return tree.memory_bytes() + listed_bytes + acls.memory_bytes() + locks.memory_bytes() +
+  return tree.memory_bytes() + listed_bytes + acls.memory_bytes() + locks.memory_bytes() + calls.memory_bytes() +
          sessions.size() * kSessionBytes + keyspace.memory_bytes();
 }
 
@@ -43,13 +41,6 @@ uint64_t ServiceState::digest() const {
 uint64_t ServiceState::digest_of(const Node& node) const {
   const uint64_t hash = path_hash(Tree::path_of(&node));
   return own_digest(node, hash, acls.hash(node.acl)) + children_digest(node, hash);
-}
-
-void ServiceState::sum_unchanged() {
-  unchanged_sum = digest_sum;
-  for (const Node* node : changes.nodes()) {
-    if (node != nullptr) unchanged_sum -= digest_of(*node);
-  }
 }
 
 void ServiceState::note_damage(std::string what) {
@@ -69,31 +60,25 @@ void ServiceState::check_sum(uint64_t read, uint64_t kept) {
   if (read != kept) note_damage("the nodes do not match their digest");
 }
 
-void ServiceState::check_tables() {
-  uint64_t sum = 0;
-  for (const auto& [id, session] : sessions.all()) sum += session_digest(id, session);
-  if (sum != sessions.digest()) note_damage("the sessions do not match their digest");
-  sum = 0;
-  for (const auto& [path, lock] : locks.all()) sum += lock_digest(path, lock);
-  if (sum != locks.digest()) note_damage("the locks do not match their digest");
-  if (calls.reread() != calls.digest()) note_damage("the kept replies do not match their digest");
-  if (!acls.intact()) note_damage("an ACL does not match its digest");
+void ServiceState::reset_bare() {
+  Discarded discarded;
+  clear(discarded);
 }
 
-void ServiceState::reset_bare() {
+void ServiceState::clear(Discarded& discarded) {
   CONCLAVE_ASSERT(cursor == nullptr);
+  tables_scrub.reset();
+  keys_verdict.reset();
   changes.forget();
   frozen.clear();
-  tree.clear();
-  sessions.clear();
-  locks.clear();
-  calls.clear();
-  acls.clear();
+  tree.clear(discarded);
+  sessions.clear(discarded);
+  locks.clear(discarded);
+  calls.clear(discarded);
+  acls.clear(discarded);
   quotas.clear();
-  keyspace.clear();
-  containers.clear();
-  ttls.clear();
-  live_while_open.clear();
+  keyspace.clear(discarded);
+  for (auto* const paths : {&containers, &ttls, &live_while_open}) discarded.take(*paths);
   secret.clear();
   membership.clear();
   last_zxid = Zxid();
@@ -107,7 +92,12 @@ void ServiceState::reset_bare() {
 }
 
 void ServiceState::reset() {
-  reset_bare();
+  Discarded discarded;
+  reset(discarded);
+}
+
+void ServiceState::reset(Discarded& discarded) {
+  clear(discarded);
   tree.root()->acl = acls.acquire(open_acl());
   Node* zookeeper = tree.insert(tree.root(), name_of(kZooKeeperPath));
   zookeeper->acl = acls.acquire(open_acl());
@@ -188,6 +178,7 @@ void ServiceState::unlist(const Node& node, std::string_view path) {
   }
   listed_bytes -= listed_bytes_of(node, path);
   quotas.on_deleted(path);
+  if (!walks.empty() && locks.find(path) != nullptr) before_change(&TablesWalk::locks, path);
   locks.forget(path);
 }
 
@@ -207,6 +198,38 @@ void ServiceState::before_erase(Node* node, std::string_view path) {
   Walk walk(node);
   walk.next();
   scrub.turn = walk.node();
+}
+
+uint32_t ServiceState::acquire_acl(const Acl& acl) {
+  const uint32_t id = acls.acquire(acl);
+  for (TablesWalk* const walk : walks) {
+    if (acls.uses(id) == 1) walk->acls.after_insert(id);
+  }
+  return id;
+}
+
+void ServiceState::release_acl(uint32_t id) {
+  if (!walks.empty() && acls.uses(id) == 1) before_change(&TablesWalk::acls, id);
+  acls.release(id);
+}
+
+bool ServiceState::defragment(std::string* next, Budget& budget) {
+  constexpr size_t kChildrenMax = 64;  // each has to learn the new address
+  for (Walk walk(tree.first_from(*next)); walk.node() != nullptr;) {
+    Node* const node = walk.node();
+    if (budget.is_spent()) return *next = Tree::path_of(node), false;
+    budget.spend(cost::kUpdate * (1 + std::min(node->child_count(), kChildrenMax) / 4) + node->data_size);
+    Tree::move_data(node);
+    if (node->parent != nullptr && node->child_count() <= kChildrenMax && !frozen.has(*node)) {
+      Node* const moved = tree.move(node);
+      changes.on_moved(node, moved);
+      if (cursor != nullptr) cursor->on_moved(node, moved);
+      if (scrub.turn == node) scrub.turn = moved;
+      walk.on_moved(moved);
+    }
+    walk.next();
+  }
+  return true;
 }
 
 void ServiceState::overwrite_data(Node* node, std::string_view path, BytesView data) {

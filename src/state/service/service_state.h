@@ -25,6 +25,7 @@
 #include "state/service/kept_replies.h"
 #include "state/service/service.h"
 #include "state/service/subtree_meter.h"
+#include "state/service/tables_walk.h"
 #include "state/session/session_table.h"
 #include "state/tree/quota.h"
 #include "state/tree/tree.h"
@@ -44,6 +45,8 @@ struct ScrubPass {
 };
 
 struct ServiceState final : AclFiles {
+  static constexpr uint64_t kSessionBytes = 256;  // with its lease, and its connection aside
+
   ServiceState() { reset(); }
 
   Tree tree;
@@ -68,9 +71,12 @@ struct ServiceState final : AclFiles {
   mutable FrozenNodes frozen;
   uint64_t listed_bytes = 0;   // of memory, for the nodes in the lists of C3
   uint64_t unchanged_sum = 0;  // of the digests of the nodes that are not among `changes`, if those are known
+  std::vector<TablesWalk*> walks;
   ScrubPass scrub;
-  keys::Scrub keys_scrub;  // behind the nodes of a pass
-  std::string damage;      // the first that a check below has found
+  keys::Scrub keys_scrub;                     // behind the nodes of a pass
+  std::unique_ptr<TablesWalk> tables_scrub;   // behind the keys
+  std::optional<keys::Verdict> keys_verdict;  // of the transaction that Service::prepare() has completed
+  std::string damage;                         // the first that a check below has found
 
   uint64_t digest() const;
   uint64_t memory_bytes() const;
@@ -79,16 +85,15 @@ struct ServiceState final : AclFiles {
   uint64_t reread(const Node& node, std::string_view path);
   // Compares a sum of what reread() gave with the one that was kept.
   void check_sum(uint64_t read, uint64_t kept);
-  // Checks everything but the nodes against its digest.
-  void check_tables();
   void note_damage(std::string what);
-  // Sets unchanged_sum, after `changes` has begun anew.
-  void sum_unchanged();
+  uint64_t digest_of(const Node& node) const;
 
   // A fresh cell: the root and ZooKeeper's own nodes with its ACLs, no session.
   void reset();
   // Nothing but a bare root that is not in the digest yet: the loader fills it.
   void reset_bare();
+  // As reset(), but leaves it to the caller to free the former state.
+  void reset(Discarded& discarded);
 
   // Enters the digests of a node into the sum, or takes them out. Take out, change, enter.
   void enter(const Node& node, uint64_t path_hash);
@@ -106,6 +111,15 @@ struct ServiceState final : AclFiles {
   // Announces a change of `node` to the snapshots, or its end (C2).
   void before_change(Node* node);
   void before_erase(Node* node, std::string_view path);
+  // Likewise for a row of a table, for example `&TablesWalk::locks`.
+  template <class Key, class Given>
+  void before_change(TableWalk<Key> TablesWalk::* table, const Given& key) {
+    for (TablesWalk* const walk : walks) (walk->*table).before_change(Key(key));
+  }
+  uint32_t acquire_acl(const Acl& acl);
+  void release_acl(uint32_t id);
+  // Moves nodes to new allocations, from the path `*next` on. Returns true after the last one.
+  bool defragment(std::string* next, Budget& budget);
   // Replaces data alone, outside any version: figures of quotas.
   void overwrite_data(Node* node, std::string_view path, BytesView data);
 
@@ -117,11 +131,11 @@ struct ServiceState final : AclFiles {
   BytesView acl_file(std::string_view name) const override;
 
  private:
+  void clear(Discarded& discarded);
   void add_to_sums(const Node& node, uint64_t digest) {
     digest_sum += digest;
     if (scrub.has(node)) scrub.sum += digest;
   }
-  uint64_t digest_of(const Node& node) const;
 };
 
 // The fields of a node that its stat shows; `ephemeral_owner` as clients see it: 0 unless ephemeral.

@@ -24,16 +24,15 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
       turn_(state->tree.root()),
       nodes_total_(state->tree.node_count()),
       due_sum_(state->digest_sum - (takes_all() ? 0 : state->unchanged_sum)),
-      preamble_(preamble()),
-      locks_(state->locks.all()),
-      calls_(state->calls.all()),
+      header_(header()),
+      tables_(std::in_place, *state, /*encodes=*/true),
       secret_(state->secret),
       membership_(state->membership) {
-  CONCLAVE_ASSERT(state->cursor == nullptr);
+  CONCLAVE_ASSERT(state->cursor == nullptr && !state->keyspace.is_applying());
   ChangeSet& changes = state->changes;
   if (takes_all()) {
     mark_ = changes.begin_whole(state->tree, state->last_zxid);
-    state->sum_unchanged();
+    state->unchanged_sum = state->digest_sum;
   } else {
     mark_ = changes.begin_changed();
     changed_end_ = changes.nodes().size();
@@ -44,7 +43,6 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
   }
   if (state->keyspace.is_open()) keys_.emplace(state->keyspace);
   state->cursor = this;
-  state->check_tables();
 }
 
 CopyOnUpdateCursor::~CopyOnUpdateCursor() {
@@ -69,82 +67,31 @@ void CopyOnUpdateCursor::before_erase(Node* node) {
   turn_ = walk.node();
 }
 
-Bytes CopyOnUpdateCursor::preamble() const {
+Bytes CopyOnUpdateCursor::header() const {
   Bytes all(snapshot::kMagic);
   Bytes body;
   Encoder out(&body);
-  const auto acls = state_->acls.all();
   out.fixed(state_->last_zxid.value);
   out.zigzag(state_->last_time_ms);
   out.varint(nodes_total_);
   out.varint(state_->sessions.size());
-  out.varint(acls.size());
+  out.varint(state_->acls.size());
   out.fixed(state_->digest());
   if (!takes_all()) out.boolean(true);
   put_record(Record::header, body, &all);
-  for (const auto& [id, acl] : acls) {
-    body.clear();
-    out.varint(id);
-    out.varint(acl->size());
-    for (const AclEntry& entry : *acl) {
-      out.varint(entry.permissions);
-      out.bytes(entry.scheme);
-      out.bytes(entry.id);
-    }
-    put_record(Record::acl, body, &all);
-  }
-  for (const auto& [id, session] : state_->sessions.all()) {
-    body.clear();
-    out.fixed(id.value);
-    out.zigzag(session.timeout_ms);
-    out.bytes(session.password);
-    out.u8(session.owner.value);
-    if (session.caching) out.boolean(true);
-    put_record(Record::session, body, &all);
-  }
   return all;
 }
 
-void CopyOnUpdateCursor::emit_locks() {
-  Bytes body;
-  Encoder out(&body);
-  for (const auto& [path, lock] : locks_) {
-    body.clear();
-    out.bytes(path);
-    encode(lock, &body);
-    put_record(Record::lock, body, &pending_);
-  }
-  locks_ = {};
-}
-
-void CopyOnUpdateCursor::emit_calls() {
-  Bytes body;
-  Bytes outcome;
-  Encoder out(&body);
-  for (const auto& [session, calls] : calls_) {
-    body.clear();
-    out.fixed(session.value);
-    out.varint(calls.marks.highest);
-    out.varint(calls.marks.answered_below);
-    out.varint(calls.replies.size());
-    for (const auto& [number, entry] : calls.replies) {
-      outcome.clear();
-      encode(entry.reply->outcome, &outcome);
-      out.varint(number);
-      out.fixed(entry.reply->zxid.value);
-      out.bytes(outcome);
-    }
-    put_record(Record::calls, body, &pending_);
-  }
-  calls_ = {};
-}
-
 void CopyOnUpdateCursor::emit_keys(size_t size) {
-  constexpr size_t kRecordBytes = 256 << 10;  // a loader needs a record in one piece
+  constexpr size_t kRecordBytes = 32 << 10;  // a loader takes a record in one step
   Bytes body;
   if (keys_) {
-    const bool more = keys_->next(std::min(size, kRecordBytes), &body);
-    if (!body.empty()) put_record(Record::keys, body, &pending_);
+    bool more = true;
+    for (size_t done = 0; more && (done == 0 || done < size); done += kRecordBytes, body.clear()) {
+      more = keys_->next(std::min(size, kRecordBytes), &body);
+      if (!body.empty()) put_record(Record::keys, body, &pending_);
+      done += body.size() - std::min(body.size(), kRecordBytes);
+    }
     if (more) return;
     if (!keys_->intact()) state_->note_damage("a key does not match its digest");
     keys_.reset();
@@ -224,20 +171,21 @@ size_t CopyOnUpdateCursor::move_path_to(const Node* node) {
   return name_at_ + shared;
 }
 
-void CopyOnUpdateCursor::emit_nodes(size_t size) {
+bool CopyOnUpdateCursor::emit_nodes(size_t size) {
+  constexpr size_t kSkipBytes = 16;  // a node that is not due takes about the time of so many
+  size_t skipped = 0;
+  const auto visit = [&](Node* node) {
+    node != nullptr&& due(node) ? emit(node) : static_cast<void>(skipped += kSkipBytes);
+  };
+  const auto has_room = [&] { return pending_.size() - fetched_ + skipped < std::max<size_t>(size, 1); };
   if (takes_all()) {
     Walk walk(turn_);  // the tree does not change in here
-    for (; walk.node() != nullptr && pending_.size() - fetched_ < size; walk.next()) {
-      if (due(walk.node())) emit(walk.node());
-    }
+    for (; walk.node() != nullptr && has_room(); walk.next()) visit(walk.node());
     turn_ = walk.node();
-    return;
+    return turn_ == nullptr;
   }
-  const auto& changed = state_->changes.nodes();
-  for (; changed_turn_ < changed_end_ && pending_.size() - fetched_ < size; ++changed_turn_) {
-    Node* node = changed[changed_turn_];
-    if (node != nullptr && due(node)) emit(node);
-  }
+  for (; changed_turn_ < changed_end_ && has_room(); ++changed_turn_) visit(state_->changes.nodes()[changed_turn_]);
+  return changed_turn_ == changed_end_;
 }
 
 void CopyOnUpdateCursor::fetch(size_t size, Bytes* out) {
@@ -252,29 +200,30 @@ void CopyOnUpdateCursor::fetch(size_t size, Bytes* out) {
 
 bool CopyOnUpdateCursor::next(size_t size_hint, Bytes* out) {
   CONCLAVE_ASSERT(state_ != nullptr);
-  if (stage_ == Stage::preamble) {
-    out->append(std::exchange(preamble_, {}));
-    stage_ = Stage::nodes;
+  if (stage_ == Stage::head) {
+    out->append(std::exchange(header_, {}));
+    tables_->read(TablesWalk::kLocks, size_hint, out);
+    if (tables_->has_read(TablesWalk::kLocks)) stage_ = Stage::nodes;
     return true;
   }
   if (stage_ == Stage::nodes) {
-    emit_nodes(size_hint);
-    if (!pending_.empty()) {
+    if (!emit_nodes(size_hint) || !pending_.empty()) {
       part_ = takes_all() ? SnapshotPart::nodes : SnapshotPart::rest;
       fetch(size_hint, out);
       return true;
     }
-    stage_ = Stage::tables;
-  }
-  if (stage_ == Stage::tables) {
     part_ = SnapshotPart::rest;
     CONCLAVE_ASSERT(!takes_all() || nodes_emitted_ == nodes_total_);
     state_->check_sum(emitted_sum_, due_sum_);
-    emit_locks();
-    emit_calls();
-    emit_bytes(Record::secret, secret_);
-    emit_bytes(Record::membership, membership_);
-    stage_ = Stage::keys;
+    stage_ = Stage::tables;
+  }
+  if (stage_ == Stage::tables) {
+    if (pending_.size() - fetched_ <= size_hint) tables_->read(TablesWalk::kTables, size_hint, &pending_);
+    if (tables_->has_read(TablesWalk::kTables)) {
+      emit_bytes(Record::secret, secret_);
+      emit_bytes(Record::membership, membership_);
+      stage_ = Stage::keys;
+    }
   }
   if (stage_ == Stage::keys && (!keys_ || pending_.size() - fetched_ <= size_hint)) emit_keys(size_hint);
   fetch(size_hint, out);

@@ -31,6 +31,8 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
 
   bool next(size_t size_hint, Bytes* out) override;
   SnapshotPart part() const override { return part_; }
+  bool is_in_head() const override { return stage_ == Stage::head; }
+  size_t held_bytes() const override { return pending_.size() - fetched_ + (tables_ ? tables_->held_bytes() : 0); }
   uint64_t nodes_total() const override { return nodes_total_; }
   uint64_t nodes_emitted() const override { return nodes_emitted_; }
   bool intact() const override { return intact_; }
@@ -38,28 +40,32 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   // The state is about to change `node` (C2), or to free it.
   void before_change(Node* node);
   void before_erase(Node* node);
+  void on_moved(const Node* from, Node* to) {
+    if (turn_ == from) turn_ = to;
+    if (parent_ == from) parent_ = to;
+    if (last_ == from) last_ = to;
+  }
   // The state goes away first: nothing more can be emitted.
   void detach() {
     keys_.reset();
+    tables_.reset();
     state_ = nullptr;
   }
 
  private:
-  enum class Stage { preamble, nodes, tables, keys, done };
+  enum class Stage { head, nodes, tables, keys, done };
 
   bool due(const Node* node) const {
     return node->snapshot_mark < mark_ && (takes_all() || node->snapshot_mark > state_->changes.whole());
   }
   bool takes_all() const { return scope_ == SnapshotScope::whole; }
   void emit(Node* node);
-  // Nodes in their turn, until `size` bytes are pending or none is left.
-  void emit_nodes(size_t size);
+  // Nodes in their turn, until `size` bytes are pending or as many were passed over. Returns true when none is left.
+  bool emit_nodes(size_t size);
   void fetch(size_t size, Bytes* out);
   // Makes path_ that of `node`; how many of its first bytes stayed.
   size_t move_path_to(const Node* node);
-  Bytes preamble() const;
-  void emit_locks();
-  void emit_calls();
+  Bytes header() const;
   // Some more of the keyspace; after the last of it, the end of the snapshot.
   void emit_keys(size_t size);
   void emit_bytes(snapshot::Record record, const Bytes& bytes);
@@ -70,7 +76,7 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   Node* turn_;               // of all nodes
   size_t changed_turn_ = 0;  // of those that changed: place in the set
   size_t changed_end_ = 0;
-  Stage stage_ = Stage::preamble;
+  Stage stage_ = Stage::head;
   SnapshotPart part_ = SnapshotPart::rest;
   uint64_t nodes_total_;
   uint64_t nodes_emitted_ = 0;
@@ -78,9 +84,8 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   uint64_t due_sum_;          // ... and what that has to come to
   bool intact_ = true;
   // Captured at the beginning.
-  Bytes preamble_;
-  LockTable::Map locks_;
-  KeptReplies::Map calls_;
+  Bytes header_;
+  std::optional<TablesWalk> tables_;
   Bytes secret_;
   Bytes membership_;
   std::optional<keys::Cursor> keys_;  // nothing: the keyspace is not open, or emitted

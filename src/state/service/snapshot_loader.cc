@@ -256,27 +256,27 @@ Result<Node*> SnapshotLoader::make_node(BytesView data, bool data_is_null) {
   if (parent_ == nullptr) return reject(fmt::format("node {} comes before its parent", path_));
   if (name.empty()) return reject(fmt::format("node {} has no name", path_));
   if (name.size() > Tree::kNameBytesMax) return reject(fmt::format("a node has a name of {} bytes", name.size()));
-  if (changing_ || parent_->child_count() == 0) {
-    const uint64_t hash = path_hash(parent_path(path_));
-    state_->leave_children(*parent_, hash);
-    parents_.emplace_back(parent_, hash);
+  if (parent_ != open_parent_) {
+    enter_parent();
+    open_parent_ = parent_;
+    open_parent_hash_ = path_hash(parent_path(path_));
+    state_->leave_children(*parent_, open_parent_hash_);
   }
   Node* node = state_->tree.insert(parent_, name, data, data_is_null);
   if (node == nullptr) return reject(fmt::format("node {} twice", path_));
-  if (changing_) enter_parents();
+  if (changing_) enter_parent();
   return node;
 }
 
-void SnapshotLoader::enter_parents() {
-  for (const auto& [parent, hash] : parents_) state_->enter_children(*parent, hash);
-  parents_.clear();
+void SnapshotLoader::enter_parent() {
+  if (open_parent_ != nullptr) state_->enter_children(*std::exchange(open_parent_, nullptr), open_parent_hash_);
 }
 
 Result<> SnapshotLoader::take_changes(Decoder& in) {
   const Zxid since(in.fixed<uint64_t>());
   if (!in.done() || !continues_ || changing_ || nodes_seen_ == 0) return reject("misplaced changes");
   changing_ = true;
-  enter_parents();
+  enter_parent();
   state_->changes.begin_whole(state_->tree, since);
   path_.clear();
   name_at_ = 0;
@@ -377,15 +377,31 @@ Result<> SnapshotLoader::take_end(Decoder& in) {
   return {};
 }
 
+bool SnapshotLoader::settle(Budget& budget) {
+  if (!ended_ || !failure_.empty()) return true;
+  const std::vector<Node*>& changed = state_->changes.nodes();
+  for (; settled_ < changed.size(); ++settled_, budget.spend(cost::kUpdate)) {
+    if (budget.is_spent()) return false;
+    if (changed[settled_] != nullptr) changed_sum_ += state_->digest_of(*changed[settled_]);
+  }
+  // From here on only nodes hold the ACLs.
+  for (; !acls_held_.empty(); acls_held_.pop_back(), budget.spend(cost::kStep)) {
+    if (budget.is_spent()) return false;
+    state_->acls.release(acls_held_.back());
+  }
+  return true;
+}
+
 Result<> SnapshotLoader::finish() {
   if (!failure_.empty()) return fail(ErrorKind::corrupt, failure_);
   CONCLAVE_ASSERT(!finished_);
   if (!ended_) return reject(fmt::format("it stops after {} nodes, before its end", nodes_seen_));
   if (auto keys = keys_.finish(); !keys) return reject(keys.error().message);
-  enter_parents();
+  enter_parent();
   if (!changing_) state_->changes.begin_whole(state_->tree, zxid_);
-  state_->sum_unchanged();
-  for (const uint32_t id : acls_held_) state_->acls.release(id);  // from here on only nodes hold them
+  Budget all = Budget::unlimited();
+  settle(all);
+  state_->unchanged_sum = state_->digest_sum - changed_sum_;
   state_->last_zxid = zxid_;
   state_->last_time_ms = state_->turned_back_ms = time_ms_;
   if (state_->digest() != digest_expected_)

@@ -25,6 +25,7 @@ class SnapshotLoader final : public Service::Loader {
   ~SnapshotLoader() override;
 
   Result<> feed(BytesView chunk) override;
+  bool settle(Budget& budget) override;
   Result<> finish() override;
 
  private:
@@ -37,7 +38,7 @@ class SnapshotLoader final : public Service::Loader {
   Result<> take_node(Decoder& in);
   // At path_, beneath parent_.
   Result<Node*> make_node(BytesView data, bool data_is_null);
-  void enter_parents();
+  void enter_parent();
   Result<> take_changes(Decoder& in);
   Result<> take_erased(BytesView path);
   // Out of the digest and all lists, to be changed or erased.
@@ -75,9 +76,12 @@ class SnapshotLoader final : public Service::Loader {
   size_t name_at_ = 0;
   Node* parent_ = nullptr;
   Node* last_node_ = nullptr;
-  // Nodes with children, and the hashes of their paths: how many children there are enters the digest when all of them
-  // are there.
-  std::vector<std::pair<Node*, uint64_t>> parents_;
+  // The node that is getting children, and the hash of its path: their number enters the digest when another one does.
+  Node* open_parent_ = nullptr;
+  uint64_t open_parent_hash_ = 0;
+  // Of the nodes that have changed since the nodes that were taken over: how many are summed up, and their digests.
+  size_t settled_ = 0;
+  uint64_t changed_sum_ = 0;
 };
 
 }  // namespace conclave::state

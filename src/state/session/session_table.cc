@@ -62,8 +62,8 @@ void SessionTable::remove_ephemeral(SessionId id, std::string_view path) {
   --ephemeral_count_;
 }
 
-void SessionTable::clear() {
-  sessions_.clear();
+void SessionTable::clear(Discarded& discarded) {
+  discarded.take(sessions_, [](auto& session, Discarded& all) { all.take(session.second.ephemerals); });
   ephemeral_count_ = 0;
   digest_ = 0;
 }

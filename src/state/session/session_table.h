@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/crypto/secret.h"
 #include "base/ids.h"
+#include "base/work/discarded.h"
 
 namespace conclave::state {
 
@@ -49,7 +50,7 @@ class SessionTable {
   uint64_t ephemeral_count() const { return ephemeral_count_; }
   // Sum, wrapping, of session_digest over all.
   uint64_t digest() const { return digest_; }
-  void clear();
+  void clear(Discarded& discarded);
 
  private:
   Map sessions_;

@@ -61,7 +61,8 @@ TEST(SessionTable, DigestIsOfTheContents) {  // S1
   a.move(SessionId(1), kTwo);
   EXPECT_EQ(a.find(SessionId(1))->owner, kTwo);
   EXPECT_EQ(a.digest(), b.digest());
-  a.clear();
+  Discarded discarded;
+  a.clear(discarded);
   EXPECT_EQ(a.digest(), 0u);
   EXPECT_EQ(a.size(), 0u);
 }

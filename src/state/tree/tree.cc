@@ -106,6 +106,21 @@ Node* Tree::find(std::string_view path) const {
   return node;
 }
 
+Node* Tree::first_from(std::string_view path) const {
+  Node* node = root_;
+  Node* later = nullptr;  // the first node behind the subtree of `node`
+  for (std::string_view name; path != kRootPath && next_component(&path, &name);) {
+    if (!node->extension) return later;
+    const Children& children = node->extension->children;
+    auto child = children.lower_bound(name);
+    if (child == children.end()) return later;
+    node = *child;
+    if (node->name() != name) return node;
+    if (++child != children.end()) later = *child;
+  }
+  return node;
+}
+
 Node* Tree::find_child(const Node* parent, std::string_view name) const {
   if (!parent->extension) return nullptr;
   if (Node* known = recent_.find(parent, name)) return known;
@@ -166,19 +181,48 @@ void Tree::set_data(Node* node, BytesView data, bool is_null) {
   if (!data.empty()) std::memcpy(node->data_is_in_room() ? node->room() : node->block(), data.data(), data.size());
 }
 
-void Tree::clear() {
-  recent_.forget_all();
-  // Without recursion: a tree may be as deep as its longest path.
-  std::vector<std::unique_ptr<Extension>> due;
-  if (root_->extension) due.push_back(std::move(root_->extension));
-  while (!due.empty()) {
-    const std::unique_ptr<Extension> extension = std::move(due.back());
-    due.pop_back();
-    for (Node* node : extension->children) {
-      if (node->extension) due.push_back(std::move(node->extension));
-      free(node);
+void Tree::move_data(Node* node) {
+  if (node->data_is_in_room()) return;
+  char* const block = new char[Node::kHashBytes + node->data_size];
+  std::memcpy(block, node->block() - Node::kHashBytes, Node::kHashBytes + node->data_size);
+  free_block(node);
+  node->set_block(block + Node::kHashBytes);
+}
+
+Node* Tree::move(Node* node) {
+  recent_.forget(node);
+  const auto place = node->parent->extension->children.find(node);
+  const size_t behind = node->name_size + node->room_size;
+  Node* const moved = new (::operator new(sizeof(Node) + behind)) Node(std::move(*node));
+  std::memcpy(moved->room() - moved->name_size, node->room() - moved->name_size, behind);
+  const_cast<Node*&>(*place) = moved;  // NOLINT(cppcoreguidelines-pro-type-const-cast): the name stays
+  if (moved->extension) {
+    moved->extension = std::make_unique<Extension>(std::move(*moved->extension));
+    for (Node* const child : moved->extension->children) {
+      recent_.forget(child);
+      child->parent = moved;
     }
   }
+  ::operator delete(node);
+  return moved;
+}
+
+void Tree::discard_children(Node* node, Discarded& discarded) {
+  if (!node->extension) return;
+  discarded.take(node->extension->children, [](Node* child, Discarded& all) {
+    discard_children(child, all);
+    free(child);
+  });
+}
+
+void Tree::clear() {
+  Discarded discarded;
+  clear(discarded);
+}
+
+void Tree::clear(Discarded& discarded) {
+  recent_.forget_all();
+  discard_children(root_, discarded);
   free(root_);
   root_ = make("", 0);
   node_count_ = 1;

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/work/discarded.h"
 #include "state/tree/node.h"
 #include "state/tree/recent_nodes.h"
 
@@ -27,6 +28,8 @@ class Tree {
   Node* root() const { return root_; }
   // Null when there is none. Walks the components; no allocation.
   Node* find(std::string_view path) const;
+  // The node at this path, or the next one in the order of a Walk. Null: there is none.
+  Node* first_from(std::string_view path) const;
   Node* find_child(const Node* parent, std::string_view name) const;
 
   // A new node; null when there is a child of that name. Cheapest when the name comes after those of all siblings.
@@ -38,6 +41,11 @@ class Tree {
   void set_data(Node* node, BytesView data, bool is_null = false);
   // Back to a lone root with all fields zero.
   void clear();
+  void clear(Discarded& discarded);
+  // Moves the data of a node to a new allocation, so that the allocator can give up pages that are mostly free.
+  static void move_data(Node* node);
+  // Likewise for the node itself, whose new address it returns. REQUIRES: not the root.
+  Node* move(Node* node);
 
   static std::string path_of(const Node* node);
   // Of the node and its descendants; nothing for null.
@@ -53,6 +61,7 @@ class Tree {
  private:
   static Node* make(std::string_view name, size_t data_size);
   static void free(Node* node);
+  static void discard_children(Node* node, Discarded& discarded);
   static void free_block(Node* node);  // of its data, if they have one
   static size_t path_size(const Node* node);
   // Adds `change`, which may wrap around, to the totals of the ancestors.
@@ -75,6 +84,8 @@ class Walk {
   // Null after the last.
   Node* node() const { return node_; }
   void next();
+  // Tree::move() has given its node this address.
+  void on_moved(Node* moved) { node_ = moved; }
 
  private:
   Node* node_;

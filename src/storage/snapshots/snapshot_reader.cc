@@ -160,6 +160,31 @@ Result<SnapshotTotals> read_snapshot(env::Files& files, const std::string& path,
   return reader->totals(*meta);
 }
 
+class StateChunks::Impl : public Reader {
+ public:
+  explicit Impl(Reader reader) : Reader(std::move(reader)) {}
+};
+StateChunks::StateChunks(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+StateChunks::StateChunks(StateChunks&&) noexcept = default;
+StateChunks& StateChunks::operator=(StateChunks&&) noexcept = default;
+StateChunks::~StateChunks() = default;
+
+Result<StateChunks> StateChunks::open(env::Files& files, const std::string& path) {
+  auto reader = Reader::open(files, path);
+  if (!reader) return std::unexpected(reader.error());
+  if (const auto meta = reader->header(); !meta) return std::unexpected(meta.error());
+  return StateChunks(std::make_unique<Impl>(std::move(*reader)));
+}
+
+Result<std::optional<Bytes>> StateChunks::next() {
+  const auto chunk = impl_->next();
+  if (!chunk) return std::unexpected(chunk.error());
+  if (!*chunk) return std::nullopt;
+  const auto data = impl_->data(**chunk);
+  if (!data) return std::unexpected(data.error());
+  return Bytes(*data);
+}
+
 class LastingChunks::Impl : public Reader {
  public:
   explicit Impl(Reader reader) : Reader(std::move(reader)) {}

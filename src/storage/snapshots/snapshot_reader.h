@@ -45,6 +45,23 @@ enum class AtBadChunk : uint8_t { stop, go_on };
 Result<SnapshotTotals> read_snapshot(env::Files& files, const std::string& path, AtBadChunk at_bad_chunk,
                                      const std::function<Result<>(const SnapshotChunkSeen&)>& on_chunk);
 
+// The state in a file, chunk by chunk.
+class StateChunks {
+ public:
+  static Result<StateChunks> open(env::Files& files, const std::string& path);
+  StateChunks(StateChunks&&) noexcept;
+  StateChunks& operator=(StateChunks&&) noexcept;
+  ~StateChunks();
+
+  // nullopt: no more.
+  Result<std::optional<Bytes>> next();
+
+ private:
+  class Impl;
+  explicit StateChunks(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
 // The lasting chunks of a file as they are stored, one after another.
 class LastingChunks {
  public:

@@ -79,6 +79,27 @@ class SnapshotStoreImpl final : public SnapshotStore {
     return ok;
   }
 
+  NextChunk read_chunks(const SnapshotFile& file) override {
+    struct Reading {
+      std::string path;
+      std::optional<StateChunks> chunks = {};
+      Result<std::optional<Bytes>> chunk = {};
+
+      Result<std::optional<Bytes>> next(env::Files& files) {
+        if (chunks) return chunks->next();
+        auto opened = StateChunks::open(files, path);
+        return opened ? chunks.emplace(*std::move(opened)).next() : std::unexpected(opened.error());
+      }
+    };
+    return [this, reading = std::make_shared<Reading>(state_->path(file.name))](auto done) {
+      state_->worker.submit([state = std::shared_ptr<const SnapshotState>(state_),
+                             reading] { reading->chunk = reading->next(state->files); },
+                            [alive = std::weak_ptr(alive_), reading, done = std::move(done)]() mutable {
+                              if (!alive.expired()) done(std::move(reading->chunk));
+                            });
+    };
+  }
+
   Result<> quarantine(const SnapshotFile& file) override {
     const std::string name = file.name;  // `file` may be an element of the list
     if (auto ok = put_aside(*state_, name); !ok) return ok;

@@ -85,6 +85,10 @@ class SnapshotStore {
   virtual const std::vector<SnapshotFile>& list() const = 0;
   // Streams the chunks of state in a file through `feed`, verifying each. Blocking: at start and in tools.
   virtual Result<> load(const SnapshotFile& file, const std::function<Result<>(BytesView chunk)>& feed) = 0;
+  // The same on the worker, for a file that was verified. Each call of the result reads one chunk, and gives `done`
+  // nothing after the last one. One call at a time.
+  using NextChunk = std::function<void(std::move_only_function<void(Result<std::optional<Bytes>>)> done)>;
+  virtual NextChunk read_chunks(const SnapshotFile& file) = 0;
   // A file found corrupt: renamed aside, so that it is kept for the operator and never chosen again.
   virtual Result<> quarantine(const SnapshotFile& file) = 0;
 

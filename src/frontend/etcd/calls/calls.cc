@@ -114,9 +114,9 @@ void Calls::on_cluster(const CallPtr& call, BytesView request) {
     case Method::defragment:
       return with<api::Empty>(*call, request, [&](auto) { cluster_.defragment(*call); });
     case Method::hash:
-      return with<api::Empty>(*call, request, [&](auto) { cluster_.hash(*call, {}); });
+      return with<api::Empty>(*call, request, [&](auto) { cluster_.hash(call, {}); });
     case Method::hash_kv:
-      return with<api::RevisionRequest>(*call, request, [&](auto m) { cluster_.hash(*call, m); });
+      return with<api::RevisionRequest>(*call, request, [&](auto m) { cluster_.hash(call, m); });
     case Method::move_leader:
       return with<api::MoveLeaderRequest>(*call, request, [&](auto m) { cluster_.move_leader(call, m); });
     default:

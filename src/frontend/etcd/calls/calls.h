@@ -46,7 +46,7 @@ class Calls {
   LongAnswers long_answers_{cell_};
   KvCalls kv_{cell_, long_answers_};
   LeaseCalls leases_{cell_, long_answers_};
-  ClusterCalls cluster_{cell_};
+  ClusterCalls cluster_{cell_, long_answers_};
   AuthCalls auth_{cell_};
   uint64_t requests_ = 0;
   bool told_of_grpc_ = false;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/server_number.h"
+#include "state/keys/read/scan.h"
 
 namespace conclave::frontend::etcd {
 
@@ -64,20 +65,24 @@ void ClusterCalls::defragment(Call& call) const {
   if (cell_.admits(call, true)) call.reply(api::Empty{});
 }
 
-void ClusterCalls::hash(Call& call, const api::RevisionRequest& request) const {
-  if (!cell_.admits(call, true)) return;
+void ClusterCalls::hash(const CallPtr& call, const api::RevisionRequest& request) {
+  if (!cell_.admits(*call, true)) return;
   const keys::Keyspace& keyspace = cell_.keyspace();
-  if (request.revision > keyspace.revision()) return call.finish(keys::Code::future_revision);
-  if (request.revision > 0 && request.revision < keyspace.compacted()) return call.finish(keys::Code::compacted);
-  uint64_t sum = 1;
+  if (request.revision > keyspace.revision()) return call->finish(keys::Code::future_revision);
+  if (request.revision > 0 && request.revision < keyspace.compacted()) return call->finish(keys::Code::compacted);
   const keys::Moment moment{.revision = request.revision > 0 ? request.revision : keyspace.revision()};
-  keyspace.for_each(keys::kEverything, moment, [&](const keys::Version& version) {
-    sum += version.digest;
-    return true;
-  });
-  call.reply(api::HashResponse{.header = cell_.header(),
-                               .hash = static_cast<uint32_t>(sum ^ sum >> 32),
-                               .compact_revision = call.method() == api::Method::hash_kv ? keyspace.compacted() : 0});
+  api::HashResponse response{.header = cell_.header(),
+                             .compact_revision = call->method() == api::Method::hash_kv ? keyspace.compacted() : 0};
+  long_answers_.work(call, "etcd hash", keyspace.pin(keyspace.first_change_after(moment)), 0,
+                     [call, response, scan = keys::Scan(keyspace, keys::kEverything, moment),
+                      sum = uint64_t{1}](Budget& budget) mutable {
+                       size_t looked_at = 0;
+                       const auto add = [&sum](const keys::Version& version) { return sum += version.digest(), true; };
+                       if (!scan.advance(budget, &looked_at, add)) return false;
+                       response.hash = static_cast<uint32_t>(sum ^ sum >> 32);
+                       call->reply(response);
+                       return true;
+                     });
 }
 
 void ClusterCalls::move_leader(const CallPtr& call, const api::MoveLeaderRequest& request) {

@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "frontend/etcd/calls/long_answers.h"
 #include "frontend/etcd/core/cell.h"
 
 namespace conclave::frontend::etcd {
@@ -13,13 +14,13 @@ inline constexpr std::string_view kEtcdClusterVersion = "3.5.0";
 
 class ClusterCalls {
  public:
-  explicit ClusterCalls(Cell& cell) : cell_(cell) {}
+  ClusterCalls(Cell& cell, LongAnswers& long_answers) : cell_(cell), long_answers_(long_answers) {}
 
   void member_list(const CallPtr& call, const api::MemberListRequest& request);
   void status(Call& call) const;
   void alarm(Call& call, const api::AlarmRequest& request) const;
   void defragment(Call& call) const;
-  void hash(Call& call, const api::RevisionRequest& request) const;
+  void hash(const CallPtr& call, const api::RevisionRequest& request);
   void move_leader(const CallPtr& call, const api::MoveLeaderRequest& request);
   // Says which command does it.
   static void refuse(Call& call);
@@ -32,6 +33,7 @@ class ClusterCalls {
   void wait_for_master(const CallPtr& call, ReplicaId master);
 
   Cell& cell_;
+  LongAnswers& long_answers_;
   Alive alive_;
 };
 

@@ -77,10 +77,24 @@ void KvCalls::txn(const CallPtr& call, keys::TxnRequest request, size_t bytes) {
 }
 
 void KvCalls::read(const CallPtr& call, keys::TxnRequest txn, size_t bytes) {
-  const keys::Verdict verdict = keys::judge_read(cell_.keyspace(), txn, call->caller());
+  keys::ReadJudge judge(cell_.keyspace());
+  const auto verdict = cell_.context().executor.jobs().within_turn(
+      [&](Budget& budget) { return judge.judge(txn, call->caller(), budget); });
+  if (verdict) return answer_read(call, std::move(txn), bytes, *verdict);
+  CONCLAVE_PROBE("etcd.compared-in-slices");
+  keys::Pin pin = judge.pin();
+  long_answers_.work(call, "etcd compare", std::move(pin), 2 * bytes,
+                     [this, call, txn = std::move(txn), bytes, judge = std::move(judge)](Budget& budget) mutable {
+                       const auto late = judge.judge(txn, call->caller(), budget);
+                       if (late) answer_read(call, std::move(txn), bytes, *late);
+                       return late.has_value();
+                     });
+}
+
+void KvCalls::answer_read(const CallPtr& call, keys::TxnRequest txn, size_t bytes, const keys::Verdict& verdict) {
   if (cell_.records()) record(*call, txn, verdict);
   if (verdict.code != keys::Code::ok) return call->finish(verdict.code);
-  auto response = respond(*call, txn, verdict);
+  auto response = respond(*call, txn, verdict, /*is_pinned=*/true);
   response ? reply(call, *std::move(response), std::move(txn), bytes, verdict) : call->finish(response.error());
 }
 
@@ -93,7 +107,7 @@ void KvCalls::write(CallPtr call, keys::Request request) {
     if (cell_.records()) record(*call, txn, answer);
     if (!answer || answer->code != keys::Code::ok) return call->finish(status_of(answer));
     if (!call->is_open()) return;
-    auto response = respond(*call, txn, *answer);
+    auto response = respond(*call, txn, *answer, /*is_pinned=*/false);
     if (response) return reply(call, *std::move(response), std::move(txn), bytes, *answer);
     if (response.error() == keys::Code::compacted && !answer->changed) {  // the verdict came late, and did nothing
       CONCLAVE_PROBE("etcd.verdict-compacted");
@@ -106,10 +120,11 @@ void KvCalls::write(CallPtr call, keys::Request request) {
 }
 
 std::expected<keys::Response, keys::Code> KvCalls::respond(const Call& call, const keys::TxnRequest& txn,
-                                                           const keys::Verdict& verdict) {
+                                                           const keys::Verdict& verdict, bool is_pinned) {
   const size_t copied_bytes_max = call.is_blocked() ? 4 << 10 : 64 << 10;
-  return cell_.context().executor.jobs().within_turn(
-      [&](Budget& budget) { return keys::respond(cell_.keyspace(), txn, verdict, copied_bytes_max, budget); });
+  return cell_.context().executor.jobs().within_turn([&](Budget& budget) {
+    return keys::respond(cell_.keyspace(), txn, verdict, copied_bytes_max, budget, is_pinned);
+  });
 }
 
 void KvCalls::reply(const CallPtr& call, keys::Response&& response, keys::TxnRequest&& txn, size_t bytes,
@@ -131,10 +146,10 @@ void KvCalls::reply(const CallPtr& call, keys::Response&& response, keys::TxnReq
                     .note = note_of_changes(verdict)};
   for (const auto& selection : kept->second.selections) {
     answer.scratch_bytes += selection->scratch_bytes();
-    answer.message.fill(std::visit([](const void* field) { return field; }, selection->field()),
-                        [&selection = *selection](Budget& budget, LongMessage& message) {
-                          return selection.read(budget, [&](const keys::Entry& entry) { message.add(entry, budget); });
-                        });
+    answer.message->fill(std::visit([](const void* field) { return field; }, selection->field()),
+                         [&selection = *selection](Budget& budget, LongMessage& message) {
+                           return selection.read(budget, [&](const keys::Entry& entry) { message.add(entry, budget); });
+                         });
   }
   long_answers_.send(call, std::move(answer));
 }

@@ -21,9 +21,10 @@ class KvCalls {
 
  private:
   void read(const CallPtr& call, keys::TxnRequest txn, size_t bytes);
+  void answer_read(const CallPtr& call, keys::TxnRequest txn, size_t bytes, const keys::Verdict& verdict);
   void write(CallPtr call, keys::Request request);
   std::expected<keys::Response, keys::Code> respond(const Call& call, const keys::TxnRequest& txn,
-                                                    const keys::Verdict& verdict);
+                                                    const keys::Verdict& verdict, bool is_pinned);
   void reply(const CallPtr& call, keys::Response&& response, keys::TxnRequest&& txn, size_t bytes,
              const keys::Verdict& verdict);
   void record(const Call& call, const keys::TxnRequest& txn, const Cell::Answer& answer) const;

@@ -137,7 +137,7 @@ void LeaseCalls::reply_with_keys(const CallPtr& call, api::TimeToLiveResponse re
       .scratch_bytes = lease->second.keys.size() * sizeof(void*),
       .prepare = [list, call, &keyspace](Budget& budget) { return list->collect(keyspace, call->caller(), budget); },
       .message = LongMessage(*call, &list->response)};
-  answer.message.fill(&list->response.keys, std::bind_front(&LeaseKeys::read, list));
+  answer.message->fill(&list->response.keys, std::bind_front(&LeaseKeys::read, list));
   long_answers_.send(call, std::move(answer));
 }
 
@@ -156,7 +156,7 @@ void LeaseCalls::list_by_id(const CallPtr& call) {
                     .grown_bytes = std::bind_front(&LeaseIds::bytes, list),
                     .prepare = begin,
                     .message = LongMessage(*call, &list->response)};
-  answer.message.fill(&list->response.leases, std::bind_front(&LeaseIds::read, list));
+  answer.message->fill(&list->response.leases, std::bind_front(&LeaseIds::read, list));
   long_answers_.send(call, std::move(answer));
 }
 

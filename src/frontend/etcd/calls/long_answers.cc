@@ -44,6 +44,11 @@ void LongAnswers::send(CallPtr call, LongAnswer answer) {
   admit();
 }
 
+void LongAnswers::work(CallPtr call, std::string_view name, keys::Pin pin, size_t bytes,
+                       std::move_only_function<bool(Budget&)> step) {
+  send(std::move(call), {.name = name, .pin = std::move(pin), .bytes = bytes, .prepare = std::move(step)});
+}
+
 void LongAnswers::admit() {
   for (; !waiting_.empty(); waiting_.erase(waiting_.begin())) {
     Running& next = *running_.at(*waiting_.begin());
@@ -64,7 +69,8 @@ env::Progress LongAnswers::step(uint64_t number, Budget& budget) {
   }
   const auto progress = advance(running, budget);
   if (progress && *progress != env::Progress::done) return *progress;
-  end_call(*running.call, progress ? api::Status() : progress.error(), running.answer);
+  if (running.answer.message || !progress)
+    end_call(*running.call, progress ? api::Status() : progress.error(), running.answer);
   bytes_ -= running.answer.bytes;
   if (running.is_admitted) scratch_bytes_ -= running.answer.scratch_bytes;
   waiting_.erase(number);
@@ -86,7 +92,8 @@ std::expected<env::Progress, api::Status> LongAnswers::advance(Running& running,
     running.is_prepared = true;
     running.last_progress = now;
   }
-  const auto progress = answer.message.step(budget);
+  if (!answer.message) return env::Progress::done;
+  const auto progress = answer.message->step(budget);
   if (!progress) return std::unexpected(api::status_of(progress.error()));
   if (*progress != env::Progress::blocked || !running.call->is_blocked(0)) running.last_progress = now;
   const bool is_in_the_way = (answer.scratch_bytes > 0 && !waiting_.empty()) || bytes_ > bytes_max() / 2;

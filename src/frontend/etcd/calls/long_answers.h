@@ -24,8 +24,8 @@ struct LongAnswer {
   std::function<size_t()> grown_bytes;  // what `bytes` has become, if it can grow
   // Is called until it returns true, before the message is read. It owns what the message points to.
   std::move_only_function<std::expected<bool, keys::Code>(Budget&)> prepare;
-  LongMessage message;
-  std::string note;  // if the request has changed something; it is appended to the text of an error
+  std::optional<LongMessage> message;  // nothing: prepare answers the call, or passes it on
+  std::string note;                    // if the request has changed something; it is appended to the text of an error
 };
 
 class LongAnswers {
@@ -39,6 +39,9 @@ class LongAnswers {
   }
   // Sends the answer and ends the call, maybe from inside.
   void send(CallPtr call, LongAnswer answer);
+  // Runs `step` as a job until it returns true, with the pin held. Ends the call if that has to be given up.
+  void work(CallPtr call, std::string_view name, keys::Pin pin, size_t bytes,
+            std::move_only_function<bool(Budget&)> step);
   size_t size() const { return running_.size(); }
 
  private:

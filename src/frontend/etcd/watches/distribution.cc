@@ -45,7 +45,7 @@ bool Distribution::advance(Budget& budget) {
     if (pin_.holds()) keep_history();
     if (delivered_ == keyspace_.revision()) return true;
     position_ = keyspace_.first_change_of(std::exchange(next_, keyspace_.revision() + 1));
-    end_ = keyspace_.end_of_changes();
+    end_ = keyspace_.end_of_revisions();
     due_in_all_ = 0;
   }
   return false;
@@ -75,7 +75,7 @@ bool Distribution::match(const SpanIndex& index, const keys::Version& change, Bu
         budget.spend(cost::kItem);
       } else if (++due_in_all_ > kDueInAllMax || watch.due.size() > kDueMax) {
         flooded.push_back(&watch);
-        budget.spend(cost::kUpdate);
+        budget.spend(3 * cost::kUpdate);
       }
     }
     if (budget.is_spent()) last_matched_ = watch.shared_from_this();

@@ -26,7 +26,7 @@ Watch::Watch(Call& its_call, api::WatchCreate request, uint64_t its_number)
 }
 
 size_t Watch::bytes_of(const keys::Version& change) const {
-  const auto size = [](const keys::Version& version) { return 48 + version.key->size + version.value_size; };
+  const auto size = [](const keys::Version& version) { return 48 + version.key->size + version.value_size(); };
   const keys::Version* const before = asked.prev_kv ? replaced_by(change) : nullptr;
   return size(change) + (before == nullptr ? 0 : size(*before));
 }

@@ -20,7 +20,7 @@ void Overlay::add_purge(Purge purge) {
 
 bool Overlay::is_purged(const Version& applied) const {
   return !purges_.empty() &&
-         (purged_leases_.contains(applied.lease) || purged_spans_.covers({applied.key->name(), {}}));
+         (purged_leases_.contains(applied.lease()) || purged_spans_.covers({applied.key->name(), {}}));
 }
 
 Entry Overlay::entry_of(const Keys::value_type& pending) {
@@ -29,25 +29,17 @@ Entry Overlay::entry_of(const Keys::value_type& pending) {
   return entry;
 }
 
-size_t Overlay::for_each(Span span, Visit visit) const {
-  auto pending = keys_.lower_bound(span.key);
-  size_t looked_at = 0;
-  bool goes_on = true;
-  const auto visit_pending = [&] {
-    const Entry entry = entry_of(*pending++);
-    ++looked_at;
-    goes_on = entry.version == 0 || visit(entry);
-  };
-  const size_t applied = keyspace_.for_each(span, {}, [&](const Version& version) {
-    const BytesView key = version.key->name();
-    while (goes_on && pending != keys_.end() && pending->first < key) visit_pending();
-    if (!goes_on) return false;
-    if (pending == keys_.end() || pending->first != key) return goes_on = is_purged(version) || visit(version.entry());
-    visit_pending();
-    return goes_on;
+// The first slice tests all pending keys, so it does not matter which of them are applied before the next one.
+std::optional<bool> Overlay::any_of(Span span, Searches::Progress at, Test test) const {
+  auto pending = at.next_key->empty() ? keys_.lower_bound(span.key) : keys_.end();
+  for (; pending != keys_.end() && !span.ends_before(pending->first); ++pending, at.budget.spend(cost::kStep)) {
+    ++*at.looked_at;
+    if (pending->second.kv.version != 0 && test(entry_of(*pending))) return true;
+  }
+  return keyspace_.any_of(span, {}, at.next_key, at.budget, at.looked_at, [&](const Version& version) {
+    if (!keys_.empty()) at.budget.spend(cost::kStep);
+    return !is_overridden(version) && test(version.entry());
   });
-  while (goes_on && pending != keys_.end() && !span.ends_before(pending->first)) visit_pending();
-  return looked_at + applied;
 }
 
 std::optional<Entry> Overlay::find(BytesView key) const {
@@ -75,16 +67,21 @@ std::vector<int64_t> Overlay::leases() const {
   return all;
 }
 
-bool Overlay::all_keys_of(int64_t lease, absl::FunctionRef<bool(BytesView)> visit) const {
-  if (const auto applied = keyspace_.leases().find(lease); applied != keyspace_.leases().end()) {
-    for (const Key* const key : applied->second.keys) {
-      if (!keys_.contains(key->name()) && !is_purged(*key->newest) && !visit(key->name())) return false;
-    }
+std::optional<bool> Overlay::any_key_of(int64_t lease, Searches::Progress at,
+                                        absl::FunctionRef<bool(BytesView)> test) const {
+  auto pending = at.next_key->empty() ? leased_.lower_bound({lease, {}}) : leased_.end();
+  for (; pending != leased_.end() && pending->first == lease; ++pending, at.budget.spend(cost::kItem)) {
+    if (test(pending->second)) return true;
   }
-  for (auto one = leased_.lower_bound({lease, {}}); one != leased_.end() && one->first == lease; ++one) {
-    if (!visit(one->second)) return false;
+  const auto applied = keyspace_.leases().find(lease);
+  if (applied == keyspace_.leases().end()) return false;
+  const Index& keys = applied->second.keys;
+  const auto first = keys.lower_bound(BytesView(*at.next_key));
+  for (auto key = first; key != keys.end(); ++key, at.budget.spend(cost::kItem)) {
+    if (key != first && at.budget.is_spent()) return *at.next_key = (*key)->name(), std::nullopt;
+    if (!is_overridden(*(*key)->newest) && test((*key)->name())) return true;
   }
-  return true;
+  return false;
 }
 
 std::optional<std::pair<BytesView, BytesView>> Overlay::bounds_of(int64_t lease) const {
@@ -117,41 +114,47 @@ void Overlay::write(const Entry& entry) {
   pending->second = {stamp_, std::move(kv)};
 }
 
-size_t Overlay::write_deletions(const std::vector<BytesView>& keys) {
+bool Overlay::are_few(size_t keys, const Budget& budget) {
+  return keys <= 1 || ((deletions_ += keys) < kPurgeKeysMin && std::cmp_less(keys * cost::kUpdate, budget.left()));
+}
+
+void Overlay::write_deletions(const std::vector<BytesView>& keys, Budget& budget) {
   for (const BytesView key : keys) write({.key = key});
-  return keys.size();
+  budget.spend((1 + keys.size() + purges_.size()) * cost::kUpdate);
 }
 
-size_t Overlay::delete_keys(Span span) {
+void Overlay::delete_keys(Span span, Budget& budget) {
   std::vector<BytesView> keys;
-  for_each(span, [&](const Entry& entry) {
-    keys.push_back(entry.key);
-    return keys.size() < kPurgeKeysMin;
-  });
-  if (keys.size() < kPurgeKeysMin) return write_deletions(keys);
-  keys.clear();
   for (auto one = keys_.lower_bound(span.key); one != keys_.end() && !span.ends_before(one->first); ++one) {
-    keys.emplace_back(one->first);
+    if (one->second.kv.version != 0) keys.emplace_back(one->first);
   }
-  add_purge({stamp_, Bytes(span.key), Bytes(span.end), 0});
-  return write_deletions(keys) + keyspace_.extent(span);
+  if (are_few(keyspace_.extent(span), budget)) {
+    keyspace_.for_each(span, {}, [&](const Version& version) {
+      if (!is_overridden(version)) keys.push_back(version.key->name());
+      return true;
+    });
+  } else {
+    add_purge({stamp_, Bytes(span.key), Bytes(span.end), 0});
+  }
+  write_deletions(keys, budget);
 }
 
-size_t Overlay::end_lease(int64_t lease) {
+void Overlay::end_lease(int64_t lease, Budget& budget) {
   std::vector<BytesView> keys;
-  const bool are_few = all_keys_of(lease, [&](BytesView key) {
-    keys.push_back(key);
-    return keys.size() < kPurgeKeysMin;
-  });
-  grant_lease(lease, 0);
-  if (are_few) return write_deletions(keys);
-  keys.clear();
   for (auto one = leased_.lower_bound({lease, {}}); one != leased_.end() && one->first == lease; ++one) {
     keys.push_back(one->second);
   }
-  add_purge({stamp_, {}, {}, lease});
-  const auto applied = keyspace_.leases().find(lease);
-  return write_deletions(keys) + (applied == keyspace_.leases().end() ? 0 : applied->second.keys.size());
+  grant_lease(lease, 0);
+  if (const auto applied = keyspace_.leases().find(lease); applied == keyspace_.leases().end()) {
+    // Its grant is pending too.
+  } else if (are_few(applied->second.keys.size(), budget)) {
+    for (const Key* const key : applied->second.keys) {
+      if (!is_overridden(*key->newest)) keys.push_back(key->name());
+    }
+  } else {
+    add_purge({stamp_, {}, {}, lease});
+  }
+  write_deletions(keys, budget);
 }
 
 void Overlay::grant_lease(int64_t lease, int64_t ttl_seconds) {

@@ -23,27 +23,30 @@ class Overlay final : public View {
 
   int64_t revision() const override { return revision_; }
   int64_t compacted() const override { return compacted_; }
-  size_t for_each(Span span, Visit visit) const override;
+  std::optional<bool> any_of(Span span, Searches::Progress at, Test test) const override;
   // Valid until the next change.
   std::optional<Entry> find(BytesView key) const;
   // 0: there is no such lease.
   int64_t ttl_seconds(int64_t lease) const;
   std::vector<int64_t> leases() const;
-  // As for_each, in no order. False: `visit` has returned false.
-  bool all_keys_of(int64_t lease, absl::FunctionRef<bool(BytesView)> visit) const;
+  // As any_of, for the keys of a lease.
+  std::optional<bool> any_key_of(int64_t lease, Searches::Progress at, absl::FunctionRef<bool(BytesView)> test) const;
   // A range that has all of them, found at once; nothing: there are none.
   std::optional<std::pair<BytesView, BytesView>> bounds_of(int64_t lease) const;
   const Users& users() const { return users_ ? *users_ : keyspace_.users(); }
 
   // The changes that follow are of the fact with this number, which is higher than those before.
-  void begin(uint64_t stamp) { stamp_ = stamp; }
+  void begin(uint64_t stamp) {
+    stamp_ = stamp;
+    deletions_ = 0;
+  }
   void set_revision(int64_t revision) { revision_ = revision; }
   void set_compacted(int64_t revision) { compacted_ = revision; }
   // Version 0 deletes.
   void write(const Entry& entry);
-  // Both return about how many keys go.
-  size_t delete_keys(Span span);
-  size_t end_lease(int64_t lease);
+  // Both take their work from the budget.
+  void delete_keys(Span span, Budget& budget);
+  void end_lease(int64_t lease, Budget& budget);
   void grant_lease(int64_t lease, int64_t ttl_seconds);
   void change_users(const UsersChange& change);
   // The facts up to this one are applied.
@@ -70,12 +73,16 @@ class Overlay final : public View {
   static Entry entry_of(const Keys::value_type& pending);
   void add_purge(Purge purge);
   bool is_purged(const Version& applied) const;
-  size_t write_deletions(const std::vector<BytesView>& keys);
+  bool is_overridden(const Version& applied) const { return is_purged(applied) || keys_.contains(applied.key->name()); }
+  // Whether the fact may still enter so many deletions one by one.
+  bool are_few(size_t keys, const Budget& budget);
+  void write_deletions(const std::vector<BytesView>& keys, Budget& budget);
 
   const Keyspace& keyspace_;
   int64_t revision_;
   int64_t compacted_;
   uint64_t stamp_ = 0;
+  size_t deletions_ = 0;  // of that fact
   Keys keys_;
   std::set<std::pair<int64_t, BytesView>> leased_;  // those of keys_ that have a lease
   std::map<int64_t, PendingLease> leases_;

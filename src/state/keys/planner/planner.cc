@@ -10,10 +10,8 @@
 namespace conclave::keys {
 namespace {
 
-constexpr uint64_t kDeletionBytes = version_bytes(0) + kHistoryEntryBytes;
-
 uint64_t bytes_of_put(size_t key_size, size_t value_size) {
-  return key_bytes(key_size) + version_bytes(value_size) + kHistoryEntryBytes;
+  return key_bytes(key_size) + version_bytes(value_size) + kHistoryEntryBytes + kDeletionBytes;
 }
 
 bool fits_revision(const KeyValue& kv, int64_t revision) {
@@ -24,13 +22,22 @@ bool fits_revision(const KeyValue& kv, int64_t revision) {
 }  // namespace
 
 std::expected<Planner::Plan, Verdict> Planner::plan(const Request& request, const Context& context) {
+  is_unfinished_ = false;
   if (!open_ && !std::holds_alternative<AnnounceRequest>(request.body)) return refuse(Code::not_open);
   if (const Code code = overlay_.users().admit(request.caller); code != Code::ok) return refuse(code);
   caller_ = &request.caller;
   context_ = context;
   bytes_ = 0;
   overlay_.begin(context.stamp);
+  Budget unlimited = Budget::unlimited();
+  if (context.budget == nullptr) context_.budget = &unlimited;
+  Searches searches = context.continues ? *std::exchange(unfinished_, std::nullopt) : Searches(keyspace_);
+  searches.begin(*context_.budget);
+  searches_ = &searches;
   Planned fact = std::visit([this](const auto& body) { return plan(body); }, request.body);
+  if (is_unfinished_ = searches.is_unfinished(); is_unfinished_) unfinished_ = std::move(searches);
+  searches_ = nullptr;
+  context_.budget = nullptr;
   if (!fact) return std::unexpected(std::move(fact.error()));
   encode_fact(*fact, &fact_);
   return Plan{fact_, bytes_};
@@ -45,10 +52,9 @@ std::unexpected<Verdict> Planner::refuse(Code code) const {
 Planner::Planned Planner::plan(const TxnRequest& txn) {
   if (const Code code = check_form(txn); code != Code::ok) return refuse(code);
   if (!is_permitted(txn, overlay_.users(), *caller_)) return refuse(Code::permission_denied);
-  Effort effort(keyspace_);
-  auto course = decide(txn, overlay_, effort);
+  auto course = decide(txn, overlay_, *searches_);
   if (!course) return refuse(course.error());
-  const auto changes = try_out(*course, effort);
+  const auto changes = try_out(*course);
   if (!changes) return refuse(changes.error());
   if (course->unreadable != Code::ok) return refuse(course->unreadable);
   if (!*changes && !CONCLAVE_PLANT(revision_without_effect)) {
@@ -61,8 +67,9 @@ Planner::Planned Planner::plan(const TxnRequest& txn) {
   for (const Operation* const step : course->steps) {
     if (const auto* const put = std::get_if<PutRequest>(&step->request)) {
       fact.writes.emplace_back(carry_out(*put));
+      context_.budget->spend(cost::kUpdate);
     } else if (const auto* const deletion = std::get_if<DeleteRequest>(&step->request)) {
-      bytes_ += overlay_.delete_keys(span_of(*deletion)) * kDeletionBytes;
+      overlay_.delete_keys(span_of(*deletion), *context_.budget);
       fact.writes.emplace_back(span_of(*deletion));
     }
   }
@@ -70,20 +77,27 @@ Planner::Planned Planner::plan(const TxnRequest& txn) {
 }
 
 // No step writes a key that a later put names (check_form), so the state before them decides.
-std::expected<bool, Code> Planner::try_out(const Course& course, Effort& effort) {
+std::expected<bool, Code> Planner::try_out(const Course& course) {
   bool deletes = false;
   std::set<int64_t> leases;  // whose keys are checked
   for (const Operation* const step : course.steps) {
     if (const auto* const deletion = std::get_if<DeleteRequest>(&step->request)) {
-      const size_t looked_at = overlay_.for_each(span_of(*deletion), [&](const Entry&) { return !(deletes = true); });
-      if (!effort.spend(std::max(looked_at, keyspace_.extent(span_of(*deletion)))))
-        return std::unexpected(Code::too_much_work);
+      const auto has_keys = searches_->run([&](Searches::Progress at) {
+        if (at.next_key->empty()) *at.looked_at += keyspace_.extent(span_of(*deletion));  // when it is applied
+        size_t ignored = 0;
+        at.budget.spend(span_of(*deletion).is_one_key() ? 0 : 20 * cost::kUpdate);
+        return overlay_.any_of(span_of(*deletion), {at.next_key, at.budget, &ignored},
+                               [](const Entry&) { return true; });
+      });
+      if (!has_keys) return std::unexpected(has_keys.error());
+      deletes = deletes || *has_keys;
     }
     const auto* const put = std::get_if<PutRequest>(&step->request);
     if (put == nullptr) continue;
     if (put->lease != 0 && overlay_.ttl_seconds(put->lease) == 0) return std::unexpected(Code::lease_not_found);
-    if (put->lease != 0 && !is_root() && leases.insert(put->lease).second && !may_write_keys_of(put->lease))
-      return std::unexpected(Code::permission_denied);
+    if (put->lease != 0 && !is_root() && leases.insert(put->lease).second) {
+      if (const Code code = check_keys_of(put->lease); code != Code::ok) return std::unexpected(code);
+    }
     size_t value_size = put->value.size();
     if (put->ignore_value || put->ignore_lease) {
       const auto before = overlay_.find(put->key);
@@ -126,12 +140,15 @@ Planner::Planned Planner::plan(const CompactRequest& compact) {
 // --- leases
 
 // Its end deletes all of them, so a lease is shared only by users who may write each other's keys.
-bool Planner::may_write_keys_of(int64_t lease) const {
-  if (is_root()) return true;
+Code Planner::check_keys_of(int64_t lease) {
+  if (is_root()) return Code::ok;
   const auto may_write = [&](Span span) { return overlay_.users().permits(*caller_, Access::write, span); };
-  const auto bounds = overlay_.bounds_of(lease);
-  if (!bounds || may_write({bounds->first, Bytes(bounds->second) + '\0'})) return true;
-  return overlay_.all_keys_of(lease, [&](BytesView key) { return may_write({key, {}}); });
+  const auto is_denied = searches_->run([&](Searches::Progress at) -> std::optional<bool> {
+    const auto bounds = overlay_.bounds_of(lease);
+    if (!bounds || may_write({bounds->first, Bytes(bounds->second) + '\0'})) return false;
+    return overlay_.any_key_of(lease, at, [&](BytesView key) { return !may_write({key, {}}); });
+  });
+  return !is_denied ? is_denied.error() : *is_denied ? Code::permission_denied : Code::ok;
 }
 
 Planner::Planned Planner::plan(const GrantRequest& grant) {
@@ -147,10 +164,12 @@ Planner::Planned Planner::plan(const GrantRequest& grant) {
 
 Planner::Planned Planner::plan(const RevokeRequest& revoke) {
   if (overlay_.ttl_seconds(revoke.lease) == 0) return refuse(Code::lease_not_found);
-  if (!may_write_keys_of(revoke.lease)) return refuse(Code::permission_denied);
-  const size_t keys = overlay_.end_lease(revoke.lease);
-  if (keys > 0) overlay_.set_revision(overlay_.revision() + 1);
-  bytes_ = keys * kDeletionBytes;
+  if (const Code code = check_keys_of(revoke.lease); code != Code::ok) return refuse(code);
+  const auto has_keys = searches_->run(
+      [&](Searches::Progress at) { return overlay_.any_key_of(revoke.lease, at, [](BytesView) { return true; }); });
+  if (!has_keys) return refuse(has_keys.error());
+  overlay_.end_lease(revoke.lease, *context_.budget);
+  if (*has_keys) overlay_.set_revision(overlay_.revision() + 1);
   if (context_.clock != nullptr) context_.clock->ended(revoke.lease);
   return LeaseEndFact{revoke.lease, overlay_.revision()};
 }
@@ -204,10 +223,12 @@ Planner::Planned Planner::plan(const AnnounceRequest& announce) {
 
 Planner::Planned Planner::plan(const ImportRequest& import) {
   if (!is_root()) return refuse(Code::permission_denied);
-  bool has_keys = false;
   const bool goes_on = import.revision == overlay_.revision() && overlay_.compacted() > import.revision;
-  if (!goes_on) overlay_.for_each(kEverything, [&](const Entry&) { return !(has_keys = true); });
-  if (!goes_on && (has_keys || import.revision <= overlay_.revision())) return refuse(Code::import_not_first);
+  const auto has_keys = searches_->run([&](Searches::Progress at) {
+    return goes_on ? false : overlay_.any_of(kEverything, at, [](const Entry&) { return true; });
+  });
+  if (!has_keys) return refuse(has_keys.error());
+  if (!goes_on && (*has_keys || import.revision <= overlay_.revision())) return refuse(Code::import_not_first);
   if (import.revision > kImportedRevisionMax) return refuse(Code::import_invalid);
   for (const KeyValue& kv : import.kvs) {
     if (!fits_revision(kv, import.revision)) return refuse(Code::import_invalid);

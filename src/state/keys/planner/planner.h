@@ -22,6 +22,8 @@ class Planner {
     uint64_t stamp = 0;                                    // of the fact, if there is one; higher than those before
     uint64_t room = std::numeric_limits<uint64_t>::max();  // bytes that puts and leases may add
     LeaseClock* clock = nullptr;                           // null: no time passes
+    Budget* budget = nullptr;                              // null: it is unlimited
+    bool continues = false;                                // the request is the one that was unfinished
   };
   struct Plan {
     BytesView fact;      // valid until the next plan
@@ -32,6 +34,9 @@ class Planner {
 
   // A fact counts for later plans from now on, and must be proposed.
   std::expected<Plan, Verdict> plan(const Request& request, const Context& context);
+  // The budget was not enough for the last request, whose verdict means nothing. It must be planned again, and before
+  // that no other request that changes keys, leases or users.
+  bool is_unfinished() const { return is_unfinished_; }
   // The facts up to this one are applied.
   void on_applied(uint64_t stamp) { overlay_.drop_through(stamp); }
 
@@ -51,18 +56,22 @@ class Planner {
   Planned plan(const RestoreRequest& restore);
 
   // Whether the steps change anything, if they are possible. Adds to bytes_.
-  std::expected<bool, Code> try_out(const Course& course, Effort& effort);
+  std::expected<bool, Code> try_out(const Course& course);
   PutFact carry_out(const PutRequest& put);
-  bool may_write_keys_of(int64_t lease) const;
+  // Errors: permission_denied, too_much_work.
+  Code check_keys_of(int64_t lease);
   bool is_root() const { return overlay_.users().is_root(*caller_); }
   std::unexpected<Verdict> refuse(Code code) const;
 
   const Keyspace& keyspace_;
   Overlay overlay_;
   bool open_;
+  std::optional<Searches> unfinished_;
   // Of the request at hand.
   const Caller* caller_ = nullptr;
   Context context_;
+  Searches* searches_ = nullptr;
+  bool is_unfinished_ = false;
   uint64_t bytes_ = 0;
   Bytes branches_;
   Bytes fact_;

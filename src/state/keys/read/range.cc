@@ -17,7 +17,7 @@ bool passes_filters(const Version& version, const RangeRequest& range) {
     return value >= min && (max == 0 || value <= max);
   };
   return within(version.mod_revision, range.min_mod_revision, range.max_mod_revision) &&
-         within(version.create_revision, range.min_create_revision, range.max_create_revision);
+         within(version.put().create_revision, range.min_create_revision, range.max_create_revision);
 }
 
 std::strong_ordering order_by(SortTarget target, const Version& a, const Version& b) {
@@ -25,9 +25,9 @@ std::strong_ordering order_by(SortTarget target, const Version& a, const Version
     case SortTarget::key:
       return a.key->name() <=> b.key->name();
     case SortTarget::version:
-      return a.version <=> b.version;
+      return a.put().version <=> b.put().version;
     case SortTarget::create:
-      return a.create_revision <=> b.create_revision;
+      return a.put().create_revision <=> b.put().create_revision;
     case SortTarget::mod:
       return a.mod_revision <=> b.mod_revision;
     case SortTarget::value:
@@ -88,7 +88,7 @@ bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
 }
 
 void Range::sort_in(const Version& version, Budget& budget, size_t* looked_at) {
-  const size_t compared = request_.sort_target == SortTarget::value ? version.value_size : 0;
+  const size_t compared = request_.sort_target == SortTarget::value ? version.value_size() : 0;
   *looked_at += compared / kBytesOfALook;
   budget.spend(compared);
   auto& versions = sorted_->versions;

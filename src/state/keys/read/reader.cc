@@ -12,15 +12,17 @@ namespace {
 
 class AppliedView final : public View {
  public:
-  explicit AppliedView(const Keyspace& keyspace) : keyspace_(keyspace) {}
-  int64_t revision() const override { return keyspace_.revision(); }
+  AppliedView(const Keyspace& keyspace, int64_t revision) : keyspace_(keyspace), revision_(revision) {}
+  int64_t revision() const override { return revision_; }
   int64_t compacted() const override { return keyspace_.compacted(); }
-  size_t for_each(Span span, Visit visit) const override {
-    return keyspace_.for_each(span, {}, [&](const Version& version) { return visit(version.entry()); });
+  std::optional<bool> any_of(Span span, Searches::Progress at, Test test) const override {
+    return keyspace_.any_of(span, {.revision = revision_}, at.next_key, at.budget, at.looked_at,
+                            [&](const Version& version) { return test(version.entry()); });
   }
 
  private:
   const Keyspace& keyspace_;
+  const int64_t revision_;
 };
 
 class Responder {
@@ -99,7 +101,7 @@ class Responder {
   Moment now() const { return verdict_.changed ? Moment{verdict_.revision, writes_} : Moment{verdict_.revision}; }
 
   static size_t bytes_of(const Version& version, bool with_value) {
-    return sizeof(KeyValue) + version.key->size + (with_value ? version.value_size : 0);
+    return sizeof(KeyValue) + version.key->size + (with_value ? version.value_size() : 0);
   }
 
   bool take_room(size_t bytes) {
@@ -139,19 +141,22 @@ class Responder {
 
 }  // namespace
 
-Verdict judge_read(const Keyspace& keyspace, const TxnRequest& txn, const Caller& caller) {
-  if (const Code code = keyspace.users().admit(caller); code != Code::ok) return {.code = code};
-  if (!is_permitted(txn, keyspace.users(), caller)) return {.code = Code::permission_denied};
-  Effort effort(keyspace);
-  auto course = decide(txn, AppliedView(keyspace), effort);
-  if (!course) return {.code = course.error()};
-  if (course->unreadable != Code::ok) return {.code = course->unreadable};
-  return {.revision = keyspace.revision(), .branches = std::move(course->branches)};
+std::optional<Verdict> ReadJudge::judge(const TxnRequest& txn, const Caller& caller, Budget& budget) {
+  if (const Code code = keyspace_.users().admit(caller); code != Code::ok) return Verdict{.code = code};
+  if (!is_permitted(txn, keyspace_.users(), caller)) return Verdict{.code = Code::permission_denied};
+  searches_.begin(budget);
+  auto course = decide(txn, AppliedView(keyspace_, revision_), searches_);
+  if (searches_.is_unfinished()) return std::nullopt;
+  if (!course) return Verdict{.code = course.error()};
+  if (course->unreadable != Code::ok) return Verdict{.code = course->unreadable};
+  return Verdict{.revision = revision_, .branches = std::move(course->branches)};
 }
 
 std::expected<Response, Code> respond(const Keyspace& keyspace, const TxnRequest& txn, const Verdict& verdict,
-                                      size_t bytes_max, Budget& budget) {
-  if (verdict.revision < std::min(keyspace.compacted(), keyspace.revision())) return std::unexpected(Code::compacted);
+                                      size_t bytes_max, Budget& budget, bool is_pinned) {
+  if (!is_pinned && verdict.revision < std::min(keyspace.compacted(), keyspace.revision())) {
+    return std::unexpected(Code::compacted);
+  }
   Response response{.message = {.header = {.revision = verdict.revision}}, .effort = Effort(keyspace)};
   Responder responder(keyspace, verdict, bytes_max, budget, &response);
   responder.fill(txn, response.message);

@@ -77,7 +77,7 @@ void Loader::take_base(Decoder& in) {
       !in_order) {
     return in.fault();
   }
-  keyspace_.add_version(keyspace_.key_named(entry.key), entry, 0);
+  add(entry);
 }
 
 void Loader::take_change(Decoder& in) {
@@ -87,18 +87,32 @@ void Loader::take_change(Decoder& in) {
     return in.fault();
   }
   last_revision_ = entry.mod_revision;
-  keyspace_.add_to_history(keyspace_.add_version(keyspace_.key_named(entry.key), entry, 0));
+  keyspace_.add_to_history(add(entry));
 }
 
-// Only now: old versions may name leases that have ended.
+// Old versions may name leases that have ended.
+Version* Loader::add(const Entry& entry) {
+  Version* const version = keyspace_.add_version(keyspace_.key_named(entry.key), entry, 0);
+  const auto keys_of = [this](int64_t id) {
+    const auto lease = keyspace_.leases_.find(id);
+    return lease == keyspace_.leases_.end() ? nullptr : &lease->second.keys;
+  };
+  if (const int64_t former = version->previous == nullptr ? 0 : version->previous->lease(); former != 0) {
+    Index* const keys = keys_of(former);
+    keys == nullptr ? --without_lease_ : keys->erase(version->key);
+  }
+  if (entry.lease == 0) return version;
+  if (Index* const keys = keys_of(entry.lease)) {
+    keys->insert(keys->end(), version->key);
+  } else {
+    ++without_lease_;
+  }
+  return version;
+}
+
 Result<> Loader::finish() {
   if (keyspace_.compacted_ > 0 && CONCLAVE_PLANT(snapshot_forgets_mark)) keyspace_.compacted_ = -1;
-  for (Key* const key : keyspace_.keys_) {
-    if (key->newest->lease == 0) continue;
-    const auto lease = keyspace_.leases_.find(key->newest->lease);
-    if (lease == keyspace_.leases_.end()) return fail(ErrorKind::corrupt, "a key has a lease that does not exist");
-    lease->second.keys.insert(lease->second.keys.end(), key);
-  }
+  if (without_lease_ > 0) return fail(ErrorKind::corrupt, "a key has a lease that does not exist");
   return {};
 }
 

@@ -23,10 +23,12 @@ class Loader {
   void take_lease(Decoder& in);
   void take_base(Decoder& in);
   void take_change(Decoder& in);
+  Version* add(const Entry& entry);
 
   Keyspace& keyspace_;
   uint8_t last_record_ = 0;
   int64_t last_revision_ = 0;  // in the history
+  size_t without_lease_ = 0;   // keys whose newest version names a lease that does not exist
 };
 
 }  // namespace conclave::keys

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -59,15 +60,22 @@ class Master {
   Verdict run(Request::Body body, const Caller& caller = Caller::cell()) {
     const auto request = decode_request(encode(Request{caller, std::move(body)}));
     if (!request) return {.code = Code::malformed};
-    const auto plan = planner_.plan(*request, {.stamp = ++stamp_, .room = room});
+    Budget budget(slice);
+    auto plan = planner_.plan(*request, {.stamp = ++stamp_, .room = room, .budget = &budget});
+    for (; planner_.is_unfinished(); ++slices) {
+      if (!proposed_.empty()) apply_slice();
+      budget = Budget(slice);
+      plan = planner_.plan(*request, {.stamp = stamp_, .room = room, .budget = &budget, .continues = true});
+    }
     said = plan ? Bytes(plan->fact) : encode(plan.error());
     if (!plan) return plan.error();
     proposed_.emplace_back(stamp_, plan->fact);
-    while (proposed_.size() > lag_) apply_one();
+    while (proposed_.size() > lag_) apply_slice();
+    if (slice != INT64_MAX && !proposed_.empty()) apply_slice();
     return verdict_;
   }
   void apply_all() {
-    while (!proposed_.empty()) apply_one();
+    while (!proposed_.empty()) apply_slice();
   }
   // REQUIRES: no lag.
   std::expected<TxnResponse, Code> ask(const TxnRequest& request, const Caller& caller = Caller::cell()) {
@@ -78,13 +86,19 @@ class Master {
 
   Keyspace keyspace;
   uint64_t room = UINT64_MAX;
-  Bytes said;  // of the last request: the bytes of its fact, or of its verdict
+  int64_t slice = INT64_MAX;              // the budget for planning and applying
+  size_t slices = 0;                      // that were not the last one
+  std::function<void()> between = [] {};  // two slices of a fact
+  Bytes said;                             // of the last request: the bytes of its fact, or of its verdict
 
  private:
-  void apply_one() {
+  void apply_slice() {
     const auto fact = decode_fact(proposed_.front().second);
     CONCLAVE_ASSERT(fact.has_value());
-    verdict_ = keyspace.apply(*fact);
+    Budget budget(slice);
+    const auto verdict = keyspace.apply(*fact, budget);
+    if (!verdict) return ++slices, between();
+    verdict_ = *verdict;
     planner_.on_applied(proposed_.front().first);
     proposed_.pop_front();
   }

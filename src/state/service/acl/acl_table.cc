@@ -84,25 +84,26 @@ void AclTable::release(uint32_t id) {
   free_.push_back({id, id + 1});
 }
 
-std::vector<std::pair<uint32_t, std::shared_ptr<const Acl>>> AclTable::all() const {
-  std::vector<std::pair<uint32_t, std::shared_ptr<const Acl>>> out;
-  out.reserve(ids_.size());
-  for (size_t block = 0; block < blocks_.size(); ++block) {
-    if (blocks_[block] == nullptr) continue;
-    for (uint32_t i = 0; i < kBlock; ++i) {
-      const Entry& held = (*blocks_[block])[i];
-      if (held.uses > 0) out.emplace_back(static_cast<uint32_t>(block) * kBlock + i, held.acl);
-    }
+uint32_t AclTable::after(uint32_t id) const {
+  while (++id < end_) {
+    if (holds(id)) return id;
+    if (blocks_[id / kBlock] == nullptr) id |= kBlock - 1;
   }
-  return out;
+  return 0;
 }
 
-bool AclTable::intact() const {
-  return std::ranges::all_of(all(),
-                             [this](const auto& held) { return xxh3_64(key_of(*held.second)) == hash(held.first); });
+bool AclTable::is_intact(uint32_t id) const {
+  return xxh3_64(key_of(*get(id))) == hash(id);
 }
 
-void AclTable::clear() {
+void AclTable::clear(Discarded& discarded) {
+  std::vector<std::unique_ptr<Block>> blocks = std::move(blocks_);
+  discarded.take(blocks, [](const std::unique_ptr<Block>& block, Discarded& all) {
+    if (block == nullptr) return;
+    std::vector<Entry> entries(std::make_move_iterator(block->begin()), std::make_move_iterator(block->end()));
+    all.take(entries);
+  });
+  discarded.take(ids_);
   *this = {};
 }
 

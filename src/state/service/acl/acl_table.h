@@ -9,8 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
+#include "absl/container/btree_map.h"
 #include "base/bytes.h"
+#include "base/work/discarded.h"
 #include "state/txn/acl.h"
 
 namespace conclave::state {
@@ -37,11 +38,12 @@ class AclTable {
   // About: of all lists, and of one.
   uint64_t memory_bytes() const { return memory_bytes_; }
   static uint64_t memory_bytes_of(const Acl& acl);
-  // By id; shares the lists.
-  std::vector<std::pair<uint32_t, std::shared_ptr<const Acl>>> all() const;
-  // Every list still has its hash.
-  bool intact() const;
-  void clear();
+  // The next id that is in use; 0: there is none.
+  uint32_t after(uint32_t id) const;
+  uint64_t uses(uint32_t id) const { return entry(id).uses; }
+  // The list still has its hash.
+  bool is_intact(uint32_t id) const;
+  void clear(Discarded& discarded);
 
  private:
   struct Entry {
@@ -64,10 +66,10 @@ class AclTable {
   void add(uint32_t id, Bytes key, const Acl& acl);
 
   std::vector<std::unique_ptr<Block>> blocks_;
-  uint32_t end_ = 1;                          // of the ids that were used
-  std::vector<IdRange> free_;                 // of those before it
-  absl::flat_hash_map<Bytes, uint32_t> ids_;  // never iterated
-  uint32_t last_ = 0;                         // that was acquired, and is in use: the next one is mostly equal
+  uint32_t end_ = 1;           // of the ids that were used
+  std::vector<IdRange> free_;  // of those before it
+  absl::btree_map<Bytes, uint32_t> ids_;
+  uint32_t last_ = 0;  // that was acquired, and is in use: the next one is mostly equal
   uint64_t memory_bytes_ = 0;
 };
 

@@ -154,7 +154,7 @@ TEST(AclTable, KeepsEachListOnceAndReusesIds) {
   table.add_use(b);
   table.release(a);
   EXPECT_EQ(table.size(), 1u);
-  EXPECT_EQ(table.all().size(), 1u);
+  EXPECT_EQ(table.size(), 1u);
   const std::shared_ptr<const Acl> held = table.get(b);
   table.release(b);
   table.release(b);
@@ -179,7 +179,7 @@ TEST(AclTable, RestoredListsKeepTheirIdsAndNewOnesTakeThoseBetween) {
   EXPECT_EQ(*ids.begin(), 1U);
   EXPECT_EQ(*ids.rbegin(), 5002U) << "no id is left out";
   std::vector<uint32_t> listed;
-  for (const auto& [id, acl] : table.all()) listed.push_back(id);
+  for (uint32_t id = table.after(0); id != 0; id = table.after(id)) listed.push_back(id);
   EXPECT_TRUE(std::ranges::equal(listed, ids)) << "by id";
 }
 

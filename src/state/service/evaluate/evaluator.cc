@@ -157,19 +157,20 @@ struct Evaluator::Impl {
   using Result = std::variant<Transaction, Refusal, NotAdmitted>;
 
   const EvaluatorSettings settings;
+  const SessionTable& sessions;
   Overlay overlay;
   Epoch epoch;
   uint32_t counter = 0;
   Zxid last_proposed;
   int64_t last_time_ms;
-  const Request* request_now = nullptr;  // that is being evaluated
-  Admission* admission = nullptr;        // for it
-  keys::LeaseClock* lease_clock = nullptr;
+  const Request* request_now = nullptr;      // that is being evaluated
+  const EvaluateContext* context = nullptr;  // for it
   Promises promises;
   keys::Planner keys_planner;
 
   Impl(const ServiceState& state, Epoch epoch_in, EvaluatorSettings settings_in)
       : settings(std::move(settings_in)),
+        sessions(state.sessions),
         overlay(state, settings.enforce_quota),
         epoch(epoch_in),
         last_proposed(state.last_zxid),
@@ -244,6 +245,17 @@ struct Evaluator::Impl {
     overlay.move_session(txn.session, txn.origin.replica, timeout_ms, txn.zxid);
     txn.facts.push_back(MoveSessionTxn{txn.session, txn.origin.replica, is_new_timeout ? timeout_ms : 0});
     return propose(std::move(txn), {});
+  }
+
+  // Clients need sessions to delete data from a full tree. Leaked ones expire, so this limit never locks them out for
+  // long.
+  Result evaluate_one(const CreateSessionRequest& create, Planner& planner, Transaction txn) {
+    constexpr uint64_t kSessionsMin = 10'000;
+    if (sessions.size() >= std::max(kSessionsMin, settings.state_limit() / 4 / ServiceState::kSessionBytes)) {
+      if (settings.on_limit) settings.on_limit({});
+      return refuse(failed(OpKind::create_session, Code::quota_exceeded));
+    }
+    return evaluate_one<CreateSessionRequest>(create, planner, std::move(txn));
   }
 
   Result evaluate_one(const AcquireLockRequest& acquire, Planner& planner, Transaction txn) {
@@ -334,7 +346,12 @@ struct Evaluator::Impl {
     const auto request = keys::decode_request(asked.encoded);
     if (!request) return refuse(failed(OpKind::keys, Code::bad_arguments));
     const uint64_t room = overlay.growth().room_for_keys(settings.state_limit());
-    const auto plan = keys_planner.plan(*request, {.stamp = txn.zxid.value, .room = room, .clock = lease_clock});
+    const auto plan = keys_planner.plan(*request, {.stamp = txn.zxid.value,
+                                                   .room = room,
+                                                   .clock = context->lease_clock,
+                                                   .budget = context->budget,
+                                                   .continues = context->continues});
+    if (keys_planner.is_unfinished()) return NotAdmitted{.is_unfinished = true};
     if (!plan) {
       if (plan.error().code == keys::Code::no_space && settings.on_limit) settings.on_limit({});
       return refuse({Code::ok, {{.kind = OpKind::keys, .path = encode(plan.error())}}});
@@ -373,7 +390,7 @@ struct Evaluator::Impl {
   }
 
   Result ask_gate(Transaction txn) {
-    if (admission != nullptr && changes_nodes(txn) && !admission->admits(txn)) {
+    if (context->admission != nullptr && changes_nodes(txn) && !context->admission->admits(txn)) {
       overlay.rollback();
       return NotAdmitted{};
     }
@@ -421,8 +438,7 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
                   .origin = context.origin,
                   .call = request.call};
   impl_->request_now = &request;
-  impl_->admission = context.admission;
-  impl_->lease_clock = context.lease_clock;
+  impl_->context = &context;
   Planner planner(impl_->overlay, impl_->settings, request, txn);
   return std::visit([&](const auto& op) { return impl_->evaluate_one(op, planner, std::move(txn)); }, request.body);
 }

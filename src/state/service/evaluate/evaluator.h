@@ -9,6 +9,7 @@
 #include <string_view>
 #include <variant>
 
+#include "base/work/budget.h"
 #include "state/service/service.h"
 
 namespace conclave::keys {
@@ -25,12 +26,13 @@ struct EvaluatorSettings {
   static constexpr size_t kPathDepthMax = 32'768;
 
   size_t transaction_bytes_max = 1 << 20;  // encoded; a larger fact is refused at the proposal
-  size_t closing_bytes_max = 1 << 20;      // what a closed session owns goes in several transactions if it is more
+  size_t closing_bytes_max = 96 << 10;     // what a closed session owns goes in several transactions if it is more
   // Paths of the locks that a session may hold: all of them go with it in one transaction, or it would lose some and
   // live on.
   size_t lock_bytes_max = 16 << 20;
   // Of Service::memory_bytes(). A request that would make the state larger than this, or a subtree larger than its
-  // SubtreeLimit, is refused with quota_exceeded. Sessions, decisions and the cell's own writes are never refused.
+  // SubtreeLimit, is refused with quota_exceeded. Decisions and the cell's own writes are never refused, and sessions
+  // only when they alone take a quarter of this.
   size_t state_bytes_max = kNoLimit;
   // If set, it replaces state_bytes_max: the memory of a container can be resized while the server runs.
   std::function<size_t()> state_bytes_max_now = nullptr;
@@ -66,6 +68,8 @@ class Admission {
 };
 struct NotAdmitted {
   std::string until_gone = {};  // evaluate it again when there is no such node any more; empty: when Admission says so
+  // Instead: the budget is spent. Evaluate it again with `continues`, before any other request that changes keys.
+  bool is_unfinished = false;
 };
 
 struct EvaluateContext {
@@ -73,6 +77,8 @@ struct EvaluateContext {
   RequestTag origin;
   Admission* admission = nullptr;           // null: everything is admitted
   keys::LeaseClock* lease_clock = nullptr;  // null: no time passes for the leases of the keyspace
+  Budget* budget = nullptr;                 // for searches in the keyspace; null: it is unlimited
+  bool continues = false;
 };
 
 class Evaluator {

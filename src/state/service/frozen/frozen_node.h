@@ -70,6 +70,10 @@ class FrozenNodes {
 
   std::unique_ptr<FrozenNode> freeze(const Node& node, const Stat& stat, FrozenNode::Part part);
   bool empty() const { return readers_.empty(); }
+  bool has(const Node& node) const {
+    const auto first = readers_.lower_bound({{&node, FrozenNode::Part::data}, nullptr});
+    return first != readers_.end() && first->first.first == &node;
+  }
   void before_data_changes(const Node& node);
   void before_child_changes(const Node& parent, std::string_view name, bool exists);
   void before_erase(const Node& node);

@@ -33,16 +33,25 @@ uint64_t Scrub::pass_bytes() const {
 uint64_t Scrub::read(uint64_t bytes) {
   ScrubPass& pass = state_.scrub;
   keys::Scrub& keys = state_.keys_scrub;
-  if (pass.turn == nullptr && !keys.under_way()) pass = {.turn = state_.tree.root(), .mark = !pass.mark, .sum = 0};
-  uint64_t read = keys.under_way() ? 0 : read_nodes(bytes);
-  if (pass.turn != nullptr) return read;
-  read += keys.read(state_.keyspace, bytes - std::min(bytes, read));
-  if (!keys.damage().empty()) state_.note_damage(keys.damage());
-  if (keys.under_way()) return read;
+  std::unique_ptr<TablesWalk>& tables = state_.tables_scrub;
+  uint64_t read = 0;
+  if (tables == nullptr) {
+    if (pass.turn == nullptr && !keys.under_way()) pass = {.turn = state_.tree.root(), .mark = !pass.mark, .sum = 0};
+    if (!keys.under_way()) read = read_nodes(bytes);
+    if (pass.turn != nullptr) return read;
+    read += keys.read(state_.keyspace, bytes - std::min(bytes, read));
+    if (!keys.damage().empty()) state_.note_damage(keys.damage());
+    if (keys.under_way()) return read;
+    if (!CONCLAVE_PLANT(scrub_sum_not_checked)) state_.check_sum(pass.sum, state_.digest_sum);
+    tables = std::make_unique<TablesWalk>(state_, /*encodes=*/false);
+  }
+  constexpr uint64_t kTableBytesMin = 100 * TablesWalk::kRowBytes;  // small tables are checked in one step
+  const uint64_t left = bytes - std::min(bytes, read);
+  read += 2 * tables->read(TablesWalk::kTables, std::max(left / 2, kTableBytesMin), nullptr);
+  if (!tables->has_read(TablesWalk::kTables)) return read;
+  tables.reset();
   ++passes_;
-  if (!CONCLAVE_PLANT(scrub_sum_not_checked)) state_.check_sum(pass.sum, state_.digest_sum);
-  state_.check_tables();
-  return read + (state_.sessions.size() + state_.locks.size()) * kItemBytes;
+  return read;
 }
 
 uint64_t Scrub::read_nodes(uint64_t bytes) {

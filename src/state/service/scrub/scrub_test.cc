@@ -49,11 +49,13 @@ TEST(Scrub, NeverFindsAnythingInAStateThatOnlyTransactionsChange) {
     testing::Workload workload(seed, cell.service);
     Random random(seed);
     std::unique_ptr<SnapshotCursor> cursor;
+    Service::DefragmentPosition moving;
     for (int step = 0; step < 3000; ++step) {
       cell.now_ms = workload.next_time_ms();
       cell.origin = workload.next_origin();
       cell.run(workload.next());
       scrub.read(1 + random.below(300));
+      if (Budget few(3 * cost::kUpdate); cell.service.defragment(&moving, few)) moving = {};
       const bool of_changes = cell.service.knows_changes() && random.chance(3, 4);
       if (!cursor) cursor = cell.service.begin_snapshot(of_changes ? SnapshotScope::changed : SnapshotScope::whole);
       if (Bytes chunk; !cursor->next(1000, &chunk)) cursor.reset();

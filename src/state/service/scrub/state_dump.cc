@@ -39,18 +39,17 @@ bool StateDump::next(size_t size_hint, Bytes* out) {
   Walk walk(turn_);
   for (; walk.node() != nullptr && out->size() < end; walk.next()) add_node(*walk.node(), paths.of(*walk.node()), out);
   turn_ = walk.node();
-  if (turn_ != nullptr || add_keys(end, out)) return true;
-  add_tables(out);
-  return false;
+  return turn_ != nullptr || add_keys(end, out) || add_tables(end, out);
 }
 
 bool StateDump::add_keys(size_t end, Bytes* out) {
   bool more = false;
-  const Bytes first = key_turn_;
+  if (!key_turn_) return false;
+  const Bytes first = *std::exchange(key_turn_, std::nullopt);
   state_.keyspace.for_each({first, keys::Span::kToTheEnd}, {}, [&](const keys::Version& version) {
     const keys::Entry entry = version.entry();
     if (more = out->size() > end; more) {
-      key_turn_ = entry.key;
+      key_turn_ = Bytes(entry.key);
       return false;
     }
     fmt::format_to(std::back_inserter(*out),
@@ -78,34 +77,51 @@ void StateDump::add_node(const Node& node, std::string_view path, Bytes* out) {
                  node.pzxid().value, node.ctime_ms, node.mtime_ms, node.version, node.cversion(), node.aversion);
 }
 
-void StateDump::add_tables(Bytes* out) const {
+bool StateDump::add_tables(size_t end, Bytes* out) {
   const auto to = std::back_inserter(*out);
-  for (const auto& [id, session] : state_.sessions.all()) {
+  const auto& sessions = state_.sessions.all();
+  for (auto one = last_session_ ? sessions.upper_bound(*last_session_) : sessions.begin(); one != sessions.end();
+       ++one) {
+    if (out->size() > end) return true;
+    const auto& [id, session] = *one;
+    last_session_ = id;
     fmt::format_to(to, "{{\"session\":\"{:#x}\",\"timeout_ms\":{},\"replica\":{}}}\n", static_cast<uint64_t>(id.value),
                    session.timeout_ms, session.owner.value);
   }
-  for (const auto& [path, lock] : state_.locks.all()) {
+  for (auto one = state_.locks.all().upper_bound(last_lock_); one != state_.locks.all().end(); ++one) {
+    if (out->size() > end) return true;
+    const auto& [path, lock] = *one;
+    last_lock_ = path;
     for (const LockPlace& place : lock.places()) {
       fmt::format_to(to, "{{{},\"holder\":\"{:#x}\",\"handle\":{},\"exclusive\":{},\"lost\":{}}}\n",
                      json_data("lock", path), static_cast<uint64_t>(place.holder.session.value), place.holder.handle,
                      place.mode == LockMode::exclusive, place.lost);
     }
   }
+  return false;
 }
 
 StateDump::Differences StateDump::differences(size_t paths_max) const {
   Differences found;
+  Budget all = Budget::unlimited();
+  find_differences(paths_max, all, &found);
+  return found;
+}
+
+bool StateDump::find_differences(size_t paths_max, Budget& budget, Differences* found) const {
   WalkPaths paths;
-  for (Walk walk(state_.tree.root()); walk.node() != nullptr; walk.next()) {
+  for (Walk walk(found->next.value_or(state_.tree.root())); walk.node() != nullptr; walk.next()) {
+    if (budget.is_spent()) return found->next = walk.node(), false;
+    budget.spend(cost::kUpdate);
     const Node& node = *walk.node();
     const std::string_view path = paths.of(node);
     const uint64_t hash = path_hash(path);
     const bool written = node.mzxid > zxid_ || quota_stat_subtree(path).has_value();  // those have no zxid either
     const bool differs = (!written && !digests_.contains(own_digest(node, hash, state_.acls.hash(node.acl)))) ||
                          (node.pzxid() <= zxid_ && !digests_.contains(children_digest(node, hash)));
-    if (differs && ++found.count <= paths_max) found.paths.emplace_back(path);
+    if (differs && ++found->count <= paths_max) found->paths.emplace_back(path);
   }
-  return found;
+  return true;
 }
 
 }  // namespace conclave::state
