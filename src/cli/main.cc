@@ -24,11 +24,10 @@ namespace {
 
 using namespace conclave::cli;
 
-// A page fault costs microseconds, on virtual machines several, and a tree of nodes is made of pages; a write around
-// the page cache is cheaper too when its memory is in one piece. The allocator (mimalloc) reads what it is to do before
-// main(). So the process begins once more, as itself with the same arguments, unless the environment says something
-// about huge pages already; it is the same process to everybody else. If that cannot be done it goes on without.
-// Returns whether the environment asks for them only now.
+// A page fault costs microseconds, on virtual machines several, and the load generator should not wait for them. The
+// allocator (mimalloc) reads what it is to do before main(). So the process begins once more, as itself with the same
+// arguments, unless the environment says something about huge pages already; it is the same process to everybody else.
+// If that cannot be done it goes on without. Returns whether the environment asks for them only now.
 bool ask_for_huge_pages() {
   static constexpr const char* kHugePages = "MIMALLOC_LARGE_OS_PAGES";
   return std::getenv(kHugePages) == nullptr && setenv(kHugePages, "1", 0) == 0;
@@ -58,7 +57,7 @@ int answer(const CLI::App& app, char** argv) {
 int main(int argc, char** argv) {
   take_plain_words(argc, argv);
   const std::string_view name = argc > 1 ? argv[1] : "";
-  if ((name == "server" || name == "bench") && ask_for_huge_pages()) conclave::os::ProgramStart("", argv).exec();
+  if (name == "bench" && ask_for_huge_pages()) conclave::os::ProgramStart("", argv).exec();
   take_own_name();
   if (is_program_command(name)) return become_program(name, argc, argv);
   const bool asked = is_question(argc, argv);

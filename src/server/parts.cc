@@ -102,7 +102,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   options.evaluator.on_limit = [refusals](std::string_view tenant) { refusals->note(tenant); };
   const auto limit = std::make_shared<MemoryLimit>(c.memory, os::read_whole_file);
   const auto tree_bytes_max = [limit] {
-    return limit->tree_bytes_max() == 0 ? state::EvaluatorSettings::kNoLimit : limit->tree_bytes_max();
+    return limit->tree_bytes_max() == 0 ? state::EvaluatorSettings::kNoLimit : limit->tree_bytes_max_now();
   };
   options.evaluator.state_bytes_max_now = tree_bytes_max;
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));

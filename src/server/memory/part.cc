@@ -1,26 +1,26 @@
 #include "server/memory/part.h"
 
-#include <dlfcn.h>
-#include <malloc.h>
-#include <mimalloc.h>
-#include <sys/prctl.h>
+#include <fmt/format.h>
 #include <utility>
 
 #include "base/log.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::server {
 namespace {
 
-// Does nothing where a sanitizer has taken the allocator's place.
-template <class Argument>
-void tell_allocator(const char* function, Argument argument) {
-  if (void* const found = dlsym(RTLD_DEFAULT, function)) reinterpret_cast<void (*)(Argument)>(found)(argument);
+// Huge pages cost a busy server 10 to 20 MiB.
+size_t huge_bytes_for(const MemorySettings& settings, bool is_witness) {
+  constexpr size_t kBytesMin = size_t{512} << 20, kBytesMax = size_t{256} << 30;
+  if (is_witness || (settings.bytes != 0 && settings.bytes < kBytesMin)) return 0;
+  return settings.bytes == 0 ? kBytesMax : std::min(settings.bytes, kBytesMax);
 }
 
 // A full tree is often slightly above the limit, since sessions are never refused and the growth of concurrent writes
-// is an estimate. A replica with as much memory as the master must still be able to restart.
-bool fits(uint64_t used, uint64_t limit) {
-  return used <= limit + limit / 10;
+// is an estimate. A replica with as much memory as the master must still be able to restart. Earlier releases
+// reserved nothing for deletions.
+bool fits(const state::Service& state, uint64_t limit) {
+  return state.memory_bytes() - state.keyspace().reserved_bytes() <= limit + limit / 10;
 }
 
 }  // namespace
@@ -32,13 +32,8 @@ MemoryPart::MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLim
       is_witness_(is_witness),
       world_(world),
       replica_(replica),
-      refusals_(std::move(refusals)) {
-  // Huge pages cost a busy server 10 to 20 MiB. They are turned off here, before the replica starts and loads its tree.
-  constexpr size_t kBytesForHugePages = size_t{512} << 20;
-  const bool is_small = is_witness || (settings.bytes != 0 && settings.bytes < kBytesForHugePages);
-  if (is_small) prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
-  if (is_witness) tell_allocator("mi_option_disable", mi_option_large_os_pages);  // it gives none of those back
-}
+      refusals_(std::move(refusals)),
+      allocator_(huge_bytes_for(settings, is_witness)) {}
 
 Result<> MemoryPart::start() {
   if (settings_.tree_bytes_max == 0) {
@@ -50,19 +45,48 @@ Result<> MemoryPart::start() {
 
 // The warning ends a tenth below where it began, so that a tree near that size does not fill the log.
 void MemoryPart::look() {
-  constexpr Duration kEvery = Duration::millis(500);
+  constexpr Duration kEvery = Duration::millis(100);
   timer_ = world_.loop().schedule(kEvery, [this] { look(); });
-  follow_resize();
+  if (looks_++ % 5 == 0) follow_resize();
+  govern();
   const uint64_t limit = limit_->tree_bytes_max();
   if (limit == 0) return;
   const uint64_t used = replica_.replica().state().memory_bytes();
-  has_fitted_ = has_fitted_ || (fits(used, limit) && replica_.replica().serving());
+  has_fitted_ = has_fitted_ || (fits(replica_.replica().state(), limit) && replica_.replica().serving());
   const uint64_t warning = limit / 100 * settings_.warning_percent;
   if (warned_ == (used >= (warned_ ? warning / 10 * 9 : warning))) return;
   warned_ = !warned_;
   log::write(warned_ ? log::Level::warning : log::Level::info, "memory",
              warned_ ? "the tree is near its limit, above which writes are refused" : "the tree has room again",
              {{"bytes", used}, {"limit", limit}, {"memory", limit_->bytes()}});
+}
+
+void MemoryPart::govern() {
+  if (limit_->bytes() == 0 || limit_->tree_bytes_max() == 0) return;
+  const env::Activity activity(world_.loop(), "checking the memory");
+  env::Memory& account = world_.loop().memory();
+  const Governor::Sample sample{.at = world_.env().clock.now(),
+                                .memory = limit_->bytes(),
+                                .tree_bytes_max = limit_->tree_bytes_max(),
+                                .resident = Allocator::resident_bytes(),
+                                .state = account.used(env::Use::state),
+                                .buffers = account.total() - account.used(env::Use::state),
+                                .is_defragmenting = replica_.replica().upkeep().is_defragmenting()};
+  const bool was_thrifty = std::exchange(decision_, governor_.decide(sample)).is_thrifty;
+  account.set_limits(decision_.limits);
+  limit_->lower_to(decision_.tree_bytes_max);
+  if (decision_.is_thrifty != was_thrifty) allocator_.set_thrifty(decision_.is_thrifty);
+  if (decision_.defragments || (decision_.is_thrifty && !was_thrifty)) Allocator::trim();
+  if (decision_.defragments) {
+    ++defragmentations_;
+    replica_.replica().upkeep().defragment();
+  }
+  if (decision_.tree_bytes_max == sample.tree_bytes_max || sample.state < decision_.tree_bytes_max / 10 * 9) return;
+  if (sample.at < quiet_until_) return;
+  quiet_until_ = sample.at + Duration::seconds(60);
+  log::warning("memory",
+               "the tree's limit is lowered while the resident size is high, usually because of fragmentation",
+               {{"resident", sample.resident}, {"accounted", account.total()}, {"limit", decision_.tree_bytes_max}});
 }
 
 void MemoryPart::follow_resize() {
@@ -76,20 +100,38 @@ void MemoryPart::follow_resize() {
 // A witness's log grows for seconds while a replica lags, and the allocator would keep what that took.
 void MemoryPart::give_back() {
   timer_ = world_.loop().schedule(Duration::seconds(2), [this] { give_back(); });
-  tell_allocator("mi_collect", true);
-  malloc_trim(0);  // for a build without mimalloc
+  Allocator::trim();
 }
 
 std::vector<PartFigures> MemoryPart::figures() const {
   const uint64_t used = replica_.replica().state().memory_bytes(), limit = limit_->tree_bytes_max();
-  return {{.help = "Memory that the tree takes, its limit, and the memory of the server; 0: not known",
-           .figures = {{"tree_bytes", used}, {"tree_bytes_max", limit}, {"memory_bytes", limit_->bytes()}}},
-          {.help = "1 if the tree has been over a tenth above this replica's limit since the replica started",
-           .figures = {{"tree_never_fitted", !has_fitted_ && limit != 0 && !fits(used, limit) ? 1 : 0}},
-           .in_mntr = false},
-          {.kind = PartFigures::Kind::counter,
-           .help = "Writes that this replica refused as the master, since the tree had reached its limit",
-           .figures = {{"tree_full_refusals", refusals_->count("")}}}};
+  std::vector<PartFigures> all{
+      {.help = "Memory that the tree takes, its limit, and the memory of the server; 0: not known",
+       .figures = {{"tree_bytes", used}, {"tree_bytes_max", limit}, {"memory_bytes", limit_->bytes()}}},
+      {.help = "1 if the tree has been over a tenth above this replica's limit since the replica started",
+       .figures = {{"tree_never_fitted",
+                    !has_fitted_ && limit != 0 && !fits(replica_.replica().state(), limit) ? 1 : 0}},
+       .in_mntr = false},
+      {.kind = PartFigures::Kind::counter,
+       .help = "Writes that this replica refused as the master, since the tree had reached its limit",
+       .figures = {{"tree_full_refusals", refusals_->count("")}}},
+      {.kind = PartFigures::Kind::counter,
+       .help = "Passes that moved the state to new allocations, to undo fragmentation",
+       .figures = {{"memory_defragmentations", defragmentations_}},
+       .in_mntr = false}};
+  const env::Memory& account = world_.loop().memory();
+  all.push_back(
+      {.help = "Resident size without mapped files, and what all uses but the state may take now; 0: not known",
+       .figures = {{"memory_resident_bytes", Allocator::resident_bytes()},
+                   {"memory_buffers_bytes_max", account.limits().total == 0 ? 0 : account.buffers_max()}},
+       .in_mntr = false});
+  for (size_t use = 0; use < env::kUseNames.size(); ++use) {
+    all.push_back({.help = "The memory account of the server",
+                   .figures = {{"memory_used_bytes", account.used(static_cast<env::Use>(use))}},
+                   .in_mntr = false,
+                   .labels = fmt::format("use=\"{}\"", env::kUseNames[use])});
+  }
+  return all;
 }
 
 }  // namespace conclave::server

@@ -1,10 +1,12 @@
 // Shows how much of its memory the tree takes, and warns before the master begins to refuse writes. Follows a
-// resized container.
+// resized container, and keeps the memory account true to the resident size.
 #pragma once
 
 #include <memory>
 
 #include "os/world.h"
+#include "server/memory/allocator.h"
+#include "server/memory/governor.h"
 #include "server/memory/limit.h"
 #include "server/memory/refusals.h"
 #include "server/memory/settings.h"
@@ -26,6 +28,7 @@ class MemoryPart final : public Part {
 
  private:
   void look();
+  void govern();
   void follow_resize();
   void give_back();
 
@@ -36,6 +39,12 @@ class MemoryPart final : public Part {
   ReplicaPart& replica_;
   std::shared_ptr<const WriteRefusals> refusals_;
   env::TimerId timer_ = 0;
+  Allocator allocator_;
+  Governor governor_;
+  Governor::Decision decision_;
+  uint64_t looks_ = 0;
+  uint64_t defragmentations_ = 0;
+  Instant quiet_until_{0};  // about fragmentation
   bool warned_ = false;
   bool has_fitted_ = false;  // the tree was within its limit at some time while the replica served
 };

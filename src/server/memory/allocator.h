@@ -1,0 +1,26 @@
+// What the server asks of the kernel and of mimalloc about its memory. Where another allocator has taken its place,
+// as under a sanitizer, most of it does nothing.
+#pragma once
+
+#include <cstddef>
+
+namespace conclave::server {
+
+class Allocator {
+ public:
+  // Call it before the state is loaded. `huge_bytes`: up to so much is allocated in transparent huge pages; may be 0.
+  explicit Allocator(size_t huge_bytes);
+
+  // While it is thrifty, free pages are returned to the kernel at once, and no new huge pages are used.
+  void set_thrifty(bool is_thrifty);
+  // Returns what is cached. It takes time in proportion to the heap.
+  static void trim();
+  // Without files that are mapped, which the kernel can drop. 0: it is not known.
+  static size_t resident_bytes();
+
+ private:
+  bool uses_huge_pages_;
+  long usual_delay_ms_ = 0;
+};
+
+}  // namespace conclave::server

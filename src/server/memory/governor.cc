@@ -1,0 +1,47 @@
+#include "server/memory/governor.h"
+
+#include <algorithm>
+
+namespace conclave::server {
+namespace {
+
+constexpr size_t kProgramBytes = 16 << 20;  // what an empty server takes, with the buffers of its journal
+constexpr size_t kKernelBytes = 12 << 20;   // for it: the code that runs, page tables, sockets
+constexpr Duration kPauseMax = Duration::seconds(600);
+
+size_t minus(size_t a, size_t b) {
+  return a - std::min(a, b);
+}
+
+}  // namespace
+
+Governor::Decision Governor::decide(const Sample& now) {
+  const size_t unknown = minus(now.resident, now.state + now.buffers);
+  const size_t waste = minus(unknown, kProgramBytes);
+  const bool wastes_much = waste > now.memory / 8;
+  is_thrifty_ = wastes_much || now.resident > now.memory / 10 * (is_thrifty_ ? 5 : 6);
+
+  // A pass is worth its work after deletions. Otherwise passes become rare while they do not help.
+  if (now.is_defragmenting) last_pass_ = now.at;
+  state_before_ = std::max(state_before_, now.state);
+  const bool has_changed = now.state + now.memory / 32 < state_before_ || waste > waste_before_ + now.memory / 32;
+  const bool defragments = wastes_much && now.at - last_pass_ >= (has_changed ? kPauseMin : pause_);
+  if (defragments) {
+    pause_ = has_changed ? kPauseMin * 2 : std::min(pause_ * 2, kPauseMax);
+    last_pass_ = now.at;
+    state_before_ = now.state;
+    waste_before_ = waste;
+  }
+  waste_before_ = std::min(waste_before_, waste);
+
+  const size_t lasting_max = std::max(now.memory / 4 * 3, now.tree_bytes_max + kProgramBytes + now.memory / 16);
+  const size_t tree_bytes_max = std::clamp<size_t>(minus(lasting_max, unknown), 1, now.tree_bytes_max);
+  return {.limits = {.total = now.memory,
+                     .state = tree_bytes_max,
+                     .unaccounted = std::max(unknown, kProgramBytes) + kKernelBytes + now.memory / 16},
+          .tree_bytes_max = tree_bytes_max,
+          .is_thrifty = is_thrifty_,
+          .defragments = defragments};
+}
+
+}  // namespace conclave::server

@@ -1,0 +1,46 @@
+// Compares the memory account with the resident size, and decides what follows from the difference. Pure.
+//
+// The difference is mostly fragmentation: what is freed between nodes that remain serves only nodes of the same size.
+// Buffers make way for it at once. If it is large, the state is moved to new allocations, and until that has helped,
+// the state may grow only as far as the memory really allows.
+#pragma once
+
+#include <cstddef>
+
+#include "base/time.h"
+#include "env/memory.h"
+
+namespace conclave::server {
+
+class Governor {
+ public:
+  struct Sample {
+    Instant at;
+    size_t memory = 0;  // of the server
+    size_t tree_bytes_max = 0;
+    size_t resident = 0;
+    size_t state = 0;
+    size_t buffers = 0;  // the rest of the account
+    bool is_defragmenting = false;
+  };
+  struct Decision {
+    env::Memory::Limits limits;
+    size_t tree_bytes_max = 0;  // for now
+    bool is_thrifty = false;    // see Allocator
+    bool defragments = false;   // a pass is to begin
+  };
+
+  // Call it several times a second.
+  Decision decide(const Sample& now);
+
+ private:
+  static constexpr Duration kPauseMin = Duration::seconds(1);
+
+  bool is_thrifty_ = false;
+  Instant last_pass_{INT64_MIN / 2};  // ended
+  Duration pause_ = kPauseMin;
+  size_t waste_before_ = 0;  // that pass
+  size_t state_before_ = 0;  // the most since then
+};
+
+}  // namespace conclave::server

@@ -1,0 +1,43 @@
+#include "server/memory/governor.h"
+
+#include <gtest/gtest.h>
+
+namespace conclave::server::governor_test {
+
+constexpr size_t kMiB = 1 << 20;
+
+class GovernorTest : public ::testing::Test {
+ protected:
+  Governor::Decision decide(size_t resident_mib, size_t state_mib, size_t buffers_mib = 0) {
+    now = now + Duration::millis(100);
+    return governor.decide({now, 512 * kMiB, 232 * kMiB, resident_mib * kMiB, state_mib * kMiB, buffers_mib * kMiB});
+  }
+
+  Governor governor;
+  Instant now{0};
+};
+
+TEST_F(GovernorTest, WhatTheAccountExplainsChangesNoLimit) {
+  const Governor::Decision idle = decide(250, 232), busy = decide(400, 232, 150);
+  EXPECT_FALSE(idle.is_thrifty);
+  EXPECT_TRUE(busy.is_thrifty);
+  EXPECT_EQ(busy.tree_bytes_max, 232 * kMiB);
+  EXPECT_EQ(busy.limits.unaccounted, idle.limits.unaccounted);
+  EXPECT_FALSE(idle.defragments || busy.defragments);
+}
+
+TEST_F(GovernorTest, FragmentationHoldsBackGrowthUntilItIsUndone) {
+  const Governor::Decision thinned = decide(250, 23);
+  EXPECT_TRUE(thinned.defragments && thinned.is_thrifty);
+  EXPECT_EQ(thinned.tree_bytes_max, (384 - 227) * kMiB);
+  EXPECT_EQ(decide(45, 23).tree_bytes_max, 232 * kMiB);
+}
+
+TEST_F(GovernorTest, PassesThatDoNotHelpBecomeRare) {
+  int passes = 0;
+  for (int i = 0; i < 6000; ++i) passes += decide(250, 100).defragments ? 1 : 0;
+  EXPECT_LT(passes, 12);
+  EXPECT_TRUE(decide(250, 50).defragments) << "more was deleted";
+}
+
+}  // namespace conclave::server::governor_test
