@@ -13,6 +13,7 @@ ARCHIVE_SEEDS=1..8      # of each engine: archives of the log, and restores from
 TRANSACTION_SEEDS=1..20 # transactions over several databases, which several cells decide
 DIGEST_SEEDS=1..12      # of each engine: replicas whose states become wrong
 KEYS_SEEDS=1..8         # of each engine: clients of the etcd v3 API
+BULK_SEEDS=1..4         # of each engine: large states, with bounds on turns and memory
 GOSSIP_SEEDS=1..2000    # of groups of members that gossip, which take milliseconds each
 SPREAD_SEEDS=1..20      # of several cells as one name space
 FLOW_SEEDS=1..220       # of flows and their cell, under kills, power cuts, partitions and clock steps
@@ -45,6 +46,8 @@ keyspaces() {
   for engine in paxos raft zab; do
     nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile keys --seeds "$KEYS_SEEDS" --safety 20s --repeat 15 \
       --jobs "$JOBS" --no-shrink --failures "$1/failures" --json "$1/keys-$engine.json" | tail -n 6 || return 1
+    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile bulk --seeds "$BULK_SEEDS" --safety 20s --repeat 15 \
+      --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 6 || return 1
   done
 }
 

@@ -70,6 +70,7 @@ int run(SimArguments& arguments, const CLI::App& command) {
                     : arguments.profile == "tenants"      ? sim::Profile::tenants
                     : arguments.profile == "digests"      ? sim::Profile::digests
                     : arguments.profile == "keys"         ? sim::Profile::keys
+                    : arguments.profile == "bulk"         ? sim::Profile::bulk
                     : arguments.profile == "archives"     ? sim::Profile::archives
                     : arguments.profile == "busy"         ? sim::Profile::busy
                     : arguments.profile == "disasters"    ? sim::Profile::disasters
@@ -131,9 +132,9 @@ void add_sim_command(CLI::App& app, int* exit_code) {
                    "; spread, several cells as one name space; rollouts, fleets that get good and bad releases"
                    "; digests, replicas whose states become wrong; keys, the etcd v3 API"
                    "; archives, the log is archived and restored")
-      ->check(CLI::IsMember({"swarm", "locks", "proxies", "members", "meetings", "busy", "disasters", "transactions",
-                             "standard", "gossip", "flows", "groups", "mirrors", "spread", "rollouts", "tenants",
-                             "digests", "keys", "archives"}))
+      ->check(CLI::IsMember({"swarm",        "locks",    "proxies", "members", "meetings", "busy",    "disasters",
+                             "transactions", "standard", "gossip",  "flows",   "groups",   "mirrors", "spread",
+                             "rollouts",     "tenants",  "digests", "keys",    "bulk",     "archives"}))
       ->capture_default_str();
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->check(CLI::IsMember(consensus::engine_names()))

@@ -7,6 +7,7 @@
 #include "frontend/chubby/settings.h"
 #include "frontend/zookeeper/settings.h"
 #include "replica/replica.h"
+#include "sim/cluster/checks/bounds.h"
 #include "sim/cluster/checks/state_seat.h"
 #include "sim/cluster/clients/client_program.h"
 #include "sim/cluster/foreign_disk.h"
@@ -256,6 +257,7 @@ std::shared_ptr<ReplicaProcess> Cell::boot(ReplicaId id, const env::World& env) 
   ++recoveries_;
   if (world_.host(id).disk().files().empty() && named_.insert(disk_of(id)).second) name_disk(id, env);
   replica::Options options = options_of(id);
+  set_bounds(plan_, env, &options);
   options.engine_observer = engine_checks_.begin_life(id);
   if (observer_ != nullptr) {
     engine_observers_.push_back(

@@ -6,6 +6,7 @@
 #include "frontend/chubby/server.h"
 #include "frontend/zookeeper/server.h"
 #include "replica/replica.h"
+#include "sim/cluster/checks/bounds.h"
 
 namespace conclave::sim {
 namespace {
@@ -60,7 +61,21 @@ check::ResourceLimits limits_of(const Plan& plan) {
 
 ResourceChecks::ResourceChecks(Cell& cell) : cell_(cell), limits_(limits_of(cell.plan())) {}
 
+void ResourceChecks::observe_bounds() {
+  constexpr int64_t kDefragmentEveryMs = 3000;
+  const int64_t round = (cell_.world().now() - Instant{0}).ms() / kDefragmentEveryMs;
+  const bool defragments = std::exchange(defragmented_in_, round) != round;
+  for (const ReplicaId id : cell_.replicas()) {
+    if (!cell_.up(id) || cell_.world().host(id).paused()) continue;
+    for (const check::Violation& found : check_turns_and_memory(id, cell_.world().host(id).env())) {
+      cell_.findings().add(found.checker, found.what);
+    }
+    if (defragments) cell_.at(id).upkeep().defragment();
+  }
+}
+
 void ResourceChecks::observe() {
+  if (cell_.plan().work_factor > 0 || cell_.plan().buffer_bytes > 0) observe_bounds();
   if (cell_.world().now() < next_) return;
   next_ = cell_.world().now() + kInterval;
   ++rounds_;

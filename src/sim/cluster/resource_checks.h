@@ -27,6 +27,8 @@ class ResourceChecks {
   const check::Holdings& most() const { return most_; }
 
  private:
+  // It also has the replicas defragment their states now and then, as a server does when it is short of memory.
+  void observe_bounds();
   check::ResourceSample sample(ReplicaId id);
   void count_files(check::ResourceSample& sample);
   // What is only given back, or only drains, in time: judged once it has been above its bound, and not become less, for
@@ -44,6 +46,7 @@ class ResourceChecks {
   };
   std::map<std::pair<ReplicaId, check::Resource>, Since> since_;
   uint64_t rounds_ = 0;
+  int64_t defragmented_in_ = 0;
 };
 
 }  // namespace conclave::sim

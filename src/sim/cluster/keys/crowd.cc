@@ -113,7 +113,9 @@ std::shared_ptr<void> KeyCrowd::serve(const env::World& env, replica::Replica& r
   settings.progress_interval = Duration::millis(700);
   settings.limits.congested_bytes = static_cast<size_t>(impl_->plan.congested_bytes);
   // Small buffers come with short slices, so that even these few keys are read and sent over several turns.
-  env.executor.jobs().set_slice(std::min(Duration::micros(1 + impl_->plan.congested_bytes / 500), env::Jobs::kSlice));
+  if (impl_->plan.work_factor == 0) {
+    env.executor.jobs().set_slice(std::min(Duration::micros(1 + impl_->plan.congested_bytes / 500), env::Jobs::kSlice));
+  }
   auto server = std::make_shared<frontend::etcd::Server>(
       frontend::etcd::Context{env.clock, env.executor, env.entropy, replica}, std::move(settings));
   const bool listens = server->listen(env.network).has_value();

@@ -94,7 +94,22 @@ keys::Operation Requests::operation(const std::vector<int64_t>& leases, int dept
   return {range()};
 }
 
+// Consecutive keys behind all others, so that only the widest ranges have them.
+keys::TxnRequest Requests::bulk(const std::vector<int64_t>& leases) {
+  constexpr int64_t kPuts = 60;
+  const int64_t first = below(plan_.bulk_keys);
+  const int64_t lease = !leases.empty() && one_in(3) ? leases.front() : 0;
+  const auto padding = static_cast<size_t>(below(600));
+  keys::TxnRequest txn;
+  for (int64_t n = first; n < first + kPuts; ++n) {
+    const Bytes value = fmt::format("{}.", unique_number()).append(padding, 'x');
+    txn.success.push_back({keys::PutRequest{.key = fmt::format("d/{}", n), .value = value, .lease = lease}});
+  }
+  return txn;
+}
+
 keys::TxnRequest Requests::txn(const std::vector<int64_t>& leases, int depth) {
+  if (plan_.bulk_keys > 0 && depth == 0 && !one_in(4)) return bulk(leases);
   keys::TxnRequest txn;
   for (int64_t n = below(3); n > 0; --n) txn.compare.push_back(compare());
   for (int64_t n = below(4); n > 0; --n) txn.success.push_back(operation(leases, depth));

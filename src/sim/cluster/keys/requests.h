@@ -32,6 +32,7 @@ class Requests {
   bool one_in(uint64_t n) { return random_.chance(1, n); }
   int64_t below(int64_t bound) { return static_cast<int64_t>(random_.below(static_cast<uint64_t>(bound))); }
   Bytes key();
+  keys::TxnRequest bulk(const std::vector<int64_t>& leases);
   // Key and range_end.
   std::pair<Bytes, Bytes> span();
   keys::Compare compare();

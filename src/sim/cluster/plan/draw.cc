@@ -201,7 +201,6 @@ class Drawing {
 
   Plan digests() {
     plan_ = one_in(4) ? locks() : swarm();
-    plan_.settle_bound = Duration::seconds(60);  // two scrubs, and the patience of a replica that finds no help
     add_memory_faults(random_, &plan_);
     return std::move(plan_);
   }
@@ -482,7 +481,8 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
     case Profile::digests:
       return drawing.digests();
     case Profile::keys:
-      return with_key_clients(seed % 4 == 0 ? drawing.disasters() : drawing.swarm());
+    case Profile::bulk:
+      return with_key_clients(seed % 4 == 0 ? drawing.disasters() : drawing.swarm(), profile == Profile::bulk);
     case Profile::archives:
       return with_archive(seed % 4 == 0 ? drawing.disasters() : seed % 4 == 1 ? drawing.swarm() : drawing.members());
     case Profile::standard:

@@ -21,6 +21,7 @@ enum class Profile : uint8_t {
   tenants,       // as swarm or locks, with clients that ask for more than their tenant may
   digests,       // as swarm, and the states of replicas become wrong
   keys,          // as swarm or disasters, with clients of the etcd v3 API
+  bulk,          // as keys, with large states, and bounds on the length of turns and on memory
   archives,      // as swarm, members or disasters, while the log is archived
   standard,      // five replicas with the settings that ship; faults are drawn. For measuring speed
 };

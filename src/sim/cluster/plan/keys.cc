@@ -4,10 +4,32 @@
 #include <initializer_list>
 
 #include "base/random.h"
+#include "sim/cluster/plan/memory_faults.h"
 
 namespace conclave::sim {
+namespace {
 
-Plan with_key_clients(Plan plan) {
+Plan with_bulk(Plan plan) {
+  Random random(static_cast<uint64_t>(plan.seed) ^ (uint64_t{0xB01C} << 32));
+  plan.bulk_keys = random.chance(1, 2) ? 1500 : 5000;
+  plan.work_factor = random.chance(1, 3) ? 10 : 25;
+  plan.buffer_bytes = 2 << 20;
+  plan.log_bytes_in_memory = plan.buffer_bytes / 4;
+  plan.entries_kept_in_memory = Plan().entries_kept_in_memory;
+  plan.key_clients = std::max<int64_t>(plan.key_clients, 2);
+  plan.pause_between_operations = Duration::millis(random.chance(1, 2) ? 30 : 100);
+  plan.congested_bytes = 20'000;
+  plan.history_bytes = 200'000;
+  plan.snapshot_entries = std::max<int64_t>(plan.snapshot_entries, 200);
+  plan.snapshot_slice_bytes = Plan().snapshot_slice_bytes / plan.work_factor;
+  plan.journal_segment_bytes = Plan().journal_segment_bytes;
+  if (plan.seed % 4 == 1) add_memory_faults(random, &plan);
+  return plan;
+}
+
+}  // namespace
+
+Plan with_key_clients(Plan plan, bool is_bulk) {
   Random random(static_cast<uint64_t>(plan.seed) ^ (uint64_t{0xE7CD} << 32));
   const auto one_of = [&](std::initializer_list<int64_t> values) {
     return values.begin()[random.below(values.size())];
@@ -26,7 +48,7 @@ Plan with_key_clients(Plan plan) {
   if (plan.epoch_counter_high < 300) plan.epoch_counter_high = Plan().epoch_counter_high;
   std::erase_if(plan.faults, [](const Fault& fault) { return fault.kind == FaultKind::clock_jump; });
   if (plan.backup_at <= Duration{0}) plan.backup_at = plan.disaster_at / 2;
-  return plan;
+  return is_bulk ? with_bulk(std::move(plan)) : plan;
 }
 
 }  // namespace conclave::sim

@@ -6,6 +6,7 @@
 namespace conclave::sim {
 
 // By random numbers of their own.
-Plan with_key_clients(Plan plan);
+// `is_bulk`: with thousands of keys, work that takes time, and little memory for buffers.
+Plan with_key_clients(Plan plan, bool is_bulk = false);
 
 }  // namespace conclave::sim

@@ -5,6 +5,7 @@
 namespace conclave::sim {
 
 void add_memory_faults(Random& random, Plan* plan) {
+  plan->settle_bound = Duration::seconds(60);  // two scrubs, and the patience of a replica that finds no help
   std::erase_if(plan->faults, [](const Fault& fault) {
     return fault.kind == FaultKind::bit_rot || fault.kind == FaultKind::misdirected_write;
   });

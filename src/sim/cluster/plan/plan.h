@@ -96,6 +96,11 @@ struct Plan {
   Duration history_age_max = Duration::seconds(600);
   int64_t history_bytes = 256 << 20;
 
+  // Large states (checks/bounds.h).
+  int64_t bulk_keys = 0;     // further keys, which clients put by the dozen
+  int64_t work_factor = 0;   // work takes so many times its estimate; 0: it takes no time
+  int64_t buffer_bytes = 0;  // what the memory account leaves beside the state; 0: there is no limit
+
   // Transactions over several databases, whose decisions are kept in the cells (transactions/); 0: there are none.
   int64_t cells = 1;  // equal ones, side by side
   int64_t databases = 0;
