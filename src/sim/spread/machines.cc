@@ -35,7 +35,10 @@ class Machines::Watcher final : public replica::ReplicaObserver {
   void on_mastership(std::optional<Epoch> epoch) override { machines_.masterships_ += epoch ? 1 : 0; }
   void on_state_replaced() override {}
   void on_serving_changed(bool /*serving*/) override {
-    if (replica_.healing()) machines_.rules_.broken("digests", "a replica heals: " + replica_.status().digests.why);
+    if (!replica_.healing()) return;
+    const replica::DigestStatus digests = replica_.status().digests;
+    if (digests.verdict != replica::DigestStatus::Verdict::healing) return;  // it loads a snapshot
+    machines_.rules_.broken("digests", "a replica heals: " + digests.why);
   }
 
  private:
