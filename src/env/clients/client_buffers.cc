@@ -19,7 +19,8 @@ ClientBuffers::ClientBuffers(const Clock& clock, Executor& executor, const Clien
 
 // Half of the room, so that one front end cannot leave the others and the log without any.
 size_t ClientBuffers::unsent_bytes_max() const {
-  return std::min(limits_.unsent_bytes_max, std::max<size_t>(responses_.room() / 2, 4 << 20));
+  const size_t always = std::min<size_t>(4 << 20, executor_.memory().buffers_max() / 4);
+  return std::min(limits_.unsent_bytes_max, std::max(responses_.room() / 2, always));
 }
 
 bool ClientBuffers::is_flooded() {

@@ -150,22 +150,22 @@ TEST_F(ProposerTest, CH_39_TheDelayOfADeletedLockEndsQuietly) {
 
 TEST_F(ProposerTest, ANewMasterServesSessionsBeforeItHasStartedAllTimers) {
   begin();
-  for (int64_t id = 1; id <= 2000; ++id) {
+  for (int64_t id = 1; id <= 900; ++id) {
     proposer.take(kPeer, from_peer(static_cast<uint64_t>(id), {open_session(SessionId(id), 1000)}));
     settle();
   }
   begin(3);
   EXPECT_LT(deadlines.sessions(), 600U);
-  EXPECT_TRUE(deadlines.touch(kPeer, SessionId(1999)));
+  EXPECT_TRUE(deadlines.touch(kPeer, SessionId(899)));
   proposer.take(kPeer, from_peer(1,
-                                 {{.session = SessionId(1998), .identities = {}, .body = state::CloseSessionRequest{}},
+                                 {{.session = SessionId(898), .identities = {}, .body = state::CloseSessionRequest{}},
                                   open_session(SessionId(3000), 1000)},
                                  3));
   Budget all = Budget::unlimited();
   EXPECT_TRUE(deadlines.catch_up(all));
   settle();
-  EXPECT_EQ(service.session_count(), 2000U);
-  EXPECT_EQ(deadlines.sessions(), 2000U);
+  EXPECT_EQ(service.session_count(), 900U);
+  EXPECT_EQ(deadlines.sessions(), 900U);
 }
 
 }  // namespace

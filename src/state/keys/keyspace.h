@@ -8,7 +8,7 @@
 //   Y1  The history is in the order of revisions and, within one, of its writes. It has no gap from the mark on.
 //   Y2  A lease lists exactly the keys whose newest version names it.
 //   Y3  The digest depends on base, history, leases, users and members, and not on how far the sweep has come.
-//   Y4  A large fact is applied in slices. Until the last one, its versions lie beyond revision(), so that whoever reads
+//   Y4  A large fact is applied in slices. Until the last one, its versions lie beyond revision(), so that a reader
 //       at that revision sees the state before it.
 #pragma once
 

@@ -228,10 +228,12 @@ env::Progress Watches::distribute(Budget& budget) {
 
 bool Watches::deliver(Watch& watch, std::span<const uint64_t> changes, int64_t through, Budget& budget) {
   if (!watch.call.is_open() || !is_permitted(watch)) return true;
+  const auto slice = static_cast<size_t>(cell_.context().executor.jobs().slice());
+  if (changes.size() * cost::kItem > slice) return false;
   size_t bytes = 0;
   for (const uint64_t position : changes) bytes += watch.bytes_of(cell_.keyspace().change(position));
   budget.spend(changes.size() * cost::kItem);
-  if (bytes > kWatchMessageBytes || watch.call.congested(bytes)) return false;
+  if (bytes > std::min(kWatchMessageBytes, slice) || watch.call.congested(bytes)) return false;
   budget.spend(bytes * cost::kByte);
   watch.send(cell_, changes, through);
   watch.has_heard = true;
