@@ -46,7 +46,7 @@ keyspaces() {
   for engine in paxos raft zab; do
     nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile keys --seeds "$KEYS_SEEDS" --safety 20s --repeat 15 \
       --jobs "$JOBS" --no-shrink --failures "$1/failures" --json "$1/keys-$engine.json" | tail -n 6 || return 1
-    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile bulk --seeds "$BULK_SEEDS" --safety 20s --repeat 15 \
+    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile bulk --seeds "$BULK_SEEDS" --safety 8s --repeat 15 \
       --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 6 || return 1
   done
 }

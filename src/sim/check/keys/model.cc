@@ -8,6 +8,14 @@
 #include "base/checksum.h"
 
 namespace conclave::sim::check::etcd {
+namespace {
+
+const KeyValue* version_at(int64_t revision, const std::vector<KeyValue>& versions) {
+  const auto later = std::ranges::upper_bound(versions, revision, {}, &KeyValue::mod_revision);
+  return later == versions.begin() || std::prev(later)->version == 0 ? nullptr : &*std::prev(later);
+}
+
+}  // namespace
 
 bool in_range(const Bytes& key, const Bytes& first, const Bytes& end) {
   if (end.empty()) return key == first;
@@ -32,16 +40,14 @@ std::string text_of(const std::vector<KeyValue>& kvs) {
 
 std::optional<KeyValue> Model::at(int64_t revision, const Bytes& key) const {
   const auto list = versions_.find(key);
-  if (list == versions_.end()) return std::nullopt;
-  const auto later = std::ranges::upper_bound(list->second, revision, {}, &KeyValue::mod_revision);
-  if (later == list->second.begin() || std::prev(later)->version == 0) return std::nullopt;
-  return *std::prev(later);
+  const KeyValue* const kv = list == versions_.end() ? nullptr : version_at(revision, list->second);
+  return kv == nullptr ? std::nullopt : std::optional(*kv);
 }
 
 State Model::at(int64_t revision) const {
   State state;
   for (const auto& [key, list] : versions_) {
-    if (auto kv = at(revision, key)) state.emplace(key, *std::move(kv));
+    if (const KeyValue* const kv = version_at(revision, list)) state.emplace_hint(state.end(), key, *kv);
   }
   return state;
 }

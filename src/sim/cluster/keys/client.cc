@@ -32,7 +32,8 @@ Client::Client(const env::World& env, Stage& stage, uint32_t number)
       checker_(stage.checker),
       random_(env.entropy.u64()),
       requests_(stage.plan, number, random_, checker_.model()),
-      link_(env, stage.servers, random_.below(stage.servers.size()), [this] { on_connected(); }) {
+      link_(env, stage.servers, random_.below(stage.servers.size()), stage.plan.buffer_bytes == 0,
+            [this] { on_connected(); }) {
   step();
 }
 

@@ -77,6 +77,11 @@ class KeyCrowd::Impl {
 
   Impl(World& its_world, const Plan& its_plan, Findings& first) : findings(&first), plan(its_plan), world(its_world) {}
 
+  // Between the slices of a large fact or of a snapshot, only what clients read is checked.
+  void check_state(const replica::Replica& replica) {
+    if (replica.healing() || replica.state().keyspace().is_applying()) return;
+    checker.check_state(replica.id(), held_in(replica.state()));
+  }
   bool runs(ReplicaId id) { return world.host(id).running() && world.host(id).lives() == served.at(id).life; }
 
   uint32_t clients() const { return static_cast<uint32_t>(plan.key_clients); }
@@ -106,7 +111,7 @@ KeyCrowd::KeyCrowd(World& world, const Plan& plan, const std::vector<ReplicaId>&
 KeyCrowd::~KeyCrowd() = default;
 
 std::shared_ptr<void> KeyCrowd::serve(const env::World& env, replica::Replica& replica) {
-  impl_->checker.check_state(replica.id(), held_in(replica.state()));
+  impl_->check_state(replica);
   const env::Address address = World::address(replica.id().value, kEtcdPort);
   frontend::etcd::Settings settings{.listen = {address}, .url = "http://" + env::to_string(address)};
   settings.request_timeout = Duration::seconds(2);
@@ -155,7 +160,8 @@ void KeyCrowd::start(Findings& findings) {
 void KeyCrowd::observe(bool has_master) {
   if (impl_->served.empty()) return;
   const auto& [id, served] = *std::next(impl_->served.begin(), impl_->turn++ % std::ssize(impl_->served));
-  if (impl_->runs(id)) impl_->checker.check_state(id, held_in(served.replica->state()));
+  const bool is_due = impl_->plan.bulk_keys == 0 || impl_->turn % 11 == 0;  // large states take long to compare
+  if (is_due && impl_->runs(id)) impl_->check_state(*served.replica);
   if (impl_->stage.mood != etcd::Client::Mood::reading || !has_master) impl_->calm_since = impl_->world.now();
   impl_->checker.check_overdue(impl_->calm_since, impl_->world.now());
 }

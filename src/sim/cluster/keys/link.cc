@@ -4,8 +4,13 @@
 
 namespace conclave::sim::etcd {
 
-Link::Link(const env::World& env, std::vector<env::Address> servers, size_t first, std::function<void()> on_connected)
-    : env_(env), servers_(std::move(servers)), server_(first), on_connected_(std::move(on_connected)) {
+Link::Link(const env::World& env, std::vector<env::Address> servers, size_t first, bool may_be_old,
+           std::function<void()> on_connected)
+    : env_(env),
+      servers_(std::move(servers)),
+      server_(first),
+      may_be_old_(may_be_old),
+      on_connected_(std::move(on_connected)) {
   connect();
 }
 
@@ -17,7 +22,7 @@ void Link::connect() {
     stream_ = *std::move(stream);
     stream_->set_handler(this);
     Bytes greeting(api::kRelayPreface);
-    if (server_ % 4 != 0) api::write_frame(api::kAcceptParts, &greeting);  // or it acts as a relay of release 0.1.0
+    if (!may_be_old_ || server_ % 4 != 0) api::write_frame(api::kAcceptParts, &greeting);
     stream_->write(std::move(greeting));
     parts_.clear();
     frames_ = FrameReader(SIZE_MAX);

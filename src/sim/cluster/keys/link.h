@@ -28,7 +28,9 @@ class Link final : env::StreamHandler {
   };
 
   // Begins to connect. `on_connected`: each time; the calls of the connection before have ended without a status.
-  Link(const env::World& env, std::vector<env::Address> servers, size_t first, std::function<void()> on_connected);
+  // `may_be_old`: some connections act as a relay of release 0.1.0, for which a replica assembles whole responses.
+  Link(const env::World& env, std::vector<env::Address> servers, size_t first, bool may_be_old,
+       std::function<void()> on_connected);
 
   bool is_connected() const { return stream_ != nullptr; }
   // Closes the connection, and goes to the next replica.
@@ -55,6 +57,7 @@ class Link final : env::StreamHandler {
   const env::World env_;
   const std::vector<env::Address> servers_;
   size_t server_;
+  const bool may_be_old_;
   const std::function<void()> on_connected_;
   std::unique_ptr<env::Stream> stream_;
   FrameReader frames_{SIZE_MAX};
