@@ -83,6 +83,14 @@ std::vector<LockClaim> LockTable::held_by(SessionId session) const {
   return out;
 }
 
+std::optional<std::string_view> LockTable::held_after(SessionId session, std::string_view after) const {
+  const auto claims = held_.find(session);
+  if (claims == held_.end()) return std::nullopt;
+  const auto next = claims->second.places.upper_bound({std::string(after), UINT64_MAX});
+  if (next == claims->second.places.end()) return std::nullopt;
+  return next->first;
+}
+
 size_t LockTable::path_bytes_held_by(SessionId session) const {
   const auto claims = held_.find(session);
   return claims == held_.end() ? 0 : claims->second.path_bytes;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -44,6 +45,7 @@ class LockTable {
 
   // What the session holds, by path and handle.
   std::vector<LockClaim> held_by(SessionId session) const;
+  std::optional<std::string_view> held_after(SessionId session, std::string_view after) const;
   size_t path_bytes_held_by(SessionId session) const;
   // Every lost holder, by session, path and handle: a new master lets the delay of each pass anew.
   std::vector<LockClaim> lost() const;

@@ -27,7 +27,8 @@ OpOutcome& Applier::outcome(OpKind kind, std::string_view path) {
 }
 
 void Applier::event(NodeEventKind kind, std::string_view path, const Node& node) {
-  applied_.events.push_back({kind, path, state_.acls.get(node.acl)});
+  const SessionId owner(node.lifetime() == Lifetime::ephemeral ? node.owner() : 0);
+  applied_.events.push_back({kind, path, state_.acls.get(node.acl), owner});
 }
 
 void Applier::apply(const EpochStartTxn& fact) {

@@ -188,6 +188,9 @@ std::vector<LockClaim> Service::locks_held(SessionId id) const {
 std::vector<LockClaim> Service::locks_lost() const {
   return impl_->state.locks.lost();
 }
+std::optional<std::string_view> Service::lock_held_after(SessionId id, std::string_view after) const {
+  return impl_->state.locks.held_after(id, after);
+}
 const LockTable::Map& Service::locks() const {
   return impl_->state.locks.all();
 }
@@ -237,6 +240,11 @@ std::vector<std::string_view> Service::ephemerals_after(SessionId id, std::strin
   const auto& all = record->ephemerals;
   for (auto path = all.upper_bound(after); path != all.end() && paths.size() < most; ++path) paths.emplace_back(*path);
   return paths;
+}
+
+size_t Service::ephemeral_count(SessionId id) const {
+  const SessionRecord* const record = impl_->state.sessions.find(id);
+  return record == nullptr ? 0 : record->ephemerals.size();
 }
 
 const CallReply* Service::call_reply(SessionId id, uint64_t number) const {

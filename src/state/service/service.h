@@ -47,6 +47,7 @@ struct NodeEvent {
   std::string_view path;  // of the transaction: gone with it
   // Determines who gets the event: the node's ACL at that time (for a deleted node, its last one). Shared, never null.
   std::shared_ptr<const Acl> acl;
+  SessionId owner = {};  // of an ephemeral node
 };
 
 // What a session was when it was closed.
@@ -173,6 +174,7 @@ class Service {
   std::vector<std::string> ephemerals(SessionId id) const;  // sorted paths
   // Returns up to `most` of those that follow `after`. They are valid until the next apply.
   std::vector<std::string_view> ephemerals_after(SessionId id, std::string_view after, size_t most) const;
+  size_t ephemeral_count(SessionId id) const;
   // The reply kept for a numbered request (S6). Null: not done, or acknowledged. Valid until the next apply.
   const CallReply* call_reply(SessionId id, uint64_t number) const;
   // Container nodes that are empty and had a child once, TTL nodes that are empty and past their time: due at `now_ms`.
@@ -196,6 +198,8 @@ class Service {
   // Locks by path and holder: what an open session holds, and every one that was lost and has its lock-delay before it.
   std::vector<LockClaim> locks_held(SessionId id) const;
   std::vector<LockClaim> locks_lost() const;
+  // Returns the first path after `after` whose lock the session holds. Valid until the next apply.
+  std::optional<std::string_view> lock_held_after(SessionId id, std::string_view after) const;
   // All of them, by path. Valid until the next apply.
   const LockTable::Map& locks() const;
   size_t lock_count() const;  // of nodes that were ever locked

@@ -31,14 +31,15 @@ bool FrozenNode::read_children(Budget& budget, const std::function<bool(std::str
   const Children none;
   const Children& present = node_ != nullptr && node_->extension ? node_->extension->children : none;
   auto child = present.upper_bound(std::string_view(listed_));
-  for (bool wants_more = true; child != present.end() || !existed_.empty();) {
+  auto changed = existed_.upper_bound(listed_);
+  for (bool wants_more = true; child != present.end() || changed != existed_.end();) {
     if (!wants_more || budget.is_spent()) return false;
     bool existed = true;
-    if (!existed_.empty() && (child == present.end() || existed_.begin()->first <= (*child)->name())) {
-      listed_ = existed_.begin()->first;
-      existed = existed_.begin()->second;
-      existed_.erase(existed_.begin());
-      bytes_ -= kNameEntryBytes + listed_.size();
+    if (changed != existed_.end() && (child == present.end() || changed->first <= (*child)->name())) {
+      listed_ = changed->first;
+      existed = changed->second;
+      changed = rereads_ ? std::next(changed) : existed_.erase(changed);
+      if (!rereads_) bytes_ -= kNameEntryBytes + listed_.size();
       if (child != present.end() && (*child)->name() == listed_) ++child;
     } else {
       listed_ = (*child++)->name();
@@ -46,6 +47,7 @@ bool FrozenNode::read_children(Budget& budget, const std::function<bool(std::str
     budget.spend(cost::kItem + listed_.size() * cost::kByte);
     if (existed) wants_more = visit(listed_);
   }
+  if (rereads_) listed_.clear();
   return true;
 }
 
@@ -77,14 +79,13 @@ void FrozenNodes::before_data_changes(const Node& node) {
   for_each({&node, FrozenNode::Part::data}, [&](FrozenNode& reader) {
     if (copy == nullptr) copy = std::make_shared<const Bytes>(node.data());
     reader.old_data_ = copy;
-    reader.bytes_ = copy->size();
   });
   detach({&node, FrozenNode::Part::data});
 }
 
 void FrozenNodes::before_child_changes(const Node& parent, std::string_view name, bool exists) {
   for_each({&parent, FrozenNode::Part::children}, [&](FrozenNode& reader) {
-    if (name <= reader.listed_) return;
+    if (name <= reader.listed_ && !reader.rereads_) return;
     const auto [known, is_new] = reader.existed_.try_emplace(std::string(name), exists);
     if (is_new) {
       reader.bytes_ += kNameEntryBytes + name.size();

@@ -30,8 +30,8 @@ class FrozenNode {
   // False: the state was replaced, and the reader must give up. It is required by data() and read_children().
   bool holds() const { return all_ != nullptr; }
   const Stat& stat() const { return stat_; }
-  // The memory of its copies.
-  size_t bytes() const { return bytes_; }
+  // The memory of its copies. Readers of the same data share one copy, and its cost.
+  size_t bytes() const { return old_data_ ? old_data_->size() / static_cast<size_t>(old_data_.use_count()) : bytes_; }
 
   // --- Part::data
   bool data_is_null() const { return data_is_null_; }
@@ -43,6 +43,8 @@ class FrozenNode {
   // Calls `visit(std::string_view)` for the next names, in order, until it returns false or the budget is spent.
   // Returns true after the last one.
   bool read_children(Budget& budget, const std::function<bool(std::string_view)>& visit);
+  // Makes read_children() start again after the last name. REQUIRES: no name has been read yet.
+  void allow_rereading() { rereads_ = true; }
 
  private:
   friend class FrozenNodes;
@@ -53,6 +55,7 @@ class FrozenNode {
   const Part part_;
   const Stat stat_;
   const bool data_is_null_;
+  bool rereads_ = false;
   const uint64_t name_bytes_;
   std::shared_ptr<const Bytes> old_data_;
   std::string listed_;                                       // the last name

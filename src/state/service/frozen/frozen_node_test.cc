@@ -44,6 +44,24 @@ TEST(FrozenNode, ListsTheChildrenOfOneMomentWhileTheyChange) {
   }
 }
 
+TEST(FrozenNode, ListsTheSameChildrenAgainIfThatIsAllowed) {
+  Cell cell;
+  cell.open();
+  for (const char* const path : {"/d", "/d/a", "/d/b"}) cell.create(path);
+  const auto frozen = cell.service.freeze("/d", {}, FrozenNode::Part::children).value();
+  frozen->allow_rereading();
+  std::string listed;
+  const auto list_one = [&](std::string_view name) { return listed += name, false; };
+  Budget all = Budget::unlimited();
+  EXPECT_FALSE(frozen->read_children(all, list_one));
+  for (const char* const path : {"/d/a", "/d/b"}) cell.client(DeleteRequest{.path = path});
+  cell.create("/d/c");
+  for (int pass = 0; pass < 3; ++pass) {
+    while (!frozen->read_children(all, list_one)) continue;
+  }
+  EXPECT_EQ(listed, "ababab");
+}
+
 TEST(FrozenNode, CopiesDataOnlyWhenItChanges) {
   Cell cell;
   cell.open();
