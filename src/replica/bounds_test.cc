@@ -45,6 +45,18 @@ TEST_F(Bounds, ALargeCompareAndDeletionTakeNoLongTurn) {
   for (const ReplicaId id : cell.ids) EXPECT_LE(executor(id).longest_turn().work.ms(), 10);
 }
 
+TEST_F(Bounds, AnObserverPausesApplyingButNotConsensus) {
+  ASSERT_TRUE(cell.converge());
+  const Zxid before = cell.at(follower).state().last_zxid();
+  cell.at(follower).pause_applying(true);
+  put_keys(10, 1);
+  cell.world.run_for(Duration::millis(200));
+  EXPECT_EQ(cell.at(follower).state().last_zxid(), before);
+  EXPECT_EQ(cell.at(follower).status().last, cell.at(master).status().last);
+  cell.at(follower).pause_applying(false);
+  EXPECT_TRUE(cell.converge());
+}
+
 TEST_F(Bounds, AFollowerLoadsALargeSnapshotInSlicesAndDoesNotServeMeanwhile) {
   ask(keys::AnnounceRequest{1, "http://a:1"});
   cell.world.host(follower).crash();

@@ -257,7 +257,7 @@ void Replica::mind_ranks() {
 
 env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budget) {
   if (witness_log_ != nullptr) return on_committed_at_witness(entry), env::Progress::done;
-  if (loader_.active() || healing_.is_replacing()) return env::Progress::blocked;
+  if (is_paused_ || loader_.active() || healing_.is_replacing()) return env::Progress::blocked;
   if (keeper_.holds_up_applying()) return turns_.end_soon(), env::Progress::blocked;
   const auto txn = healing_.active() ? std::nullopt : transaction_of(entry);
   if (txn) {

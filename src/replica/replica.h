@@ -75,6 +75,10 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
 
   void add_observer(ReplicaObserver* observer) override { observers_.push_back(observer); }
   void remove_observer(ReplicaObserver* observer) override { std::erase(observers_, observer); }
+  void pause_applying(bool is_paused) override {
+    is_paused_ = is_paused;
+    if (!is_paused) driver_.resume_applying();
+  }
   void set_gate(ChangeGate* gate) override { requests_.set_gate(gate); }
   void release(uint64_t ticket) override { requests_.release(ticket); }
   ReplicaId id() const override { return options_.consensus.self; }
@@ -183,6 +187,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
 
   consensus::RoleChange role_;
   bool master_known_ = false;
+  bool is_paused_ = false;        // an observer is not finished with the last transaction
   bool wants_to_lead_ = false;    // the engine is the master, and the state has yet to catch up
   Duration recovery_{0};          // from the disk
   bool may_be_leftover_ = false;  // a cell of one, configured as a member of a larger cell

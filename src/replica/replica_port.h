@@ -183,6 +183,9 @@ class ReplicaPort {
   // At most one observer per front end; it outlives the replica or removes itself.
   virtual void add_observer(ReplicaObserver* observer) = 0;
   virtual void remove_observer(ReplicaObserver* observer) = 0;
+  // Asks the replica to apply nothing while an observer works through the last transaction over several turns.
+  // Consensus continues. A replica may ignore this, so the observer must be able to finish at once.
+  virtual void pause_applying(bool /*is_paused*/) {}
 
   // At most one; it outlives the replica or is taken away (null).
   virtual void set_gate(ChangeGate* gate) = 0;

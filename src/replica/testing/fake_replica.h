@@ -34,6 +34,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
 
   void add_observer(ReplicaObserver* observer) override { observer_ = observer; }
   void remove_observer(ReplicaObserver*) override { observer_ = nullptr; }
+  void pause_applying(bool is_paused) override { is_asked_to_pause = is_paused; }
   void set_gate(ChangeGate* gate) override { gate_ = gate; }
   void release(uint64_t ticket) override {
     auto held = by_gate_.extract(ticket);
@@ -184,6 +185,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   bool hold_copies = false;
   Bytes copy = "a copy of the state";
   std::shared_ptr<int> copies_open = std::make_shared<int>(0);
+  bool is_asked_to_pause = false;  // it applies all the same
   bool is_serving = true;
   bool is_alone = false;
   ReplicaId self = ReplicaId(1);

@@ -21,6 +21,7 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
 
   void add_observer(replica::ReplicaObserver* observer) override { replica_.add_observer(observer); }
   void remove_observer(replica::ReplicaObserver* observer) override { replica_.remove_observer(observer); }
+  void pause_applying(bool is_paused) override { replica_.pause_applying(is_paused); }
   void set_gate(replica::ChangeGate* gate) override { replica_.set_gate(gate); }
   void release(uint64_t ticket) override { replica_.release(ticket); }
   ReplicaId id() const override { return replica_.id(); }
