@@ -89,17 +89,17 @@ class FrameReader {
   // Part of a frame has arrived and more must come (or frames wait for `resume`).
   bool partial() const { return !pending_.empty(); }
   size_t pending_bytes() const { return pending_.size(); }
+  // Returns the size of the first pending frame, as far as it is known.
+  size_t wanted() const {
+    if (pending_.size() < kFrameLengthBytes) return kFrameLengthBytes;
+    return kFrameLengthBytes + static_cast<size_t>(announced(pending_));
+  }
 
  private:
   static int32_t announced(BytesView bytes) {
     int32_t length = 0;
     std::memcpy(&length, bytes.data(), kFrameLengthBytes);
     return big_endian(length);
-  }
-  // Bytes of the frame at the start of pending_, as far as is known.
-  size_t wanted() const {
-    if (pending_.size() < kFrameLengthBytes) return kFrameLengthBytes;
-    return kFrameLengthBytes + static_cast<size_t>(announced(pending_));
   }
   std::expected<void, FrameFault> check_length(BytesView bytes) const {
     if (bytes.size() < kFrameLengthBytes) return {};

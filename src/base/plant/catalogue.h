@@ -180,7 +180,7 @@ namespace conclave::plant {
     "a watch that has fired still counts for its tenant", "tenants")                                                   \
   X(turns_given_twice, "", "tenants/pace.cc", "a turn is counted from now, whatever turns were given ahead",           \
     "tenants")                                                                                                         \
-  X(missed_event_not_told, "B49", "frontend/zookeeper/requests/reads.cc",                                              \
+  X(missed_event_not_told, "B49", "frontend/zookeeper/requests/set_watches.cc",                                        \
     "a change made while the client was between replicas is not told", "watches")                                      \
   X(watches_not_set_again, "B49", "client/zookeeper/client.cc",                                                        \
     "the client does not tell the next replica of its watches", "watches")                                             \

@@ -1,7 +1,6 @@
 #include "frontend/zookeeper/connection.h"
 
 #include <algorithm>
-#include <limits>
 
 #include "base/crypto/secret.h"
 #include "base/log.h"
@@ -31,7 +30,7 @@ Connection::Connection(Hub* hub, ConnectionHost* host, WatcherId number, std::un
                        const state::Identities& proved)
     : hub_(hub),
       host_(host),
-      stream_(std::move(stream)),
+      stream_(hub->buffers.track(std::move(stream), *this)),
       self_(std::make_shared<Connection*>(this)),
       frames_(hub->settings.limits.first_frame_bytes_max) {
   client_.number = number;
@@ -56,6 +55,7 @@ void Connection::on_data(BytesView bytes) {
   if (is_closed()) return;
   now_ = hub_->clock.now();
   hub_->statistics.received_bytes += bytes.size();
+  check_memory();
   in_on_data_ = true;
   const auto partial_since = partial_since_;
   const auto fed = frames_.feed(bytes, [this](BytesView message) { return on_frame(message); });
@@ -88,7 +88,7 @@ bool Connection::on_frame(BytesView message) {
     pipeline_->on_request(message, now_);
   }
   // A closed connection holds its frames back for ever.
-  frames_held_ = !takes_requests() || held_bytes() > hub_->settings.limits.unsent_bytes_pause;
+  frames_held_ = !takes_requests() || long_ != nullptr || output_.size() > unsent_max_;
   return !frames_held_;
 }
 
@@ -104,9 +104,9 @@ void Connection::on_fault(const FrameFault& fault, BytesView bytes) {
     ++statistics_.received;
     ++hub_->statistics.received;
     const BytesView argument = bytes.starts_with(word) ? bytes.substr(word.size()) : BytesView();
-    if (auto text = host_->four_letter_word(word, argument, *this)) {
+    if (auto answer = host_->four_letter_word(word, argument, *this)) {
       ++hub_->statistics.sent;
-      output_.append(*text);
+      answered_by(std::move(answer));
       return finish("a four-letter word was answered");
     }
   }
@@ -115,8 +115,7 @@ void Connection::on_fault(const FrameFault& fault, BytesView bytes) {
 
 void Connection::pass_waiting() {
   const auto has_room = [this] {
-    return is_established() && !pipeline_->closing() && !pipeline_->full() &&
-           unsent_bytes() <= hub_->settings.limits.unsent_bytes_pause;
+    return is_established() && !pipeline_->closing() && !pipeline_->full() && !is_congested();
   };
   now_ = hub_->clock.now();
   const bool nested = std::exchange(in_on_data_, true);
@@ -130,20 +129,24 @@ void Connection::pass_waiting() {
 void Connection::resume_frames() {
   if (throttle_ != nullptr && throttle_->any_waiting()) {
     pass_waiting();
-    if (throttle_->any_waiting() && unsent_bytes() > hub_->settings.limits.unsent_bytes_pause) return;
+    if (throttle_->any_waiting() && is_congested()) return;
   }
-  if (!frames_held_ || !takes_requests()) return;
+  if (!frames_held_ || !takes_requests() || is_congested()) return;
   frames_held_ = false;
   now_ = hub_->clock.now();
   const bool nested = std::exchange(in_on_data_, true);
-  const auto fed = frames_.resume([this](BytesView message) { return on_frame(message); });
+  const auto fed = frames_.resume([this](BytesView message) {
+    hub_->jobs.charge(cost::kUpdate);
+    return on_frame(message);
+  });
   if (!fed && !is_closed()) on_fault(fed.error(), {});
   in_on_data_ = nested;
+  stream_->recount();
 }
 
 void Connection::settle_reading() {
   if (is_closed()) return;
-  const bool too_much_unsent = unsent_bytes() > hub_->settings.limits.unsent_bytes_pause;
+  const bool too_much_unsent = is_congested();
   const bool pause = state_ == State::waiting || too_much_unsent || frames_held_ ||
                      (pipeline_ != nullptr && (pipeline_->full() || pipeline_->closing()));
   if (pause != paused_) {
@@ -161,11 +164,10 @@ void Connection::settle_reading() {
     partial_since_ = now_;
     watch_deadline();
   }
-  const bool held_for_room = frames_held_ && pipeline_ != nullptr && !pipeline_->full() && !pipeline_->closing();
-  if ((too_much_unsent || held_for_room) && !unsent_check_asked_) {
-    unsent_check_asked_ = true;
-    host_->needs_unsent_check(this);
-  }
+  if (stream_->waits_for_memory()) watch_deadline();
+  if (!pause || pipeline_ == nullptr) return;
+  const bool held_for_room = frames_held_ && !pipeline_->full() && !pipeline_->closing();
+  if (too_much_unsent || held_for_room || pipeline_->is_reading()) start_work();
 }
 
 // --- the handshake
@@ -343,6 +345,12 @@ void Connection::watch_deadline() {
 
 bool Connection::check_deadlines(Instant now) {
   const Limits& limits = hub_->settings.limits;
+  const bool waits = !is_closed() && stream_->waits_for_memory();
+  if (waits) {  // C6
+    deadline_ = now + limits.connect_timeout;
+    if (partial_since_) partial_since_ = now;
+    if (is_established()) touch_session(now);
+  }
   if (state_ == State::greeting && now >= deadline_) {
     close_now("no complete connect request in time", log::Level::info);
   } else if (partial_since_ && now - *partial_since_ >= limits.partial_frame_timeout) {
@@ -350,18 +358,20 @@ bool Connection::check_deadlines(Instant now) {
   } else if (parts_at_ && now >= *parts_at_) {
     finish("this replica has left the cell");
   }
-  deadline_watched_ = state_ == State::greeting || (!is_closed() && (partial_since_ || parts_at_));
+  deadline_watched_ = state_ == State::greeting || (!is_closed() && (partial_since_ || parts_at_ || waits));
   return deadline_watched_;
 }
 
 void Connection::finish(std::string_view reason) {
   if (is_closed()) return;
   log::debug("zookeeper", "closing a connection", {{"client", to_string(peer())}, {"reason", reason}});
+  hub_->delivery.catch_up(client_.number);
   flush();
   if (is_closed()) return;
-  send_on(std::numeric_limits<size_t>::max());
   leave(State::closing);
-  stream_->close_after_writes();  // it gives up by itself if nothing moves
+  if (long_ == nullptr) return stream_->close_after_writes();  // it gives up by itself if nothing moves
+  stream_->pause_reading();
+  start_work();
 }
 
 void Connection::part() {
@@ -375,6 +385,7 @@ void Connection::drop(std::string_view reason) {
 
 void Connection::close_now(std::string_view reason, log::Level level) {
   if (state_ == State::gone) return;
+  if (state_ == State::silenced) state_ = before_silence_;
   const bool wanted = level != log::Level::debug || log::enabled(level);
   const auto left_out = level == log::Level::debug ? std::optional<uint64_t>(0)
                                                    : hub_->refusals.admit(Refusal::connection, hub_->clock.now());
@@ -388,11 +399,19 @@ void Connection::close_now(std::string_view reason, log::Level level) {
   if (level != log::Level::debug) ++hub_->statistics.connections_dropped;
   tell_end(reason);
   leave(State::gone);
+  hub_->jobs.charge(2 * cost::kUpdate);
+  long_.reset();
   host_->gone(this);
 }
 
+void Connection::silence() {
+  before_silence_ = std::exchange(state_, State::silenced);
+  if (pipeline_ != nullptr) pipeline_->abandon();
+}
+
 void Connection::on_closed(const Error& reason) {
-  close_now(reason.message);
+  const bool is_dropped = reason.kind == ErrorKind::limit && state_ != State::greeting;
+  close_now(reason.message, is_dropped ? log::Level::info : log::Level::debug);
 }
 
 void Connection::tell_end(std::string_view why) const {
@@ -402,11 +421,10 @@ void Connection::tell_end(std::string_view why) const {
 
 void Connection::leave(State next) {
   state_ = next;
-  long_.reset();
   partial_since_.reset();
   if (pipeline_ != nullptr) pipeline_->abandon();
   if (throttle_ != nullptr) throttle_->abandon();
-  hub_->watches.remove_all(client_.number);
+  hub_->delivery.forget(client_.number);
   hub_->followers.remove(client_.number);
 }
 

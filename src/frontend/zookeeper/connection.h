@@ -8,7 +8,8 @@
 //   C4  Before a session is resumed, an older connection that has it here is closed: all of its requests were submitted
 //       before the request to resume.
 //   C5  Answers are sent completely, however long; while the client has much left to read, no more requests are
-//       accepted. Equal long answers are kept once for all clients, and written to the stream in parts.
+//       accepted. Long answers are made while the client reads them; later replies and events wait behind them.
+//   C6  A client that waits for memory keeps its session, and no deadline runs for it.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +17,15 @@
 #include <optional>
 #include <string_view>
 
+#include "absl/container/btree_map.h"
 #include "base/codec/frame.h"
 #include "base/log.h"
-#include "env/network.h"
+#include "env/clients/client_stream.h"
+#include "env/jobs.h"
+#include "frontend/zookeeper/answers/send_queue.h"
 #include "frontend/zookeeper/frame_ends.h"
 #include "frontend/zookeeper/hub.h"
 #include "frontend/zookeeper/requests/pipeline.h"
-#include "frontend/zookeeper/send_queue.h"
 
 namespace conclave::frontend::zookeeper {
 
@@ -35,23 +38,20 @@ class ConnectionHost {
   virtual ~ConnectionHost() = default;
   // The session's client is on this connection now; another one of this server that had it must go.
   virtual void holds_session(Connection* connection) = 0;
-  // flush() is to be called at the end of this turn.
+  // flush_as_asked() is to be called soon.
   virtual void needs_flush(Connection* connection) = 0;
-  // check_unsent() is to be called soon.
-  virtual void needs_unsent_check(Connection* connection) = 0;
   // check_deadlines() is to be called now and then, until it returns false.
   virtual void has_deadline(Connection* connection) = 0;
-  // The long answers that wait for all clients have become too many. May close this connection or others.
-  virtual void long_answers_pile_up() = 0;
   // Nothing of it is needed any more; destroy it after this turn.
   virtual void gone(Connection* connection) = 0;
-  // The whole answer to a four-letter word; nullopt for an unknown word.
-  virtual std::optional<Bytes> four_letter_word(std::string_view word, BytesView argument, const Connection& asked) = 0;
+  // The answer to a four-letter word; null for an unknown word.
+  virtual std::unique_ptr<LongAnswer> four_letter_word(std::string_view word, BytesView argument,
+                                                       const Connection& asked) = 0;
   // Is this server in read-only mode now?
   virtual bool read_only_mode() const = 0;
 };
 
-class Connection final : public env::StreamHandler, private PipelineHost {
+class Connection final : public env::StreamHandler, private PipelineHost, private env::ClientHoldings {
  public:
   // `number` is its watcher id. `proved`: by its client, besides its address. Call start afterwards.
   Connection(Hub* hub, ConnectionHost* host, WatcherId number, std::unique_ptr<env::Stream> stream,
@@ -60,14 +60,12 @@ class Connection final : public env::StreamHandler, private PipelineHost {
 
   void start();
   void on_data(BytesView bytes) override;
+  bool on_data_end() override { return state_ == State::closing && long_ != nullptr; }
   void on_closed(const Error& reason) override;
 
-  // Writes the output to the stream; drops the client if events pile up that it does not read.
-  void flush();
-  // Is there room again? Then reading goes on; else it asks to be asked again.
-  void check_unsent();
-  // Since when its client has read nothing, if long answers wait for it.
-  std::optional<Instant> long_unread_since() const { return long_ ? std::optional(read_at_) : std::nullopt; }
+  // Returns the bytes that were waiting.
+  size_t flush_as_asked();
+  bool has_asked_for_flush() const { return flush_asked_; }
   // Deadlines of connect, of partial frames, and of clients of a replica that has left the cell. False: there is none
   // at present.
   bool check_deadlines(Instant now);
@@ -81,6 +79,8 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   }
   // Tells the client nothing; it finds the connection closed. `reason` is logged if `level` is not debug.
   void close_now(std::string_view reason, log::Level level = log::Level::debug);
+  // It takes and sends nothing more, which is cheap enough to do for all connections at once. close_now() must follow.
+  void silence();
 
   WatcherId number() const { return client_.number; }
   SessionId session() const { return client_.session; }
@@ -89,7 +89,9 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   // Its client has not asked for a session yet.
   bool is_greeting() const { return state_ == State::greeting; }
   bool is_established() const { return state_ == State::established; }
-  bool is_closed() const { return state_ == State::closing || state_ == State::gone; }
+  bool is_closed() const { return state_ >= State::closing; }
+  // A long answer is being prepared or sent.
+  bool is_answering() const { return long_ != nullptr || (pipeline_ != nullptr && pipeline_->is_reading()); }
   // This replica has left the cell, and the client has a moment to read that.
   bool is_parting() const { return parts_at_.has_value(); }
   bool is_local() const { return client_.local; }
@@ -102,7 +104,7 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   // Bytes of the client that wait: in requests unanswered, or in frames not looked at yet.
   size_t unread_bytes() const { return frames_.pending_bytes() + (pipeline_ ? pipeline_->queued_bytes() : 0); }
   // Bytes for the client that have not left.
-  size_t unsent_bytes() const { return held_bytes() + stream_->unsent_bytes(); }
+  size_t unsent_bytes() const { return output_.size() + (long_ ? long_->bytes() : 0) + stream_->unsent_bytes(); }
   const env::Address& peer() const { return stream_->peer(); }
   const ConnectionStatistics& statistics() const { return statistics_; }
   void reset_statistics() { statistics_.reset(); }
@@ -113,17 +115,26 @@ class Connection final : public env::StreamHandler, private PipelineHost {
     waiting,   // the replica makes or finds the session
     established,
     closing,  // what was written is still leaving
+    silenced,
     gone,
   };
 
   // PipelineHost
-  Bytes* output() override { return &output_; }
-  LongAnswers::Answer answered(size_t start) override;
-  void answered_by(LongAnswers::Answer rest) override;
+  Bytes* output() override {
+    hub_->delivery.catch_up(client_.number);
+    return &output_;
+  }
+  size_t room(bool recheck) override;
+  void answered_by(std::unique_ptr<LongAnswer> rest) override;
   void progressed() override;
   void part() override;
   void finish(std::string_view reason) override;
   void drop(std::string_view reason) override;
+
+  // env::ClientHoldings
+  size_t held_bytes() const override { return is_closed() ? 0 : frames_.pending_bytes(); }
+  std::optional<size_t> expected_bytes() const override { return frames_.wanted(); }
+  size_t queued_bytes() const override;
 
   bool on_frame(BytesView message);
   void on_fault(const FrameFault& fault, BytesView bytes);
@@ -136,12 +147,18 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   void establish(int64_t timeout_ms);
   void refuse_expired();
   void send_connect_response(const wire::ConnectResponse& response);
-  // Bytes for the client that the stream does not have yet.
-  size_t held_bytes() const { return output_.size() + (long_ ? long_->size() : 0); }
+  // Writes the output to the stream; drops the client if events pile up that it does not read.
+  void flush();
+  void ask_for_flush();
   void give(Bytes bytes);
-  // Gives the stream of a long answer, and of what is behind it, as much as it has room for.
-  void send_on(size_t unsent_bytes_max);
-  void note_reading();
+  void check_memory();
+  // The client has much left to read.
+  bool is_congested() const { return long_ != nullptr || output_.size() + stream_->unsent_bytes() > unsent_max_; }
+  // Has work() called until nothing waits.
+  void start_work();
+  env::Progress work(Budget& budget);
+  env::Progress send_long_answers(Budget& budget);
+  void note_reading(Budget& budget);
   void touch_session(Instant now);
   // Cuts and handles what the reader held back; pauses or resumes the stream.
   void resume_frames();
@@ -157,7 +174,7 @@ class Connection final : public env::StreamHandler, private PipelineHost {
 
   Hub* hub_;
   ConnectionHost* host_;
-  std::unique_ptr<env::Stream> stream_;
+  std::unique_ptr<env::ClientStream> stream_;
   // Completions of the handshake hold a weak reference and find null when we are gone.
   std::shared_ptr<Connection*> self_;
   Client client_;
@@ -167,12 +184,15 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   std::unique_ptr<Throttle> throttle_;  // before the pipeline; null: the server has no tenants
   Bytes output_;
   std::unique_ptr<SendQueue> long_;  // what goes before the output; null: no long answer is on its way
-  size_t events_unread_ = 0;         // bytes of watch events since there was last little for the client to read
-  FrameEnds frame_ends_;             // in what the stream was given
-  uint64_t given_bytes_ = 0;         // to the stream, and how many of them had left when we last looked
+  std::optional<env::Job> job_;
+  size_t unsent_max_ = 0;     // how much may wait for the client; little while memory is short
+  size_t events_unread_ = 0;  // bytes of watch events since there was last little for the client to read
+  FrameEnds frame_ends_;      // in what the stream was given
+  uint64_t given_bytes_ = 0;  // to the stream, and how many of them had left when we last looked
   uint64_t left_bytes_ = 0;
   Instant read_at_;  // when more had left
   State state_ = State::greeting;
+  State before_silence_ = State::greeting;
   Instant deadline_;  // greeting: for the connect request
   std::optional<Instant> parts_at_;
   std::optional<Instant> partial_since_;
@@ -185,8 +205,24 @@ class Connection final : public env::StreamHandler, private PipelineHost {
   bool frames_held_ = false;  // the frame reader was stopped
   bool in_on_data_ = false;
   bool flush_asked_ = false;
-  bool unsent_check_asked_ = false;
+  bool is_working_ = false;
   bool deadline_watched_ = false;
 };
+
+using Connections = absl::btree_map<WatcherId, std::unique_ptr<Connection>>;
+
+// Returns the first connection after `*number` and moves that to it, or returns null.
+inline Connection* next_connection(const Connections& all, WatcherId* number) {
+  const auto next = all.upper_bound(*number);
+  if (next == all.end()) return nullptr;
+  *number = next->first;
+  return next->second.get();
+}
+
+// Returns null if the watcher's connection is closed, and its watches are being removed.
+inline Connection* find_watcher(const Connections& all, WatcherId watcher) {
+  const auto found = all.find(watcher);
+  return found != all.end() && found->second->is_established() ? found->second.get() : nullptr;
+}
 
 }  // namespace conclave::frontend::zookeeper

@@ -2,15 +2,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/probe.h"
 #include "frontend/zookeeper/connection.h"
+#include "frontend/zookeeper/requests/throttle.h"
 #include "tenants/tenancy.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
 
-// An answer is long from here on, and if the client has not read much of what was before it, from there on.
-constexpr size_t kLongAnswerBytes = 1 << 20;
-constexpr size_t kLongAnswerBehindBytes = 64 << 10;
+constexpr size_t kPieceBytes = 64 << 10;  // of a long answer; then other connections have their turn
+constexpr size_t kShortBytes = 4 << 10;   // what may wait for a client while memory is short
+// For a client that does not read the long answer with which its connection ends.
+constexpr Duration kLinger = Duration::seconds(10);
 
 }  // namespace
 
@@ -19,47 +22,55 @@ void Connection::progressed() {
   resume_frames();
   if (is_closed()) return;
   settle_reading();
-  if (held_bytes() == 0 || flush_asked_) return;
-  flush_asked_ = true;
-  host_->needs_flush(this);
+  if (!output_.empty()) ask_for_flush();
 }
 
 void Connection::send_event(BytesView frame) {
   events_unread_ += frame.size();
   output_.append(frame);
-  if (flush_asked_) return;
-  flush_asked_ = true;
-  host_->needs_flush(this);
+  ask_for_flush();
 }
 
-LongAnswers::Answer Connection::answered(size_t start) {
-  const size_t bytes = output_.size() - start;
-  const size_t bytes_before = unsent_bytes() - bytes;
-  const Limits& limits = hub_->settings.limits;
-  const bool is_behind = bytes_before > limits.unsent_bytes_pause;
-  if (bytes <= (is_behind ? kLongAnswerBehindBytes : kLongAnswerBytes)) return nullptr;
-  // The header is that of this client's request; the rest may be the same for many.
-  const size_t rest = start + kFrameLengthBytes + wire::wire_size_min<wire::ReplyHeader>();
-  LongAnswers::Answer answer = hub_->long_answers.keep(BytesView(output_).substr(rest));
-  output_ = Bytes(output_, 0, rest);
-  answered_by(answer);
-  return answer;
+void Connection::ask_for_flush() {
+  if (!std::exchange(flush_asked_, true)) host_->needs_flush(this);
 }
 
-void Connection::answered_by(LongAnswers::Answer rest) {
+size_t Connection::flush_as_asked() {
+  flush_asked_ = false;
+  const size_t bytes = long_ == nullptr ? output_.size() : 0;
+  flush();
+  return bytes;
+}
+
+size_t Connection::queued_bytes() const {
+  return output_.size() + (long_ ? long_->bytes() : 0) + (throttle_ ? throttle_->waiting_bytes() : 0);
+}
+
+void Connection::check_memory() {
+  unsent_max_ = hub_->settings.limits.unsent_bytes_pause;
+  if (hub_->buffers.is_flooded()) unsent_max_ = std::min(unsent_max_, kShortBytes);
+}
+
+size_t Connection::room(bool recheck) {
+  if (recheck) check_memory();
+  return long_ != nullptr ? 0 : unsent_max_ - std::min(unsent_max_, output_.size());
+}
+
+void Connection::answered_by(std::unique_ptr<LongAnswer> rest) {
   if (long_ == nullptr) {
+    const size_t size = unsent_max_ - std::min(unsent_max_, stream_->unsent_bytes());
+    const auto left = hub_->jobs.within_turn([&](Budget& budget) { return rest->write(size, budget, &output_); });
+    if (left == LongAnswer::Left::nothing) return;
+    CONCLAVE_PROBE("zookeeper.answer-in-pieces");
     long_ = std::make_unique<SendQueue>();
     read_at_ = hub_->clock.now();
   }
-  long_->add(std::exchange(output_, {}));
-  long_->add(std::move(rest));
-  const bool too_many = hub_->long_answers.bytes() > hub_->settings.limits.long_answers_bytes_max;
-  if (too_many) host_->long_answers_pile_up();
+  long_->add(std::exchange(output_, {}), std::move(rest));
+  stream_->recount();
 }
 
 void Connection::flush() {
-  flush_asked_ = false;
-  if (state_ == State::gone || held_bytes() == 0) return;
+  if (is_closed() || output_.empty()) return;
   const Limits& limits = hub_->settings.limits;
   const size_t unsent = unsent_bytes();
   if (unsent <= limits.unsent_bytes_pause) events_unread_ = 0;
@@ -67,12 +78,7 @@ void Connection::flush() {
     return close_now("the client does not read: more events wait for it than clients.unsent_bytes_max",
                      log::Level::info);
   }
-  if (long_ == nullptr) {
-    give(std::exchange(output_, {}));
-  } else {
-    long_->add(std::exchange(output_, {}));
-    send_on(limits.unsent_bytes_pause);
-  }
+  long_ == nullptr ? give(std::exchange(output_, {})) : stream_->recount();
   if (state_ == State::established) settle_reading();
 }
 
@@ -90,34 +96,70 @@ void Connection::give(Bytes bytes) {
   }
 }
 
-void Connection::send_on(size_t unsent_bytes_max) {
-  while (long_ != nullptr && stream_->unsent_bytes() < unsent_bytes_max) {
-    give(long_->take(hub_->settings.limits.unsent_bytes_pause));
-    if (long_->empty()) long_.reset();
-  }
-}
-
-// While much waits for the client we do not read what it sends: that it reads is a sign of life.
-void Connection::note_reading() {
+// While much waits for the client we do not read what it sends, so its reading counts as a heartbeat.
+void Connection::note_reading(Budget& budget) {
   const uint64_t left = given_bytes_ - stream_->unsent_bytes();
-  if (left == left_bytes_) return;
-  left_bytes_ = left;
+  if (left == left_bytes_ && left != given_bytes_) return;
+  if (std::exchange(left_bytes_, left) != left) budget.spend(cost::kStep);  // so the next poll comes soon
   read_at_ = hub_->clock.now();
   if (state_ == State::established) touch_session(read_at_);
 }
 
-void Connection::check_unsent() {
-  unsent_check_asked_ = false;
-  if (is_closed()) return;
-  note_reading();
-  send_on(hub_->settings.limits.unsent_bytes_pause);
-  if (unsent_bytes() <= hub_->settings.limits.unsent_bytes_pause && pipeline_ != nullptr && !pipeline_->full() &&
-      !pipeline_->closing()) {
-    resume_frames();
-    if (is_closed()) return;
-    flush();
+void Connection::start_work() {
+  if (std::exchange(is_working_, true)) return;
+  if (!job_)
+    job_.emplace(hub_->executor, "answering a ZooKeeper client", [this](Budget& budget) { return work(budget); });
+  job_->wake();
+}
+
+env::Progress Connection::work(Budget& budget) {
+  if (state_ > State::closing) return env::Progress::done;
+  note_reading(budget);
+  check_memory();
+  env::Progress progress = env::Progress::blocked;
+  if (long_ != nullptr) {
+    progress = send_long_answers(budget);
+  } else if (is_established() && pipeline_->is_reading() && !is_congested()) {
+    progress = pipeline_->continue_read(budget);
   }
-  if (!is_closed()) settle_reading();
+  if (is_closed()) return state_ == State::closing && long_ != nullptr ? progress : env::Progress::done;
+  resume_frames();
+  flush();
+  if (is_closed()) return env::done_if(long_ == nullptr);
+  settle_reading();
+  const bool waits_for_room = frames_held_ && !pipeline_->full() && !pipeline_->closing();
+  is_working_ = is_congested() || waits_for_room || pipeline_->is_reading();
+  if (!is_working_) return env::Progress::done;
+  return progress == env::Progress::done ? env::Progress::more : progress;
+}
+
+env::Progress Connection::send_long_answers(Budget& budget) {
+  const Instant now = hub_->clock.now();
+  const size_t unsent = stream_->unsent_bytes();
+  if (unsent >= unsent_max_) {
+    long_->recount(now, budget);
+    stream_->recount();
+    if (state_ == State::closing && now - read_at_ > kLinger) {
+      close_now("the client does not read its last answer");
+    } else if (now < hub_->long_reads.wanted_until && now - read_at_ > env::ClientLimits().stall_timeout) {
+      close_now("the client has stalled, and the memory of its answers is needed", log::Level::info);
+    }
+    return env::Progress::blocked;
+  }
+  Bytes piece;
+  const auto left = long_->write(std::min(unsent_max_ - unsent, kPieceBytes), budget, &piece);
+  if (left == LongAnswer::Left::lost) {
+    close_now("the state was replaced while an answer was being sent");
+    return env::Progress::done;
+  }
+  left == LongAnswer::Left::nothing ? long_.reset() : long_->recount(now, budget);
+  if (!piece.empty()) give(std::move(piece));
+  if (long_ != nullptr) return env::Progress::more;
+  if (state_ == State::closing) {
+    give(std::exchange(output_, {}));
+    stream_->close_after_writes();
+  }
+  return env::Progress::done;
 }
 
 }  // namespace conclave::frontend::zookeeper

@@ -1,20 +1,32 @@
 // State shared by the connections of one server. Loop thread only; outlives them all.
 #pragma once
 
+#include <algorithm>
+
+#include "base/alive.h"
 #include "base/bytes.h"
+#include "env/clients/client_buffers.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/executor.h"
+#include "frontend/zookeeper/answers/long_reads.h"
 #include "frontend/zookeeper/local_sessions.h"
-#include "frontend/zookeeper/long_answers.h"
 #include "frontend/zookeeper/refusal_log.h"
 #include "frontend/zookeeper/settings.h"
 #include "frontend/zookeeper/statistics.h"
+#include "frontend/zookeeper/watches/delivery.h"
 #include "frontend/zookeeper/watches/followers.h"
 #include "frontend/zookeeper/watches/watch_manager.h"
 #include "replica/replica_port.h"
 
 namespace conclave::frontend::zookeeper {
+
+// The total is never less than what the other limits allow a single connection.
+inline env::ClientLimits buffer_limits(const Limits& limits) {
+  return {.request_bytes_max = limits.outstanding_bytes_in_all_max,
+          .unsent_bytes_max =
+              std::max(limits.long_answers_bytes_max, limits.unsent_bytes_max + 2 * limits.frame_bytes_max)};
+}
 
 struct Hub {
   env::Clock& clock;
@@ -22,16 +34,23 @@ struct Hub {
   env::Entropy& entropy;
   replica::ReplicaPort& replica;
   const Settings settings;
-  WatchManager watches{settings.limits.watches};
+  Delivery::Host& delivery_host;
+  env::Jobs& jobs = executor.jobs();
+  env::ClientBuffers buffers{clock, executor, buffer_limits(settings.limits)};
+  env::Reservation watch_memory{executor.memory(), env::Use::watches};
+  env::Reservation identity_memory{executor.memory(), env::Use::connections};
+  WatchManager watches{settings.limits.watches, &watch_memory};
+  Delivery delivery{executor, watches, delivery_host};
   Followers followers{};
   ServerStatistics statistics{};
   RequestTimes request_times{};
-  LongAnswers long_answers{};
-  LocalSessions local_sessions{};
+  LongReads long_reads{executor};
+  LocalSessions local_sessions{executor.memory()};
   RefusalLog refusals{};
-  size_t outstanding_bytes = 0;  // of the unanswered requests of all connections
-  bool leads = false;            // this replica is the master
-  int64_t trace_mask = 306;      // as stmk says, and before that as ZooKeeper's; nothing goes by it
+  Alive alive{};
+  size_t throttled_bytes = 0;  // of the requests that wait for their tenants
+  bool leads = false;          // this replica is the master
+  int64_t trace_mask = 306;    // as stmk says, and before that as ZooKeeper's; nothing goes by it
 
   // The identities that access lists are checked against when a client reads.
   const state::Identities& rights_of(const state::Identities& client) const {

@@ -1,6 +1,5 @@
 // Limits, deadlines and hostile bytes: the offender gets an error or a closed connection, nobody else notices.
 #include "base/log.h"
-#include "base/probe.h"
 #include "base/random.h"
 #include "frontend/zookeeper/testing/world.h"
 
@@ -166,155 +165,19 @@ TEST_F(FrontEndTest, ASlowReaderIsPausedThenClosedWhenEventsPileUp) {
   EXPECT_FALSE(other.closed());
 }
 
-class LongAnswersTest : public FrontEndTest {
- protected:
-  // A node with 300 children, whose names take 3 MB.
-  void make_crowd(TestClient& client, const std::string& at) {
-    ASSERT_EQ(client.create(at), ErrorCode::ok);
-    for (int i = 0; i < 300; ++i) {
-      ASSERT_EQ(client.create(at + "/" + std::to_string(i) + std::string(10'000, at.back())), ErrorCode::ok);
-    }
-  }
-  // Asks for the children while the client's socket takes nothing.
-  void ask(TestClient& client, const std::string& at) {
-    client.pipe().stuck = true;
-    client.send_raw(TestClient::request(1, OpCode::get_children, PathWatchRequest{at}));
-  }
-  // Reads up to 100 kB every 5 ms, until there is nothing more; the most that the stream held.
-  size_t read_slowly(TestClient& client) {
-    size_t most = 0;
-    while (client.pipe().unsent > 0) {
-      most = std::max(most, client.pipe().unsent);
-      client.pipe().unsent -= std::min<size_t>(client.pipe().unsent, 100'000);
-      executor.advance(Duration::millis(5));
-    }
-    return most;
-  }
-  static size_t names(TestClient& client) { return body_of<wire::GetChildrenResponse>(client.next()).children.size(); }
-};
-
-// A client whose own limit is high enough lists, and so cleans up, whatever there is.
-TEST_F(LongAnswersTest, AreSentWholeToWhoReadsThemSlowly) {
-  start({.limits = {.unsent_bytes_pause = 10'000, .unsent_bytes_max = 20'000}});
-  TestClient client = connected();
-  TestClient other = connected();
-  make_crowd(other, "/a");
-  client.call(OpCode::add_watch, wire::AddWatchRequest{"/a", wire::AddWatchMode::persistent});
-  ask(client, "/a");
-  replica.touched.clear();
-  other.set("/a", "x");
-  EXPECT_TRUE(client.pipe().paused);
-  EXPECT_LE(read_slowly(client), 20'000u + 50) << "the rest is kept once for all who get the same";
-  EXPECT_GT(std::ranges::count(replica.touched, client.session), 20) << "that it reads is a sign of life";
-  EXPECT_FALSE(client.pipe().paused);
-  EXPECT_EQ(names(client), 300u);
-  EXPECT_EQ(client.event(), "NodeDataChanged /a");
-  EXPECT_EQ(server->figures().long_answer_bytes, 0u);
-  client.pipe().stuck = false;
-  EXPECT_EQ(client.remove("/a"), ErrorCode::not_empty);
-}
-
-TEST_F(LongAnswersTest, AreKeptOnceForAllWhoGetTheSame) {
-  TestClient other = connected();
-  make_crowd(other, "/a");
-  std::vector<TestClient> clients;
-  for (int i = 0; i < 12; ++i) ask(clients.emplace_back(connected()), "/a");
-  EXPECT_GT(server->figures().long_answer_bytes, 3'000'000u);
-  EXPECT_LT(server->figures().long_answer_bytes, 3'100'000u);
-  for (TestClient& client : clients) {
-    read_slowly(client);
-    EXPECT_EQ(names(client), 300u);
-  }
-}
-
-// To make it sixty times would hold up everybody else.
-TEST_F(LongAnswersTest, AreMadeOnceForAllWhoAskForTheSame) {
-  const auto known = [] { return Probe::all()["zookeeper.known-list"]; };
-  start();
-  TestClient other = connected(), owner = connected();
-  make_crowd(other, "/a");
-  TestClient first = connected(), second = connected(), with_stat = connected(), later = connected();
-  ask(first, "/a");
-  const uint64_t before = known();
-  second.pipe().stuck = true;
-  second.send_raw(TestClient::request(7, OpCode::get_children, PathWatchRequest{"/a", true}));
-  EXPECT_EQ(known(), before + 1);
-  with_stat.pipe().stuck = true;
-  with_stat.send_raw(TestClient::request(1, OpCode::get_children2, PathWatchRequest{"/a"}));
-  EXPECT_EQ(known(), before + 1) << "which is another answer";
-  ASSERT_EQ(other.create("/a/new"), ErrorCode::ok);
-  ask(later, "/a");
-  EXPECT_EQ(known(), before + 1) << "there is one more by now";
-  for (TestClient* client : {&first, &second, &with_stat, &later}) read_slowly(*client);
-  EXPECT_EQ(names(first), 300u);
-  const Frame frame = second.next();
-  EXPECT_EQ(frame.header.xid, 7);
-  EXPECT_EQ(body_of<wire::GetChildrenResponse>(frame).children.size(), 300u);
-  EXPECT_EQ(second.event(), "NodeChildrenChanged /a");
-  EXPECT_EQ(body_of<wire::GetChildren2Response>(with_stat.next()).children.size(), 300u);
-  EXPECT_EQ(names(later), 301u);
-}
-
-TEST_F(LongAnswersTest, AreNotForWhoMayNotReadTheNode) {
-  TestClient owner = connected(), stranger = connected();
-  owner.authenticate("digest", "u:p");
-  make_crowd(owner, "/a");
-  ASSERT_EQ(owner.call(OpCode::set_acl, wire::SetAclRequest{"/a", {{31, {"auth", ""}}}, -1}).header.error,
-            ErrorCode::ok);
-  ask(owner, "/a");
-  EXPECT_EQ(stranger.call(OpCode::get_children, PathWatchRequest{"/a"}).header.error, ErrorCode::no_auth);
-  read_slowly(owner);
-  EXPECT_EQ(names(owner), 300u);
-}
-
-TEST_F(LongAnswersTest, WhenTheyPileUpWhoHasNotReadForLongestIsClosed) {
-  start({.limits = {.long_answers_bytes_max = 7'000'000}});
-  TestClient other = connected();
-  for (const char* at : {"/a", "/b", "/c"}) make_crowd(other, at);
-  TestClient a = connected(), b = connected(), c = connected();
-  ask(a, "/a");
-  executor.advance(Duration::millis(10));
-  ask(b, "/b");
-  executor.advance(Duration::millis(10));
-  a.pipe().unsent -= 1000;  // it reads
-  executor.advance(Duration::millis(10));
-  ask(c, "/c");
-  executor.run();
-  EXPECT_FALSE(a.closed());
-  EXPECT_TRUE(b.closed());
-  EXPECT_FALSE(c.closed());
-  read_slowly(a);
-  EXPECT_EQ(names(a), 300u);
-}
-
-// One that is longer than the limit is sent too, if it is alone; what a client asks for at once and does not read is
-// not kept without end.
-TEST_F(LongAnswersTest, OneClientMayPileThemUpNoMoreThanAll) {
-  start({.limits = {.long_answers_bytes_max = 1'000'000}});
-  TestClient other = connected();
-  for (const char* at : {"/a", "/b"}) make_crowd(other, at);
-  TestClient client = connected();
-  ask(client, "/a");
-  read_slowly(client);
-  EXPECT_EQ(names(client), 300u);
-  client.pipe().stuck = true;
-  replica.hold = true;  // both reads wait for the write, and are answered together
-  client.send_raw(TestClient::request(1, OpCode::delete_node, wire::DeleteRequest{"/none"}) +
-                  TestClient::request(2, OpCode::get_children, PathWatchRequest{"/a"}) +
-                  TestClient::request(3, OpCode::get_children, PathWatchRequest{"/b"}));
-  replica.let_go();
-  executor.run();
-  EXPECT_TRUE(client.closed());
-}
-
 TEST_F(FrontEndTest, OutputLimitHoldsFramesBackWithinOneTurn) {
   start({.limits = {.unsent_bytes_pause = 1000}});
   TestClient client = connected();
   client.create("/a", Bytes(900, 'x'));
   Bytes many;
   for (int32_t i = 1; i <= 20; ++i) many += TestClient::request(i, OpCode::get_data, PathWatchRequest{"/a"});
-  client.send_raw(many);
+  client.send_raw(many, /*run=*/false);
   EXPECT_LT(client.pipe().received.size(), 3000u);
+  client.pipe().stuck = true;
+  executor.run();
+  EXPECT_LT(client.pipe().received.size(), 3000u);
+  client.pipe().stuck = false;
+  client.pipe().unsent = 0;
   executor.advance(Duration::seconds(1));
   for (int32_t i = 1; i <= 20; ++i) EXPECT_EQ(client.next().header.xid, i);
   EXPECT_FALSE(client.pipe().paused);
@@ -374,6 +237,62 @@ TEST_F(FrontEndTest, IdentitiesAreBounded) {
   TestClient client = connected();
   EXPECT_EQ(client.authenticate("digest", "a:a"), ErrorCode::ok);
   EXPECT_EQ(client.authenticate("digest", "b:b"), ErrorCode::auth_failed);
+}
+
+TEST_F(FrontEndTest, TheBytesOfIdentitiesAreBounded) {
+  TestClient client = connected();
+  EXPECT_EQ(client.authenticate("digest", Bytes(600'000, 'a') + ":p"), ErrorCode::ok);
+  EXPECT_EQ(client.authenticate("digest", Bytes(600'000, 'b') + ":p"), ErrorCode::auth_failed);
+}
+
+TEST_F(FrontEndTest, WatchesAndConnectionsStayWithinTheirShareOfMemory) {
+  executor.memory().set_limits({.total = 3 * 4 * env::ClientBuffers::kConnectionBytes});
+  std::vector<TestClient> clients;
+  for (int i = 0; i < 4; ++i) clients.push_back(connected());
+  EXPECT_TRUE(open().closed());
+  const Bytes path = "/" + Bytes(20'000, 'a');
+  clients[0].call(OpCode::exists, PathWatchRequest{path, true});
+  EXPECT_GT(executor.memory().used(env::Use::watches), path.size());
+  clients[0].send_raw(TestClient::request(9, OpCode::exists, PathWatchRequest{path + "b", true}));
+  EXPECT_TRUE(clients[0].closed());
+  EXPECT_EQ(executor.memory().used(env::Use::watches), 0u);
+  EXPECT_FALSE(open().closed());
+}
+
+TEST_F(FrontEndTest, AClientThatWaitsForMemoryKeepsItsSessionAndItsConnection) {
+  start({.limits = {.outstanding_bytes_in_all_max = 100'000}});
+  TestClient first = connected(), second = connected();
+  const Bytes data(200'000, 'x');
+  replica.hold = true;
+  first.send_raw(TestClient::request(1, OpCode::create, wire::CreateRequest{"/a", data, kOpen}));
+  hang_up(first);  // the replica still holds its write
+  const Bytes frame = TestClient::request(1, OpCode::create, wire::CreateRequest{"/b", data, kOpen});
+  second.send_raw(BytesView(frame).substr(0, 4096));
+  EXPECT_TRUE(second.pipe().paused);
+  executor.advance(Duration::seconds(29));
+  replica.touched.clear();
+  executor.advance(Duration::seconds(1));
+  EXPECT_GT(std::ranges::count(replica.touched, second.session), 0);
+  replica.hold = false;
+  replica.let_go();
+  executor.advance(Duration::seconds(1));
+  EXPECT_FALSE(second.pipe().paused);
+  second.send_raw(BytesView(frame).substr(4096));
+  EXPECT_EQ(second.next().header.error, ErrorCode::ok);
+  EXPECT_EQ(executor.memory().used(env::Use::requests), 0u);
+}
+
+TEST_F(FrontEndTest, AllConnectionsFallSilentAtOnceAndAreClosedInSlices) {
+  start({.limits = {.connections_per_address_max = 0}});
+  std::vector<TestClient> clients;
+  for (int i = 0; i < 500; ++i) clients.push_back(connected());
+  replica.set_serving(false);
+  executor.run_turn();
+  EXPECT_TRUE(clients.front().closed());
+  EXPECT_FALSE(clients.back().closed());
+  clients.back().send_raw(TestClient::request(1, OpCode::exists, PathWatchRequest{"/"}));
+  EXPECT_TRUE(clients.back().quiet());
+  EXPECT_EQ(server->connection_count(), 0u);
 }
 
 TEST_F(FrontEndTest, ARequestWithoutAWholeHeaderCloses) {

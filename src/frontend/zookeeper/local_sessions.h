@@ -6,11 +6,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <vector>
 
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/time.h"
+#include "base/work/budget.h"
+#include "env/memory.h"
 
 namespace conclave::frontend::zookeeper {
 
@@ -22,9 +23,12 @@ class LocalSessions {
     Instant heard;
   };
 
+  explicit LocalSessions(env::Memory& memory) : memory_(memory, env::Use::connections) {}
+
   void add(SessionId id, Bytes password, int64_t timeout_ms, Instant now) {
     sessions_[id] = Session{.password = std::move(password), .timeout_ms = timeout_ms, .heard = now};
     none_before_ = std::min(none_before_, now + Duration::millis(timeout_ms));
+    account();
   }
   void touch(SessionId id, Instant now) {
     if (const auto found = sessions_.find(id); found != sessions_.end()) found->second.heard = now;
@@ -33,27 +37,42 @@ class LocalSessions {
     const auto found = sessions_.find(id);
     return found == sessions_.end() ? nullptr : &found->second;
   }
-  void remove(SessionId id) { sessions_.erase(id); }
-  // Removes and returns the sessions not heard of for their timeout.
-  std::vector<SessionId> take_expired(Instant now) {
-    std::vector<SessionId> expired;
-    if (now <= none_before_) return expired;
-    none_before_ = Instant{INT64_MAX};
-    for (auto it = sessions_.begin(); it != sessions_.end();) {
+  void remove(SessionId id) {
+    sessions_.erase(id);
+    account();
+  }
+  // Removes the sessions not heard of for their timeout, and calls `expired(SessionId)` for each. Returns false if the
+  // budget was not enough; the next call continues there.
+  template <class Expired>
+  bool expire(Instant now, Budget& budget, Expired expired) {
+    if (!next_) {
+      if (now <= none_before_) return true;
+      none_before_ = Instant{INT64_MAX};
+    }
+    for (auto it = next_ ? sessions_.lower_bound(*next_) : sessions_.begin(); it != sessions_.end();) {
+      const SessionId id = it->first;
+      if (budget.is_spent()) return next_ = id, false;
+      budget.spend(cost::kItem);
       const Instant deadline = it->second.heard + Duration::millis(it->second.timeout_ms);
-      const bool dead = now > deadline;
-      if (dead) {
-        expired.push_back(it->first);
+      ++it;
+      if (now > deadline) {
+        budget.spend(cost::kUpdate);
+        remove(id);
+        expired(id);
       } else {
         none_before_ = std::min(none_before_, deadline);
       }
-      it = dead ? sessions_.erase(it) : std::next(it);
     }
-    return expired;
+    next_.reset();
+    return true;
   }
   size_t size() const { return sessions_.size(); }
 
  private:
+  void account() { memory_.set(sessions_.size() * 128); }
+
+  env::Reservation memory_;
+  std::optional<SessionId> next_;          // where expire() continues
   std::map<SessionId, Session> sessions_;  // ordered: expiry must not depend on hashing
   Instant none_before_{INT64_MAX};         // no session expires before; touching only moves deadlines away
 };

@@ -7,27 +7,11 @@
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/four_letter/four_letter_words.h"
 #include "frontend/zookeeper/requests/changes_frame.h"
-#include "frontend/zookeeper/watches/event_frame.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
 
 constexpr Duration kSweepEvery = Duration::millis(250);
-constexpr Duration kUnsentCheckEvery = Duration::millis(5);
-
-WatchEvent to_watch_event(state::NodeEventKind kind) {
-  switch (kind) {
-    case state::NodeEventKind::created:
-      return WatchEvent::created;
-    case state::NodeEventKind::deleted:
-      return WatchEvent::deleted;
-    case state::NodeEventKind::data_changed:
-      return WatchEvent::data_changed;
-    case state::NodeEventKind::children_changed:
-      return WatchEvent::children_changed;
-  }
-  return WatchEvent::data_changed;
-}
 
 }  // namespace
 
@@ -37,9 +21,18 @@ Server::Server(env::Clock& clock, env::Executor& executor, env::Entropy& entropy
            .executor = executor,
            .entropy = entropy,
            .replica = replica,
-           .settings = std::move(settings)},
+           .settings = std::move(settings),
+           .delivery_host = *this},
       self_(std::make_shared<Server*>(this)),
-      started_(clock.now()) {
+      started_(clock.now()),
+      flushing_(
+          executor, "sending to ZooKeeper clients", [this](Budget& budget) { return flush_all(budget); },
+          env::Lane::events),
+      burying_(
+          executor, "closing ZooKeeper connections", [this](Budget& budget) { return bury(budget); },
+          env::Lane::events),
+      sweeping_(executor, "checking the deadlines of ZooKeeper clients",
+                [this](Budget& budget) { return sweep(budget); }) {
   replica.add_observer(this);
 }
 
@@ -47,7 +40,7 @@ Server::~Server() {
   *self_ = nullptr;
   hub_.replica.remove_observer(this);
   hub_.executor.cancel(sweep_timer_);
-  hub_.executor.cancel(check_timer_);
+  if (hub_.delivery.is_busy()) pause_applying(false);
 }
 
 Result<> Server::listen(env::Network& network, const std::vector<env::Address>& addresses) {
@@ -76,21 +69,26 @@ bool Server::admit(const env::Address& peer) {
   const auto known = per_address_.find(peer.host);
   const size_t here = known == per_address_.end() ? 0 : known->second.connections;
   const bool address_full = limits.connections_per_address_max > 0 && here >= limits.connections_per_address_max;
-  const bool full = limits.connections_max > 0 && connections_.size() >= limits.connections_max;
+  const bool lacks_memory = !hub_.buffers.has_room_for_connection();
+  const bool full = lacks_memory || (limits.connections_max > 0 && connections_.size() >= limits.connections_max);
   if (!address_full && !full) return true;
-  if (make_room(address_full ? known->second.greeting : with_deadline_)) return true;
+  if (address_full ? make_room(known->second.greeting) : make_room(with_deadline_)) return true;
   ++hub_.statistics.connections_rejected;
   if (const auto left_out = hub_.refusals.admit(Refusal::too_many, hub_.clock.now())) {
-    log::warning("zookeeper", address_full ? "too many connections from one address" : "too many connections",
+    log::warning("zookeeper",
+                 address_full   ? "too many connections from one address"
+                 : lacks_memory ? "too many connections for memory.bytes"
+                                : "too many connections",
                  {{"client", to_string(peer)},
-                  {"max", address_full ? limits.connections_per_address_max : limits.connections_max},
+                  {"max", address_full ? limits.connections_per_address_max : connections_.size()},
                   {"left_out", *left_out}});
   }
   return false;
 }
 
 // The oldest that has asked for nothing yet is closed: who holds connections open keeps nobody out who has a question.
-bool Server::make_room(const std::vector<WatcherId>& among) {
+template <class Numbers>
+bool Server::make_room(const Numbers& among) {
   for (const WatcherId number : among) {
     const auto found = connections_.find(number);
     if (found == connections_.end() || !found->second->is_greeting()) continue;
@@ -127,8 +125,7 @@ ServerFigures Server::figures() const {
                         .addresses = per_address_.size(),
                         .watches = hub_.watches.watch_count(),
                         .watchers = hub_.watches.watcher_count(),
-                        .outstanding = hub_.statistics.outstanding,
-                        .long_answer_bytes = hub_.long_answers.bytes()};
+                        .outstanding = hub_.statistics.outstanding};
   for (const auto& [number, connection] : connections_) {
     if (connection->is_closed()) ++figures.closing;
     figures.requests += connection->outstanding();
@@ -140,30 +137,22 @@ ServerFigures Server::figures() const {
   return figures;
 }
 
+template <class Which>
+size_t Server::close_all(std::string_view reason, Which which) {
+  const size_t before = silenced_.size();
+  for (const auto& [number, connection] : connections_) {
+    if (connection->is_closed() || !which(*connection)) continue;
+    connection->silence();
+    silenced_.emplace_back(number, reason);
+  }
+  hub_.jobs.charge(connections_.size() * cost::kStep);
+  if (!silenced_.empty()) burying_.wake();
+  return silenced_.size() - before;
+}
+
 void Server::stop() {
   listeners_.clear();
-  for (Connection* connection : all()) connection->close_now("the server stops");
-}
-
-std::vector<Connection*> Server::all() {
-  std::vector<Connection*> out;
-  out.reserve(connections_.size());
-  for (const auto& [number, connection] : connections_) out.push_back(connection.get());
-  return out;
-}
-
-std::vector<ListedConnection> Server::list_connections() const {
-  std::vector<ListedConnection> out;
-  out.reserve(connections_.size());
-  for (const auto& [number, connection] : connections_) {
-    out.push_back({.peer = connection->peer(),
-                   .session = connection->session(),
-                   .encrypted = connection->is_encrypted(),
-                   .timeout_ms = connection->timeout_ms(),
-                   .outstanding = connection->outstanding(),
-                   .statistics = connection->statistics()});
-  }
-  return out;
+  close_all("the server stops", [](const Connection&) { return true; });
 }
 
 std::optional<SeenClient> Server::client_of(SessionId session) const {
@@ -172,26 +161,11 @@ std::optional<SeenClient> Server::client_of(SessionId session) const {
   return SeenClient{.peer = connection->peer(), .user = user_of(connection->identities())};
 }
 
-std::vector<WatchedPath> Server::list_watches() const {
-  std::vector<WatchedPath> out;
-  for (const WatchManager::PathWatchers& watched : hub_.watches.list()) {
-    WatchedPath& row = out.emplace_back(std::string(watched.path));
-    for (const WatcherId watcher : watched.watchers) row.sessions.push_back(connections_.at(watcher)->session());
-  }
-  return out;
-}
-
 // --- the replica speaks
 
 void Server::on_applied(const state::Applied& applied) {
-  for (const state::NodeEvent& event : applied.events) {
-    const WatchEvent kind = to_watch_event(event.kind);
-    const std::vector<WatcherId>& watchers = hub_.watches.fire(kind, event.path);
-    if (watchers.empty()) continue;
-    event_frame_.clear();
-    write_event(kind, event.path, applied.zxid, &event_frame_);
-    for (const WatcherId number : watchers) tell_watcher(*connections_.at(number), *event.acl);
-  }
+  hub_.long_reads.on_applied(applied);
+  hub_.delivery.on_applied(applied);
   if (!hub_.followers.empty()) tell_followers(applied);
   for (const SessionId id : applied.closed_sessions) {
     Connection* connection = connection_of(id);
@@ -210,22 +184,35 @@ void Server::on_applied(const state::Applied& applied) {
 }
 
 // Unless the node's access list hides the event (CVE-2024-23944).
-void Server::tell_watcher(Connection& connection, const state::Acl& acl) {
-  if (!connection.is_established()) return;
-  if (!hub_.replica.state().permitted(acl, state::kRead, hub_.rights_of(connection.identities()))) {
+void Server::tell_watcher(WatcherId watcher, BytesView frame, const state::Acl& acl) {
+  Connection* const connection = find_watcher(connections_, watcher);
+  if (connection == nullptr) return;
+  if (!hub_.replica.state().permitted(acl, state::kRead, hub_.rights_of(connection->identities()))) {
     ++hub_.statistics.watch_events_hidden;
     return;
   }
   ++hub_.statistics.watch_events;
-  connection.send_event(event_frame_);
+  connection->send_event(frame);
 }
 
+// The frames show the state after this transaction, so they cannot wait for memory. A follower that is closed reads its
+// subtree again.
 void Server::tell_followers(const state::Applied& applied) {
+  size_t bytes = 0;
   for (const auto& [number, changed] : hub_.followers.concerned(applied)) {
     Connection& connection = *connections_.at(number);
+    if (!connection.is_established()) continue;
+    if (bytes > hub_.buffers.unsent_bytes_max()) {
+      connection.close_now("one transaction has more for all followers than clients.long_answers_bytes_max",
+                           log::Level::info);
+      continue;
+    }
+    hub_.delivery.catch_up(number);
     const Bytes frame = changes_frame(changed, hub_.replica.state(), hub_.rights_of(connection.identities()),
                                       connection.marks_ephemerals());
     if (!frame.empty()) connection.send_event(frame);
+    bytes += frame.size();
+    hub_.jobs.charge(changed.size() * cost::kUpdate + frame.size() * cost::kByte);
   }
 }
 
@@ -237,17 +224,13 @@ Connection* Server::connection_of(SessionId session) const {
 // What fired in between cannot be told from two states alone, so do as ZooKeeper's followers do after a snapshot: let
 // the clients come again and tell us, with setWatches, what they have seen.
 void Server::on_state_replaced() {
-  size_t closed = 0;
-  for (Connection* connection : all()) {
-    if (!connection->is_established()) continue;
-    const bool watching =
-        hub_.watches.watch_count(connection->number()) > 0 || hub_.followers.has(connection->number());
-    const auto session = hub_.replica.state().session(connection->session());
-    const bool orphan = !connection->is_local() && (!session || session->owner != hub_.replica.id());
-    if (!watching && !orphan) continue;
-    ++closed;
-    connection->close_now("the state was replaced by a snapshot");
-  }
+  const size_t closed = close_all("the state was replaced by a snapshot", [this](const Connection& connection) {
+    if (!connection.is_established()) return false;
+    const WatcherId number = connection.number();
+    if (connection.is_answering() || hub_.watches.watch_count(number) > 0 || hub_.followers.has(number)) return true;
+    const auto session = hub_.replica.state().session(connection.session());
+    return !connection.is_local() && (!session || session->owner != hub_.replica.id());
+  });
   if (closed > 0) {
     CONCLAVE_PROBE("zookeeper.watches-dropped-for-a-snapshot");
     log::info("zookeeper", "closed connections with watches: the state was replaced by a snapshot",
@@ -256,14 +239,12 @@ void Server::on_state_replaced() {
 }
 
 void Server::on_serving_changed(bool serving) {
-  size_t closed = 0;
-  for (Connection* connection : all()) {
-    if (connection->is_closed()) continue;
-    // Read-only clients look for a replica that serves again; all others for one that still does.
-    if (serving ? !connection->is_read_only() : connection->is_parting()) continue;
-    ++closed;
-    connection->close_now(serving ? "read-only mode is over" : "this replica is no longer part of a serving cell");
-  }
+  // Read-only clients look for a replica that serves again; all others for one that still does.
+  const size_t closed =
+      close_all(serving ? "read-only mode is over" : "this replica is no longer part of a serving cell",
+                [serving](const Connection& connection) {
+                  return serving ? connection.is_read_only() : !connection.is_parting();
+                });
   if (closed > 0) {
     log::info("zookeeper", serving ? "closed read-only connections: serving again" : "closed connections: not serving",
               {{"connections", closed}});
@@ -289,38 +270,17 @@ void Server::gone(Connection* connection) {
   const auto self = connections_.find(connection->number());
   buried_.push_back(std::move(self->second));
   connections_.erase(self);
-  if (burial_posted_) return;
-  burial_posted_ = true;
-  later(&Server::bury);
+  burying_.wake();
 }
 
 void Server::needs_flush(Connection* connection) {
+  if (to_flush_.empty()) flushing_.wake();
   to_flush_.push_back(connection);
-  if (to_flush_.size() == 1) later(&Server::flush_all);
-}
-
-void Server::needs_unsent_check(Connection* connection) {
-  to_check_.push_back(connection->number());
-  if (check_timer_ == 0) schedule(kUnsentCheckEvery, &Server::check_unsent_all, &check_timer_);
 }
 
 void Server::has_deadline(Connection* connection) {
-  with_deadline_.push_back(connection->number());
-  if (sweep_timer_ == 0) schedule(kSweepEvery, &Server::sweep, &sweep_timer_);
-}
-
-// The client that has gone longest without reading is disconnected first.
-void Server::long_answers_pile_up() {
-  while (hub_.long_answers.bytes() > hub_.settings.limits.long_answers_bytes_max && hub_.long_answers.count() > 1) {
-    Connection* slowest = nullptr;
-    for (const auto& [number, connection] : connections_) {
-      const auto since = connection->long_unread_since();
-      if (since && (slowest == nullptr || *since < *slowest->long_unread_since())) slowest = connection.get();
-    }
-    if (slowest == nullptr) return;
-    slowest->close_now("the client reads too slowly: long answers have reached clients.long_answers_bytes_max",
-                       log::Level::info);
-  }
+  with_deadline_.insert(connection->number());
+  sweep_later();
 }
 
 // A replica outside of its cell has an old tree or none, and nothing that its clients could wait for. One that
@@ -331,9 +291,10 @@ bool Server::read_only_mode() const {
   return (!status.outside || status.bootstrapping) && !status.witness;
 }
 
-std::optional<Bytes> Server::four_letter_word(std::string_view word, BytesView argument, const Connection& asked) {
+std::unique_ptr<LongAnswer> Server::four_letter_word(std::string_view word, BytesView argument,
+                                                     const Connection& asked) {
   return answer_four_letter_word(word, ServerView{.hub = hub_,
-                                                  .connections = all(),
+                                                  .connections = connections_,
                                                   .addresses = addresses(),
                                                   .started = started_,
                                                   .read_only = read_only_mode(),
@@ -343,51 +304,66 @@ std::optional<Bytes> Server::four_letter_word(std::string_view word, BytesView a
 
 // --- turns and timers
 
-void Server::later(void (Server::*task)()) {
-  hub_.executor.post([self = std::weak_ptr(self_), task] {
-    if (const auto alive = self.lock(); alive && *alive != nullptr) ((*alive)->*task)();
-  });
-}
-
-void Server::schedule(Duration delay, void (Server::*task)(), env::TimerId* timer) {
-  *timer = hub_.executor.schedule(delay, [this, task, timer] {  // cancelled when we are destroyed
-    *timer = 0;
-    (this->*task)();
-  });
-}
-
-void Server::flush_all() {
-  for (Connection* connection : std::exchange(to_flush_, {})) connection->flush();
-}
-
-void Server::check_unsent_all() {
-  for (const WatcherId number : std::exchange(to_check_, {})) {
-    if (const auto found = connections_.find(number); found != connections_.end()) found->second->check_unsent();
+env::Progress Server::flush_all(Budget& budget) {
+  while (!to_flush_.empty() && !budget.is_spent()) {
+    Connection* const connection = to_flush_.front();
+    to_flush_.pop_front();
+    const size_t bytes = connection->flush_as_asked();
+    // TLS encrypts each frame by itself. Without it, the buffer is only handed over.
+    budget.spend(cost::kUpdate + (connection->is_encrypted() ? bytes * 4 * cost::kByte : 0));
   }
+  return env::done_if(to_flush_.empty());
 }
 
-void Server::bury() {
-  if (!to_flush_.empty()) return later(&Server::bury);
-  burial_posted_ = false;
-  buried_.clear();
-}
-
-void Server::sweep() {
-  const Instant now = hub_.clock.now();
-  for (const WatcherId number : std::exchange(with_deadline_, {})) {
-    const auto found = connections_.find(number);
-    if (found != connections_.end() && found->second->check_deadlines(now)) with_deadline_.push_back(number);
-  }
-  for (const SessionId id : hub_.local_sessions.take_expired(now)) {
-    if (Connection* connection = connection_of(id)) connection->finish_expired();
-  }
-  if (hub_.settings.read_only_mode_enabled && !hub_.replica.serving() && !read_only_mode()) {
-    // The replica was waiting for a new cell, and has learned that the cell exists without it.
-    for (Connection* connection : all()) {
-      if (connection->is_read_only() && !connection->is_closed()) connection->close_now("read-only mode is over");
+env::Progress Server::bury(Budget& budget) {
+  constexpr size_t kCloseSocket = 20 * cost::kUpdate;
+  while (!budget.is_spent()) {
+    if (!buried_.empty()) {
+      if (buried_.front()->has_asked_for_flush()) flush_all(budget);
+      if (buried_.front()->has_asked_for_flush()) break;
+      buried_.pop_front();
+      budget.spend(kCloseSocket);
+    } else if (!silenced_.empty()) {
+      const auto [number, reason] = silenced_.front();
+      silenced_.pop_front();
+      if (const auto found = connections_.find(number); found != connections_.end()) found->second->close_now(reason);
+      budget.spend(cost::kItem);
+    } else {
+      return env::Progress::done;
     }
   }
-  if (!with_deadline_.empty() || hub_.local_sessions.size() > 0) schedule(kSweepEvery, &Server::sweep, &sweep_timer_);
+  return env::Progress::more;
+}
+
+void Server::sweep_later() {
+  if (sweep_timer_ != 0) return;
+  sweep_timer_ = hub_.executor.schedule(kSweepEvery, [this] {  // cancelled when we are destroyed
+    sweep_timer_ = 0;
+    sweeping_.wake();
+  });
+}
+
+env::Progress Server::sweep(Budget& budget) {
+  const Instant now = hub_.clock.now();
+  for (auto next = with_deadline_.upper_bound(swept_); next != with_deadline_.end();
+       next = with_deadline_.upper_bound(swept_)) {
+    if (budget.is_spent()) return env::Progress::more;
+    budget.spend(2 * cost::kItem);
+    swept_ = *next;
+    const auto found = connections_.find(swept_);
+    if (found == connections_.end() || !found->second->check_deadlines(now)) with_deadline_.erase(swept_);
+  }
+  const bool has_expired_all = hub_.local_sessions.expire(now, budget, [this](SessionId id) {
+    if (Connection* connection = connection_of(id)) connection->finish_expired();
+  });
+  if (!has_expired_all) return env::Progress::more;
+  swept_ = 0;
+  if (hub_.settings.read_only_mode_enabled && !hub_.replica.serving() && !read_only_mode()) {
+    // The replica was waiting for a new cell, and has learned that the cell exists without it.
+    close_all("read-only mode is over", [](const Connection& connection) { return connection.is_read_only(); });
+  }
+  if (!with_deadline_.empty() || hub_.local_sessions.size() > 0) sweep_later();
+  return env::Progress::done;
 }
 
 }  // namespace conclave::frontend::zookeeper

@@ -7,11 +7,13 @@
 // Destroying it closes every connection; the replica must still exist then, and its late completions are ignored.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "env/network.h"
 #include "frontend/zookeeper/connection.h"
@@ -36,16 +38,6 @@ struct ServerFigures {
   size_t requests_most = 0;
   size_t unread_bytes_most = 0;
   size_t unsent_bytes_most = 0;
-  size_t long_answer_bytes = 0;
-};
-
-struct ListedConnection {
-  env::Address peer;
-  SessionId session;  // 0: none yet
-  bool encrypted = false;
-  int64_t timeout_ms = 0;
-  size_t outstanding = 0;
-  ConnectionStatistics statistics;
 };
 
 // The client of a session.
@@ -54,12 +46,7 @@ struct SeenClient {
   std::string user;  // "sasl:alice", without what proves it; empty: only its address is known
 };
 
-struct WatchedPath {
-  std::string path;
-  std::vector<SessionId> sessions;
-};
-
-class Server final : public replica::ReplicaObserver, private ConnectionHost {
+class Server final : public replica::ReplicaObserver, private ConnectionHost, private Delivery::Host {
  public:
   Server(env::Clock& clock, env::Executor& executor, env::Entropy& entropy, replica::ReplicaPort& replica,
          Settings settings);
@@ -84,12 +71,12 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost {
   const ServerStatistics& statistics() const { return hub_.statistics; }
   size_t connection_count() const { return connections_.size(); }
   size_t watch_count() const { return hub_.watches.watch_count(); }
+  size_t local_session_count() const { return hub_.local_sessions.size(); }
+  // It looks at every connection, so it is for tests and simulations.
   ServerFigures figures() const;
   const RequestTimes& request_times() const { return hub_.request_times; }
   const WatchManager& watches() const { return hub_.watches; }
-  // One by one: these cost the loop what they are long.
-  std::vector<ListedConnection> list_connections() const;
-  std::vector<WatchedPath> list_watches() const;  // by path
+  const Connections& connections() const { return connections_; }
   // Nothing: it is not connected here.
   std::optional<SeenClient> client_of(SessionId session) const;
   const Settings& settings() const { return hub_.settings; }
@@ -98,48 +85,52 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost {
   // ConnectionHost
   void holds_session(Connection* connection) override;
   void needs_flush(Connection* connection) override;
-  void needs_unsent_check(Connection* connection) override;
   void has_deadline(Connection* connection) override;
-  void long_answers_pile_up() override;
   void gone(Connection* connection) override;
-  std::optional<Bytes> four_letter_word(std::string_view word, BytesView argument, const Connection& asked) override;
+  std::unique_ptr<LongAnswer> four_letter_word(std::string_view word, BytesView argument,
+                                               const Connection& asked) override;
   bool read_only_mode() const override;
 
-  // Runs `task` later, unless the server is gone by then.
-  void later(void (Server::*task)());
-  void schedule(Duration delay, void (Server::*task)(), env::TimerId* timer);
-  void tell_watcher(Connection& connection, const state::Acl& acl);
+  // Delivery::Host
+  void tell_watcher(WatcherId watcher, BytesView frame, const state::Acl& acl) override;
+  void pause_applying(bool is_paused) override { hub_.replica.pause_applying(is_paused); }
+
   void tell_followers(const state::Applied& applied);
-  void flush_all();
-  void check_unsent_all();
-  void bury();
-  void sweep();
+  // Silences the open connections for which `which(const Connection&)` is true, closes them in slices, and returns
+  // their number. `reason` is a literal.
+  template <class Which>
+  size_t close_all(std::string_view reason, Which which);
+  env::Progress flush_all(Budget& budget);
+  env::Progress bury(Budget& budget);
+  env::Progress sweep(Budget& budget);
+  void sweep_later();
   bool admit(const env::Address& peer);
-  bool make_room(const std::vector<WatcherId>& among);
-  std::vector<Connection*> all();
+  template <class Numbers>
+  bool make_room(const Numbers& among);
   // The established connection of this session, or null.
   Connection* connection_of(SessionId session) const;
 
   Hub hub_;
   std::shared_ptr<Server*> self_;
   std::vector<std::unique_ptr<env::Listener>> listeners_;
-  std::map<WatcherId, std::unique_ptr<Connection>> connections_;  // ordered: nothing depends on hashing
+  Connections connections_;
   absl::flat_hash_map<SessionId, Connection*> sessions_;
   struct FromAddress {
     size_t connections = 0;
     std::vector<WatcherId> greeting;  // of them, those that had asked for nothing when the last one came; by age
   };
   std::map<std::string, FromAddress> per_address_;
-  std::vector<Connection*> to_flush_;  // one that has left is not buried before its turn has come
-  std::vector<WatcherId> to_check_;
-  std::vector<WatcherId> with_deadline_;  // idle clients have none: they must cost nothing but their pings
-  std::vector<std::unique_ptr<Connection>> buried_;
+  std::deque<Connection*> to_flush_;          // one that has left is not buried before its turn has come
+  absl::btree_set<WatcherId> with_deadline_;  // idle clients have none: they must cost nothing but their pings
+  WatcherId swept_ = 0;                       // the last of them that the present sweep has looked at
+  std::deque<std::pair<WatcherId, std::string_view>> silenced_;  // with the reason
+  std::deque<std::unique_ptr<Connection>> buried_;
   WatcherId last_number_ = 0;
   Instant started_;
-  Bytes event_frame_;  // kept for its capacity
   env::TimerId sweep_timer_ = 0;
-  env::TimerId check_timer_ = 0;
-  bool burial_posted_ = false;
+  env::Job flushing_;
+  env::Job burying_;
+  env::Job sweeping_;
 };
 
 }  // namespace conclave::frontend::zookeeper

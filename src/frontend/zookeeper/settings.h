@@ -36,12 +36,12 @@ struct Limits {
   size_t connections_max = 0;               // maxCnxns; 0: no limit
   size_t outstanding_requests_max = 1'000;  // per connection; reading pauses there
   size_t outstanding_bytes_max = 8 << 20;   // per connection, of queued requests; reading pauses there
-  // Of all connections. Above it, reading pauses wherever a request is unanswered.
+  // Of all connections. Above it, large requests wait, and reading pauses wherever a request is unanswered.
   size_t outstanding_bytes_in_all_max = std::numeric_limits<size_t>::max();
   size_t unsent_bytes_pause = 1 << 20;  // reading pauses while more than this waits for a slow reader ...
   // A connection is closed when so much that its client did not ask for, events of watches, waits for it to read ...
   size_t unsent_bytes_max = 8 << 20;
-  size_t long_answers_bytes_max = 1 << 30;  // ... or when long answers wait for all together (long_answers.h)
+  size_t long_answers_bytes_max = 1 << 30;  // ... or when it has stalled while all together hold so much
   size_t answer_bytes_max = std::numeric_limits<int32_t>::max();  // the protocol's
   size_t identities_max = 1'000;                                  // auth packets kept per connection
   Duration connect_timeout = Duration::seconds(5);                // until the connect request is complete

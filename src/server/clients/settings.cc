@@ -51,8 +51,8 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "Size of unread watch events at which a client is disconnected. Answers to its own requests are not limited.",
        4'096, 1'024 * kMiB},
       {"clients.long_answers_bytes_max", "", &limits.long_answers_bytes_max, "bytes",
-       "Memory for long answers that clients have not read yet; equal answers count once. Above it, the client that "
-       "has gone longest without reading is disconnected.",
+       "Memory for what all clients have not read, or have sent in part. Near it, long answers slow down and stalled "
+       "connections are closed. At least unsent_bytes_max plus twice frame_bytes_max is used.",
        kMiB, int64_t{1} << 40},
       {"clients.quota_error", "", &s.options.quota_error, "",
        "Refuse requests above a quota or a limit with error -125. False: with -1, for clients that do not know that "

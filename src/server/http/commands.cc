@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <map>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -23,7 +23,15 @@ struct Asked {
   const Figures& figures;
   const ProcessUsage& process;
   const zookeeper::Settings& settings;
-  Listings& listings;
+  const Listings& listings;
+  std::shared_ptr<Listings::Listing>& lists;  // null: the command has none
+
+  // Lists come before the other members of the answer.
+  Listings::Listing* begin_lists() const {
+    lists = std::make_shared<Listings::Listing>();
+    lists->add_text("{");
+    return lists.get();
+  }
 };
 
 Json sizes(const replica::MessageSizes& sizes) {
@@ -157,67 +165,20 @@ void zabstate(const Asked& asked, Json& out) {
   out["zabstate"] = !member ? "" : replica.standing == replica::Standing::seeking ? "election" : "broadcast";
 }
 
-// Fills in the rows, or says why there are none.
-template <class T, class Fill>
-void list(OnDemand<Listing<T>>& listing, Json& out, Fill fill) {
-  const auto listed = listing.get();
-  if (listed == nullptr) {
-    out["error"] = "the server does not answer";
-  } else if (listed->count > kListedMax) {
-    out["error"] =
-        fmt::format("{} are more than are listed here ({}): ask the four-letter word", listed->count, kListedMax);
-  } else {
-    for (const T& row : listed->rows) fill(row);
-  }
-}
-
-void add_connections(const Asked& asked, bool brief, Json& out) {
-  Json plain = Json::array(), encrypted = Json::array();
-  list(asked.listings.connections, out, [&](const zookeeper::ListedConnection& listed) {
-    const zookeeper::ConnectionStatistics& s = listed.statistics;
-    Json& row = (listed.encrypted ? encrypted : plain)
-                    .emplace_back(Json{{"remote_socket_address", env::to_string(listed.peer)},
-                                       {"interest_ops", 1},
-                                       {"outstanding_requests", listed.outstanding},
-                                       {"packets_received", s.received},
-                                       {"packets_sent", s.sent}});
-    if (brief) return;
-    row["session_id"] = listed.session.value;
-    row["last_operation"] = s.last_operation;
-    row["established"] = s.established_ms;
-    row["session_timeout"] = listed.timeout_ms;
-    row["last_cxid"] = s.last_xid;
-    row["last_zxid"] = s.last_zxid;
-    row["last_response_time"] = s.last_response_ms;
-    row["last_latency"] = s.last_latency_ms;
-    row["min_latency"] = s.latencies.min_ms;
-    row["avg_latency"] = static_cast<int64_t>(s.latencies.average_ms());
-    row["max_latency"] = s.latencies.max_ms;
-  });
-  out["connections"] = std::move(plain);
-  out["secure_connections"] = std::move(encrypted);
-}
-
-void connections(const Asked& asked, Json& out) {
-  add_connections(asked, /*brief=*/false, out);
+void connections(const Asked& asked, Json&) {
+  asked.listings.add_connections(/*brief=*/false, asked.begin_lists());
 }
 
 void stats(const Asked& asked, Json& out) {
   server_stats(asked, out);
-  if (zookeeper::word_allowed("stat", asked.settings)) add_connections(asked, /*brief=*/true, out);
+  if (!zookeeper::word_allowed("stat", asked.settings)) return;
+  asked.listings.add_connections(/*brief=*/true, asked.begin_lists());
 }
 
 // Only the master knows when a session expires, and that is put off all the time.
 void dump(const Asked& asked, Json& out) {
   out["expiry_time_to_session_ids"] = Json::object();
-  Json timeouts = Json::object(), ephemerals = Json::object();
-  list(asked.listings.sessions, out, [&](const ListedSession& session) {
-    const std::string id = std::to_string(session.id.value);
-    timeouts[id] = session.timeout_ms;
-    if (!session.ephemerals.empty()) ephemerals[id] = session.ephemerals;
-  });
-  out["session_id_to_timeout"] = std::move(timeouts);
-  out["session_id_to_ephemeral_paths"] = std::move(ephemerals);
+  asked.listings.add_sessions(asked.begin_lists());
 }
 
 void hash(const Asked& asked, Json& out) {
@@ -237,22 +198,12 @@ void watch_summary(const Asked& asked, Json& out) {
   out["num_total_watches"] = asked.figures.watches;
 }
 
-void watches(const Asked& asked, Json& out) {
-  std::map<int64_t, std::vector<std::string>> by_session;
-  list(asked.listings.watches, out, [&](const zookeeper::WatchedPath& watched) {
-    for (const SessionId session : watched.sessions) by_session[session.value].push_back(watched.path);
-  });
-  Json& paths = out["session_id_to_watched_paths"] = Json::object();
-  for (const auto& [session, watched] : by_session) paths[std::to_string(session)] = watched;
+void watches(const Asked& asked, Json&) {
+  asked.listings.add_watches(/*by_path=*/false, asked.begin_lists());
 }
 
-void watches_by_path(const Asked& asked, Json& out) {
-  Json by_path = Json::object();
-  list(asked.listings.watches, out, [&](const zookeeper::WatchedPath& watched) {
-    Json& sessions = by_path[watched.path] = Json::array();
-    for (const SessionId session : watched.sessions) sessions.push_back(session.value);
-  });
-  out["path_to_session_ids"] = std::move(by_path);
+void watches_by_path(const Asked& asked, Json&) {
+  asked.listings.add_watches(/*by_path=*/true, asked.begin_lists());
 }
 
 enum class Who : uint8_t {
@@ -301,11 +252,12 @@ std::vector<std::string_view> command_names() {
   return names;
 }
 
-std::string answer_command(std::string_view name, const Figures& figures, const ProcessUsage& process,
-                           const zookeeper::Settings& settings, Listings& listings) {
+HttpAnswer answer_command(std::string_view name, const Figures& figures, const ProcessUsage& process,
+                          const zookeeper::Settings& settings, Listings& listings) {
   Json out = Json::object();
   std::string_view full_name = name;
   std::string error;
+  std::shared_ptr<Listings::Listing> lists;
   const auto command = std::ranges::find_if(kCommands, [usual = usual_name(name)](const Command& known) {
     return known.name == usual || known.short_name == usual;
   });
@@ -317,11 +269,18 @@ std::string answer_command(std::string_view name, const Figures& figures, const 
     error = fmt::format("{0} is not executed because {0} is not in clients.four_letter_words", command->short_name);
   } else {
     full_name = command->name;
-    command->run({figures, process, settings, listings}, out);
+    command->run({figures, process, settings, listings, lists}, out);
   }
   out["command"] = full_name;
   if (!out.contains("error")) out["error"] = error.empty() ? Json() : Json(error);
-  return out.dump(2, ' ', /*ensure_ascii=*/false, Json::error_handler_t::replace) + "\n";
+  const auto text = [&out] { return out.dump(2, ' ', /*ensure_ascii=*/false, Json::error_handler_t::replace) + "\n"; };
+  HttpAnswer answer{.type = "application/json", .body = text()};
+  if (lists == nullptr) return answer;
+  lists->add_text(answer.body.substr(1));
+  if (listings.send(std::move(lists), &answer)) return answer;
+  out["error"] = "the server does not answer";
+  answer.body = text();
+  return answer;
 }
 
 }  // namespace conclave::server

@@ -17,7 +17,7 @@ std::vector<std::string_view> command_names();
 
 // The answer in JSON, as ZooKeeper gives it: an unknown command and a server that does not serve are told in its field
 // "error". `name` may be a short one, such as mntr. Not on the loop.
-std::string answer_command(std::string_view name, const Figures& figures, const ProcessUsage& process,
-                           const frontend::zookeeper::Settings& settings, Listings& listings);
+HttpAnswer answer_command(std::string_view name, const Figures& figures, const ProcessUsage& process,
+                          const frontend::zookeeper::Settings& settings, Listings& listings);
 
 }  // namespace conclave::server

@@ -29,8 +29,7 @@ Figures take_figures(const replica::ReplicaPort& replica, const frontend::zookee
   figures.reads = clients.request_times().reads.summary(now);
   figures.updates = clients.request_times().updates.summary(now);
   figures.connections = clients.connection_count();
-  // figures() goes through all connections, so only where there may be such sessions.
-  if (settings.local_sessions_enabled) figures.local_sessions = clients.figures().local_sessions;
+  figures.local_sessions = clients.local_session_count();
   figures.watches = clients.watch_count();
   figures.watching_connections = clients.watches().watcher_count();
   figures.watched_paths = clients.watches().path_count();

@@ -21,9 +21,32 @@ using Clock = std::chrono::steady_clock;
 
 constexpr int kLookAtDeadlinesMs = 1'000;
 
+MHD_Response* streamed_response(const HttpAnswer& answer) {
+  constexpr size_t kBlockBytes = 16 << 10;
+  const auto read = [](void* context, uint64_t /*position*/, char* to, size_t room) -> ssize_t {
+    HttpAnswer& left = *static_cast<HttpAnswer*>(context);
+    if (left.body.empty()) {
+      auto piece = left.rest();
+      if (!piece) return MHD_CONTENT_READER_END_WITH_ERROR;
+      if (piece->empty()) return MHD_CONTENT_READER_END_OF_STREAM;
+      left.body = *std::move(piece);
+    }
+    const size_t size = left.body.copy(to, room);
+    left.body.erase(0, size);
+    return static_cast<ssize_t>(size);
+  };
+  auto* const left = new HttpAnswer(answer);
+  MHD_Response* const response = MHD_create_response_from_callback(
+      MHD_SIZE_UNKNOWN, kBlockBytes, read, left, [](void* context) { delete static_cast<HttpAnswer*>(context); });
+  if (response == nullptr) delete left;
+  return response;
+}
+
 MHD_Result answer(MHD_Connection* connection, const HttpAnswer& answer) {
   MHD_Response* const response =
-      MHD_create_response_from_buffer(answer.body.size(), const_cast<char*>(answer.body.data()), MHD_RESPMEM_MUST_COPY);
+      answer.rest ? streamed_response(answer)
+                  : MHD_create_response_from_buffer(answer.body.size(), const_cast<char*>(answer.body.data()),
+                                                    MHD_RESPMEM_MUST_COPY);
   if (response == nullptr) return MHD_NO;
   MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer.type.c_str());
   for (const auto& [name, value] : answer.headers) MHD_add_response_header(response, name.c_str(), value.c_str());

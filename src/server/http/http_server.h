@@ -1,4 +1,4 @@
-// Answers HTTP on one port, on a thread of its own, by libmicrohttpd. For short answers to few readers: one question is
+// Answers HTTP on one port, on a thread of its own, by libmicrohttpd. For few readers: one question is
 // worked on at a time, and a slow reader does not delay others.
 //
 // Bounds: connections, in all and of one address; bytes of a request's head; time without a byte; time from one answer
@@ -10,6 +10,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -46,6 +47,9 @@ struct HttpAnswer {
   std::string type = "text/plain; charset=utf-8";
   std::string body;
   std::vector<std::pair<std::string, std::string>> headers = {};
+  // For a long answer: returns the next piece after `body` whenever the client has read the last one. An empty piece
+  // ends the answer; nothing closes the connection. It is called on the thread of the server.
+  std::function<std::optional<std::string>()> rest = {};
 };
 
 struct HttpLimits {

@@ -1,39 +1,42 @@
-// What clients have open, one by one. The loop stands still while it is taken, so a list has an end.
+// The lists of the AdminServer's commands as JSON. The loop writes them a slice at a time, while the client reads.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
+#include <memory>
 #include <string>
-#include <vector>
 
+#include "frontend/zookeeper/answers/listing.h"
 #include "frontend/zookeeper/server.h"
 #include "replica/replica_port.h"
-#include "server/http/on_demand.h"
+#include "server/http/asking.h"
+#include "server/http/http_server.h"
 
 namespace conclave::server {
 
-constexpr size_t kListedMax = 100'000;
+// Any thread but the loop's.
+class Listings {
+ public:
+  using Listing = frontend::zookeeper::Listing;
 
-template <class Row>
-struct Listing {
-  size_t count = 0;
-  std::vector<Row> rows;  // none if they are more than kListedMax
-};
+  // All outlive *this.
+  Listings(env::Executor& loop, const replica::ReplicaPort& replica, const frontend::zookeeper::Server& clients)
+      : loop_(loop), replica_(replica), clients_(clients), asking_(loop) {}
+  void close() { asking_.close(); }
 
-struct ListedSession {
-  SessionId id;
-  int64_t timeout_ms = 0;
-  std::vector<std::string> ephemerals;  // sorted paths
-};
+  // Each adds members of a JSON object, with a comma after each.
+  void add_connections(bool brief, Listing* to) const;
+  void add_sessions(Listing* to) const;
+  void add_watches(bool by_path, Listing* to) const;
 
-// Each is taken for itself. Any thread but the loop's.
-struct Listings {
-  Listings(env::Executor& loop, const replica::ReplicaPort& replica, const frontend::zookeeper::Server& clients);
-  void close();
+  // Sets the body of the answer, and its rest if it is long. Returns false if the loop does not answer.
+  bool send(std::shared_ptr<Listing> listing, HttpAnswer* answer);
 
-  OnDemand<Listing<frontend::zookeeper::ListedConnection>> connections;
-  OnDemand<Listing<ListedSession>> sessions;                    // of the whole cell; counted with their nodes
-  OnDemand<Listing<frontend::zookeeper::WatchedPath>> watches;  // counted by watcher
+ private:
+  std::optional<std::string> next_piece(const std::shared_ptr<Listing>& listing);
+
+  env::Executor& loop_;
+  const replica::ReplicaPort& replica_;
+  const frontend::zookeeper::Server& clients_;
+  Asking asking_;
 };
 
 }  // namespace conclave::server

@@ -59,10 +59,7 @@ HttpAnswer answer_path(std::string_view path, OnDemand<Figures>& figures, Listin
   if (path == "/health") return {.body = "ok\n"};
   if (path == "/ready") return readiness(*now);
   const ProcessUsage process = process_usage(settings);
-  if (command) {
-    return {.type = "application/json",
-            .body = answer_command(path.substr(kCommandsPath.size() + 1), *now, process, settings, listings)};
-  }
+  if (command) return answer_command(path.substr(kCommandsPath.size() + 1), *now, process, settings, listings);
   return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = prometheus_text(metrics_of(*now, process))};
 }
 

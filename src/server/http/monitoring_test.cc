@@ -63,7 +63,13 @@ class MonitoringTest : public testing::Test {
       return now;
     });
     Listings listings(loop, replica, *server);
-    return answer_path(path, figures, listings, settings);
+    HttpAnswer answer = answer_path(path, figures, listings, settings);
+    for (pieces = 1; answer.rest; ++pieces) {
+      const std::string piece = answer.rest().value();
+      if (piece.empty()) break;
+      answer.body += piece;
+    }
+    return answer;
   }
   nlohmann::json command(const std::string& name) {
     const HttpAnswer answer = get("/commands/" + name);
@@ -78,6 +84,7 @@ class MonitoringTest : public testing::Test {
   replica::FakeReplica replica{&executor};
   zookeeper::Settings settings;
   std::unique_ptr<zookeeper::Server> server;
+  int pieces = 0;  // of the last answer
 };
 
 TEST_F(MonitoringTest, HealthAndReadiness) {
@@ -167,6 +174,26 @@ TEST_F(MonitoringTest, ListingsAreForWhomTheWordsAre) {
   const std::string id = std::to_string(session.value);
   EXPECT_EQ(command("dump")["session_id_to_timeout"][id], 4000);
   EXPECT_EQ(command("dump")["session_id_to_ephemeral_paths"][id][0], "/e");
+}
+
+TEST_F(MonitoringTest, ALongListingComesInPieces) {
+  settings.four_letter_words = {"*"};
+  SessionId session;
+  for (int i = 0; i < 2; ++i) {
+    session = replica.new_session_id();
+    replica.apply(state::CreateSessionRequest{.id = session, .password = Bytes(16, 'p'), .timeout_ms = 4000});
+    for (int n = 0; n < 1000; ++n) {
+      replica.apply(state::CreateRequest{.path = fmt::format("/{}\"{:0100}", i, n),
+                                         .acl = {{state::kAllPermissions, "world", "anyone"}},
+                                         .kind = state::NodeKind::ephemeral},
+                    session, state::super_identities());
+    }
+  }
+  const nlohmann::json dump = command("dump");
+  EXPECT_GT(pieces, 2);
+  EXPECT_EQ(dump["session_id_to_ephemeral_paths"].size(), 2U);
+  EXPECT_EQ(dump["session_id_to_ephemeral_paths"][std::to_string(session.value)], replica.state().ephemerals(session));
+  EXPECT_EQ(dump["error"], nullptr);
 }
 
 TEST_F(MonitoringTest, CommandsOfAMember) {

@@ -11,7 +11,7 @@
 #include "client/zookeeper/types.h"
 #include "frontend/zookeeper/server.h"
 #include "replica/replica_port.h"
-#include "server/page_client/asking.h"
+#include "server/http/asking.h"
 #include "server/page_client/permissions.h"
 #include "server/page_client/question.h"
 #include "server/page_client/sessions.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstring>
 #include <fmt/ranges.h>
-#include <map>
 
 #include "base/codec/byte_order.h"
 #include "base/printing/printable.h"
@@ -29,11 +28,30 @@ std::string socket_address(const env::Address& address) {
                  : fmt::format("/{}:{}", address.host, address.port);
 }
 
+// Calls `use(Connection&, Bytes* out)` for each connection like the asking one.
 template <class Use>
-void for_each_alike(const ServerView& view, Use use) {
-  for (Connection* connection : view.connections) {
-    if (connection->is_encrypted() == view.encrypted) use(*connection);
-  }
+Listing::Rows for_each_alike(const ServerView& view, Use use) {
+  return [&all = view.connections, encrypted = view.encrypted, use, number = WatcherId(0)](Bytes* out) mutable {
+    Connection* const connection = next_connection(all, &number);
+    if (connection != nullptr && connection->is_encrypted() == encrypted) use(*connection, out);
+    return connection != nullptr;
+  };
+}
+
+// Calls `use(const state::SessionView&, Bytes* out)` for each session.
+template <class Use>
+Listing::Rows for_each_session(const ServerView& view, Use use) {
+  return [&replica = view.hub.replica, use, last = std::optional<SessionId>()](Bytes* out) mutable {
+    const auto next = replica.state().sessions_after(last, 1);
+    if (next.empty()) return false;
+    last = next.front().id;
+    use(next.front(), out);
+    return true;
+  };
+}
+
+uint64_t id_of(SessionId session) {
+  return static_cast<uint64_t>(session.value);
 }
 
 void connection_line(const Connection& connection, bool brief, Bytes* out) {
@@ -52,11 +70,10 @@ void connection_line(const Connection& connection, bool brief, Bytes* out) {
   *out += ")\n";
 }
 
-void srvr(const ServerView& view, bool with_clients, Bytes* out) {
-  if (!serving(view)) {
-    *out += kNotServing;
-    return;
-  }
+void srvr(const ServerView& view, bool with_clients, Listing* listing) {
+  if (!serving(view)) return listing->add_text(Bytes(kNotServing));
+  Bytes text;
+  Bytes* const out = &text;
   const ServerStatistics& s = view.hub.statistics;
   const state::Service& state = view.hub.replica.state();
   const replica::Status status = view.hub.replica.status();
@@ -64,18 +81,20 @@ void srvr(const ServerView& view, bool with_clients, Bytes* out) {
   fmt::format_to(Line(*out), "Zookeeper version: {}\n", view.hub.settings.version);
   if (view.read_only) *out += "READ-ONLY mode; serving only read-only clients\n";
   if (with_clients) {
-    *out += "Clients:\n";
-    for_each_alike(view, [&](const Connection& connection) { connection_line(connection, /*brief=*/true, out); });
-    *out += "\n";
+    listing->add_text(std::exchange(text, "\n") + "Clients:\n");
+    listing->add_rows(
+        for_each_alike(view, [](const Connection& one, Bytes* to) { connection_line(one, /*brief=*/true, to); }));
   }
   fmt::format_to(Line(*out),
                  "Latency min/avg/max: {}/{}/{}\nReceived: {}\nSent: {}\nConnections: {}\nOutstanding: {}\n"
                  "Zxid: 0x{:x}\nMode: {}\nNode count: {}\n",
                  s.latencies.min_ms, decimal(s.latencies.average_ms()), s.latencies.max_ms, s.received, s.sent,
                  view.connections.size(), s.outstanding, state.last_zxid().value, name_of(mode), state.node_count());
-  if (mode != ServerMode::leader) return;
-  const replica::MessageSizes& sizes = status.proposals;
-  fmt::format_to(Line(*out), "Proposal sizes last/min/max: {}/{}/{}\n", sizes.last, sizes.min, sizes.max);
+  if (mode == ServerMode::leader) {
+    const replica::MessageSizes& sizes = status.proposals;
+    fmt::format_to(Line(*out), "Proposal sizes last/min/max: {}/{}/{}\n", sizes.last, sizes.min, sizes.max);
+  }
+  listing->add_text(std::move(text));
 }
 
 void mntr(const ServerView& view, Bytes* out) {
@@ -119,41 +138,44 @@ void conf(const ServerView& view, Bytes* out) {
   if (members) write_ensemble(view, status.self, members->data, out);
 }
 
-void cons(const ServerView& view, Bytes* out) {
-  for_each_alike(view, [&](const Connection& connection) { connection_line(connection, /*brief=*/false, out); });
-  *out += "\n";
+void cons(const ServerView& view, Listing* listing) {
+  listing->add_rows(
+      for_each_alike(view, [](const Connection& one, Bytes* out) { connection_line(one, /*brief=*/false, out); }));
+  listing->add_text("\n");
 }
 
-void dump(const ServerView& view, Bytes* out) {
-  const state::Service& state = view.hub.replica.state();
-  const auto sessions = state.sessions();
-  fmt::format_to(Line(*out), "SessionTracker dump:\nGlobal Sessions({}):\n", sessions.size());
-  size_t owners = 0;
-  Bytes owned;
-  for (const state::SessionView& session : sessions) {
-    const auto id = static_cast<uint64_t>(session.id.value);
-    fmt::format_to(Line(*out), "0x{:x}\t{}ms\n", id, session.timeout_ms);
-    const auto paths = state.ephemerals(session.id);
-    if (paths.empty()) continue;
-    ++owners;
-    fmt::format_to(Line(owned), "0x{:x}:\n", id);
-    for (const std::string& path : paths) fmt::format_to(Line(owned), "\t{}\n", path);
-  }
-  fmt::format_to(Line(*out), "ephemeral nodes dump:\nSessions with Ephemerals ({}):\n{}", owners, owned);
-  size_t count = 0;
-  Bytes connections;
-  for_each_alike(view, [&](const Connection& connection) {
-    ++count;
-    fmt::format_to(Line(connections), "\tip: {} sessionId: 0x{:x}\n", socket_address(connection.peer()),
-                   static_cast<uint64_t>(connection.session().value));
-  });
-  fmt::format_to(Line(*out), "Connections dump:\nConnections ({}):\n{}", count, connections);
+Listing::Rows ephemeral_rows(const replica::ReplicaPort& replica) {
+  return [&replica, at = EphemeralPosition()](Bytes* out) mutable {
+    const bool is_first = at.path.empty();
+    if (!at.advance(replica.state())) return false;
+    if (at.path.empty()) return true;
+    if (is_first) fmt::format_to(Line(*out), "0x{:x}:\n", id_of(*at.session));
+    fmt::format_to(Line(*out), "\t{}\n", at.path);
+    return true;
+  };
 }
 
-std::map<WatcherId, uint64_t> session_of(const ServerView& view) {
-  std::map<WatcherId, uint64_t> out;
-  for (const Connection* c : view.connections) out[c->number()] = static_cast<uint64_t>(c->session().value);
-  return out;
+// Two of its headings have a count, which takes a pass of its own.
+void dump(const ServerView& view, Listing* listing) {
+  const replica::ReplicaPort& replica = view.hub.replica;
+  const auto count = std::make_shared<size_t>(0);
+  const auto heading = [count](std::string_view text) {
+    return [count, text](Bytes* out) {
+      return fmt::format_to(Line(*out), "{} ({}):\n", text, std::exchange(*count, 0)), false;
+    };
+  };
+  listing->add_text(fmt::format("SessionTracker dump:\nGlobal Sessions({}):\n", replica.state().session_count()));
+  listing->add_rows(for_each_session(view, [count, &replica](const state::SessionView& session, Bytes* out) {
+    fmt::format_to(Line(*out), "0x{:x}\t{}ms\n", id_of(session.id), session.timeout_ms);
+    if (replica.state().ephemeral_count(session.id) > 0) ++*count;
+  }));
+  listing->add_rows(heading("ephemeral nodes dump:\nSessions with Ephemerals"));
+  listing->add_rows(ephemeral_rows(replica));
+  listing->add_rows(for_each_alike(view, [count](const Connection&, Bytes*) { ++*count; }));
+  listing->add_rows(heading("Connections dump:\nConnections"));
+  listing->add_rows(for_each_alike(view, [](const Connection& one, Bytes* out) {
+    fmt::format_to(Line(*out), "\tip: {} sessionId: 0x{:x}\n", socket_address(one.peer()), id_of(one.session()));
+  }));
 }
 
 void wchs(const ServerView& view, Bytes* out) {
@@ -162,27 +184,19 @@ void wchs(const ServerView& view, Bytes* out) {
                  watches.path_count(), watches.watch_count());
 }
 
-void wchp(const ServerView& view, Bytes* out) {
-  const auto sessions = session_of(view);
-  for (const auto& row : view.hub.watches.list()) {
-    fmt::format_to(Line(*out), "{}\n", printable(row.path));  // a watch may have any path
-    for (const WatcherId watcher : row.watchers) fmt::format_to(Line(*out), "\t0x{:x}\n", sessions.at(watcher));
-  }
-  *out += "\n";
-}
-
-void wchc(const ServerView& view, Bytes* out) {
-  const auto sessions = session_of(view);
-  std::map<WatcherId, std::vector<std::string_view>> paths;
-  const auto rows = view.hub.watches.list();
-  for (const auto& row : rows) {
-    for (const WatcherId watcher : row.watchers) paths[watcher].push_back(row.path);
-  }
-  for (const auto& [watcher, watched] : paths) {
-    fmt::format_to(Line(*out), "0x{:x}\n", sessions.at(watcher));
-    for (const std::string_view path : watched) fmt::format_to(Line(*out), "\t{}\n", printable(path));
-  }
-  *out += "\n";
+void list_watches(const ServerView& view, bool by_path, Listing* listing) {
+  listing->add_rows([&watches = view.hub.watches, &all = view.connections, by_path, at = WatchManager::Watch(),
+                     heading = std::optional<Bytes>()](Bytes* out) mutable {
+    if (!(by_path ? watches.next_by_path(&at) : watches.next_by_watcher(&at))) return false;
+    const Connection* const connection = find_watcher(all, at.watcher);
+    if (connection == nullptr) return true;
+    const Bytes path = printable(at.path);  // a watch may have any path
+    const Bytes session = fmt::format("0x{:x}", id_of(connection->session()));
+    if (const Bytes& key = by_path ? path : session; key != heading) out->append(heading.emplace(key)).append("\n");
+    out->append("\t").append(by_path ? session : path).append("\n");
+    return true;
+  });
+  listing->add_text("\n");
 }
 
 void envi(const ServerView& view, Bytes* out) {
@@ -222,9 +236,9 @@ void hash(const ServerView& view, Bytes* out) {
   }
 }
 
-void crst(const ServerView& view, Bytes* out) {
-  for_each_alike(view, [](Connection& connection) { connection.reset_statistics(); });
-  *out += "Connection stats reset.\n";
+void crst(const ServerView& view, Listing* listing) {
+  listing->add_rows(for_each_alike(view, [](Connection& connection, Bytes*) { connection.reset_statistics(); }));
+  listing->add_text("Connection stats reset.\n");
 }
 
 void srst(const ServerView& view, Bytes* out) {
@@ -232,31 +246,43 @@ void srst(const ServerView& view, Bytes* out) {
   *out += "Server stats reset.\n";
 }
 
+void ruok(const ServerView&, Bytes* out) {
+  *out += "imok";
+}
+
+// For a word whose answer is short.
+template <void (*write)(const ServerView&, Bytes*)>
+void at_once(const ServerView& view, Listing* listing) {
+  Bytes text;
+  write(view, &text);
+  listing->add_text(std::move(text));
+}
+
 struct Word {
   std::string_view name;
-  void (*run)(const ServerView& view, Bytes* out);
+  void (*run)(const ServerView& view, Listing* listing);
 };
 constexpr Word kWords[] = {
-    {"cell", write_cell},
-    {"conf", conf},
+    {"cell", at_once<write_cell>},
+    {"conf", at_once<conf>},
     {"cons", cons},
     {"crst", crst},
-    {"dirs", dirs},
+    {"dirs", at_once<dirs>},
     {"dump", dump},
-    {"envi", envi},
-    {"gtmk", gtmk},
-    {"hash", hash},
-    {"isro", isro},
-    {"mntr", mntr},
-    {"past", past},
-    {"ruok", [](const ServerView&, Bytes* out) { *out += "imok"; }},
-    {"srst", srst},
-    {"srvr", [](const ServerView& view, Bytes* out) { srvr(view, /*with_clients=*/false, out); }},
-    {"stat", [](const ServerView& view, Bytes* out) { srvr(view, /*with_clients=*/true, out); }},
-    {"wchc", wchc},
-    {"wchp", wchp},
-    {"stmk", stmk},
-    {"wchs", wchs},
+    {"envi", at_once<envi>},
+    {"gtmk", at_once<gtmk>},
+    {"hash", at_once<hash>},
+    {"isro", at_once<isro>},
+    {"mntr", at_once<mntr>},
+    {"past", at_once<past>},
+    {"ruok", at_once<ruok>},
+    {"srst", at_once<srst>},
+    {"srvr", [](const ServerView& view, Listing* out) { srvr(view, /*with_clients=*/false, out); }},
+    {"stat", [](const ServerView& view, Listing* out) { srvr(view, /*with_clients=*/true, out); }},
+    {"wchc", [](const ServerView& view, Listing* out) { list_watches(view, /*by_path=*/false, out); }},
+    {"wchp", [](const ServerView& view, Listing* out) { list_watches(view, /*by_path=*/true, out); }},
+    {"stmk", at_once<stmk>},
+    {"wchs", at_once<wchs>},
 };
 
 }  // namespace
@@ -269,17 +295,16 @@ bool word_allowed(std::string_view word, const Settings& settings) {
                      [&](const std::string& entry) { return entry == "*" || entry == word; });
 }
 
-std::optional<Bytes> answer_four_letter_word(std::string_view word, const ServerView& view) {
-  for (const Word& known : kWords) {
-    if (known.name != word) continue;
-    if (!word_allowed(word, view.hub.settings)) {
-      return fmt::format("{} is not executed because it is not in the whitelist.\n", word);
-    }
-    Bytes out;
-    known.run(view, &out);
-    return out;
+std::unique_ptr<Listing> answer_four_letter_word(std::string_view word, const ServerView& view) {
+  const auto known = std::ranges::find(kWords, word, &Word::name);
+  if (known == std::end(kWords)) return nullptr;
+  auto listing = std::make_unique<Listing>();
+  if (word_allowed(word, view.hub.settings)) {
+    known->run(view, listing.get());
+  } else {
+    listing->add_text(fmt::format("{} is not executed because it is not in the whitelist.\n", word));
   }
-  return std::nullopt;
+  return listing;
 }
 
 }  // namespace conclave::frontend::zookeeper

@@ -9,9 +9,19 @@ namespace conclave::frontend::zookeeper {
 
 void Pipeline::authenticate_now(int32_t xid, wire::Reader* in) {
   const auto packet = in->get<wire::AuthPacket>();
-  const bool room = client_->identities.size() < hub_->settings.limits.identities_max;
+  // Each write carries all identities. A few short ones are taken however little memory is left.
+  const size_t bytes_after = identity_bytes_ + packet.auth.size();
+  const bool fits =
+      bytes_after <= 1024 || (bytes_after <= 1 << 20 && hub_->identity_memory.may_keep(packet.auth.size()));
+  const bool room = fits && client_->identities.size() < hub_->settings.limits.identities_max;
+  const size_t known = client_->identities.size();
   const bool proved =
       in->ok() && room && authenticate(packet.scheme, packet.auth, hub_->settings.super_digest, &client_->identities);
+  for (size_t i = known; i < client_->identities.size(); ++i) {
+    const size_t bytes = sizeof(state::Identity) + client_->identities[i].id.size();
+    identity_bytes_ += bytes;
+    hub_->identity_memory.add(bytes);
+  }
   put_reply({.xid = xid, .zxid = Zxid(), .error = proved ? wire::ErrorCode::ok : wire::ErrorCode::auth_failed});
   if (proved) return record_login(wire::ErrorCode::ok);
   end_refused_login(packet.scheme,

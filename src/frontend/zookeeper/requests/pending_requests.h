@@ -33,10 +33,22 @@ struct PendingRequest {
   std::unique_ptr<state::Request> held = nullptr;  // of a write behind a sync: not submitted yet
 };
 
+// The work of a read that may take several turns (P5 of pipeline.h), in bytes of a request. 0: it is another request.
+inline constexpr size_t kLongReadWeightMax = 32 << 10;
+inline size_t long_read_weight(const PendingRequest& request) {
+  using enum wire::OpCode;
+  if (request.op == get_ephemerals || request.op == get_acl || request.op == who_am_i) return kLongReadWeightMax;
+  return request.op == multi_read || request.op == set_watches || request.op == set_watches2 ? request.bytes + 1 : 0;
+}
+
 class PendingRequests {
  public:
   size_t size() const { return queue_.size() - head_; }
   size_t bytes() const { return bytes_; }
+  // With what each request takes in this queue and at the replica.
+  static size_t memory_of(const PendingRequest& request) { return request.bytes + kRequestBytes; }
+  size_t memory() const { return bytes_ + size() * kRequestBytes; }
+  size_t long_reads_weight() const { return long_reads_weight_; }
   // A write that comes now is behind a sync.
   bool has_sync() const { return syncs_ > 0; }
   bool front_is_ready() const { return size() > 0 && queue_[head_].ready; }
@@ -48,6 +60,7 @@ class PendingRequests {
       head_ = 0;
     }
     bytes_ += request.bytes;
+    long_reads_weight_ += long_read_weight(request);
     if (request.barrier) ++syncs_;
     if (request.held) holding_ = true;
     queue_.push_back(std::move(request));
@@ -67,9 +80,11 @@ class PendingRequests {
     ++head_;
     ++head_number_;
     bytes_ -= request.bytes;
+    long_reads_weight_ -= long_read_weight(request);
     if (request.barrier) --syncs_;
     if (head_ == queue_.size()) {
       queue_.clear();
+      if (queue_.capacity() > kKeptMax) queue_.shrink_to_fit();
       head_ = 0;
     }
     return request;
@@ -89,10 +104,14 @@ class PendingRequests {
   }
 
  private:
+  static constexpr size_t kRequestBytes = 256;
+  static constexpr size_t kKeptMax = 64;  // places, in an idle connection
+
   std::vector<PendingRequest> queue_;  // from head_ on
   size_t head_ = 0;
   uint64_t head_number_ = 1;  // of queue_[head_]
   size_t bytes_ = 0;
+  size_t long_reads_weight_ = 0;
   size_t syncs_ = 0;
   bool holding_ = false;  // some writes are held
 };

@@ -46,6 +46,8 @@ std::string_view no_room_for_watch(WatchLimit limit) {
   switch (limit) {
     case WatchLimit::bytes:
       return "no room for a watch: all together have reached clients.watch_bytes_max";
+    case WatchLimit::memory:
+      return "no room for a watch: all together have reached their share of memory.bytes";
     case WatchLimit::tenant:
       return "no room for a watch: the client's tenant has reached its limit of watches";
     case WatchLimit::watches_per_watcher:
@@ -66,16 +68,21 @@ Pipeline::Pipeline(Hub* hub, Client* client, ConnectionStatistics* statistics, P
 
 Pipeline::~Pipeline() {
   hub_->statistics.outstanding -= outstanding();
-  hub_->outstanding_bytes -= queued_bytes();
+  hub_->identity_memory.remove(identity_bytes_);
+  take_reading();
+  // The replica still holds the writes of a client that did not wait for their replies.
+  link_->when_released =
+      hub_->alive.guard([hub = hub_, bytes = pending_.memory()] { hub->buffers.remove_in_flight(bytes); });
   link_->pipeline = nullptr;
   LinkRef::release(link_);
 }
 
 bool Pipeline::full() const {
   const Limits& limits = hub_->settings.limits;
+  if (outstanding() == 0) return logging_in_ || is_reading();
   return logging_in_ || outstanding() >= limits.outstanding_requests_max ||
-         queued_bytes() >= limits.outstanding_bytes_max ||
-         (outstanding() > 0 && hub_->outstanding_bytes >= limits.outstanding_bytes_in_all_max);
+         queued_bytes() >= limits.outstanding_bytes_max || pending_.long_reads_weight() >= kLongReadWeightMax ||
+         hub_->buffers.in_flight() >= hub_->buffers.request_bytes_max();
 }
 
 // --- requests
@@ -169,6 +176,7 @@ void Pipeline::start_write(const wire::RequestHeader& header, wire::Reader* in, 
   }
   PendingRequest pending = pending_of(header, body, received);
   pending.ready = false;
+  pending.bytes += identity_bytes_;
   pending.ops = std::move(write->ops);
   if (header.op == OpCode::check) pending.body = Bytes(body);
   state::Request request{
@@ -253,7 +261,7 @@ void Pipeline::start_backup(const wire::RequestHeader& header, BytesView body, I
 
 uint64_t Pipeline::expect(PendingRequest&& pending) {
   ++hub_->statistics.outstanding;
-  hub_->outstanding_bytes += pending.bytes;
+  hub_->buffers.add_in_flight(PendingRequests::memory_of(pending));
   return pending_.add(std::move(pending));
 }
 
@@ -287,8 +295,8 @@ void Pipeline::drain() {
   while (!closed_ && pending_.front_is_ready()) {
     const PendingRequest pending = pending_.take_front();
     --hub_->statistics.outstanding;
-    hub_->outstanding_bytes -= pending.bytes;
-    any = true;
+    hub_->buffers.remove_in_flight(PendingRequests::memory_of(pending));
+    if (std::exchange(any, true)) hub_->jobs.charge(cost::kUpdate);
     synced |= pending.barrier;
     answer(pending);
   }
@@ -315,6 +323,7 @@ void Pipeline::answer(const PendingRequest& pending) {
   switch (row_of(pending.op).handling) {
     case Handling::ping:
     case Handling::read:
+      host_->room(/*recheck=*/true);
       return answer_read(pending, pending.body);
     case Handling::backup:
       return send_header(pending, ErrorCode::ok, pending.body);
@@ -332,29 +341,30 @@ void Pipeline::answer(const PendingRequest& pending) {
 void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
   if (pending.op == OpCode::ping) return send_header(pending, ErrorCode::ok);
   if (parting_ != nullptr && answer_parting(pending, body)) return;
-  if (hub_->long_answers.count() > 0 && answer_known_list(pending, body)) return;
+  if (long_read_weight(pending) > 0) return start_long_read(pending, body);
+  reply_to_read(pending, body, nullptr);
+}
+
+void Pipeline::reply_to_read(const PendingRequest& pending, BytesView body, std::unique_ptr<LongRead> prepared) {
   Bytes* out = host_->output();
   const size_t start = out->size();
   FrameWriter frame(out);
   wire::Writer writer(out);
   writer.put(wire::ReplyHeader{.xid = pending.xid, .zxid = reply_zxid(Zxid())});
   wire::Reader in(body);
-  const ReadContext context{.state = hub_->replica.state(),
-                            .identities = client_->identities,
-                            .who = hub_->rights_of(client_->identities),
-                            .session = client_->session,
-                            .answer_bytes_max = hub_->settings.limits.answer_bytes_max,
-                            .release = hub_->settings.release,
-                            .marks_ephemerals = client_->marks_ephemerals,
-                            .watches = *this};
-  ErrorCode code = run_read(pending.op, &in, context, &writer);
+  ReplyTail tail;
+  ErrorCode code = prepared != nullptr ? prepared->code() : run_read(pending.op, &in, read_context(), &writer, &tail);
+  if (prepared != nullptr) {
+    tail.bytes = prepared->size();
+    tail.answer = std::move(prepared);
+  }
   if (code == ErrorCode::quota_exceeded) {
     // Too many watches. No client expects an error here, and some continue as if they had the watch.
     frame.cancel();
     closed_ = true;
     return host_->drop(no_room_for_watch(hub_->watches.limit_met()));
   }
-  if (frame.message_bytes() > context.answer_bytes_max) {
+  if (frame.message_bytes() + tail.bytes > hub_->settings.limits.answer_bytes_max) {
     code = ErrorCode::marshalling_error;
     if (const auto left_out = hub_->refusals.admit(Refusal::too_long, hub_->clock.now())) {
       log::info("zookeeper", "an answer is longer than the protocol can say",
@@ -362,19 +372,15 @@ void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
     }
   }
   if (audit::Log* const log = hub_->settings.audit_log; log != nullptr) [[unlikely]] {
-    record_read(log, pending.op, {client_->session, client_->identities}, code, body, context.state);
+    record_read(log, pending.op, {client_->session, client_->identities}, code, body);
   }
   if (code != ErrorCode::ok) {
     frame.cancel();
     return send_header(pending, code);
   }
-  frame.finish();
-  replied(pending, out->size() - start);
-  if (!missed_events_.empty()) {
-    out->insert(start, std::exchange(missed_events_, {}));
-  } else if (const auto kept = host_->answered(start)) {
-    name_list(pending.op, body, kept);
-  }
+  frame.finish(tail.bytes);
+  replied(pending, out->size() - start + tail.bytes);
+  if (tail.bytes > 0) host_->answered_by(std::move(tail.answer));
 }
 
 // Both are errors of the connection, not of the request: the client must come again to learn what became of it.
@@ -420,7 +426,6 @@ void Pipeline::answer_write(const PendingRequest& pending) {
   }
   frame.finish();
   replied(pending, out->size() - start);
-  host_->answered(start);
 }
 
 void Pipeline::send_header(const PendingRequest& pending, ErrorCode error, BytesView body) {
@@ -431,7 +436,6 @@ void Pipeline::send_header(const PendingRequest& pending, ErrorCode error, Bytes
   out->append(body);
   frame.finish();
   replied(pending, out->size() - start);
-  if (!body.empty()) host_->answered(start);
 }
 
 void Pipeline::replied(const PendingRequest& pending, size_t frame_bytes) {
@@ -481,7 +485,7 @@ std::optional<CellId> Pipeline::follow(std::string_view path) {
 }
 void Pipeline::notify(WatchEvent event, std::string_view path) {
   ++hub_->statistics.watch_events;
-  write_event(event, path, wire::kNotificationZxid, &missed_events_);
+  write_event(event, path, wire::kNotificationZxid, host_->output());
 }
 
 }  // namespace conclave::frontend::zookeeper

@@ -10,8 +10,11 @@
 //       before it applies the next one, none of its later ones. A sync completes independently of later writes: these
 //       are held here until the sync and the reads after it are answered.
 //   P3  A watch event reaches the output before the reply that shows the change (ZK-07): both are appended to the same
-//       output, and the replica reports a change before it completes the write.
+//       output, the replica reports a change before it completes the write, and PipelineHost::output() first delivers
+//       the events that still wait.
 //   P4  The zxid of reply headers never goes back.
+//   P5  A long read (long_read.h) is prepared in slices only if no request is queued after it, and none is taken until
+//       it is answered. The pipeline is full while the queued ones weigh more than a turn can do at once.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +29,7 @@
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/hub.h"
 #include "frontend/zookeeper/requests/backup.h"
+#include "frontend/zookeeper/requests/long_read.h"
 #include "frontend/zookeeper/requests/pending_requests.h"
 #include "frontend/zookeeper/requests/reads.h"
 #include "frontend/zookeeper/requests/translate.h"
@@ -52,12 +56,12 @@ struct Client {
 class PipelineHost {
  public:
   virtual ~PipelineHost() = default;
-  // Where replies are appended.
+  // Where replies are appended, after all watch events so far.
   virtual Bytes* output() = 0;
-  // From `start` on the output is one whole answer. Returns what is kept of it for all who get the same, or null.
-  virtual LongAnswers::Answer answered(size_t start) = 0;
+  // How many more bytes the output should take. `recheck`: memory may have become short since the last input.
+  virtual size_t room(bool recheck) = 0;
   // The output ends with the head of an answer, and this is the rest.
-  virtual void answered_by(LongAnswers::Answer rest) = 0;
+  virtual void answered_by(std::unique_ptr<LongAnswer> rest) = 0;
   // Something was appended, or room was made, outside on_request.
   virtual void progressed() = 0;
   // This replica has left the cell: the client may read for a moment, then send what is in the output and close.
@@ -84,7 +88,13 @@ class Pipeline final : private WatchPort {
   // The client asked to close its session: what comes after is not looked at.
   bool closing() const { return closing_; }
   // The connection is closed: submits and answers nothing more.
-  void abandon() { closed_ = true; }
+  void abandon() {
+    closed_ = true;
+    if (is_reading()) take_reading();
+  }
+  // A long read is being prepared, and continue_read() must be called until it is answered.
+  bool is_reading() const { return reading_ != nullptr; }
+  env::Progress continue_read(Budget& budget);
   size_t outstanding() const { return pending_.size(); }
   size_t queued_bytes() const { return pending_.bytes(); }
 
@@ -92,6 +102,10 @@ class Pipeline final : private WatchPort {
   // Keeps completions that outlive the pipeline from touching it (pipeline_link.h).
   struct Link;
   class LinkRef;
+  struct Reading {
+    PendingRequest request;
+    std::unique_ptr<LongRead> read;
+  };
 
   // WatchPort
   bool watch(std::string_view path, WatchTable table) override;
@@ -133,10 +147,21 @@ class Pipeline final : private WatchPort {
   void drain();
   void answer(const PendingRequest& pending);
   void answer_read(const PendingRequest& pending, BytesView body);
-  // lists.cc: a long list that others are being sent, and that has not changed, is not made again. False: there is
-  // none.
-  bool answer_known_list(const PendingRequest& pending, BytesView body);
-  void name_list(wire::OpCode op, BytesView body, const LongAnswers::Answer& answer);
+  // `prepared`: null unless it is a long read.
+  void reply_to_read(const PendingRequest& pending, BytesView body, std::unique_ptr<LongRead> prepared);
+  ReadContext read_context() {
+    return {.state = hub_->replica.state(),
+            .identities = client_->identities,
+            .who = hub_->rights_of(client_->identities),
+            .session = client_->session,
+            .room = host_->room(/*recheck=*/false),
+            .release = hub_->settings.release,
+            .marks_ephemerals = client_->marks_ephemerals,
+            .watches = *this};
+  }
+  // long_reads.cc
+  void start_long_read(const PendingRequest& pending, BytesView body);
+  std::unique_ptr<Reading> take_reading();
   bool drop_if_unknown(const PendingRequest& pending);
   void answer_write(const PendingRequest& pending);
   // `body`: of the answer, if it is known already.
@@ -164,8 +189,9 @@ class Pipeline final : private WatchPort {
   PendingRequests pending_;
   Backup backup_;
   SaslLogin sasl_;
-  bool logging_in_ = false;  // by a token that is not answered yet
-  Bytes missed_events_;      // of a setWatches that is being answered
+  bool logging_in_ = false;    // by a token that is not answered yet
+  size_t identity_bytes_ = 0;  // of those that auth requests have added
+  std::unique_ptr<Reading> reading_;
   struct NewMembers {
     std::string text;
     wire::Stat stat;

@@ -12,6 +12,7 @@ namespace conclave::frontend::zookeeper {
 struct Pipeline::Link {
   Pipeline* pipeline;  // null when it is gone
   uint32_t references = 1;
+  Task when_released = nullptr;  // runs when the pipeline and its last completion are gone
 };
 
 class Pipeline::LinkRef {
@@ -25,7 +26,9 @@ class Pipeline::LinkRef {
   Pipeline* pipeline() const { return link_->pipeline; }
 
   static void release(Link* link) {
-    if (--link->references == 0) delete link;
+    if (--link->references > 0) return;
+    if (link->when_released) link->when_released();
+    delete link;
   }
 
  private:

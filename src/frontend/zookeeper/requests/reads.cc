@@ -1,18 +1,21 @@
 #include "frontend/zookeeper/requests/reads.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "base/crypto/cell_uid.h"
-#include "base/plant.h"
 #include "frontend/zookeeper/authentication.h"
+#include "frontend/zookeeper/requests/node_writer.h"
 #include "frontend/zookeeper/requests/translate.h"
 #include "state/tree/path.h"
 #include "wire/zookeeper/follow.h"
-#include "wire/zookeeper/multi.h"
+#include "wire/zookeeper/replies.h"
+#include "wire/zookeeper/requests.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
 
+using NodePart = state::FrozenNode::Part;
 using wire::ErrorCode;
 using wire::OpCode;
 
@@ -22,15 +25,23 @@ ErrorCode watched(bool wanted, std::string_view path, WatchTable table, const Re
   return ErrorCode::quota_exceeded;
 }
 
-template <class Names>
-void write_names(const Names& names, wire::Writer* out) {
-  constexpr size_t kLongBytes = 1 << 20;  // to grow up to it would copy it once more
-  size_t bytes = 0;
-  for (const auto& name : names) bytes += sizeof(int32_t) + name.size();
-  if (bytes > kLongBytes) out->out()->reserve(out->out()->size() + sizeof(int32_t) + bytes);
-  out->put(static_cast<int32_t>(names.size()));
-  for (const auto& name : names) out->put(BytesView(name));
-}
+class NodeAnswer final : public LongAnswer {
+ public:
+  static ReplyTail of(std::unique_ptr<state::FrozenNode> node, NodePart part, const std::optional<wire::Stat>& stat) {
+    auto answer = std::make_unique<NodeAnswer>(std::move(node), part, stat);
+    const size_t bytes = answer->writer_.size();
+    return {std::move(answer), bytes};
+  }
+  NodeAnswer(std::unique_ptr<state::FrozenNode> node, NodePart part, const std::optional<wire::Stat>& stat)
+      : node_(std::move(node)), writer_(*node_, part, stat) {}
+
+  Left write(size_t size, Budget& budget, Bytes* out) override { return writer_.write(size, budget, out); }
+  size_t count_bytes(Budget&) const override { return node_->bytes(); }
+
+ private:
+  const std::unique_ptr<state::FrozenNode> node_;
+  NodeWriter writer_;
+};
 
 // A read of one node whose path was not null.
 struct NodeRead {
@@ -54,23 +65,26 @@ ErrorCode exists(const NodeRead& request, const ReadContext& reader, wire::Write
   return ErrorCode::ok;
 }
 
-ErrorCode get_data(const NodeRead& request, const ReadContext& reader, wire::Writer* out) {
+ErrorCode get_data(const NodeRead& request, const ReadContext& reader, wire::Writer* out, ReplyTail* tail) {
+  constexpr size_t kTinyBytes = 256;  // less than a frozen node takes
+  constexpr size_t kShortBytes = 8 << 10;
   const auto node = reader.state.get(request.path, reader.who);
   if (!node) return to_wire(node.error());
-  out->put(node->data_is_null ? std::nullopt : std::optional(node->data));
-  out->put(reader.marks_ephemerals ? stat_to_wire(node->stat, node->kind) : to_wire(node->stat));
+  const wire::Stat stat = reader.marks_ephemerals ? stat_to_wire(node->stat, node->kind) : to_wire(node->stat);
+  if (node->data.size() <= std::clamp(reader.room, kTinyBytes, kShortBytes)) {
+    out->put(node->data_is_null ? std::nullopt : std::optional(node->data));
+    out->put(stat);
+  } else {
+    *tail = NodeAnswer::of(*reader.state.freeze(request.path, reader.who, NodePart::data), NodePart::data, stat);
+  }
   return watched(request.watch, request.path, WatchTable::data, reader);
 }
 
-ErrorCode get_children(const NodeRead& request, bool with_stat, const ReadContext& reader, wire::Writer* out) {
-  const auto children = reader.state.children(request.path, reader.who);
-  if (!children) return to_wire(children.error());
-  write_names(*children, out);
-  if (with_stat) {
-    const auto stat = reader.state.stat(request.path, reader.who);
-    if (!stat) return to_wire(stat.error());
-    out->put(to_wire(*stat));
-  }
+ErrorCode get_children(const NodeRead& request, bool with_stat, const ReadContext& reader, ReplyTail* tail) {
+  auto node = reader.state.freeze(request.path, reader.who, NodePart::children);
+  if (!node) return to_wire(node.error());
+  const auto stat = with_stat ? std::optional(to_wire((*node)->stat())) : std::nullopt;
+  *tail = NodeAnswer::of(*std::move(node), NodePart::children, stat);
   return watched(request.watch, request.path, WatchTable::children, reader);
 }
 
@@ -92,35 +106,6 @@ ErrorCode get_acl(BytesView path, const ReadContext& reader, wire::Writer* out) 
     }
   }
   out->put(to_wire(*stat));
-  return ErrorCode::ok;
-}
-
-ErrorCode get_ephemerals(BytesView prefix, const ReadContext& reader, wire::Writer* out) {
-  const bool all = prefix.find_first_not_of(" \t\n\r\f\v") == BytesView::npos || prefix == "/";
-  std::vector<std::string> paths = reader.state.ephemerals(reader.session);
-  if (!all) std::erase_if(paths, [&](const std::string& path) { return !path.starts_with(prefix); });
-  write_names(paths, out);
-  return ErrorCode::ok;
-}
-
-ErrorCode multi_read(wire::Reader* in, const ReadContext& reader, wire::Writer* out) {
-  const wire::MultiRequest request = decode_multi_request(in);
-  if (!in->ok()) return ErrorCode::marshalling_error;
-  const size_t begin = out->out()->size();
-  for (const wire::MultiOp& op : request.ops) {
-    const auto* part = std::get_if<wire::PathWatchRequest>(&op.body);
-    if (part == nullptr || !part->path) return ErrorCode::marshalling_error;
-    const NodeRead read{.path = *part->path, .watch = false};  // as ZooKeeper, which drops the flag here
-    const size_t start = out->out()->size();
-    out->put(wire::MultiHeader{.op = op.op, .error = ErrorCode::ok});
-    const ErrorCode code =
-        op.op == OpCode::get_data ? get_data(read, reader, out) : get_children(read, /*with_stat=*/false, reader, out);
-    if (out->out()->size() - begin > reader.answer_bytes_max) return ErrorCode::marshalling_error;
-    if (code == ErrorCode::ok) continue;
-    out->out()->resize(start);
-    encode(wire::MultiResult{.op = OpCode::error, .body = wire::ErrorResponse{code}}, out);
-  }
-  encode_multi_end(out);
   return ErrorCode::ok;
 }
 
@@ -178,67 +163,9 @@ std::optional<WatchScope> scope_of(wire::WatcherType type, const wire::Release& 
   return std::nullopt;
 }
 
-// setWatches does not report the change of a node that the client may not read.
-constexpr bool missed_events_need_read(const wire::Release& release) {
-  return release >= wire::Release{3, 9, 6};
-}
-
-// DataTree.setWatches: what happened to a path after `relative_zxid` fires now; where nothing did, the watch is set.
-ErrorCode set_watches(const wire::SetWatches2Request& request, const ReadContext& reader) {
-  WatchPort& watches = reader.watches;
-  const auto stat_of = [&](BytesView path) { return reader.state.stat(path, reader.who); };
-  const auto notify = [&](WatchEvent event, BytesView path) {
-    const bool hidden =
-        event != WatchEvent::deleted && missed_events_need_read(reader.release) && !reader.state.get(path, reader.who);
-    if (!hidden) watches.notify(event, path);
-  };
-  bool fits = true;
-  for (const BytesView path : request.data) {
-    const auto stat = stat_of(path);
-    if (!stat) {
-      notify(WatchEvent::deleted, path);
-    } else if (stat->mzxid > request.relative_zxid && !CONCLAVE_PLANT(missed_event_not_told)) {
-      notify(WatchEvent::data_changed, path);
-    } else {
-      fits &= watches.watch(path, WatchTable::data);
-    }
-  }
-  for (const BytesView path : request.exists) {
-    if (stat_of(path)) {
-      notify(WatchEvent::created, path);
-    } else {
-      fits &= watches.watch(path, WatchTable::data);
-    }
-  }
-  for (const BytesView path : request.children) {
-    const auto stat = stat_of(path);
-    if (!stat) {
-      notify(WatchEvent::deleted, path);
-    } else if (stat->pzxid > request.relative_zxid) {
-      notify(WatchEvent::children_changed, path);
-    } else {
-      fits &= watches.watch(path, WatchTable::children);
-    }
-  }
-  for (const BytesView path : request.persistent) fits &= watches.watch_persistent(path, PersistentMode::persistent);
-  for (const BytesView path : request.persistent_recursive) {
-    fits &= watches.watch_persistent(path, PersistentMode::recursive);
-  }
-  return fits ? ErrorCode::ok : ErrorCode::quota_exceeded;
-}
-
-wire::SetWatches2Request widened(wire::SetWatchesRequest request) {
-  return {.relative_zxid = request.relative_zxid,
-          .data = std::move(request.data),
-          .exists = std::move(request.exists),
-          .children = std::move(request.children),
-          .persistent = {},
-          .persistent_recursive = {}};
-}
-
 }  // namespace
 
-ErrorCode run_read(OpCode op, wire::Reader* in, const ReadContext& reader, wire::Writer* out) {
+ErrorCode run_read(OpCode op, wire::Reader* in, const ReadContext& reader, wire::Writer* out, ReplyTail* tail) {
   switch (op) {
     case OpCode::exists:
     case OpCode::get_data:
@@ -248,24 +175,19 @@ ErrorCode run_read(OpCode op, wire::Reader* in, const ReadContext& reader, wire:
       if (!in->ok() || !raw.path) return ErrorCode::marshalling_error;
       const NodeRead request{.path = *raw.path, .watch = raw.watch};
       if (op == OpCode::exists) return exists(request, reader, out);
-      if (op == OpCode::get_data) return get_data(request, reader, out);
-      return get_children(request, op == OpCode::get_children2, reader, out);
+      if (op == OpCode::get_data) return get_data(request, reader, out, tail);
+      return get_children(request, op == OpCode::get_children2, reader, tail);
     }
     case OpCode::get_acl:
-    case OpCode::get_ephemerals:
     case OpCode::get_all_children_number: {
       const auto request = in->get<wire::PathRequest>();
-      if (!in->ok()) return ErrorCode::marshalling_error;
-      if (op == OpCode::get_ephemerals) return get_ephemerals(request.path.value_or(""), reader, out);
-      if (!request.path) return ErrorCode::marshalling_error;
+      if (!in->ok() || !request.path) return ErrorCode::marshalling_error;
       if (op == OpCode::get_acl) return get_acl(*request.path, reader, out);
       const auto count = reader.state.count_descendants(*request.path, reader.who);
       if (!count) return to_wire(count.error());
       out->put(*count + (request.path->empty() ? 1 : 0));  // ZooKeeper's "" has "/" beneath it
       return ErrorCode::ok;
     }
-    case OpCode::multi_read:
-      return multi_read(in, reader, out);
     case OpCode::who_am_i:
       return who_am_i(reader, out), ErrorCode::ok;
     case OpCode::add_watch: {
@@ -289,14 +211,6 @@ ErrorCode run_read(OpCode op, wire::Reader* in, const ReadContext& reader, wire:
       const bool found = op == OpCode::check_watches ? reader.watches.watches(request.path, *scope)
                                                      : reader.watches.unwatch(request.path, *scope);
       return found ? ErrorCode::ok : ErrorCode::no_watcher;
-    }
-    case OpCode::set_watches: {
-      auto request = in->get<wire::SetWatchesRequest>();
-      return in->ok() ? set_watches(widened(std::move(request)), reader) : ErrorCode::marshalling_error;
-    }
-    case OpCode::set_watches2: {
-      const auto request = in->get<wire::SetWatches2Request>();
-      return in->ok() ? set_watches(request, reader) : ErrorCode::marshalling_error;
     }
     default:
       return ErrorCode::unimplemented;

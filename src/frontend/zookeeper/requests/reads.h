@@ -2,9 +2,11 @@
 // ZooKeeper 3.8.0). Loop thread only; no I/O.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string_view>
 
+#include "frontend/zookeeper/answers/long_answer.h"
 #include "frontend/zookeeper/watches/watch_manager.h"
 #include "state/service/service.h"
 #include "wire/zookeeper/jute.h"
@@ -35,17 +37,24 @@ struct ReadContext {
   const state::Identities& identities;  // of the client
   const state::Identities& who;         // what access lists are checked against
   SessionId session;
-  size_t answer_bytes_max;
+  size_t room;  // for bytes in the output; longer data is sent as a tail
   wire::Release release;
   bool marks_ephemerals;  // see wire::kMarkEphemerals
   WatchPort& watches;
 };
 
-// Runs the request whose body is `in` and appends the body of the reply to `out`. On an error what was appended must be
-// thrown away: error replies carry no body. Permissions: getData, getChildren, getChildren2, getAllChildrenNumber need
-// read; getACL read or admin (digest hashes are hidden without admin); exists read or none, by the release;
-// getEphemerals and the watch requests none. A watch for which there is no room answers quota_exceeded, which nothing
-// else does. An answer that has grown above the limit ends with marshalling_error. REQUIRES: row_of(op) says read.
-wire::ErrorCode run_read(wire::OpCode op, wire::Reader* in, const ReadContext& reader, wire::Writer* out);
+// The part of a reply that is made while the client reads it.
+struct ReplyTail {
+  std::unique_ptr<LongAnswer> answer;
+  size_t bytes = 0;
+};
+
+// Runs the request whose body is `in` and appends the body of the reply to `out`, or sets `tail`. On an error both must
+// be thrown away: error replies carry no body. Permissions: getData, getChildren, getChildren2, getAllChildrenNumber
+// need read; getACL read or admin (digest hashes are hidden without admin); exists read or none, by the release; the
+// watch requests none. A watch for which there is no room answers quota_exceeded, which nothing else does. REQUIRES:
+// row_of(op) says read, and long_read.h has no function for it.
+wire::ErrorCode run_read(wire::OpCode op, wire::Reader* in, const ReadContext& reader, wire::Writer* out,
+                         ReplyTail* tail);
 
 }  // namespace conclave::frontend::zookeeper

@@ -48,6 +48,7 @@ ErrorCode Pipeline::first_fault(ErrorCode refused, BytesView body) const {
 // This replica has left the cell, and does not apply what is answered: the client must go on elsewhere. It tells the
 // next server that it has seen all up to this answer: one that may have missed an event gets none.
 void Pipeline::answer_last(const PendingRequest& pending) {
+  hub_->delivery.catch_up(client_->number);
   const bool missed_nothing =
       pending.op == OpCode::reconfig && pending.reply.zxid.value == hub_->replica.state().last_zxid().value + 1;
   if (hub_->watches.watch_count(client_->number) > 0) {
@@ -85,7 +86,7 @@ bool Pipeline::answer_parting(const PendingRequest& pending, BytesView body) {
     return true;
   }
   if (audit::Log* const log = hub_->settings.audit_log; log != nullptr) {
-    record_read(log, pending.op, {client_->session, client_->identities}, ErrorCode::ok, body, hub_->replica.state());
+    record_read(log, pending.op, {client_->session, client_->identities}, ErrorCode::ok, body);
   }
   Bytes reply;
   wire::Writer writer(&reply);

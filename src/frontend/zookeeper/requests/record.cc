@@ -2,9 +2,8 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
-#include "wire/zookeeper/multi.h"
+#include "wire/zookeeper/requests.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
@@ -48,11 +47,6 @@ std::optional<Operation> operation_of(OpCode op) {
   }
 }
 
-template <class Found>
-ErrorCode code_of(const Found& found) {
-  return found ? ErrorCode::ok : static_cast<ErrorCode>(found.error());
-}
-
 }  // namespace
 
 void record(audit::Log* log, Operation operation, const Recorded& client, ErrorCode code, std::string_view node) {
@@ -70,23 +64,10 @@ void record_refusal(audit::Log* log, OpCode op, const Recorded& client, ErrorCod
   if (const auto operation = operation_of(op)) record(log, *operation, client, code);
 }
 
-void record_read(audit::Log* log, OpCode op, const Recorded& client, ErrorCode code, BytesView body,
-                 const state::Service& state) {
+void record_read(audit::Log* log, OpCode op, const Recorded& client, ErrorCode code, BytesView body) {
   wire::Reader in(body);
-  if (op != OpCode::multi_read) {
-    const auto operation = operation_of(op);
-    if (operation) record(log, *operation, client, code, in.get<wire::PathRequest>().path.value_or(""));
-    return;
-  }
-  for (const wire::MultiOp& part : decode_multi_request(&in).ops) {
-    const auto* read = std::get_if<wire::PathWatchRequest>(&part.body);
-    if (read == nullptr || !read->path) return;
-    // Each has a result of its own; nothing has changed since it was answered.
-    const bool data = part.op == OpCode::get_data;
-    const ErrorCode found =
-        data ? code_of(state.get(*read->path, client.who)) : code_of(state.children(*read->path, client.who));
-    record(log, data ? Operation::get_data : Operation::get_children, client, found, *read->path);
-  }
+  const auto operation = operation_of(op);
+  if (operation) record(log, *operation, client, code, in.get<wire::PathRequest>().path.value_or(""));
 }
 
 }  // namespace conclave::frontend::zookeeper

@@ -23,8 +23,7 @@ void record(audit::Log* log, audit::Operation operation, const Recorded& client,
 // A request that was refused before anybody else saw it.
 void record_refusal(audit::Log* log, wire::OpCode op, const Recorded& client, wire::ErrorCode code);
 
-// `body`: of the request, which was answered from `state` with this code.
-void record_read(audit::Log* log, wire::OpCode op, const Recorded& client, wire::ErrorCode code, BytesView body,
-                 const state::Service& state);
+// `body`: of the request, which was answered with this code. A multi-read records its operations itself.
+void record_read(audit::Log* log, wire::OpCode op, const Recorded& client, wire::ErrorCode code, BytesView body);
 
 }  // namespace conclave::frontend::zookeeper

@@ -13,6 +13,10 @@ namespace {
 
 constexpr size_t kWaitingRequestBytes = 48;  // in the queue, beside its own
 
+size_t waiting_bytes_max(const Hub& hub) {
+  return hub.throttled_bytes > hub.buffers.unsent_bytes_max() / 4 ? 4 << 10 : Throttle::kWaitingBytesMax;
+}
+
 bool is_ping(BytesView message) {
   wire::Reader in(message);
   const auto header = in.get<wire::RequestHeader>();
@@ -69,7 +73,8 @@ void Throttle::on_request(BytesView message, Instant now) {
   }
   waiting_.emplace_back(message);
   waiting_bytes_ += message.size() + kWaitingRequestBytes;
-  if (waiting_bytes_ > kWaitingBytesMax) full_ = true;
+  hub_->throttled_bytes += message.size() + kWaitingRequestBytes;
+  if (waiting_bytes_ > waiting_bytes_max(*hub_)) full_ = true;
 }
 
 bool Throttle::pass_next(Instant now) {
@@ -83,7 +88,8 @@ bool Throttle::pass_next(Instant now) {
   const Bytes message = std::move(waiting_.front());
   waiting_.pop_front();
   waiting_bytes_ -= message.size() + kWaitingRequestBytes;
-  if (waiting_bytes_ <= kWaitingBytesMax / 2) full_ = false;
+  hub_->throttled_bytes -= message.size() + kWaitingRequestBytes;
+  if (waiting_bytes_ <= waiting_bytes_max(*hub_) / 2) full_ = false;
   pass(message, turn, now);
   return true;
 }
@@ -120,7 +126,7 @@ void Throttle::wake_at(Instant at, Instant now) {
 void Throttle::abandon() {
   hub_->executor.cancel(std::exchange(timer_, 0));
   waiting_.clear();
-  waiting_bytes_ = 0;
+  hub_->throttled_bytes -= std::exchange(waiting_bytes_, 0);
   first_.reset();
   full_ = false;
   tenancy_.leave();

@@ -20,7 +20,7 @@ namespace conclave::frontend::zookeeper {
 
 class Throttle {
  public:
-  // Above so much the connection stops reading, until half of it is left.
+  // Above so much the connection stops reading, until half of it is left. It stops earlier if memory is short.
   static constexpr size_t kWaitingBytesMax = 1 << 20;
 
   // `resumed`: as for tenants::Tenancy. `due` is called from the loop when pass_next() may have something to pass.
@@ -36,6 +36,7 @@ class Throttle {
   bool pass_next(Instant now);
 
   bool any_waiting() const { return !waiting_.empty(); }
+  size_t waiting_bytes() const { return waiting_bytes_; }
   bool full() const { return full_; }
   // The connection is closed: what waits is dropped, and the session counts for no tenant.
   void abandon();

@@ -88,15 +88,17 @@ TEST_F(ThrottleTest, WhatWaitsStaysWhileTheClientDoesNotRead) {
   ask(client, 100);
   ASSERT_EQ(answers(client, &xid), 100);
   client.pipe().stuck = true;
+  const uint64_t operations = usage().operations;
   for (int n = 0; n < 30; ++n) {
     client.send_raw(TestClient::request(++client.xid, wire::OpCode::get_data, wire::PathWatchRequest{"/t", false}));
   }
   executor.advance(Duration::seconds(2));
-  EXPECT_EQ(answers(client, &xid), 4);
+  EXPECT_EQ(usage().operations, operations + 4);
+  EXPECT_EQ(client.pipe().received.size() / 300'000, 3u) << "the fourth answer is sent in part";
   client.pipe().stuck = false;
   client.pipe().unsent = 0;
   executor.advance(Duration::seconds(1));
-  EXPECT_EQ(answers(client, &xid), 26);
+  EXPECT_EQ(answers(client, &xid), 30);
 }
 
 TEST_F(ThrottleTest, AnswersAndThePartsOfAMultiCount) {

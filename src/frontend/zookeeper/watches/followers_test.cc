@@ -31,6 +31,15 @@ std::vector<std::string> changes(TestClient& client) {
   return out;
 }
 
+TEST_F(FrontEndTest, TheFramesOfOneTransactionHaveATotal) {
+  start({.limits = {.frame_bytes_max = 1000, .unsent_bytes_max = 1000, .long_answers_bytes_max = 5000}});
+  std::vector<TestClient> followers;
+  for (int i = 0; i < 10; ++i) ASSERT_EQ(follow(followers.emplace_back(connected()), "/a"), ErrorCode::ok);
+  connected().create("/a", Bytes(800, 'x'));
+  EXPECT_EQ(changes(followers.front()).size(), 1u);
+  EXPECT_TRUE(followers.back().closed());
+}
+
 TEST_F(FrontEndTest, AFollowerGetsEachTransactionInItsSubtreeAsOneFrame) {
   TestClient follower = connected();
   TestClient writer = connected();

@@ -46,55 +46,33 @@ bool WatchManager::add_persistent(WatcherId watcher, std::string_view path, Pers
                   mode == PersistentMode::persistent ? kPersistentData | kPersistentChildren : kRecursive, tenant);
 }
 
-namespace {
-template <class Entries>
-auto position(Entries& entries, WatcherId watcher) {
-  // New watchers have the highest numbers, so look at the end first.
-  if (!entries.empty() && entries.back().watcher < watcher) return entries.end();
-  return std::lower_bound(entries.begin(), entries.end(), watcher,
-                          [](const auto& entry, WatcherId id) { return entry.watcher < id; });
-}
-}  // namespace
-
-const WatchManager::Entry* WatchManager::find(WatcherId watcher, std::string_view path) const {
-  const auto node = paths_.find(path);
-  if (node == paths_.end()) return nullptr;
-  const auto& entries = node->second->entries;
-  const auto at = position(entries, watcher);
-  return at != entries.end() && at->watcher == watcher ? &*at : nullptr;
+WatchManager::Node* WatchManager::find(std::string_view path) const {
+  const auto found = paths_.find(path);
+  return found == paths_.end() ? nullptr : found->get();
 }
 
 bool WatchManager::add_bits(WatcherId watcher, std::string_view path, uint32_t bits, tenants::Tenant* tenant) {
-  auto* known = const_cast<Entry*>(find(watcher, path));
-  if (known == nullptr) {
-    const auto who = watchers_.find(watcher);
-    const size_t count = who == watchers_.end() ? 0 : who->second.size();
-    auto found = paths_.find(path);
-    const size_t bytes = kWatchBytes + (found == paths_.end() ? kPathBytes + path.size() : 0);
-    const bool too_many = count >= limits_.watches_per_watcher_max;
-    if (too_many || bytes_ + bytes > limits_.bytes_max) {
-      limit_met_ = too_many ? WatchLimit::watches_per_watcher : WatchLimit::bytes;
-      return false;
-    }
+  const auto place = paths_.lower_bound(path);
+  Node* node = place != paths_.end() && (*place)->path == path ? place->get() : nullptr;
+  if (node == nullptr || !node->entries.contains(watcher)) {
+    const size_t bytes = kWatchBytes + (node == nullptr ? kPathBytes + path.size() : 0);
+    const auto refuse = [this](WatchLimit limit) { return limit_met_ = limit, false; };
+    if (watch_count(watcher) >= limits_.watches_per_watcher_max) return refuse(WatchLimit::watches_per_watcher);
+    if (bytes_ + bytes > limits_.bytes_max) return refuse(WatchLimit::bytes);
+    if (memory_ != nullptr && !memory_->may_keep(bytes)) return refuse(WatchLimit::memory);
     if (tenant != nullptr && !tenant->has_room_for_watch()) {
       ++tenant->usage.refused;
-      limit_met_ = WatchLimit::tenant;
-      return false;
+      return refuse(WatchLimit::tenant);
     }
-    bytes_ += bytes;
-    if (found == paths_.end()) {
-      auto node = std::make_unique<Node>(Node{.path = std::string(path), .entries = {}});
-      const std::string_view key = node->path;
-      found = paths_.emplace(key, std::move(node)).first;
-    }
-    Node& node = *found->second;
-    known = &*node.entries.insert(position(node.entries, watcher),
-                                  Entry{.watcher = watcher, .bits = 0, .tenant = count_for(tenant)});
-    watchers_[watcher].insert(&node);
+    set_bytes(bytes_ + bytes);
+    if (node == nullptr) node = paths_.insert(place, std::make_unique<Node>(std::string(path)))->get();
+    node->entries[watcher] = {.bits = 0, .tenant = count_for(tenant)};
+    watchers_[watcher].insert(node);
     ++watch_count_;
   }
-  recount_recursive(path.size(), known->bits, known->bits | bits);
-  known->bits |= bits;
+  Entry& entry = node->entries.find(watcher)->second;
+  recount_recursive(path.size(), entry.bits, entry.bits | bits);
+  entry.bits |= bits;
   return true;
 }
 
@@ -107,12 +85,9 @@ uint32_t WatchManager::count_for(tenants::Tenant* tenant) {
   return tenant->number;
 }
 
-void WatchManager::uncount(const Entry& entry) {
-  --watch_count_;
-  bytes_ -= kWatchBytes;
-  const bool has_fired = entry.bits == 0;
-  if (entry.tenant == 0 || (has_fired && CONCLAVE_PLANT(fired_watch_still_counted))) return;
-  --tenants_[entry.tenant]->usage.watches;
+void WatchManager::set_bytes(size_t bytes) {
+  bytes_ = bytes;
+  if (memory_ != nullptr) memory_->set(bytes);
 }
 
 void WatchManager::recount_recursive(size_t path_size, uint32_t before, uint32_t after) {
@@ -122,108 +97,94 @@ void WatchManager::recount_recursive(size_t path_size, uint32_t before, uint32_t
 }
 
 bool WatchManager::contains(WatcherId watcher, std::string_view path, WatchScope scope) const {
-  const Entry* entry = find(watcher, path);
-  return entry != nullptr && (entry->bits & bits_of(scope)) != 0;
+  const Node* const node = find(path);
+  if (node == nullptr) return false;
+  const auto entry = node->entries.find(watcher);
+  return entry != node->entries.end() && (entry->second.bits & bits_of(scope)) != 0;
 }
 
 bool WatchManager::remove(WatcherId watcher, std::string_view path, WatchScope scope) {
   return drop_bits(watcher, path, bits_of(scope));
 }
 
-void WatchManager::forget(const Entry& entry, Node* node) {
-  const auto who = watchers_.find(entry.watcher);
+void WatchManager::erase(WatcherId watcher, Node* node, bool has_fired) {
+  const Entry entry = node->entries.extract(watcher).mapped();
+  recount_recursive(node->path.size(), entry.bits, 0);
+  if (entry.tenant != 0 && !(has_fired && CONCLAVE_PLANT(fired_watch_still_counted))) {
+    --tenants_[entry.tenant]->usage.watches;
+  }
+  const auto who = watchers_.find(watcher);
   who->second.erase(node);
   if (who->second.empty()) watchers_.erase(who);
-  uncount(entry);
-}
-
-void WatchManager::drop_if_unwatched(const Node& node) {
-  if (!node.entries.empty()) return;
-  bytes_ -= kPathBytes + node.path.size();
-  paths_.erase(paths_.find(node.path));
+  --watch_count_;
+  set_bytes(bytes_ - kWatchBytes - (node->entries.empty() ? kPathBytes + node->path.size() : 0));
+  if (node->entries.empty()) paths_.erase(paths_.find(node));
 }
 
 bool WatchManager::drop_bits(WatcherId watcher, std::string_view path, uint32_t bits) {
-  const auto found = paths_.find(path);
-  if (found == paths_.end()) return false;
-  Node& node = *found->second;
-  const auto at = position(node.entries, watcher);
-  if (at == node.entries.end() || at->watcher != watcher || (at->bits & bits) == 0) return false;
-  recount_recursive(path.size(), at->bits, at->bits & ~bits);
-  at->bits &= ~bits;
-  if (at->bits != 0) return true;
-
-  forget(*at, &node);
-  node.entries.erase(at);
-  drop_if_unwatched(node);
+  Node* const node = find(path);
+  if (node == nullptr) return false;
+  const auto found = node->entries.find(watcher);
+  if (found == node->entries.end() || (found->second.bits & bits) == 0) return false;
+  Entry& entry = found->second;
+  recount_recursive(path.size(), entry.bits, entry.bits & ~bits);
+  entry.bits &= ~bits;
+  if (entry.bits == 0) erase(watcher, node, /*has_fired=*/true);
   return true;
 }
 
-void WatchManager::remove_all(WatcherId watcher) {
-  const auto who = watchers_.find(watcher);
-  if (who == watchers_.end()) return;
-  for (Node* node : who->second) {
-    const auto at = position(node->entries, watcher);
-    recount_recursive(node->path.size(), at->bits, 0);
-    uncount(*at);
-    node->entries.erase(at);
-    drop_if_unwatched(*node);
-  }
-  watchers_.erase(who);
+size_t WatchManager::remove_all(WatcherId watcher, size_t most) {
+  const size_t count = std::min(most, watch_count(watcher));
+  for (size_t i = 0; i < count; ++i) erase(watcher, *watchers_.find(watcher)->second.rbegin(), /*has_fired=*/false);
+  return count;
 }
 
-const std::vector<WatcherId>& WatchManager::fire(WatchEvent event, std::string_view path) {
-  fired_.clear();
-  if (paths_.empty()) return fired_;
+WatchManager::Fired WatchManager::fired_by(WatchEvent event) {
   switch (event) {
     case WatchEvent::created:
     case WatchEvent::data_changed:
-      fire_at(path, kDataOnce, kPersistentData | kRecursiveData);
-      fire_ancestors(path, kRecursiveData);
-      break;
+      return {.once = kDataOnce, .here = kPersistentData, .above = kRecursiveData};
     case WatchEvent::deleted:
-      fire_at(path, kDataOnce | kChildrenOnce, kPersistentData | kPersistentChildren | kRecursive);
-      fire_ancestors(path, kRecursive);
-      break;
+      return {.once = kDataOnce | kChildrenOnce, .here = kPersistentData | kPersistentChildren, .above = kRecursive};
     case WatchEvent::children_changed:
-      fire_at(path, kChildrenOnce, kPersistentChildren);
-      break;
+      return {.once = kChildrenOnce, .here = kPersistentChildren, .above = 0};
   }
+  return {};
+}
+
+const std::vector<WatcherId>& WatchManager::matching(WatchEvent event, std::string_view path, WatcherId first,
+                                                     WatcherId last, size_t most) {
+  fired_.clear();
+  const auto collect = [&](std::string_view at, uint32_t bits) {
+    const Node* const node = find(at);
+    if (node == nullptr) return;
+    const size_t before = fired_.size();
+    for (auto entry = node->entries.lower_bound(first);
+         entry != node->entries.end() && entry->first <= last && fired_.size() - before < most; ++entry) {
+      if ((entry->second.bits & bits) != 0) fired_.push_back(entry->first);
+    }
+  };
+  const Fired fired = fired_by(event);
+  collect(path, fired.once | fired.here | fired.above);
+  const size_t at_path = fired_.size();
+  for (const auto& [size, count] : recursive_lengths_) {
+    if (size >= path.size() || fired.above == 0) break;
+    if (size == 1 || (size > 1 && path[size] == '/')) collect(path.substr(0, size), fired.above);
+  }
+  if (fired_.size() == at_path) return fired_;
+  std::sort(fired_.begin(), fired_.end());
+  fired_.erase(std::unique(fired_.begin(), fired_.end()), fired_.end());
+  fired_.resize(std::min(fired_.size(), most));
   return fired_;
 }
 
-void WatchManager::fire_at(std::string_view path, uint32_t once, uint32_t stays) {
-  const auto found = paths_.find(path);
-  if (found == paths_.end()) return;
-  Node& node = *found->second;
-  auto kept = node.entries.begin();
-  for (Entry& entry : node.entries) {
-    if ((entry.bits & (once | stays)) != 0) fired_.push_back(entry.watcher);
-    entry.bits &= ~once;
-    if (entry.bits != 0) {
-      *kept++ = entry;
-      continue;
-    }
-    forget(entry, &node);
-  }
-  node.entries.erase(kept, node.entries.end());
-  drop_if_unwatched(node);
+void WatchManager::spend(WatcherId watcher, WatchEvent event, std::string_view path) {
+  drop_bits(watcher, path, fired_by(event).once);
 }
 
-void WatchManager::fire_ancestors(std::string_view path, uint32_t stays) {
-  const size_t at_path = fired_.size();
-  for (const auto& [size, count] : recursive_lengths_) {
-    if (size >= path.size()) break;
-    if (size == 0 || (size > 1 && path[size] != '/')) continue;
-    const auto found = paths_.find(path.substr(0, size));
-    if (found == paths_.end()) continue;
-    for (const Entry& entry : found->second->entries) {
-      if ((entry.bits & stays) != 0) fired_.push_back(entry.watcher);
-    }
-  }
-  if (fired_.size() == at_path) return;
-  std::sort(fired_.begin(), fired_.end());
-  fired_.erase(std::unique(fired_.begin(), fired_.end()), fired_.end());
+const std::vector<WatcherId>& WatchManager::fire(WatchEvent event, std::string_view path) {
+  for (const WatcherId watcher : matching(event, path, 0, UINT64_MAX, SIZE_MAX)) spend(watcher, event, path);
+  return fired_;
 }
 
 size_t WatchManager::watch_count(WatcherId watcher) const {
@@ -232,19 +193,31 @@ size_t WatchManager::watch_count(WatcherId watcher) const {
 }
 
 size_t WatchManager::watchers_of(std::string_view path) const {
-  const auto found = paths_.find(path);
-  return found == paths_.end() ? 0 : found->second->entries.size();
+  const Node* const node = find(path);
+  return node == nullptr ? 0 : node->entries.size();
 }
 
-std::vector<WatchManager::PathWatchers> WatchManager::list() const {
-  std::vector<PathWatchers> out;
-  out.reserve(paths_.size());
-  for (const auto& [path, node] : paths_) {
-    PathWatchers& row = out.emplace_back(PathWatchers{.path = path, .watchers = {}});
-    for (const Entry& entry : node->entries) row.watchers.push_back(entry.watcher);
+bool WatchManager::next_by_path(Watch* at) const {
+  for (auto node = paths_.lower_bound(std::string_view(at->path)); node != paths_.end(); ++node) {
+    const auto entry = (*node)->entries.upper_bound((*node)->path == at->path ? at->watcher : 0);
+    if (entry == (*node)->entries.end()) continue;
+    at->path = (*node)->path;
+    at->watcher = entry->first;
+    return true;
   }
-  std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.path < b.path; });
-  return out;
+  return false;
+}
+
+bool WatchManager::next_by_watcher(Watch* at) const {
+  for (auto who = watchers_.lower_bound(at->watcher); who != watchers_.end(); ++who) {
+    const Nodes& nodes = who->second;
+    const auto node = who->first == at->watcher ? nodes.upper_bound(std::string_view(at->path)) : nodes.begin();
+    if (node == nodes.end()) continue;
+    at->path = (*node)->path;
+    at->watcher = who->first;
+    return true;
+  }
+  return false;
 }
 
 }  // namespace conclave::frontend::zookeeper

@@ -214,10 +214,11 @@ TEST(WatchManagerTest, ListIsSorted) {
     ASSERT_TRUE(watches.add(watcher, "/b", kData));
     ASSERT_TRUE(watches.add(watcher, "/a", kData));
   }
-  const auto rows = watches.list();
-  ASSERT_EQ(rows.size(), 2u);
-  EXPECT_EQ(rows[0].path, "/a");
-  EXPECT_THAT(rows[0].watchers, ElementsAre(1, 2, 3));
+  std::string by_path, by_watcher;
+  for (WatchManager::Watch at; watches.next_by_path(&at);) by_path += at.path + std::to_string(at.watcher);
+  for (WatchManager::Watch at; watches.next_by_watcher(&at);) by_watcher += at.path + std::to_string(at.watcher);
+  EXPECT_EQ(by_path, "/a1/a2/a3/b1/b2/b3");
+  EXPECT_EQ(by_watcher, "/a1/b1/a2/b2/a3/b3");
   EXPECT_EQ(watches.watch_count(3), 2u);
   EXPECT_EQ(watches.watch_count(4), 0u);
 }
