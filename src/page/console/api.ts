@@ -130,10 +130,10 @@ export interface Session {
   user: string | null;
   timeout_ms: number;
   ephemerals: number;
-  locks: string[];
+  locks: string[]; // 100 at most
 }
 
-// GET /v1/locks: those that somebody waits for first. 1,000 at most.
+// GET /v1/locks: those that somebody waits for first. 1,000 at most, each with up to 100 holders and 100 waiters.
 export interface Lock {
   path: string;
   mode: "exclusive" | "shared";

@@ -1,6 +1,7 @@
 #include "server/locks/waiters.h"
 
 #include <nlohmann/json.hpp>
+#include <ranges>
 
 namespace conclave::server {
 namespace {
@@ -8,7 +9,8 @@ namespace {
 using OrderedJson = nlohmann::ordered_json;
 
 constexpr Duration kFreshWaiters = Duration::seconds(5);
-constexpr size_t kToldAtOnce = 1'000;  // locks
+constexpr size_t kToldAtOnce = 2'000;  // holders and waiters
+constexpr size_t kToldOfOne = 100;     // of each kind, of one lock
 
 }  // namespace
 
@@ -32,16 +34,20 @@ OrderedJson Waiters::tell() const {
   if (master == nullptr) return nullptr;
   OrderedJson lines = OrderedJson::object(), clients = OrderedJson::array();
   const auto add_client = [&](SessionId session) { clients.push_back({session.value, locks_.client_of(session)}); };
+  size_t path_bytes = 0;
   for (const auto& [path, line] : master->lock_queue().lines()) {
-    if (lines.size() == kToldAtOnce) break;
+    if (clients.size() + path_bytes / 128 >= kToldAtOnce) break;
+    path_bytes += path.size();
     OrderedJson& waiters = lines[path] = OrderedJson::array();
-    for (const frontend::chubby::Waiter& waiter : line) {
+    for (const frontend::chubby::Waiter& waiter : line | std::views::take(kToldOfOne)) {
       waiters.push_back({waiter.holder.session.value, waiter.mode == state::LockMode::shared});
       add_client(waiter.holder.session);
     }
     const state::Lock* const lock = replica_.state().lock(path);
     if (lock == nullptr) continue;
-    for (const state::LockPlace& place : lock->places()) add_client(place.holder.session);
+    for (const state::LockPlace& place : lock->places() | std::views::take(kToldOfOne)) {
+      add_client(place.holder.session);
+    }
   }
   return {{"lines", std::move(lines)}, {"clients", std::move(clients)}};
 }

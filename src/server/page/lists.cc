@@ -13,6 +13,8 @@ namespace {
 
 using Json = nlohmann::json;
 
+constexpr size_t kPathBytesMax = 1 << 20;  // in one list; the rest counts as "more"
+
 Json text_or_null(const std::string& text) {
   return text.empty() ? Json() : Json(text);
 }
@@ -25,45 +27,70 @@ struct SessionRow {
   int64_t timeout_ms = 0;
   size_t ephemerals = 0;
   std::vector<std::string> locks;
+};
 
-  bool has(std::string_view text) const {
-    return text.empty() || id.contains(text) || client.address.contains(text) || client.user.contains(text) ||
-           std::ranges::any_of(locks, [text](const std::string& path) { return path.contains(text); });
+// Finds one session more than are shown at once, if there are so many.
+struct SessionSearch {
+  std::string text;
+  std::vector<SessionRow> rows = {};
+  size_t bytes = 0;  // of the paths in them
+
+  // The session that is being looked at.
+  std::optional<SessionId> session = {};
+  std::optional<SessionRow> row = {};
+  bool matches = false;
+  std::string last_lock = {};
+
+  bool is_full() const { return rows.size() > kListedAtOnce || (bytes > kPathBytesMax && rows.size() > 1); }
+
+  // Returns true at the end.
+  bool run(const state::Service& state, const Clients& clients, const Permissions& permissions, Budget& budget) {
+    for (; !is_full(); budget.spend(cost::kUpdate)) {
+      if (budget.is_spent()) return false;
+      if (row) {
+        look_at_next_lock(state, permissions, budget);
+        continue;
+      }
+      const auto next = state.sessions_after(session, 1);
+      if (next.empty()) break;
+      session = next.front().id;
+      row = {id_text(*session), clients.of(*session), next.front().timeout_ms, state.ephemeral_count(*session), {}};
+      matches = row->id.contains(text) || row->client.address.contains(text) || row->client.user.contains(text);
+      last_lock.clear();
+    }
+    return true;
+  }
+
+  void look_at_next_lock(const state::Service& state, const Permissions& permissions, Budget& budget) {
+    const bool has_room = row->locks.size() < kListedOfOne;
+    const auto lock = has_room || !matches ? state.lock_held_after(*session, last_lock) : std::nullopt;
+    if (!lock) {
+      if (matches) {
+        for (const std::string& path : rows.emplace_back(*std::move(row)).locks) bytes += path.size();
+      }
+      return row.reset();
+    }
+    last_lock = *lock;
+    budget.spend(last_lock.size() * cost::kByte);
+    std::string path = permissions.path(last_lock);
+    const bool is_first_match = !matches && path.contains(text);
+    matches |= is_first_match;
+    if (is_first_match && !has_room) row->locks.pop_back();
+    if (is_first_match || has_room) row->locks.push_back(std::move(path));
   }
 };
 
-// One more than are shown at once, if there are.
-std::vector<SessionRow> sessions_with(std::string_view text, const state::Service& state, const Clients& clients,
-                                      const Permissions& permissions) {
-  std::vector<SessionRow> rows;
-  for (const state::SessionView& session : state.sessions()) {
-    SessionRow row{.id = id_text(session.id),
-                   .client = clients.of(session.id),
-                   .timeout_ms = session.timeout_ms,
-                   .ephemerals = 0,
-                   .locks = {}};
-    for (const state::LockClaim& claim : state.locks_held(session.id))
-      row.locks.push_back(permissions.path(claim.path));
-    if (!row.has(text)) continue;
-    row.ephemerals = state.ephemerals(session.id).size();
-    rows.push_back(std::move(row));
-    if (rows.size() > kListedAtOnce) break;
-  }
-  return rows;
-}
-
 HttpAnswer sessions(PageClient& page, const Question& question, const frontend::chubby::Server& locks) {
-  auto rows = page.ask<std::vector<SessionRow>>(
-      question,
-      [&page, &locks, text = std::string(question.http.query("find"))](const auto& asker, const auto& answer) {
-        const Clients clients(page, locks, asker);
-        answer(sessions_with(text, page.replica().state(), clients, page.permissions(asker.who)));
-      });
-  if (!rows) return rows.error();
-  const bool more = rows->size() > kListedAtOnce;
-  if (more) rows->pop_back();
+  auto found = page.ask_in_slices(question, SessionSearch{.text = std::string(question.http.query("find"))},
+                                  [&page, &locks](const auto& asker, SessionSearch& search, Budget& budget) {
+                                    return search.run(page.replica().state(), Clients(page, locks, asker),
+                                                      page.permissions(asker.who), budget);
+                                  });
+  if (!found) return found.error();
+  const bool more = found->is_full();
+  if (more) found->rows.pop_back();
   Json listed = Json::array();
-  for (const SessionRow& row : *rows) {
+  for (const SessionRow& row : found->rows) {
     listed.push_back({{"id", row.id},
                       {"client", text_or_null(row.client.address)},
                       {"user", text_or_null(row.client.user)},
@@ -82,69 +109,96 @@ struct LockRow {
   std::optional<int64_t> free_at;
   std::map<SessionId, std::string> clients;  // of those in the line
 };
-struct LockRows {
-  std::vector<LockRow> locks;
-  std::vector<wire::chubby::WaitCycle> deadlocks;
-  bool knows_waiters = false;
-  bool more = false;
-};
 
+// Lists the locks that somebody waits for first, and then the others.
 class LockList {
  public:
-  LockList(const state::Service& state, Waiters& waiters, const LockDelayEnds& delays, const Clients& clients)
-      : state_(state), waiters_(waiters), lines_(waiters.look()), delays_(delays), clients_(clients) {}
+  std::vector<LockRow> locks;
+  std::vector<wire::chubby::WaitLine> waited;  // for the search for deadlocks
+  bool knows_waiters = false;
+  bool more = false;
 
-  // Those that somebody waits for first.
-  LockRows take() {
-    LockRows rows{.locks = {}, .deadlocks = {}, .knows_waiters = lines_ != nullptr, .more = false};
-    std::vector<wire::chubby::WaitLine> waited;
-    if (lines_ != nullptr) {
-      for (const auto& [path, waiters] : *lines_) waited.push_back(line_of(path, waiters));
+  struct Sources {
+    const state::Service& state;
+    const Waiters& waiters;
+    const Waiters::Lines* lines;  // null: not known, or no longer needed
+    const LockDelayEnds& delays;
+    const Clients& clients;
+    const Permissions& permissions;
+  };
+
+  bool needs_waiters() const { return !has_waited_ones_; }
+  // Returns true at the end.
+  bool run(const Sources& from, Budget& budget) {
+    if (from.lines != nullptr) {
+      knows_waiters = true;
+      for (auto next = from.lines->upper_bound(last_); next != from.lines->end() && places_ < kSearchedMax; ++next) {
+        if (budget.is_spent()) return false;
+        last_ = next->first;
+        const auto& line = waited.emplace_back(line_of(from.state.lock(last_), next->second, kSearchedOfOne));
+        places_ += line.holders.size() + line.waiters.size() + last_.size() / 64;
+        budget.spend(cost::kUpdate + (line.holders.size() + line.waiters.size()) * cost::kStep);
+        add(line, from, budget);
+      }
     }
-    rows.deadlocks = wire::chubby::waiting_cycles(waited);
-    for (wire::chubby::WaitLine& line : waited) add(std::move(line), rows);
-    for (const auto& [path, lock] : state_.locks()) {
-      if (rows.more) break;
-      const bool is_listed = lines_ != nullptr && lines_->contains(path);
-      if (!is_listed && !lock.places().empty()) add(line_of(path, {}), rows);
+    if (!std::exchange(has_waited_ones_, true)) last_.clear();
+    const state::LockTable::Map& all = from.state.locks();
+    for (auto next = all.upper_bound(last_); next != all.end() && !more; ++next) {
+      if (budget.is_spent()) return false;
+      last_ = next->first;
+      budget.spend(cost::kItem);
+      if (next->second.places().empty() ||
+          std::ranges::binary_search(waited, last_, {}, &wire::chubby::WaitLine::path)) {
+        continue;
+      }
+      add(line_of(&next->second, {}, kListedOfOne), from, budget);
     }
-    return rows;
+    return true;
   }
 
  private:
-  wire::chubby::WaitLine line_of(const std::string& path, const frontend::chubby::LockQueue::Line& waiters) const {
-    wire::chubby::WaitLine line{.path = path, .holders = {}, .waiters = {}};
-    const state::Lock* const lock = state_.lock(path);
-    for (const state::LockPlace& place : lock == nullptr ? std::vector<state::LockPlace>() : lock->places()) {
+  // Deadlocks are searched among so many holders and waiters.
+  static constexpr size_t kSearchedMax = 100'000, kSearchedOfOne = 20'000;
+
+  wire::chubby::WaitLine line_of(const state::Lock* lock, const frontend::chubby::LockQueue::Line& waiters,
+                                 size_t most) const {
+    wire::chubby::WaitLine line{.path = last_, .holders = {}, .waiters = {}};
+    for (size_t i = 0; lock != nullptr && i < std::min(most, lock->places().size()); ++i) {
+      const state::LockPlace& place = lock->places()[i];
       line.holders.push_back(
           {.session = place.holder.session, .shared = place.mode == state::LockMode::shared, .lost = place.lost});
     }
     for (const frontend::chubby::Waiter& waiter : waiters) {
+      if (line.waiters.size() == most) break;
       line.waiters.push_back({.session = waiter.holder.session, .shared = waiter.mode == state::LockMode::shared});
     }
     return line;
   }
 
-  void add(wire::chubby::WaitLine line, LockRows& rows) const {
-    rows.more = rows.locks.size() >= kListedAtOnce;
-    if (rows.more) return;
+  void add(wire::chubby::WaitLine line, const Sources& from, Budget& budget) {
+    more = locks.size() >= kListedAtOnce || bytes_ > kPathBytesMax;
+    if (more) return;
     LockRow row{.line = std::move(line), .generation = 0, .free_at = {}, .clients = {}};
-    if (const state::Lock* const lock = state_.lock(row.line.path)) row.generation = lock->generation().value;
-    row.free_at = delays_.of(row.line.path);
-    for (const auto* places : {&row.line.holders, &row.line.waiters}) {
-      for (const wire::chubby::WaitPlace& place : *places) {
-        std::string& client = row.clients[place.session] = clients_.of(place.session).address;
-        if (client.empty()) client = waiters_.client_of(place.session);
+    if (const state::Lock* const lock = from.state.lock(last_)) row.generation = lock->generation().value;
+    row.free_at = from.delays.of(last_);
+    row.line.path = from.permissions.path(last_);
+    for (auto* const some : {&row.line.holders, &row.line.waiters}) {
+      some->resize(std::min(some->size(), kListedOfOne));
+      some->shrink_to_fit();
+      for (const wire::chubby::WaitPlace& place : *some) {
+        std::string& client = row.clients[place.session] = from.clients.of(place.session).address;
+        if (client.empty()) client = from.waiters.client_of(place.session);
       }
     }
-    rows.locks.push_back(std::move(row));
+    bytes_ += last_.size() + row.clients.size() * 64;
+    budget.spend((2 + row.clients.size()) * cost::kUpdate + last_.size() * cost::kByte);
+    locks.push_back(std::move(row));
   }
 
-  const state::Service& state_;
-  const Waiters& waiters_;
-  const Waiters::Lines* const lines_;  // null: not known
-  const LockDelayEnds& delays_;
-  const Clients& clients_;
+  std::string last_;  // path
+  bool has_waited_ones_ = false;
+  size_t places_ = 0;  // in `waited`
+  size_t bytes_ = 0;   // of the rows, about
 };
 
 Json places_json(const std::vector<wire::chubby::WaitPlace>& places, const LockRow& row) {
@@ -169,17 +223,15 @@ Json lock_json(const LockRow& row, bool knows_waiters) {
 
 HttpAnswer locks(PageClient& page, const Question& question, const frontend::chubby::Server& server, Waiters& waiters,
                  const LockDelayEnds& delays) {
-  const auto rows = page.ask<LockRows>(question, [&](const auto& asker, const auto& answer) {
-    const Clients clients(page, server, asker);
-    LockRows found = LockList(page.replica().state(), waiters, delays, clients).take();
-    const Permissions permissions = page.permissions(asker.who);
-    for (LockRow& row : found.locks) row.line.path = permissions.path(row.line.path);
-    answer(std::move(found));
+  const auto rows = page.ask_in_slices(question, LockList(), [&](const auto& asker, LockList& list, Budget& budget) {
+    return list.run({page.replica().state(), waiters, list.needs_waiters() ? waiters.look() : nullptr, delays,
+                     Clients(page, server, asker), page.permissions(asker.who)},
+                    budget);
   });
   if (!rows) return rows.error();
   Json listed = Json::array(), deadlocks = Json::array();
   for (const LockRow& row : rows->locks) listed.push_back(lock_json(row, rows->knows_waiters));
-  for (const wire::chubby::WaitCycle& cycle : rows->deadlocks) {
+  for (const wire::chubby::WaitCycle& cycle : wire::chubby::waiting_cycles(rows->waited)) {
     Json sessions = Json::array();
     for (const wire::chubby::Wait& wait : cycle) sessions.push_back(id_text(wait.waiter));
     deadlocks.push_back({{"sessions", std::move(sessions)}, {"since", nullptr}});

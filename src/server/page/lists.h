@@ -10,6 +10,8 @@
 namespace conclave::server {
 
 inline constexpr size_t kListedAtOnce = 1'000;
+// Of the locks of one session, and of the holders or waiters of one lock.
+inline constexpr size_t kListedOfOne = 100;
 
 // All outlive them.
 Paths list_paths(PageClient& client, const frontend::chubby::Server& server, Waiters& waiters,

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
-#include <ranges>
 
 #include "base/codec/text.h"
 #include "server/page/clients.h"
@@ -20,48 +19,66 @@ struct LogRow {
   uint64_t index = 0;
   std::string ballot, zxid, text, by;
   std::optional<int64_t> at;
+  // For what only the loop knows.
+  std::optional<Subjects> subjects;
+  SessionId session;
+};
+struct LogRows {
+  std::vector<LogRow> rows;
+  size_t finished = 0;
 };
 
-LogRow row_of(const consensus::Entry& entry, const Clients& clients, const Permissions& permissions) {
-  LogRow row{.index = entry.index.value,
-             .ballot = to_string(entry.ballot),
-             .zxid = {},
-             .text = entry.kind == consensus::EntryKind::membership ? "the members of the cell" : "nothing",
-             .by = {},
-             .at = {}};
+// On the thread of HTTP, since a long transaction takes milliseconds to describe.
+LogRow row_of(const consensus::Entry& entry) {
+  LogRow row;
+  row.index = entry.index.value;
+  row.ballot = to_string(entry.ballot);
+  row.text = entry.kind == consensus::EntryKind::membership ? "the members of the cell" : "nothing";
   if (entry.kind != consensus::EntryKind::transaction) return row;
   const auto txn = state::decode_transaction(entry.payload.view());
   if (!txn) return row;
   row.zxid = fmt::format("{:#x}", txn->zxid.value);
   row.at = txn->time_ms;
-  row.text = permissions.write_text(state::facts_text(*txn), subjects_of(*txn));
-  if (txn->session == SessionId()) return row;
-  row.by = clients.of(txn->session).address;
-  if (row.by.empty()) row.by = id_text(txn->session);
+  row.text = state::facts_text(*txn);
+  row.subjects = subjects_of(*txn);
+  row.session = txn->session;
   return row;
+}
+
+bool finish_rows(const Clients& clients, const Permissions& permissions, LogRows& all, Budget& budget) {
+  for (; all.finished < all.rows.size() && !budget.is_spent(); ++all.finished) {
+    LogRow& row = all.rows[all.finished];
+    if (!row.subjects) continue;
+    budget.spend(cost::kUpdate + row.subjects->paths.size() * cost::kItem);
+    row.text = permissions.write_text(std::move(row.text), row.subjects);
+    if (row.session == SessionId()) continue;
+    row.by = clients.of(row.session).address;
+    if (row.by.empty()) row.by = id_text(row.session);
+  }
+  return all.finished == all.rows.size();
 }
 
 HttpAnswer log(PageClient& page, const Question& question, const RecentLog& recent,
                const frontend::chubby::Server& locks) {
   const auto after = parse_number<uint64_t>(question.http.query("after"));
-  const auto rows =
-      page.ask<std::vector<LogRow>>(question, [&page, &recent, &locks, after](const auto& asker, const auto& answer) {
-        const auto& entries = recent.entries();
-        const size_t before_last = entries.size() - std::min(entries.size(), kEntriesAtOnce);
-        const auto first = after ? std::ranges::upper_bound(entries, Index(*after), {}, &consensus::Entry::index)
-                                 : entries.begin() + static_cast<std::ptrdiff_t>(before_last);
-        const Clients clients(page, locks, asker);
-        const Permissions permissions = page.permissions(asker.who);
-        std::vector<LogRow> out;
-        for (const consensus::Entry& entry :
-             std::ranges::subrange(first, entries.end()) | std::views::take(kEntriesAtOnce)) {
-          out.push_back(row_of(entry, clients, permissions));
-        }
-        answer(std::move(out));
+  using Entries = std::vector<consensus::Entry>;
+  const auto chosen = page.ask<Entries>(question, [&recent, after](const auto&, const auto& answer) {
+    const auto& entries = recent.entries();
+    const size_t before_last = entries.size() - std::min(entries.size(), kEntriesAtOnce);
+    const auto first = after ? std::ranges::upper_bound(entries, Index(*after), {}, &consensus::Entry::index)
+                             : entries.begin() + static_cast<std::ptrdiff_t>(before_last);
+    answer(Entries(first, first + std::min<std::ptrdiff_t>(entries.end() - first, kEntriesAtOnce)));
+  });
+  if (!chosen) return chosen.error();
+  LogRows described;
+  for (const consensus::Entry& entry : *chosen) described.rows.push_back(row_of(entry));
+  const auto rows = page.ask_in_slices(
+      question, std::move(described), [&page, &locks](const auto& asker, LogRows& all, Budget& budget) {
+        return finish_rows(Clients(page, locks, asker), page.permissions(asker.who), all, budget);
       });
   if (!rows) return rows.error();
   Json listed = Json::array();
-  for (const LogRow& row : *rows) {
+  for (const LogRow& row : rows->rows) {
     listed.push_back({{"index", row.index},
                       {"ballot", row.ballot},
                       {"zxid", row.zxid},

@@ -14,6 +14,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kRecordsMax = 200;
+constexpr size_t kRecordBytesMax = 64 << 10;  // longer nodes are not shown
 
 // As its record says: where all have committed, somebody may still ask.
 std::string state_text(const commit::Record& record) {
@@ -33,15 +34,13 @@ std::string state_text(const commit::Record& record) {
 }
 
 HttpAnswer transactions(PageClient& page, const Question& question) {
-  const auto children = page.ask<client::Outcome<client::Children>>(question, [](const auto& asker, auto answer) {
-    asker.client.children(commit::kDirectory, {}, std::move(answer));
-  });
+  const auto children = page.children(question, std::string(commit::kDirectory), "", "", 5 * kRecordsMax);
   if (!children) return children.error();
   if (!*children && children->error() != client::ErrorCode::no_node)
     return refusal(children->error(), commit::kDirectory);
 
   std::vector<std::string> names;
-  if (*children) names = (*children)->names;
+  if (*children) names = **children;
   std::erase_if(names, [](const std::string& name) { return !commit::is_transaction_name(name); });
   names.resize(std::min(names.size(), kRecordsMax));
   using Records = std::vector<client::Outcome<client::NodeData>>;
@@ -49,7 +48,10 @@ HttpAnswer transactions(PageClient& page, const Question& question) {
     const auto all = std::make_shared<Records>();
     for (const std::string& name : names) {
       asker.client.get(fmt::format("{}/{}", commit::kDirectory, name), {},
-                       [all](client::Outcome<client::NodeData> data) { all->push_back(std::move(data)); });
+                       [all](client::Outcome<client::NodeData> data) {
+                         if (data && data->data.size() > kRecordBytesMax) data = client::NodeData();
+                         all->push_back(std::move(data));
+                       });
     }
     asker.client.exists(commit::kDirectory, {}, [all, answer](const auto&) { answer(std::move(*all)); });
   });

@@ -1,6 +1,5 @@
 #include "server/page/tree.h"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -38,23 +37,6 @@ std::string child_path(std::string_view parent, std::string_view name) {
   return fmt::format("{}/{}", parent == "/" ? "" : parent, name);
 }
 
-// The children of the node that was listed last. Who types or scrolls asks for them again and again, and the loop
-// should not tell all of them each time.
-struct Listed {
-  std::string token, path;
-  Zxid created, changed;           // the node, and which children it has
-  std::vector<std::string> names;  // sorted
-};
-
-// The first that begin with `prefix` and come after `after`, and one more if there is one.
-std::vector<std::string> chosen(const std::vector<std::string>& names, std::string_view prefix,
-                                std::string_view after) {
-  std::vector<std::string> out;
-  auto name = std::max(std::ranges::lower_bound(names, prefix), std::ranges::upper_bound(names, after));
-  for (; name != names.end() && name->starts_with(prefix) && out.size() <= kChildrenMax; ++name) out.push_back(*name);
-  return out;
-}
-
 // What lists show of each. Asks all at once: replies come in the order of the requests, so the last one ends it.
 void look_at(const PageClient& page, client::Client& client, const std::vector<std::string>& paths,
              Asking::Answer<std::vector<Row>> answer) {
@@ -73,35 +55,13 @@ std::string path_of(const Question& question) {
   return std::string(path.empty() ? "/" : path);
 }
 
-// Nothing: `listed` has them. Reading the node needs the same right as listing it.
-std::optional<HttpAnswer> list_children(PageClient& page, const Question& question, const std::string& path,
-                                        Listed& listed) {
-  const auto node = page.ask<client::Outcome<client::NodeData>>(
-      question, [path](const auto& asker, auto answer) { asker.client.get(path, {}, std::move(answer)); });
-  if (!node) return node.error();
-  if (!*node) return refusal(node->error(), path);
-  const client::Stat& stat = (*node)->stat;
-  if (listed.token == question.token && listed.path == path && listed.created == stat.czxid &&
-      listed.changed == stat.pzxid) {
-    return std::nullopt;
-  }
-  auto children = page.ask<client::Outcome<client::Children>>(
-      question, [path](const auto& asker, auto answer) { asker.client.children(path, {}, std::move(answer)); });
-  if (!children) return children.error();
-  if (!*children) return refusal(children->error(), path);
-  listed = {.token = std::string(question.token),
-            .path = path,
-            .created = (*children)->stat.czxid,
-            .changed = (*children)->stat.pzxid,
-            .names = std::move((*children)->names)};
-  std::ranges::sort(listed.names);
-  return std::nullopt;
-}
-
-HttpAnswer nodes(PageClient& page, const Question& question, Listed& listed) {
+HttpAnswer nodes(PageClient& page, const Question& question) {
   const std::string path = path_of(question);
-  if (auto refused = list_children(page, question, path, listed)) return *std::move(refused);
-  std::vector<std::string> names = chosen(listed.names, question.http.query("prefix"), question.http.query("after"));
+  auto listed =
+      page.children(question, path, question.http.query("prefix"), question.http.query("after"), kChildrenMax + 1);
+  if (!listed) return listed.error();
+  if (!*listed) return refusal(listed->error(), path);
+  std::vector<std::string> names = **std::move(listed);
   const bool more = names.size() > kChildrenMax;
   if (more) names.pop_back();
   std::vector<std::string> paths;
@@ -176,10 +136,7 @@ HttpAnswer node(PageClient& page, const Question& question) {
 }  // namespace
 
 Paths tree_paths(PageClient& client) {
-  return {{"GET", "/v1/nodes", Access::reader,
-           [&client, listed = std::make_shared<Listed>()](const Question& question) {
-             return nodes(client, question, *listed);
-           }},
+  return {{"GET", "/v1/nodes", Access::reader, [&client](const Question& question) { return nodes(client, question); }},
           {"GET", "/v1/node", Access::reader, [&client](const Question& question) { return node(client, question); }}};
 }
 

@@ -143,6 +143,7 @@ TEST_F(PageTest, ManyChildrenComeInParts) {
   const Json some = get("/v1/nodes?path=/many&prefix=2999");
   EXPECT_EQ(some["children"].size(), 10U);
   EXPECT_EQ(some["more"], false);
+  EXPECT_EQ(get("/v1/nodes?path=/many&prefix=00007")["children"].size(), 1U) << "the prefix is a whole name";
   const std::string alice = log_in("alice", "secret");
   EXPECT_EQ(post("/v1/change", {{"what", "create"}, {"path", "/many/2999x"}}, alice)["ok"], true);
   EXPECT_EQ(get("/v1/nodes?path=/many&prefix=2999")["children"].size(), 11U) << "of the list of before";

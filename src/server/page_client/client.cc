@@ -1,5 +1,6 @@
 #include "server/page_client/client.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace conclave::server {
@@ -45,6 +46,31 @@ PageClient::Outcome<Viewer> PageClient::identify(std::string_view token, const e
       [this, kept = std::string(token), from](const auto& answer) { answer(sessions_.identify(kept, from)); });
   if (viewer) return *std::move(viewer);
   return std::unexpected(refusal(503, "the server does not answer: its loop is busy, or it stops"));
+}
+
+// Counting the descendants needs the same permission as listing them, and has the same record in the audit log.
+PageClient::Outcome<PageClient::Names> PageClient::children(const Question& question, const std::string& path,
+                                                            std::string_view prefix, std::string_view after,
+                                                            size_t most) {
+  const auto read = [this, path, prefix = std::string(prefix), after = std::string(after),
+                     most](const state::Identities& who) -> Names {
+    const state::Service& state = replica_.state();
+    const auto node = state.get(path, clients_.settings().skip_acl ? state::super_identities() : who);
+    if (!node) return std::unexpected(frontend::zookeeper::to_wire(node.error()));  // it has changed since
+    std::vector<std::string> names;
+    const bool may_be_whole_name = prefix > after && !prefix.contains('/');
+    if (may_be_whole_name && state.exists(fmt::format("{}/{}", path == "/" ? "" : path, prefix)))
+      names.push_back(prefix);
+    for (const std::string_view name : state.children_after(path, std::max(prefix, after), most - names.size())) {
+      if (name.starts_with(prefix)) names.emplace_back(name);
+    }
+    return names;
+  };
+  return ask<Names>(question, [path, read](const auto& asker, const auto& answer) {
+    asker.client.count_descendants(path, [read, who = asker.who, answer](const client::Outcome<int32_t>& count) {
+      answer(count ? read(who) : std::unexpected(count.error()));
+    });
+  });
 }
 
 Permissions PageClient::permissions(const state::Identities& who) const {

@@ -3,12 +3,15 @@
 
 #include <expected>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "client/zookeeper/types.h"
+#include "env/jobs.h"
 #include "frontend/zookeeper/server.h"
 #include "replica/replica_port.h"
 #include "server/http/asking.h"
@@ -58,6 +61,26 @@ class PageClient {
       how(*asker, Asking::Answer<T>([answer](T value) { answer(std::move(value)); }));
     });
   }
+
+  // Calls `slice(asker, T&, Budget&)` in one turn of the loop after another, until it returns true.
+  template <class T, class Slice>
+  Outcome<T> ask_in_slices(const Question& question, T initial, Slice slice) {
+    const auto result = std::make_shared<T>(std::move(initial));  // the loop may still have it after a timeout
+    while (true) {
+      const auto is_done = ask<bool>(question, [result, slice](const auto& asker, const auto& answer) {
+        Budget budget(env::Jobs::kSlice.us * 1000);
+        answer(slice(asker, *result, budget));
+      });
+      if (!is_done) return std::unexpected(is_done.error());
+      if (*is_done) return std::move(*result);
+    }
+  }
+
+  // Returns up to `most` children of the node that begin with `prefix` and come after `after`, if the client may list
+  // it.
+  using Names = client::Outcome<std::vector<std::string>>;
+  Outcome<Names> children(const Question& question, const std::string& path, std::string_view prefix,
+                          std::string_view after, size_t most);
 
   // Loop thread only.
   Permissions permissions(const state::Identities& who) const;

@@ -16,10 +16,8 @@ class Latest {
   Latest(size_t max, int64_t now_ms) : max_(max), complete_since_ms_(now_ms) {}
 
   Row& add(Row row) {
-    if (rows_.size() == max_) {
-      complete_since_ms_ = rows_.front().at_ms;
-      rows_.pop_front();
-    }
+    path_bytes_ += path_bytes_of(row);
+    while (rows_.size() == max_ || (!rows_.empty() && path_bytes_ > kPathBytesMax)) drop_oldest();
     return rows_.emplace_back(std::move(row));
   }
   // Null: there is none.
@@ -34,12 +32,10 @@ class Latest {
     const auto later = std::ranges::find_if(rows_, [&](const Row& one) { return one.at_ms > row.at_ms; });
     if (later == rows_.end()) return &add(std::move(row));
     if (rows_.size() == max_ && later == rows_.begin()) return nullptr;
+    path_bytes_ += path_bytes_of(row);
     const auto place = rows_.insert(later, std::move(row));
     Row* const inserted = &*place;
-    if (rows_.size() > max_) {
-      complete_since_ms_ = rows_.front().at_ms;
-      rows_.pop_front();
-    }
+    if (rows_.size() > max_) drop_oldest();
     return inserted;
   }
   // Something may have happened that was not seen.
@@ -49,6 +45,19 @@ class Latest {
   int64_t complete_since_ms() const { return complete_since_ms_; }
 
  private:
+  static constexpr size_t kPathBytesMax = 2 << 20;  // of all rows, if they have a member `path`
+
+  static size_t path_bytes_of(const Row& row) {
+    if constexpr (requires { row.path; }) return row.path.size();
+    return 0;
+  }
+  void drop_oldest() {
+    complete_since_ms_ = rows_.front().at_ms;
+    path_bytes_ -= path_bytes_of(rows_.front());
+    rows_.pop_front();
+  }
+
+  size_t path_bytes_ = 0;
   const size_t max_;
   int64_t complete_since_ms_;
   std::deque<Row> rows_;

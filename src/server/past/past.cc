@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <functional>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <utility>
 
 #include "base/codec/text.h"
@@ -13,6 +15,8 @@ namespace conclave::server {
 namespace {
 
 using OrderedJson = nlohmann::ordered_json;
+
+constexpr size_t kToldMax = 500;  // events of one kind, or holders
 
 std::string_view word_for(Knows knows) {
   return knows == Knows::all ? "all" : knows == Knows::part ? "part" : "little";
@@ -47,15 +51,34 @@ class Answer {
   OrderedJson out_;
 };
 
+// Returns the latest rows for which `is(row)` holds, oldest first. If it leaves some out, it moves `*since_ms` past
+// them.
+template <class Row, class Is>
+std::vector<std::reference_wrapper<const Row>> latest_of(const Latest<Row>& kept, int64_t* since_ms, Is is) {
+  std::vector<std::reference_wrapper<const Row>> rows;
+  for (const Row& row : kept.rows() | std::views::reverse) {
+    if (!is(row)) continue;
+    if (rows.size() == kToldMax) {
+      *since_ms = std::max(*since_ms, row.at_ms);
+      break;
+    }
+    rows.emplace_back(row);
+  }
+  std::ranges::reverse(rows);
+  return rows;
+}
+
 std::string state_of(const state::Lock& lock) {
   std::string out;
-  for (const state::LockPlace& place : lock.places()) {
+  for (const state::LockPlace& place : lock.places() | std::views::take(kToldMax)) {
     const std::string session = name_of(place.holder.session);
     out += out.empty() ? "" : " ";
     out += place.lost ? fmt::format("Session {} has lost it, and its lock-delay is not over.", session)
                       : fmt::format("Session {} holds it{}.", session,
                                     place.mode == state::LockMode::shared ? " in shared mode" : "");
   }
+  if (lock.places().size() > kToldMax)
+    out += fmt::format(" {} more sessions are not listed.", lock.places().size() - kToldMax);
   return out.empty() ? "It is free." : out;
 }
 
@@ -122,15 +145,17 @@ std::string Past::answer_masters() const {
 }
 
 std::string Past::answer_session(SessionId id) const {
-  Answer out(replica_.status(), endings_.sessions().complete_since_ms());
+  int64_t since_ms = endings_.sessions().complete_since_ms();
+  const auto connections =
+      latest_of(endings_.connections(), &since_ms, [id](const auto& one) { return one.session == id; });
+  Answer out(replica_.status(), since_ms);
   if (const auto session = replica_.state().session(id)) {
     out.state(session->owner == state::kNobody
                   ? std::string("It is ending.")
                   : fmt::format("It is open; its time-out is {}, and its client connected to replica {} last.",
                                 time_text(Duration::millis(session->timeout_ms)), name_of(session->owner)));
   }
-  for (const ConnectionEnding& ending : endings_.connections().rows()) {
-    if (ending.session != id) continue;
+  for (const ConnectionEnding& ending : connections) {
     out.add(ending.at_ms, fmt::format("{} {} {}", name_of(replica_.id()), ending.client, ending.at_ms),
             sentence(ending, replica_.id()));
   }
@@ -141,11 +166,14 @@ std::string Past::answer_session(SessionId id) const {
 }
 
 std::string Past::answer_lock(std::string_view path) const {
-  Answer out(replica_.status(), std::max(endings_.losses().complete_since_ms(), endings_.usual().complete_since_ms()));
+  int64_t since_ms = std::max(endings_.losses().complete_since_ms(), endings_.usual().complete_since_ms());
+  const auto is_of_lock = [path](const LockChange& change) { return change.path == path; };
+  const auto losses = latest_of(endings_.losses(), &since_ms, is_of_lock);
+  const auto usual = latest_of(endings_.usual(), &since_ms, is_of_lock);
+  Answer out(replica_.status(), since_ms);
   if (const state::Lock* const lock = replica_.state().lock(path)) out.state(state_of(*lock));
-  for (const auto* kept : {&endings_.losses(), &endings_.usual()}) {
-    for (const LockChange& change : kept->rows()) {
-      if (change.path != path) continue;
+  for (const auto* kept : {&losses, &usual}) {
+    for (const LockChange& change : *kept) {
       out.add(change.at_ms,
               key_of(change.zxid, fmt::format("{} {}", static_cast<int>(change.what), change.holder.value)),
               sentence(change));

@@ -41,6 +41,14 @@ class PastTest : public ::testing::Test {
   Past past{clock, replica};
 };
 
+TEST_F(PastTest, OnlyTheLatestEventsOfOneSessionAreTold) {
+  for (int i = 0; i < 600; ++i, clock.time = clock.time + Duration::millis(1)) {
+    past.on_connection_ended(SessionId(0x101), "10.0.0.5:41234", "Connection reset by peer");
+  }
+  EXPECT_EQ(told("0x101").size(), 500U);
+  EXPECT_EQ(answer("0x101")["since_ms"], clock.wall_ms() - 501);
+}
+
 TEST_F(PastTest, ASessionExpiresAndItsLockIsLost) {
   make("/nightly");
   const SessionId session = open();
