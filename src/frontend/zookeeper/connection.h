@@ -71,6 +71,10 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   bool check_deadlines(Instant now);
   // Sends a whole frame that answers no request. REQUIRES: it is established.
   void send_event(BytesView frame);
+  // The same if more events may follow in later turns: a few kilobytes leave together. True: ask_for_flush() must
+  // follow after the last one.
+  [[nodiscard]] bool gather_event(BytesView frame);
+  void ask_for_flush();
 
   // The session is over: what was written still leaves.
   void finish_expired() {
@@ -149,7 +153,6 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   void send_connect_response(const wire::ConnectResponse& response);
   // Writes the output to the stream; drops the client if events pile up that it does not read.
   void flush();
-  void ask_for_flush();
   void give(Bytes bytes);
   void check_memory();
   // The client has much left to read.

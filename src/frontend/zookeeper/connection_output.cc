@@ -31,6 +31,12 @@ void Connection::send_event(BytesView frame) {
   ask_for_flush();
 }
 
+bool Connection::gather_event(BytesView frame) {
+  if (output_.size() + frame.size() > kShortBytes) return send_event(frame), false;
+  events_unread_ += frame.size();
+  return output_.append(frame).size() == frame.size();
+}
+
 void Connection::ask_for_flush() {
   if (!std::exchange(flush_asked_, true)) host_->needs_flush(this);
 }

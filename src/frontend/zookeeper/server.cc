@@ -40,7 +40,7 @@ Server::~Server() {
   *self_ = nullptr;
   hub_.replica.remove_observer(this);
   hub_.executor.cancel(sweep_timer_);
-  if (hub_.delivery.is_busy()) pause_applying(false);
+  if (hub_.delivery.is_busy()) hub_.replica.pause_applying(false);
 }
 
 Result<> Server::listen(env::Network& network, const std::vector<env::Address>& addresses) {
@@ -192,7 +192,15 @@ void Server::tell_watcher(WatcherId watcher, BytesView frame, const state::Acl& 
     return;
   }
   ++hub_.statistics.watch_events;
-  connection->send_event(frame);
+  if (!hub_.delivery.is_busy()) return connection->send_event(frame);
+  if (connection->gather_event(frame)) gathering_.push_back(watcher);
+}
+
+void Server::pause_applying(bool is_paused) {
+  hub_.replica.pause_applying(is_paused);
+  if (is_paused || gathering_.empty()) return;
+  gathered_ = gathering_.size();
+  flushing_.wake();
 }
 
 // The frames show the state after this transaction, so they cannot wait for memory. A follower that is closed reads its
@@ -305,14 +313,21 @@ std::unique_ptr<LongAnswer> Server::four_letter_word(std::string_view word, Byte
 // --- turns and timers
 
 env::Progress Server::flush_all(Budget& budget) {
-  while (!to_flush_.empty() && !budget.is_spent()) {
+  while ((!to_flush_.empty() || gathered_ > 0) && !budget.is_spent()) {
+    if (to_flush_.empty()) {
+      if (Connection* const connection = find_watcher(connections_, gathering_.front())) connection->ask_for_flush();
+      gathering_.pop_front();
+      --gathered_;
+      budget.spend(cost::kItem);
+      continue;
+    }
     Connection* const connection = to_flush_.front();
     to_flush_.pop_front();
     const size_t bytes = connection->flush_as_asked();
     // TLS encrypts each frame by itself. Without it, the buffer is only handed over.
-    budget.spend(cost::kUpdate + (connection->is_encrypted() ? bytes * 4 * cost::kByte : 0));
+    budget.spend(2 * cost::kUpdate + (connection->is_encrypted() ? bytes * 4 * cost::kByte : 0));
   }
-  return env::done_if(to_flush_.empty());
+  return env::done_if(to_flush_.empty() && gathered_ == 0);
 }
 
 env::Progress Server::bury(Budget& budget) {

@@ -93,7 +93,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
 
   // Delivery::Host
   void tell_watcher(WatcherId watcher, BytesView frame, const state::Acl& acl) override;
-  void pause_applying(bool is_paused) override { hub_.replica.pause_applying(is_paused); }
+  void pause_applying(bool is_paused) override;
 
   void tell_followers(const state::Applied& applied);
   // Silences the open connections for which `which(const Connection&)` is true, closes them in slices, and returns
@@ -121,6 +121,8 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   };
   std::map<std::string, FromAddress> per_address_;
   std::deque<Connection*> to_flush_;          // one that has left is not buried before its turn has come
+  std::deque<WatcherId> gathering_;           // connections with events that wait for the end of a long delivery
+  size_t gathered_ = 0;                       // how many of them, from the front, are due to be flushed
   absl::btree_set<WatcherId> with_deadline_;  // idle clients have none: they must cost nothing but their pings
   WatcherId swept_ = 0;                       // the last of them that the present sweep has looked at
   std::deque<std::pair<WatcherId, std::string_view>> silenced_;  // with the reason

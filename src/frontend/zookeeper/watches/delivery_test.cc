@@ -32,6 +32,22 @@ TEST_F(DeliveryTest, ManyEventsTakeSeveralTurnsWhileApplyingPauses) {
   }
 }
 
+TEST_F(DeliveryTest, TheEventsOfOneTransactionLeaveInFewWrites) {
+  std::vector<std::string> paths;
+  wire::MultiRequest creates;
+  for (int i = 0; i < 50; ++i) paths.push_back("/a/" + std::to_string(i));
+  for (const std::string& path : paths) creates.ops.push_back({OpCode::create, wire::CreateRequest{path, "", kOpen}});
+  for (TestClient& client : clients) {
+    client.call(OpCode::add_watch, wire::AddWatchRequest{"/a", wire::AddWatchMode::persistent_recursive});
+    client.pipe().writes = 0;
+  }
+  connected().send_raw(TestClient::multi(1, creates));
+  for (TestClient& client : clients) {
+    ASSERT_LE(client.pipe().writes, 2u);
+    for (const std::string& path : paths) ASSERT_EQ(client.event(), "NodeCreated " + path);
+  }
+}
+
 TEST_F(DeliveryTest, AReplyDoesNotOvertakeAWaitingEventWhichDoesNotFireALaterWatch) {
   change();
   for (TestClient* client : {&clients.front(), &clients.back()}) {
