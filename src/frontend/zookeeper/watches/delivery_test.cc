@@ -67,10 +67,12 @@ TEST_F(DeliveryTest, EventsKeepTheirOrderIfTheReplicaDoesNotPause) {
     client.call(OpCode::add_watch, wire::AddWatchRequest{"/", wire::AddWatchMode::persistent_recursive});
   }
   change();
+  const Zxid changed = replica.state().last_zxid();
   replica.apply(state::DeleteRequest{.path = "/a"});
   executor.run();
   for (TestClient& client : clients) {
     EXPECT_EQ(client.event(), "NodeDataChanged /a");
+    EXPECT_EQ(client.event_zxid, changed);
     EXPECT_EQ(client.event(), "NodeDeleted /a");
     EXPECT_TRUE(client.quiet());
   }
