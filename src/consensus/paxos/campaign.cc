@@ -51,6 +51,11 @@ void Campaign::send_requests() {
 void Campaign::timed_out() {
   CONCLAVE_PROBE("paxos.campaign-times-out");
   state_.reason = "no quorum promised in time";
+  // Witnesses do not answer a candidate that is behind their logs, and those who promised wait for this one.
+  // So it has to catch up.
+  if (promises_ && promises_->committed() > state_.log.committed()) {
+    learner_.ask(promises_->who_committed(promises_->committed()).front());
+  }
   went_unanswered();
 }
 

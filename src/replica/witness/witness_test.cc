@@ -148,6 +148,32 @@ TEST_P(WitnessCell, WaitsAndSaysWhyIfTheOtherReplicaIsBehindItsLog) {
   EXPECT_TRUE(holds_soon([&] { return status(other).waits_for.empty() && status(kWitness).waits_for.empty(); }));
 }
 
+// In the other engines a replica that is behind gets no pre-votes, and so keeps nobody from campaigning.
+TEST(TwoWitnesses, APaxosCandidateBehindTheirLogsCatchesUpFromAFullReplica) {
+  std::map<ReplicaId, Options> options_of;
+  TestCell cell(5, 4, [&](Options& options) {
+    options.witness_log_bytes = kLogBytes;
+    options.consensus.witness = options.consensus.self >= kWitness;
+    for (consensus::Member& member : options.consensus.members) member.witness = member.id >= kWitness;
+    options_of.emplace(options.consensus.self, options);
+  });
+  const auto leads = [&](ReplicaId id) { return cell.at(id).role().role == consensus::Role::master; };
+  ASSERT_TRUE(cell.world.run_until([&] { return leads(kOne) || leads(kTwo); }, Duration::seconds(10)));
+  cell.world.run_for(Duration::seconds(1));
+  const ReplicaId ahead = leads(kOne) ? kOne : kTwo, behind = ahead == kOne ? kTwo : kOne;
+  ASSERT_TRUE(cell.write(ahead, create("/a")));
+  cell.world.host(behind).crash();
+  cell.world.run_for(Duration::seconds(3));
+  for (int n = 0; n < 100; ++n) ASSERT_TRUE(cell.write(ahead, set("/a", std::string(kDataBytes, '.'))));
+  cell.world.run_for(Duration::seconds(1));
+  Options patient = options_of.at(ahead);
+  patient.consensus.election_timeout_max = Duration::seconds(3600);
+  cell.world.host(ahead).crash();
+  cell.world.host(ahead).boot([patient](const env::World& env) { return std::make_shared<TestProcess>(env, patient); });
+  cell.world.host(behind).restart();
+  EXPECT_TRUE(cell.world.run_until([&] { return leads(behind); }, Duration::seconds(30)));
+}
+
 // W1. One entry is longer than the witness's log, and nothing is written after it.
 TEST_P(WitnessCell, TheOnlyFullReplicaIsElectedAgainAfterAPowerCut) {
   begin();
