@@ -44,6 +44,7 @@ void TenantChecks::observe(ReplicaId id) {
   const uint64_t sessions = clients.connections + locks.sessions;
   expect(usage.sessions <= sessions, "sessions", usage.sessions, sessions);
 
+  if (cell_.at(id).healing()) return;  // a snapshot may be half loaded
   const state::Service& state = cell_.at(id).state();
   const uint64_t stored = state.approximate_data_bytes() + state.node_count() * state::SubtreeLimit::kNodeBytes;
   expect(state.subtree_bytes("all") == stored, "bytes", state.subtree_bytes("all"), stored);

@@ -18,7 +18,8 @@ class StateChecks::Seat final : public replica::ReplicaObserver {
   void on_applied(const state::Applied&) override { checks_.check(id_, replica_->state(), "after applying"); }
   void on_state_replaced() override { checks_.check(id_, replica_->state(), "after a snapshot of a peer"); }
   void on_serving_changed(bool) override {
-    const bool heals = replica_->healing() && replica_->status().digests.verdict == replica::DigestStatus::Verdict::healing;
+    const bool heals =
+        replica_->healing() && replica_->status().digests.verdict == replica::DigestStatus::Verdict::healing;
     if (heals) checks_.check_reason(id_, *replica_);
   }
 
