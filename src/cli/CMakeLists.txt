@@ -201,7 +201,7 @@ set_tests_properties(conclave_misses_its_programs PROPERTIES PASS_REGULAR_EXPRES
 
 # The allocator tells its options when a program begins.
 if(HAS_MIMALLOC)
-  add_test(NAME conclave_server_has_huge_pages COMMAND conclave server --help)
-  set_tests_properties(conclave_server_has_huge_pages PROPERTIES
+  add_test(NAME conclave_bench_has_huge_pages COMMAND conclave bench --help)
+  set_tests_properties(conclave_bench_has_huge_pages PROPERTIES
     ENVIRONMENT "MIMALLOC_VERBOSE=1" PASS_REGULAR_EXPRESSION "large_os_pages': 1")
 endif()

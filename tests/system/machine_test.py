@@ -156,8 +156,23 @@ def who_has_said_all_gets_the_whole_answer() -> None:
         watcher.close()
 
 
+def asks_for_huge_pages(memory_bytes: int) -> bool:
+    with Cell(settings={"conclave.memory.bytes": memory_bytes}) as cell:
+        cell.start()
+        cell.wait_serving()
+        process = pathlib.Path(f"/proc/{cell.replicas[1].process.pid}")
+        advised = re.search(r"^VmFlags:.* hg\b", (process / "smaps").read_text(), re.MULTILINE)
+        return advised is not None and "THP_enabled:\t1" in (process / "status").read_text()
+
+
+def huge_pages_only_with_much_memory() -> None:
+    expect(asks_for_huge_pages(1 << 30), "a server with 1 GiB does not ask for huge pages")
+    expect(not asks_for_huge_pages(256 << 20), "a server with 256 MiB asks for huge pages")
+
+
 CASES = {case.__name__: case for case in (more_clients_than_files_at_first, more_clients_than_files_ever, names_of_processes,
-                                          programs_under_a_lock_have_the_usual_limit, who_has_said_all_gets_the_whole_answer)}
+                                          programs_under_a_lock_have_the_usual_limit, who_has_said_all_gets_the_whole_answer,
+                                          huge_pages_only_with_much_memory)}
 
 
 def main() -> int:
