@@ -38,7 +38,7 @@ cmd_bench() {
     exec "$PYTHON" "$ROOT/tools/bench/etcd.py" "${@:2}"
   fi
   if [[ ${1:-} == stalls ]]; then
-    setup_groups build bench && build_preset release conclave conclave_lock_sessions || return 1
+    setup_groups build bench && build_preset release conclave conclave-etcd conclave_lock_sessions || return 1
     exec "$PYTHON" "$ROOT/tools/bench/stalls/main.py" "${@:2}"
   fi
   if [[ ${1:-} == builds ]]; then
