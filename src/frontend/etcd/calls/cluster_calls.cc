@@ -73,16 +73,20 @@ void ClusterCalls::hash(const CallPtr& call, const api::RevisionRequest& request
   const keys::Moment moment{.revision = request.revision > 0 ? request.revision : keyspace.revision()};
   api::HashResponse response{.header = cell_.header(),
                              .compact_revision = call->method() == api::Method::hash_kv ? keyspace.compacted() : 0};
-  long_answers_.work(call, "etcd hash", keyspace.pin(keyspace.first_change_after(moment)), 0,
-                     [call, response, scan = keys::Scan(keyspace, keys::kEverything, moment),
-                      sum = uint64_t{1}](Budget& budget) mutable {
-                       size_t looked_at = 0;
-                       const auto add = [&sum](const keys::Version& version) { return sum += version.digest(), true; };
-                       if (!scan.advance(budget, &looked_at, add)) return false;
-                       response.hash = static_cast<uint32_t>(sum ^ sum >> 32);
-                       call->reply(response);
-                       return true;
-                     });
+  keys::Scan scan(keyspace, keys::kEverything, moment);
+  uint64_t sum = 1;
+  auto slice = [call, response, scan = std::move(scan), sum](Budget& budget) mutable {
+    size_t looked_at = 0;
+    const auto add = [&sum](const keys::Version& version) {
+      sum += version.digest();
+      return true;
+    };
+    if (!scan.advance(budget, &looked_at, add)) return false;
+    response.hash = static_cast<uint32_t>(sum ^ sum >> 32);
+    call->reply(response);
+    return true;
+  };
+  long_answers_.work(call, "etcd hash", keyspace.pin(keyspace.first_change_after(moment)), 0, std::move(slice));
 }
 
 void ClusterCalls::move_leader(const CallPtr& call, const api::MoveLeaderRequest& request) {
