@@ -129,6 +129,7 @@ struct ServiceState final : AclFiles {
 
   Stat stat_of(const Node& node) const;
   BytesView acl_file(std::string_view name) const override;
+  const AclIndex* index_of(const Acl& acl) const override { return acls.index_of(acl); }
 
  private:
   void clear(Discarded& discarded);

@@ -1,97 +1,16 @@
 #include "state/service/acl/acl_rules.h"
 
 #include <algorithm>
-#include <array>
-#include <optional>
+#include <tuple>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/codec/text.h"
+#include "state/service/acl/acl_index.h"
+#include "state/service/acl/ip_range.h"
 #include "state/tree/path.h"
 
 namespace conclave::state {
 namespace {
-
-// Java's Integer.parseInt: an optional sign and at least one digit.
-std::optional<int32_t> parse_int(std::string_view text) {
-  if (text.starts_with('+')) {
-    text.remove_prefix(1);
-    if (text.starts_with('-')) return std::nullopt;
-  }
-  return parse_number<int32_t>(text);
-}
-
-struct IpAddress {
-  std::array<uint8_t, 16> bytes{};
-  int32_t bits = 0;  // 32 or 128
-};
-
-std::optional<IpAddress> parse_ipv4(std::string_view text) {
-  IpAddress address{.bits = 32};
-  for (size_t part = 0; part < 4; ++part) {
-    const size_t dot = text.find('.');
-    if ((dot == std::string_view::npos) != (part == 3)) return std::nullopt;
-    const auto value = parse_int(text.substr(0, dot));
-    if (!value || *value < 0 || *value > 255) return std::nullopt;
-    address.bytes[part] = static_cast<uint8_t>(*value);
-    text.remove_prefix(part == 3 ? text.size() : dot + 1);
-  }
-  return address;
-}
-
-// Parses groups of up to four hexadecimal digits, separated by colons. Returns how many bytes of `out` they fill.
-std::optional<size_t> parse_ipv6_groups(std::string_view text, std::array<uint8_t, 16>* out) {
-  if (text.ends_with(':')) return std::nullopt;
-  size_t size = 0;
-  while (!text.empty()) {
-    const std::string_view group = take_until(':', &text);
-    const auto value = parse_hex<uint16_t>(group);
-    if (!value || group.size() > 4 || size == out->size()) return std::nullopt;
-    (*out)[size++] = static_cast<uint8_t>(*value >> 8);
-    (*out)[size++] = static_cast<uint8_t>(*value);
-  }
-  return size;
-}
-
-// Like ZooKeeper, this accepts neither a zone nor an IPv4 address at the end.
-std::optional<IpAddress> parse_ipv6(std::string_view text) {
-  IpAddress address{.bits = 128};
-  const size_t gap = text.find("::");
-  const auto head = parse_ipv6_groups(text.substr(0, gap), &address.bytes);
-  if (gap == std::string_view::npos) return head == address.bytes.size() ? std::optional(address) : std::nullopt;
-  std::array<uint8_t, 16> rest{};
-  const auto tail = parse_ipv6_groups(text.substr(gap + 2), &rest);
-  if (!head || !tail || *head + *tail >= address.bytes.size()) return std::nullopt;
-  for (size_t i = 0; i < *tail; ++i) address.bytes[address.bytes.size() - *tail + i] = rest[i];
-  return address;
-}
-
-std::optional<IpAddress> parse_ip(std::string_view text) {
-  return text.contains(':') ? parse_ipv6(text) : parse_ipv4(text);
-}
-
-struct IpRange {
-  IpAddress address;
-  int32_t prefix_bits;
-};
-std::optional<IpRange> parse_ip_range(std::string_view text) {
-  const size_t slash = text.find('/');
-  const auto address = parse_ip(text.substr(0, slash));
-  if (!address) return std::nullopt;
-  const auto bits = slash == std::string_view::npos ? address->bits : parse_int(text.substr(slash + 1));
-  if (!bits || *bits < 0 || *bits > address->bits) return std::nullopt;
-  return IpRange{*address, *bits};
-}
-
-// An IPv4 range matches no IPv6 address, and the reverse.
-bool ip_matches(std::string_view who, std::string_view range_text) {
-  const auto range = parse_ip_range(range_text);
-  const auto address = parse_ip(who);
-  if (!range || !address || address->bits != range->address.bits) return false;
-  size_t i = 0;
-  for (int32_t left = range->prefix_bits; left > 0; left -= 8, ++i) {
-    if ((address->bytes[i] ^ range->address.bytes[i]) >> std::max(8 - left, 0) != 0) return false;
-  }
-  return true;
-}
 
 // "user:hash". ZooKeeper splits at every colon and forgets empty parts at the end, so "user:" is one part.
 bool valid_digest_id(std::string_view id) {
@@ -131,7 +50,8 @@ bool valid_x509_id(std::string_view id) {
   }
 }
 
-constexpr std::string_view kAclFileScheme = "aclfile";
+// Of a list in which `auth` has been replaced. No transaction of the default size has room for more.
+constexpr size_t kExpandedEntriesMax = 250'000;
 
 // Is one of `who` the principal (scheme, id)?
 bool names(std::string_view scheme, std::string_view id, const Identities& who) {
@@ -183,6 +103,11 @@ bool acl_permits(const Acl& acl, uint32_t permissions, const Identities& who, co
   if (acl.empty()) return true;
   const bool super = std::ranges::any_of(who, [](const Identity& identity) { return identity.scheme == "super"; });
   if (super) return true;
+  if (const AclIndex* const index = AclIndex::pays_for(acl) ? files.index_of(acl) : nullptr) {
+    return (index->granted_to(who) & permissions) != 0 || std::ranges::any_of(index->files(), [&](const auto& file) {
+             return (file.second & permissions) != 0 && file_names(files.acl_file(file.first), who);
+           });
+  }
   return std::ranges::any_of(acl, [&](const AclEntry& entry) {
     if ((entry.permissions & permissions) == 0) return false;
     if (entry.scheme == kAclFileScheme) return file_names(files.acl_file(entry.id), who);
@@ -203,13 +128,14 @@ bool valid_acl_id(std::string_view scheme, std::string_view id) {
 std::expected<Acl, Code> fix_up_acl(const Acl& acl, const Identities& who) {
   if (acl.empty()) return std::unexpected(Code::invalid_acl);
   Acl out;
+  absl::flat_hash_set<std::tuple<uint32_t, std::string_view, std::string_view>> seen;
   for (auto entry = acl.begin(); entry != acl.end(); ++entry) {
-    if (std::find(acl.begin(), entry, *entry) != entry) continue;  // a duplicate
+    if (acl.size() > 1 && !seen.emplace(entry->permissions, entry->scheme, entry->id).second) continue;
     if (entry->scheme == "auth") {
       const size_t before = out.size();
       for (const Identity& identity : who)
         if (proves_somebody(identity)) out.push_back({entry->permissions, identity.scheme, identity.id});
-      if (out.size() == before) return std::unexpected(Code::invalid_acl);
+      if (out.size() == before || out.size() > kExpandedEntriesMax) return std::unexpected(Code::invalid_acl);
     } else if (valid_acl_id(entry->scheme, entry->id)) {
       out.push_back(*entry);
     } else {

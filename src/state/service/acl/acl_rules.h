@@ -18,13 +18,18 @@ const Acl& read_only_acl();  // kRead
 
 // The directory of the files that `aclfile` entries name.
 inline constexpr std::string_view kAclDirectory = "/acl";
+inline constexpr std::string_view kAclFileScheme = "aclfile";
 bool is_acl_file(std::string_view path);
 
-// Where acl_permits finds those files.
+class AclIndex;
+
+// Where acl_permits finds those files, and the indexes of long lists.
 class AclFiles {
  public:
   // The content of the file of this name; empty when there is none. Good until the next change.
   virtual BytesView acl_file(std::string_view name) const = 0;
+  // Null: the list at this address has none.
+  virtual const AclIndex* index_of(const Acl&) const { return nullptr; }
 
  protected:
   ~AclFiles() = default;
@@ -42,7 +47,7 @@ bool acl_permits(const Acl& acl, uint32_t permissions, const Identities& who, co
 
 // The list as it is stored (PrepRequestProcessor.fixupACL): duplicates dropped, `auth` replaced by the identities that
 // prove something. Errors: invalid_acl for an empty list, an unknown scheme, a malformed id, or `auth` without any
-// proven identity.
+// proven identity or for more than 250,000 entries.
 std::expected<Acl, Code> fix_up_acl(const Acl& acl, const Identities& who);
 
 // The list of a node that keeps a promise (PrepareRequest): who promised may end it, which kDelete stands for there,

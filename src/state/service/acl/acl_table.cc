@@ -22,7 +22,7 @@ Bytes AclTable::key_of(const Acl& acl) {
 // Its texts are there twice: in the list, and in its key.
 uint64_t AclTable::memory_bytes_of(const Acl& acl) {
   constexpr uint64_t kListBytes = 192;
-  uint64_t bytes = kListBytes;
+  uint64_t bytes = kListBytes + (AclIndex::pays_for(acl) ? sizeof(AclIndex) + acl.size() * AclIndex::kEntryBytes : 0);
   for (const AclEntry& entry : acl) bytes += sizeof(AclEntry) + 2 * (entry.scheme.size() + entry.id.size());
   return bytes;
 }
@@ -61,6 +61,7 @@ void AclTable::add(uint32_t id, Bytes key, const Acl& acl) {
   if (blocks_[block] == nullptr) blocks_[block] = std::make_unique<Block>();
   entry(id) = {std::make_shared<const Acl>(acl), xxh3_64(key), 1};
   ids_.emplace(std::move(key), id);
+  if (AclIndex::pays_for(acl)) indexes_.emplace(get(id).get(), std::make_unique<AclIndex>(*get(id)));
   memory_bytes_ += memory_bytes_of(acl);
 }
 
@@ -79,9 +80,15 @@ void AclTable::release(uint32_t id) {
   if (--released.uses > 0) return;
   ids_.erase(key_of(*released.acl));
   memory_bytes_ -= memory_bytes_of(*released.acl);
+  indexes_.erase(released.acl.get());
   released = {};
   if (last_ == id) last_ = 0;
   free_.push_back({id, id + 1});
+}
+
+const AclIndex* AclTable::index_of(const Acl& acl) const {
+  const auto found = indexes_.find(&acl);
+  return found == indexes_.end() ? nullptr : found->second.get();
 }
 
 uint32_t AclTable::after(uint32_t id) const {
@@ -104,6 +111,7 @@ void AclTable::clear(Discarded& discarded) {
     all.take(entries);
   });
   discarded.take(ids_);
+  discarded.take(indexes_);
   *this = {};
 }
 

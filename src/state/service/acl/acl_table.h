@@ -12,6 +12,7 @@
 #include "absl/container/btree_map.h"
 #include "base/bytes.h"
 #include "base/work/discarded.h"
+#include "state/service/acl/acl_index.h"
 #include "state/txn/acl.h"
 
 namespace conclave::state {
@@ -30,6 +31,8 @@ class AclTable {
   void release(uint32_t id);
 
   const std::shared_ptr<const Acl>& get(uint32_t id) const { return entry(id).acl; }
+  // Null: it is short, or it is not one that get() returns.
+  const AclIndex* index_of(const Acl& acl) const;
   // The hash of the contents: the same on every replica.
   uint64_t hash(uint32_t id) const { return entry(id).hash; }
 
@@ -69,6 +72,7 @@ class AclTable {
   uint32_t end_ = 1;           // of the ids that were used
   std::vector<IdRange> free_;  // of those before it
   absl::btree_map<Bytes, uint32_t> ids_;
+  absl::btree_map<const Acl*, std::unique_ptr<const AclIndex>> indexes_;
   uint32_t last_ = 0;  // that was acquired, and is in use: the next one is mostly equal
   uint64_t memory_bytes_ = 0;
 };

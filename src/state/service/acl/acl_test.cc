@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/random.h"
 #include "state/service/acl/acl_rules.h"
 #include "state/service/acl/acl_table.h"
 
@@ -27,6 +28,52 @@ bool permits(const Acl& acl, uint32_t permissions, const Identities& who) {
 }
 
 const Identities kAlice = {{"ip", "10.1.2.3"}, {"digest", "alice:h"}};
+
+struct Indexed final : AclFiles {
+  AclTable table;
+  BytesView acl_file(std::string_view name) const override { return name == "f" ? "digest:b:h" : ""; }
+  const AclIndex* index_of(const Acl& acl) const override { return table.index_of(acl); }
+};
+
+TEST(AclIndex, GrantsTheSameAsTheList) {
+  const Identities principals = {
+      {"ip", "10.1.2.3"},     {"ip", "10.1.3.4"},  {"ip", "fe80::1"},   {"digest", "a:h"},      {"digest", "b:h"},
+      {"sasl", "a:h"},        {"sasl", "super"},   {"x509", "CN=a"},    {"ip", "10.1.2.77/23"}, {"ip", "10.1.2.0/24"},
+      {"ip", "fe80::/10"},    {"ip", "::/0"},      {"ip", "0.0.0.0/0"}, {"ip", "no address"},   {"aclfile", "f"},
+      {"aclfile", "missing"}, {"world", "anyone"}, {"world", "someone"}};
+  Random random(1);
+  Indexed indexed;
+  const auto any = [&] { return principals[random.below(principals.size())]; };
+  int granted = 0;
+  for (int round = 0; round < 3000; ++round) {
+    Acl acl;
+    while (!AclIndex::pays_for(acl)) {
+      const Identity named = any();
+      acl.push_back({1U << random.below(5), named.scheme, named.id});
+    }
+    const uint32_t id = indexed.table.acquire(acl);
+    ASSERT_NE(indexed.index_of(*indexed.table.get(id)), nullptr);
+    const Identities who = {any(), any()};
+    const uint32_t wanted = 1U << random.below(5);
+    const bool by_list = acl_permits(acl, wanted, who, indexed);
+    ASSERT_EQ(acl_permits(*indexed.table.get(id), wanted, who, indexed), by_list) << "round " << round;
+    granted += by_list ? 1 : 0;
+    indexed.table.release(id);
+  }
+  EXPECT_GT(granted, 500);
+  EXPECT_LT(granted, 2500);
+  EXPECT_EQ(indexed.table.memory_bytes(), 0U);
+}
+
+TEST(AclRules, AuthExpandsToALimitedList) {
+  Identities who;
+  for (int n = 0; n < 1000; ++n) who.push_back({"digest", std::to_string(n) + ":h"});
+  Acl acl;
+  for (uint32_t n = 0; n < 250; ++n) acl.push_back({n, "auth", ""});
+  EXPECT_EQ(fix_up_acl(acl, who)->size(), 250'000U);
+  acl.push_back({250, "auth", ""});
+  EXPECT_FALSE(fix_up_acl(acl, who).has_value());
+}
 
 TEST(AclRules, ValidIds) {  // ProviderRegistry of 3.8.0: ip and digest; world is built in
   EXPECT_TRUE(valid_acl_id("world", "anyone"));

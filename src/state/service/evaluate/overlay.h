@@ -70,6 +70,7 @@ class Overlay final : public AclFiles {
   bool keeps_data(std::string_view path) const;
   // As it will be. Good until the next edit.
   BytesView acl_file(std::string_view name) const override;
+  const AclIndex* index_of(const Acl& acl) const override { return state_.index_of(acl); }
   // Says that the pending node at `path` is an ephemeral of `owner`. REQUIRES: edit(path) was called.
   void note_ephemeral(SessionId owner, std::string_view path);
 
