@@ -119,8 +119,8 @@ bool Keyspace::apply_some(const ChangeFact& fact, Partial& at, Budget& budget) {
   for (; at.place < fact.writes.size(); ++at.place) {
     if (budget.is_spent()) return false;
     if (const auto* const put = std::get_if<PutFact>(&fact.writes[at.place])) {
-      write(*put, fact.revision, at.place);
-      budget.spend(2 * cost::kUpdate + put->value.size() / 2);
+      const size_t bytes = put->key.size() + write(*put, fact.revision, at.place).value_size();
+      budget.spend(2 * cost::kUpdate + bytes / 2);
     } else if (!delete_some(std::get<Span>(fact.writes[at.place]), fact.revision, at, budget)) {
       return false;
     }
@@ -129,7 +129,7 @@ bool Keyspace::apply_some(const ChangeFact& fact, Partial& at, Budget& budget) {
   return true;
 }
 
-void Keyspace::write(const PutFact& put, int64_t revision, uint32_t place) {
+const Version& Keyspace::write(const PutFact& put, int64_t revision, uint32_t place) {
   Key* const key = key_named(put.key);
   const Version* const before = existing(key->newest);
   CONCLAVE_ASSERT(put.version == (before == nullptr ? 1 : before->put().version + 1));
@@ -139,6 +139,7 @@ void Keyspace::write(const PutFact& put, int64_t revision, uint32_t place) {
       add_version(key, {put.key, value, put.create_revision, revision, put.version, put.lease}, place);
   add_to_history(version);
   move_to_lease(*version);
+  return *version;
 }
 
 bool Keyspace::delete_some(Span deletion, int64_t revision, Partial& at, Budget& budget) {
@@ -146,7 +147,7 @@ bool Keyspace::delete_some(Span deletion, int64_t revision, Partial& at, Budget&
     Version* const version = add_version(last.key, {.key = last.key->name(), .mod_revision = revision}, at.place);
     add_to_history(version);
     move_to_lease(*version);
-    budget.spend(last.lease() == 0 ? cost::kUpdate / 2 : 2 * cost::kUpdate);
+    budget.spend((last.lease() == 0 ? cost::kUpdate / 2 : 2 * cost::kUpdate) + last.key->size / 2);
     return false;
   };
   size_t looked_at = 0;
@@ -180,6 +181,7 @@ bool Keyspace::apply_some(const LeaseEndFact& fact, Budget& budget) {
     if (budget.is_spent()) return false;
     Key* const key = *keys.begin();
     add_to_history(add_version(key, {.key = key->name(), .mod_revision = fact.revision}, 0));
+    budget.spend(key->size / 2);
   }
   tell_lease_walks(fact.lease, lease->second.ttl_seconds);
   leases_digest_ -= digest_of(fact.lease, lease->second.ttl_seconds);
@@ -334,7 +336,8 @@ uint64_t Keyspace::compacted_bytes_from(uint64_t position) const {
 }
 
 // The version itself stays as a part of the base, unless it is a deletion; all that it has replaced goes.
-void Keyspace::sweep(size_t versions) {
+size_t Keyspace::sweep(size_t versions) {
+  const uint64_t swept_before = swept_, bytes_before = bytes_;
   for (; versions > 0 && can_sweep(); --versions, ++swept_) {
     Version* const version = history_.front().version;
     history_.pop_front();
@@ -349,6 +352,7 @@ void Keyspace::sweep(size_t versions) {
       ::operator delete(key);
     }
   }
+  return (swept_ - swept_before) * cost::kUpdate + (bytes_before - bytes_) / 4;
 }
 
 void Keyspace::free_from(Version* version) {
@@ -372,7 +376,7 @@ bool Keyspace::defragment(Bytes* next, Budget& budget) {
     moved->newest->key = moved;
     if (version->lease() != 0) replace_in(leases_.at(version->lease()).keys.find(key), moved);
     replace_in(place, moved);
-    budget.spend(cost::kUpdate + version->allocated_bytes());
+    budget.spend(cost::kUpdate + key->size + version->allocated_bytes());
     ::operator delete(version);
     ::operator delete(key);
   }

@@ -49,8 +49,9 @@ class Keyspace {
   std::optional<Verdict> apply(const Fact& fact, Budget& budget);
   // No snapshot may begin meanwhile.
   bool is_applying() const { return partial_.has_value(); }
-  // Frees up to so many compacted versions, except those that a pin or a snapshot still needs.
-  void sweep(size_t versions);
+  // Frees up to so many compacted versions, except those that a pin or a snapshot still needs. Returns an
+  // estimate of the work.
+  size_t sweep(size_t versions);
   bool can_sweep() const { return swept_ < first_kept_ && swept_ < first_needed(); }
   // As it was before the first fact. REQUIRES: no snapshot is being taken.
   void clear();
@@ -86,7 +87,7 @@ class Keyspace {
       if (!is_first && budget.is_spent()) return *next = (*key)->name(), std::nullopt;
       const size_t before = (*looked_at)++;
       const Version* const version = (*key)->newest->at(moment, looked_at);
-      budget.spend((*looked_at - before) * 2 * cost::kStep);
+      budget.spend((*looked_at - before) * 2 * cost::kStep + (*key)->size / 8);
       if (version != nullptr && test(*version)) return true;
       if (span.is_one_key()) break;
     }
@@ -181,7 +182,7 @@ class Keyspace {
   void apply_one(const AnnounceRequest& fact, Verdict* verdict);
   void apply_one(const ImportRequest& fact, Verdict* verdict);
   void apply_one(const RestoreRequest& fact, Verdict* verdict);
-  void write(const PutFact& put, int64_t revision, uint32_t place);
+  const Version& write(const PutFact& put, int64_t revision, uint32_t place);
   // Made without a version if it is not there.
   Key* key_named(BytesView name);
   // Makes it the newest version of its key. Leases are the caller's business.

@@ -283,6 +283,39 @@ TEST(KeyspaceTest, ALargeDeletionTakesManySlicesAndNoMemory) {
 }
 
 // Thousands of keys, so that stretches of the census split and go, and the overlay purges.
+TEST(KeyspaceTest, AValueThatAPutKeepsIsSeenBeforeItIsAppliedAndCountsAsWork) {
+  Master master(/*lag=*/10);
+  const Bytes value(1 << 20, 'v');
+  const auto has_value = [&](const char* key, const Bytes& expected) {
+    TxnRequest test;
+    test.compare.push_back({.target = CompareTarget::value, .key = key, .value = expected});
+    return master.run(test).branches == master.run(TxnRequest{}).branches;
+  };
+  const auto keep = [](const char* key) { return PutRequest{.key = key, .ignore_value = true}; };
+  master.run(txn(put("a", value), put("b", value), put("c", value)));
+  master.apply_all();
+  master.run(txn(put("b", "pending")));
+  for (int n = 0; n < 2; ++n) {
+    master.run(txn(keep("a"), keep("b")));
+    EXPECT_TRUE(has_value("a", value));
+    EXPECT_TRUE(has_value("b", "pending"));
+  }
+  master.apply_all();
+  master.slice = 500'000;
+  master.run(txn(keep("a"), keep("c")));
+  master.apply_all();
+  EXPECT_EQ(master.slices, 1U);
+}
+
+TEST(KeyspaceTest, TheDeletionOfLongKeysTakesManySlices) {
+  Master master;
+  for (char name = 'a'; name < 'k'; ++name) master.run(txn(put(Bytes(1 << 20, name))));
+  master.slice = 500'000;
+  master.run(txn(DeleteRequest{.key = "a", .range_end = "z"}));
+  EXPECT_EQ(master.keyspace.key_count(), 0U);
+  EXPECT_GE(master.slices, 9U);
+}
+
 TEST(KeyspaceTest, CountsAndLargeDeletionsAreAsIfEachKeyWereLookedAt) {
   Random random(1);
   Master prompt, late(12);

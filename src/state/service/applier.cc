@@ -200,7 +200,10 @@ bool Applier::prepare(ServiceState& state, const KeysTxn& fact, Budget& budget) 
   constexpr size_t kSweptVersions = 32;  // also where no replica ticks, as in a restore
   const auto decoded = keys::decode_fact(fact.encoded);
   CONCLAVE_ASSERT(decoded.has_value());
-  if (!state.keyspace.is_applying()) state.keyspace.sweep(kSweptVersions);
+  for (size_t n = 0; n < kSweptVersions && !state.keyspace.is_applying() && state.keyspace.can_sweep(); ++n) {
+    budget.spend(state.keyspace.sweep(1));
+    if (budget.is_spent()) break;
+  }
   state.keys_verdict = state.keyspace.apply(*decoded, budget);
   return state.keys_verdict.has_value();
 }

@@ -175,7 +175,7 @@ const keys::Keyspace& Service::keyspace() const {
 }
 bool Service::sweep_keys(Budget& budget) {
   keys::Keyspace& keyspace = impl_->state.keyspace;
-  for (; keyspace.can_sweep() && !budget.is_spent(); budget.spend(cost::kUpdate)) keyspace.sweep(1);
+  while (keyspace.can_sweep() && !budget.is_spent()) budget.spend(keyspace.sweep(1));
   return !keyspace.can_sweep();
 }
 

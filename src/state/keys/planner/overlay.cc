@@ -6,6 +6,7 @@ namespace conclave::keys {
 namespace {
 
 constexpr size_t kPurgeKeysMin = 1000;
+constexpr size_t kPurgeBytesMin = 1 << 20;
 
 }  // namespace
 
@@ -23,9 +24,10 @@ bool Overlay::is_purged(const Version& applied) const {
          (purged_leases_.contains(applied.lease()) || purged_spans_.covers({applied.key->name(), {}}));
 }
 
-Entry Overlay::entry_of(const Keys::value_type& pending) {
+Entry Overlay::entry_of(const Keys::value_type& pending) const {
   Entry entry = Entry::of(pending.second.kv);
   entry.key = pending.first;
+  if (pending.second.has_applied_value) entry.value = keyspace_.find(entry.key)->value();
   return entry;
 }
 
@@ -103,23 +105,34 @@ std::optional<std::pair<BytesView, BytesView>> Overlay::bounds_of(int64_t lease)
   return bounds;
 }
 
-void Overlay::write(const Entry& entry) {
+void Overlay::write(const Entry& entry, bool keeps_value) {
   KeyValue kv{{}, entry.create_revision, entry.mod_revision, entry.version, Bytes(entry.value), entry.lease};
   auto pending = keys_.lower_bound(entry.key);
   if (pending == keys_.end() || pending->first != entry.key)
-    pending = keys_.emplace_hint(pending, entry.key, PendingKey());
+    pending = keys_.emplace_hint(pending, entry.key, PendingKey{.has_applied_value = true});
+  if (keeps_value) kv.value = std::move(pending->second.kv.value);
   if (pending->second.kv.lease != 0) leased_.erase({pending->second.kv.lease, pending->first});
   if (kv.lease != 0) leased_.emplace(kv.lease, pending->first);
   if (pending->second.stamp != stamp_) written_keys_.emplace_back(stamp_, pending);
-  pending->second = {stamp_, std::move(kv)};
+  pending->second = {stamp_, std::move(kv), keeps_value && pending->second.has_applied_value};
 }
 
 bool Overlay::are_few(size_t keys, const Budget& budget) {
   return keys <= 1 || ((deletions_ += keys) < kPurgeKeysMin && std::cmp_less(keys * cost::kUpdate, budget.left()));
 }
 
+bool Overlay::add_deletion(const Version& applied, std::vector<BytesView>* keys) {
+  if (is_overridden(applied)) return true;
+  if (deleted_bytes_ += applied.key->size; deleted_bytes_ > kPurgeBytesMin) return false;
+  keys->push_back(applied.key->name());
+  return true;
+}
+
 void Overlay::write_deletions(const std::vector<BytesView>& keys, Budget& budget) {
-  for (const BytesView key : keys) write({.key = key});
+  for (const BytesView key : keys) {
+    write({.key = key});
+    budget.spend(key.size());
+  }
   budget.spend((1 + keys.size() + purges_.size()) * cost::kUpdate);
 }
 
@@ -128,14 +141,10 @@ void Overlay::delete_keys(Span span, Budget& budget) {
   for (auto one = keys_.lower_bound(span.key); one != keys_.end() && !span.ends_before(one->first); ++one) {
     if (one->second.kv.version != 0) keys.emplace_back(one->first);
   }
-  if (are_few(keyspace_.extent(span), budget)) {
-    keyspace_.for_each(span, {}, [&](const Version& version) {
-      if (!is_overridden(version)) keys.push_back(version.key->name());
-      return true;
-    });
-  } else {
-    add_purge({stamp_, Bytes(span.key), Bytes(span.end), 0});
-  }
+  bool are_listed = are_few(keyspace_.extent(span), budget);
+  if (are_listed)
+    keyspace_.for_each(span, {}, [&](const Version& one) { return are_listed = add_deletion(one, &keys); });
+  if (!are_listed) add_purge({stamp_, Bytes(span.key), Bytes(span.end), 0});
   write_deletions(keys, budget);
 }
 
@@ -145,14 +154,10 @@ void Overlay::end_lease(int64_t lease, Budget& budget) {
     keys.push_back(one->second);
   }
   grant_lease(lease, 0);
-  if (const auto applied = keyspace_.leases().find(lease); applied == keyspace_.leases().end()) {
-    // Its grant is pending too.
-  } else if (are_few(applied->second.keys.size(), budget)) {
-    for (const Key* const key : applied->second.keys) {
-      if (!is_overridden(*key->newest)) keys.push_back(key->name());
-    }
-  } else {
-    add_purge({stamp_, {}, {}, lease});
+  if (const auto applied = keyspace_.leases().find(lease); applied != keyspace_.leases().end()) {
+    const Index& all = applied->second.keys;
+    const auto add = [&](const Key* key) { return add_deletion(*key->newest, &keys); };
+    if (!are_few(all.size(), budget) || !std::ranges::all_of(all, add)) add_purge({stamp_, {}, {}, lease});
   }
   write_deletions(keys, budget);
 }

@@ -38,12 +38,12 @@ class Overlay final : public View {
   // The changes that follow are of the fact with this number, which is higher than those before.
   void begin(uint64_t stamp) {
     stamp_ = stamp;
-    deletions_ = 0;
+    deletions_ = deleted_bytes_ = 0;
   }
   void set_revision(int64_t revision) { revision_ = revision; }
   void set_compacted(int64_t revision) { compacted_ = revision; }
-  // Version 0 deletes.
-  void write(const Entry& entry);
+  // Version 0 deletes. With `keeps_value`, the key exists and keeps its value, which is not copied.
+  void write(const Entry& entry, bool keeps_value = false);
   // Both take their work from the budget.
   void delete_keys(Span span, Budget& budget);
   void end_lease(int64_t lease, Budget& budget);
@@ -55,7 +55,8 @@ class Overlay final : public View {
  private:
   struct PendingKey {
     uint64_t stamp = 0;
-    KeyValue kv;  // without its key
+    KeyValue kv;                     // without its key
+    bool has_applied_value = false;  // instead of the one in `kv`
   };
   struct PendingLease {
     uint64_t stamp = 0;
@@ -70,19 +71,22 @@ class Overlay final : public View {
   };
   using Keys = std::map<Bytes, PendingKey, std::less<>>;
 
-  static Entry entry_of(const Keys::value_type& pending);
+  Entry entry_of(const Keys::value_type& pending) const;
   void add_purge(Purge purge);
   bool is_purged(const Version& applied) const;
   bool is_overridden(const Version& applied) const { return is_purged(applied) || keys_.contains(applied.key->name()); }
   // Whether the fact may still enter so many deletions one by one.
   bool are_few(size_t keys, const Budget& budget);
+  // Appends an applied key that is to be deleted. Returns false if those so far are too long to copy.
+  bool add_deletion(const Version& applied, std::vector<BytesView>* keys);
   void write_deletions(const std::vector<BytesView>& keys, Budget& budget);
 
   const Keyspace& keyspace_;
   int64_t revision_;
   int64_t compacted_;
   uint64_t stamp_ = 0;
-  size_t deletions_ = 0;  // of that fact
+  size_t deletions_ = 0;      // of that fact
+  size_t deleted_bytes_ = 0;  // of their keys
   Keys keys_;
   std::set<std::pair<int64_t, BytesView>> leased_;  // those of keys_ that have a lease
   std::map<int64_t, PendingLease> leases_;

@@ -118,8 +118,8 @@ PutFact Planner::carry_out(const PutRequest& put) {
                      .lease = put.ignore_lease ? before.lease : put.lease,
                      .create_revision = before.create_revision,
                      .version = before.version + 1};
-  overlay_.write({fact.key, fact.keeps_value ? before.value : fact.value, fact.create_revision, overlay_.revision(),
-                  fact.version, fact.lease});
+  overlay_.write({fact.key, fact.value, fact.create_revision, overlay_.revision(), fact.version, fact.lease},
+                 fact.keeps_value);
   return fact;
 }
 
