@@ -11,6 +11,7 @@
 namespace conclave::state {
 
 void Applier::run() {
+  if (Budget all = Budget::unlimited(); state_.keyspace.can_sweep() && !state_.keys_verdict) make_room(state_, 0, all);
   applied_.outcome.ops.reserve(txn_.facts.size());
   for (const FactBody& fact : txn_.facts) std::visit([&](const auto& f) { apply(f); }, fact);
   if (txn_.call.number != 0 && state_.sessions.find(txn_.session) != nullptr) {  // not the fact that closed it
@@ -196,14 +197,23 @@ void Applier::apply(const ReleaseLockTxn& fact) {
   outcome(OpKind::release_lock, fact.path);
 }
 
+bool Applier::make_room(ServiceState& state, size_t at_least, Budget& budget) {
+  keys::Keyspace& keyspace = state.keyspace;
+  if (state.bytes_before_sweep == 0 && keyspace.can_sweep()) state.bytes_before_sweep = state.memory_bytes();
+  for (size_t swept = 0; keyspace.can_sweep(); ++swept) {
+    const bool has_grown = state.memory_bytes() > state.bytes_before_sweep;
+    if (budget.is_spent() || (swept >= at_least && !has_grown)) return !has_grown;
+    budget.spend(keyspace.sweep(1));
+  }
+  state.bytes_before_sweep = 0;
+  return true;
+}
+
 bool Applier::prepare(ServiceState& state, const KeysTxn& fact, Budget& budget) {
   constexpr size_t kSweptVersions = 32;  // also where no replica ticks, as in a restore
+  if (!state.keyspace.is_applying() && !make_room(state, kSweptVersions, budget)) return false;
   const auto decoded = keys::decode_fact(fact.encoded);
   CONCLAVE_ASSERT(decoded.has_value());
-  for (size_t n = 0; n < kSweptVersions && !state.keyspace.is_applying() && state.keyspace.can_sweep(); ++n) {
-    budget.spend(state.keyspace.sweep(1));
-    if (budget.is_spent()) break;
-  }
   state.keys_verdict = state.keyspace.apply(*decoded, budget);
   return state.keys_verdict.has_value();
 }

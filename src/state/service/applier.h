@@ -15,6 +15,10 @@ class Applier {
       : state_(state), txn_(txn), applied_(*applied) {}
 
   void run();
+  // Frees compacted keys, so that the state does not grow while some are left: the master has admitted a transaction by
+  // what it had freed itself, and a replay runs faster than any background job. Frees `at_least` versions if the budget
+  // allows. Returns false if it must be called again before the transaction.
+  static bool make_room(ServiceState& state, size_t at_least, Budget& budget);
   // Applies a slice of a fact of the keyspace ahead of run(). Returns true when it is complete.
   static bool prepare(ServiceState& state, const KeysTxn& fact, Budget& budget);
 

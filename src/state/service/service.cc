@@ -49,6 +49,7 @@ bool Service::prepare(const Transaction& txn, Budget& budget) {
   if (const auto* const fact = std::get_if<KeysTxn>(&txn.facts.front())) {
     return !is_next(impl_->state.last_zxid, txn.zxid) || Applier::prepare(impl_->state, *fact, budget);
   }
+  if (impl_->state.keyspace.can_sweep() && !Applier::make_room(impl_->state, 0, budget)) return false;
   budget.spend(2 * cost::kUpdate * count_changes(txn));
   return true;
 }
@@ -176,6 +177,7 @@ const keys::Keyspace& Service::keyspace() const {
 bool Service::sweep_keys(Budget& budget) {
   keys::Keyspace& keyspace = impl_->state.keyspace;
   while (keyspace.can_sweep() && !budget.is_spent()) budget.spend(keyspace.sweep(1));
+  if (!keyspace.can_sweep()) impl_->state.bytes_before_sweep = 0;
   return !keyspace.can_sweep();
 }
 

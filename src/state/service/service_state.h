@@ -69,8 +69,9 @@ struct ServiceState final : AclFiles {
   ChangeSet changes;                     // since a snapshot wrote all nodes
   SubtreeMeter meter;
   mutable FrozenNodes frozen;
-  uint64_t listed_bytes = 0;   // of memory, for the nodes in the lists of C3
-  uint64_t unchanged_sum = 0;  // of the digests of the nodes that are not among `changes`, if those are known
+  uint64_t listed_bytes = 0;        // of memory, for the nodes in the lists of C3
+  uint64_t unchanged_sum = 0;       // of the digests of the nodes that are not among `changes`, if those are known
+  uint64_t bytes_before_sweep = 0;  // memory_bytes() when compacted keys were first left to free; 0: none are
   std::vector<TablesWalk*> walks;
   ScrubPass scrub;
   keys::Scrub keys_scrub;                     // behind the nodes of a pass

@@ -38,6 +38,25 @@ TEST(KeysInServiceTest, TheyAreInTheDigestAndInASnapshotThatIsTakenWhileTheyChan
   EXPECT_EQ(loaded.keyspace().leases().at(7).keys.size(), 3U);
 }
 
+// As in a replay of the journal, which is faster than the job that frees compacted keys.
+TEST(KeysInServiceTest, TheStateDoesNotGrowWhileCompactedKeysAreLeftToFree) {
+  Cell cell;
+  ask(cell, keys::AnnounceRequest{1, "http://a:1"});
+  uint64_t first_peak = 0;
+  for (int round = 0; round < 5; ++round) {
+    for (int batch = 0; batch < 20; ++batch) {
+      keys::TxnRequest puts;
+      for (int n = 0; n < 128; ++n)
+        puts.success.push_back({put(std::to_string(100'000 * round + 128 * batch + n + 100'000))});
+      ask(cell, puts);
+    }
+    if (round == 0) first_peak = cell.service.memory_bytes();
+    EXPECT_LT(cell.service.memory_bytes(), first_peak * 11 / 10) << "round " << round;
+    ask(cell, txn(keys::DeleteRequest{.key = "0", .range_end = "9"}));
+    ask(cell, keys::CompactRequest{ask(cell, txn(put("last"))).revision});
+  }
+}
+
 TEST(KeysInServiceTest, NoFlippedBitOfASnapshotGivesOtherKeys) {
   Cell cell;
   fill(cell);
