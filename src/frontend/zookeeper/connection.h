@@ -129,6 +129,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
     return &output_;
   }
   size_t room(bool recheck) override;
+  bool lacks_memory() const override { return lacks_memory_; }
   void answered_by(std::unique_ptr<LongAnswer> rest) override;
   void progressed() override;
   void part() override;
@@ -205,6 +206,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   bool resumed_ = false;                  // the client came with its session
   bool any_frame_ = false;
   bool paused_ = false;
+  bool lacks_memory_ = false;
   bool frames_held_ = false;  // the frame reader was stopped
   bool in_on_data_ = false;
   bool flush_asked_ = false;

@@ -54,7 +54,8 @@ size_t Connection::queued_bytes() const {
 
 void Connection::check_memory() {
   unsent_max_ = hub_->settings.limits.unsent_bytes_pause;
-  if (hub_->buffers.is_flooded()) unsent_max_ = std::min(unsent_max_, kShortBytes);
+  lacks_memory_ = hub_->buffers.is_flooded();
+  if (lacks_memory_) unsent_max_ = std::min(unsent_max_, kShortBytes);
 }
 
 size_t Connection::room(bool recheck) {

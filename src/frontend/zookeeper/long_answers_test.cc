@@ -78,6 +78,26 @@ TEST_F(LongAnswersTest, ManyReadersShareTheLimitAndNoneIsDropped) {
   for (TestClient& client : clients) EXPECT_EQ(names(client), 300u);
 }
 
+// Each reader keeps another version of the data alive.
+TEST_F(LongAnswersTest, ReadersOfANodeThatChangesWaitAndNoneIsDropped) {
+  start({.limits = {.unsent_bytes_pause = 10'000, .unsent_bytes_max = 1'000'000, .long_answers_bytes_max = 4'000'000}});
+  TestClient other = connected();
+  other.create("/a");
+  std::vector<TestClient> clients;
+  for (int round = 0; round < 2000; ++round, executor.advance(Duration::millis(10))) {
+    if (round % 5 == 0) set("/a", Bytes(400'000, static_cast<char>(round)));
+    if (round % 5 == 0 && clients.size() < 30) {
+      clients.emplace_back(connected()).pipe().stuck = true;
+      clients.back().send_raw(TestClient::request(1, OpCode::get_data, PathWatchRequest{"/a"}));
+    }
+    for (TestClient& client : clients) client.pipe().unsent -= std::min<size_t>(client.pipe().unsent, 2000);
+  }
+  for (TestClient& client : clients) {
+    ASSERT_FALSE(client.closed());
+    EXPECT_EQ(body_of<wire::GetDataResponse>(client.next()).stat.data_length, 400'000);
+  }
+}
+
 TEST_F(LongAnswersTest, AreNotForWhoMayNotReadTheNode) {
   TestClient owner = connected(), stranger = connected();
   owner.authenticate("digest", "u:p");

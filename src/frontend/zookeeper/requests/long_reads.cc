@@ -7,14 +7,15 @@ namespace {
 
 using wire::OpCode;
 
+constexpr size_t kWaitingBytesMin = 4 << 10;
+
 // A reply that is made in one piece, and may be as long as a request. If it is long, it waits while memory is short.
 class WholeRead final : public LongRead {
  public:
   WholeRead(Hub& hub, OpCode op, BytesView body) : LongRead(body), hub_(hub), op_(op) {}
 
   env::Progress prepare(const ReadContext& reader, Budget& budget, bool may_wait) override {
-    constexpr size_t kShortBytes = 4 << 10;
-    const auto must_wait = [&] { return may_wait && size_ > kShortBytes && hub_.buffers.is_flooded(); };
+    const auto must_wait = [&] { return may_wait && size_ > kWaitingBytesMin && hub_.buffers.is_flooded(); };
     if (must_wait()) return env::Progress::blocked;
     Bytes reply;
     wire::Reader in(body_);
@@ -37,7 +38,44 @@ class WholeRead final : public LongRead {
   Bytes reply_;
 };
 
+// A getData while memory is short. A long one waits before it begins, since it keeps the data alive if the node
+// changes.
+class DataRead final : public LongRead {
+ public:
+  DataRead(Hub& hub, BytesView body) : LongRead(body), hub_(hub) {}
+
+  env::Progress prepare(const ReadContext& reader, Budget&, bool may_wait) override {
+    if (may_wait && hub_.buffers.is_flooded() && is_long(reader)) return env::Progress::blocked;
+    wire::Reader in(body_);
+    wire::Writer writer(&head_);
+    const wire::ErrorCode code = run_read(OpCode::get_data, &in, reader, &writer, &tail_);
+    size_ = head_.size() + tail_.bytes;
+    return code == wire::ErrorCode::ok ? env::Progress::done : fail(code);
+  }
+  Left write(size_t size, Budget& budget, Bytes* out) override {
+    out->append(std::exchange(head_, {}));
+    return tail_.answer == nullptr ? Left::nothing : tail_.answer->write(size, budget, out);
+  }
+  size_t count_bytes(Budget& budget) const override {
+    return head_.size() + (tail_.answer == nullptr ? 0 : tail_.answer->count_bytes(budget));
+  }
+
+ private:
+  bool is_long(const ReadContext& reader) const {
+    wire::Reader in(body_);
+    const auto path = in.get<wire::PathWatchRequest>().path;
+    if (!in.ok() || !path) return false;
+    const auto node = reader.state.get(*path, reader.who);
+    return node && node->data.size() > kWaitingBytesMin;
+  }
+
+  Hub& hub_;
+  Bytes head_;
+  ReplyTail tail_;
+};
+
 std::unique_ptr<LongRead> begin_long_read(Hub& hub, OpCode op, SessionId session, BytesView body) {
+  if (op == OpCode::get_data) return std::make_unique<DataRead>(hub, body);
   if (op == OpCode::multi_read) return begin_multi_read(hub, body);
   if (op == OpCode::get_ephemerals) return begin_get_ephemerals(hub, session, body);
   if (op == OpCode::set_watches || op == OpCode::set_watches2) return begin_set_watches(op, body);

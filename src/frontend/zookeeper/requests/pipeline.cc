@@ -341,7 +341,8 @@ void Pipeline::answer(const PendingRequest& pending) {
 void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
   if (pending.op == OpCode::ping) return send_header(pending, ErrorCode::ok);
   if (parting_ != nullptr && answer_parting(pending, body)) return;
-  if (long_read_weight(pending) > 0) return start_long_read(pending, body);
+  const bool may_have_to_wait = pending.op == OpCode::get_data && host_->lacks_memory() && outstanding() == 0;
+  if (long_read_weight(pending) > 0 || may_have_to_wait) return start_long_read(pending, body);
   reply_to_read(pending, body, nullptr);
 }
 

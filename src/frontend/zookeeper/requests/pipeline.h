@@ -60,6 +60,8 @@ class PipelineHost {
   virtual Bytes* output() = 0;
   // How many more bytes the output should take. `recheck`: memory may have become short since the last input.
   virtual size_t room(bool recheck) = 0;
+  // Memory was short at the last input, or at the last recheck.
+  virtual bool lacks_memory() const = 0;
   // The output ends with the head of an answer, and this is the rest.
   virtual void answered_by(std::unique_ptr<LongAnswer> rest) = 0;
   // Something was appended, or room was made, outside on_request.
