@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/uio.h>
 #include <utility>
@@ -15,7 +17,10 @@ namespace {
 constexpr size_t kJoinBelow = 4 << 10;   // smaller writes are copied behind their predecessor
 constexpr size_t kJoinedMax = 16 << 10;  // until it is this long
 constexpr size_t kPartsMax = 64;         // of one sendmsg
-constexpr int kReadsPerTurnMax = 4;      // full buffers; then others get their turn
+// What the kernel keeps for a client beyond the bytes in flight. By default it takes megabytes, which count against a
+// container's limit and make a slow reader look stalled.
+constexpr int kClientUnsentBytes = 512 << 10;
+constexpr int kReadsPerTurnMax = 4;  // full buffers; then others get their turn
 // One read of a client. Even of the shortest requests, so many bytes take only a few milliseconds.
 constexpr size_t kClientReadBytes = 32 << 10;
 constexpr size_t kSentTogetherBytesMax = 64 << 10;  // a longer send is made alone, so that the loop can stop after it
@@ -48,6 +53,9 @@ void TcpStream::keep() {
 
 void TcpStream::set_priority(env::Priority priority) {
   priority_ = priority;
+  if (priority == env::Priority::client) {
+    setsockopt(fd_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kClientUnsentBytes, sizeof(kClientUnsentBytes));
+  }
   loop_.set_always_served(this, priority == env::Priority::peer && watched_);
 }
 
