@@ -59,6 +59,44 @@ TEST_F(EtcdServerTest, WritesThatPileUpAreRefusedAndThoseWithoutAnOutcomeTimeOut
   EXPECT_EQ(world.server->figures().under_way, 0U);
 }
 
+TEST(EtcdSearches, WaitForEachOtherAndAreNotSentOnceTheyHaveTimedOut) {
+  World world;
+  Client client(world);
+  world.replica.hold = true;
+  keys::TxnRequest search = txn(put("count"));
+  search.compare.resize(100, {.key = "x", .range_end = "y"});
+  const uint64_t first = client.call(Method::txn, search), second = client.call(Method::txn, search);
+  const uint64_t plain = client.call(Method::put, put("a"));
+  world.replica.hold = false;
+  world.replica.let_go();
+  EXPECT_EQ(client.status(first), "");
+  EXPECT_EQ(client.status(plain), "");
+  EXPECT_EQ(client.status(second), "open");
+  world.executor.advance({});
+  EXPECT_EQ(client.status(second), "");
+
+  world.replica.hold = true;
+  for (int i = 0; i < 5; ++i) client.call(Method::txn, search);
+  world.executor.advance(Duration::seconds(8));
+  world.replica.hold = false;
+  world.replica.let_go();
+  world.executor.advance({});
+  EXPECT_EQ(world.replica.state().keyspace().find("count")->put().version, 3);
+  EXPECT_EQ(world.server->figures().under_way, 0U);
+}
+
+TEST(EtcdBarrier, ManyReadsBehindItAreAnsweredOverSeveralTurns) {
+  World world;
+  Client client(world);
+  world.replica.hold_syncs = true;
+  for (int i = 0; i < 2000; ++i) client.call(Method::range, keys::RangeRequest{.key = "a"});
+  world.replica.complete_syncs();
+  EXPECT_GT(world.server->figures().under_way, 1000U);
+  world.executor.advance({});
+  EXPECT_EQ(client.status(2000), "");
+  EXPECT_EQ(world.server->figures().under_way, 0U);
+}
+
 TEST_F(EtcdServerTest, AReplicaThatHasLeftDoesNotAnswerFromTheStateBeforeTheWrite) {
   world.replica.hold = true;
   const uint64_t call = client.call(Method::put, put("a"));

@@ -43,6 +43,28 @@ void with_message(const Call& call, const keys::Header& header, keys::TxnRespons
   std::visit(Overloaded{complete, [](std::monostate&) {}}, response.responses.front().response);
 }
 
+// Returns about how many keys the master has to look at for the ranges that a transaction compares or deletes.
+size_t keys_searched_by(const keys::TxnRequest& txn, const keys::Keyspace& keyspace) {
+  constexpr size_t kRangesMax = 16;  // counting more would take long itself
+  constexpr size_t kKeysPerRange = 200;
+  size_t ranges = 0, keys = 0;
+  const auto add = [&](keys::Span span) {
+    if (span.is_one_key()) return;
+    keys += ++ranges > kRangesMax ? Cell::kSearchedKeysMax : kKeysPerRange + keyspace.extent(span);
+  };
+  const auto add_compares = [&](const keys::TxnRequest& one) {
+    for (const keys::Compare& compare : one.compare) add(span_of(compare));
+  };
+  add_compares(txn);
+  keys::all_operations(txn, [&](const keys::Operation& operation) {
+    std::visit(Overloaded{add_compares, [&](const keys::DeleteRequest& deletion) { add(span_of(deletion)); },
+                          [](const auto&) {}},
+               operation.request);
+    return true;
+  });
+  return keys;
+}
+
 std::string note_of_changes(const keys::Verdict& verdict) {
   return verdict.changed ? fmt::format("; the changes are made, in revision {}", verdict.revision) : "";
 }
@@ -101,8 +123,8 @@ void KvCalls::answer_read(const CallPtr& call, keys::TxnRequest txn, size_t byte
 void KvCalls::write(CallPtr call, keys::Request request) {
   Bytes encoded = encode(request);
   const size_t bytes = encoded.size();
-  cell_.ask(std::move(encoded), [this, call = std::move(call), request = std::move(request),
-                                 bytes](Cell::Answer answer) mutable {
+  const size_t searched = keys_searched_by(std::get<keys::TxnRequest>(request.body), cell_.keyspace());
+  auto done = [this, call, request = std::move(request), bytes](Cell::Answer answer) mutable {
     auto& txn = std::get<keys::TxnRequest>(request.body);
     if (cell_.records()) record(*call, txn, answer);
     if (!answer || answer->code != keys::Code::ok) return call->finish(status_of(answer));
@@ -116,7 +138,9 @@ void KvCalls::write(CallPtr call, keys::Request request) {
     api::Status status = api::status_of(response.error());
     status.text += note_of_changes(*answer);
     call->finish(status);
-  });
+  };
+  if (searched == 0) return cell_.ask(std::move(encoded), std::move(done));
+  cell_.ask_in_turn(std::move(call), searched, std::move(encoded), std::move(done));
 }
 
 std::expected<keys::Response, keys::Code> KvCalls::respond(const Call& call, const keys::TxnRequest& txn,

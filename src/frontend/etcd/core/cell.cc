@@ -7,6 +7,8 @@
 namespace conclave::frontend::etcd {
 namespace {
 
+constexpr int64_t kAnswerCost = 5 * cost::kUpdate;
+
 // A replica that has left the cell learns of a fact that it will never apply, and cannot read the response.
 Cell::Answer answer_of(const replica::Reply& reply) {
   const state::Outcome& outcome = reply.outcome;
@@ -68,40 +70,101 @@ void Cell::note_slow_reader(const Call& call) {
                {{"client", call.start().address}});
 }
 
-void Cell::ask(Bytes request, std::move_only_function<void(Answer)> done) {
-  if (!context_.replica.serving()) return done(std::unexpected(status_of(api::Trouble::no_leader)));
-  const size_t bytes = request.size();
-  if (!has_room_for(bytes)) return done(std::unexpected(status_of(api::Trouble::too_many_requests)));
+api::Status Cell::take(size_t bytes) {
+  if (!context_.replica.serving()) return status_of(api::Trouble::no_leader);
+  if (!has_room_for(bytes)) return status_of(api::Trouble::too_many_requests);
   ++under_way_;
   buffers_.add_in_flight(bytes);
-  context_.replica.submit({.body = state::KeysRequest{std::move(request)}},
-                          alive_.guard([this, bytes, done = std::move(done)](const replica::Reply& reply) mutable {
-                            --under_way_;
-                            buffers_.remove_in_flight(bytes);
-                            done(answer_of(reply));
-                          }));
+  return {};
+}
+
+void Cell::release(size_t bytes) {
+  --under_way_;
+  buffers_.remove_in_flight(bytes);
+}
+
+void Cell::ask(Bytes request, Done done) {
+  if (api::Status refusal = take(request.size()); !refusal.ok()) return done(std::unexpected(std::move(refusal)));
+  submit(std::move(request), std::move(done));
+}
+
+// Answers that change nothing pile up while a large change before them is applied, and then come all at once.
+void Cell::submit(Bytes request, Done done) {
+  auto complete = [this, bytes = request.size(), done = std::move(done)](const replica::Reply& reply) mutable {
+    Answer answer = answer_of(reply);
+    if (answer && answer->changed) return release(bytes), done(std::move(answer));
+    run_soon([this, bytes, done = std::move(done), answer = std::move(answer)]() mutable {
+      release(bytes);
+      done(context_.replica.healing() ? std::unexpected(status_of(api::Trouble::timed_out)) : std::move(answer));
+    });
+  };
+  context_.replica.submit({.body = state::KeysRequest{std::move(request)}}, alive_.guard(std::move(complete)));
+}
+
+void Cell::ask_in_turn(CallPtr call, size_t keys, Bytes request, Done done) {
+  if (api::Status refusal = take(request.size()); !refusal.ok()) return done(std::unexpected(std::move(refusal)));
+  searches_.push_back({std::move(call), keys, std::move(request), std::move(done)});
+  submit_searches();
+}
+
+void Cell::submit_searches() {
+  while (!searches_.empty() && (searched_keys_ == 0 || searched_keys_ + searches_.front().keys <= kSearchedKeysMax)) {
+    Search search = std::move(searches_.front());
+    searches_.pop_front();
+    searched_keys_ += search.keys;
+    Done done = [this, keys = search.keys, done = std::move(search.done)](Answer answer) mutable {
+      searched_keys_ -= keys;
+      done(std::move(answer));
+      if (!searches_.empty()) context_.executor.post(alive_.guard([this] { submit_searches(); }));
+    };
+    if (search.call->is_open() && context_.replica.serving()) {
+      submit(std::move(search.request), std::move(done));
+      continue;
+    }
+    due_.push_back([this, bytes = search.request.size(), done = std::move(done)]() mutable {
+      release(bytes);
+      done(std::unexpected(status_of(api::Trouble::timed_out)));
+    });
+    job_.wake();
+  }
 }
 
 void Cell::after_sync(CallPtr call, size_t request_bytes, Task then) {
-  if (!context_.replica.serving()) return call->finish(api::Trouble::no_leader);
-  if (!has_room_for(request_bytes)) return call->finish(api::Trouble::too_many_requests);
-  ++under_way_;
-  buffers_.add_in_flight(request_bytes);
+  if (const api::Status refusal = take(request_bytes); !refusal.ok()) return call->finish(refusal);
   if (gathered_.empty()) context_.executor.post(alive_.guard([this] { sync_gathered(); }));
   gathered_.push_back({std::move(call), request_bytes, std::move(then)});
 }
 
 void Cell::sync_gathered() {
   context_.replica.sync(alive_.guard([this, all = std::exchange(gathered_, {})](const replica::Reply& reply) mutable {
-    const api::Status status =
-        reply.outcome.code == state::Code::ok ? why_unreadable() : status_of(api::Trouble::timed_out);
-    for (Waiting& one : all) {
-      --under_way_;
-      buffers_.remove_in_flight(one.bytes);
-      if (!status.ok()) one.call->finish(status);
-      if (one.call->is_open()) one.then();
+    for (Waiting& waiting : all) {
+      run_soon([this, one = std::move(waiting), holds = reply.outcome.code == state::Code::ok]() mutable {
+        release(one.bytes);
+        const api::Status status = holds ? why_unreadable() : status_of(api::Trouble::timed_out);
+        if (!status.ok()) one.call->finish(status);
+        if (one.call->is_open()) one.then();
+      });
     }
   }));
+}
+
+void Cell::run_soon(Task task) {
+  env::Jobs& jobs = context_.executor.jobs();
+  if (due_.empty() && jobs.left_in(env::Lane::events) > 0) {
+    jobs.charge(env::Lane::events, kAnswerCost);
+    return task();
+  }
+  due_.push_back(std::move(task));
+  job_.wake();
+}
+
+env::Progress Cell::run_due(Budget& budget) {
+  for (; !due_.empty() && !budget.is_spent(); budget.spend(kAnswerCost)) {
+    Task task = std::move(due_.front());
+    due_.pop_front();
+    task();
+  }
+  return env::done_if(due_.empty());
 }
 
 bool Cell::admits(Call& call, bool as_root) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <expected>
 #include <functional>
 #include <memory>
@@ -11,6 +12,7 @@
 
 #include "base/alive.h"
 #include "env/clients/client_buffers.h"
+#include "env/jobs.h"
 #include "frontend/etcd/core/call.h"
 #include "frontend/etcd/core/context.h"
 #include "frontend/etcd/settings.h"
@@ -22,13 +24,18 @@ class Cell {
  public:
   // The verdict, which may be a refusal; or why there is none.
   using Answer = std::expected<keys::Verdict, api::Status>;
+  using Done = std::move_only_function<void(Answer)>;
+  // Of all searches that this replica has sent to the master: about 20 ms of work.
+  static constexpr size_t kSearchedKeysMax = 200'000;
 
   Cell(const Context& context, const Settings& settings)
       : context_(context),
         settings_(settings),
         buffers_(context.clock, context.executor,
-                 {settings.limits.request_bytes_max, settings.limits.unsent_bytes_max, settings.limits.stall_timeout}) {
-  }
+                 {settings.limits.request_bytes_max, settings.limits.unsent_bytes_max, settings.limits.stall_timeout}),
+        job_(
+            context.executor, "answering etcd calls", [this](Budget& budget) { return run_due(budget); },
+            env::Lane::events) {}
 
   const Context& context() const { return context_; }
   const Settings& settings() const { return settings_; }
@@ -43,7 +50,10 @@ class Cell {
 
   // `request`: the bytes of a keys::Request. `done` is called when this replica has applied what the answer depends on,
   // and after a change before it applies anything else; maybe from inside.
-  void ask(Bytes request, std::move_only_function<void(Answer)> done);
+  void ask(Bytes request, Done done);
+  // The same for a transaction that makes the master look at about `keys` keys. All clients share the master's queue,
+  // so these wait here while those under way would keep it busy, and are not sent if their call ends meanwhile.
+  void ask_in_turn(CallPtr call, size_t keys, Bytes request, Done done);
   // `then` runs when this replica has all that was acknowledged anywhere before now, unless the call has ended by then,
   // or is ended for the lack of that. Those of one turn of the loop share a barrier.
   void after_sync(CallPtr call, size_t request_bytes, Task then);
@@ -71,13 +81,32 @@ class Cell {
     Task then;
   };
 
+  struct Search {
+    CallPtr call;
+    size_t keys;
+    Bytes request;
+    Done done;
+  };
+
   bool has_room_for(size_t bytes) const;
+  // Counts a request as under way, or returns why it is refused.
+  api::Status take(size_t bytes);
+  void release(size_t bytes);
+  void submit(Bytes request, Done done);
+  void submit_searches();
+  // Runs the task now, or in a later turn if many are due at once. They keep their order.
+  void run_soon(Task task);
+  env::Progress run_due(Budget& budget);
   void sync_gathered();
 
   const Context& context_;
   const Settings& settings_;
   env::ClientBuffers buffers_;
   std::vector<Waiting> gathered_;
+  std::deque<Search> searches_;  // not sent yet
+  size_t searched_keys_ = 0;     // of those that are sent
+  std::deque<Task> due_;
+  env::Job job_;
   size_t under_way_ = 0;
   Instant next_warning_{0};
   Alive alive_;
