@@ -106,6 +106,10 @@ std::optional<Verdict> Keyspace::apply(const Fact& fact, Budget& budget) {
                                  return apply_some(change, *partial_, budget);
                                },
                                [&](const LeaseEndFact& end) { return apply_some(end, budget); },
+                               [&](const UsersChange& change) {
+                                 budget.spend(users_.cost_of_change());
+                                 return users_.apply(change), true;
+                               },
                                [&](const auto& other) { return apply_one(other, &verdict), true; }};
   if (!std::visit(apply_slice, fact)) return std::nullopt;
   partial_.reset();
@@ -197,10 +201,6 @@ void Keyspace::tell_lease_walks(int64_t lease, int64_t ttl_seconds) {
     const auto [known, is_new] = former->ttls.try_emplace(lease, ttl_seconds);
     if (!is_new && known->second == 0) former->ttls.erase(known);  // it has come and gone
   }
-}
-
-void Keyspace::apply_one(const UsersChange& fact, Verdict*) {
-  users_.apply(fact);
 }
 
 void Keyspace::apply_one(const AnnounceRequest& fact, Verdict*) {

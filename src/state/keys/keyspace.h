@@ -178,7 +178,6 @@ class Keyspace {
   bool delete_some(Span deletion, int64_t revision, Partial& at, Budget& budget);
   void apply_one(const CompactRequest& fact, Verdict* verdict);
   void apply_one(const GrantRequest& fact, Verdict* verdict);
-  void apply_one(const UsersChange& fact, Verdict* verdict);
   void apply_one(const AnnounceRequest& fact, Verdict* verdict);
   void apply_one(const ImportRequest& fact, Verdict* verdict);
   void apply_one(const RestoreRequest& fact, Verdict* verdict);

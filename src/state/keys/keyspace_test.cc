@@ -316,6 +316,19 @@ TEST(KeyspaceTest, TheDeletionOfLongKeysTakesManySlices) {
   EXPECT_GE(master.slices, 9U);
 }
 
+TEST(KeyspaceTest, AGrantToALargeRoleCountsAsMoreWork) {
+  Master master;
+  master.run(UsersChange{.kind = UsersChange::Kind::add_role, .role = "r"});
+  UsersChange grant{.kind = UsersChange::Kind::grant_permission, .role = "r"};
+  for (int n = 0; n < 1000; ++n) {
+    grant.permission.key = "/prefix/" + std::to_string(n);
+    master.run(grant);
+  }
+  Budget budget(1000 * cost::kStep);
+  master.keyspace.apply(grant, budget);
+  EXPECT_TRUE(budget.is_spent());
+}
+
 TEST(KeyspaceTest, CountsAndLargeDeletionsAreAsIfEachKeyWereLookedAt) {
   Random random(1);
   Master prompt, late(12);

@@ -100,6 +100,8 @@ class Users {
   uint64_t digest() const;
   bool has_digest() const { return digest_.has_value(); }
   size_t bytes() const { return bytes_; }
+  // At most, as an estimate for a Budget: a change encodes its role twice.
+  size_t cost_of_change() const { return 4 * bytes_; }
   bool is_intact() const;
   Bytes encoded() const;
   // Faults the decoder on what encoded() does not give.

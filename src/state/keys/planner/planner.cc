@@ -210,6 +210,7 @@ Planner::Planned Planner::plan(const ListLeasesRequest&) {
 Planner::Planned Planner::plan(const UsersChange& change) {
   if (change.kind > UsersChange::Kind::revoke_permission) return refuse(Code::malformed);
   if (!is_root()) return refuse(Code::permission_denied);
+  context_.budget->spend(overlay_.users().cost_of_change());
   if (const Code code = overlay_.users().check(change); code != Code::ok) return refuse(code);
   overlay_.change_users(change);
   return change;
