@@ -1,5 +1,6 @@
 #include "frontend/etcd/core/cell.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
@@ -7,7 +8,10 @@
 namespace conclave::frontend::etcd {
 namespace {
 
-constexpr int64_t kAnswerCost = 5 * cost::kUpdate;
+// A request can name a key in every ten bytes. Longer ones mostly consist of values.
+size_t cost_of_answer(size_t request_bytes) {
+  return 4 * cost::kUpdate + std::min<size_t>(request_bytes, 2000) * cost::kUpdate / 10;
+}
 
 // A replica that has left the cell learns of a fact that it will never apply, and cannot read the response.
 Cell::Answer answer_of(const replica::Reply& reply) {
@@ -93,7 +97,7 @@ void Cell::submit(Bytes request, Done done) {
   auto complete = [this, bytes = request.size(), done = std::move(done)](const replica::Reply& reply) mutable {
     Answer answer = answer_of(reply);
     if (answer && answer->changed) return release(bytes), done(std::move(answer));
-    run_soon([this, bytes, done = std::move(done), answer = std::move(answer)]() mutable {
+    run_soon(bytes, [this, bytes, done = std::move(done), answer = std::move(answer)]() mutable {
       release(bytes);
       done(context_.replica.healing() ? std::unexpected(status_of(api::Trouble::timed_out)) : std::move(answer));
     });
@@ -121,7 +125,7 @@ void Cell::submit_searches() {
       submit(std::move(search.request), std::move(done));
       continue;
     }
-    due_.push_back([this, bytes = search.request.size(), done = std::move(done)]() mutable {
+    due_.emplace_back(cost_of_answer(0), [this, bytes = search.request.size(), done = std::move(done)]() mutable {
       release(bytes);
       done(std::unexpected(status_of(api::Trouble::timed_out)));
     });
@@ -138,7 +142,8 @@ void Cell::after_sync(CallPtr call, size_t request_bytes, Task then) {
 void Cell::sync_gathered() {
   context_.replica.sync(alive_.guard([this, all = std::exchange(gathered_, {})](const replica::Reply& reply) mutable {
     for (Waiting& waiting : all) {
-      run_soon([this, one = std::move(waiting), holds = reply.outcome.code == state::Code::ok]() mutable {
+      const size_t bytes = waiting.bytes;
+      run_soon(bytes, [this, one = std::move(waiting), holds = reply.outcome.code == state::Code::ok]() mutable {
         release(one.bytes);
         const api::Status status = holds ? why_unreadable() : status_of(api::Trouble::timed_out);
         if (!status.ok()) one.call->finish(status);
@@ -148,20 +153,21 @@ void Cell::sync_gathered() {
   }));
 }
 
-void Cell::run_soon(Task task) {
+void Cell::run_soon(size_t request_bytes, Task task) {
   env::Jobs& jobs = context_.executor.jobs();
   if (due_.empty() && jobs.left_in(env::Lane::events) > 0) {
-    jobs.charge(env::Lane::events, kAnswerCost);
+    jobs.charge(env::Lane::events, static_cast<int64_t>(cost_of_answer(request_bytes)));
     return task();
   }
-  due_.push_back(std::move(task));
+  due_.emplace_back(cost_of_answer(request_bytes), std::move(task));
   job_.wake();
 }
 
 env::Progress Cell::run_due(Budget& budget) {
-  for (; !due_.empty() && !budget.is_spent(); budget.spend(kAnswerCost)) {
-    Task task = std::move(due_.front());
+  while (!due_.empty() && !budget.is_spent()) {
+    auto [work, task] = std::move(due_.front());
     due_.pop_front();
+    budget.spend(work);
     task();
   }
   return env::done_if(due_.empty());

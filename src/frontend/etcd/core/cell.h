@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/alive.h"
@@ -95,7 +96,7 @@ class Cell {
   void submit(Bytes request, Done done);
   void submit_searches();
   // Runs the task now, or in a later turn if many are due at once. They keep their order.
-  void run_soon(Task task);
+  void run_soon(size_t request_bytes, Task task);
   env::Progress run_due(Budget& budget);
   void sync_gathered();
 
@@ -103,9 +104,9 @@ class Cell {
   const Settings& settings_;
   env::ClientBuffers buffers_;
   std::vector<Waiting> gathered_;
-  std::deque<Search> searches_;  // not sent yet
-  size_t searched_keys_ = 0;     // of those that are sent
-  std::deque<Task> due_;
+  std::deque<Search> searches_;              // not sent yet
+  size_t searched_keys_ = 0;                 // of those that are sent
+  std::deque<std::pair<size_t, Task>> due_;  // with their costs
   env::Job job_;
   size_t under_way_ = 0;
   Instant next_warning_{0};
