@@ -1,5 +1,7 @@
 #include "state/service/tables_walk.h"
 
+#include <algorithm>
+
 #include "base/codec/codec.h"
 #include "state/service/service_state.h"
 #include "state/service/snapshot_format.h"
@@ -60,6 +62,16 @@ Bytes record_of(snapshot::Record type, const Key& key, const Value& value, Put p
   return record;
 }
 
+size_t items_of(const SessionRecord&) {
+  return 1;
+}
+size_t items_of(const Lock& lock) {
+  return lock.places().size();
+}
+size_t items_of(const KeptReplies::Calls& calls) {
+  return calls.replies.size();
+}
+
 // `put` is null if no records are wanted.
 template <class Map, class Digest, class Put>
 TableWalk<typename Map::key_type> walk_of(const Map& map, Digest digest, snapshot::Record type, Put put) {
@@ -71,7 +83,8 @@ TableWalk<typename Map::key_type> walk_of(const Map& map, Digest digest, snapsho
           [&map, digest, type, put](const Key& key) {
             const auto found = map.find(key);
             if (found == map.end()) return TableRow();
-            return TableRow{put ? record_of(type, key, found->second, put) : Bytes(), digest(key, found->second)};
+            return TableRow{put ? record_of(type, key, found->second, put) : Bytes(), digest(key, found->second),
+                            items_of(found->second)};
           }};
 }
 
@@ -83,7 +96,7 @@ TableWalk<uint32_t> walk_of(const AclTable& acls, bool encodes) {
           },
           [&acls, encodes](uint32_t id) {
             return TableRow{encodes ? record_of(snapshot::Record::acl, id, *acls.get(id), put_acl) : Bytes(),
-                            acls.is_intact(id) ? 0U : 1U};
+                            acls.is_intact(id) ? 0U : 1U, acls.get(id)->size()};
           }};
 }
 
@@ -117,7 +130,7 @@ size_t TablesWalk::read(Table end, size_t bytes, Bytes* out) {
       continue;
     }
     unread_[table_] -= row->digest;
-    read += kRowBytes + row->record.size();
+    read += kRowBytes * std::max<size_t>(row->items, 1) + row->record.size();
     if (out != nullptr) out->append(row->record);
   }
   return read;

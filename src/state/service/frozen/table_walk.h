@@ -13,6 +13,7 @@ namespace conclave::state {
 struct TableRow {
   Bytes record;  // for a snapshot, if one is wanted
   uint64_t digest = 0;
+  size_t items = 1;  // that were read for it
 };
 
 template <class Key>
