@@ -37,7 +37,9 @@ class LongAnswersTest : public FrontEndTest {
   size_t response_bytes() { return executor.memory().used(env::Use::responses); }
   // Every job yields after a few items from here on.
   void shorten_slices() { executor.jobs().set_slice(Duration::micros(4)); }
-  void set(const std::string& path, Bytes data) { replica.apply(state::SetDataRequest{.path = path, .data = data}); }
+  void set(const std::string& path, Bytes data) {
+    replica.apply(state::SetDataRequest{.path = path, .data = std::move(data)});
+  }
   static std::string path_of(int number) { return "/n" + std::to_string(1000 + number); }
 };
 

@@ -28,7 +28,8 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
       tables_(std::in_place, *state, /*encodes=*/true),
       secret_(state->secret),
       membership_(state->membership) {
-  CONCLAVE_ASSERT(state->cursor == nullptr && !state->keyspace.is_applying());
+  CONCLAVE_ASSERT(state->cursor == nullptr);
+  CONCLAVE_ASSERT(!state->keyspace.is_applying());
   ChangeSet& changes = state->changes;
   if (takes_all()) {
     mark_ = changes.begin_whole(state->tree, state->last_zxid);

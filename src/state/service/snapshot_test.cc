@@ -281,7 +281,7 @@ TEST_F(Damage, NamesWhatIsWrong) {
                                  [](Encoder& out) {
                                    out.fixed(uint64_t{1});
                                    out.zigzag(1);
-                                   for (const uint64_t count : {1, 0, 1}) out.varint(count);
+                                   for (const uint64_t count : {1U, 0U, 1U}) out.varint(count);
                                    out.fixed(uint64_t{0});
                                    out.boolean(true);
                                  }) +

@@ -30,7 +30,7 @@ std::string socket_address(const env::Address& address) {
 
 // Calls `use(Connection&, Bytes* out)` for each connection like the asking one.
 template <class Use>
-Listing::Rows for_each_alike(const ServerView& view, Use use) {
+Listing::Rows for_each_alike(const ServerView& view, const Use& use) {
   return [&all = view.connections, encrypted = view.encrypted, use, number = WatcherId(0)](Bytes* out) mutable {
     Connection* const connection = next_connection(all, &number);
     if (connection != nullptr && connection->is_encrypted() == encrypted) use(*connection, out);
@@ -40,7 +40,7 @@ Listing::Rows for_each_alike(const ServerView& view, Use use) {
 
 // Calls `use(const state::SessionView&, Bytes* out)` for each session.
 template <class Use>
-Listing::Rows for_each_session(const ServerView& view, Use use) {
+Listing::Rows for_each_session(const ServerView& view, const Use& use) {
   return [&replica = view.hub.replica, use, last = std::optional<SessionId>()](Bytes* out) mutable {
     const auto next = replica.state().sessions_after(last, 1);
     if (next.empty()) return false;

@@ -33,9 +33,9 @@ TEST_F(DeliveryTest, ManyEventsTakeSeveralTurnsWhileApplyingPauses) {
 }
 
 TEST_F(DeliveryTest, TheEventsOfOneTransactionLeaveInFewWrites) {
-  std::vector<std::string> paths;
+  std::vector<std::string> paths(50);
   wire::MultiRequest creates;
-  for (int i = 0; i < 50; ++i) paths.push_back("/a/" + std::to_string(i));
+  for (size_t i = 0; i < paths.size(); ++i) paths[i] = "/a/" + std::to_string(i);
   for (const std::string& path : paths) creates.ops.push_back({OpCode::create, wire::CreateRequest{path, "", kOpen}});
   for (TestClient& client : clients) {
     client.call(OpCode::add_watch, wire::AddWatchRequest{"/a", wire::AddWatchMode::persistent_recursive});
