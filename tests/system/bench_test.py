@@ -64,8 +64,13 @@ def paced(cell):
     expect(360 <= f["operations"] <= 440, f"200 a second for 2 s: {f}")
 
 
-def idle(cell):
-    f = at_cell(cell, "--workload", "idle", "--connections", 1000, "--seconds", 2, "--session-timeout", 4000, "--warmup", 0.1)
+def idle(_):
+    # A server with this little memory uses no huge pages. The sessions of one replica can fit in a single one.
+    with Cell(settings={"conclave.memory.bytes": 256 << 20}) as cell:
+        cell.start()
+        cell.wait_serving()
+        f = at_cell(cell, "--workload", "idle", "--connections", 1000, "--seconds", 2, "--session-timeout", 4000,
+                    "--warmup", 0.1)
     expect(f["session_timeout_ms"] == 4000 and f["lost"] == 0, f"{f}")
     expect(1000 <= f["pings"] <= 2000, f"1000 sessions for 1.5 periods: {f}")
     expect(f["sessions_at_server"] == [334, 333, 333], f"{f}")
@@ -315,7 +320,7 @@ IDLE = ("--workload", "idle", "--connections", 20, "--session-timeout", 1000, "-
 WATCH = ("--workload", "watch", "--connections", 20, "--rounds", 3)
 
 CASES = {
-    "idle sessions": idle,  # the first, while the servers' memory still has to grow for them
+    "idle sessions": idle,
     "operations": operations,
     "many connections": many_connections,
     "paced": paced,
