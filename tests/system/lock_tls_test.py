@@ -130,15 +130,17 @@ def refuses() -> None:
         stranger = Authority(cell.directory, "stranger")
         cell.start()
         cell.wait_serving()
-        with cell.contender("/f", 1, files[0], "", "") as nobody, \
-                cell.contender("/f", 1, files[0], *stranger.sign("unknown")) as unknown, \
-                cell.contender("/f", 1, str(cell.directory / "stranger.pem"), *files[1:]) as wary:
-            for program, why in ((nobody, "TLS: the server needs a certificate of its clients, and none was shown"),
-                                 (unknown, "TLS: "),
-                                 (wary, "is not signed by an authority of .*/stranger.pem")):
-                said = program.until("FAILED")[-1]
-                expect(re.search(why, said), f"{why}: {said}")
-        expect("the certificate of CN=unknown is not signed by an authority of" in cell.logs(), "not in the log")
+        with cell.contender("/f", 1, files[0], *stranger.sign("unknown")) as unknown:
+            # Before the others connect, since a replica logs only one refusal a second.
+            wait_for(lambda: "the certificate of CN=unknown is not signed by an authority of" in cell.logs(), 10,
+                     "the refusal in the log")
+            with cell.contender("/f", 1, files[0], "", "") as nobody, \
+                    cell.contender("/f", 1, str(cell.directory / "stranger.pem"), *files[1:]) as wary:
+                for program, why in ((nobody, "TLS: the server needs a certificate of its clients, and none was shown"),
+                                     (unknown, "TLS: "),
+                                     (wary, "is not signed by an authority of .*/stranger.pem")):
+                    said = program.until("FAILED")[-1]
+                    expect(re.search(why, said), f"{why}: {said}")
 
 
 def gateway() -> None:
