@@ -93,17 +93,16 @@ def watch_burst(trial: Trial) -> None:
 
 
 def watch_notify(trial: Trial) -> None:
-    """N idle watches get the periodic progress notification. etcd drops most, and is measured until the first."""
+    """N idle watches get N periodic progress notifications. etcd drops most, and is measured until the first."""
     client = trial.etcd()
     stream = client.watch(message(key_1=WATCHED, progress_notify_4=1), trial.size)
     with trial.measured():
         # Notifications that were sent before the measurement have an older revision.
         revision = etcd.revision_of(trial.etcd().call(etcd.PUT, message(key_1=b"/other")))
-        notified: set[int] = set()
-        while len(notified) < (trial.size if trial.is_conclave else 1):
-            response = fields(client.receive(stream))
-            if fields(response[1])[3] >= revision:
-                notified.add(response.get(2, 0))
+        # A watch is skipped while its stream has much unread data, so some may be counted twice.
+        notifications = 0
+        while notifications < (trial.size if trial.is_conclave else 1):
+            notifications += fields(fields(client.receive(stream))[1])[3] >= revision
 
 
 GROUPS = [Group("etcd", [*map(Operation, (watch_fill, watch_put, watch_progress, watch_unread, watch_close, watch_burst,
