@@ -26,7 +26,7 @@ class Cell {
   // The verdict, which may be a refusal; or why there is none.
   using Answer = std::expected<keys::Verdict, api::Status>;
   using Done = std::move_only_function<void(Answer)>;
-  // Of all searches that this replica has sent to the master: about 20 ms of work.
+  // The limit on keys that this replica's in-flight transactions make the master scan, which takes about 20 ms.
   static constexpr size_t kSearchedKeysMax = 200'000;
 
   Cell(const Context& context, const Settings& settings)
@@ -53,7 +53,7 @@ class Cell {
   // and after a change before it applies anything else; maybe from inside.
   void ask(Bytes request, Done done);
   // The same for a transaction that makes the master look at about `keys` keys. All clients share the master's queue,
-  // so these wait here while those under way would keep it busy, and are not sent if their call ends meanwhile.
+  // so it waits here while those in flight scan kSearchedKeysMax keys. It is not sent if its call ends meanwhile.
   void ask_in_turn(CallPtr call, size_t keys, Bytes request, Done done);
   // `then` runs when this replica has all that was acknowledged anywhere before now, unless the call has ended by then,
   // or is ended for the lack of that. Those of one turn of the loop share a barrier.
@@ -90,7 +90,7 @@ class Cell {
   };
 
   bool has_room_for(size_t bytes) const;
-  // Counts a request as under way, or returns why it is refused.
+  // Counts a request as in flight, or returns why it is refused.
   api::Status take(size_t bytes);
   void release(size_t bytes);
   void submit(Bytes request, Done done);

@@ -50,7 +50,7 @@ bool valid_x509_id(std::string_view id) {
   }
 }
 
-// Of a list in which `auth` has been replaced. No transaction of the default size has room for more.
+// The maximum length of a list after `auth` has been expanded to the identities of the client.
 constexpr size_t kExpandedEntriesMax = 250'000;
 
 // Is one of `who` the principal (scheme, id)?
