@@ -256,9 +256,11 @@ class Script {
   void settle() {
     world_.replica.hold = false;
     release();
-    world_.advance(Duration::millis(20));
+    for (SessionClient& client : clients_) client.resume_reading();
+    world_.advance(Duration::millis(200));
     for (SessionClient& client : clients_) {
       client.read();
+      require(!client.has_partial_frame(), "every frame is completed");
       require(!client.connected() || client.waiting() == 0 || client.entitled_to_close(), "every request is answered");
     }
     world_.check_bystander();

@@ -28,7 +28,7 @@ class SessionClient {
   void connect(wz::ConnectRequest request) {
     leave();
     pipe_ = world_.open();
-    greeted_ = may_close_ = raw_ = false;
+    greeted_ = may_close_ = raw_ = has_stalled_ = false;
     resumes_ = request.session != SessionId();
     last_zxid_ = Zxid();
     world_.give(*pipe_, connect_frame(request));
@@ -42,8 +42,13 @@ class SessionClient {
   void toggle_stuck() {
     if (pipe_ == nullptr) return;
     pipe_->stuck = !pipe_->stuck;
+    has_stalled_ = true;
     if (!pipe_->stuck) pipe_->unsent = 0;
   }
+  void resume_reading() {
+    if (pipe_ != nullptr && pipe_->stuck) toggle_stuck();
+  }
+  bool has_partial_frame() const { return connected() && !pipe_->received.empty(); }
   // From here on the server may cut this connection: the harness did something that entitles it to.
   void may_close() { may_close_ = true; }
   // Also when it was silent for as long as the shortest time-out of a connection.
@@ -88,12 +93,14 @@ class SessionClient {
       int32_t length = 0;
       std::memcpy(&length, in.data(), sizeof(length));
       length = big_endian(length);
-      require(length >= 0 && static_cast<size_t>(length) + 4 <= in.size(), "frames leave whole");
+      require(length >= 0, "a frame has a length");
+      if (static_cast<size_t>(length) + 4 > in.size()) break;
       on_message(in.substr(4, static_cast<size_t>(length)));
       in.remove_prefix(4 + static_cast<size_t>(length));
     }
-    require(in.empty(), "frames leave whole");
-    pipe_->received.clear();
+    // A long answer is sent at the pace of its reader.
+    require(in.empty() || has_stalled_, "a client that keeps reading receives whole frames");
+    pipe_->received = Bytes(in);
     require(!pipe_->closed || entitled_to_close() || !greeted_, "a connection is cut only for a reason");
   }
 
@@ -236,6 +243,7 @@ class SessionClient {
   bool resumes_ = false;
   bool may_close_ = false;
   bool raw_ = false;
+  bool has_stalled_ = false;
   Instant given_at_;
   wz::ErrorCode last_error_ = wz::ErrorCode::ok;
 };
