@@ -398,6 +398,16 @@ TEST(KeyspaceTest, ASnapshotIsOfItsBeginningWhateverIsAppliedMeanwhile) {
   }
 }
 
+TEST(KeyspaceTest, ASnapshotPassesOverManyVersionsOfOneKeyInSlices) {
+  Master master;
+  for (int n = 0; n < 1000; ++n) master.run(txn(put("hot")));
+  Cursor cursor(master.keyspace);
+  Bytes head, next;
+  cursor.next(1000, &head);
+  cursor.next(1000, &next);
+  EXPECT_EQ(next, "");
+}
+
 TEST(KeyspaceTest, AFlippedBitOfAnyVersionIsFoundByScrubAndSnapshot) {
   for (const int64_t revision : {2, 3}) {
     Master master;

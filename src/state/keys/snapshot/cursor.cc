@@ -53,15 +53,22 @@ bool Cursor::emit_leases(size_t bytes, Bytes* out) {
 
 void Cursor::emit_base(size_t end, Bytes* out) {
   constexpr size_t kStepBytes = 16;  // a version that is passed over takes about the time of so many
+  const auto is_later = [this](const Version& version) {
+    return version.mod_revision > base_revision_ || version.place > (Version::kImported | imports_);
+  };
   size_t passed_over = 0;
   auto key = keyspace_.keys_.lower_bound(BytesView(*key_turn_));
   for (bool first = true; key != keyspace_.keys_.end() && (first || out->size() + passed_over < end); first = false) {
-    const Version* version = (*key++)->newest;
-    for (; version != nullptr &&
-           (version->mod_revision > base_revision_ || version->place > (Version::kImported | imports_));
-         version = version->previous) {
+    const Version* version = version_turn_ != nullptr ? std::exchange(version_turn_, nullptr) : (*key)->newest;
+    while (version != nullptr && is_later(*version)) {
+      version = version->previous;
       passed_over += kStepBytes;
+      if (version == nullptr || out->size() + passed_over < end) continue;
+      version_turn_ = version;
+      key_turn_ = (*key)->name();
+      return;
     }
+    ++key;
     if (version != nullptr && !version->is_deletion()) emit(true, *version, out);
   }
   key_turn_ = key == keyspace_.keys_.end() ? std::nullopt : std::optional(Bytes((*key)->name()));

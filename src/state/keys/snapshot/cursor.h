@@ -35,6 +35,8 @@ class Cursor {
   const int64_t base_revision_;
   const uint32_t imports_;
   std::optional<Bytes> key_turn_ = Bytes();  // nothing: the base is emitted
+  // Where the search among the versions of that key continues. A later version needs it, so it is not freed or moved.
+  const Version* version_turn_ = nullptr;
   uint64_t change_turn_;
   const uint64_t end_of_changes_;
   bool intact_ = true;
