@@ -246,8 +246,9 @@ TEST_F(FrontEndTest, TheBytesOfIdentitiesAreBounded) {
 }
 
 TEST_F(FrontEndTest, WatchesAndConnectionsStayWithinTheirShareOfMemory) {
-  executor.memory().set_limits({.total = 3 * 4 * env::ClientBuffers::kConnectionBytes});
+  executor.memory().set_limits({.total = env::ClientBuffers::kConnectionBytes * 3 * 4});
   std::vector<TestClient> clients;
+  clients.reserve(4);
   for (int i = 0; i < 4; ++i) clients.push_back(connected());
   EXPECT_TRUE(open().closed());
   const Bytes path = "/" + Bytes(20'000, 'a');
@@ -285,6 +286,7 @@ TEST_F(FrontEndTest, AClientThatWaitsForMemoryKeepsItsSessionAndItsConnection) {
 TEST_F(FrontEndTest, AllConnectionsFallSilentAtOnceAndAreClosedInSlices) {
   start({.limits = {.connections_per_address_max = 0}});
   std::vector<TestClient> clients;
+  clients.reserve(500);
   for (int i = 0; i < 500; ++i) clients.push_back(connected());
   replica.set_serving(false);
   executor.run_turn();

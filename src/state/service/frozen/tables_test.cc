@@ -61,7 +61,7 @@ TEST(Tables, DefragmentingMovesEveryNodeOnceWhileNodesAreDeleted) {
 }
 
 TEST(Tables, SessionsTakeAQuarterOfTheLimitAtMost) {
-  Cell cell(EvaluatorSettings{.state_bytes_max = 12'000 * 4 * 256});
+  Cell cell(EvaluatorSettings{.state_bytes_max = size_t{12'000} * 4 * 256});
   for (int64_t id = 1; id <= 13'000; ++id) cell.open(SessionId(id));
   EXPECT_EQ(cell.service.session_count(), 12'000U);
 }
