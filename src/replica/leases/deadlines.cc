@@ -12,15 +12,27 @@ namespace conclave::replica {
 void Deadlines::begin() {
   end();
   running_ = is_starting_ = true;
-  for (const state::LockClaim& lost : service_.locks_lost()) on_lock_lost(lost);
+  last_delayed_.emplace();
   Budget first(500 * cost::kUpdate);
-  start_sessions(first);
+  if (start_sessions(first)) start_lock_delays(first);
   key_leases_.begin();
   next_reaping_ = clock_.now() + options_.container_check_interval;
 }
 
 bool Deadlines::catch_up(Budget& budget) {
-  return start_sessions(budget) && key_leases_.catch_up(budget);
+  return discarded_.free_some(budget) && start_sessions(budget) && start_lock_delays(budget) &&
+         key_leases_.catch_up(budget);
+}
+
+// A lock that is lost meanwhile may get two timers. The request of the second one is refused.
+bool Deadlines::start_lock_delays(Budget& budget) {
+  while (last_delayed_ && !budget.is_spent()) {
+    const std::vector<state::LockClaim> claims = service_.locks_lost(*last_delayed_, 16);
+    for (const state::LockClaim& lost : claims) on_lock_lost(lost);
+    budget.spend(claims.size() * cost::kUpdate);
+    last_delayed_ = claims.size() == 16 ? std::optional(claims.back()) : std::nullopt;
+  }
+  return !last_delayed_;
 }
 
 bool Deadlines::start_sessions(Budget& budget) {
@@ -55,7 +67,8 @@ void Deadlines::end() {
   ending_.clear();
   reaping_.reset();
   leases_.clear();
-  lock_delays_.clear();
+  last_delayed_.reset();
+  lock_delays_.clear(discarded_);
   key_leases_.end();
 }
 

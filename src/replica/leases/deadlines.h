@@ -25,10 +25,10 @@ class Deadlines {
   Deadlines(const env::Clock& clock, const Options& options, const state::Service& service)
       : clock_(clock), options_(options), service_(service), leases_(options.touch_interval * 2) {}
 
-  // Every session has its whole timeout, and every lock-delay its whole time. With many sessions, catch_up() starts
+  // Every session has its whole timeout, and every lock-delay its whole time. If there are many, catch_up() starts
   // most of the timers, which can only extend them.
   void begin();
-  // Starts or frees some timers of sessions and leases. Returns true when that is complete.
+  // Starts or frees some timers of sessions, lock-delays and leases. Returns true when that is complete.
   bool catch_up(Budget& budget);
   // The sessions that had begun to end under an earlier master. Each is given once.
   std::vector<SessionId> take_ending() { return std::exchange(ending_, {}); }
@@ -59,6 +59,7 @@ class Deadlines {
 
  private:
   bool start_sessions(Budget& budget);
+  bool start_lock_delays(Budget& budget);
   // Starts the timer of a session, unless catch_up() or this has dealt with it.
   void start(SessionId id);
   void start(const state::SessionView& session);
@@ -68,6 +69,8 @@ class Deadlines {
   const state::Service& service_;
   SessionLeases leases_;
   LockDelays lock_delays_;
+  std::optional<state::LockClaim> last_delayed_;  // while lock-delays are being restarted: the last one so far
+  Discarded discarded_;
   KeyLeases key_leases_{clock_, service_.keyspace()};
   HistoryBound history_{options_.history};
   // While the timers of sessions are being started: the last one so far, and the later ones that did not wait for it.

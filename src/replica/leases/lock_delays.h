@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "base/work/discarded.h"
 #include "state/lock/lock_table.h"
 
 namespace conclave::replica {
@@ -16,7 +17,7 @@ class LockDelays {
  public:
   static constexpr size_t kEndedAtOnceMax = 100;
 
-  void clear() { ends_.clear(); }
+  void clear(Discarded& discarded) { discarded.take(ends_); }
   void begin(state::LockClaim lost, int64_t delay_ms, Instant now) {
     ends_.emplace(now + Duration::millis(delay_ms), std::move(lost));
   }

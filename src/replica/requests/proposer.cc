@@ -29,10 +29,10 @@ void renew_early(const state::Request& request, keys::LeaseClock& clock) {
 }
 
 template <class Evaluated>
-int64_t cost_of(const state::Request& request, const Evaluated& evaluated) {
+int64_t cost_of(const state::Service& service, const state::Request& request, const Evaluated& evaluated) {
   const auto* const txn = std::get_if<state::Transaction>(&evaluated);
   const auto* const multi = std::get_if<state::MultiRequest>(&request.body);
-  const size_t changes = txn != nullptr ? count_changes(*txn) : multi != nullptr ? multi->ops.size() : 1;
+  const size_t changes = txn != nullptr ? service.count_changes(*txn) : multi != nullptr ? multi->ops.size() : 1;
   return static_cast<int64_t>(changes * 3 * cost::kUpdate / 2);
 }
 
@@ -81,21 +81,13 @@ void Proposer::take_own(ForwardKind kind, const state::RequestTag& tag, const st
 }
 
 void Proposer::handle(TakenRequest&& taken) {
-  if (!backlog_.empty() || !has_capacity()) {
-    renew_early(taken.request, deadlines_.key_leases());
-    backlog_.push_back(std::move(taken));
-    return;
+  // A sync only waits for what is committed. It overtakes the backlog, since reads and keep-alives depend on it.
+  if (taken.kind == ForwardKind::sync) {
+    return confirmations_.add({.tag = taken.tag, .item = {.number = taken.tag.number}, .sync = true});
   }
-  carry_out(taken);
-}
-
-void Proposer::carry_out(const TakenRequest& taken) {
-  switch (taken.kind) {
-    case ForwardKind::request:
-      return evaluate(taken.request, taken.tag, taken.waits_since);
-    case ForwardKind::sync:
-      return confirmations_.add({.tag = taken.tag, .item = {.number = taken.tag.number}, .sync = true});
-  }
+  if (backlog_.empty() && has_capacity()) return evaluate(taken.request, taken.tag, taken.waits_since);
+  renew_early(taken.request, deadlines_.key_leases());
+  backlog_.push_back(std::move(taken));
 }
 
 void Proposer::evaluate(const state::Request& request, const state::RequestTag& tag, Instant since, bool continues) {
@@ -111,7 +103,7 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
                                                         .lease_clock = &deadlines_.key_leases(),
                                                         .budget = &budget,
                                                         .continues = continues});
-  ports_.spend(granted - budget.left() + cost_of(request, evaluated));
+  ports_.spend(granted - budget.left() + cost_of(service_, request, evaluated));
   if (const auto* const held = std::get_if<state::NotAdmitted>(&evaluated)) {
     if (held->is_unfinished) {
       CONCLAVE_PROBE("replica.evaluated-in-slices");
@@ -128,8 +120,7 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
   if (const auto* refusal = std::get_if<state::Refusal>(&evaluated)) return refuse(request, tag, *refusal);
   const auto& txn = std::get<state::Transaction>(evaluated);
   deadlines_.on_transaction(request);
-  if (std::holds_alternative<state::CloseSessionRequest>(request.body) &&
-      !std::holds_alternative<state::CloseSessionTxn>(txn.facts.front())) {
+  if (std::holds_alternative<state::CloseSessionRequest>(request.body) && txn.multi) {
     CONCLAVE_PROBE("replica.session-ends-in-parts");
     holds_.session_ends(request, tag, txn.zxid);
   }
@@ -234,7 +225,7 @@ void Proposer::drain_backlog() {
   while (!backlog_.empty() && has_capacity()) {
     const TakenRequest first = std::move(backlog_.front());
     backlog_.pop_front();
-    carry_out(first);
+    evaluate(first.request, first.tag, first.waits_since);
   }
 }
 
@@ -286,10 +277,7 @@ void Proposer::on_tick() {
     log::info("replica", "lock-delay is over", {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
     own_request(state::EndLockDelayRequest{std::move(lost.path), lost.holder.session, lost.holder.handle}, SessionId());
   }
-  for (state::KeysRequest& end : deadlines_.ends_of_key_leases()) {
-    CONCLAVE_PROBE("replica.key-lease-expired");
-    own_request_first(std::move(end), SessionId());
-  }
+  end_key_leases();
   if (compaction) own_request(*std::move(compaction), SessionId());
   refuse_who_waited_long();
   const int64_t granted = std::max<int64_t>(ports_.time_left() / 3, 1);
@@ -317,6 +305,17 @@ void Proposer::refuse_who_waited_long() {
     refuse_late(waited.front().request, waited.front().tag);
     waited.pop_front();
     handle_first(std::move(waited));
+  }
+}
+
+// Their ends go before all else. If more were added while some still wait, clients would never get a turn.
+void Proposer::end_key_leases() {
+  const bool are_waiting = !backlog_.empty() && backlog_.front().tag.number == 0 &&
+                           std::holds_alternative<state::KeysRequest>(backlog_.front().request.body);
+  if (are_waiting) return;
+  for (state::KeysRequest& end : deadlines_.ends_of_key_leases()) {
+    CONCLAVE_PROBE("replica.key-lease-expired");
+    own_request_first(std::move(end), SessionId());
   }
 }
 

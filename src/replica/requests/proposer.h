@@ -106,7 +106,6 @@ class Proposer final : private state::Admission {
   using Evaluated = std::variant<state::Transaction, state::Refusal, state::NotAdmitted>;
 
   void handle(TakenRequest&& taken);
-  void carry_out(const TakenRequest& taken);
   // `since`: as in TakenRequest.
   void evaluate(const state::Request& request, const state::RequestTag& tag, Instant since = {},
                 bool continues = false);
@@ -127,6 +126,7 @@ class Proposer final : private state::Admission {
   void close_ending_sessions();
   void refuse_late(const state::Request& request, const state::RequestTag& tag);
   void refuse_who_waited_long();
+  void end_key_leases();
   void expire(SessionId session);
   void own_request_first(state::RequestBody body, SessionId session);
   void own_request(state::RequestBody body, SessionId session);

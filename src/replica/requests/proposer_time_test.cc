@@ -2,6 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "replica/testing/proposer.h"
+#include "state/keys/keyspace.h"
+#include "state/keys/request.h"
 
 namespace conclave::replica {
 namespace {
@@ -146,6 +148,73 @@ TEST_F(ProposerTest, CH_39_TheDelayOfADeletedLockEndsQuietly) {
   for (int i = 0; i < 20; ++i) wait();
   EXPECT_EQ(service.last_zxid(), zxid);
   EXPECT_TRUE(answers.empty());
+}
+
+TEST_F(ProposerTest, ANewMasterRestartsManyLockDelaysInTheBackground) {
+  options.evaluator.epoch_counter_high = 100'000;
+  begin();
+  proposer.take(kPeer, from_peer(1, {open_session(SessionId(5), 1000), create("/lock")}));
+  for (uint64_t handle = 0; handle < 700; ++handle) {
+    const state::AcquireLockRequest acquire{.path = "/lock", .handle = handle, .exclusive = false, .delay_ms = 60'000};
+    proposer.take(kPeer, from_peer(3 + handle, {{.session = SessionId(5), .identities = {}, .body = acquire}}));
+    settle();
+  }
+  const auto wait = [&](int hundred_ms) {
+    for (int i = 0; i < hundred_ms; ++i) {
+      now = now + Duration::millis(100);
+      proposer.on_tick();
+      settle();
+    }
+  };
+  wait(100);
+  ASSERT_EQ(service.locks_lost().size(), 700U);
+  begin(3);
+  wait(620);
+  EXPECT_EQ(service.locks_lost().size(), 700U - 512);
+  Budget all = Budget::unlimited();
+  EXPECT_TRUE(deadlines.catch_up(all));
+  wait(620);
+  EXPECT_TRUE(service.locks_lost().empty());
+}
+
+TEST_F(ProposerTest, ASyncOvertakesRequestsThatWaitForRoom) {
+  begin();
+  settle();
+  engine_refuses = true;
+  for (uint64_t n = 1; n <= 10; ++n) proposer.take(kPeer, from_peer(n, {create("/n" + std::to_string(n))}));
+  proposer.take_own(ForwardKind::sync, {kSelf, 7, 1}, {});
+  proposer.flush();
+  EXPECT_GT(proposer.figures().backlog, 0U);
+  ASSERT_EQ(answers.size(), 1U);
+  EXPECT_EQ(answers[0].second.after_index, Index(9));
+}
+
+TEST_F(ProposerTest, ClientsAreServedWhileManyLeasesOfKeysExpire) {
+  options.evaluator.epoch_counter_high = 100'000;
+  begin();
+  uint64_t number = 0;
+  const auto ask = [&](keys::Request::Body body) {
+    proposer.take_own(ForwardKind::request, {kSelf, 7, ++number},
+                      {.body = state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})}});
+  };
+  ask(keys::AnnounceRequest{1, "http://a:1"});
+  for (int64_t lease = 1; lease <= 5000; ++lease) {
+    ask(keys::GrantRequest{lease, 2});
+    settle();
+  }
+  const auto tick = [&] {
+    now = now + Duration::millis(100);
+    proposer.on_tick();
+  };
+  for (int i = 0; i < 30; ++i) tick();  // nothing is applied meanwhile
+  ask(keys::GrantRequest{9999, 1000});
+  for (int i = 0; i < 500 && !service.keyspace().leases().contains(9999); ++i) settle();
+  EXPECT_GE(service.keyspace().leases().size(), 4000U);
+  for (int i = 0; i < 500; ++i) {
+    tick();
+    settle();
+  }
+  EXPECT_EQ(service.keyspace().leases().size(), 1U);
 }
 
 TEST_F(ProposerTest, ANewMasterServesSessionsBeforeItHasStartedAllTimers) {

@@ -89,7 +89,7 @@ class ProposerTest : public testing::Test, public ProposerPorts {
   }
   Code code(size_t i) { return state::decode_outcome(answers[i].second.outcome)->code; }
 
-  const Options options = test_options();
+  Options options = test_options();
   std::string config;                                // of the members in force
   std::expected<bool, Code> reconfiguration = true;  // what is said of every one
   Bytes secret = Bytes(state::kCellSecretBytes, 's');

@@ -14,7 +14,7 @@ void Endings::keep(const state::Applied& applied, const state::Service& state, u
   using What = LockChange::What;
   const int64_t at_ms = state.last_time_ms();
   const bool by_cell = applied.origin == state::RequestTag();
-  const bool session_ended = !applied.closed_sessions.empty();
+  const bool session_ended = applied.ending_session != SessionId();
   const auto change = [&](Latest<LockChange>& kept, const std::string& path, What what,
                           SessionId holder) -> LockChange& {
     return kept.add({.n = ++*last_n,
@@ -43,7 +43,7 @@ void Endings::keep(const state::Applied& applied, const state::Service& state, u
   }
   for (const std::string& path : applied.released_locks) {
     if (session_ended) {
-      change(by_cell ? losses_ : usual_, path, What::released, applied.closed_sessions.front());
+      change(by_cell ? losses_ : usual_, path, What::released, applied.ending_session);
     } else if (by_cell) {
       change(losses_, path, What::free_again, SessionId());
     } else {

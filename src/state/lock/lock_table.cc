@@ -79,7 +79,9 @@ void LockTable::clear(Discarded& discarded) {
 
 std::vector<LockClaim> LockTable::held_by(SessionId session) const {
   std::vector<LockClaim> out;
-  if (const auto claims = held_.find(session); claims != held_.end()) list(session, claims->second, &out);
+  if (const auto claims = held_.find(session); claims != held_.end()) {
+    for (const auto& [path, handle] : claims->second.places) out.push_back({.path = path, .holder = {session, handle}});
+  }
   return out;
 }
 
@@ -96,14 +98,18 @@ size_t LockTable::path_bytes_held_by(SessionId session) const {
   return claims == held_.end() ? 0 : claims->second.path_bytes;
 }
 
-std::vector<LockClaim> LockTable::lost() const {
+std::vector<LockClaim> LockTable::lost(const LockClaim& after, size_t count) const {
   std::vector<LockClaim> out;
-  for (const auto& [session, claims] : lost_) list(session, claims, &out);
+  auto claims = after.path.empty() ? lost_.begin() : lost_.lower_bound(after.holder.session);
+  for (; claims != lost_.end() && out.size() < count; ++claims) {
+    const auto& places = claims->second.places;
+    const bool continues = claims->first == after.holder.session;
+    auto place = continues ? places.upper_bound({after.path, after.holder.handle}) : places.begin();
+    for (; place != places.end() && out.size() < count; ++place) {
+      out.push_back({.path = place->first, .holder = {claims->first, place->second}});
+    }
+  }
   return out;
-}
-
-void LockTable::list(SessionId session, const Claims& claims, std::vector<LockClaim>* out) {
-  for (const auto& [path, handle] : claims.places) out->push_back({.path = path, .holder = {session, handle}});
 }
 
 void LockTable::add(BySession& sessions, std::string_view path, LockHolder holder) {

@@ -47,8 +47,8 @@ class LockTable {
   std::vector<LockClaim> held_by(SessionId session) const;
   std::optional<std::string_view> held_after(SessionId session, std::string_view after) const;
   size_t path_bytes_held_by(SessionId session) const;
-  // Every lost holder, by session, path and handle: a new master lets the delay of each pass anew.
-  std::vector<LockClaim> lost() const;
+  // Up to `count` lost holders after `after`, by session, path and handle: a new master restarts the delay of each.
+  std::vector<LockClaim> lost(const LockClaim& after = {}, size_t count = SIZE_MAX) const;
 
   const Map& all() const { return locks_; }
   size_t size() const { return locks_.size(); }
@@ -67,7 +67,6 @@ class LockTable {
 
   template <class Change>
   void change(std::string_view path, Lock& lock, Change how);
-  static void list(SessionId session, const Claims& claims, std::vector<LockClaim>* out);
   static void add(BySession& sessions, std::string_view path, LockHolder holder);
   static void remove(BySession& sessions, std::string_view path, LockHolder holder);
 

@@ -146,6 +146,7 @@ void Applier::apply(const CheckTxn& fact) {
 void Applier::apply(const CreateSessionTxn& fact) {
   state_.before_change(&TablesWalk::sessions, fact.id);
   state_.sessions.open(fact.id, fact.timeout_ms, fact.password, fact.owner, fact.caching);
+  if (applied_.ending_session == fact.id) applied_.closed_sessions.clear();  // It has more locks to give up (S5).
   outcome(OpKind::create_session, {});
 }
 
@@ -180,6 +181,7 @@ void Applier::apply(const CloseSessionTxn& fact) {
   state_.calls.forget(fact.id);
   state_.sessions.close(fact.id);
   applied_.closed_sessions.push_back(fact.id);
+  applied_.ending_session = fact.id;
   outcome(OpKind::close_session, {});
 }
 

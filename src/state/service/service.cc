@@ -54,6 +54,19 @@ bool Service::prepare(const Transaction& txn, Budget& budget) {
   return true;
 }
 
+size_t Service::count_changes_with_locks(const FactBody& fact) const {
+  const auto weight_of = [this](std::string_view path) {
+    const Lock* const found = lock(path);
+    return found == nullptr ? Lock().weight() : found->weight();
+  };
+  if (const auto* const acquire = std::get_if<AcquireLockTxn>(&fact)) return weight_of(acquire->path);
+  if (const auto* const release = std::get_if<ReleaseLockTxn>(&fact)) return weight_of(release->path);
+  const auto& close = std::get<CloseSessionTxn>(fact);
+  size_t changes = 1 + close.ephemerals.size();
+  for (const CloseSessionTxn::Lock& held : close.locks) changes += weight_of(held.path);
+  return changes;
+}
+
 void Service::clear(Discarded& discarded) {
   impl_->state.reset(discarded);
 }
@@ -187,8 +200,8 @@ const Lock* Service::lock(std::string_view path) const {
 std::vector<LockClaim> Service::locks_held(SessionId id) const {
   return impl_->state.locks.held_by(id);
 }
-std::vector<LockClaim> Service::locks_lost() const {
-  return impl_->state.locks.lost();
+std::vector<LockClaim> Service::locks_lost(const LockClaim& after, size_t count) const {
+  return impl_->state.locks.lost(after, count);
 }
 std::optional<std::string_view> Service::lock_held_after(SessionId id, std::string_view after) const {
   return impl_->state.locks.held_after(id, after);

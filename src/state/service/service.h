@@ -10,8 +10,9 @@
 //       session.
 //   S4  The requests of a session come from its owner: other replicas are refused from the fact on that sets a new
 //       owner (ADR 10).
-//   S5  Only open sessions hold locks; closing a session releases or loses all of its locks in the same transaction
-//       (CH-35, CH-39).
+//   S5  Only open sessions hold locks; closing a session releases or loses all of its locks (CH-35, CH-39). If there
+//       are many, each transaction but the last closes it with some of them and reopens it without an owner, which
+//       replicas of earlier releases can apply too.
 //   S6  A session's request with a given number is done once, and its reply is kept until a later numbered fact of
 //       the session acknowledges it. Numbers take effect in their order (RP-02).
 #pragma once
@@ -64,7 +65,8 @@ struct Applied {
   Outcome outcome;
   absl::InlinedVector<NodeEvent, 2> events;  // most transactions have no more
   std::vector<SessionId> closed_sessions;
-  SessionEnd session_end;  // of the last of them
+  SessionEnd session_end;    // of the last of them
+  SessionId ending_session;  // it is closed, or a part of its locks is given up (S5)
   std::vector<MoveSessionTxn> moved_sessions;
   std::vector<std::string> acquired_locks;
   std::vector<std::string> released_locks;  // a holder let go, or a lock-delay is over; not of deleted nodes
@@ -105,12 +107,6 @@ struct SubtreeLimit {
   uint64_t bytes_max = 0;  // 0: they are only counted
   friend bool operator==(const SubtreeLimit&, const SubtreeLimit&) = default;
 };
-
-// The number of nodes, sessions and locks that it changes, about.
-inline size_t count_changes(const Transaction& txn) {
-  const auto* const close = txn.facts.empty() ? nullptr : std::get_if<CloseSessionTxn>(&txn.facts.front());
-  return txn.facts.size() + (close == nullptr ? 0 : close->ephemerals.size() + close->locks.size());
-}
 
 class SnapshotCursor;
 
@@ -192,12 +188,20 @@ class Service {
   // Changes that are promised and not decided (PrepareRequest): their names, sorted, and the stamps of their beginning.
   std::vector<std::pair<std::string_view, int64_t>> promises() const;
 
+  // The work of a transaction that has not been applied yet, in changes of nodes.
+  size_t count_changes(const Transaction& txn) const {
+    const bool may_change_locks = !txn.facts.empty() && (std::holds_alternative<CloseSessionTxn>(txn.facts.front()) ||
+                                                         std::holds_alternative<AcquireLockTxn>(txn.facts.front()) ||
+                                                         std::holds_alternative<ReleaseLockTxn>(txn.facts.front()));
+    return may_change_locks ? count_changes_with_locks(txn.facts.front()) : txn.facts.size();
+  }
+
   // --- locks
   // Null: the node was never locked. Valid until the next apply.
   const Lock* lock(std::string_view path) const;
   // Locks by path and holder: what an open session holds, and every one that was lost and has its lock-delay before it.
   std::vector<LockClaim> locks_held(SessionId id) const;
-  std::vector<LockClaim> locks_lost() const;
+  std::vector<LockClaim> locks_lost(const LockClaim& after = {}, size_t count = SIZE_MAX) const;
   // Returns the first path after `after` whose lock the session holds. Valid until the next apply.
   std::optional<std::string_view> lock_held_after(SessionId id, std::string_view after) const;
   // All of them, by path. Valid until the next apply.
@@ -248,6 +252,8 @@ class Service {
   void clear(Discarded& discarded);
 
  private:
+  size_t count_changes_with_locks(const FactBody& fact) const;
+
   friend class Evaluator;
   friend class Scrub;
   friend class SnapshotCursor;

@@ -20,9 +20,9 @@ END_SESSION, LIST_LOCKS, LIST_SESSIONS = message(end_17=b""), message(locks_18=b
 
 
 def open_node(handle: int, path: bytes, creation: int = NEVER, contents: bytes = b"", directory: bool = False,
-              events: int = 0) -> bytes:
+              events: int = 0, lock_delay_ms: int = 0) -> bytes:
     return message(open_4=message(handle_1=handle, path_2=path, mode_3=READ_WRITE, events_4=events,
-                                  creation_6=creation, directory_7=directory, contents_9=contents))
+                                  lock_delay_5=lock_delay_ms, creation_6=creation, directory_7=directory, contents_9=contents))
 
 
 def close(handle: int) -> bytes:
@@ -45,8 +45,12 @@ def delete(handle: int) -> bytes:
     return message(delete_12=message(handle_1=handle))
 
 
-def acquire(handle: int) -> bytes:
-    return message(acquire_13=message(handle_1=handle))
+def acquire(handle: int, shared: bool = False) -> bytes:
+    return message(acquire_13=message(handle_1=handle, shared_2=shared))
+
+
+def await_lock(handle: int) -> bytes:
+    return message(await_lock_14=message(handle_1=handle))
 
 
 def code_of(reply: Reply) -> int:

@@ -93,6 +93,20 @@ def lock_session_end(trial: Trial) -> None:
     expect(not reply.get(12), "locks are still held")
 
 
+def lock_hoarder(trial: Trial) -> None:
+    """A session that holds N/20 locks, and one more through N/100 handles, expires. All have a lock-delay."""
+    session = new_session(trial)
+    paths = [*names(b"/hoard", trial.size // 20), *[b"/hoard"] * max(1, trial.size // 100)]
+    session.calls(locks.open_node(handle, path, locks.IF_MISSING, lock_delay_ms=1000)
+                  for handle, path in enumerate(paths, 1))
+    session.calls(locks.acquire(handle, shared=True) for handle in range(1, len(paths) + 1))
+    waiter = new_session(trial)
+    waiter.calls([locks.open_node(1, b"/hoard")])
+    with trial.measured():
+        session.close()
+        waiter.calls([locks.await_lock(1)])
+
+
 def lock_sessions(trial: Trial) -> None:
     """N/5 connected sessions, at most 19,600, are listed, as by `conclave sessions`."""
     _, _, count = trial.need(caching)
@@ -114,7 +128,7 @@ def cached_change(trial: Trial) -> None:
 
 GROUPS = [
     Group("zookeeper", [Operation(run, has_peer=False) for run in (
-        lock_fill, lock_list, lock_directory, lock_monitoring, lock_snapshot, lock_session_end)],
+        lock_fill, lock_list, lock_directory, lock_monitoring, lock_snapshot, lock_session_end, lock_hoarder)],
         survives_elections=False),  # The bulk client does not resume its session.
     Group("zookeeper", [Operation(run, has_peer=False) for run in (lock_sessions, cached_change)]),
 ]

@@ -75,7 +75,30 @@ TEST_F(ClosingWithLag, WhatIsProposedCountsAsWell) {
   EXPECT_EQ(cell.service.ephemeral_count(), 0u);
 }
 
-// A session loses all of its locks at once, so these have to fit.
+TEST(ClosingLocks, ManyAreGivenUpInPartsAndKeepTheirDelays) {
+  for (const bool expired : {false, true}) {
+    Cell cell(EvaluatorSettings{.closing_bytes_max = 500});
+    cell.open();
+    for (uint64_t n = 0; n < 30; ++n) {
+      const std::string path = "/l" + std::to_string(n / 3);
+      if (n % 3 == 0) cell.create(path);
+      cell.client(AcquireLockRequest{.path = path, .handle = n, .exclusive = false, .delay_ms = n % 2 == 0 ? 0 : 100});
+    }
+    for (size_t left = 26; left < 30; left -= 4) {
+      cell.client(CloseSessionRequest{.expired = expired});
+      EXPECT_EQ(cell.service.locks_held(kClient).size(), left);
+      EXPECT_TRUE(cell.last_applied.closed_sessions.empty());
+      EXPECT_EQ(cell.service.session(kClient).value().owner, kNobody);
+      EXPECT_EQ(cell.client(AcquireLockRequest{.path = "/l0", .handle = 99}).code, Code::session_moved);
+    }
+    cell.client(CloseSessionRequest{.expired = expired});
+    EXPECT_EQ(cell.last_applied.closed_sessions, std::vector{kClient});
+    EXPECT_TRUE(cell.service.locks_held(kClient).empty());
+    EXPECT_EQ(cell.service.locks_lost().size(), expired ? 15U : 0U);
+  }
+}
+
+// A master of an earlier release gives up all locks of a session at once, so these have to fit.
 TEST(ClosingLocks, ASessionHoldsNoMoreLocksThanGoInOneTransaction) {
   Cell cell(EvaluatorSettings{.lock_bytes_max = 6});
   cell.open();

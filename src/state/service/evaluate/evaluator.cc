@@ -267,25 +267,26 @@ struct Evaluator::Impl {
   }
 
   // All that a session owns goes with it, unless that is too much for one transaction: then some of it goes before, by
-  // a transaction of the cell itself, and the request is to be evaluated again (S3).
+  // a transaction of the cell itself, and the request is to be evaluated again (S3, S5).
   Result evaluate_one(const CloseSessionRequest& close, Planner& planner, Transaction txn) {
+    const auto session = overlay.session(txn.session);
+    if (!session) return refuse(failed(OpKind::close_session, Code::session_expired));
     overlay.begin();
     const std::vector<std::string> surplus = overlay.surplus_of(txn.session, settings.closing_bytes_max);
     if (surplus.empty()) {
-      auto fact = planner.plan(close);
-      if (!fact) {
-        overlay.rollback();
-        return refuse(failed(OpKind::close_session, fact.error()));
-      }
-      txn.facts.push_back(std::move(*fact));
-      return accept(std::move(txn));
-    }
-    txn.multi = true;
-    if (const auto session = overlay.session(txn.session); !is_ending(*session)) {
+      const Bytes password(session->password);
+      txn.facts.push_back(*planner.plan(close));
+      if (overlay.locks_of(txn.session, 0).empty()) return accept(std::move(txn));
+      const SessionRecord* const record = sessions.find(txn.session);
+      const bool is_caching = record == nullptr || record->caching;
+      overlay.open_session(txn.session, password, kNobody, session->timeout_ms, txn.zxid);
+      txn.facts.push_back(CreateSessionTxn{txn.session, password, session->timeout_ms, kNobody, is_caching});
+    } else if (!is_ending(*session)) {
       overlay.move_session(txn.session, kNobody, session->timeout_ms, txn.zxid);
       txn.facts.push_back(MoveSessionTxn{txn.session, kNobody});
     }
     for (const std::string& path : surplus) txn.facts.push_back(planner.remove(path));
+    txn.multi = true;
     txn.session = SessionId();
     txn.origin = {};
     txn.call = {};

@@ -27,8 +27,7 @@ struct EvaluatorSettings {
 
   size_t transaction_bytes_max = 1 << 20;  // encoded; a larger fact is refused at the proposal
   size_t closing_bytes_max = 96 << 10;     // what a closed session owns goes in several transactions if it is more
-  // Paths of the locks that a session may hold: all of them go with it in one transaction, or it would lose some and
-  // live on.
+  // Paths of the locks that a session may hold: a master of an earlier release gives them up in one transaction.
   size_t lock_bytes_max = 16 << 20;
   // Of Service::memory_bytes(). A request that would make the state larger than this, or a subtree larger than its
   // SubtreeLimit, is refused with quota_exceeded. Decisions and the cell's own writes are never refused, and sessions

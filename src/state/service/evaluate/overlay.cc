@@ -8,6 +8,9 @@
 #include "state/tree/path.h"
 
 namespace conclave::state {
+namespace {
+constexpr size_t kDeletionBytes = 64;  // with its share of the work: it is not the bytes alone that take time
+}  // namespace
 
 Overlay::Overlay(const ServiceState& state, bool with_quotas)
     : state_(state), with_quotas_(with_quotas), calls_(state.calls) {
@@ -193,7 +196,6 @@ std::vector<std::string> Overlay::ephemerals_of(SessionId id) const {
 }
 
 std::vector<std::string> Overlay::surplus_of(SessionId id, size_t bytes_max) const {
-  constexpr size_t kDeletionBytes = 64;  // with its share of the work: it is not the bytes alone that take time
   std::vector<std::string> surplus;
   size_t bytes = 0;
   const auto take = [&](const std::string& path) {
@@ -223,21 +225,28 @@ bool Overlay::is_ephemeral_of(SessionId id, const std::string& path) const {
   return state.exists && state.kind == NodeKind::ephemeral && state.owner == id;
 }
 
-std::vector<Overlay::HeldLock> Overlay::locks_of(SessionId id) const {
-  absl::btree_set<std::string> candidates;
-  for (LockClaim& claim : state_.locks.held_by(id)) candidates.insert(std::move(claim.path));
-  if (const auto pending = pending_locks_.find(id); pending != pending_locks_.end()) {
-    candidates.insert(pending->second.begin(), pending->second.end());
-  }
+std::vector<Overlay::HeldLock> Overlay::locks_of(SessionId id, size_t bytes_max) const {
   std::vector<HeldLock> held;
-  for (const std::string& path : candidates) {
+  size_t bytes = 0;
+  const auto has_room = [&] { return held.empty() || bytes < bytes_max; };
+  const auto take = [&](std::string_view path) {
     NodeState scratch;
     const NodeState* node = find(path, &scratch);
-    if (node == nullptr || node->lock == nullptr) continue;
+    if (node == nullptr || node->lock == nullptr) return;
     for (const LockPlace& place : node->lock->places()) {
-      if (place.holder.session == id && !place.lost) held.push_back({path, place});
+      if (place.holder.session != id || place.lost || !has_room()) continue;
+      held.push_back({std::string(path), place});
+      bytes += path.size() + kDeletionBytes * node->lock->weight();
     }
+  };
+  const auto pending = pending_locks_.find(id);
+  const bool any_pending = pending != pending_locks_.end();
+  for (auto path = state_.locks.held_after(id, ""); path && has_room(); path = state_.locks.held_after(id, *path)) {
+    if (!any_pending || !pending->second.contains(*path)) take(*path);
   }
+  if (!any_pending) return held;
+  for (auto path = pending->second.begin(); path != pending->second.end() && has_room(); ++path) take(*path);
+  std::ranges::stable_sort(held, {}, &HeldLock::path);
   return held;
 }
 

@@ -96,12 +96,13 @@ class Overlay final : public AclFiles {
   std::vector<std::string> ephemerals_of(SessionId id) const;
   // Some of them, whose deletions come to `bytes_max`. Nothing: all together do not.
   std::vector<std::string> surplus_of(SessionId id, size_t bytes_max) const;
-  // What the session holds, and did not lose, sorted by path and handle.
+  // What the session holds, and did not lose, sorted by path and handle: as much as `bytes_max` allows to give up in
+  // one transaction, and at least one.
   struct HeldLock {
     std::string path;
     LockPlace place;
   };
-  std::vector<HeldLock> locks_of(SessionId id) const;
+  std::vector<HeldLock> locks_of(SessionId id, size_t bytes_max) const;
   // Bytes of their paths, at least.
   size_t lock_bytes_of(SessionId id) const;
 

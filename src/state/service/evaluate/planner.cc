@@ -241,10 +241,9 @@ std::expected<FactBody, Code> Planner::plan(const CreateSessionRequest& op) {
 }
 
 std::expected<FactBody, Code> Planner::plan(const CloseSessionRequest& op) {
-  if (!overlay_.session(request_.session)) return refuse(Code::session_expired);
   CloseSessionTxn fact{request_.session, {}, {}};
   for (const std::string& path : overlay_.ephemerals_of(request_.session)) fact.ephemerals.push_back(remove(path));
-  for (const auto& [path, place] : overlay_.locks_of(request_.session)) {
+  for (const auto& [path, place] : overlay_.locks_of(request_.session, settings_.closing_bytes_max)) {
     const bool lost = op.expired && place.delay_ms > 0;
     Lock lock = *overlay_.edit(path).lock;
     lost ? lock.lose(place.holder) : lock.release(place.holder);
