@@ -239,6 +239,21 @@ TEST_F(EtcdServerTest, AClientThatHasSaidAllGetsItsAnswersAndTheEnd) {
   }
 }
 
+TEST_F(EtcdServerTest, AHalfCloseDoesNotDiscardAResponseThatIsStillQueued) {
+  const Bytes version = "GET /version HTTP/1.1\r\n\r\n";
+  for (const std::string_view behind : {"", "GET /health HTTP/1.1\r\n\r\n"}) {
+    http = world.network.connect({"10.0.0.8", 999});
+    world.feed(*http, version);
+    http->unsent = 2 << 20;
+    world.feed(*http, behind);
+    EXPECT_TRUE(http->handler->on_data_end()) << behind;
+    http->unsent = 0;
+    world.executor.advance(Duration::seconds(1));
+    EXPECT_THAT(http->received, HasSubstr(behind.empty() ? "etcdserver" : "\"health\""));
+    EXPECT_TRUE(http->closed) << behind;
+  }
+}
+
 TEST_F(EtcdServerTest, AReplicaThatOffersItNoMoreLeavesTheListOfMembers) {
   EXPECT_EQ(world.replica.state().keyspace().urls().at(1), "http://a:2379");
   world.server.reset();

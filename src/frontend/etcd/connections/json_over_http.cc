@@ -35,7 +35,8 @@ void JsonOverHttp::read_on() {
   BytesView in = unread_;
   read(&in);
   unread_.erase(0, unread_.size() - in.size());
-  if (has_all_data_ && is_free() && !std::exchange(is_closing_, true)) stream_.close_after_writes();
+  const bool is_done = has_all_data_ && call_ == nullptr && (unread_.empty() || !is_congested());
+  if (is_done && !std::exchange(is_closing_, true)) stream_.close_after_writes();
 }
 
 void JsonOverHttp::read(BytesView* in) {
@@ -101,7 +102,8 @@ void JsonOverHttp::on_end() {
 
 bool JsonOverHttp::on_data_end() {
   has_all_data_ = true;
-  return is_closing_ || (call_ != nullptr && call_->method() != api::Method::watch && reader_.is_between_requests());
+  if (call_ == nullptr) read_on();  // The connection is closed once the queued responses have been sent.
+  return is_closing_ || call_ == nullptr || (call_->method() != api::Method::watch && reader_.is_between_requests());
 }
 
 // --- answers
