@@ -22,7 +22,8 @@ END_SESSION, LIST_LOCKS, LIST_SESSIONS = message(end_17=b""), message(locks_18=b
 def open_node(handle: int, path: bytes, creation: int = NEVER, contents: bytes = b"", directory: bool = False,
               events: int = 0, lock_delay_ms: int = 0) -> bytes:
     return message(open_4=message(handle_1=handle, path_2=path, mode_3=READ_WRITE, events_4=events,
-                                  lock_delay_5=lock_delay_ms, creation_6=creation, directory_7=directory, contents_9=contents))
+                                  lock_delay_5=lock_delay_ms, creation_6=creation, directory_7=directory,
+                                  contents_9=contents))
 
 
 def close(handle: int) -> bytes:
