@@ -26,12 +26,13 @@ void RecordingReplica::submit(state::Request request, replica::Completion done) 
 }
 
 void RecordingReplica::on_applied(const state::Applied& applied) {
-  if (applied.closed_sessions.empty()) return;
+  // A session with many ephemeral nodes loses most of them in transactions of the cell itself, before it is closed.
+  if (applied.closed_sessions.empty() && applied.session != SessionId()) return;
   for (const state::NodeEvent& event : applied.events) {
-    if (event.kind != state::NodeEventKind::deleted) continue;
+    if (event.kind != state::NodeEventKind::deleted || event.owner == SessionId()) continue;
     if (!log_.wants(audit::Operation::end_ephemeral, event.path)) continue;
     log_.add({.operation = audit::Operation::end_ephemeral,
-              .session = applied.closed_sessions.front(),
+              .session = event.owner,
               .node = std::string(event.path),
               .zxid = applied.zxid});
   }

@@ -1,6 +1,7 @@
 // What is recorded of requests, over a real state and evaluator.
 #include "server/audit/recording_replica.h"
 
+#include <algorithm>
 #include <gmock/gmock.h>
 
 #include "audit/testing/kept_log.h"
@@ -93,6 +94,19 @@ TEST_F(RecordingReplicaTest, NodesThatEndWithTheirSession) {
   EXPECT_EQ(log.records[0].session, session);
   EXPECT_THAT(log.records[0].who, IsEmpty()) << "nobody asked for it";
   EXPECT_THAT(log.take(), ElementsAre("ephemeralZNodeDeletionOnSessionCloseOrExpire /mine", "closeSession"));
+}
+
+TEST_F(RecordingReplicaTest, EveryNodeOfASessionThatEndsInSeveralTransactions) {
+  constexpr int kNodes = 3000;
+  for (int i = 0; i < kNodes; ++i) ask(create("/e-", NodeKind::ephemeral, /*sequential=*/true));
+  log.records.clear();
+  int transactions = 0;
+  for (; replica.state().session(session); ++transactions) ask(state::CloseSessionRequest{});
+  EXPECT_GT(transactions, 1);
+  const auto is_deletion = [this](const audit::Record& record) {
+    return record.operation == audit::Operation::end_ephemeral && record.session == session;
+  };
+  EXPECT_EQ(std::ranges::count_if(log.records, is_deletion), kNodes);
 }
 
 TEST_F(RecordingReplicaTest, LocksAndFilesOfTheLockService) {

@@ -27,7 +27,8 @@ std::string sentence(const SessionEnding& ending) {
   if (!ending.expired) return "Its client closed it.";
   const std::string timeout = time_text(Duration::millis(ending.was.timeout_ms));
   if (ending.was.owner == ReplicaId()) {
-    return fmt::format("The end of the session was complete; it had many nodes. Its time-out was {}.", timeout);
+    return fmt::format("It ended in several transactions, since it had many nodes or locks. Its timeout was {}.",
+                       timeout);
   }
   return fmt::format(
       "It expired: for {}, its time-out, the master heard of no sign of life of its client, which was connected to "
