@@ -15,6 +15,9 @@ void Endings::keep(const state::Applied& applied, const state::Service& state, u
   const int64_t at_ms = state.last_time_ms();
   const bool by_cell = applied.origin == state::RequestTag();
   const bool session_ended = applied.ending_session != SessionId();
+  // A session that its client has closed has a timeout of 0 while the cell releases its locks in parts.
+  const auto ending = session_ended ? state.session(applied.ending_session) : std::nullopt;
+  const bool expired = by_cell && (ending ? ending->timeout_ms : applied.session_end.timeout_ms) != 0;
   const auto change = [&](Latest<LockChange>& kept, const std::string& path, What what,
                           SessionId holder) -> LockChange& {
     return kept.add({.n = ++*last_n,
@@ -30,7 +33,7 @@ void Endings::keep(const state::Applied& applied, const state::Service& state, u
                    .at_ms = at_ms,
                    .zxid = applied.zxid,
                    .session = session,
-                   .expired = by_cell,
+                   .expired = expired,
                    .was = applied.session_end});
   }
   for (const state::LockClaim& lost : applied.lost_locks) {
@@ -43,7 +46,7 @@ void Endings::keep(const state::Applied& applied, const state::Service& state, u
   }
   for (const std::string& path : applied.released_locks) {
     if (session_ended) {
-      change(by_cell ? losses_ : usual_, path, What::released, applied.ending_session);
+      change(expired ? losses_ : usual_, path, What::released, applied.ending_session);
     } else if (by_cell) {
       change(losses_, path, What::free_again, SessionId());
     } else {

@@ -59,7 +59,7 @@ class Endings {
 
   // `last_n` counts what is kept. `state` has had the transaction.
   void on_applied(const state::Applied& applied, const state::Service& state, uint64_t* last_n) {
-    if (applied.closed_sessions.empty() && applied.acquired_locks.empty() && applied.released_locks.empty() &&
+    if (applied.ending_session == SessionId() && applied.acquired_locks.empty() && applied.released_locks.empty() &&
         applied.removed_locks.empty()) {
       return;
     }

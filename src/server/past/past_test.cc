@@ -71,6 +71,25 @@ TEST_F(PastTest, ASessionExpiresAndItsLockIsLost) {
   EXPECT_EQ(answer("/nightly")["state"], "It is free.");
 }
 
+TEST_F(PastTest, TheEndOfASessionWithManyLocksIsReportedOnceWithItsReason) {
+  for (const bool expired : {false, true}) {
+    const SessionId session = open();
+    for (uint64_t handle = 1; handle <= 2000; ++handle) {
+      const std::string path = "/l" + std::to_string(handle);
+      make(path);
+      ask(session, state::AcquireLockRequest{.path = path, .handle = handle, .delay_ms = 100});
+    }
+    replica.apply(state::CloseSessionRequest{.expired = expired}, session);
+    // A new master continues in this way.
+    while (replica.state().session(session)) replica.apply(state::CloseSessionRequest{.expired = true}, session);
+    const std::vector<std::string> events = told(expired ? "0x102" : "0x101");
+    ASSERT_EQ(events.size(), 1U);
+    EXPECT_TRUE(events[0].starts_with(expired ? "It expired after its timeout of 4 s" : "Its client closed it."))
+        << events[0];
+    EXPECT_EQ(told("/l1").front().contains("lost it"), expired) << told("/l1").front();
+  }
+}
+
 TEST_F(PastTest, AStallIsNamedOnlyIfTheMastershipEndedWithIt) {
   int ballot = 0;
   const auto elect = [&](uint8_t master, int64_t seconds_after_stall) {

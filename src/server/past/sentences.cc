@@ -27,8 +27,10 @@ std::string sentence(const SessionEnding& ending) {
   if (!ending.expired) return "Its client closed it.";
   const std::string timeout = time_text(Duration::millis(ending.was.timeout_ms));
   if (ending.was.owner == ReplicaId()) {
-    return fmt::format("It ended in several transactions, since it had many nodes or locks. Its timeout was {}.",
-                       timeout);
+    return fmt::format(
+        "It expired after its timeout of {}, or the master changed while its client was closing it. It had so many "
+        "nodes or locks that it ended in several transactions.",
+        timeout);
   }
   return fmt::format(
       "It expired: for {}, its time-out, the master heard of no sign of life of its client, which was connected to "

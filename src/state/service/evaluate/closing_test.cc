@@ -98,6 +98,21 @@ TEST(ClosingLocks, ManyAreGivenUpInPartsAndKeepTheirDelays) {
   }
 }
 
+// A new master does not know why a session is ending, and continues as if it had expired.
+TEST(ClosingLocks, NoDelayAppliesOnceTheClientHasBegunToCloseTheSession) {
+  Cell cell(EvaluatorSettings{.closing_bytes_max = 500});
+  cell.open();
+  for (uint64_t n = 0; n < 30; ++n) {
+    const std::string path = "/l" + std::to_string(n);
+    cell.create(path);
+    cell.client(AcquireLockRequest{.path = path, .handle = n, .delay_ms = 100});
+  }
+  cell.client(CloseSessionRequest{});
+  ASSERT_FALSE(cell.service.locks_held(kClient).empty());
+  while (cell.service.session(kClient)) cell.client(CloseSessionRequest{.expired = true});
+  EXPECT_EQ(cell.service.locks_lost().size(), 0U);
+}
+
 // A master of an earlier release gives up all locks of a session at once, so these have to fit.
 TEST(ClosingLocks, ASessionHoldsNoMoreLocksThanGoInOneTransaction) {
   Cell cell(EvaluatorSettings{.lock_bytes_max = 6});

@@ -275,12 +275,15 @@ struct Evaluator::Impl {
     const std::vector<std::string> surplus = overlay.surplus_of(txn.session, settings.closing_bytes_max);
     if (surplus.empty()) {
       const Bytes password(session->password);
-      txn.facts.push_back(*planner.plan(close));
+      // A timeout of 0 records that the client has closed the session, so that a new master applies no lock-delays.
+      const bool expired = close.expired && session->timeout_ms != 0;
+      const int64_t timeout_ms = expired ? session->timeout_ms : 0;
+      txn.facts.push_back(*planner.plan(CloseSessionRequest{.expired = expired}));
       if (overlay.locks_of(txn.session, 0).empty()) return accept(std::move(txn));
       const SessionRecord* const record = sessions.find(txn.session);
       const bool is_caching = record == nullptr || record->caching;
-      overlay.open_session(txn.session, password, kNobody, session->timeout_ms, txn.zxid);
-      txn.facts.push_back(CreateSessionTxn{txn.session, password, session->timeout_ms, kNobody, is_caching});
+      overlay.open_session(txn.session, password, kNobody, timeout_ms, txn.zxid);
+      txn.facts.push_back(CreateSessionTxn{txn.session, password, timeout_ms, kNobody, is_caching});
     } else if (!is_ending(*session)) {
       overlay.move_session(txn.session, kNobody, session->timeout_ms, txn.zxid);
       txn.facts.push_back(MoveSessionTxn{txn.session, kNobody});
