@@ -309,6 +309,21 @@ uint64_t Keyspace::first_change_of(int64_t revision) const {
   return swept_ + static_cast<uint64_t>(first - history_.begin());
 }
 
+std::optional<std::vector<int64_t>> Keyspace::revisions_in(Span span, int64_t first, size_t steps_max,
+                                                           Budget& budget) const {
+  std::vector<int64_t> revisions;
+  for (auto key = keys_.lower_bound(span.key); key != keys_.end() && !span.ends_before((*key)->name()); ++key) {
+    for (const Version* version = (*key)->newest; version != nullptr; version = version->previous) {
+      if (steps_max-- == 0) return std::nullopt;
+      budget.spend(cost::kStep);
+      if (version->mod_revision < first) break;
+      revisions.push_back(version->mod_revision);
+    }
+  }
+  std::ranges::sort(revisions);
+  return revisions;
+}
+
 void Keyspace::compact(int64_t revision) {
   first_kept_ = first_change_of(revision);
   compacted_ = revision;

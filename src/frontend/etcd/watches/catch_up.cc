@@ -22,7 +22,26 @@ bool CatchUp::wants(const keys::Version& change) const {
   return watch_->wants(change) && watch_->span.contains(change.key->name());
 }
 
+// Otherwise each of many watches would scan all changes of other keys, and they might never catch up with a writer.
+void CatchUp::find_revisions(Budget& budget) {
+  constexpr uint64_t kStepsMax = 256;
+  const uint64_t steps = std::min(kStepsMax, (keyspace_.end_of_changes() - position_) / 4);
+  if (steps > 0) revisions_ = keyspace_.revisions_in(watch_->span, through_ + 1, steps, budget);
+}
+
+void CatchUp::advance(Budget& budget) {
+  budget.spend(cost::kStep);
+  if (++position_ == keyspace_.end_of_changes() || !revisions_) return;
+  const int64_t revision = keyspace_.change(position_).mod_revision;
+  const auto next = std::ranges::lower_bound(*revisions_, revision);
+  const int64_t wanted = next == revisions_->end() ? last_ + 1 : *next;
+  if (wanted <= revision) return;
+  position_ = keyspace_.first_change_of(wanted);
+  budget.spend(cost::kUpdate);
+}
+
 std::expected<env::Progress, keys::Code> CatchUp::step(Budget& budget) {
+  if (!std::exchange(has_begun_, true)) find_revisions(budget);
   if (!has_end_) {
     if (!find_end(budget)) return env::Progress::more;
     has_end_ = true;
@@ -33,7 +52,7 @@ std::expected<env::Progress, keys::Code> CatchUp::step(Budget& budget) {
   for (; begin_ < end_; position_ = begin_ = end_of_message_, bytes_ = 0, message_.reset()) {
     if (!message_) {
       if (watch_->asked.fragment && !find_end_of_fragment(budget)) return env::Progress::more;
-      end_of_message_ = watch_->asked.fragment ? std::exchange(position_, begin_) : end_;
+      end_of_message_ = watch_->asked.fragment ? std::min(std::exchange(position_, begin_), end_) : end_;
       response_.fragment = end_of_message_ < end_;
       message_.emplace(watch_->call, &response_).fill(&response_.events, std::bind_front(&CatchUp::read, this));
       watch_->has_heard = true;
@@ -45,7 +64,7 @@ std::expected<env::Progress, keys::Code> CatchUp::step(Budget& budget) {
 
 bool CatchUp::find_end(Budget& budget) {
   constexpr size_t kSkippedBytes = 16;  // for a change that is not wanted, so that the other watches get their turn
-  for (; position_ < keyspace_.end_of_changes(); ++position_, budget.spend(cost::kStep)) {
+  for (; position_ < keyspace_.end_of_changes(); advance(budget)) {
     const keys::Version& change = keyspace_.change(position_);
     if (change.mod_revision > last_) break;
     if (budget.is_spent()) return false;
@@ -67,7 +86,7 @@ bool CatchUp::find_end(Budget& budget) {
 }
 
 bool CatchUp::find_end_of_fragment(Budget& budget) {
-  for (; position_ < end_; ++position_, budget.spend(cost::kStep)) {
+  for (; position_ < end_; advance(budget)) {
     if (budget.is_spent()) return false;
     const keys::Version& change = keyspace_.change(position_);
     if (!wants(change)) continue;
@@ -77,7 +96,7 @@ bool CatchUp::find_end_of_fragment(Budget& budget) {
 }
 
 bool CatchUp::read(Budget& budget, LongMessage& message) {
-  for (; position_ < end_of_message_; ++position_, budget.spend(cost::kStep)) {
+  for (; position_ < end_of_message_; advance(budget)) {
     if (budget.is_spent()) return false;
     const keys::Version& change = keyspace_.change(position_);
     if (wants(change)) message.add(watch_->event_of(change, compacted_), budget);

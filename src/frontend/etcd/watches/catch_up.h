@@ -6,6 +6,7 @@
 #include <expected>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "frontend/etcd/core/long_message.h"
 #include "frontend/etcd/watches/watch.h"
@@ -30,6 +31,9 @@ class CatchUp {
 
  private:
   bool wants(const keys::Version& change) const;
+  void find_revisions(Budget& budget);
+  // Moves to the next change that the watch may want.
+  void advance(Budget& budget);
   bool find_end(Budget& budget);
   bool find_end_of_fragment(Budget& budget);
   bool read(Budget& budget, LongMessage& message);
@@ -43,7 +47,10 @@ class CatchUp {
   uint64_t position_;  // of the pass that is running
   const keys::Pin pin_;
   size_t bytes_ = 0;  // of that pass
+  bool has_begun_ = false;
   bool has_end_ = false;
+  // The revisions that changed the watch's range, if they are few. The passes skip all others.
+  std::optional<std::vector<int64_t>> revisions_;
   // From the first wanted change that is not sent to behind the last one.
   uint64_t begin_ = 0;
   uint64_t end_ = 0;

@@ -210,6 +210,27 @@ TEST_F(WatchesTest, ALongDistributionLosesNothingToACompactionOrASnapshot) {
   EXPECT_EQ(told(call), std::vector<std::string>(50, "a6 @6"));
 }
 
+TEST_F(WatchesTest, ACatchUpSkipsTheChangesOfOtherKeys) {
+  for (const auto& change : {txn(put("b"), put("z"), put("a")), txn(keys::DeleteRequest{"a"}), txn(put("b"))}) {
+    world.elsewhere(change);
+    for (int i = 0; i < 1999; ++i) world.elsewhere(txn(put("z")));
+  }
+  world.executor.run();
+  world.executor.jobs().set_slice(Duration::micros(1));
+  for (const bool fragment : {false, true}) {
+    const uint64_t call = client.begin(api::Method::watch);
+    const api::WatchRequest request{
+        api::WatchCreate{.key = "a", .range_end = "c", .start_revision = 2, .fragment = fragment}};
+    Bytes frame;
+    api::write_frame({.call = call, .bytes = api::encode(api::Format::protobuf, request)}, &frame);
+    client.pipe->handler->on_data(frame);
+    int turns = 0;
+    while (world.executor.run_turn()) ++turns;
+    EXPECT_LT(turns, 20);
+    EXPECT_THAT(told(call), ElementsAre("b2 a2 -a2002 b4002 @6001"));
+  }
+}
+
 TEST_F(WatchesTest, TheyEndWithTheRightToRead) {
   using Kind = keys::UsersChange::Kind;
   const uint64_t call = watch({.key = "a"});
