@@ -47,7 +47,7 @@ void Jobs::post_turn() {
   if (std::exchange(is_posted_, true)) return;
   executor_.post([this] {
     is_posted_ = false;
-    for (const Lane lane : {Lane::applying, Lane::evaluating, Lane::events, Lane::background}) run(lane);
+    for (size_t lane = 0; lane < kSlices.size(); ++lane) run(static_cast<Lane>(lane));
   });
 }
 

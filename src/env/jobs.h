@@ -33,6 +33,7 @@ inline Progress done_if(bool is_done) {
 
 // Each lane has its own share of a turn, so that none starves another. They run in this order.
 enum class Lane : uint8_t {
+  leases,      // keep-alives, which must not wait behind requests: one slice
   applying,    // committed transactions: four slices
   evaluating,  // requests at the master: three slices
   events,      // watch events, whose backlog grows with each write: four slices
@@ -104,7 +105,7 @@ class Jobs {
   friend class Job;
   using State = std::shared_ptr<Job::State>;
   static constexpr int64_t kRequestMin = 2000;
-  static constexpr std::array<int64_t, 4> kSlices = {4, 3, 4, 1};  // by lane
+  static constexpr std::array<int64_t, 5> kSlices = {1, 4, 3, 4, 1};  // by lane
 
   template <class Work>
   auto spend(int64_t* spent, int64_t granted, Work& work) {

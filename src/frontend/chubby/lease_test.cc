@@ -47,6 +47,18 @@ TEST_F(LeaseTest, CH_68_TheNextIsHeldForTwoThirdsOfALease) {
   EXPECT_LE(lease->held_us(), 8'100'000u);
 }
 
+TEST_F(LeaseTest, ADelayedKeepAliveIsAnsweredBeforeTheLeaseEnds) {
+  TestClient one = greeted();
+  one.keep_alive();
+  ASSERT_TRUE(one.lease());
+  advance(Duration::seconds(5));
+  one.keep_alive();
+  advance(Duration::millis(4'900));
+  EXPECT_FALSE(one.lease());
+  advance(Duration::millis(200));
+  EXPECT_TRUE(one.lease());
+}
+
 TEST_F(LeaseTest, CH_70_NoneOnceTheEndOfTheSessionIsDecided) {
   TestClient one = client();
   replica.expiring = SessionId(one.session);

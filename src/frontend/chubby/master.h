@@ -99,7 +99,8 @@ class Master {
   Sessions sessions_;
 
   // Each knows only some of those above it, the calls know all (parts.h).
-  ReadBarrier barrier_;
+  ReadBarrier read_barrier_;
+  ReadBarrier lease_barrier_;  // separate, so that no session expires behind a backlog of reads
   ServedHandles handles_;
   Leases leases_;
   Gate gate_;

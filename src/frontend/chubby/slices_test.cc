@@ -126,6 +126,25 @@ TEST_F(SlicesTest, ABurstOfCallsIsReadAndAnsweredInSlices) {
   EXPECT_EQ(one.unread(), 200u);
 }
 
+TEST_F(SlicesTest, AKeepAliveOvertakesABacklogOfReads) {
+  connect_many();
+  for (TestClient& one : clients) one.make(1, "/f");
+  TestClient late = connect();
+  late.hello();
+  ASSERT_TRUE(late.welcomed());
+  executor.jobs().set_slice(Duration::micros(10));
+  for (TestClient& one : clients) {
+    for (int n = 0; n < 10; ++n) one.ask(TestClient::get_call(1), /*run=*/false);
+  }
+  wire::ClientMessage message;
+  message.mutable_keep_alive()->set_number(1);
+  message.mutable_keep_alive()->set_epoch(late.epoch);
+  late.send(message, /*run=*/false);
+  for (int turn = 0; turn < 5; ++turn) executor.run_turn();
+  EXPECT_TRUE(late.lease());
+  EXPECT_GT(server->figures().master.calls, kMany / 2);
+}
+
 TEST_F(SlicesTest, AShortListingOvertakesALongOneThatLeavesOutLaterNames) {
   TestClient one = client();
   one.make_directory(1, "/long");

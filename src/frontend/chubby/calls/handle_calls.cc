@@ -70,7 +70,9 @@ void HandleCalls::close(const AskedPtr& asked) {
   }
   if (!handle) {
     // Closed before, or not presented to this master. Its lock must not outlive it.
-    for (const state::LockClaim& claim : state().locks_held(session)) {
+    const std::vector<state::LockClaim> held = state().locks_held(session);
+    executor_.jobs().charge(held.size() * cost::kItem);
+    for (const state::LockClaim& claim : held) {
       if (claim.holder.handle == number) return release(asked, claim.path, Zxid());
     }
     return replies_.answer(*asked, wire::OK);
@@ -99,7 +101,7 @@ void HandleCalls::release(const AskedPtr& asked, std::string path, Zxid instance
 // not see it: nobody would let go of the lock.
 void HandleCalls::lock_acquired(SessionId session, const std::string& path) {
   const state::Lock* const lock = state().lock(path);
-  if (lock == nullptr) return;
+  if (lock == nullptr || !closed_.contains(session)) return;
   for (const state::LockPlace& place : lock->places()) {
     if (place.holder.session != session || place.lost || !was_closed(session, place.holder.handle)) continue;
     CONCLAVE_PROBE("chubby.lock-of-a-closed-handle");

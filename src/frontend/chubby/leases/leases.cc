@@ -29,7 +29,9 @@ Leases::Leases(const env::Clock& clock, env::Executor& executor, replica::Replic
       steps_(steps),
       epoch_(epoch),
       notices_max_(notices_max),
-      job_(executor, "KeepAlives of the lock service", [this](Budget& budget) { return work(budget); }) {}
+      job_(
+          executor, "KeepAlives of the lock service", [this](Budget& budget) { return work(budget); },
+          env::Lane::leases) {}
 
 // --- sessions come and go
 
@@ -40,7 +42,7 @@ void Leases::connected(SessionId id) {
   lease.numbered_by_proxy = lease.numbered_by_proxy || relayed;
   if (lease.numbered_by_proxy && !is_new) lease.notices.begin_with_fail_over();
   lease.told = lease.notices.acknowledged();
-  lease.granted = false;
+  lease.granted.reset();
   if (relayed) push(id, lease);
 }
 
@@ -92,7 +94,10 @@ std::optional<ActedOn> Leases::acknowledge(SessionId id, const wire::KeepAlive& 
 void Leases::wait(SessionId id, uint64_t keep_alive) {
   Lease& lease = leases_.at(id);
   const Instant now = clock_.now();
-  lease.keep_alive = {.number = keep_alive, .arrived = now, .due = now + hold(sessions_.at(id).lease)};
+  const Duration length = sessions_.at(id).lease;
+  // A KeepAlive that was delayed, for example behind its client's calls, is still answered before the lease ends.
+  const Instant due = std::min(now + hold(length), lease.granted.value_or(now) + length * 5 / 6);
+  lease.keep_alive = {.number = keep_alive, .arrived = now, .due = due};
   // The first one of a connection is not held: its client may be in jeopardy.
   if (!lease.notices.empty() || !lease.granted) {
     answer(id, lease);
@@ -132,7 +137,7 @@ void Leases::grant(SessionId id, Lease& lease, Instant asked, Budget& budget) {
     lease.told = notice.sequence();
     if (notice.has_fail_over() && notice.sequence() == 1) steps_.reach(FailOverStep::telling);
   }
-  lease.granted = true;
+  lease.granted = asked;
   lease.keep_alive.reset();
   budget.spend(kSendCost + bytes * cost::kByte);
   session.link->send(message);

@@ -80,7 +80,7 @@ class Leases {
   struct Lease {
     Notices notices;
     uint64_t told = 0;                    // the last notice told on this connection
-    bool granted = false;                 // on this connection
+    std::optional<Instant> granted;       // when the last lease on this connection began
     bool numbered_by_proxy = false;       // the client's count of its notices is not ours
     std::optional<KeepAlive> keep_alive;  // waiting
     uint64_t requests = 0;                // the highest number that came in a datagram

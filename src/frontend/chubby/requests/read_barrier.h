@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <functional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -20,13 +21,12 @@ class ReadBarrier {
   // charges its work to the budget.
   using Confirmed = std::move_only_function<void(Instant asked, Budget& budget)>;
 
-  ReadBarrier(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica)
+  ReadBarrier(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica, std::string_view job,
+              env::Lane lane)
       : clock_(clock),
         executor_(executor),
         replica_(replica),
-        job_(
-            executor, "reads and leases of the lock service", [this](Budget& budget) { return run(budget); },
-            env::Lane::events) {}
+        job_(executor, job, [this](Budget& budget) { return run(budget); }, lane) {}
 
   // Never called from inside; not at all if *this dies before.
   void after(Confirmed then) {
