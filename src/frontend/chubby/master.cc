@@ -18,6 +18,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
       on_ready_(std::move(on_ready)),
       read_barrier_(clock, executor, replica, "reads of the lock service", env::Lane::events),
       lease_barrier_(clock, executor, replica, "leases of the lock service", env::Lane::leases),
+      handles_(executor.memory()),
       leases_(clock, executor, replica, sessions_, lease_barrier_, steps_, epoch, settings.limits.notices_max),
       gate_(executor, replica, sessions_, steps_, settings.limits.cached_max,
             [this](SessionId cacher, std::string path) {

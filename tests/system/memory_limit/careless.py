@@ -82,7 +82,9 @@ class CarelessClients:
 
     def handles(self) -> None:
         session = self.keep(self.files.connect())
-        opens = (locks.open_node(handle, self.files.root) for handle in range(1, 5000))
+        # The master remembers each handle, and each name whose absence the client may cache.
+        absent = [self.files.root + name + b"x" * 20_000 for name in self.fresh_names(500)]
+        opens = itertools.starmap(locks.open_node, enumerate(absent + [self.files.root] * 20_000, 1))
         for reply in session.attempts(opens):
             self.counts["handles"] += locks.code_of(reply) == locks.OK
 

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "frontend/chubby/memory_limits.h"
 #include "frontend/chubby/translate.h"
 #include "state/tree/path.h"
 
@@ -50,6 +51,11 @@ void OpenCalls::open(const AskedPtr& asked) {
     return replies_.answer(
         *asked, wire::BAD_ARGUMENT,
         fmt::format("the session has {} handles open, as many as chubby.handles_per_session_max allows", count));
+  } else if (!has_room_for_handle(executor_.memory(), count)) {
+    return replies_.answer(*asked, wire::BAD_ARGUMENT,
+                           fmt::format("no room: handles and watches have used their share of the master's memory, and "
+                                       "this session has {} handles open",
+                                       count));
   }
   if (refuses_for_tenant(*asked)) return;
   if (open.creation() == wire::Open::NEVER) {

@@ -7,7 +7,9 @@ namespace conclave::frontend::chubby {
 void CacheTable::cached(std::string_view path, SessionId session) {
   auto known = cachers_.find(path);
   if (known == cachers_.end()) known = cachers_.try_emplace(std::string(path)).first;
-  if (known->second.insert(session).second) cached_by_[session].emplace(path);
+  if (!known->second.insert(session).second) return;
+  cached_by_[session].emplace(path);
+  memory_.add(bytes_of(path));
 }
 
 size_t CacheTable::cached_by(SessionId session) const {
@@ -98,6 +100,7 @@ void CacheTable::acknowledged(SessionId session, std::string_view path) {
   const auto round = rounds_.find(path);
   if (round == rounds_.end() || round->second.waiting.erase(session) == 0) return;
   const auto by = cached_by_.find(session);
+  memory_.remove(bytes_of(path));
   by->second.erase(round->first);
   if (by->second.empty()) cached_by_.erase(by);
   if (!round->second.waiting.empty()) return;
@@ -115,6 +118,7 @@ bool CacheTable::session_ended(SessionId session, Budget& budget) {
       acknowledged(session, std::string(*by->second.begin()));
       continue;
     }
+    memory_.remove(bytes_of(cachers->first));
     cachers->second.erase(session);
     if (cachers->second.empty()) cachers_.erase(cachers);
     by->second.erase(by->second.begin());

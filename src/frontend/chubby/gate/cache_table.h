@@ -20,6 +20,7 @@
 #include "absl/container/btree_set.h"
 #include "base/ids.h"
 #include "base/work/budget.h"
+#include "env/memory.h"
 
 namespace conclave::frontend::chubby {
 
@@ -30,6 +31,8 @@ class CacheTable {
     SessionId session;
     std::string path;
   };
+
+  explicit CacheTable(env::Memory& memory) : memory_(memory, env::Use::watches) {}
 
   // May a session begin to cache the name now? If so, tell `cached`.
   bool may_cache(std::string_view path) const {
@@ -94,9 +97,12 @@ class CacheTable {
     bool until_open = false;
   };
 
+  // For one session that caches the name.
+  static size_t bytes_of(std::string_view path) { return 200 + 2 * path.size(); }
   Round& begin_round(std::string_view path);
   void one_less(Ticket ticket);
 
+  env::Reservation memory_;
   absl::btree_map<std::string, Sessions, std::less<>> cachers_;
   absl::btree_map<SessionId, Paths> cached_by_;  // with the names that they are dropping
   absl::btree_map<std::string, Round, std::less<>> rounds_;

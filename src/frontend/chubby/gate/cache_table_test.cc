@@ -39,7 +39,8 @@ class CacheTableTest : public testing::Test {
     for (const auto& invalidation : hold_names(table, {path}, ticket)) out.push_back(invalidation.session);
     return out;
   }
-  CacheTable table;
+  const std::shared_ptr<env::Memory> memory = std::make_shared<env::Memory>();
+  CacheTable table{*memory};
 };
 
 TEST_F(CacheTableTest, WhatNobodyCachesMayBeChangedAtOnce) {
@@ -171,7 +172,7 @@ TEST_F(CacheTableTest, CH_77_WithANewMasterChangesWaitUntilAllKnow) {
 TEST_F(CacheTableTest, RandomRunsKeepG1AndG2) {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     Random random(seed);
-    CacheTable cache;
+    CacheTable cache(*memory);
     std::set<std::pair<std::string, int64_t>> may_have;   // in a client's cache, or on the way to it
     std::map<std::pair<std::string, int64_t>, int> told;  // and not acknowledged
     std::map<CacheTable::Ticket, std::vector<std::string>> held;
@@ -251,6 +252,7 @@ TEST_F(CacheTableTest, RandomRunsKeepG1AndG2) {
     cache.applied(zxid(last));
     ASSERT_TRUE(held.empty()) << seed;
     ASSERT_EQ(cache.closed() + cache.held() + cache.names(), 0u) << seed;
+    ASSERT_EQ(memory->total(), 0u) << seed;
   }
 }
 

@@ -10,6 +10,7 @@
 #include "commit/names.h"
 #include "commit/record.h"
 #include "frontend/chubby/costs.h"
+#include "frontend/chubby/memory_limits.h"
 #include "frontend/chubby/translate.h"
 #include "state/tree/path.h"
 
@@ -62,6 +63,7 @@ Gate::Gate(env::Executor& executor, replica::ReplicaPort& replica, const Session
       steps_(steps),
       cached_max_(cached_max),
       invalidate_(std::move(invalidate)),
+      cache_(executor.memory()),
       job_(
           executor, "invalidating the caches of lock clients", [this](Budget& budget) { return work(budget); },
           env::Lane::events) {}
@@ -135,7 +137,7 @@ bool Gate::is_list_closed(std::string_view path) const {
 bool Gate::let_cache(SessionId id, std::string_view path, state::NodeKind kind) {
   if (!is_chubby(kind) || is_never_cached(path, record_at(path)) || !cache_.may_cache(path) || is_list_closed(path))
     return false;
-  if (cache_.cached_by(id) >= cached_max_) return false;
+  if (cache_.cached_by(id) >= cached_max_ || !has_room_to_cache(executor_.memory())) return false;
   cache_.cached(path, id);
   if (unused_lists_.empty()) return true;
   for (const state::AclEntry& entry : state().acl(path, state::super_identities()).value_or(state::Acl())) {

@@ -1,11 +1,16 @@
 #include "frontend/chubby/handles/events.h"
 
+#include <utility>
+
+#include "frontend/chubby/memory_limits.h"
 #include "state/tree/path.h"
 
 namespace conclave::frontend::chubby {
 
 Events::Events(env::Executor& executor, ServedHandles& handles, Leases& leases, size_t queued_max)
-    : handles_(handles),
+    : account_(executor.memory()),
+      memory_(executor.memory(), env::Use::responses),
+      handles_(handles),
       leases_(leases),
       queued_max_(queued_max),
       job_(
@@ -32,26 +37,36 @@ void Events::changed(const state::NodeEvent& event) {
 void Events::tell(std::string_view path, wire::EventBits wanted, wire::Event::Kind kind, std::string_view child) {
   const bool is_deletion = kind == wire::Event::HANDLE_INVALID;
   if (!(is_deletion ? handles_.has_any(path) : handles_.has_listener(path))) return;
-  if (queue_.size() >= queued_max_) {
+  if (is_full()) {
     uint64_t& deleted = lost_[std::string(path)];
     if (is_deletion) deleted = handles_.last_serial();
     return;
   }
-  queue_.push_back({.path = std::string(path),
-                    .wanted = wanted,
-                    .kind = kind,
-                    .child = std::string(child),
-                    .last_serial = handles_.last_serial()});
+  enqueue({.path = std::string(path),
+           .wanted = wanted,
+           .kind = kind,
+           .child = std::string(child),
+           .last_serial = handles_.last_serial()});
   if (queue_.size() == 1) job_.run_now();
+}
+
+bool Events::is_full() const {
+  return queue_.size() >= queued_max_ || !has_room_for_event(account_, memory_.bytes());
+}
+
+void Events::enqueue(Delivery delivery) {
+  memory_.add(delivery.bytes());
+  queue_.push_back(std::move(delivery));
 }
 
 env::Progress Events::deliver(Budget& budget) {
   for (; !queue_.empty() || !lost_.empty(); budget.spend(2 * cost::kUpdate)) {
     if (budget.is_spent()) return env::Progress::more;
-    if (!lost_.empty() && queue_.size() < queued_max_) queue_losses();
+    if (!lost_.empty() && !is_full()) queue_losses();
     Delivery& delivery = queue_.front();
     Handle* const handle = handles_.next_on(delivery.path, &delivery.place);
     if (handle == nullptr) {
+      memory_.remove(delivery.bytes());
       queue_.pop_front();
       continue;
     }
@@ -73,9 +88,9 @@ void Events::queue_losses() {
   const auto name = lost_.extract(next != lost_.end() ? next : lost_.begin());
   last_lost_ = name.key();
   if (name.mapped() != 0) {
-    queue_.push_back({.path = name.key(), .kind = wire::Event::HANDLE_INVALID, .last_serial = name.mapped()});
+    enqueue({.path = name.key(), .kind = wire::Event::HANDLE_INVALID, .last_serial = name.mapped()});
   }
-  queue_.push_back({.path = name.key(), .last_serial = handles_.last_serial()});
+  enqueue({.path = name.key(), .last_serial = handles_.last_serial()});
 }
 
 void Events::tell(SessionId session, const Handle& handle, wire::EventBits wanted, wire::Event::Kind kind,

@@ -36,11 +36,17 @@ class Events {
     std::string child = {};
     uint64_t last_serial = 0;  // of the handles that get it
     std::optional<ServedHandles::Place> place = std::nullopt;
+
+    size_t bytes() const { return sizeof(Delivery) + path.size() + child.size(); }
   };
 
   env::Progress deliver(Budget& budget);
+  bool is_full() const;
+  void enqueue(Delivery delivery);
   void queue_losses();
 
+  const env::Memory& account_;
+  env::Reservation memory_;
   ServedHandles& handles_;
   Leases& leases_;
   const size_t queued_max_;

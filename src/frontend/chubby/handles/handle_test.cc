@@ -43,7 +43,7 @@ TEST(Handle, CH_30_EveryFieldIsUnderTheDigits) {
 }
 
 TEST(ServedHandles, FindsBySessionAndByNode) {
-  ServedHandles table;
+  ServedHandles table{*std::make_shared<env::Memory>()};
   table.add(kSession, sample());
   Handle other = sample();
   other.number = 4;

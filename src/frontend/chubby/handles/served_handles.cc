@@ -28,6 +28,7 @@ void ServedHandles::add(SessionId session, Handle handle) {
   on.places.emplace(handle.instance, session, handle.number);
   if (handle.events != 0) ++on.listeners;
   ++counts_[session];
+  memory_.add(bytes_of(handle));
   handle.serial = ++last_serial_;
   if (handle.tenant != nullptr) {
     ++handle.tenant->usage.watches;
@@ -41,6 +42,7 @@ Handle ServedHandles::take(Handles::iterator at) {
   const SessionId session = at->first.first;
   Handle handle = std::move(at->second);
   handles_.erase(at);
+  memory_.remove(bytes_of(handle));
   const auto on = by_path_.find(handle.path);
   on->second.places.erase(Place(handle.instance, session, handle.number));
   if (handle.events != 0) --on->second.listeners;

@@ -13,6 +13,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "env/memory.h"
 #include "frontend/chubby/handles/handle.h"
 
 namespace conclave::frontend::chubby {
@@ -22,7 +23,7 @@ class ServedHandles {
   using Place =
       std::tuple<Zxid, SessionId, uint64_t>;  // of a handle among those on one name: instance, session, number
 
-  ServedHandles() = default;
+  explicit ServedHandles(env::Memory& memory) : memory_(memory, env::Use::watches) {}
   ~ServedHandles();
   ServedHandles(const ServedHandles&) = delete;
   ServedHandles& operator=(const ServedHandles&) = delete;
@@ -65,8 +66,10 @@ class ServedHandles {
     size_t size() const { return places.size(); }
   };
 
+  static size_t bytes_of(const Handle& handle) { return 320 + 2 * handle.path.size(); }
   Handle take(Handles::iterator at);
 
+  env::Reservation memory_;
   Handles handles_;
   absl::btree_map<std::string, OnPath, std::less<>> by_path_;
   absl::btree_map<SessionId, size_t> counts_;

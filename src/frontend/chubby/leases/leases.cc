@@ -5,6 +5,7 @@
 
 #include "base/probe.h"
 #include "frontend/chubby/costs.h"
+#include "frontend/chubby/memory_limits.h"
 
 namespace conclave::frontend::chubby {
 namespace {
@@ -12,6 +13,7 @@ namespace {
 constexpr size_t kNoticeBytesMax = 1 << 20;  // in one answer
 constexpr int kNoticesMax = 1000;            // in one answer, which bounds the work of its acknowledgement
 constexpr size_t kPushedMax = 16;            // notices at a time
+constexpr size_t kFarBehind = 100;           // unacknowledged notices
 
 // How long a KeepAlive waits (CH-68).
 constexpr Duration hold(Duration lease) {
@@ -29,6 +31,8 @@ Leases::Leases(const env::Clock& clock, env::Executor& executor, replica::Replic
       steps_(steps),
       epoch_(epoch),
       notices_max_(notices_max),
+      account_(executor.memory()),
+      event_memory_(executor.memory(), env::Use::responses),
       job_(
           executor, "KeepAlives of the lock service", [this](Budget& budget) { return work(budget); },
           env::Lane::leases) {}
@@ -55,6 +59,7 @@ void Leases::ended(SessionId id) {
   const auto lease = leases_.find(id);
   forget_keep_alive(id, lease->second);
   unpushed_.erase(id);
+  event_memory_.remove(lease->second.notices.event_bytes());
   leases_.erase(lease);
 }
 
@@ -88,7 +93,11 @@ std::optional<ActedOn> Leases::acknowledge(SessionId id, const wire::KeepAlive& 
     link.fail("two KeepAlives at once");
     return std::nullopt;
   }
-  return lease.notices.acknowledge(keep_alive.acknowledged());
+  const size_t event_bytes = lease.notices.event_bytes();
+  ActedOn acted_on = lease.notices.acknowledge(keep_alive.acknowledged());
+  event_memory_.remove(event_bytes - lease.notices.event_bytes());
+  if (!direct) push(id, lease);  // the acknowledgement may have added a FailOver
+  return acted_on;
 }
 
 void Leases::wait(SessionId id, uint64_t keep_alive) {
@@ -219,17 +228,20 @@ void Leases::invalidate(SessionId id, std::string path) {
 void Leases::event(SessionId id, const wire::Event& event) {
   const auto lease = leases_.find(id);
   if (lease == leases_.end()) return;
-  lease->second.notices.event(event, notices_max_);
+  Notices& notices = lease->second.notices;
+  const size_t before = notices.event_bytes();
+  // Clients that are far behind count double, so they leave half of the room to those that keep up.
+  const size_t queued = event_memory_.bytes() * (notices.size() < kFarBehind ? 1 : 2);
+  if (notices.size() >= notices_max_ || !has_room_for_event(account_, queued)) return events_lost(id);
+  notices.event(event);
+  event_memory_.add(notices.event_bytes() - before);
   notify(id, lease->second);
 }
 
 void Leases::events_lost(SessionId id) {
   const auto lease = leases_.find(id);
   if (lease == leases_.end()) return;
-  // A FailOver that the client has not been sent yet covers these events too.
-  Notices& notices = lease->second.notices;
-  if (notices.last() > lease->second.told && !notices.empty() && notices.waiting().back().has_fail_over()) return;
-  notices.fail_over();
+  lease->second.notices.events_lost(lease->second.told);
   notify(id, lease->second);
 }
 

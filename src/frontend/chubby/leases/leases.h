@@ -25,6 +25,7 @@
 #include "absl/container/btree_set.h"
 #include "env/clock.h"
 #include "env/jobs.h"
+#include "env/memory.h"
 #include "frontend/chubby/disposal.h"
 #include "frontend/chubby/gate/fail_over.h"
 #include "frontend/chubby/leases/notices.h"
@@ -100,6 +101,8 @@ class Leases {
   FailOverSteps& steps_;
   const Epoch epoch_;
   const size_t notices_max_;
+  const env::Memory& account_;
+  env::Reservation event_memory_;
   absl::btree_map<SessionId, Lease> leases_;            // of every session
   absl::btree_set<std::pair<Instant, SessionId>> due_;  // KeepAlives to answer then
   absl::btree_set<SessionId> unpushed_;                 // clients of proxies with notices that are not sent yet

@@ -26,14 +26,15 @@ class Notices {
  public:
   void invalidate(std::string path) { add().mutable_invalidation()->set_path(std::move(path)); }
   void fail_over() { add().mutable_fail_over(); }
-  // `most`: the bound of N2.
-  void event(const wire::Event& event, size_t most) {
-    if (waiting_.size() >= most) {
-      if (!std::exchange(overflowed_, true)) fail_over();
-      return;
-    }
-    overflowed_ = false;
+  void event(const wire::Event& event) {
     *add().mutable_event() = event;
+    event_bytes_ += bytes_of(event);
+  }
+  // N2. `told` is the last notice that was sent. A FailOver after it covers these events too. If one has been sent, the
+  // next is added when the client acknowledges, so that a client that has stopped does not collect them.
+  void events_lost(uint64_t told) {
+    if (waiting_.empty() || !waiting_.back().has_fail_over()) return fail_over();
+    owes_fail_over_ = last_ <= told;
   }
 
   // What the client has acted on is not known (Y3): it is to begin with a FailOver, and act on all others again.
@@ -55,19 +56,24 @@ class Notices {
       wire::Notice& notice = *rest;
       if (notice.has_invalidation()) out.dropped.push_back(std::move(*notice.mutable_invalidation()->mutable_path()));
       if (notice.has_fail_over()) out.fail_over = true;
+      if (notice.has_event()) event_bytes_ -= bytes_of(notice.event());
       acknowledged_ = notice.sequence();
     }
     waiting_.erase(waiting_.begin(), rest);
+    if (waiting_.capacity() > 4 * waiting_.size() + 16) waiting_.shrink_to_fit();
+    if (std::exchange(owes_fail_over_, false)) fail_over();
     return out;
   }
 
   bool empty() const { return waiting_.empty(); }
   size_t size() const { return waiting_.size(); }
+  size_t event_bytes() const { return event_bytes_; }
   uint64_t last() const { return last_; }
   uint64_t acknowledged() const { return acknowledged_; }
   const std::vector<wire::Notice>& waiting() const { return waiting_; }
 
  private:
+  static size_t bytes_of(const wire::Event& event) { return 160 + event.child().size(); }
   wire::Notice& add() {
     wire::Notice& notice = waiting_.emplace_back();
     notice.set_sequence(++last_);
@@ -77,7 +83,8 @@ class Notices {
   std::vector<wire::Notice> waiting_;
   uint64_t last_ = 0;
   uint64_t acknowledged_ = 0;
-  bool overflowed_ = false;
+  size_t event_bytes_ = 0;
+  bool owes_fail_over_ = false;
 };
 
 }  // namespace conclave::frontend::chubby

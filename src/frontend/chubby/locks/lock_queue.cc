@@ -45,6 +45,7 @@ Waiter LockQueue::remove(const Place& place, bool offers) {
     set_gives_way(*waiter, 0);
     calls_.erase({gone.holder.session, gone.call});
     line.erase(waiter);
+    memory_.remove(bytes_of_waiter(place.second));
     return gone;
   };
   return change(place.second, how, offers);
@@ -65,7 +66,10 @@ void LockQueue::set_gives_way(Waiter& waiter, uint64_t number) {
 uint64_t LockQueue::wait(std::string_view path, LockHolder holder, LockMode mode, uint64_t call, bool gives_way) {
   return change(path, [&](Line& line) {
     const auto [place, is_new] = places_.try_emplace(Place(holder, path));
-    if (is_new) place->second = line.insert(line.end(), {.holder = holder, .arrival = ++arrivals_});
+    if (is_new) {
+      place->second = line.insert(line.end(), {.holder = holder, .arrival = ++arrivals_});
+      memory_.add(bytes_of_waiter(path));
+    }
     Waiter& waiter = *place->second;
     const uint64_t before = waiter.unanswered();
     set_call(path, waiter, call);

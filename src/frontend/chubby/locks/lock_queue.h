@@ -21,6 +21,7 @@
 #include "absl/container/btree_map.h"
 #include "base/time.h"
 #include "base/work/budget.h"
+#include "env/memory.h"
 #include "state/lock/lock.h"
 
 namespace conclave::frontend::chubby {
@@ -55,7 +56,7 @@ class LockQueue {
   using Line = std::list<Waiter>;
   using Lines = absl::btree_map<std::string, Line, std::less<>>;  // by path
 
-  explicit LockQueue(LockDesk& desk) : desk_(desk) {}
+  LockQueue(LockDesk& desk, env::Memory& memory) : desk_(desk), memory_(memory, env::Use::watches) {}
 
   // Waits, or waits again in its old place. Gives the call that it waited with before, 0: none.
   uint64_t wait(std::string_view path, state::LockHolder holder, state::LockMode mode, uint64_t call,
@@ -98,6 +99,7 @@ class LockQueue {
  private:
   using Place = std::pair<state::LockHolder, std::string>;  // and the path
 
+  static size_t bytes_of_waiter(std::string_view path) { return 320 + 3 * path.size(); }
   // The one way to change a line, so that nobody forgets Q3.
   template <class How>
   auto change(std::string_view path, How how, bool offers = true);
@@ -107,6 +109,7 @@ class LockQueue {
   void set_call(std::string_view path, Waiter& waiter, uint64_t call);
 
   LockDesk& desk_;
+  env::Reservation memory_;
   uint64_t came_ = 0;                                             // who give way, so far
   Lines lines_;                                                   // no empty ones
   absl::btree_map<std::pair<SessionId, uint64_t>, Place> calls_;  // of every waiter: where it is

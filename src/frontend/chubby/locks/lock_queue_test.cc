@@ -38,7 +38,7 @@ class LockQueueTest : public testing::Test, private LockDesk {
     return out;
   }
 
-  LockQueue queue{*this};
+  LockQueue queue{*this, *std::make_shared<env::Memory>()};
   Free free_for = Free::nobody;
 
  private:

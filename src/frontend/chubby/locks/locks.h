@@ -65,7 +65,7 @@ class Locks final : private LockDesk, private Parts {
   std::vector<wire::WaitLine> who_waits(const std::set<std::string_view>& paths) const;
 
   Instant next_look_{0};  // for deadlocks
-  LockQueue queue_{*this};
+  LockQueue queue_{*this, executor_.memory()};
   env::Job job_{executor_, "removing waiters of locks", [this](Budget& budget) { return remove_waiters(budget); }};
 };
 
