@@ -15,9 +15,9 @@ void Endings::keep(const state::Applied& applied, const state::Service& state, u
   const int64_t at_ms = state.last_time_ms();
   const bool by_cell = applied.origin == state::RequestTag();
   const bool session_ended = applied.ending_session != SessionId();
-  // A session that its client has closed has a timeout of 0 while the cell releases its locks in parts.
   const auto ending = session_ended ? state.session(applied.ending_session) : std::nullopt;
-  const bool expired = by_cell && (ending ? ending->timeout_ms : applied.session_end.timeout_ms) != 0;
+  const bool expired =
+      by_cell && (ending ? ending->timeout_ms : applied.session_end.timeout_ms) != state::kClosedByClient;
   const auto change = [&](Latest<LockChange>& kept, const std::string& path, What what,
                           SessionId holder) -> LockChange& {
     return kept.add({.n = ++*last_n,

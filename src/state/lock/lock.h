@@ -65,7 +65,7 @@ class Lock {
   bool confirms(LockMode mode, Zxid generation) const;
 
   // How many changes of nodes take as long as one change of this lock, which is copied and hashed with all its holders.
-  size_t weight() const { return 2 + places_.size() / 32; }
+  size_t weight() const { return 8 + places_.size() / 32; }
 
   Zxid generation() const { return generation_; }                   // 0: never held
   const std::vector<LockPlace>& places() const { return places_; }  // sorted by holder

@@ -75,6 +75,9 @@ struct Applied {
 };
 
 constexpr ReplicaId kNobody{};  // owns a session that is ending
+// The timeout of an ending session that its client has closed, so that a new master applies no lock-delays. Earlier
+// releases could not read a separate field.
+constexpr int64_t kClosedByClient = 0;
 
 struct SessionView {
   SessionId id;

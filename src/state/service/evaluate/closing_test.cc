@@ -77,7 +77,7 @@ TEST_F(ClosingWithLag, WhatIsProposedCountsAsWell) {
 
 TEST(ClosingLocks, ManyAreGivenUpInPartsAndKeepTheirDelays) {
   for (const bool expired : {false, true}) {
-    Cell cell(EvaluatorSettings{.closing_bytes_max = 500});
+    Cell cell(EvaluatorSettings{.closing_bytes_max = 2000});
     cell.open();
     for (uint64_t n = 0; n < 30; ++n) {
       const std::string path = "/l" + std::to_string(n / 3);
@@ -100,7 +100,7 @@ TEST(ClosingLocks, ManyAreGivenUpInPartsAndKeepTheirDelays) {
 
 // A new master does not know why a session is ending, and continues as if it had expired.
 TEST(ClosingLocks, NoDelayAppliesOnceTheClientHasBegunToCloseTheSession) {
-  Cell cell(EvaluatorSettings{.closing_bytes_max = 500});
+  Cell cell(EvaluatorSettings{.closing_bytes_max = 2000});
   cell.open();
   for (uint64_t n = 0; n < 30; ++n) {
     const std::string path = "/l" + std::to_string(n);

@@ -275,9 +275,8 @@ struct Evaluator::Impl {
     const std::vector<std::string> surplus = overlay.surplus_of(txn.session, settings.closing_bytes_max);
     if (surplus.empty()) {
       const Bytes password(session->password);
-      // A timeout of 0 records that the client has closed the session, so that a new master applies no lock-delays.
-      const bool expired = close.expired && session->timeout_ms != 0;
-      const int64_t timeout_ms = expired ? session->timeout_ms : 0;
+      const bool expired = close.expired && session->timeout_ms != kClosedByClient;
+      const int64_t timeout_ms = expired ? session->timeout_ms : kClosedByClient;
       txn.facts.push_back(*planner.plan(CloseSessionRequest{.expired = expired}));
       if (overlay.locks_of(txn.session, 0).empty()) return accept(std::move(txn));
       const SessionRecord* const record = sessions.find(txn.session);
