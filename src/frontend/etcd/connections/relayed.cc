@@ -1,5 +1,6 @@
 #include "frontend/etcd/connections/relayed.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 
 #include "base/log.h"
@@ -43,6 +44,7 @@ bool Relayed::take(const api::RelayFrame& frame) {
   } else if (frame.kind == FrameKind::cancel) {
     if (assembly_ && assembly_->call == frame.call) assembly_.reset();
     open_.erase(open);
+    memory_.remove(kCallBytes);
     abandon(*call);
   } else {
     open->second.paused = frame.kind == FrameKind::pause;
@@ -55,9 +57,20 @@ void Relayed::begin(const api::RelayFrame& frame) {
   if (!method)
     return finish(frame.call,
                   {api::StatusCode::unimplemented, fmt::format("unknown method {}", frame.bytes.substr(0, 200))});
-  if (open_.size() >= kCallsMax) return finish(frame.call, status_of(api::Trouble::too_many_requests));
+  if (open_.size() >= kCallsMax || (is_stream(*method) && !has_room_for_stream())) {
+    return finish(frame.call, status_of(api::Trouble::too_many_requests));
+  }
+  memory_.add(kCallBytes);
+  next_to_time_out_ = std::min(next_to_time_out_, frame.call);
   Call::Start start{.number = frame.call, .method = *method, .address = address_, .needs_leader = frame.needs_leader};
   open_.emplace_hint(open_.end(), frame.call, Open{calls_.begin(*this, std::move(start), frame.token)});
+}
+
+// A client that leaks streams leaves room for the connections and streams of others.
+bool Relayed::has_room_for_stream() const {
+  constexpr size_t kManyCalls = 100;
+  const size_t reserve = open_.size() < kManyCalls ? 0 : calls_.cell().context().executor.memory().buffers_max() / 12;
+  return memory_.may_keep(kCallBytes + reserve);
 }
 
 bool Relayed::congested(uint64_t call, size_t bytes) const {
@@ -87,7 +100,10 @@ void Relayed::assemble(uint64_t call, Part part) {
 void Relayed::finish(uint64_t call, const api::Status& status) {
   if (assembly_ && assembly_->call == call) assembly_.reset();
   write_frame({.kind = FrameKind::status, .call = call, .bytes = status.text, .code = status.code});
-  if (auto open = open_.extract(call)) release(std::move(open.mapped().call));
+  if (auto open = open_.extract(call)) {
+    memory_.remove(kCallBytes);
+    release(std::move(open.mapped().call));
+  }
 }
 
 void Relayed::write_frame(const api::RelayFrame& frame, size_t omitted) {
@@ -97,8 +113,14 @@ void Relayed::write_frame(const api::RelayFrame& frame, size_t omitted) {
   write(std::move(bytes));
 }
 
+// Calls are numbered in the order in which they began, so idle streams are passed only once.
 bool Relayed::on_tick(Instant now) {
-  for (auto open = open_.begin(); open != open_.end();) end_if_late(*CallPtr((open++)->second.call), now);
+  for (auto open = open_.lower_bound(next_to_time_out_); open != open_.end();) {
+    next_to_time_out_ = open->first;
+    const CallPtr call = (open++)->second.call;
+    if (now - call->start().began <= settings().request_timeout) break;
+    end_if_late(*call, now);
+  }
   return !broken_;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/codec/frame.h"
+#include "env/memory.h"
 #include "frontend/etcd/connections/protocol.h"
 #include "wire/etcd/relay.h"
 
@@ -14,7 +15,7 @@ namespace conclave::frontend::etcd {
 
 class Relayed final : public Protocol {
  public:
-  // On one connection. An idle stream takes nothing of the replica, so no other limit counts it.
+  // On one connection.
   static constexpr size_t kCallsMax = 20'000;
 
   using Protocol::Protocol;
@@ -35,6 +36,8 @@ class Relayed final : public Protocol {
   }
 
  private:
+  static constexpr size_t kCallBytes = 768;  // with the state of a watch stream
+
   struct Open {
     CallPtr call;
     bool paused = false;
@@ -49,11 +52,14 @@ class Relayed final : public Protocol {
   // False: it breaks the protocol.
   bool take(const api::RelayFrame& frame);
   void begin(const api::RelayFrame& frame);
+  bool has_room_for_stream() const;
   void assemble(uint64_t call, Part part);
   void write_frame(const api::RelayFrame& frame, size_t omitted = 0);
 
   FrameReader frames_{api::kRelayFrameBytesMax};
   std::map<uint64_t, Open> open_;
+  env::Reservation memory_{calls_.cell().context().executor.memory(), env::Use::connections};  // of the open calls
+  uint64_t next_to_time_out_ = 0;  // open calls with lower numbers have no timeout
   std::optional<Assembly> assembly_;
   bool accepts_parts_ = false;
   bool broken_ = false;

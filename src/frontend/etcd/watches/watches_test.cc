@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
+#include "env/clients/client_buffers.h"
+#include "env/memory.h"
 #include "frontend/etcd/testing/world.h"
 #include "frontend/etcd/watches/span_index.h"
 #include "state/keys/testing/master.h"
@@ -229,6 +231,20 @@ TEST_F(WatchesTest, ACatchUpSkipsTheChangesOfOtherKeys) {
     EXPECT_LT(turns, 20);
     EXPECT_THAT(told(call), ElementsAre("b2 a2 -a2002 b4002 @6001"));
   }
+}
+
+TEST_F(WatchesTest, LeakedStreamsAreRefusedWhileOtherClientsAreServed) {
+  env::Memory& memory = world.executor.memory();
+  memory.set_limits({.total = 1 << 20});
+  const size_t before = memory.used(env::Use::connections);
+  uint64_t last = 0;
+  while (last < 2000) last = client.begin(api::Method::watch);
+  EXPECT_EQ(client.status(last), "etcdserver: too many requests");
+  Client other(world);
+  EXPECT_EQ(other.status(other.begin(api::Method::watch)), "open");
+  const size_t of_other = env::ClientBuffers::kConnectionBytes + 1024;
+  for (uint64_t call = 1; call < last; ++call) client.write({.kind = FrameKind::cancel, .call = call});
+  EXPECT_LT(memory.used(env::Use::connections), before + of_other);
 }
 
 TEST_F(WatchesTest, TheyEndWithTheRightToRead) {
