@@ -4,6 +4,14 @@
 #include "base/checksum.h"
 
 namespace conclave::state {
+namespace {
+
+// LockTable::memory_bytes_of() includes the first holder.
+uint64_t bytes_of_further_holders(std::string_view path, const Lock& lock) {
+  return lock.places().empty() ? 0 : (lock.places().size() - 1) * (128 + path.size());
+}
+
+}  // namespace
 
 uint64_t lock_digest(std::string_view path, const Lock& lock) {
   Bytes bytes;
@@ -19,7 +27,9 @@ const Lock* LockTable::find(std::string_view path) const {
 template <class Change>
 void LockTable::change(std::string_view path, Lock& lock, Change how) {
   digest_ -= lock_digest(path, lock);
+  memory_bytes_ -= bytes_of_further_holders(path, lock);
   how(lock);
+  memory_bytes_ += bytes_of_further_holders(path, lock);
   digest_ += lock_digest(path, lock);
 }
 
@@ -56,14 +66,14 @@ void LockTable::forget(std::string_view path) {
   if (it == locks_.end()) return;
   for (const LockPlace& place : it->second.places()) remove(place.lost ? lost_ : held_, path, place.holder);
   digest_ -= lock_digest(path, it->second);
-  memory_bytes_ -= memory_bytes_of(path);
+  memory_bytes_ -= memory_bytes_of(path) + bytes_of_further_holders(path, it->second);
   locks_.erase(it);
 }
 
 void LockTable::restore(std::string_view path, Lock lock) {
   for (const LockPlace& place : lock.places()) add(place.lost ? lost_ : held_, path, place.holder);
   digest_ += lock_digest(path, lock);
-  memory_bytes_ += memory_bytes_of(path);
+  memory_bytes_ += memory_bytes_of(path) + bytes_of_further_holders(path, lock);
   const bool inserted = locks_.try_emplace(std::string(path), std::move(lock)).second;
   CONCLAVE_ASSERT(inserted);
 }

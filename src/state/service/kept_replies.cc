@@ -21,6 +21,12 @@ uint64_t reply_digest(SessionId id, uint64_t number, const CallReply& reply) {
   return xxh3_64(outcome, seed);
 }
 
+uint64_t reply_bytes(const CallReply& reply) {
+  uint64_t bytes = 128;
+  for (const OpOutcome& op : reply.outcome.ops) bytes += 128 + op.path.size();
+  return bytes;
+}
+
 }  // namespace
 
 const KeptReplies::Calls* KeptReplies::find(SessionId id) const {
@@ -44,7 +50,7 @@ void KeptReplies::done(SessionId id, const CallNumber& call, CallReply reply) {
   calls.marks.answered_below = std::max(calls.marks.answered_below, call.answered_below);
   digest_ += marks_digest(id, calls.marks);
   const auto kept = calls.replies.lower_bound(calls.marks.answered_below);
-  for (auto known = calls.replies.begin(); known != kept; ++known, --replies_) digest_ -= known->second.digest;
+  for (auto known = calls.replies.begin(); known != kept; ++known) subtract(known->second);
   calls.replies.erase(calls.replies.begin(), kept);
   keep(id, calls, call.number, std::move(reply));
 }
@@ -54,15 +60,19 @@ void KeptReplies::keep(SessionId id, Calls& calls, uint64_t number, CallReply re
   entry.digest = reply_digest(id, number, reply);
   entry.reply = std::make_shared<const CallReply>(std::move(reply));
   digest_ += entry.digest;
-  ++replies_;
+  bytes_ += reply_bytes(*entry.reply);
+}
+
+void KeptReplies::subtract(const Entry& entry) {
+  digest_ -= entry.digest;
+  bytes_ -= reply_bytes(*entry.reply);
 }
 
 void KeptReplies::forget(SessionId id) {
   const auto it = calls_.find(id);
   if (it == calls_.end()) return;
   digest_ -= marks_digest(id, it->second.marks);
-  for (const auto& [number, entry] : it->second.replies) digest_ -= entry.digest;
-  replies_ -= it->second.replies.size();
+  for (const auto& [number, entry] : it->second.replies) subtract(entry);
   calls_.erase(it);
 }
 
@@ -85,7 +95,7 @@ uint64_t KeptReplies::reread(SessionId id, const Calls& calls) {
 
 void KeptReplies::clear(Discarded& discarded) {
   discarded.take(calls_);
-  digest_ = replies_ = 0;
+  digest_ = bytes_ = 0;
 }
 
 }  // namespace conclave::state

@@ -54,15 +54,14 @@ class KeptReplies {
   uint64_t digest() const { return digest_; }
   // The part of one session, computed from the contents.
   static uint64_t reread(SessionId id, const Calls& calls);
-  uint64_t memory_bytes() const { return replies_ * kReplyBytes; }
+  uint64_t memory_bytes() const { return bytes_; }
 
  private:
   void keep(SessionId id, Calls& calls, uint64_t number, CallReply reply);
-
-  static constexpr uint64_t kReplyBytes = 256;
+  void subtract(const Entry& entry);
 
   Map calls_;
-  uint64_t replies_ = 0;
+  uint64_t bytes_ = 0;
   uint64_t digest_ = 0;
 };
 
