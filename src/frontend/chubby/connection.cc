@@ -11,6 +11,7 @@ namespace {
 constexpr size_t kRefusalBytesMax = 1'000;     // every client takes a refusal
 constexpr char kTlsHandshake = 0x16;           // the first byte of whoever speaks TLS
 constexpr size_t kBacklogBytesMax = 16 << 10;  // beyond it the connection is not read
+constexpr size_t kRelayedBytes = 1 << 10;      // the memory for a client of a proxy
 
 }  // namespace
 
@@ -18,12 +19,16 @@ Connection::Connection(ConnectionHost* host, env::Executor& executor, env::Clien
                        std::unique_ptr<env::Stream> stream, size_t unsent_bytes_max, Instant opened, Route route)
     : host_(host),
       executor_(executor),
+      buffers_(buffers),
       number_(number),
       stream_(std::move(stream)),
       unsent_bytes_max_(unsent_bytes_max),
       opened_(opened),
       route_(route) {
-  if (!route.direct()) return;
+  if (!route.direct()) {
+    relayed_memory_.set(kRelayedBytes);
+    return;
+  }
   auto tracked = buffers.track(std::move(stream_), *this);
   tracked_ = tracked.get();
   stream_ = std::move(tracked);
@@ -48,6 +53,12 @@ void Connection::send_pieces(std::span<Bytes> frame) {
   send(std::move(frame.front()));
   if (closed_ || finishing_) return;
   for (Bytes& piece : frame.subspan(1)) stream_->write(std::move(piece));
+}
+
+// The responses for a client of a proxy wait in the proxy's connection.
+bool Connection::lacks_memory_for(size_t bytes) const {
+  constexpr size_t kShortBytes = 1 << 10;
+  return tracked_ != nullptr ? tracked_->lacks_memory_for(bytes) : bytes > kShortBytes && buffers_.is_flooded();
 }
 
 void Connection::finish() {

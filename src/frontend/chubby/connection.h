@@ -37,9 +37,7 @@ class Connection final : public ClientLink, private env::StreamHandler, private 
   void send(Bytes frame) override;
   void send_pieces(std::span<Bytes> frame) override;
   size_t frame_bytes_max() const override { return frame_bytes_max_; }
-  bool lacks_memory_for(size_t bytes) const override {
-    return tracked_ != nullptr && tracked_->lacks_memory_for(bytes);
-  }
+  bool lacks_memory_for(size_t bytes) const override;
   void finish() override;
   void fail(std::string_view reason) override;
 
@@ -82,6 +80,8 @@ class Connection final : public ClientLink, private env::StreamHandler, private 
 
   ConnectionHost* host_;
   env::Executor& executor_;
+  env::ClientBuffers& buffers_;
+  env::Reservation relayed_memory_{executor_.memory(), env::Use::connections};
   const uint64_t number_;
   std::unique_ptr<env::Stream> stream_;
   env::ClientStream* tracked_ = nullptr;  // the same stream; null for a client of a proxy, which has no buffers here

@@ -111,6 +111,7 @@ void Master::end_session(SessionId id) {
   sessions_.erase(session);
   leases_.ended(id);
   replies_.session_ended(id);
+  calls_.admission().session_ended(id);
   calls_.throttle().session_ended(id);
   calls_.handles().session_ended(id);
   gate_.ended(id);

@@ -3,22 +3,32 @@
 #pragma once
 
 #include <cstddef>
+#include <fmt/format.h>
+#include <string>
 
 #include "env/memory.h"
 
 namespace conclave::frontend::chubby {
 
-// Caching only saves requests, so it stops first.
-inline bool has_room_to_cache(const env::Memory& memory) {
-  return memory.used(env::Use::watches) < memory.buffers_max() / 6;
+// Caching only saves requests, so it stops first. A session or proxy with many names leaves room for the others.
+inline bool has_room_to_cache(const env::Memory& memory, size_t names_of_session) {
+  constexpr size_t kManyNames = 100;
+  return memory.used(env::Use::watches) < memory.buffers_max() / (names_of_session < kManyNames ? 6 : 8);
 }
 
 // Watches stop at a third. A session with many handles stops below that and any other above it, so that a client that
-// leaks handles or watches does not lock out the ordinary clients of the lock service.
+// leaks handles or watches does not lock out the ordinary clients of the lock service. Waiting for a lock has the same
+// limit.
 inline bool has_room_for_handle(const env::Memory& memory, size_t handles_of_session) {
   constexpr size_t kManyHandles = 100;
   const size_t twelfths = handles_of_session < kManyHandles ? 5 : 3;
   return memory.used(env::Use::watches) < memory.buffers_max() / 12 * twelfths;
+}
+
+inline std::string no_room_for_handles(size_t handles_of_session) {
+  return fmt::format(
+      "no room: handles and watches have used their share of the master's memory, and this session has {} handles open",
+      handles_of_session);
 }
 
 // Beyond this limit, events are dropped and their clients are told to read again.

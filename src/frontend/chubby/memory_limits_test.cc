@@ -32,6 +32,7 @@ TEST_F(MemoryLimitsTest, ASessionThatLeaksHandlesIsRefusedAndOthersAreServed) {
   wire::Reply reply;
   for (uint64_t n = 1; n < 5000 && reply.code() == wire::OK; ++n) reply = leaking.open(n, "/");
   EXPECT_THAT(reply.message(), StartsWith("no room"));
+  EXPECT_EQ(leaking.code(leaking.await(1)), wire::BAD_ARGUMENT);
   EXPECT_LT(used(env::Use::watches), kBuffers / 3);
 
   TestClient other = client();
@@ -79,6 +80,81 @@ TEST_F(MemoryLimitsTest, OnlyTheClientThatIsBehindLosesEvents) {
   EXPECT_THAT(stopped.told(), ElementsAre("fail-over"));
   expire(healthy);
   EXPECT_EQ(used(env::Use::responses), 0u);
+}
+
+TEST_F(MemoryLimitsTest, ASessionThatCachesManyNamesLeavesRoomForOthers) {
+  TestClient greedy = client();
+  greedy.make_directory(1, "/d");
+  for (int n = 0; n < 1000; ++n) greedy.open(2, fmt::format("/d/{}", n));
+  EXPECT_FALSE(greedy.open(2, "/d/more").cacheable());
+  EXPECT_TRUE(client().open(1, "/d/more").cacheable());
+}
+
+TEST_F(MemoryLimitsTest, AHolderLearnsOfConflictsAndDeletionWhileOthersHang) {
+  make_by_zookeeper("/z");
+  make_by_zookeeper("/lock");
+  std::vector<TestClient> hung;
+  while (hung.size() < 10) hung.push_back(subscriber());
+  for (int n = 0; n < 100; ++n) change();
+  TestClient holder = client(), other = client();
+  holder.make(1, "/lock", "", wire::EVENT_LOCK_CONFLICT);
+  ASSERT_EQ(holder.acquire(1).code(), wire::OK);
+  other.open(1, "/lock");
+  other.acquire(1);
+  other.acquire(1);
+  write(state::DeleteRequest{.path = "/lock"});
+  holder.heed();
+  EXPECT_THAT(holder.told(), ElementsAre("1 lock-conflict", "1 handle-invalid"));
+}
+
+TEST_F(MemoryLimitsTest, ChangesWithoutRoomAreBusyAndKeepTheirOrder) {
+  make_by_zookeeper("/z");
+  TestClient one = client(), other = client();
+  one.open(1, "/z");
+  other.open(1, "/z");
+  wire::Call large = TestClient::set_call(1, std::string(100'000, 'x')), small = TestClient::set_call(1, "last");
+  replica.hold = true;
+  const uint64_t first = one.ask(large);
+  large.set_number(one.ask(large));
+  EXPECT_EQ(one.code(large.number()), wire::BUSY);
+  const uint64_t modest = other.ask(small);
+  replica.hold = false;
+  replica.let_go();
+  executor.run();
+  EXPECT_EQ(one.code(first), wire::OK);
+  EXPECT_EQ(other.code(modest), wire::OK);
+
+  small.set_number(one.ask(small));
+  EXPECT_EQ(one.code(small.number()), wire::BUSY) << "there is room, but it must not overtake";
+  for (const wire::Call& call : {large, small}) {
+    one.send_call(call);
+    EXPECT_EQ(one.code(call.number()), wire::OK);
+  }
+  EXPECT_EQ(contents("/z"), "last");
+}
+
+TEST_F(MemoryLimitsTest, ConnectionsAreRefusedBeyondTheirShare) {
+  std::vector<TestClient> all;
+  while (all.size() < 50) all.push_back(connect());
+  EXPECT_FALSE(all.front().elsewhere());
+  EXPECT_TRUE(all.back().elsewhere());
+}
+
+TEST_F(MemoryLimitsTest, KeptRepliesAndSharedHoldersCountAsState) {
+  const std::string path = "/" + std::string(10'000, 'n');
+  const auto bytes = [&] { return replica.state().memory_bytes(); };
+  TestClient one = client();
+  const uint64_t empty = bytes();
+  one.make(1, path);
+  one.open(2, path);
+  one.acquire(1, /*shared=*/true);
+  const uint64_t with_one_holder = bytes();
+  one.acquire(2, /*shared=*/true);
+  EXPECT_GT(bytes(), with_one_holder + path.size());
+  replica.apply(state::DeleteRequest{.path = path});
+  EXPECT_GT(bytes(), empty + path.size());
+  expire(one);
+  EXPECT_LT(bytes(), empty + 1000);
 }
 
 }  // namespace conclave::frontend::chubby::memory_limits_test

@@ -91,7 +91,9 @@ void Server::stop() {
 }
 
 void Server::accept(std::unique_ptr<env::Stream> stream, Route route) {
-  if (connections_.size() >= settings_.limits.connections_max) return turn_away(std::move(stream));
+  if (connections_.size() >= settings_.limits.connections_max || !buffers_.has_room_for_connection()) {
+    return turn_away(std::move(stream));
+  }
   const uint64_t number = ++last_number_;
   auto connection =
       std::make_unique<Connection>(static_cast<ConnectionHost*>(this), executor_, buffers_, number, std::move(stream),
@@ -105,8 +107,10 @@ void Server::accept(std::unique_ptr<env::Stream> stream, Route route) {
 // Told why, so that it can say so, but within TLS, whose handshakes cost too much for that; what is not on its way by
 // the next tick is dropped.
 void Server::turn_away(std::unique_ptr<env::Stream> stream) {
-  const size_t max = settings_.limits.connections_max;
-  log::warning("chubby", "too many connections: chubby.connections_max",
+  const size_t max = connections_.size();
+  log::warning("chubby",
+               max < settings_.limits.connections_max ? "too many connections: there is no memory for more"
+                                                      : "too many connections: chubby.connections_max",
                {{"client", env::to_string(stream->peer())}, {"max", max}});
   if (turned_away_.size() >= kTurnedAwayMax) return;
   wire::ServerMessage message;

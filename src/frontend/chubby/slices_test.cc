@@ -126,6 +126,23 @@ TEST_F(SlicesTest, ABurstOfCallsIsReadAndAnsweredInSlices) {
   EXPECT_EQ(one.unread(), 200u);
 }
 
+TEST_F(SlicesTest, ManyHoldersAreToldOfConflictsInSlices) {
+  make_by_zookeeper("/z");
+  connect_many();
+  for (TestClient& one : clients) {
+    one.make(1, "/z", "", wire::EVENT_LOCK_CONFLICT);
+    ASSERT_EQ(one.acquire(1, /*shared=*/true).code(), wire::OK);
+  }
+  TestClient writer = client();
+  for (uint64_t handle = 1; handle <= 20; ++handle) writer.open(handle, "/z");
+  const auto wait = [&] {
+    for (uint64_t handle = 1; handle <= 20; ++handle) writer.ask(TestClient::await_call(handle), /*run=*/false);
+  };
+  EXPECT_LT(most_in_a_turn(wait, figure(&MasterFigures::notices)), kMany / 3);
+  EXPECT_EQ(server->figures().master.notices, 2 * kMany);
+  for (TestClient& one : clients) EXPECT_THAT(one.told(), testing::Contains("1 lock-conflict"));
+}
+
 TEST_F(SlicesTest, AKeepAliveOvertakesABacklogOfReads) {
   connect_many();
   for (TestClient& one : clients) one.make(1, "/f");

@@ -271,6 +271,7 @@ std::shared_ptr<ReplicaProcess> Cell::boot(ReplicaId id, const env::World& env) 
   if (plan_.has_lock_service()) {
     lock_service = frontend::chubby::Settings{.listen = {World::address(id.value, kLockPort)}};
     lock_service->lease = plan_.lock_lease;
+    lock_service->limits.buffers.request_bytes_max = static_cast<size_t>(plan_.lock_request_bytes);
     lock_service->proxies = crowd_.proxies().principals();
     lock_service->offer = Duration::seconds(1);
     lock_service->unopened_grace = plan_.lock_lease * 4;

@@ -4,6 +4,7 @@ import itertools
 import queue
 import socket
 import threading
+import time
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -13,7 +14,7 @@ from .duplex import connect, sized
 from .protobuf import fields, merged_fields, message, repeated
 
 Reply = dict[int, Any]
-OK, NO_NODE, BAD_ARGUMENT = 0, 2, 16
+OK, NO_NODE, BAD_ARGUMENT, BUSY = 0, 2, 16, 18
 NEVER, IF_MISSING = 0, 1
 READ_WRITE, ALL_EVENTS = 3, 15
 END_SESSION, LIST_LOCKS, LIST_SESSIONS = message(end_17=b""), message(locks_18=b""), message(sessions_19=b"")
@@ -104,10 +105,13 @@ class Session:
     def submit(self, calls: list[bytes]) -> list[int]:
         """Sends calls and returns their numbers. All earlier calls that change something must have been answered."""
         numbers = [next(self.numbers) for _ in calls]
-        head = message(epoch_2=self.epoch, answered_below_3=numbers[0])
-        self.send(b"".join(sized(message(call_3=message(number_1=number) + head + call))
-                           for number, call in zip(numbers, calls)))
+        self.send_calls(dict(zip(numbers, calls)))
         return numbers
+
+    def send_calls(self, calls: dict[int, bytes]) -> None:
+        head = message(epoch_2=self.epoch, answered_below_3=min(calls))
+        self.send(b"".join(sized(message(call_3=message(number_1=number) + head + call))
+                           for number, call in calls.items()))
 
     def next_reply(self) -> Reply:
         try:
@@ -124,6 +128,13 @@ class Session:
         while batch := list(itertools.islice(remaining, self.calls_max)):
             numbers = self.submit(batch)
             replies = {reply[1]: reply for reply in (self.next_reply() for _ in numbers)}
+            deadline = time.monotonic() + self.timeout_s
+            while busy := {number: call for number, call in zip(numbers, batch) if code_of(replies[number]) == BUSY}:
+                if time.monotonic() > deadline:
+                    raise TimeoutError(f"the master was busy for {self.timeout_s:g} s")
+                time.sleep(0.02)
+                self.send_calls(busy)
+                replies |= {reply[1]: reply for reply in (self.next_reply() for _ in busy)}
             yield from (replies[number] for number in numbers)
 
     def calls(self, calls: Iterable[bytes]) -> list[Reply]:

@@ -18,12 +18,14 @@ from .stores import Files, Keys, Nodes
 
 TIMEOUT_S = 5
 LARGE_REQUEST = 1_000_000
+HELD_VALUE = bytes(250_000)
 
 
 class CarelessClients:
     """Each method opens one client and leaves it connected. `counts` has what the server has accepted."""
 
-    KINDS = {"leak": ["sessions", "watches", "handles", "leases", "etcd watches", "connections with half a request"],
+    KINDS = {"leak": ["sessions", "watches", "handles", "leases", "etcd watches", "connections with half a request",
+                      "etcd streams", "writes that wait for a cache"],
              "stop-reading": [f"{kind} that stopped reading"
                               for kind in ("ZooKeeper clients", "lock clients", "etcd clients", "etcd watchers")]}
 
@@ -36,7 +38,8 @@ class CarelessClients:
     def leak(self, seconds: float) -> None:
         self.repeat(seconds, {self.sessions: self.mib // 8, self.watches: self.mib // 8, self.handles: self.mib // 16,
                               self.leases: self.mib // 8, self.key_watches: self.mib // 8,
-                              self.half_sent_requests: self.mib})
+                              self.half_sent_requests: self.mib, self.streams: self.mib // 8,
+                              self.held_writes: self.mib // 8})
 
     def stop_reading(self, seconds: float) -> None:
         """It opens enough readers to exceed the limit if each held a megabyte, and keeps them for the whole time."""
@@ -95,6 +98,21 @@ class CarelessClients:
     def key_watches(self) -> None:
         self.keep(self.keys.connect()).watch(message(key_1=b"/leaked" + b"x" * 200), 5000)
         self.counts["etcd watches"] += 5000
+
+    def streams(self) -> None:
+        client = self.keep(self.keys.connect())
+        for _ in range(15_000):
+            client.open(etcd.WATCH)
+        client.call(etcd.RANGE, message(key_1=b"/leaked"))
+        self.counts["etcd streams"] += len(client.streams)
+
+    def held_writes(self) -> None:
+        """Each client writes a file that it has cached, and never acknowledges the invalidation."""
+        for name in self.fresh_names(8):
+            session = self.keep(self.files.connect(reading=False))
+            session.submit([locks.open_node(1, name, locks.IF_MISSING)])
+            session.receive()
+            self.counts["writes that wait for a cache"] += len(session.submit([locks.set_contents(1, HELD_VALUE)] * 16))
 
     def half_sent_requests(self) -> None:
         """Sends all but the last byte of a large request to each front end."""

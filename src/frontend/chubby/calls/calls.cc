@@ -6,28 +6,6 @@
 #include "frontend/chubby/costs.h"
 
 namespace conclave::frontend::chubby {
-namespace {
-
-// Or depends on what the session's calls before it have changed. Not so a decision: they may wait for it.
-bool may_change(const wire::Call& call) {
-  switch (call.body_case()) {
-    case wire::Call::kOpen:
-    case wire::Call::kClose:
-    case wire::Call::kSetContents:
-    case wire::Call::kSetAcl:
-    case wire::Call::kDelete:
-    case wire::Call::kAcquire:
-    case wire::Call::kAwaitLock:
-    case wire::Call::kRelease:
-    case wire::Call::kEndSession:
-    case wire::Call::kPrepare:
-      return true;
-    default:
-      return false;
-  }
-}
-
-}  // namespace
 
 void Calls::take(SessionId session, wire::Call call) {
   const uint64_t number = call.number();
@@ -36,7 +14,7 @@ void Calls::take(SessionId session, wire::Call call) {
   const auto asked = std::make_shared<Asked>();
   asked->session = session;
   asked->call = std::move(call);
-  asked->memory.emplace(executor_.memory(), env::Use::requests).set(sizeof(Asked) + asked->call.ByteSizeLong());
+  const bool is_only_call = replies_.in_progress(session) == 0;
   const bool has_room = replies_.expect(session, asked->call);
   if (asked->call.epoch() != epoch_.value) return replies_.answer(*asked, wire::WRONG_EPOCH);
   if (!has_room) return replies_.answer(*asked, wire::BUSY);
@@ -44,6 +22,7 @@ void Calls::take(SessionId session, wire::Call call) {
     return replies_.answer(*asked, wire::BAD_ARGUMENT,
                            "calls are numbered from 1, and answered below their own number");
   }
+  if (!admission_.admit(*asked, is_only_call)) return replies_.answer(*asked, wire::BUSY);
   if (settings_.tenants != nullptr) return throttle_.take(asked);
   begin_or_defer(asked);
 }

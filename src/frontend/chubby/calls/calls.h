@@ -7,6 +7,7 @@
 #include <map>
 
 #include "absl/container/btree_map.h"
+#include "frontend/chubby/calls/admission.h"
 #include "frontend/chubby/calls/handle_calls.h"
 #include "frontend/chubby/calls/node_calls.h"
 #include "frontend/chubby/calls/open_calls.h"
@@ -30,6 +31,7 @@ class Calls : private Parts {
   const Locks& locks() const { return locks_; }
   HandleCalls& handles() { return handle_calls_; }
   SessionCalls& sessions() { return session_calls_; }
+  Admission& admission() { return admission_; }
   Throttle& throttle() { return throttle_; }
 
  private:
@@ -48,6 +50,7 @@ class Calls : private Parts {
   void reopen(const AskedPtr& asked);
   env::Progress go_on_reopening(Budget& budget);
 
+  Admission admission_{executor_.memory(), settings_.limits};
   Locks locks_{*this};
   OpenCalls open_calls_{*this};
   HandleCalls handle_calls_{*this, locks_};

@@ -52,10 +52,7 @@ void OpenCalls::open(const AskedPtr& asked) {
         *asked, wire::BAD_ARGUMENT,
         fmt::format("the session has {} handles open, as many as chubby.handles_per_session_max allows", count));
   } else if (!has_room_for_handle(executor_.memory(), count)) {
-    return replies_.answer(*asked, wire::BAD_ARGUMENT,
-                           fmt::format("no room: handles and watches have used their share of the master's memory, and "
-                                       "this session has {} handles open",
-                                       count));
+    return replies_.answer(*asked, wire::BAD_ARGUMENT, no_room_for_handles(count));
   }
   if (refuses_for_tenant(*asked)) return;
   if (open.creation() == wire::Open::NEVER) {

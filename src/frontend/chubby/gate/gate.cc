@@ -137,7 +137,8 @@ bool Gate::is_list_closed(std::string_view path) const {
 bool Gate::let_cache(SessionId id, std::string_view path, state::NodeKind kind) {
   if (!is_chubby(kind) || is_never_cached(path, record_at(path)) || !cache_.may_cache(path) || is_list_closed(path))
     return false;
-  if (cache_.cached_by(id) >= cached_max_ || !has_room_to_cache(executor_.memory())) return false;
+  const size_t names = cache_.cached_by(id);
+  if (names >= cached_max_ || !has_room_to_cache(executor_.memory(), names)) return false;
   cache_.cached(path, id);
   if (unused_lists_.empty()) return true;
   for (const state::AclEntry& entry : state().acl(path, state::super_identities()).value_or(state::Acl())) {

@@ -20,6 +20,15 @@ constexpr Duration hold(Duration lease) {
   return lease * 2 / 3;
 }
 
+// A handle becomes invalid only once, reading again would not reveal a conflict, and a FailOver would take as much
+// memory as one short event.
+bool is_kept_without_room(const wire::Event& event, size_t waiting) {
+  constexpr size_t kShortName = 256;
+  if (event.kind() == wire::Event::HANDLE_INVALID) return true;
+  if (event.kind() == wire::Event::LOCK_CONFLICT) return waiting < kFarBehind;
+  return waiting == 0 && event.child().size() <= kShortName;
+}
+
 }  // namespace
 
 Leases::Leases(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica,
@@ -232,7 +241,8 @@ void Leases::event(SessionId id, const wire::Event& event) {
   const size_t before = notices.event_bytes();
   // Clients that are far behind count double, so they leave half of the room to those that keep up.
   const size_t queued = event_memory_.bytes() * (notices.size() < kFarBehind ? 1 : 2);
-  if (notices.size() >= notices_max_ || !has_room_for_event(account_, queued)) return events_lost(id);
+  const bool fits = has_room_for_event(account_, queued) || is_kept_without_room(event, notices.size());
+  if (notices.size() >= notices_max_ || !fits) return events_lost(id);
   notices.event(event);
   event_memory_.add(notices.event_bytes() - before);
   notify(id, lease->second);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "frontend/chubby/costs.h"
+#include "frontend/chubby/memory_limits.h"
 #include "frontend/chubby/translate.h"
 #include "wire/chubby/sequencer.h"
 
@@ -41,7 +42,7 @@ void Locks::acquire(const AskedPtr& asked) {
                     std::nullopt, [this, asked, holder, path = handle.path](const state::Outcome& outcome) {
                       if (Handle* const still = handles_.find(holder.session, holder.handle)) --still->acquiring;
                       if (outcome.code == state::Code::ok) return acquired(*asked, path);
-                      if (outcome.code == state::Code::lock_held) tell_holders_of_conflict(path, holder);
+                      if (outcome.code == state::Code::lock_held) conflicts_.tell_holders(path, holder);
                       // A node that is gone, or another one of that name.
                       const bool gone = outcome.code == state::Code::no_node;
                       replies_.answer(*asked, gone ? state::Code::instance_gone : outcome.code);
@@ -52,7 +53,7 @@ void Locks::acquire(const AskedPtr& asked) {
 void Locks::turned_away(const AskedPtr& asked) {
   const uint64_t number = asked->call.acquire().handle();
   if (const Handle* const handle = handles_.find(asked->session, number)) {
-    tell_holders_of_conflict(handle->path, {asked->session, number});
+    conflicts_.tell_holders(handle->path, {asked->session, number});
   }
   replies_.answer(*asked, wire::LOCK_HELD);
 }
@@ -84,12 +85,15 @@ void Locks::await(const AskedPtr& asked) {
   // The handle may not have had the event of its node's deletion yet.
   const auto node = state().get(path, state::super_identities());
   if (!node || node->stat.czxid != (*handle)->instance) return replies_.answer(*asked, wire::HANDLE_INVALID);
+  if (!has_room_for_handle(executor_.memory(), handles_.count(asked->session))) {
+    return replies_.answer(*asked, wire::BAD_ARGUMENT, no_room_for_handles(handles_.count(asked->session)));
+  }
   const LockHolder holder{asked->session, (*handle)->number};
   const LockMode mode = await.shared() ? LockMode::shared : LockMode::exclusive;
   if (const uint64_t before = queue_.wait(path, holder, mode, asked->call.number(), await.gives_way()); before != 0) {
     replies_.answer(asked->session, before, wire::CANCELLED);
   }
-  tell_holders_of_conflict(path, holder);
+  conflicts_.tell_holders(path, holder);
 }
 
 void Locks::cancel(SessionId session, uint64_t call) {
@@ -101,6 +105,7 @@ void Locks::cancel(SessionId session, uint64_t call) {
 bool Locks::is_free_for(std::string_view path, const Waiter& waiter) const {
   const state::Lock* const lock = state().lock(path);
   if (lock == nullptr) return true;
+  executor_.jobs().charge(lock->places().size() * cost::kStep / 10);
   const state::LockVerdict verdict = lock->may_acquire(waiter.holder, waiter.mode);
   return verdict == state::LockVerdict::granted || verdict == state::LockVerdict::held_already;
 }
@@ -159,21 +164,10 @@ env::Progress Locks::remove_waiters(Budget& budget) {
 
 // --- what holders are told
 
-void Locks::tell_holders_of_conflict(std::string_view path, LockHolder asking) {
-  const state::Lock* const lock = state().lock(path);
-  if (lock == nullptr) return;
-  for (const state::LockPlace& place : lock->places()) {
-    if (place.lost || place.holder == asking) continue;
-    const Handle* const handle = handles_.find(place.holder.session, place.holder.handle);
-    if (handle == nullptr) continue;
-    events_.tell(place.holder.session, *handle, wire::EVENT_LOCK_CONFLICT, wire::Event::LOCK_CONFLICT);
-  }
-}
-
 void Locks::tell_holders_of_waiters(std::string_view path) {
   const auto* const waiting = queue_.waiting(path);
   const auto waits = [](const Waiter& waiter) { return !waiter.offered; };
-  if (waiting != nullptr && std::ranges::any_of(*waiting, waits)) tell_holders_of_conflict(path, {});
+  if (waiting != nullptr && std::ranges::any_of(*waiting, waits)) conflicts_.tell_holders(path, {});
 }
 
 // --- deadlocks

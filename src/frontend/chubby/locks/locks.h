@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "frontend/chubby/locks/conflicts.h"
 #include "frontend/chubby/locks/lock_queue.h"
 #include "frontend/chubby/parts.h"
 #include "wire/chubby/waits.h"
@@ -55,8 +56,6 @@ class Locks final : private LockDesk, private Parts {
   void acquired(const Asked& asked, const std::string& path);
   void answer_sequencer(const Asked& asked);
   void answer_list(const Asked& asked);
-  // But not the one who asks.
-  void tell_holders_of_conflict(std::string_view path, state::LockHolder asking);
   // If others wait for the lock: of those who waited before it was the holder, or before it was back.
   void tell_holders_of_waiters(std::string_view path);
   env::Progress remove_waiters(Budget& budget);
@@ -65,6 +64,7 @@ class Locks final : private LockDesk, private Parts {
   std::vector<wire::WaitLine> who_waits(const std::set<std::string_view>& paths) const;
 
   Instant next_look_{0};  // for deadlocks
+  Conflicts conflicts_{*this};
   LockQueue queue_{*this, executor_.memory()};
   env::Job job_{executor_, "removing waiters of locks", [this](Budget& budget) { return remove_waiters(budget); }};
 };

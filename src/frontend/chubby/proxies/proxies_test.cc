@@ -116,6 +116,19 @@ class ProxiesTest : public ChubbyTest {
   auto change() { return write(state::SetDataRequest{.path = "/f", .data = "new"}); }
 };
 
+TEST_F(ProxiesTest, LargeReadsAreBusyWhileTheProxyIsBehind) {
+  Settings settings;
+  settings.limits.buffers.unsent_bytes_max = 1'000'000;
+  begin(settings);
+  replica.apply(state::SetDataRequest{.path = "/f", .data = std::string(100'000, 'x')});
+  const auto slow = proxy();
+  TestClient one = client_of(*slow);
+  slow->link().pipe().stuck = true;
+  for (int i = 0; i < 30; ++i) one.ask(TestClient::get_call(1));
+  EXPECT_LT(slow->link().pipe().unsent, 1'000'000u);
+  EXPECT_GT(slow->link().pipe().unsent, 500'000u);
+}
+
 TEST_F(ProxiesTest, OnlyWhatTheSettingNamesIsAProxy) {
   Settings settings;
   settings.login.super_subject = "CN=admin";

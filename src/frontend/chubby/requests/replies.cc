@@ -14,6 +14,11 @@ bool Replies::is_expected(SessionId session, uint64_t call) const {
   return expected != expected_.end() && expected->second.calls.contains(call);
 }
 
+size_t Replies::in_progress(SessionId session) const {
+  const auto expected = expected_.find(session);
+  return expected == expected_.end() ? 0 : expected->second.calls.size() - expected->second.waits.size();
+}
+
 bool Replies::expect(SessionId session, const wire::Call& call) {
   Expected& expected = expected_[session];
   const bool waits = call.has_await_lock();

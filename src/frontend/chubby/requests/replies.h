@@ -33,6 +33,8 @@ class Replies {
 
   // Has this call come before, and no answer yet?
   bool is_expected(SessionId session, uint64_t call) const;
+  // Counts its unanswered calls, except those that wait for a lock.
+  size_t in_progress(SessionId session) const;
   // It has come. False: the session has as many others as it may have; answer that.
   bool expect(SessionId session, const wire::Call& call);
   void session_ended(SessionId session) { expected_.erase(session); }

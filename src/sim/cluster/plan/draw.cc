@@ -49,6 +49,7 @@ class Drawing {
     plan_.lock_keys = one_of(std::array<int64_t, 3>{1, 2, 5});
     plan_.keys = one_of(std::array<int64_t, 3>{2, 5, 12});
     plan_.lock_lease = between_ms(1000, 6000);
+    if (plan_.seed % 4 == 0) plan_.lock_request_bytes = 1024;
     plan_.lock_grace = between_ms(3000, 20'000);
     plan_.lock_fault_pace = one_in(4) ? Duration() : between_ms(500, 10'000);
     plan_.pause_between_operations = between_ms(20, 300);

@@ -78,6 +78,7 @@ constexpr std::array kSettings = {
     Setting{"lock-service", &Plan::lock_service},
     Setting{"lock-clients", &Plan::lock_clients, 0, 10'000},
     Setting{"lock-keys", &Plan::lock_keys, 1, 10'000},
+    Setting{"lock-request-bytes", &Plan::lock_request_bytes, 1024, 1 << 30},
     Setting{"lock-lease", &Plan::lock_lease, kSecond / 2, 60 * kSecond},
     Setting{"lock-grace", &Plan::lock_grace, kSecond, 600 * kSecond},
     Setting{"lock-fault-pace", &Plan::lock_fault_pace, 0, 3600 * kSecond},

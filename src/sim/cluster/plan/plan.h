@@ -83,6 +83,7 @@ struct Plan {
   bool lock_service = false;
   int64_t lock_clients = 0;
   int64_t lock_keys = 3;
+  int64_t lock_request_bytes = 64 << 20;  // the limit for calls in progress, beyond which the master answers BUSY
   Duration lock_lease = Duration::seconds(3);
   Duration lock_grace = Duration::seconds(10);
   Duration lock_fault_pace = Duration::seconds(3);   // between two strikes at these clients, on average; 0: none
