@@ -76,6 +76,11 @@ void Connection::touch_session(Instant now) {
 }
 
 bool Connection::on_frame(BytesView message) {
+  if (!catches_up()) [[unlikely]] {
+    delayed_frame_.emplace(message);
+    frames_held_ = true;
+    return false;
+  }
   any_frame_ = true;
   partial_since_.reset();
   ++statistics_.received;
@@ -115,7 +120,7 @@ void Connection::on_fault(const FrameFault& fault, BytesView bytes) {
 
 void Connection::pass_waiting() {
   const auto has_room = [this] {
-    return is_established() && !pipeline_->closing() && !pipeline_->full() && !is_congested();
+    return is_established() && !pipeline_->closing() && !pipeline_->full() && !is_congested() && catches_up();
   };
   now_ = hub_->clock.now();
   const bool nested = std::exchange(in_on_data_, true);
@@ -131,15 +136,17 @@ void Connection::resume_frames() {
     pass_waiting();
     if (throttle_->any_waiting() && is_congested()) return;
   }
-  if (!frames_held_ || !takes_requests() || is_congested()) return;
+  if (!frames_held_ || !takes_requests() || is_congested() || !catches_up()) return;
   frames_held_ = false;
   now_ = hub_->clock.now();
   const bool nested = std::exchange(in_on_data_, true);
-  const auto fed = frames_.resume([this](BytesView message) {
-    hub_->jobs.charge(cost::kUpdate);
-    return on_frame(message);
-  });
-  if (!fed && !is_closed()) on_fault(fed.error(), {});
+  if (!delayed_frame_ || on_frame(*std::exchange(delayed_frame_, std::nullopt))) {
+    const auto fed = frames_.resume([this](BytesView message) {
+      hub_->jobs.charge(cost::kUpdate);
+      return on_frame(message);
+    });
+    if (!fed && !is_closed()) on_fault(fed.error(), {});
+  }
   in_on_data_ = nested;
   stream_->recount();
 }

@@ -137,11 +137,14 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   void drop(std::string_view reason) override;
 
   // env::ClientHoldings
-  size_t held_bytes() const override { return is_closed() ? 0 : frames_.pending_bytes(); }
+  size_t held_bytes() const override {
+    return is_closed() ? 0 : frames_.pending_bytes() + (delayed_frame_ ? delayed_frame_->size() : 0);
+  }
   std::optional<size_t> expected_bytes() const override { return frames_.wanted(); }
   size_t queued_bytes() const override;
 
   bool on_frame(BytesView message);
+  bool catches_up() { return hub_->delivery.try_catch_up(client_.number, lacks_memory_); }
   void on_fault(const FrameFault& fault, BytesView bytes);
   void on_connect_request(BytesView message);
   void create_session(const wire::ConnectRequest& request);
@@ -184,6 +187,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   Client client_;
   ConnectionStatistics statistics_;
   FrameReader frames_;
+  std::optional<Bytes> delayed_frame_;  // it waits for watch events, and comes before those in `frames_`
   std::unique_ptr<Pipeline> pipeline_;
   std::unique_ptr<Throttle> throttle_;  // before the pipeline; null: the server has no tenants
   Bytes output_;

@@ -46,6 +46,7 @@ void Delivery::begin(const state::Applied& applied) {
 }
 
 env::Progress Delivery::work(Budget& budget) {
+  catch_up_work_ = 0;
   if (is_busy()) deliver_waiting(budget);
   // This makes progress even if events take the whole budget of every turn.
   while (!forgotten_.empty()) {
@@ -94,6 +95,14 @@ void Delivery::deliver_waiting_to(WatcherId watcher) {
     host_.tell_watcher(watcher, frame_of(event->kind, event->path), *event->acl);
   }
   jobs_.charge(waiting_.size() * kLookup);
+  catch_up_work_ += waiting_.size() * kLookup;
+}
+
+bool Delivery::try_deliver_to(WatcherId watcher, bool lacks_memory) {
+  const bool is_behind = !caught_up_.contains(watcher) && watches_.watch_count(watcher) > 0;
+  if (is_behind && (lacks_memory || catch_up_work_ > 2 * static_cast<size_t>(jobs_.slice()))) return false;
+  deliver_waiting_to(watcher);
+  return true;
 }
 
 void Delivery::forget(WatcherId watcher) {

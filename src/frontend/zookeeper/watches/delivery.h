@@ -6,6 +6,8 @@
 //       one all the same, they are delivered at once.
 //   D2  After catch_up() a watcher has been told of all events, and those that wait do not fire watches that it sets
 //       later. Its connection calls that before each reply, so that no reply overtakes an event (ZK-07).
+//   D3  Catching up copies all waiting events at once. So a watcher's next request waits while memory is short, or while
+//       other watchers have used up the turn.
 #pragma once
 
 #include <deque>
@@ -48,6 +50,10 @@ class Delivery {
       deliver_waiting_to(watcher);
     }
   }
+  // Likewise before a request is taken. Returns false if the request must wait (D3).
+  bool try_catch_up(WatcherId watcher, bool lacks_memory) {
+    return !is_busy() || try_deliver_to(watcher, lacks_memory);
+  }
   // Removes its watches: a few at once, the others later.
   void forget(WatcherId watcher);
 
@@ -64,6 +70,7 @@ class Delivery {
   bool deliver_waiting(Budget& budget);
   bool deliver(WatchEvent kind, std::string_view path, const state::Acl& acl, Budget& budget);
   void deliver_waiting_to(WatcherId watcher);
+  bool try_deliver_to(WatcherId watcher, bool lacks_memory);
   BytesView frame_of(WatchEvent kind, std::string_view path);
 
   env::Jobs& jobs_;
@@ -73,6 +80,7 @@ class Delivery {
   std::deque<Event> waiting_;
   WatcherId next_ = 0;                        // those below it have been told of the first event
   absl::flat_hash_set<WatcherId> caught_up_;  // never iterated
+  size_t catch_up_work_ = 0;                  // since the last step of the job
   std::deque<WatcherId> forgotten_;
   Bytes frame_;  // kept for its capacity
   env::Job job_;

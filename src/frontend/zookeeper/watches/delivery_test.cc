@@ -62,6 +62,33 @@ TEST_F(DeliveryTest, AReplyDoesNotOvertakeAWaitingEventWhichDoesNotFireALaterWat
   EXPECT_EQ(server->watch_count(), 2u);
 }
 
+TEST_F(DeliveryTest, WatchersThatSendRequestsDoNotAllCatchUpAtOnce) {
+  for (TestClient& client : clients) {
+    client.call(OpCode::add_watch, wire::AddWatchRequest{"/a", wire::AddWatchMode::persistent_recursive});
+  }
+  state::MultiRequest creates;
+  for (int i = 0; i < 50; ++i) {
+    creates.ops.emplace_back(state::CreateRequest{.path = "/a/" + std::to_string(i), .acl = {{31, "world", "anyone"}}});
+  }
+  replica.apply(creates);
+  const auto read = [](int32_t xid) {
+    return TestClient::request(xid, OpCode::get_data, PathWatchRequest{"/a", false});
+  };
+  size_t answered_at_once = 0;
+  for (TestClient& client : clients) {
+    client.pipe().received.clear();
+    client.send_raw(read(7) + read(8), /*run=*/false);
+    answered_at_once += client.pipe().received.size() > 1000 ? 1 : 0;
+  }
+  EXPECT_EQ(answered_at_once, 1u);
+  executor.advance(Duration::millis(200));
+  for (TestClient& client : clients) {
+    for (int i = 0; i < 50; ++i) ASSERT_EQ(client.event(), "NodeCreated /a/" + std::to_string(i));
+    EXPECT_EQ(client.next().header.xid, 7);
+    EXPECT_EQ(client.next().header.xid, 8);
+  }
+}
+
 TEST_F(DeliveryTest, EventsKeepTheirOrderIfTheReplicaDoesNotPause) {
   for (TestClient& client : clients) {
     client.call(OpCode::add_watch, wire::AddWatchRequest{"/", wire::AddWatchMode::persistent_recursive});
