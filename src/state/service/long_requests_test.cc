@@ -69,6 +69,21 @@ TEST(LongPaths, ASnapshotOfADeepTreeIsExact) {
 }
 
 // HBase, Helix and ClickHouse cut their transactions by bytes: 50,000 parts are a request of 1 MB.
+TEST(LongMulti, StopsAsSoonAsItsExpandedAccessListsCannotFit) {
+  Cell cell(EvaluatorSettings{.transaction_bytes_max = 10'000});
+  cell.open();
+  Identities who;
+  MultiRequest multi;
+  for (int n = 100; n < 200; ++n) {
+    who.push_back({"digest", std::to_string(n) + ":0123456789"});
+    multi.ops.emplace_back(CreateRequest{.path = "/" + std::to_string(n), .acl = {{31, "auth", ""}}});
+  }
+  const Outcome outcome = cell.client(multi, who);
+  EXPECT_EQ(outcome.code, Code::bad_arguments);
+  EXPECT_EQ(outcome.ops.at(6).code, Code::bad_arguments) << "each list has 2,000 bytes";
+  EXPECT_FALSE(cell.service.exists("/100"));
+}
+
 TEST(LongMulti, IsBoundedByItsBytes) {
   constexpr size_t kParts = 50'000;
   Cell cell(EvaluatorSettings{.transaction_bytes_max = 8 << 20});

@@ -91,6 +91,9 @@ std::expected<FactBody, Code> Planner::plan(const CreateRequest& op) {
   const auto parent = need(parent_at, kCreate, &scratch);
   if (!parent) return refuse(parent.error());
   if (op.inherit_acl) acl = *(*parent)->acl;
+  // Expanded or inherited lists can be far longer than the request. Stop as soon as the transaction cannot fit.
+  if (acl_bytes_ > settings_.transaction_bytes_max && !for_cell_) return refuse(Code::bad_arguments);
+  for (const AclEntry& entry : *acl) acl_bytes_ += entry.scheme.size() + entry.id.size();
 
   std::string path = op.path;
   if (op.sequential) {

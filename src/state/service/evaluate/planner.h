@@ -67,6 +67,7 @@ class Planner {
   const EvaluatorSettings& settings_;
   const Request& request_;
   bool for_cell_ = false;
+  size_t acl_bytes_ = 0;  // a lower bound for the access lists of the nodes created so far
   const Zxid zxid_;
   const int64_t time_ms_;
   const ReplicaId origin_;
