@@ -133,6 +133,26 @@ TEST_F(MemoryLimitsTest, ChangesWithoutRoomAreBusyAndKeepTheirOrder) {
   EXPECT_EQ(contents("/z"), "last");
 }
 
+TEST_F(MemoryLimitsTest, LargeWritesThatWaitLeaveRoomForModestOnesAndForDecisions) {
+  make_by_zookeeper("/z");
+  std::vector<TestClient> writers;
+  while (writers.size() < 6) writers.push_back(subscriber());
+  replica.hold = true;
+  for (TestClient& one : writers) one.ask(TestClient::set_call(1, std::string(22'000, 'x')));
+  TestClient &first = writers.front(), &last = writers.back();
+  ASSERT_EQ(last.code(last.last_call), wire::BUSY);
+  last.answered_below = last.last_call + 1;
+  const uint64_t modest = last.ask(TestClient::set_call(1, std::string(2000, 'x')));
+  wire::Call decide;
+  decide.mutable_decide()->set_name("unknown");
+  const uint64_t decision = first.ask(decide);
+  replica.hold = false;
+  replica.let_go();
+  executor.run();
+  EXPECT_EQ(last.code(modest), wire::OK);
+  EXPECT_EQ(first.code(decision), wire::NO_NODE);
+}
+
 TEST_F(MemoryLimitsTest, ConnectionsAreRefusedBeyondTheirShare) {
   std::vector<TestClient> all;
   while (all.size() < 50) all.push_back(connect());

@@ -5,6 +5,13 @@
 #include "base/probe.h"
 
 namespace conclave::frontend::chubby {
+namespace {
+
+// Sizes of calls, as they are charged.
+constexpr size_t kSmallCallBytes = 4 << 10;
+constexpr size_t kModestCallBytes = 64 << 10;
+
+}  // namespace
 
 bool may_change(const wire::Call& call) {
   switch (call.body_case()) {
@@ -24,12 +31,13 @@ bool may_change(const wire::Call& call) {
   }
 }
 
-bool Admission::admit(Asked& asked, bool is_only_call) {
+bool Admission::admit(Asked& asked, bool is_only_call, bool is_decision) {
   // A change that waits at the gate exists as a call, as a pending request, and as a held request.
   const size_t bytes = 1024 + 3 * asked.call.ByteSizeLong();
-  // The calls behind a Reopen need its handles.
-  const bool fits = asked.call.has_reopen() || has_room(bytes, is_only_call);
-  if (!(may_change(asked.call) ? keep_order(asked, fits) : fits)) {
+  // The calls behind a Reopen need its handles, and the calls that take the room may be waiting for a decision.
+  const bool is_urgent = asked.call.has_reopen() || (is_decision && bytes <= kModestCallBytes);
+  const bool fits = has_room(bytes, is_only_call);
+  if (!is_urgent && !(may_change(asked.call) ? keep_order(asked, fits) : fits)) {
     CONCLAVE_PROBE("chubby.call-without-room");
     return false;
   }
@@ -37,11 +45,12 @@ bool Admission::admit(Asked& asked, bool is_only_call) {
   return true;
 }
 
-// Sessions that pipeline calls leave half of the room to the others, and each session may always make one small call.
+// Sessions that pipeline calls leave half of the room to the others, large calls leave a quarter, and each session may
+// always make one small call.
 bool Admission::has_room(size_t bytes, bool is_only_call) const {
-  constexpr size_t kSmallBytes = 4 << 10;
   const size_t limit = std::min(account_.buffers_max() / 4, 4 * limits_.buffers.request_bytes_max);
-  return is_only_call ? bytes <= kSmallBytes || memory_->bytes() < limit : memory_->bytes() < limit / 2;
+  if (!is_only_call) return memory_->bytes() < limit / 2;
+  return bytes <= kSmallCallBytes || memory_->bytes() < (bytes <= kModestCallBytes ? limit : limit / 4 * 3);
 }
 
 // Returns whether the change may begin now, and otherwise remembers it.

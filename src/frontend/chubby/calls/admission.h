@@ -26,8 +26,8 @@ class Admission {
       : account_(account), limits_(limits), memory_(std::make_shared<env::Reservation>(account, env::Use::requests)) {}
 
   // Charges the call to the memory account for its lifetime. Returns false if it must be answered BUSY instead.
-  // `is_only_call`: its session has no other call in progress.
-  bool admit(Asked& asked, bool is_only_call);
+  // `is_only_call`: its session has no other call in progress. `is_decision`: it decides a transaction.
+  bool admit(Asked& asked, bool is_only_call, bool is_decision);
   void session_ended(SessionId session) { to_repeat_.erase(session); }
 
  private:

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "commit/record.h"
 #include "frontend/chubby/costs.h"
 
 namespace conclave::frontend::chubby {
@@ -22,9 +23,17 @@ void Calls::take(SessionId session, wire::Call call) {
     return replies_.answer(*asked, wire::BAD_ARGUMENT,
                            "calls are numbered from 1, and answered below their own number");
   }
-  if (!admission_.admit(*asked, is_only_call)) return replies_.answer(*asked, wire::BUSY);
+  if (!admission_.admit(*asked, is_only_call, is_decision(*asked))) return replies_.answer(*asked, wire::BUSY);
   if (settings_.tenants != nullptr) return throttle_.take(asked);
   begin_or_defer(asked);
+}
+
+// The same test as state::decides(), before there is a request.
+bool Calls::is_decision(const Asked& asked) {
+  const wire::SetContents& set = asked.call.set_contents();
+  if (set.generation() == 0) return asked.call.has_decide();
+  const Handle* const handle = handles_.find(asked.session, set.handle());
+  return handle != nullptr && commit::is_record(handle->path, set.contents());
 }
 
 void Calls::begin_or_defer(const AskedPtr& asked) {

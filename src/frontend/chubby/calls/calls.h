@@ -41,6 +41,7 @@ class Calls : private Parts {
     wire::Reply reply;  // to the first of them, so far
   };
 
+  bool is_decision(const Asked& asked);
   void begin_or_defer(const AskedPtr& asked);
   void begin(const AskedPtr& asked);
   void dispatch(const AskedPtr& asked);
