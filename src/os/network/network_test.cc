@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <optional>
 #include <sys/socket.h>
 #include <thread>
@@ -129,6 +130,24 @@ TEST_F(NetworkTest, PausedReaderHoldsBackTheWriter) {
   accepted_->resume_reading();
   ASSERT_TRUE(run_until(loop_, [&] { return server_.text.size() == bulk.size(); }));
   EXPECT_EQ(connected_->unsent_bytes(), 0u);
+}
+
+TEST_F(NetworkTest, TheUnsentRestForAClientDoesNotKeepALargeBuffer) {
+  connect_pair();
+  accepted_->set_priority(env::Priority::client);
+  connected_->pause_reading();
+  Bytes expected;
+  while (expected.size() < 2'000'000) expected += std::to_string(expected.size());
+  const auto allocated = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+  const size_t before = allocated();
+  Bytes response = expected;
+  response.reserve(32 << 20);
+  accepted_->write(std::move(response));
+  ASSERT_TRUE(run_until(loop_, [&] { return accepted_->unsent_bytes() < expected.size(); }));
+  EXPECT_LT(allocated(), before + (8 << 20));
+  connected_->resume_reading();
+  ASSERT_TRUE(run_until(loop_, [&] { return client_.text.size() >= expected.size(); }));
+  EXPECT_TRUE(client_.text == expected);
 }
 
 TEST_F(NetworkTest, CloseAfterWritesDeliversEverythingFirst) {

@@ -14,9 +14,10 @@
 namespace conclave::os {
 namespace {
 
-constexpr size_t kJoinBelow = 4 << 10;   // smaller writes are copied behind their predecessor
-constexpr size_t kJoinedMax = 16 << 10;  // until it is this long
-constexpr size_t kPartsMax = 64;         // of one sendmsg
+constexpr size_t kJoinBelow = 4 << 10;      // smaller writes are copied behind their predecessor
+constexpr size_t kJoinedMax = 16 << 10;     // until it is this long
+constexpr size_t kCopiedRestMax = 2 << 20;  // of a buffer that is partly sent
+constexpr size_t kPartsMax = 64;            // of one sendmsg
 // What the kernel keeps for a client beyond the bytes in flight. By default it takes megabytes, which count against a
 // container's limit and make a slow reader look stalled.
 constexpr int kClientUnsentBytes = 512 << 10;
@@ -276,6 +277,11 @@ bool TcpStream::sent(ssize_t n, size_t wanted) {
     const size_t left = queue_[head_].size() - front_sent_;
     if (taken < left) {
       front_sent_ += taken;
+      // The memory account knows only the unsent bytes, so a short rest must not keep a large buffer alive.
+      const size_t rest = left - taken;
+      if (may_wait() && rest <= kCopiedRestMax && queue_[head_].capacity() > 2 * rest + 2 * kJoinedMax) {
+        queue_[head_].substr(std::exchange(front_sent_, 0)).swap(queue_[head_]);
+      }
       break;
     }
     taken -= left;
