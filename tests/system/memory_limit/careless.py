@@ -107,10 +107,10 @@ class CarelessClients:
         self.counts["etcd streams"] += len(client.streams)
 
     def held_writes(self) -> None:
-        """Each client writes a file that it has cached, and never acknowledges the invalidation."""
-        for name in self.fresh_names(8):
+        """The clients write a file that one of them has cached, and never acknowledge its invalidation."""
+        for _ in range(8):
             session = self.keep(self.files.connect(reading=False))
-            session.submit([locks.open_node(1, name, locks.IF_MISSING)])
+            session.submit([locks.open_node(1, b"/held", locks.IF_MISSING)])
             session.receive()
             self.counts["writes that wait for a cache"] += len(session.submit([locks.set_contents(1, HELD_VALUE)] * 16))
 
