@@ -115,9 +115,7 @@ void Server::turn_away(std::unique_ptr<env::Stream> stream) {
   if (turned_away_.size() >= kTurnedAwayMax) return;
   wire::ServerMessage message;
   message.mutable_elsewhere()->set_reason(fmt::format("{} connections are open here, and no more are taken", max));
-  Bytes frame;
-  put_frame(message, &frame);
-  stream->write(std::move(frame));
+  stream->write(wire::frame_of(message));
   stream->close_after_writes();
   turned_away_.push_back(std::move(stream));
 }

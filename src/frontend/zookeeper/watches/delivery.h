@@ -6,8 +6,8 @@
 //       one all the same, they are delivered at once.
 //   D2  After catch_up() a watcher has been told of all events, and those that wait do not fire watches that it sets
 //       later. Its connection calls that before each reply, so that no reply overtakes an event (ZK-07).
-//   D3  Catching up copies all waiting events at once. So a watcher's next request waits while memory is short, or while
-//       other watchers have used up the turn.
+//   D3  Catching up copies all waiting events at once. So a watcher's next request waits while memory is short, or
+//       while other watchers have used up the turn.
 #pragma once
 
 #include <deque>

@@ -359,20 +359,13 @@ class Drawing {
     return std::move(plan_);
   }
 
-  void fail_overs() {
-    const Duration pace = between_ms(5'000, 60'000);
-    for (Duration at = between_ms(0, 20'000); at < plan_.safety;) {
-      Fault next = fault(at, FaultKind::crash_in_fail_over);
-      next.amount = random_.between(1, frontend::chubby::kFailOverSteps);
-      plan_.faults.insert(std::ranges::upper_bound(plan_.faults, at, {}, &Fault::at), next);
-      at = at + Duration::micros(static_cast<int64_t>(random_.between(1, static_cast<uint64_t>(pace.us) * 2)));
-    }
-  }
+  void fail_overs() { recurring(FaultKind::crash_in_fail_over, between_ms(5'000, 60'000), 20'000); }
+  void changes() { recurring(FaultKind::change_members, between_ms(500, one_in(3) ? 20'000 : 5'000), 3'000); }
 
-  void changes() {
-    const Duration pace = between_ms(500, one_in(3) ? 20'000 : 5'000);
-    for (Duration at = between_ms(0, 3'000); at < plan_.safety;) {
-      const Fault next = fault(at, FaultKind::change_members);
+  void recurring(FaultKind kind, Duration pace, uint64_t first_ms_max) {
+    for (Duration at = between_ms(0, first_ms_max); at < plan_.safety;) {
+      Fault next = fault(at, kind);
+      if (kind == FaultKind::crash_in_fail_over) next.amount = random_.between(1, frontend::chubby::kFailOverSteps);
       plan_.faults.insert(std::ranges::upper_bound(plan_.faults, at, {}, &Fault::at), next);
       at = at + Duration::micros(static_cast<int64_t>(random_.between(1, static_cast<uint64_t>(pace.us) * 2)));
     }
