@@ -337,7 +337,8 @@ void SnapshotKeeper::adopted(const storage::SnapshotFile& file) {
   base_ = file;
   if (std::exchange(abandoned_, false)) {
     retry_at_ = Instant{0};
-    if (newest_ <= driver_.applied()) covered_ = covered_by(newest_, options_);  // healed: the log is still there
+    // The log is still there after healing, or if the engine has caught up while the snapshot was being loaded.
+    if (newest_ <= driver_.committed()) covered_ = covered_by(newest_, options_);
   }
   begin_interval();
   trim();  // who keeps getting them takes none of its own, and a life that ended may not have come to it
