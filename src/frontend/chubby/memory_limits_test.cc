@@ -1,5 +1,6 @@
 // Handles, waiters, cached names and events are in the memory account, and stay within their shares of it.
 #include "env/memory.h"
+#include "frontend/chubby/leases/notices.h"
 #include "frontend/chubby/testing/world.h"
 
 namespace conclave::frontend::chubby::memory_limits_test {
@@ -43,6 +44,31 @@ TEST_F(MemoryLimitsTest, ASessionThatLeaksHandlesIsRefusedAndOthersAreServed) {
   expire(leaking);
   expire(other);
   EXPECT_EQ(used(env::Use::watches), 0u);
+}
+
+TEST_F(MemoryLimitsTest, ARepeatedOpenThatHasCreatedItsFileIsNotRefused) {
+  TestClient one = client();
+  wire::Call create = TestClient::open_call(1, "/f");
+  create.mutable_open()->set_creation(wire::Open::MUST);
+  create.set_number(one.ask(create));
+  ASSERT_TRUE(exists("/f"));
+  fail_over();
+  TestClient back = come_back(one);
+  env::Reservation watches(executor.memory(), env::Use::watches);
+  watches.set(kBuffers / 2);
+  back.send_call(create);
+  EXPECT_EQ(back.code(create.number()), wire::OK);
+  EXPECT_THAT(back.open(2, "/f").message(), StartsWith("no room"));
+}
+
+TEST(LostEventsTest, TheNextFailOverIsStillDueAfterAReconnect) {
+  Notices notices;
+  notices.events_lost(/*told=*/0);
+  notices.events_lost(/*told=*/1);
+  notices.events_lost(/*told=*/0);  // on a new connection
+  notices.acknowledge(1);
+  ASSERT_EQ(notices.size(), 1u);
+  EXPECT_TRUE(notices.waiting().back().has_fail_over());
 }
 
 TEST_F(MemoryLimitsTest, AbsentNamesAreCachedOnlyWhileThereIsRoom) {

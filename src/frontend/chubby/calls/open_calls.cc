@@ -51,7 +51,7 @@ void OpenCalls::open(const AskedPtr& asked) {
     return replies_.answer(
         *asked, wire::BAD_ARGUMENT,
         fmt::format("the session has {} handles open, as many as chubby.handles_per_session_max allows", count));
-  } else if (!has_room_for_handle(executor_.memory(), count)) {
+  } else if (!has_room_for_handle(executor_.memory(), count) && requests_.done_before(*asked) == nullptr) {
     return replies_.answer(*asked, wire::BAD_ARGUMENT, no_room_for_handles(count));
   }
   if (refuses_for_tenant(*asked)) return;

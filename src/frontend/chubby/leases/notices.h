@@ -34,7 +34,7 @@ class Notices {
   // next is added when the client acknowledges, so that a client that has stopped does not collect them.
   void events_lost(uint64_t told) {
     if (waiting_.empty() || !waiting_.back().has_fail_over()) return fail_over();
-    owes_fail_over_ = last_ <= told;
+    if (last_ <= told) owes_fail_over_ = true;
   }
 
   // What the client has acted on is not known (Y3): it is to begin with a FailOver, and act on all others again.

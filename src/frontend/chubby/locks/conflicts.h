@@ -15,7 +15,7 @@ class Conflicts : private Parts {
  public:
   explicit Conflicts(const Parts& parts) : Parts(parts) {}
 
-  // `asking` gets no event of its own request.
+  // `asking` gets no event of its own request, unless that arrives during a pass.
   void tell_holders(std::string_view path, state::LockHolder asking);
 
  private:
