@@ -86,7 +86,7 @@ endforeach()
 
 find_package(OpenSSL 3 QUIET)
 if(OPENSSL_FOUND)
-  conclave_part(tls MODULES tls client/blocking/tls)
+  conclave_part(tls MODULES security/tls client/blocking/tls)
   target_link_libraries(conclave_tls PUBLIC conclave_client PRIVATE OpenSSL::SSL OpenSSL::Crypto)
   conclave_part(group MODULES gossip group wire/seal wire/group client/group client/blocking/group)
   target_link_libraries(conclave_group PUBLIC conclave_client PRIVATE OpenSSL::Crypto)

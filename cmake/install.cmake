@@ -79,7 +79,7 @@ foreach(database ${databases})
   install(EXPORT conclaveTxn_${database} NAMESPACE conclave:: DESTINATION ${package})
 endforeach()
 set_target_properties(conclave_client_blocking_tls PROPERTIES EXPORT_NAME tls)
-install_built(conclave_tls conclave_client_blocking_tls EXPORT conclaveTls
+install_built(conclave_security_tls conclave_client_blocking_tls EXPORT conclaveTls
   ARCHIVE
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${CMAKE_INSTALL_INCLUDEDIR}/conclave)
 set_target_properties(conclave_client_blocking_group PROPERTIES EXPORT_NAME group)

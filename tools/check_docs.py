@@ -5,7 +5,7 @@ usage: check_docs.py [ROOT]
 
 1. Every relative link in a Markdown file leads to a file that exists.
 2. Every requirement number cited in a source or page (PX-09, CH-38, B36 ...) is defined in docs/requirements/.
-3. Every module of docs/layers.toml has its row in docs/architecture.md.
+3. The top-level folder of every module in docs/layers.toml has its row in docs/architecture.md.
 4. Every page of docs/adr is listed in its README.
 5. The README of a module has at most 60 lines.
 6. A block of code below `<!-- snippet: FILE#NAME -->` is the part of FILE (from the root) between the comments `[NAME]`
@@ -153,7 +153,8 @@ def check(root):
                     errors.append(f"{name}:{number}: {cited} is not defined in docs/requirements")
 
     architecture = (root / "docs/architecture.md").read_text(encoding="utf-8")
-    for module in tomllib.loads((root / "docs/layers.toml").read_text(encoding="utf-8")):
+    layers = tomllib.loads((root / "docs/layers.toml").read_text(encoding="utf-8"))
+    for module in sorted({name.split("/")[0] for name in layers}):
         if not re.search(rf"^\|[^|]*\|[^|]*`{re.escape(module)}`", architecture, re.MULTILINE):
             errors.append(f"docs/architecture.md: the layer table has no row for {module}")
 

@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 UNPACKED = (HERE / "PKG-INFO").exists()  # from an sdist
 ROOT = HERE if UNPACKED else HERE.parents[1]
 BUILD = ROOT / "build/pip"  # as all that is built
-PROTOCOL = "src/gateway/lock_service.proto"
+PROTOCOL = "src/services/gateway/core/lock_service.proto"
 STUBS = "conclave/v1/lock_service.proto"
 
 

@@ -6,11 +6,11 @@ conclave_module(cli/terminal COLD DEPS base/printing base LIBS fmt::fmt)
 conclave_module(cli/shell COLD
   DEPS cli/terminal settings os/log cli/status base/printing client/zookeeper wire/zookeeper os env base
   LIBS fmt::fmt ${EDIT_LIBRARY} Threads::Threads)
-conclave_module(cli/status COLD DEPS settings base/printing client/zookeeper tls os env base LIBS fmt::fmt)
+conclave_module(cli/status COLD DEPS settings base/printing client/zookeeper security/tls os env base LIBS fmt::fmt)
 conclave_module(cli/member COLD
   DEPS cli/terminal settings cli/shell cli/status base/printing client/zookeeper wire/zookeeper os env base LIBS fmt::fmt Threads::Threads)
 conclave_module(cli/pod COLD
-  DEPS cli/terminal cli/member cli/status server settings replica login http storage os/log base/printing wire/zookeeper tls os env base
+  DEPS cli/terminal cli/member cli/status server settings replica security/login wire/http storage os/log base/printing wire/zookeeper security/tls os env base
   LIBS fmt::fmt Threads::Threads)
 conclave_module(cli/why COLD
   DEPS cli/member cli/status server settings os/log base/printing client/zookeeper os env base LIBS fmt::fmt)
@@ -27,45 +27,45 @@ conclave_module(cli/group COLD
 conclave_module(cli/flow COLD
   DEPS cli/terminal cli/chubby base/printing client/flow client/chubby flow os base LIBS fmt::fmt)
 conclave_module(cli/rollout COLD
-  DEPS cli/chubby base/printing client/rollout client/chubby rollout os env base LIBS fmt::fmt)
-conclave_module(cli/serving COLD DEPS client/blocking/tls tls os base)
-conclave_module(cli/proxy COLD DEPS cli/terminal cli/serving proxy os/log client/blocking/tls tls os env base LIBS fmt::fmt)
-conclave_module(cli/relay COLD DEPS cli/terminal cli/serving relay os/log client/blocking/tls tls os env base LIBS fmt::fmt)
+  DEPS cli/chubby base/printing client/rollout client/chubby client/rollout/core os env base LIBS fmt::fmt)
+conclave_module(cli/serving COLD DEPS client/blocking/tls security/tls os base)
+conclave_module(cli/proxy COLD DEPS cli/terminal cli/serving services/proxy/core os/log client/blocking/tls security/tls os env base LIBS fmt::fmt)
+conclave_module(cli/relay COLD DEPS cli/terminal cli/serving services/relay/core os/log client/blocking/tls security/tls os env base LIBS fmt::fmt)
 conclave_module(cli/dns COLD DEPS cli/chubby os/log frontend/dns os env base LIBS fmt::fmt)
 conclave_module(cli/agent COLD
-  DEPS cli/terminal cli/chubby server settings os/log base/printing registry http wire/gossip gossip client/chubby os env base LIBS fmt::fmt
+  DEPS cli/terminal cli/chubby server settings os/log base/printing registry wire/http wire/gossip gossip client/chubby os env base LIBS fmt::fmt
   TEST_DEPS sim/world)
 conclave_module(cli/backup COLD
-  DEPS cli/terminal os/log cli/shell cli/status server base/printing backup client/zookeeper consensus/factory consensus/api state/keys state/service storage os env base
+  DEPS cli/terminal os/log cli/shell cli/status server base/printing admin/backup/core client/zookeeper consensus/factory consensus/api state/keys state/service storage os env base
   LIBS fmt::fmt Threads::Threads TEST_DEPS replica sim/world)
 conclave_module(cli/cells COLD
-  DEPS cli/terminal cli/backup cli/chubby cli/member cli/shell cli/status server settings base/printing backup client/chubby
+  DEPS cli/terminal cli/backup cli/chubby cli/member cli/shell cli/status server settings base/printing admin/backup/core client/chubby
        client/zookeeper os env base
   LIBS fmt::fmt)
 conclave_module(cli/check COLD DEPS cli/backup cli/status server settings base/printing env base LIBS fmt::fmt)
 conclave_module(cli/site COLD
-  DEPS cli/terminal cli/backup cli/status server settings backup replica client/zookeeper consensus/factory state/txn os/log os env base LIBS fmt::fmt)
+  DEPS cli/terminal cli/backup cli/status server settings admin/backup/core replica client/zookeeper consensus/factory state/txn os/log os env base LIBS fmt::fmt)
 conclave_module(cli/migrate COLD
-  DEPS cli/terminal cli/backup settings os/log server cli/subtree base/printing backup client/zookeeper ensemble frontend/zookeeper migrate
-       wire/apache wire/zookeeper state/keys state/service storage sasl tls os env base
+  DEPS cli/terminal cli/backup settings os/log server cli/subtree base/printing admin/backup/core client/zookeeper services/ensemble/core frontend/zookeeper admin/migrate/core
+       wire/apache wire/zookeeper state/keys state/service storage security/sasl security/tls os env base
   LIBS fmt::fmt)
-conclave_module(cli/nodes COLD DEPS settings subtree base/printing client/zookeeper state/tree base LIBS fmt::fmt)
+conclave_module(cli/nodes COLD DEPS settings client/subtree base/printing client/zookeeper state/tree base LIBS fmt::fmt)
 conclave_module(cli/subtree COLD
-  DEPS cli/terminal cli/nodes cli/backup cli/status subtree base/printing client/zookeeper state/tree commit os env base LIBS fmt::fmt)
+  DEPS cli/terminal cli/nodes cli/backup cli/status client/subtree base/printing client/zookeeper state/tree commit os env base LIBS fmt::fmt)
 conclave_module(cli/mirror COLD
-  DEPS cli/terminal cli/subtree cli/status mirror subtree os/log base/printing client/zookeeper state/tree os env base LIBS fmt::fmt)
+  DEPS cli/terminal cli/subtree cli/status services/mirror/core client/subtree os/log base/printing client/zookeeper state/tree os env base LIBS fmt::fmt)
 conclave_module(cli/etcd_import COLD
-  DEPS cli/terminal cli/status settings base/printing wire/etcd http tls os env base LIBS fmt::fmt)
+  DEPS cli/terminal cli/status settings base/printing wire/etcd wire/http security/tls os env base LIBS fmt::fmt)
 conclave_module(cli/inspect COLD DEPS os/log base/printing consensus/factory storage state/txn os base LIBS fmt::fmt)
-conclave_module(cli/sim DEPS page recording sim/recording sim/mirror sim/cluster sim/gossip sim/flow sim/group sim/spread sim/rollout base LIBS fmt::fmt)
-conclave_module(cli/scenario DEPS recording sim/scenario consensus/factory base LIBS fmt::fmt)
+conclave_module(cli/sim DEPS page page/recording sim/recording sim/mirror sim/cluster sim/gossip sim/flow sim/group sim/spread sim/rollout base LIBS fmt::fmt)
+conclave_module(cli/scenario DEPS page/recording sim/scenario consensus/factory base LIBS fmt::fmt)
 target_compile_definitions(cli_scenario_test PRIVATE CONCLAVE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 # Scenarios of bugs that are planted fail with the bug on.
 conclave_planted_program(planted_cli_scenario_test cli_scenario_test)
 add_dependencies(planted_tests planted_cli_scenario_test)
 
 conclave_module(cli/lab COLD
-  DEPS server http page recording sim/scenario sim/recording sim/cluster consensus/factory os env base/printing base/version base LIBS fmt::fmt Threads::Threads)
+  DEPS server wire/http page page/recording sim/scenario sim/recording sim/cluster consensus/factory os env base/printing base/version base LIBS fmt::fmt Threads::Threads)
 set(stories ${CMAKE_BINARY_DIR}/generated/cli/lab/story_files.cc)
 set(story_folder ${CMAKE_SOURCE_DIR}/tests/scenarios/lab)
 file(GLOB story_sources CONFIGURE_DEPENDS ${story_folder}/*.txt)

@@ -18,8 +18,8 @@
 #include "env/clock.h"
 #include "env/executor.h"
 #include "env/network.h"
-#include "http/call.h"
 #include "registry/service.h"
+#include "wire/http/call.h"
 
 namespace conclave::registry {
 

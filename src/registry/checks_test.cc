@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 #include <optional>
 
-#include "http/server.h"
 #include "sim/world/world.h"
+#include "wire/http/server.h"
 
 namespace conclave::registry::checks_test {
 namespace {

@@ -6,9 +6,9 @@ else()
 endif()
 
 conclave_module(server COLD WITHOUT ${unused}
-  DEPS recording page settings tenants registry http wire/gossip gossip frontend/zookeeper frontend/chubby frontend/etcd state/keys client/zookeeper
-       wire/zookeeper wire/chubby wire/peer audit replica storage
-       state/service commit consensus/factory tls sasl login os os/log env base/printing base/version base
+  DEPS page/recording page settings security/tenants registry wire/http wire/gossip gossip frontend/zookeeper frontend/chubby frontend/etcd state/keys client/zookeeper
+       wire/zookeeper wire/chubby wire/peer security/audit replica storage
+       state/service commit consensus/factory security/tls security/sasl security/login os os/log env base/printing base/version base
   LIBS fmt::fmt ${MICROHTTPD_LIBRARY} ${kerberos} TEST_DEPS sim/world)
 target_compile_definitions(server_test PRIVATE CONCLAVE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 if(NOT HAS_KERBEROS)

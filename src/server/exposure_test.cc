@@ -6,8 +6,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "security/tls/testing/authority.h"
 #include "server/check/check_files.h"
-#include "tls/testing/authority.h"
 
 namespace conclave::server::exposure_test {
 namespace {

@@ -1,9 +1,9 @@
 // What a hostile server of an Apache ensemble could say, and files that nobody wrote. What decodes encodes to bytes
 // that decode to the same; a stream reads alike in one piece and byte by byte; and no record comes out of a log that
 // did not go in, whatever happened to the file.
+#include "admin/migrate/core/apache_tree.h"
+#include "admin/migrate/core/snappy.h"
 #include "input.h"
-#include "migrate/apache_tree.h"
-#include "migrate/snappy.h"
 #include "wire/apache/data_files.h"
 #include "wire/apache/election.h"
 #include "wire/apache/log.h"

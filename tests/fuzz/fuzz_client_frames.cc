@@ -1,7 +1,7 @@
 // What a stranger can send to the client port: bytes in pieces of any size, on several connections. Nothing crashes,
 // nobody else is hurt, and what comes back is bounded by what was sent.
 #include "client_world.h"
-#include "tenants/tenants.h"
+#include "security/tenants/tenants.h"
 
 namespace conclave::fuzz {
 namespace {

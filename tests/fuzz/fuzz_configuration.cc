@@ -5,9 +5,9 @@
 #include <map>
 
 #include "input.h"
+#include "security/tenants/tenants.h"
 #include "server/configuration.h"
 #include "server/tenants/file.h"
-#include "tenants/tenants.h"
 
 namespace conclave::fuzz {
 namespace {

@@ -5,9 +5,9 @@
 #include <array>
 #include <string>
 
-#include "http/lasting.h"
-#include "http/message.h"
 #include "input.h"
+#include "wire/http/lasting.h"
+#include "wire/http/message.h"
 
 namespace conclave::fuzz {
 namespace {

@@ -1,12 +1,12 @@
 // What a mirror reads: its record, as bytes; and what a hostile source answers and reports to a reader that follows it.
 // A record survives being written. The reader keeps only nodes of its subtree, and whatever it has can be compared and
 // planned.
+#include "client/subtree/reader.h"
 #include "client/zookeeper/testing/network.h"
 #include "input.h"
-#include "mirror/brake.h"
-#include "mirror/plan.h"
+#include "services/mirror/core/brake.h"
+#include "services/mirror/core/plan.h"
 #include "state/tree/path.h"
-#include "subtree/reader.h"
 #include "wire/zookeeper/follow.h"
 #include "wire/zookeeper/replies.h"
 

@@ -8,10 +8,10 @@
 
 #include "frontend/chubby/server.h"
 #include "input.h"
-#include "proxy/proxy.h"
-#include "proxy/testing/network.h"
 #include "replica/testing/fake_replica.h"
 #include "secrets.h"
+#include "services/proxy/core/proxy.h"
+#include "services/proxy/core/testing/network.h"
 
 namespace conclave::fuzz {
 namespace {

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "input.h"
-#include "relay/grpc_client.h"
-#include "relay/session.h"
+#include "services/relay/core/grpc_client.h"
+#include "services/relay/core/session.h"
 
 namespace conclave::fuzz {
 namespace {

@@ -5,11 +5,11 @@
 #include <set>
 #include <string>
 
+#include "client/rollout/core/controller.h"
+#include "client/rollout/core/report.h"
+#include "client/rollout/core/target.h"
 #include "input.h"
-#include "rollout/controller.h"
-#include "rollout/report.h"
-#include "rollout/target.h"
-#include "tracker/protocol.h"
+#include "services/swarm/tracker/protocol.h"
 
 namespace conclave::fuzz {
 namespace {

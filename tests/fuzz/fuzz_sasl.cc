@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "input.h"
-#include "sasl/digest_md5.h"
+#include "security/sasl/digest_md5.h"
 
 namespace conclave::fuzz {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "env/testing/fakes.h"
 #include "input.h"
-#include "tls/stream.h"
-#include "tls/testing/authority.h"
+#include "security/tls/stream.h"
+#include "security/tls/testing/authority.h"
 
 namespace conclave::fuzz {
 namespace {

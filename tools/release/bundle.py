@@ -70,7 +70,7 @@ def stage_programs(build: pathlib.Path, programs: Sequence[str], top: pathlib.Pa
         else:
             is_glibc = components.owner(library).partition(":")[0] == "libc6"
             copy(library, top / ("lib/glibc" if is_glibc else "lib") / library.name)
-        if library.name.startswith("libcrypto"):  # key stores of older Java need this (src/tls/key_store.cc)
+        if library.name.startswith("libcrypto"):  # key stores of older Java need this (src/security/tls/key_store.cc)
             copy(library.parent / "ossl-modules/legacy.so", top / "lib/ossl-modules/legacy.so")
     used = components.components_of(libraries)
     components.copy_licences(used, top / "licenses")

@@ -111,21 +111,21 @@ namespace conclave::plant {
     "the version before the current one passes as the current", "linearizability")                                     \
   X(moved_session_served, "", "state/service/evaluate/evaluator.cc",                                                   \
     "a request takes effect although its session has gone on at another replica (S4)", "session order")                \
-  X(log_left_out_of_backup, "", "backup/held_state.cc", "a backup is the newest snapshot, without the log behind it",  \
-    "disaster")                                                                                                        \
-  X(one_transaction_too_many, "", "backup/held_state.cc",                                                              \
+  X(log_left_out_of_backup, "", "admin/backup/core/held_state.cc",                                                     \
+    "a backup is the newest snapshot, without the log behind it", "disaster")                                          \
+  X(one_transaction_too_many, "", "admin/backup/core/held_state.cc",                                                   \
     "a backup up to a moment has the first transaction behind it too", "disaster")                                     \
-  X(undecided_left_out, "", "backup/held_state.cc",                                                                    \
+  X(undecided_left_out, "", "admin/backup/core/held_state.cc",                                                         \
     "what a last replica had accepted is left out unless it knew that it was decided", "disaster")                     \
-  X(new_disk_overwrites_archive, "", "backup/archive.cc",                                                              \
+  X(new_disk_overwrites_archive, "", "admin/backup/core/archive.cc",                                                   \
     "the journal of a replaced disk begins at the first segment, and overwrites that of the archive", "archive")       \
-  X(archive_gap_ignored, "", "backup/archive.cc",                                                                      \
+  X(archive_gap_ignored, "", "admin/backup/core/archive.cc",                                                           \
     "after a catch-up by snapshot the archive continues with the log alone", "archive")                                \
-  X(earlier_state_restored, "", "backup/history.cc",                                                                   \
+  X(earlier_state_restored, "", "admin/backup/core/history.cc",                                                        \
     "a transaction that the log does not have is restored as an earlier state", "archive")                             \
-  X(former_sessions_go_on, "", "backup/new_cell.cc", "sessions of before are open in the new incarnation of a cell",   \
-    "disaster")                                                                                                        \
-  X(epochs_not_ahead, "", "backup/new_cell.cc",                                                                        \
+  X(former_sessions_go_on, "", "admin/backup/core/new_cell.cc",                                                        \
+    "sessions of before are open in the new incarnation of a cell", "disaster")                                        \
+  X(epochs_not_ahead, "", "admin/backup/core/new_cell.cc",                                                             \
     "a new incarnation of a cell begins with an epoch that the former one may have had", "disaster")                   \
   X(sent_before_durable, "B39", "replica/log/driver.cc", "what waits for the disk is sent at once (D1)", "durability") \
   X(resubmitted_too_early, "", "replica/requests/forwarder.cc",                                                        \
@@ -178,7 +178,7 @@ namespace conclave::plant {
     "a request that comes shortly before the turn of a waiting one takes that turn", "client protocol")                \
   X(fired_watch_still_counted, "", "frontend/zookeeper/watches/watch_manager.cc",                                      \
     "a watch that has fired still counts for its tenant", "tenants")                                                   \
-  X(turns_given_twice, "", "tenants/pace.cc", "a turn is counted from now, whatever turns were given ahead",           \
+  X(turns_given_twice, "", "security/tenants/pace.cc", "a turn is counted from now, whatever turns were given ahead",  \
     "tenants")                                                                                                         \
   X(missed_event_not_told, "B49", "frontend/zookeeper/requests/set_watches.cc",                                        \
     "a change made while the client was between replicas is not told", "watches")                                      \
@@ -200,19 +200,19 @@ namespace conclave::plant {
     "a client goes on as if its lease had not ended (CH-71)", "files")                                                 \
   X(overtaken_reply_cached, "", "client/chubby/session/session_messages.cc",                                           \
     "a reply that an invalidation has overtaken is cached", "files")                                                   \
-  X(proxy_acknowledges_early, "", "proxy/proxy.cc",                                                                    \
+  X(proxy_acknowledges_early, "", "services/proxy/core/proxy.cc",                                                      \
     "a proxy acknowledges an invalidation before its clients have (Y2)", "files")                                      \
-  X(proxy_lease_outlives_its_own, "", "proxy/leases.cc",                                                               \
+  X(proxy_lease_outlives_its_own, "", "services/proxy/core/leases.cc",                                                 \
     "a proxy grants a lease that the master has not renewed (Y1)", "expiry")                                           \
-  X(cache_kept_over_proxies, "", "proxy/leases.cc",                                                                    \
+  X(cache_kept_over_proxies, "", "services/proxy/core/leases.cc",                                                      \
     "a client that comes from another proxy gets a lease and keeps its cache (Y3)", "files")                           \
-  X(old_answer_taken, "", "sasl/digest_md5.cc",                                                                        \
+  X(old_answer_taken, "", "security/sasl/digest_md5.cc",                                                               \
     "an answer to the challenge of another login is taken, which somebody may have overheard", "unit tests alone")     \
-  X(client_is_replica, "", "tls/replica_check.cc",                                                                     \
+  X(client_is_replica, "", "security/tls/replica_check.cc",                                                            \
     "whoever has a certificate of the authority is taken for a replica", "unit tests alone")                           \
-  X(guesses_without_end, "", "login/password_checks.cc", "passwords may be guessed as often as one likes",             \
+  X(guesses_without_end, "", "security/login/password_checks.cc", "passwords may be guessed as often as one likes",    \
     "unit tests alone")                                                                                                \
-  X(subtree_by_letters, "", "audit/filter.cc", "the record of /app has what is done to /apple, too",                   \
+  X(subtree_by_letters, "", "security/audit/filter.cc", "the record of /app has what is done to /apple, too",          \
     "unit tests alone")                                                                                                \
   X(decision_not_logged, "", "commit/coordinator.cc",                                                                  \
     "a coordinator tells its decision and never writes it down (TP-07)", "transfers")                                  \
@@ -236,19 +236,20 @@ namespace conclave::plant {
     "the halves of a group do not look for each other when the network is one again", "agree")                         \
   X(suspicion_accepted, "", "gossip/gossip.cc", "a member that hears that it is suspected does not contradict",        \
     "living")                                                                                                          \
-  X(unverified_content_used, "", "rollout/follower.cc", "a content is used as soon as its files exist (R1)",           \
-    "verified")                                                                                                        \
-  X(content_in_use_removed, "", "rollout/follower.cc", "the content in use goes before the next one is there (R2)",    \
-    "whole")                                                                                                           \
-  X(stage_drawn_anew, "", "rollout/target.cc", "each stage draws its machines anew, so some go back and forth (T1)",   \
-    "staged")                                                                                                          \
-  X(dead_machine_forgotten, "", "rollout/fleet.cc", "a machine that the registry no longer lists is not missed (R4)",  \
-    "stops")                                                                                                           \
-  X(fetched_taken_for_running, "", "rollout/fleet.cc", "a machine that has fetched a version counts as using it (R5)", \
-    "reported")                                                                                                        \
-  X(rollback_not_confirmed, "", "rollout/controller.cc", "a rollback is reported as soon as it is written (R5)",       \
-    "reported")                                                                                                        \
-  X(canary_skipped, "", "rollout/controller.cc", "the first stage of a small fleet may switch all machines", "staged") \
+  X(unverified_content_used, "", "client/rollout/core/follower.cc",                                                    \
+    "a content is used as soon as its files exist (R1)", "verified")                                                   \
+  X(content_in_use_removed, "", "client/rollout/core/follower.cc",                                                     \
+    "the content in use goes before the next one is there (R2)", "whole")                                              \
+  X(stage_drawn_anew, "", "client/rollout/core/target.cc",                                                             \
+    "each stage draws its machines anew, so some go back and forth (T1)", "staged")                                    \
+  X(dead_machine_forgotten, "", "client/rollout/core/fleet.cc",                                                        \
+    "a machine that the registry no longer lists is not missed (R4)", "stops")                                         \
+  X(fetched_taken_for_running, "", "client/rollout/core/fleet.cc",                                                     \
+    "a machine that has fetched a version counts as using it (R5)", "reported")                                        \
+  X(rollback_not_confirmed, "", "client/rollout/core/controller.cc",                                                   \
+    "a rollback is reported as soon as it is written (R5)", "reported")                                                \
+  X(canary_skipped, "", "client/rollout/core/controller.cc",                                                           \
+    "the first stage of a small fleet may switch all machines", "staged")                                              \
   X(deleted_content_linked, "", "client/rollout/follow.cc",                                                            \
     "the link moves to a content that was deleted after it was verified (R1)", "verified")                             \
   X(causes_not_awaited, "", "group/log.cc", "a message is held and delivered before what it comes after", "causes")    \
@@ -275,10 +276,13 @@ namespace conclave::plant {
     "blocked")                                                                                                         \
   X(old_state_restarts_group, "", "client/group/restart.cc",                                                           \
     "an expelled member restarts the group with its old state", "states")                                              \
-  X(mirror_follows_a_restore, "", "mirror/brake.cc", "a source that went back to a backup is copied (M4)", "kept")     \
-  X(mirror_trusts_an_empty_read, "", "mirror/mirror.cc", "a source without the subtree empties the copy (M4)", "kept") \
-  X(mirror_forgets_what_it_missed, "", "mirror/mirror.cc", "what changed during an outage is not copied", "order")     \
-  X(mirror_without_fence, "", "mirror/target.cc", "the record is set at any version (M3)", "writer")                   \
+  X(mirror_follows_a_restore, "", "services/mirror/core/brake.cc",                                                     \
+    "a source that went back to a backup is copied (M4)", "kept")                                                      \
+  X(mirror_trusts_an_empty_read, "", "services/mirror/core/mirror.cc",                                                 \
+    "a source without the subtree empties the copy (M4)", "kept")                                                      \
+  X(mirror_forgets_what_it_missed, "", "services/mirror/core/mirror.cc",                                               \
+    "what changed during an outage is not copied", "order")                                                            \
+  X(mirror_without_fence, "", "services/mirror/core/target.cc", "the record is set at any version (M3)", "writer")     \
   X(turns_without_waiting, "", "client/chubby/cells/line.cc",                                                          \
     "a change goes to another cell before earlier calls are answered (X1)", "order")                                   \
   X(session_ends_in_one, "", "client/chubby/cells/cells_session.cc",                                                   \

@@ -8,13 +8,13 @@
 #include "cli/agent/meeting.h"
 #include "cli/agent/program_run.h"
 #include "cli/chubby/cell_run.h"
-#include "http/server.h"
 #include "os/files/files.h"
 #include "os/log/log_sink.h"
 #include "registry/agent.h"
 #include "registry/checks.h"
 #include "registry/memory.h"
 #include "server/registry/answers.h"
+#include "wire/http/server.h"
 
 namespace conclave::cli {
 

@@ -6,8 +6,8 @@
 
 #include "cli/chubby/run.h"
 #include "cli/terminal/print_text.h"
-#include "http/call.h"
 #include "os/world.h"
+#include "wire/http/call.h"
 
 namespace conclave::cli {
 

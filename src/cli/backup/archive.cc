@@ -10,7 +10,7 @@
 #include <thread>
 #include <utility>
 
-#include "backup/archive.h"
+#include "admin/backup/core/archive.h"
 #include "cli/backup/source.h"
 #include "cli/backup/staleness.h"
 #include "cli/terminal/print_text.h"

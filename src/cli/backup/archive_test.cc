@@ -1,12 +1,12 @@
 // An archive of the log in the virtual world: the state at any moment since it began, though the replica has forgotten.
-#include "backup/archive.h"
+#include "admin/backup/core/archive.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <iterator>
 #include <map>
 
-#include "backup/history.h"
+#include "admin/backup/core/history.h"
 #include "env/whole_file.h"
 #include "replica/testing/cell.h"
 

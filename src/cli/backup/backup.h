@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/held_state.h"
+#include "admin/backup/core/held_state.h"
 #include "base/engine_number.h"
 #include "base/result.h"
 #include "cli/backup/download.h"

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "backup/held_state.h"
-#include "backup/new_cell.h"
+#include "admin/backup/core/held_state.h"
+#include "admin/backup/core/new_cell.h"
 
 namespace conclave::cli {
 namespace {

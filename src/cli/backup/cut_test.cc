@@ -1,5 +1,5 @@
-// backup/cut.h over the disks of real replicas, which its own module may not use.
-#include "backup/cut.h"
+// admin/backup/core/cut.h over the disks of real replicas, which its own module may not use.
+#include "admin/backup/core/cut.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "backup/history.h"
+#include "admin/backup/core/history.h"
 #include "base/result.h"
 
 namespace conclave::cli {

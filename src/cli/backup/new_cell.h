@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/new_cell.h"
+#include "admin/backup/core/new_cell.h"
 
 namespace conclave::cli {
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "backup/held_state.h"
-#include "backup/history.h"
+#include "admin/backup/core/held_state.h"
+#include "admin/backup/core/history.h"
 #include "os/fd.h"
 #include "os/files/files.h"
 
@@ -29,7 +29,7 @@ class Source {
   env::Files& journal() const { return journal_ ? *journal_ : *data_; }
   // Again and again while a replica runs, which may remove what is being read.
   Result<backup::HeldState> read(const backup::Extent& extent) const;
-  // Likewise, see backup/history.h.
+  // Likewise, see admin/backup/core/history.h.
   Result<backup::HeldState> read_at(const backup::Extent& moment) const;
   Result<backup::History> history(backup::CheckSnapshots check) const;
   // The number in the file `myid`; else that of the replica.

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 #include <thread>
 
-#include "backup/immediate_worker.h"
-#include "backup/new_cell.h"
+#include "admin/backup/core/immediate_worker.h"
+#include "admin/backup/core/new_cell.h"
 #include "env/faults.h"
 #include "os/clock.h"
 #include "os/testing/world.h"

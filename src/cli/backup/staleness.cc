@@ -6,7 +6,7 @@
 #include <system_error>
 #include <vector>
 
-#include "backup/new_cell.h"
+#include "admin/backup/core/new_cell.h"
 #include "consensus/api/membership.h"
 #include "os/clock.h"
 #include "os/log/log_line.h"

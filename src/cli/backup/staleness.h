@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "backup/held_state.h"
+#include "admin/backup/core/held_state.h"
 #include "cli/backup/source.h"
 
 namespace conclave::cli {

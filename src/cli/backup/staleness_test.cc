@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "backup/new_cell.h"
+#include "admin/backup/core/new_cell.h"
 #include "os/clock.h"
 #include "os/testing/world.h"
 

@@ -6,8 +6,8 @@
 #include <fmt/ranges.h>
 #include <thread>
 
-#include "backup/cut.h"
-#include "backup/new_cell.h"
+#include "admin/backup/core/cut.h"
+#include "admin/backup/core/new_cell.h"
 #include "base/printing/json.h"
 #include "cli/backup/beside.h"
 #include "cli/backup/contents.h"

@@ -1,4 +1,5 @@
-// `conclave cells backup`: one backup of all cells of this machine, from the disks of its replicas (backup/cut.h).
+// `conclave cells backup`: one backup of all cells of this machine, from the disks of its replicas
+// (admin/backup/core/cut.h).
 #pragma once
 
 #include <string>

@@ -13,8 +13,8 @@
 #include "cli/commands/passwords.h"
 #include "cli/subtree/text_file.h"
 #include "cli/terminal/print_text.h"
-#include "login/accounts.h"
 #include "os/clock.h"
+#include "security/login/accounts.h"
 #include "server/login/accounts_file.h"
 
 namespace conclave::cli {

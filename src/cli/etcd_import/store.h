@@ -10,10 +10,10 @@
 
 #include "cli/etcd_import/failure.h"
 #include "cli/status/cell_network.h"
-#include "http/call.h"
 #include "os/world.h"
 #include "wire/etcd/codec.h"
 #include "wire/etcd/methods.h"
+#include "wire/http/call.h"
 
 namespace conclave::cli::etcd_import {
 

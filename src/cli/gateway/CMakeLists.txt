@@ -1,12 +1,12 @@
 # The gateway is a program of its own, so that gRPC's libraries are not mapped into every server. Generated code is not
 # ours to warn about.
 set(generated ${CMAKE_BINARY_DIR}/generated)
-set(stubs ${generated}/gateway/lock_service.grpc.pb)
+set(stubs ${generated}/services/gateway/core/lock_service.grpc.pb)
 add_custom_command(
   OUTPUT ${stubs}.cc ${stubs}.h
   COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/src --grpc_out=${generated}
-          --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN} gateway/lock_service.proto
-  DEPENDS ${CMAKE_SOURCE_DIR}/src/gateway/lock_service.proto
+          --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN} services/gateway/core/lock_service.proto
+  DEPENDS ${CMAKE_SOURCE_DIR}/src/services/gateway/core/lock_service.proto
   VERBATIM)
 add_library(conclave_gateway_stubs STATIC ${stubs}.cc ${stubs}.h)
 target_link_libraries(conclave_gateway_stubs
@@ -14,7 +14,7 @@ target_link_libraries(conclave_gateway_stubs
 target_compile_options(conclave_gateway_stubs PRIVATE -w)
 
 conclave_module(cli/gateway
-  DEPS gateway settings os/log client/blocking/tls client/chubby tls os env base
+  DEPS services/gateway/core settings os/log client/blocking/tls client/chubby security/tls os env base
   LIBS conclave_gateway_stubs fmt::fmt Threads::Threads)
 
 add_executable(conclave-gateway program/main.cc ../commands/addresses.cc ../commands/common_options.cc)

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "env/executor.h"
-#include "gateway/failure.h"
+#include "services/gateway/core/failure.h"
 
 namespace conclave::cli {
 

@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "os/files/secret_file.h"
 #include "os/read_file.h"
+#include "security/tls/context.h"
 #include "settings/load.h"
-#include "tls/context.h"
 
 namespace conclave::cli {
 

@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "cli/gateway/grpc_server.h"
-#include "gateway/client_session.h"
 #include "os/log/log_line.h"
 #include "os/log/log_sink.h"
 #include "os/network/namespace.h"
 #include "os/open_files.h"
 #include "os/private_memory.h"
 #include "os/world.h"
+#include "services/gateway/core/client_session.h"
 
 namespace conclave::cli {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "cli/gateway/listening.h"
 #include "client/blocking/tls/encryption.h"
-#include "gateway/session.h"
+#include "services/gateway/core/session.h"
 
 namespace conclave::cli {
 

@@ -8,7 +8,7 @@
 
 #include "cli/gateway/bidi_stream.h"
 #include "cli/gateway/file_credentials.h"
-#include "gateway/lock_service.grpc.pb.h"
+#include "services/gateway/core/lock_service.grpc.pb.h"
 
 namespace conclave::cli {
 namespace {

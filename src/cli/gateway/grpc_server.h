@@ -11,7 +11,7 @@
 
 #include "cli/gateway/listening.h"
 #include "env/executor.h"
-#include "gateway/gateway.h"
+#include "services/gateway/core/gateway.h"
 
 namespace conclave::cli {
 

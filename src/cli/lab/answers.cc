@@ -6,8 +6,8 @@
 
 #include "base/codec/text.h"
 #include "base/version/version.h"
-#include "http/own_host.h"
 #include "server/page/guards.h"
+#include "wire/http/own_host.h"
 
 namespace conclave::cli::lab {
 namespace {

@@ -12,9 +12,9 @@
 #include "cli/lab/answers.h"
 #include "cli/lab/stories.h"
 #include "cli/lab/worker.h"
-#include "http/server.h"
 #include "os/read_file.h"
 #include "server/http/http_server.h"
+#include "wire/http/server.h"
 
 namespace conclave::cli::lab {
 namespace {

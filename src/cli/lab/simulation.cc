@@ -11,7 +11,7 @@
 
 #include "base/codec/text.h"
 #include "consensus/factory/factory.h"
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 #include "sim/cluster/plan/plan.h"
 #include "sim/recording/plan_run.h"
 #include "sim/scenario/interpreter.h"

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 
 namespace conclave::cli::lab {
 

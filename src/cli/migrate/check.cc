@@ -7,11 +7,11 @@
 #include <string_view>
 #include <utility>
 
+#include "admin/migrate/core/advice.h"
 #include "base/printing/json.h"
 #include "base/printing/layout.h"
 #include "cli/terminal/print_text.h"
 #include "client/zookeeper/four_letter.h"
-#include "migrate/advice.h"
 #include "os/world.h"
 
 namespace conclave::cli {

@@ -3,10 +3,10 @@
 
 #include <vector>
 
+#include "admin/migrate/core/advice.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "env/network.h"
-#include "migrate/advice.h"
 
 namespace conclave::cli {
 

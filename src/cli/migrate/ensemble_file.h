@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "ensemble/role.h"
 #include "server/configuration.h"
+#include "services/ensemble/core/role.h"
 #include "settings/problems.h"
 #include "settings/properties.h"
 

@@ -8,8 +8,8 @@
 
 #include "os/testing/world.h"
 #include "os/world.h"
-#include "tls/network.h"
-#include "tls/testing/authority.h"
+#include "security/tls/network.h"
+#include "security/tls/testing/authority.h"
 #include "wire/apache/election.h"
 
 namespace conclave::cli::ensemble_network_test {

@@ -10,10 +10,10 @@
 #include <thread>
 #include <vector>
 
+#include "admin/migrate/core/advice.h"
 #include "base/log.h"
 #include "cli/migrate/check.h"
 #include "cli/subtree/text_file.h"
-#include "migrate/advice.h"
 #include "os/read_file.h"
 
 namespace conclave::cli {

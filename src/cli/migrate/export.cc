@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 #include <set>
 
-#include "backup/held_state.h"
+#include "admin/backup/core/held_state.h"
+#include "admin/migrate/core/write_apache.h"
 #include "cli/backup/beside.h"
 #include "cli/backup/progress.h"
 #include "cli/backup/source.h"
 #include "cli/terminal/print_text.h"
-#include "migrate/write_apache.h"
 #include "os/files/files.h"
 #include "state/keys/keyspace.h"
 #include "storage/snapshots/snapshot_reader.h"

@@ -5,14 +5,14 @@
 #include <fmt/format.h>
 #include <optional>
 
+#include "admin/migrate/core/apache_files.h"
+#include "admin/migrate/core/make_state.h"
 #include "base/printing/json.h"
 #include "base/server_number.h"
 #include "cli/backup/new_cell.h"
 #include "cli/backup/progress.h"
 #include "cli/backup/source.h"
 #include "cli/terminal/print_text.h"
-#include "migrate/apache_files.h"
-#include "migrate/make_state.h"
 #include "os/fd.h"
 #include "os/log/log_line.h"
 

@@ -10,12 +10,12 @@
 #include "base/server_number.h"
 #include "cli/migrate/ensemble_network.h"
 #include "cli/migrate/ensemble_release.h"
-#include "ensemble/apache_disk.h"
-#include "ensemble/member.h"
 #include "frontend/zookeeper/server.h"
 #include "os/world.h"
 #include "server/options.h"
 #include "server/process/service_manager.h"
+#include "services/ensemble/core/apache_disk.h"
+#include "services/ensemble/core/member.h"
 #include "wire/apache/session.h"
 
 namespace conclave::cli {

@@ -4,10 +4,10 @@
 #include <memory>
 
 #include "cli/migrate/server_login.h"
-#include "ensemble/role.h"
 #include "os/log/log_sink.h"
 #include "server/configuration.h"
 #include "server/server.h"
+#include "services/ensemble/core/role.h"
 
 namespace conclave::cli {
 

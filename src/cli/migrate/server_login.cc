@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "sasl/digest_md5.h"
+#include "security/sasl/digest_md5.h"
 #include "server/login/users_file.h"
 #include "settings/spelling/scalars.h"
 #include "wire/apache/election.h"

@@ -11,7 +11,7 @@
 
 #include "env/network.h"
 #include "os/peers/peer_guard.h"
-#include "sasl/users.h"
+#include "security/sasl/users.h"
 #include "settings/problems.h"
 #include "settings/properties.h"
 

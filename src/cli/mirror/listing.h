@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "mirror/record.h"
-#include "subtree/nodes.h"
+#include "client/subtree/nodes.h"
+#include "services/mirror/core/record.h"
 
 namespace conclave::cli {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cli/subtree/session.h"
-#include "mirror/options.h"
+#include "services/mirror/core/options.h"
 
 namespace conclave::cli {
 

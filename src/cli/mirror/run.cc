@@ -6,8 +6,8 @@
 
 #include "cli/mirror/mirror.h"
 #include "cli/terminal/print_text.h"
-#include "mirror/mirror.h"
 #include "os/log/log_sink.h"
+#include "services/mirror/core/mirror.h"
 
 namespace conclave::cli {
 namespace {

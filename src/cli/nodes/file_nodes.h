@@ -13,8 +13,8 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "cli/nodes/json_objects.h"
+#include "client/subtree/nodes.h"
 #include "client/zookeeper/types.h"
-#include "subtree/nodes.h"
 
 namespace conclave::cli {
 

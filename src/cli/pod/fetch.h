@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "cli/status/cell_network.h"
-#include "http/call.h"
+#include "wire/http/call.h"
 
 namespace conclave::cli {
 

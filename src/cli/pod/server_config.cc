@@ -7,7 +7,7 @@
 
 #include "base/codec/text.h"
 #include "base/printing/json.h"
-#include "login/identities.h"
+#include "security/login/identities.h"
 #include "server/configuration.h"
 #include "settings/load.h"
 

@@ -7,7 +7,7 @@
 #include "cli/pod/fetch.h"
 #include "cli/pod/pod.h"
 #include "os/read_file.h"
-#include "tls/context.h"
+#include "security/tls/context.h"
 
 namespace conclave::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "cli/relay/relay.h"
 #include "cli/terminal/print_text.h"
 #include "env/address.h"
-#include "http/server.h"
+#include "wire/http/server.h"
 
 namespace conclave::cli {
 

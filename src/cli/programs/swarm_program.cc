@@ -15,11 +15,11 @@
 #include "cli/swarm/addresses.h"
 #include "cli/swarm/commands.h"
 #include "cli/terminal/print_text.h"
+#include "client/rollout/core/target.h"
 #include "client/rollout/text.h"
 #include "env/address.h"
 #include "registry/service.h"
-#include "rollout/target.h"
-#include "tracker/protocol.h"
+#include "services/swarm/tracker/protocol.h"
 
 namespace conclave::cli {
 namespace {

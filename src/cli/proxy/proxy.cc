@@ -12,8 +12,8 @@
 #include "os/open_files.h"
 #include "os/private_memory.h"
 #include "os/world.h"
-#include "proxy/proxy.h"
-#include "tls/network.h"
+#include "security/tls/network.h"
+#include "services/proxy/core/proxy.h"
 
 namespace conclave::cli {
 namespace {

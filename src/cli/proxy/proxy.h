@@ -6,7 +6,7 @@
 
 #include "cli/serving/certificate.h"
 #include "client/blocking/tls/encryption.h"
-#include "proxy/settings.h"
+#include "services/proxy/core/settings.h"
 
 namespace conclave::cli {
 

@@ -12,9 +12,9 @@
 #include "os/open_files.h"
 #include "os/private_memory.h"
 #include "os/world.h"
-#include "relay/relay.h"
-#include "tls/alpn.h"
-#include "tls/network.h"
+#include "security/tls/alpn.h"
+#include "security/tls/network.h"
+#include "services/relay/core/relay.h"
 
 namespace conclave::cli {
 namespace {

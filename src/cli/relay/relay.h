@@ -6,7 +6,7 @@
 
 #include "cli/serving/certificate.h"
 #include "client/blocking/tls/encryption.h"
-#include "relay/settings.h"
+#include "services/relay/core/settings.h"
 
 namespace conclave::cli {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "rollout/report.h"
-#include "rollout/target.h"
+#include "client/rollout/core/report.h"
+#include "client/rollout/core/target.h"
 
 namespace conclave::cli {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "tls/context.h"
+#include "security/tls/context.h"
 
 namespace conclave::cli {
 

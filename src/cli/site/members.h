@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "backup/held_state.h"
+#include "admin/backup/core/held_state.h"
 #include "cli/site/decision.h"
 #include "cli/status/cell_network.h"
 #include "server/configuration.h"

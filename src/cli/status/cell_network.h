@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "env/world.h"
-#include "tls/network.h"
+#include "security/tls/network.h"
 
 namespace conclave::cli {
 

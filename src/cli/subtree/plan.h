@@ -8,8 +8,8 @@
 
 #include "base/result.h"
 #include "cli/nodes/file_nodes.h"
+#include "client/subtree/nodes.h"
 #include "client/zookeeper/types.h"
-#include "subtree/nodes.h"
 
 namespace conclave::cli {
 

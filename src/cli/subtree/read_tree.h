@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "cli/subtree/session.h"
-#include "subtree/reader.h"
+#include "client/subtree/reader.h"
 
 namespace conclave::cli {
 

@@ -5,7 +5,7 @@
 #include "base/codec/text.h"
 #include "base/printing/printable.h"
 #include "client/chubby/cells/marker.h"
-#include "subtree/groups.h"
+#include "client/subtree/groups.h"
 
 namespace conclave::cli {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cli/subtree/plan.h"
-#include "subtree/nodes.h"
+#include "client/subtree/nodes.h"
 
 namespace conclave::cli {
 

@@ -6,5 +6,5 @@ target_compile_definitions(conclave::torrent INTERFACE TORRENT_LINKING_SHARED BO
   BOOST_ASIO_NO_DEPRECATED TORRENT_USE_OPENSSL TORRENT_USE_LIBCRYPTO TORRENT_SSL_PEERS)
 
 conclave_module(cli/swarm COLD APART manifest.cc transfers.cc
-  DEPS cli/rollout cli/chubby client/rollout client/chubby rollout tracker http os env base
+  DEPS cli/rollout cli/chubby client/rollout client/chubby client/rollout/core services/swarm/tracker wire/http os env base
   LIBS fmt::fmt conclave::torrent)

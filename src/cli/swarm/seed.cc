@@ -9,12 +9,12 @@
 #include "cli/swarm/commands.h"
 #include "cli/swarm/directory.h"
 #include "client/rollout/contents/manifests.h"
+#include "client/rollout/core/target.h"
 #include "client/rollout/nodes.h"
 #include "client/rollout/seeds.h"
-#include "http/server.h"
 #include "os/open_files.h"
-#include "rollout/target.h"
-#include "tracker/protocol.h"
+#include "services/swarm/tracker/protocol.h"
+#include "wire/http/server.h"
 
 namespace conclave::cli {
 namespace {

@@ -1,13 +1,13 @@
 // The controller, as `conclave rollout` and the simulator run it: observes the machines, and writes what
-// rollout/controller.h decides, under the lock of the file `current`. Loop thread only.
+// client/rollout/core/controller.h decides, under the lock of the file `current`. Loop thread only.
 #pragma once
 
 #include <memory>
 #include <string>
 
 #include "client/rollout/context.h"
+#include "client/rollout/core/controller.h"
 #include "env/network.h"
-#include "rollout/controller.h"
 
 namespace conclave::rollout {
 

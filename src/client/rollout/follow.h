@@ -1,5 +1,5 @@
 // The follower, as `conclave-swarm follow` and the simulator run it: reads the target, carries out what
-// rollout/follower.h decides, and reports the result. Loop thread only.
+// client/rollout/core/follower.h decides, and reports the result. Loop thread only.
 #pragma once
 
 #include <cstddef>
@@ -10,10 +10,10 @@
 #include "client/rollout/contents/holdings.h"
 #include "client/rollout/contents/manifests.h"
 #include "client/rollout/context.h"
+#include "client/rollout/core/follower.h"
 #include "client/rollout/report_file.h"
 #include "client/rollout/seeds.h"
 #include "client/rollout/watched.h"
-#include "rollout/follower.h"
 
 namespace conclave::rollout {
 

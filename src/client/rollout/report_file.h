@@ -7,7 +7,7 @@
 
 #include "base/alive.h"
 #include "client/rollout/context.h"
-#include "rollout/report.h"
+#include "client/rollout/core/report.h"
 
 namespace conclave::rollout {
 

@@ -11,7 +11,7 @@
 
 #include "client/recipes/file.h"
 #include "client/rollout/context.h"
-#include "rollout/report.h"
+#include "client/rollout/core/report.h"
 
 namespace conclave::rollout {
 

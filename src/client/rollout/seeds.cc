@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "client/rollout/core/target.h"
 #include "client/rollout/nodes.h"
 #include "env/address.h"
-#include "rollout/target.h"
 
 namespace conclave::rollout {
 namespace {

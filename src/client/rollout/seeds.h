@@ -11,7 +11,7 @@
 #include "client/rollout/answers.h"
 #include "client/rollout/context.h"
 #include "client/rollout/watched.h"
-#include "http/call.h"
+#include "wire/http/call.h"
 
 namespace conclave::rollout {
 

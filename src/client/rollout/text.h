@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/time.h"
-#include "rollout/controller.h"
+#include "client/rollout/core/controller.h"
 
 namespace conclave::rollout {
 

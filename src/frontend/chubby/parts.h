@@ -17,7 +17,7 @@
 #include "frontend/chubby/session.h"
 #include "frontend/chubby/settings.h"
 #include "replica/replica_port.h"
-#include "tenants/tenancy.h"
+#include "security/tenants/tenancy.h"
 
 namespace conclave::frontend::chubby {
 

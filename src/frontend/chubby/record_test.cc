@@ -1,8 +1,8 @@
 // What the lock service tells the audit log.
 #include <gmock/gmock.h>
 
-#include "audit/testing/kept_log.h"
 #include "frontend/chubby/testing/world.h"
+#include "security/audit/testing/kept_log.h"
 
 namespace conclave::frontend::chubby::record_test {
 namespace {

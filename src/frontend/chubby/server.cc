@@ -8,7 +8,7 @@
 #include "frontend/chubby/costs.h"
 #include "frontend/chubby/login/session_password.h"
 #include "frontend/chubby/proxies/trust.h"
-#include "login/identities.h"
+#include "security/login/identities.h"
 #include "wire/chubby/datagram.h"
 #include "wire/chubby/relay.h"
 

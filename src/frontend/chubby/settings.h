@@ -9,11 +9,11 @@
 #include <string_view>
 #include <vector>
 
-#include "audit/log.h"
 #include "base/time.h"
 #include "env/clients/client_limits.h"
 #include "env/network.h"
-#include "login/password_checks.h"
+#include "security/audit/log.h"
+#include "security/login/password_checks.h"
 
 namespace conclave::tenants {
 class Tenants;
@@ -33,7 +33,7 @@ struct Limits {
 };
 
 // How clients prove who they are. What a proof gives them is the same as with ZooKeeper's protocol
-// (login/identities.h).
+// (security/login/identities.h).
 struct Login {
   login::AccountsNow accounts;    // empty: nobody comes in by a password of the cell's
   env::Worker* worker = nullptr;  // checks their passwords; needed with `accounts`

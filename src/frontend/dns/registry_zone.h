@@ -14,7 +14,7 @@
 #include "env/executor.h"
 #include "env/network.h"
 #include "frontend/dns/zone_source.h"
-#include "http/call.h"
+#include "wire/http/call.h"
 
 namespace conclave::frontend::dns {
 

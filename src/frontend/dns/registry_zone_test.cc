@@ -2,8 +2,8 @@
 
 #include "client/chubby/fake.h"
 #include "frontend/dns/testing/server.h"
-#include "http/server.h"
 #include "registry/zone.h"
+#include "wire/http/server.h"
 
 namespace conclave::frontend::dns::registry_zone_test {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/codec/base64.h"
-#include "sasl/digest_md5.h"
+#include "security/sasl/digest_md5.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {

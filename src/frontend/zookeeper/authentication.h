@@ -1,5 +1,5 @@
-// Authentication in ZooKeeper's protocol. A connection keeps its identities until it closes; login/identities.h derives
-// them from the credentials. Loop thread only.
+// Authentication in ZooKeeper's protocol. A connection keeps its identities until it closes;
+// security/login/identities.h derives them from the credentials. Loop thread only.
 #pragma once
 
 #include <functional>
@@ -12,9 +12,9 @@
 #include "base/result.h"
 #include "env/entropy.h"
 #include "frontend/zookeeper/settings.h"
-#include "login/identities.h"
-#include "sasl/gssapi.h"
-#include "sasl/users.h"
+#include "security/login/identities.h"
+#include "security/sasl/gssapi.h"
+#include "security/sasl/users.h"
 #include "state/txn/acl.h"
 
 namespace conclave::frontend::zookeeper {

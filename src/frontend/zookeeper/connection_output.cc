@@ -5,7 +5,7 @@
 #include "base/probe.h"
 #include "frontend/zookeeper/connection.h"
 #include "frontend/zookeeper/requests/throttle.h"
-#include "tenants/tenancy.h"
+#include "security/tenants/tenancy.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {

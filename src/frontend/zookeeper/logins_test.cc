@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 
 #include "frontend/zookeeper/testing/world.h"
-#include "sasl/digest_md5.h"
-#include "sasl/testing/ticket_reader.h"
+#include "security/sasl/digest_md5.h"
+#include "security/sasl/testing/ticket_reader.h"
 
 namespace conclave::frontend::zookeeper::logins_test {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/testing/world.h"
-#include "sasl/digest_md5.h"
+#include "security/sasl/digest_md5.h"
 
 namespace conclave::frontend::zookeeper::permissions_test {
 namespace {

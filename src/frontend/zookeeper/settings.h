@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "audit/log.h"
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
@@ -19,8 +18,9 @@
 #include "env/executor.h"
 #include "env/network.h"
 #include "frontend/zookeeper/watches/watch_manager.h"
-#include "sasl/gssapi.h"
-#include "sasl/users.h"
+#include "security/audit/log.h"
+#include "security/sasl/gssapi.h"
+#include "security/sasl/users.h"
 #include "wire/zookeeper/release.h"
 
 namespace conclave::tenants {

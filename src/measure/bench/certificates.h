@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 #include "measure/bench/options.h"
-#include "tls/context.h"
+#include "security/tls/context.h"
 
 namespace conclave::measure::bench {
 

@@ -1,5 +1,5 @@
 add_executable(conclave_keys_load EXCLUDE_FROM_ALL main.cc link.cc load.cc)
 target_link_libraries(conclave_keys_load PRIVATE
-  conclave_measure_bench conclave_relay conclave_wire_etcd conclave_http conclave_os conclave::allocator)
+  conclave_measure_bench conclave_services_relay_core conclave_wire_etcd conclave_wire_http conclave_os conclave::allocator)
 conclave_precompiled(conclave_keys_load)
 set_target_properties(conclave_keys_load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/codec/text.h"
-#include "http/message.h"
-#include "relay/grpc_client.h"
+#include "services/relay/core/grpc_client.h"
+#include "wire/http/message.h"
 
 namespace conclave::measure::keys_load {
 namespace {

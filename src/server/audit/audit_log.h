@@ -8,9 +8,9 @@
 #include <string_view>
 #include <thread>
 
-#include "audit/filter.h"
-#include "audit/log.h"
 #include "base/result.h"
+#include "security/audit/filter.h"
+#include "security/audit/log.h"
 #include "server/audit/entry_text.h"
 #include "server/audit/outlet.h"
 #include "server/audit/settings.h"

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "audit/record.h"
+#include "security/audit/record.h"
 
 namespace conclave::server {
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <optional>
 
-#include "audit/log.h"
 #include "replica/replica_port.h"
+#include "security/audit/log.h"
 
 namespace conclave::server {
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <gmock/gmock.h>
 
-#include "audit/testing/kept_log.h"
 #include "env/testing/fakes.h"
 #include "replica/testing/fake_replica.h"
+#include "security/audit/testing/kept_log.h"
 
 namespace conclave::server::recording_replica_test {
 namespace {

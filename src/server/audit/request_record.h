@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "audit/log.h"
 #include "replica/replica_port.h"
+#include "security/audit/log.h"
 #include "state/txn/request.h"
 
 namespace conclave::server {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <string_view>
 
-#include "audit/record.h"
 #include "base/printing/printable.h"
+#include "security/audit/record.h"
 #include "server/literal_names.h"
 #include "settings/ranges.h"
 

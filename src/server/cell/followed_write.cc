@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/server_number.h"
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 #include "server/past/json_member.h"
 
 namespace conclave::server {

@@ -10,12 +10,12 @@
 #include "os/read_file.h"
 #include "os/testing/free_port.h"
 #include "os/testing/world.h"
+#include "security/tls/testing/authority.h"
 #include "server/check/check_files.h"
 #include "server/check/check_places.h"
 #include "server/options.h"
 #include "settings/load.h"
 #include "storage/identity.h"
-#include "tls/testing/authority.h"
 
 namespace conclave::server::check_test {
 namespace {

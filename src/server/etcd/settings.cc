@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "http/server.h"
 #include "settings/ranges.h"
+#include "wire/http/server.h"
 
 namespace conclave::server {
 namespace {

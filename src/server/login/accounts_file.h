@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 #include "env/executor.h"
-#include "login/accounts.h"
+#include "security/login/accounts.h"
 #include "server/watched_files.h"
 
 namespace conclave::server {

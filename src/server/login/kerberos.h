@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "sasl/gssapi.h"
-#include "sasl/users.h"
+#include "security/sasl/gssapi.h"
+#include "security/sasl/users.h"
 
 namespace conclave::server {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sasl/gssapi.h"
+#include "security/sasl/gssapi.h"
 #include "settings/report.h"
 #include "settings/setting.h"
 

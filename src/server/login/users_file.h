@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "env/world.h"
-#include "sasl/users.h"
+#include "security/sasl/users.h"
 #include "server/login/kerberos.h"
 #include "server/login/settings.h"
 #include "server/watched_files.h"

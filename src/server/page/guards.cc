@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/codec/text.h"
-#include "http/own_host.h"
-#include "http/server.h"
-#include "login/identities.h"
+#include "security/login/identities.h"
 #include "settings/spelling/scalars.h"
+#include "wire/http/own_host.h"
+#include "wire/http/server.h"
 
 namespace conclave::server {
 namespace {

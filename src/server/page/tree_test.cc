@@ -9,9 +9,9 @@
 #include <thread>
 
 #include "base/codec/base64.h"
-#include "login/identities.h"
 #include "os/loop.h"
 #include "replica/testing/fake_replica.h"
+#include "security/login/identities.h"
 #include "server/page/changes.h"
 #include "server/page/guards.h"
 #include "server/testing/http_client.h"

@@ -4,7 +4,7 @@
 
 #include "base/crypto/secret.h"
 #include "base/log.h"
-#include "login/identities.h"
+#include "security/login/identities.h"
 
 namespace conclave::server {
 namespace {

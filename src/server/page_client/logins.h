@@ -1,5 +1,5 @@
-// What a user and a password prove at the page: the same as in the client protocols (login/identities.h), and nothing
-// else. Loop thread only.
+// What a user and a password prove at the page: the same as in the client protocols (security/login/identities.h), and
+// nothing else. Loop thread only.
 //
 //   a user of login.users or login.lock_users   this user, if the password is right
 //   anybody else                                a digest, as any client may choose one
@@ -10,13 +10,13 @@
 #include <string>
 #include <utility>
 
-#include "audit/log.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/executor.h"
 #include "frontend/chubby/settings.h"
 #include "frontend/zookeeper/settings.h"
-#include "login/password_checks.h"
+#include "security/audit/log.h"
+#include "security/login/password_checks.h"
 #include "server/page_client/question.h"
 #include "state/txn/acl.h"
 

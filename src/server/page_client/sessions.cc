@@ -5,7 +5,7 @@
 
 #include "base/codec/base64.h"
 #include "base/crypto/secret.h"
-#include "login/identities.h"
+#include "security/login/identities.h"
 
 namespace conclave::server {
 namespace {

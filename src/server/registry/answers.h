@@ -7,8 +7,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "http/message.h"
 #include "registry/agent.h"
+#include "wire/http/message.h"
 
 namespace conclave::server {
 

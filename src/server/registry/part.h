@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "http/server.h"
 #include "os/world.h"
 #include "registry/agent.h"
 #include "server/part.h"
 #include "server/places.h"
 #include "server/registry/settings.h"
 #include "server/replica/part.h"
+#include "wire/http/server.h"
 
 namespace conclave::server {
 

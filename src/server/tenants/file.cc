@@ -11,8 +11,8 @@
 
 #include "base/codec/text.h"
 #include "base/printing/printable.h"
-#include "login/identities.h"
 #include "os/read_file.h"
+#include "security/login/identities.h"
 #include "server/literal_names.h"
 #include "settings/load.h"
 #include "settings/spelling/near.h"

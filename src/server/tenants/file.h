@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "security/tenants/tenant.h"
 #include "settings/problems.h"
-#include "tenants/tenant.h"
 
 namespace conclave::server {
 

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "os/world.h"
+#include "security/tenants/tenants.h"
 #include "server/memory/refusals.h"
 #include "server/part.h"
 #include "server/replica/part.h"
 #include "server/tenants/settings.h"
 #include "server/watched_files.h"
-#include "tenants/tenants.h"
 
 namespace conclave::server {
 

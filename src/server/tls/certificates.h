@@ -10,10 +10,10 @@
 
 #include "base/result.h"
 #include "env/world.h"
+#include "security/tls/network.h"
 #include "server/tls/expiry.h"
 #include "server/tls/settings.h"
 #include "server/watched_files.h"
-#include "tls/network.h"
 
 namespace conclave::server {
 

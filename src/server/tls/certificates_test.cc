@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tls/testing/authority.h"
+#include "security/tls/testing/authority.h"
 
 namespace conclave::server::certificates_test {
 namespace {

@@ -6,8 +6,8 @@
 #include <openssl/x509v3.h>
 #include <utility>
 
-#include "tls/host_check.h"
-#include "tls/words.h"
+#include "security/tls/host_check.h"
+#include "security/tls/words.h"
 
 namespace conclave::server {
 namespace {

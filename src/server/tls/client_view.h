@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tls/context.h"
+#include "security/tls/context.h"
 
 namespace conclave::server {
 

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tls/testing/authority.h"
+#include "security/tls/testing/authority.h"
 
 namespace conclave::server::client_view_test {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "tls/context.h"
+#include "security/tls/context.h"
 
 namespace conclave::server {
 

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "base/log.h"
+#include "security/tls/stream.h"
 #include "server/tls/certificates.h"
 #include "server/tls/client_view.h"
-#include "tls/stream.h"
 
 namespace conclave::server {
 namespace {

@@ -11,11 +11,11 @@
 
 #include "env/world.h"
 #include "os/peers/peer_guard.h"
+#include "security/tls/replica_check.h"
+#include "security/tls/turnstile.h"
 #include "server/tls/expiry.h"
 #include "server/tls/settings.h"
 #include "server/watched_files.h"
-#include "tls/replica_check.h"
-#include "tls/turnstile.h"
 
 namespace conclave::server {
 

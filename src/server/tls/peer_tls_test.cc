@@ -12,8 +12,8 @@
 #include "env/testing/frames.h"
 #include "os/testing/world.h"
 #include "os/world.h"
-#include "tls/network.h"
-#include "tls/testing/authority.h"
+#include "security/tls/network.h"
+#include "security/tls/testing/authority.h"
 
 namespace conclave::server::peer_tls_test {
 namespace {

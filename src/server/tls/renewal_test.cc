@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 
 #include "os/testing/world.h"
+#include "security/tls/testing/ends.h"
 #include "server/tls/certificates.h"
 #include "server/tls/peer_tls.h"
-#include "tls/testing/ends.h"
 
 namespace conclave::server::renewal_test {
 namespace {

@@ -7,6 +7,7 @@
 #include "frontend/chubby/settings.h"
 #include "frontend/zookeeper/settings.h"
 #include "replica/replica.h"
+#include "security/tenants/tenants.h"
 #include "sim/cluster/checks/bounds.h"
 #include "sim/cluster/checks/state_seat.h"
 #include "sim/cluster/clients/client_program.h"
@@ -15,7 +16,6 @@
 #include "sim/cluster/process.h"
 #include "sim/cluster/tenant_checks.h"
 #include "storage/identity.h"
-#include "tenants/tenants.h"
 
 namespace conclave::sim {
 namespace {

@@ -1,6 +1,6 @@
 #include "sim/cluster/foreign_disk.h"
 
-#include "backup/new_cell.h"
+#include "admin/backup/core/new_cell.h"
 #include "base/assert.h"
 #include "base/random.h"
 

@@ -5,8 +5,8 @@
 #include "frontend/chubby/server.h"
 #include "frontend/zookeeper/server.h"
 #include "replica/replica.h"
+#include "security/tenants/tenants.h"
 #include "sim/cluster/cell.h"
-#include "tenants/tenants.h"
 
 namespace conclave::sim {
 

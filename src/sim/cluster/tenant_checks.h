@@ -1,5 +1,5 @@
-// Plans with a tenant: its rate holds at each replica (N1 of src/tenants), and what is counted for it is what the
-// replica has (N3). That its requests keep their order and its sessions live is for the other checkers.
+// Plans with a tenant: its rate holds at each replica (N1 of src/security/tenants), and what is counted for it is what
+// the replica has (N3). That its requests keep their order and its sessions live is for the other checkers.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 conclave_module(sim/mirror COLD
-  DEPS mirror sim/cluster sim/world sim/check client/zookeeper replica state/service state/tree consensus/factory env base
+  DEPS services/mirror/core sim/cluster sim/world sim/check client/zookeeper replica state/service state/tree consensus/factory env base
   LIBS fmt::fmt)
 
 # Its trials find the planted bugs of mirrors.

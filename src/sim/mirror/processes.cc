@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "env/jobs.h"
-#include "mirror/mirror.h"
+#include "services/mirror/core/mirror.h"
 
 namespace conclave::sim::mirror {
 namespace {

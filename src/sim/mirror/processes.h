@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "mirror/options.h"
+#include "services/mirror/core/options.h"
 #include "sim/cluster/findings.h"
 #include "sim/world/world.h"
 

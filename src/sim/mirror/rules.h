@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "mirror/record.h"
+#include "services/mirror/core/record.h"
 #include "sim/cluster/findings.h"
 #include "state/service/service.h"
 

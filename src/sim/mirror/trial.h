@@ -1,5 +1,6 @@
-// Two whole cells and a mirror between them, under faults from a seed, and the promises of mirror/mirror.h held against
-// what the replicas apply. In half of the seeds the source has five voters in five regions.
+// Two whole cells and a mirror between them, under faults from a seed, and the promises of
+// services/mirror/core/mirror.h held against what the replicas apply. In half of the seeds the source has five voters
+// in five regions.
 //
 //   order   The copy is the state that the source had after the transaction that the record names, and that never goes
 //           back. While the record says `partial`, each node has a value that it had at the source (M1).

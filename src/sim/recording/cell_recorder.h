@@ -13,7 +13,7 @@
 #include <optional>
 #include <string_view>
 
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 #include "sim/cluster/cell.h"
 #include "sim/recording/engine_messages.h"
 #include "sim/recording/lock_view.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "consensus/factory/factory.h"
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 
 namespace conclave::sim {
 

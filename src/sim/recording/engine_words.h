@@ -6,7 +6,7 @@
 
 #include "consensus/api/output.h"
 #include "consensus/factory/factory.h"
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 
 namespace conclave::sim {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/ids.h"
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 
 namespace conclave::sim {
 

@@ -2,7 +2,7 @@
 // replicas do. The result is that of run(): what was found stands in the recording too, at its end.
 #pragma once
 
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 #include "sim/cluster/run.h"
 
 namespace conclave::sim {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/codec/frame.h"
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 #include "sim/recording/places.h"
 #include "wire/chubby/chubby.pb.h"
 

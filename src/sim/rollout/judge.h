@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "rollout/controller.h"
+#include "client/rollout/core/controller.h"
 #include "sim/rollout/host.h"
 #include "sim/rollout/record.h"
 #include "sim/rollout/registry.h"

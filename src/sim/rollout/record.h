@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/random.h"
-#include "rollout/target.h"
+#include "client/rollout/core/target.h"
 #include "sim/rollout/trial.h"
 #include "sim/world/world.h"
 

@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
-#include "http/server.h"
 #include "sim/rollout/host.h"
 #include "sim/rollout/record.h"
+#include "wire/http/server.h"
 
 namespace conclave::sim::rollout {
 

@@ -3,8 +3,8 @@
 #include <memory>
 
 #include "client/rollout/answers.h"
-#include "http/server.h"
 #include "sim/rollout/process.h"
+#include "wire/http/server.h"
 
 namespace conclave::sim::rollout {
 namespace {

@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
-#include "http/message.h"
+#include "services/swarm/tracker/tracker.h"
 #include "sim/rollout/record.h"
-#include "tracker/tracker.h"
+#include "wire/http/message.h"
 
 namespace conclave::sim::rollout {
 

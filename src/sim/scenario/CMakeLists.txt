@@ -1,5 +1,5 @@
 conclave_module(sim/scenario
   APART engine_stage.cc
-  DEPS recording sim/recording sim/cluster sim/explore sim/world sim/check client/zookeeper client/chubby replica state/service state/txn
-       consensus/factory consensus/paxos consensus/api commit gossip lessons sim/gossip wire/chubby wire/zookeeper env base
+  DEPS page/recording sim/recording sim/cluster sim/explore sim/world sim/check client/zookeeper client/chubby replica state/service state/txn
+       consensus/factory consensus/paxos consensus/api commit gossip sim/lessons sim/gossip wire/chubby wire/zookeeper env base
   LIBS fmt::fmt)

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 #include "sim/explore/cell.h"
 #include "sim/recording/engine_messages.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "consensus/factory/engine_kind.h"
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 
 namespace conclave::sim::scenario {
 

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "client/blocking/tls/store_file.h"
 #include "os/files/secret_file.h"
-#include "tls/stream.h"
+#include "security/tls/stream.h"
 
 namespace conclave::blocking {
 namespace {

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 
 #include "client/chubby/testing/client.h"
-#include "tls/network.h"
-#include "tls/testing/authority.h"
+#include "security/tls/network.h"
+#include "security/tls/testing/authority.h"
 
 namespace conclave::blocking::encryption_test {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "tls/key_store.h"
+#include "security/tls/key_store.h"
 
 namespace conclave::blocking {
 

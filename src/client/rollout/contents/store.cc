@@ -5,9 +5,9 @@
 #include <set>
 #include <string_view>
 
+#include "client/rollout/core/target.h"
 #include "client/rollout/nodes.h"
 #include "client/rollout/text.h"
-#include "rollout/target.h"
 
 namespace conclave::rollout {
 namespace {

@@ -1,7 +1,7 @@
 #include "frontend/chubby/handles/served_handles.h"
 
 #include "base/assert.h"
-#include "tenants/tenant.h"
+#include "security/tenants/tenant.h"
 
 namespace conclave::frontend::chubby {
 

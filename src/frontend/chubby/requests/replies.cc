@@ -5,7 +5,7 @@
 
 #include "frontend/chubby/costs.h"
 #include "frontend/chubby/translate.h"
-#include "tenants/tenancy.h"
+#include "security/tenants/tenancy.h"
 
 namespace conclave::frontend::chubby {
 

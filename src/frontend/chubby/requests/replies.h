@@ -11,12 +11,12 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
-#include "audit/log.h"
 #include "env/clock.h"
 #include "frontend/chubby/disposal.h"
 #include "frontend/chubby/requests/asked.h"
 #include "frontend/chubby/session.h"
 #include "frontend/chubby/settings.h"
+#include "security/audit/log.h"
 #include "state/txn/outcome.h"
 
 namespace conclave::frontend::chubby {

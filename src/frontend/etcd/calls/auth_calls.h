@@ -5,7 +5,7 @@
 #include <string>
 
 #include "frontend/etcd/core/cell.h"
-#include "login/password_checks.h"
+#include "security/login/password_checks.h"
 
 namespace conclave::frontend::etcd {
 

@@ -5,7 +5,7 @@
 #include "base/codec/text.h"
 #include "frontend/etcd/connections/json_over_http.h"
 #include "frontend/etcd/connections/relayed.h"
-#include "http/server.h"
+#include "wire/http/server.h"
 
 namespace conclave::frontend::etcd {
 namespace {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "http/message.h"
+#include "wire/http/message.h"
 
 namespace conclave::frontend::etcd {
 namespace {

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "frontend/etcd/connections/protocol.h"
-#include "http/lasting.h"
 #include "wire/etcd/json_text.h"
+#include "wire/http/lasting.h"
 
 namespace conclave::frontend::etcd {
 

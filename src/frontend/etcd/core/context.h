@@ -5,12 +5,12 @@
 #include <functional>
 #include <limits>
 
-#include "audit/log.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/executor.h"
-#include "login/password_hash.h"
 #include "replica/replica_port.h"
+#include "security/audit/log.h"
+#include "security/login/password_hash.h"
 
 namespace conclave::frontend::etcd {
 

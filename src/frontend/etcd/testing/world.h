@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "audit/testing/kept_log.h"
 #include "base/codec/frame.h"
 #include "env/jobs.h"
 #include "env/testing/fakes.h"
 #include "frontend/etcd/server.h"
 #include "replica/testing/fake_replica.h"
+#include "security/audit/testing/kept_log.h"
 #include "wire/etcd/codec.h"
 #include "wire/etcd/methods.h"
 #include "wire/etcd/relay.h"

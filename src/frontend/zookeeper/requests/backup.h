@@ -7,10 +7,10 @@
 #include <functional>
 #include <memory>
 
-#include "audit/log.h"
 #include "base/alive.h"
 #include "base/bytes.h"
 #include "replica/replica_port.h"
+#include "security/audit/log.h"
 #include "state/txn/acl.h"
 #include "wire/zookeeper/protocol.h"
 

@@ -10,8 +10,8 @@
 #include "frontend/zookeeper/requests/pipeline_link.h"
 #include "frontend/zookeeper/requests/record.h"
 #include "frontend/zookeeper/watches/event_frame.h"
+#include "security/tenants/tenancy.h"
 #include "state/tree/path.h"
-#include "tenants/tenancy.h"
 #include "wire/zookeeper/follow.h"
 
 namespace conclave::frontend::zookeeper {

@@ -2,8 +2,8 @@
 // there. Each function does nothing if `log` is null or filters the operation out.
 #pragma once
 
-#include "audit/log.h"
 #include "base/bytes.h"
+#include "security/audit/log.h"
 #include "state/service/service.h"
 #include "wire/zookeeper/protocol.h"
 

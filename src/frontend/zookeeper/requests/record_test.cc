@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
-#include "audit/testing/kept_log.h"
 #include "frontend/zookeeper/testing/world.h"
+#include "security/audit/testing/kept_log.h"
 
 namespace conclave::frontend::zookeeper::record_test {
 namespace {

@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "frontend/zookeeper/hub.h"
 #include "frontend/zookeeper/requests/pipeline.h"
-#include "tenants/tenancy.h"
+#include "security/tenants/tenancy.h"
 
 namespace conclave::frontend::zookeeper {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/plant.h"
-#include "tenants/tenant.h"
+#include "security/tenants/tenant.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {

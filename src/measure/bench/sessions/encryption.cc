@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "tls/words.h"
+#include "security/tls/words.h"
 
 namespace conclave::measure::bench {
 namespace {

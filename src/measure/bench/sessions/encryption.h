@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "tls/context.h"
+#include "security/tls/context.h"
 
 namespace conclave::measure::bench {
 

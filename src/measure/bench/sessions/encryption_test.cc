@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "measure/bench/sessions/frames.h"
-#include "tls/testing/authority.h"
+#include "security/tls/testing/authority.h"
 
 namespace conclave::measure::bench::encryption_test {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/checksum.h"
-#include "proxy/proxy.h"
+#include "services/proxy/core/proxy.h"
 
 namespace conclave::sim {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/history.h"
+#include "admin/backup/core/history.h"
 #include "base/random.h"
 #include "sim/cluster/cell.h"
 

@@ -9,7 +9,7 @@
 #include <memory>
 #include <optional>
 
-#include "backup/archive.h"
+#include "admin/backup/core/archive.h"
 #include "sim/cluster/disaster/archive_checks.h"
 #include "sim/cluster/faults/atlas.h"
 #include "sim/cluster/run_figures.h"

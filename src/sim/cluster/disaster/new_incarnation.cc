@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "backup/new_cell.h"
+#include "admin/backup/core/new_cell.h"
 #include "replica/replica.h"
 #include "sim/cluster/keys/crowd.h"
 #include "state/keys/keyspace.h"

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "backup/new_cell.h"
+#include "admin/backup/core/new_cell.h"
 #include "storage/identity.h"
 #include "storage/journal/journal_recovery.h"
 

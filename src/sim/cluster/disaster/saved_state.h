@@ -11,7 +11,7 @@
 #include <memory>
 #include <optional>
 
-#include "backup/held_state.h"
+#include "admin/backup/core/held_state.h"
 #include "sim/cluster/cell.h"
 #include "sim/cluster/disaster/workbench.h"
 #include "sim/cluster/faults/atlas.h"

@@ -1,4 +1,4 @@
-// Processes that pass a job round and save their states (lessons/checkpoints.h).
+// Processes that pass a job round and save their states (sim/lessons/checkpoints.h).
 //
 //   checkpoints [processes=3] [save=alone|together] [seed=1]
 //   work                process 1 begins a job; whoever has worked on it passes it on to the next one, for ever
@@ -15,7 +15,7 @@
 #include <optional>
 #include <string>
 
-#include "lessons/checkpoints.h"
+#include "sim/lessons/checkpoints.h"
 #include "sim/scenario/protocols/protocol_stage.h"
 
 namespace conclave::sim::scenario {

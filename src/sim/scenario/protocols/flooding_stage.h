@@ -1,4 +1,4 @@
-// Flooding consensus (lessons/flooding.h) between processes that send each other signs of life.
+// Flooding consensus (sim/lessons/flooding.h) between processes that send each other signs of life.
 //
 //   flooding [processes=3] [detector=silence|true] [patience=100ms] [seed=1]
 //   propose             each process that runs proposes a value of its own; again, it is a new decision
@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "lessons/flooding.h"
+#include "sim/lessons/flooding.h"
 #include "sim/scenario/protocols/protocol_stage.h"
 
 namespace conclave::sim::scenario {

@@ -14,7 +14,7 @@
 
 #include "base/random.h"
 #include "base/task.h"
-#include "recording/recording.h"
+#include "page/recording/recording.h"
 #include "sim/scenario/stage.h"
 #include "sim/world/scheduler.h"
 #include "sim/world/trace.h"

@@ -1,0 +1,171 @@
+#include "admin/backup/core/held_state.h"
+
+#include <algorithm>
+#include <ranges>
+#include <vector>
+
+#include "admin/backup/core/committed_log.h"
+#include "base/assert.h"
+#include "base/log.h"
+#include "base/plant.h"
+#include "consensus/api/membership.h"
+#include "consensus/factory/factory.h"
+#include "state/txn/transaction.h"
+#include "storage/identity.h"
+#include "storage/inspect.h"
+
+namespace conclave::backup {
+namespace {
+
+// Applies entries one after the other until there is one beyond the extent. One without effect does not count: its
+// stamp may be that of a clock which was ahead.
+class Replayer {
+ public:
+  Replayer(const Extent& extent, HeldState* held) : extent_(extent), held_(held) {}
+
+  // False: it was not applied, and none will be.
+  bool take(const consensus::Entry& entry) {
+    if (ended_) return false;
+    if (entry.kind == consensus::EntryKind::transaction) {
+      const auto txn = state::decode_transaction(entry.payload.view());
+      CONCLAVE_ASSERT(txn.has_value());  // the journal has checked the bytes, and a master made them
+      const bool counts = takes_effect(txn->zxid, held_->service->last_zxid());
+      ended_ = counts && !extent_.holds(txn->zxid, txn->time_ms);
+      if (CONCLAVE_PLANT(log_left_out_of_backup)) ended_ = true;
+      if (ended_ && !CONCLAVE_PLANT(one_transaction_too_many)) return false;
+      if (counts && extent_.before_each) extent_.before_each(*held_->service, *txn);
+      held_->service->apply(*txn);
+    } else if (entry.kind == consensus::EntryKind::membership) {
+      take_membership(entry.payload.view());
+    }
+    held_->at.index = entry.index;
+    held_->at.ballot = entry.ballot;
+    return true;
+  }
+  bool ended() const { return ended_; }
+
+ private:
+  // As a replica does: one that cannot follow the membership in force is passed over.
+  void take_membership(BytesView payload) {
+    const auto next = consensus::decode_membership(payload);
+    const auto now = consensus::decode_membership(held_->service->membership());  // an error: the founding one
+    if (next && (!now || consensus::why_not(now->membership, next->membership).empty())) {
+      held_->service->set_membership(payload);
+    }
+  }
+
+  const Extent extent_;
+  HeldState* held_;
+  bool ended_ = false;
+};
+
+// The newest snapshot that is whole and not beyond the extent; none: the log begins at the beginning.
+Result<> load_newest_snapshot(env::Files& files, const Extent& extent, HeldState* held) {
+  const auto snapshots = complete_snapshots(files);
+  if (!snapshots) return std::unexpected(snapshots.error());
+  for (const storage::SnapshotFile& file : std::views::reverse(*snapshots)) {
+    if (!extent.holds(file.meta.zxid, INT64_MIN) || file.meta.zxid > extent.snapshot_max) continue;
+    const auto meta = load_state(files, snapshot_path(file), *held->service);
+    if (!meta) {
+      log::warning("backup", "passes over a snapshot that cannot be read", {{"reason", meta.error().message}});
+    } else if (extent.holds(meta->zxid, held->service->last_time_ms())) {
+      held->at = *meta;
+      return {};
+    }
+  }
+  held->service = std::make_unique<state::Service>();
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<storage::SnapshotFile>> complete_snapshots(env::Files& files) {
+  std::vector<storage::SnapshotFile> snapshots;
+  const auto there = files.exists(kSnapshotDirectory);
+  if (!there) return std::unexpected(there.error());
+  if (!*there) return snapshots;
+  const auto listed = storage::list_snapshots(files, kSnapshotDirectory);
+  if (!listed) return std::unexpected(listed.error());
+  for (const storage::SnapshotDirectoryEntry& file : *listed) {  // sorted by name, which begins with the index
+    const auto named = storage::parse_snapshot_name(file.name, CellId());
+    if (named && named->kind == storage::SnapshotNameKind::complete) {
+      snapshots.push_back({.meta = named->meta, .name = file.name, .size = file.size});
+    }
+  }
+  return snapshots;
+}
+
+std::string snapshot_path(const storage::SnapshotFile& file) {
+  return std::string(kSnapshotDirectory) + "/" + file.name;
+}
+
+bool takes_effect(Zxid zxid, Zxid last) {
+  if (zxid.epoch() == last.epoch()) return zxid.value == last.value + 1;
+  return zxid.epoch() > last.epoch() && zxid.counter() == 1;
+}
+
+bool is_data_directory(env::Files& journal) {
+  return journal.exists(std::string(storage::kJournalDirectory) + "/identity").value_or(false);
+}
+
+Result<storage::Identity> read_identity(env::Files& journal) {
+  const auto file = journal.open(std::string(storage::kJournalDirectory) + "/identity", env::Files::Open::read_only);
+  const auto size = file ? (*file)->size() : std::unexpected(file.error());
+  const auto bytes = size ? (*file)->read_at(0, *size) : std::unexpected(size.error());
+  return bytes ? storage::decode_identity(*bytes) : std::unexpected(bytes.error());
+}
+
+// Without a readable identity the journal decides: that of a witness lacks its beginning, or is a whole log.
+Result<> refuse_witness(env::Files& journal) {
+  const auto identity = read_identity(journal);
+  if (!identity || !identity->witness) return {};
+  return fail(ErrorKind::unsupported, "this is the data of a witness, which has no tree: use that of a full replica");
+}
+
+Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service) {
+  const auto loader = service.begin_load();
+  const auto read =
+      storage::read_snapshot(files, path, storage::AtBadChunk::stop,
+                             [&](const storage::SnapshotChunkSeen& chunk) { return loader->feed(chunk.data); });
+  if (!read) return std::unexpected(read.error());
+  if (auto whole = loader->finish(); !whole) return fail(whole.error().kind, path + ": " + whole.error().message);
+  return read->meta;
+}
+
+Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const Extent& extent) {
+  if (auto full = refuse_witness(journal); !full) return std::unexpected(full.error());
+  HeldState held;
+  held.service = std::make_unique<state::Service>();
+  if (auto loaded = load_newest_snapshot(files, extent, &held); !loaded) return std::unexpected(loaded.error());
+
+  Replayer replayer(extent, &held);
+  const auto replay = [&](const consensus::Entry& entry) {
+    if (entry.index == held.at.index.next()) return replayer.take(entry);
+    ++held.left_out;
+    return true;
+  };
+  const Index snapshot = held.at.index;
+  const auto read = read_log(journal, snapshot, replay);
+  if (!read) return std::unexpected(read.error());
+  for (const std::string& damage : read->damage) log::warning("journal", "damage found: " + damage);
+  held.at.cell = read->header.cell;
+  held.replica = read->header.replica;
+  held.engine = read->header.engine;
+  held.promised = read->last_batch.hard_state.promised;
+  held.committed = std::max(read->committed, held.at.index);
+
+  // In a log that was copied from a leader, entries that follow another one than the snapshot's are void.
+  const bool follows = !consensus::copies_a_log(held.engine) || held.at.index > snapshot || !read->ballot_at_start ||
+                       *read->ballot_at_start == held.at.ballot;
+  if (extent.undecided && follows && !CONCLAVE_PLANT(undecided_left_out)) {
+    for (const consensus::Entry& entry : read->undecided) {
+      if (!replay(entry)) break;
+    }
+  }
+  if (replayer.ended()) held.left_out = 0;
+  held.whole = replayer.ended() || (held.at.index >= held.committed && held.left_out == 0);
+  held.at.zxid = held.service->last_zxid();
+  return held;
+}
+
+}  // namespace conclave::backup

@@ -1,1 +1,0 @@
-conclave_module(audit PLANTED filter.cc DEPS state/txn base)

@@ -1,0 +1,1 @@
+conclave_module(client/subtree COLD DEPS client/zookeeper state/tree env base)

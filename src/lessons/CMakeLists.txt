@@ -1,1 +1,0 @@
-conclave_module(lessons DEPS base)

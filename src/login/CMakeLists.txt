@@ -1,1 +1,0 @@
-conclave_module(login PLANTED password_checks.cc DEPS state/txn env base LIBS OpenSSL::Crypto fmt::fmt)

@@ -1,1 +1,0 @@
-conclave_module(recording COLD DEPS base/printing base LIBS fmt::fmt)

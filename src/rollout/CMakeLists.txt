@@ -1,1 +1,0 @@
-conclave_module(rollout PLANTED controller.cc fleet.cc follower.cc target.cc DEPS base LIBS fmt::fmt)

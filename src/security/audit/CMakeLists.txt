@@ -1,0 +1,1 @@
+conclave_module(security/audit PLANTED filter.cc DEPS state/txn base)

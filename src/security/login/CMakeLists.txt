@@ -1,0 +1,1 @@
+conclave_module(security/login PLANTED password_checks.cc DEPS state/txn env base LIBS OpenSSL::Crypto fmt::fmt)

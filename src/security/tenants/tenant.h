@@ -1,0 +1,54 @@
+// One tenant at one replica: its definition, and what its clients use there. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "security/tenants/pace.h"
+#include "state/txn/acl.h"
+
+namespace conclave::tenants {
+
+// 0: no limit.
+struct Limits {
+  uint64_t operations_per_second = 0;
+  uint64_t bytes_per_second = 0;  // of requests and answers
+  uint64_t sessions = 0;
+  uint64_t watches = 0;  // and handles of the lock service
+  uint64_t bytes = 0;    // stored in its subtrees, as state::SubtreeLimit counts them
+  friend bool operator==(const Limits&, const Limits&) = default;
+};
+
+struct Definition {
+  std::string name;
+  state::Identities users = {};  // as in lists of rights
+  std::vector<std::string> subtrees = {};
+  Limits limits = {};
+  friend bool operator==(const Definition&, const Definition&) = default;
+};
+
+struct Usage {
+  uint64_t sessions = 0;
+  uint64_t watches = 0;
+  // Since the start.
+  uint64_t operations = 0;  // that had their turn
+  uint64_t traffic_bytes = 0;
+  uint64_t delayed = 0;  // requests
+  uint64_t refused = 0;  // requests, for the limit of sessions or of watches
+};
+
+struct Tenant {
+  uint32_t number = 0;    // from 1, in the order in which names first appeared
+  Definition definition;  // of one that was removed: its name alone
+  Usage usage = {};
+  Pace operations = Pace();
+  Pace traffic = Pace();
+  uint32_t waiting = 0;  // sessions that wait for their turn
+
+  bool has_room_for_watch() const {
+    return definition.limits.watches == 0 || usage.watches < definition.limits.watches;
+  }
+};
+
+}  // namespace conclave::tenants

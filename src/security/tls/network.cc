@@ -1,0 +1,71 @@
+#include "security/tls/network.h"
+
+#include <optional>
+
+#include "base/log.h"
+#include "security/tls/stream.h"
+
+namespace conclave::tls {
+namespace {
+
+constexpr Duration kLogInterval = Duration::seconds(1);  // others can cause these lines at will
+
+}  // namespace
+
+struct Network::Shared {
+  env::Clock& clock;
+  env::Executor& executor;
+  std::shared_ptr<const Context> context;
+  NetworkSettings settings;
+  std::shared_ptr<Turnstile> turnstile = std::make_shared<Turnstile>(clock, executor);
+  std::optional<Instant> logged = std::nullopt;
+  uint64_t left_out = 0;
+
+  void log_refusal(const env::Address& peer, const Error& reason) {
+    const Instant now = clock.now();
+    if (logged && now - *logged < kLogInterval) {
+      ++left_out;
+      return;
+    }
+    log::warning("tls", "refused a connection",
+                 {{"client", to_string(peer)}, {"reason", reason.message}, {"left_out", left_out}});
+    logged = now;
+    left_out = 0;
+  }
+};
+
+Network::Network(env::Clock& clock, env::Executor& executor, env::Network& under,
+                 std::shared_ptr<const Context> context, NetworkSettings settings)
+    : under_(under),
+      shared_(std::make_shared<Shared>(
+          Shared{.clock = clock, .executor = executor, .context = std::move(context), .settings = settings})) {}
+
+void Network::renew(std::shared_ptr<const Context> context) {
+  shared_->context = std::move(context);
+}
+
+Result<std::unique_ptr<env::Listener>> Network::listen(const env::Address& address, Accept accept) {
+  return under_.listen(address, [shared = shared_, accept = std::move(accept)](auto stream) mutable {
+    Terms terms{
+        .context = shared->context,
+        .patience = shared->settings.patience,
+        .plain_too = shared->settings.plain_too,
+        .host = {},
+        .on_refused = [shared](const env::Address& peer, const Error& reason) { shared->log_refusal(peer, reason); },
+        .turnstile = shared->turnstile};
+    accept(std::make_unique<TlsStream>(shared->clock, shared->executor, std::move(stream), Side::accept,
+                                       std::move(terms)));
+  });
+}
+
+void Network::connect(const env::Address& address, Duration timeout, Connected done) {
+  under_.connect(
+      address, timeout, [shared = shared_, host = address.host, done = std::move(done)](auto stream) mutable {
+        if (!stream) return done(std::unexpected(stream.error()));
+        done(std::make_unique<TlsStream>(
+            shared->clock, shared->executor, std::move(*stream), Side::connect,
+            Terms{.context = shared->context, .patience = shared->settings.patience, .host = std::move(host)}));
+      });
+}
+
+}  // namespace conclave::tls

@@ -1,0 +1,320 @@
+#include "services/ensemble/core/member.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+#include <utility>
+
+#include "base/log.h"
+#include "base/server_number.h"
+#include "services/ensemble/core/following.h"
+#include "services/ensemble/core/leading.h"
+#include "wire/apache/session.h"
+
+namespace conclave::ensemble {
+
+namespace apache = wire::apache;
+
+namespace {
+
+constexpr Duration kLookPause = Duration::millis(50);
+
+using ServerLine = wire::zookeeper::ServerLine;
+
+// Those of the present list, and behind them those of the next one.
+std::vector<ServerLine> all_servers(const MemberSettings& settings) {
+  std::vector<ServerLine> servers = settings.servers.members.servers;
+  if (settings.next_servers) std::ranges::copy(settings.next_servers->members.servers, std::back_inserter(servers));
+  return servers;
+}
+
+Addresses to_addresses(const std::vector<wire::zookeeper::HostPort>& ports) {
+  Addresses out;
+  for (const auto& port : ports) out.push_back({.host = port.host, .port = port.port});
+  return out;
+}
+
+// Where a server is in both lists, the present one counts.
+std::map<int64_t, Addresses> election_addresses(const MemberSettings& settings) {
+  std::map<int64_t, Addresses> addresses;
+  const auto add = [&](const apache::QuorumConfig& config) {
+    for (const ServerLine& server : config.members.servers) {
+      addresses.emplace(server.id, to_addresses(config.elections(server)));
+    }
+  };
+  add(settings.servers);
+  if (settings.next_servers) add(*settings.next_servers);
+  return addresses;
+}
+
+}  // namespace
+
+Member::Member(const env::World& world, MemberSettings settings, Disk* disk)
+    : world_(world),
+      settings_(std::move(settings)),
+      config_(format_quorum_config(settings_.servers)),
+      id_(replica_id_of(settings_.self)),
+      next_session_(apache::first_session(settings_.self, world.clock.wall_ms()).value),
+      state_(id_, disk),
+      election_({.self = settings_.self,
+                 .voters = settings_.voters(),
+                 .config = config_,
+                 .leads = settings_.is_voter() && disk != nullptr}),
+      port_(world.executor, world.network,
+            {.self = settings_.self,
+             .listen = settings_.election_listen,
+             .addresses = settings_.election_addresses,
+             .servers = election_addresses(settings_)},
+            [this](int64_t sender, const Notification& said) { on_notification(sender, said); }) {}
+
+Member::~Member() {
+  world_.executor.cancel(timer_);
+}
+
+Result<> Member::start(std::function<void(const Error&)> failed) {
+  state_.on_failure(std::move(failed));
+  if (settings_.is_voter()) {  // once it is elected it is too late to find out
+    const auto listeners = listen_at(world_.network, settings_.quorum_listen, [](auto) {});
+    if (!listeners) return fail(listeners.error().kind, "cannot listen for learners: " + listeners.error().message);
+  }
+  if (auto listening = port_.listen(); !listening) {
+    return fail(listening.error().kind, "cannot listen for elections: " + listening.error().message);
+  }
+  if (state_.has_disk()) {
+    load();
+  } else {
+    look();
+  }
+  return {};
+}
+
+void Member::load() {
+  state_.load(config_, alive_.guard([this](const std::string& known) {
+    const auto servers = apache::parse_quorum_config(known);
+    const bool is_later = servers && servers->members.version > settings_.servers.members.version;
+    if (is_later && !settings_.takes_servers) {
+      return state_.give_up(
+          {ErrorKind::invalid_argument,
+           fmt::format("the list of servers was changed: name this one in a file zoo.cfg.dynamic.{:x}, and that as "
+                       "dynamicConfigFile in zoo.cfg:\n{}",
+                       servers->members.version, known)});
+    }
+    if (is_later) {  // it was acknowledged; whether it is in force others know
+      log::info("ensemble", "the disk has a later list of servers than zoo.cfg", {{"servers", known}});
+      on_next_servers(known);
+    }
+    look();
+  }));
+}
+
+void Member::stop() {
+  stopping_ = true;
+  on_over("told to stop", Then::look);
+}
+
+// --- looking for a leader
+
+void Member::look() {
+  if (stopping_) return;
+  ++elections_;
+  tell_leader_known(false);
+  const History& history = state_.history;
+  const Instant now = world_.clock.now();
+  if (history.last_zxid) {
+    election_.look(static_cast<int64_t>(history.last_zxid->value), history.current.value, now);
+  } else {
+    election_.look(Election::kLostHistory, Election::kLostHistory, now);
+  }
+  elect();
+}
+
+// A server with a later list of servers has it from a leader: it is in force, and we have missed that.
+void Member::on_notification(int64_t sender, const Notification& said) {
+  if (!role_ && !election_.is_paused() && settings_.takes_servers) {
+    const auto servers = apache::parse_quorum_config(std::string(said.config));
+    if (servers && servers->members.version > settings_.servers.members.version) {
+      on_servers(std::string(said.config));
+      look();
+    }
+  }
+  election_.on(sender, said, world_.clock.now());
+  elect();
+}
+
+void Member::elect() {
+  for (const Election::Message& message : election_.take_messages()) port_.send(message.to, message.said);
+  if (stopping_ || role_ || election_.is_paused()) return;
+  if (election_.leader()) return begin_role();
+  world_.executor.cancel(std::exchange(timer_, 0));
+  const Duration pause = std::max(election_.next_tick() - world_.clock.now(), Duration::millis(1));
+  timer_ = world_.executor.schedule(pause, [this] {
+    timer_ = 0;
+    election_.tick(world_.clock.now());
+    elect();
+  });
+}
+
+void Member::begin_role() {
+  world_.executor.cancel(std::exchange(timer_, 0));
+  const int64_t leader = *election_.leader();
+  RoleHost& host = *this;
+  log::info("ensemble", leader == settings_.self ? "was elected" : "found a leader", {{"leader", leader}});
+  tell_leader_known(true);
+  if (leader == settings_.self) {
+    role_ = std::make_unique<Leading>(world_, settings_, state_, host, config_);
+    return;
+  }
+  const auto servers = all_servers(settings_);
+  const auto& peers = std::ranges::find(servers, leader, &ServerLine::id)->peers;
+  role_ = std::make_unique<Following>(world_, settings_, state_, host, to_addresses(peers), leader);
+}
+
+void Member::on_over(const std::string& why, Then then) {
+  if (!role_) return;
+  log::info("ensemble", "looks for a leader", {{"reason", why}});
+  election_.pause();
+  set_serving(false);
+  catch_ups_ = catch_ups();
+  gone_.push_back(std::move(role_));
+  world_.executor.post(alive_.guard([this] { gone_.clear(); }));
+  if (stopping_) return;
+  timer_ = world_.executor.schedule(kLookPause, [this, then] {
+    timer_ = 0;
+    then == Then::look ? look() : load();
+  });
+}
+
+void Member::on_serving(Epoch epoch, const std::string& config) {
+  on_servers(config);
+  election_.in_step(epoch.value);
+  serving_since_ = world_.clock.now();
+  log::info("ensemble", "serves", {{"leader", *election_.leader()}, {"epoch", epoch.value}});
+  set_serving(true);
+}
+
+void Member::on_servers(const std::string& config) {
+  auto servers = apache::parse_quorum_config(config);
+  // Lists from files have no version, and each server goes by its own: they are changed in one after the other.
+  if (!servers || servers->members.version <= settings_.servers.members.version) return;
+  if (servers->members.servers != settings_.servers.members.servers) {
+    log::info("ensemble", "the list of servers was changed", {{"servers", config}});
+  }
+  keep(*servers, true);
+  config_ = config;
+  settings_.servers = *std::move(servers);
+  if (settings_.next_servers && settings_.next_servers->members.version <= settings_.servers.members.version) {
+    settings_.next_servers.reset();
+  }
+  know_servers();
+}
+
+void Member::on_next_servers(const std::string& config) {
+  auto servers = apache::parse_quorum_config(config);
+  if (!servers) return;
+  settings_.next_servers.reset();
+  if (servers->members.version > settings_.servers.members.version) {
+    keep(*servers, false);
+    settings_.next_servers = *std::move(servers);
+  }
+  know_servers();
+}
+
+void Member::keep(const apache::QuorumConfig& servers, bool in_force) const {
+  if (!settings_.takes_servers || !settings_.keep_servers) return;
+  const auto kept = settings_.keep_servers(servers, in_force);
+  if (kept || !in_force) return;
+  log::warning("ensemble", "cannot write the new list of servers: write it into zoo.cfg",
+               {{"reason", kept.error().message}, {"servers", format_quorum_config(servers)}});
+}
+
+void Member::know_servers() {
+  election_.know(settings_.voters(), config_);
+  port_.know(election_addresses(settings_));
+}
+
+std::vector<std::string> Member::hosts() const {
+  std::vector<std::string> hosts;
+  for (const ServerLine& server : all_servers(settings_)) {
+    for (const auto& peer : server.peers) hosts.push_back(peer.host);
+  }
+  return hosts;
+}
+
+void Member::set_serving(bool serving) {
+  if (serving_ == serving) return;
+  serving_ = serving;
+  for (replica::ReplicaObserver* observer : state_.observers()) observer->on_serving_changed(serving);
+}
+
+void Member::tell_leader_known(bool known) {
+  for (replica::ReplicaObserver* observer : state_.observers()) observer->on_master_known(known);
+}
+
+replica::CatchUps Member::catch_ups() const {
+  const replica::CatchUps now = role_ ? role_->catch_ups() : replica::CatchUps();
+  return {.by_log = catch_ups_.by_log + now.by_log, .by_snapshot = catch_ups_.by_snapshot + now.by_snapshot};
+}
+
+// --- clients
+
+void Member::answer_lost(replica::Completion done) {
+  world_.executor.post([done = std::move(done), zxid = state_.tree().last_zxid()]() mutable {
+    done({.outcome = {.code = state::Code::connection_loss, .ops = {}}, .zxid = zxid});
+  });
+}
+
+void Member::submit(state::Request request, replica::Completion done) {
+  if (!serving_) return answer_lost(std::move(done));
+  if (auto* resume = std::get_if<state::ResumeSessionRequest>(&request.body)) {
+    // No transaction changes the time-out of a session: its client is told the first one, and keeps to that.
+    if (const auto session = state_.tree().session(request.session)) resume->timeout_ms = session->timeout_ms;
+  }
+  role_->submit(std::move(request), std::move(done));
+}
+
+void Member::sync(replica::Completion done) {
+  if (!serving_) return answer_lost(std::move(done));
+  role_->sync(std::move(done));
+}
+
+void Member::touch(SessionId id) {
+  if (!serving_) return;
+  if (const auto session = state_.tree().session(id)) role_->touch(id, static_cast<int32_t>(session->timeout_ms));
+}
+
+void Member::copy_state(std::move_only_function<void(Result<std::unique_ptr<replica::StateCopy>>)> done) {
+  world_.executor.post([done = std::move(done)]() mutable {
+    done(fail(ErrorKind::unsupported, "this server is one of an ensemble of Apache ZooKeeper"));
+  });
+}
+
+replica::Status Member::status() const {
+  replica::Status status{.self = id_, .engine = "zookeeper"};
+  if (serving_) {
+    status.master = replica_id_of(*election_.leader());
+    status.standing = status.master == id_   ? replica::Standing::master
+                      : settings_.is_voter() ? replica::Standing::follower
+                                             : replica::Standing::observer;
+    if (status.master == id_) status.leading = world_.clock.now() - serving_since_;
+  }
+  status.ballot = fmt::format("{}", state_.history.current.value);
+  status.zxid = state_.tree().last_zxid();
+  status.sessions_global = state_.tree().session_count();
+  status.outstanding = role_ ? role_->outstanding() : 0;
+  status.elections = elections_;
+  status.catch_ups = catch_ups();
+  status.waits_for = serving_ ? "" : "a leader of the ensemble";
+  for (const auto& server : settings_.servers.members.servers) {
+    replica::PeerStatus& peer = status.peers.emplace_back();
+    peer.id = replica_id_of(server.id);
+    peer.peer_address = {.host = server.peers.front().host, .port = server.peers.front().port};
+    if (server.client) peer.client_address = {.host = server.client->host, .port = server.client->port};
+    peer.voter = !server.observer;
+    peer.synced = serving_ && role_->is_followed_by(server.id);
+    peer.connected = serving_ && (peer.id == id_ || peer.id == status.master || peer.synced);
+  }
+  std::ranges::sort(status.peers, {}, &replica::PeerStatus::id);
+  return status;
+}
+
+}  // namespace conclave::ensemble

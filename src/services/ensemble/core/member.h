@@ -1,0 +1,90 @@
+// A server in an ensemble of Apache ZooKeeper: it looks for a leader, takes the role that the election gives it, and
+// serves clients with the same front end as a replica of a cell. Loop thread only.
+//
+//   looking      Election, over ElectionPort
+//   following    Following: a Learner, over a connection to the leader
+//   leading      Leading: a Leader, and the connections of all learners
+//
+// Between two roles it takes no part in elections. While there is no leader, it does not serve clients.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/alive.h"
+#include "services/ensemble/core/election/election.h"
+#include "services/ensemble/core/election/port.h"
+#include "services/ensemble/core/own_state.h"
+#include "services/ensemble/core/role.h"
+
+namespace conclave::ensemble {
+
+class Member final : public replica::ReplicaPort, private RoleHost {
+ public:
+  // `disk`: null for an observer that keeps nothing. It and `world` outlive the member.
+  Member(const env::World& world, MemberSettings settings, Disk* disk);
+  ~Member() override;
+
+  // `failed`: the disk did; this process must end. Error: a port cannot be opened.
+  Result<> start(std::function<void(const Error&)> failed);
+  // Leaves. Requests under way are answered with connection_loss.
+  void stop();
+
+  void add_observer(replica::ReplicaObserver* observer) override { state_.observers().push_back(observer); }
+  void remove_observer(replica::ReplicaObserver* observer) override { std::erase(state_.observers(), observer); }
+  void set_gate(replica::ChangeGate*) override {}  // other leaders know of none
+  void release(uint64_t) override {}
+  ReplicaId id() const override { return id_; }
+  void submit(state::Request request, replica::Completion done) override;
+  void sync(replica::Completion done) override;
+  void touch(SessionId id) override;
+  SessionId new_session_id() override { return SessionId(next_session_++); }
+  const state::Service& state() const override { return state_.tree(); }
+  std::vector<replica::StateDigest> digests() const override { return state_.digests(); }
+  void copy_state(std::move_only_function<void(Result<std::unique_ptr<replica::StateCopy>>)> done) override;
+  bool serving() const override { return serving_; }
+  bool alone() const override { return false; }
+  replica::Status status() const override;
+  // The hosts of all servers, as the lists have them.
+  std::vector<std::string> hosts() const;
+
+ private:
+  void load();
+  void look();
+  void on_notification(int64_t sender, const Notification& said);
+  // Does what the election wants.
+  void elect();
+  void begin_role();
+  void set_serving(bool serving);
+  void tell_leader_known(bool known);
+  replica::CatchUps catch_ups() const;  // since the start
+  void answer_lost(replica::Completion done);
+
+  void on_serving(Epoch epoch, const std::string& config) override;
+  void on_servers(const std::string& config) override;
+  void on_next_servers(const std::string& config) override;
+  void know_servers();
+  void keep(const wire::apache::QuorumConfig& servers, bool in_force) const;
+  void on_over(const std::string& why, Then then) override;
+
+  env::World world_;
+  MemberSettings settings_;
+  std::string config_;  // the list of servers, as text
+  ReplicaId id_;
+  int64_t next_session_;
+  OwnState state_;
+  Election election_;
+  ElectionPort port_;
+  env::TimerId timer_ = 0;  // of the election
+  uint64_t elections_ = 0;
+  replica::CatchUps catch_ups_;  // under former roles
+  std::unique_ptr<Role> role_;
+  std::vector<std::unique_ptr<Role>> gone_;  // they are what calls
+  bool serving_ = false, stopping_ = false;
+  Instant serving_since_;
+  Alive alive_;
+};
+
+}  // namespace conclave::ensemble

@@ -1,0 +1,381 @@
+#include "services/proxy/core/proxy.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/log.h"
+#include "base/plant.h"
+#include "services/proxy/core/cachers.h"
+#include "services/proxy/core/calls.h"
+#include "services/proxy/core/framed_stream.h"
+#include "services/proxy/core/leases.h"
+#include "services/proxy/core/shared_cache.h"
+
+namespace conclave::proxy {
+namespace {
+
+constexpr Duration kTick = Duration::millis(100);
+// Clients wait so long for a new master. They give up on a Hello after two seconds.
+constexpr Duration kElection = Duration::millis(1'500);
+// Clients of the former link that are sent on in each tick, and one more for each client that is welcomed.
+constexpr size_t kStrandedEachTick = 100;
+
+}  // namespace
+
+class Proxy::Client final : private env::ClientHoldings, public FramedStream {
+ public:
+  Client(Proxy* proxy, uint64_t order, std::unique_ptr<env::Stream> stream)
+      : FramedStream(proxy->buffers_.track(std::move(stream), *this), wire::kClientFrameBytesMax),
+        number(order),
+        opened(proxy->clock_.now()),
+        proxy_(proxy) {}
+
+  const uint64_t number;
+  const Instant opened;
+  std::unique_ptr<wire::ClientMessage> hello;  // until it is answered
+  bool greeted = false;                        // its Hello has come
+  bool welcomed = false;
+  uint32_t lease_ms = 0;
+  ClientId id = 0;  // 0: the master does not know of it, or no longer
+
+ private:
+  size_t held_bytes() const override { return pending_bytes(); }
+  std::optional<size_t> expected_bytes() const override { return pending_bytes(); }
+  size_t queued_bytes() const override { return 0; }
+  void on_message(BytesView message) override { proxy_->on_message(*this, message); }
+  void on_end(const std::string&) override { proxy_->on_end(*this); }
+
+  Proxy* proxy_;
+};
+
+// What is good for one link.
+struct Proxy::Relaying {
+  Relaying(Proxy& proxy, uint64_t epoch, Duration lease)
+      : cache(proxy.settings_.cache_bytes_max),
+        leases(proxy.clock_, proxy.executor_, proxy, proxy.figures_, epoch, lease),
+        calls(proxy.executor_, proxy, cache, cachers, proxy.figures_, epoch) {}
+
+  absl::btree_map<ClientId, Client*> clients;
+  ClientId last_id = 0;
+  SharedCache cache;
+  Cachers cachers;
+  Leases leases;
+  Calls calls;
+};
+
+Proxy::Proxy(const Surroundings& around, Settings settings)
+    : clock_(around.clock),
+      executor_(around.executor),
+      settings_(std::move(settings)),
+      uplink_(around.clock, around.executor, around.network, settings_, around.entropy.u64(), *this),
+      unlinked_since_(around.clock.now()),
+      timer_(around.executor),
+      job_(
+          around.executor, "waiting clients of a proxy", [this](Budget& budget) { return answer_waiting(budget); },
+          env::Lane::events) {}
+
+Proxy::~Proxy() = default;
+
+// Datagrams have the port of the streams.
+Result<> Proxy::listen(env::Network& network) {
+  for (const env::Address& address : settings_.listen) {
+    const auto refuse = [&](const Error& why) {
+      listeners_.clear();
+      sockets_.clear();
+      return fail(why.kind, fmt::format("cannot listen on {}: {}", env::to_string(address), why.message));
+    };
+    auto listener = network.listen(
+        address, alive_.guard([this](std::unique_ptr<env::Stream> stream) { accept(std::move(stream)); }));
+    if (!listener) return refuse(listener.error());
+    auto receive = [this, place = sockets_.size()](const env::Address& from, BytesView bytes) {
+      if (relaying_ == nullptr) return;
+      relaying_->leases.on_datagram(
+          bytes, [this, place, from](const Bytes& answer) { (void)sockets_[place]->send(from, answer); });
+    };
+    auto socket = network.open_datagrams({.host = address.host, .port = (*listener)->local().port}, std::move(receive));
+    if (!socket) return refuse(socket.error());
+    listeners_.push_back(*std::move(listener));
+    sockets_.push_back(*std::move(socket));
+  }
+  uplink_.start();
+  tick();
+  return {};
+}
+
+std::vector<env::Address> Proxy::addresses() const {
+  std::vector<env::Address> out;
+  out.reserve(listeners_.size());
+  for (const auto& listener : listeners_) out.push_back(listener->local());
+  return out;
+}
+
+void Proxy::stop() {
+  relaying_.reset();
+  uplink_.stop();
+  listeners_.clear();
+  sockets_.clear();
+  for (const auto& [number, client] : clients_) {
+    client->id = 0;
+    send_elsewhere(*client, "this proxy stops");
+  }
+}
+
+size_t Proxy::cache_bytes() const {
+  return relaying_ == nullptr ? 0 : relaying_->cache.bytes();
+}
+
+void Proxy::tick() {
+  timer_.arm(kTick, [this] { tick(); });
+  const Instant now = clock_.now();
+  for (; !newcomers_.empty(); newcomers_.pop_front()) {
+    const auto client = clients_.find(newcomers_.front());
+    if (client == clients_.end() || client->second->greeted) continue;
+    if (now - client->second->opened < settings_.hello_timeout) break;
+    expel(*client->second, "no Hello came");
+  }
+  if (relaying_ != nullptr) {
+    send_stranded_elsewhere(kStrandedEachTick);
+    return relaying_->calls.on_tick();
+  }
+  if (has_given_up()) job_.run_now();
+}
+
+// Returns whether clients no longer wait for a link.
+bool Proxy::has_given_up() const {
+  return relaying_ == nullptr && (clock_.now() - unlinked_since_ >= kElection || uplink_.refusing_master());
+}
+
+env::Progress Proxy::answer_waiting(Budget& budget) {
+  for (; !stranded_.empty() && has_given_up(); budget.spend(2 * kSendCost)) {
+    if (budget.is_spent()) return env::Progress::more;
+    send_stranded_elsewhere(1);
+  }
+  for (; !waiting_.empty() && (relaying_ != nullptr || has_given_up()); budget.spend(kSendCost)) {
+    if (budget.is_spent()) return env::Progress::more;
+    const auto client = clients_.find(waiting_.front());
+    waiting_.pop_front();
+    if (client == clients_.end() || !client->second->is_open()) continue;
+    relaying_ != nullptr ? introduce(*client->second) : turn_away(*client->second);
+  }
+  return env::Progress::done;
+}
+
+// --- clients speak
+
+void Proxy::accept(std::unique_ptr<env::Stream> stream) {
+  const uint64_t number = ++last_number_;
+  Client& client = *(clients_[number] = std::make_unique<Client>(this, number, std::move(stream)));
+  newcomers_.push_back(number);
+  client.start();
+  if (clients_.size() <= settings_.connections_max) return;
+  ++figures_.turned_away;
+  send_elsewhere(
+      client, fmt::format("{} connections are open at this proxy, and no more are taken", settings_.connections_max));
+}
+
+void Proxy::on_message(Client& client, BytesView bytes) {
+  auto message = wire::decode_client_message(bytes);
+  if (!message) return expel(client, message.error().message);
+  if (message->has_hello() ? client.greeted : !client.welcomed) {
+    return expel(client, "the first message of a connection is Hello, and the next waits for its answer");
+  }
+  if (message->has_hello()) return on_hello(client, *std::move(message));
+  if (client.id == 0) return;  // stranded
+  if (message->has_keep_alive()) return on_keep_alive(client, message->keep_alive());
+  if (uplink_.unsent_bytes() > settings_.unsent_bytes_max) {
+    return send_elsewhere(client, "this proxy gets more calls than the master takes");
+  }
+  if (message->has_call()) return relaying_->calls.on_call(client.id, *std::move(message));
+  relay(client.id, *message);
+}
+
+void Proxy::on_hello(Client& client, wire::ClientMessage message) {
+  client.greeted = true;
+  client.stream().keep();
+  client.hello = std::make_unique<wire::ClientMessage>(std::move(message));
+  if (relaying_ != nullptr) return introduce(client);
+  if (has_given_up()) return turn_away(client);
+  waiting_.push_back(client.number);
+}
+
+void Proxy::introduce(Client& client) {
+  client.id = ++relaying_->last_id;
+  relaying_->clients.emplace(client.id, &client);
+  const env::Stream& stream = client.stream();
+  wire::FromProxy message;
+  wire::Accepted& accepted = *message.mutable_accepted();
+  accepted.set_client(client.id);
+  accepted.set_host(stream.peer().host);
+  accepted.set_port(stream.peer().port);
+  accepted.set_encrypted(stream.encrypted());
+  accepted.set_subject(stream.certified_subject());
+  to_master(message);
+  relay(client.id, *client.hello);
+}
+
+void Proxy::on_keep_alive(Client& client, const wire::KeepAlive& keep_alive) {
+  const auto dropped = relaying_->leases.on_keep_alive(client.id, keep_alive);
+  if (!dropped) return expel(client, dropped.error().message);
+  for (const std::string& path : *dropped) {
+    if (relaying_->cachers.acknowledged(client.id, path)) tell_dropped(path);
+  }
+}
+
+void Proxy::turn_away(Client& client) {
+  ++figures_.turned_away;
+  send_elsewhere(client, "this proxy has no master to relay to (" + uplink_.trouble() + ")");
+}
+
+void Proxy::send_stranded_elsewhere(size_t most) {
+  for (; most > 0 && !stranded_.empty(); stranded_.pop_front()) {
+    const auto client = clients_.find(stranded_.front());
+    if (client == clients_.end()) continue;
+    send_elsewhere(*client->second, "this proxy has lost the master");
+    --most;
+  }
+}
+
+void Proxy::send_elsewhere(Client& client, std::string reason) {
+  wire::ServerMessage message;
+  wire::Elsewhere& elsewhere = *message.mutable_elsewhere();
+  elsewhere.set_reason(std::move(reason));
+  if (const auto& master = uplink_.refusing_master()) {
+    elsewhere.set_master_host(master->host);
+    elsewhere.set_master_port(master->port);
+  }
+  client.write(wire::frame_of(message));
+  client.finish();
+}
+
+void Proxy::expel(Client& client, const std::string& reason) {
+  log::warning("proxy", "closed a connection",
+               {{"client", env::to_string(client.stream().peer())}, {"reason", reason}});
+  client.fail(reason);
+}
+
+// A part may be sending to it, so the parts hear of it later.
+void Proxy::on_end(Client& client) {
+  ended_.push_back(client.number);
+  if (ended_.size() == 1) executor_.post(alive_.guard([this] { bury_ended(); }));
+}
+
+void Proxy::bury_ended() {
+  for (const uint64_t number : std::exchange(ended_, {})) {
+    if (const ClientId id = clients_.at(number)->id; id != 0) {
+      wire::FromProxy message;
+      message.mutable_disconnected()->set_client(id);
+      to_master(message);
+      disconnect(id);
+    }
+    clients_.erase(number);
+  }
+}
+
+// One answer may be longer than the limit: what counts is what was left unread before it.
+void Proxy::to_client(ClientId client, Bytes frame) {
+  const auto known = relaying_->clients.find(client);
+  if (known == relaying_->clients.end() || !known->second->is_open()) return;
+  if (known->second->stream().unsent_bytes() > settings_.unsent_bytes_max) {
+    return expel(*known->second, "the client does not read what it asked for");
+  }
+  known->second->write(std::move(frame));
+}
+
+// --- the master speaks
+
+void Proxy::on_linked(uint64_t epoch, Duration lease) {
+  ++figures_.links;
+  relaying_ = std::make_unique<Relaying>(*this, epoch, lease);
+  job_.run_now();
+  send_stranded_elsewhere(kStrandedEachTick);
+}
+
+void Proxy::on_unlinked() {
+  unlinked_since_ = clock_.now();
+  const std::unique_ptr<Relaying> former = std::move(relaying_);
+  std::vector<std::pair<uint32_t, uint64_t>> by_lease;  // the shortest has least time to come back
+  by_lease.reserve(former->clients.size());
+  for (const auto& [id, client] : former->clients) {
+    client->id = 0;
+    by_lease.emplace_back(client->lease_ms, client->number);
+  }
+  std::ranges::sort(by_lease);
+  for (const auto& [lease_ms, number] : by_lease) stranded_.push_back(number);
+}
+
+Result<> Proxy::on_master(wire::FromMaster message) {
+  switch (message.body_case()) {
+    case wire::FromMaster::kRelayed:
+      return on_relayed(message.relayed().client(), std::move(*message.mutable_relayed()->mutable_frame()));
+    case wire::FromMaster::kDisconnected:
+      disconnect(message.disconnected().client());
+      break;
+    case wire::FromMaster::kIdentified:
+      relaying_->calls.on_identified(message.identified());
+      break;
+    case wire::FromMaster::kRenewed:
+      return relaying_->leases.on_renewed(message.renewed());
+    case wire::FromMaster::kCacheable:
+      relaying_->calls.on_cacheable(std::move(*message.mutable_cacheable()));
+      break;
+    case wire::FromMaster::kDrop:
+      on_drop(message.drop().path());
+      break;
+    case wire::FromMaster::kReleased:
+      disconnect(message.released().client());  // so that it caches nothing more
+      for (const std::string& path : relaying_->cachers.released(message.released().client())) tell_dropped(path);
+      break;
+    case wire::FromMaster::BODY_NOT_SET:
+      break;
+  }
+  return {};
+}
+
+Result<> Proxy::on_relayed(ClientId id, Bytes frame) {
+  const auto message = wire::decode_server_message(BytesView(frame).substr(std::min(frame.size(), kFrameLengthBytes)));
+  if (!message) return std::unexpected(message.error());
+  // The master's answer to a KeepAlive is no lease here: it only brings notices.
+  if (message->has_keep_alive()) {
+    for (const wire::Notice& notice : message->keep_alive().notices()) relaying_->leases.pass_on(id, notice);
+    return {};
+  }
+  to_client(id, std::move(frame));
+  if (message->has_reply()) relaying_->calls.on_reply(id, message->reply());
+  const auto known = relaying_->clients.find(id);
+  if (!message->has_welcome() || known == relaying_->clients.end()) return {};
+  Client& client = *known->second;
+  if (std::exchange(client.welcomed, true)) return fail(ErrorKind::invalid_argument, "a second Welcome for a client");
+  client.lease_ms = message->welcome().lease_ms();
+  ++figures_.sessions;
+  send_stranded_elsewhere(1);
+  relaying_->leases.welcomed(id, message->welcome());
+  relaying_->calls.welcomed(id, std::exchange(client.hello, nullptr)->hello().frame_bytes_max());
+  return {};
+}
+
+void Proxy::on_drop(const std::string& path) {
+  ++figures_.drops;
+  relaying_->cache.drop(path);
+  const std::vector<ClientId> clients = relaying_->cachers.invalidate(path);
+  relaying_->leases.invalidate(clients, path);
+  if (clients.empty() || CONCLAVE_PLANT(proxy_acknowledges_early)) tell_dropped(path);
+}
+
+void Proxy::tell_dropped(const std::string& path) {
+  wire::FromProxy message;
+  message.mutable_dropped()->set_path(path);
+  to_master(message);
+}
+
+// What it may have cached is remembered until the master releases it (Y2).
+void Proxy::disconnect(ClientId id) {
+  const auto known = relaying_->clients.extract(id);
+  if (known.empty()) return;
+  known.mapped()->id = 0;
+  known.mapped()->finish();
+  relaying_->leases.forget(id);
+  relaying_->calls.forget(id);
+}
+
+}  // namespace conclave::proxy

@@ -1,0 +1,169 @@
+#include "services/proxy/core/uplink.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/log.h"
+#include "base/probe.h"
+#include "services/proxy/core/framed_stream.h"
+
+namespace conclave::proxy {
+namespace {
+
+constexpr Duration kAttemptPatience = Duration::seconds(2);  // with a connection, and again with the answer to Hello
+constexpr Duration kPauseAfterRefusal = Duration::seconds(2);
+constexpr Duration kSilenceMin = Duration::millis(500);
+constexpr int kLooks = 4;  // for a message, before the master counts as silent
+constexpr Duration kFirstWarning = Duration::seconds(3);
+constexpr Duration kWarningEvery = Duration::seconds(30);
+
+// What the releases say. Only a master looks at credentials.
+constexpr std::string_view kOfEarlierRelease = "credentials of a scheme that is not known";
+constexpr std::string_view kOfAnotherCell = "this is the cell ";
+
+}  // namespace
+
+class Uplink::Link final : public FramedStream {
+ public:
+  Link(Uplink* owner, std::unique_ptr<env::Stream> stream)
+      : FramedStream(std::move(stream), wire::kServerFrameBytesMax), owner_(owner) {}
+
+ private:
+  void on_message(BytesView message) override {
+    if (owner_->linked_) return owner_->on_relayed(message);
+    owner_->on_answer(message);
+  }
+  void on_end(const std::string& reason) override { owner_->on_end(reason); }
+
+  Uplink* owner_;
+};
+
+Uplink::Uplink(const env::Clock& clock, env::Executor& executor, env::Network& network, const Settings& settings,
+               uint64_t seed, UplinkUser& user)
+    : clock_(clock),
+      executor_(executor),
+      network_(network),
+      settings_(settings),
+      user_(user),
+      locator_(settings.replicas, seed),
+      timer_(executor),
+      next_warning_(clock.now() + kFirstWarning) {}
+
+Uplink::~Uplink() = default;
+
+void Uplink::start() {
+  timer_.arm(std::exchange(refused_, false) ? kPauseAfterRefusal : locator_.pause(), [this] { connect(); });
+}
+
+void Uplink::stop() {
+  alive_.end();
+  timer_.cancel();
+  link_.reset();
+  linked_ = false;
+}
+
+void Uplink::send(const wire::FromProxy& message) {
+  link_->write(wire::frame_of(message));
+}
+
+size_t Uplink::unsent_bytes() const {
+  return link_->stream().unsent_bytes();
+}
+
+void Uplink::connect() {
+  network_.connect(locator_.next(), kAttemptPatience, alive_.guard([this](Result<std::unique_ptr<env::Stream>> stream) {
+    if (!stream) return on_end(stream.error().message);
+    say_hello(*std::move(stream));
+  }));
+}
+
+void Uplink::say_hello(std::unique_ptr<env::Stream> stream) {
+  if (settings_.encryption != nullptr) {
+    stream = settings_.encryption->encrypt(std::move(stream), locator_.last().host, clock_, executor_);
+  }
+  link_ = std::make_shared<Link>(this, std::move(stream));
+  link_->start();
+  wire::ClientMessage message;
+  wire::Hello& hello = *message.mutable_hello();
+  hello.set_protocol(wire::kProtocol);
+  hello.set_cell(settings_.cell);
+  wire::Credential& mark = *hello.add_credentials();
+  mark.set_scheme(std::string(wire::kProxyScheme));
+  mark.set_secret(std::string(wire::kRelayVersion));
+  link_->write(wire::frame_of(message));
+  timer_.arm(kAttemptPatience, [this] { link_->fail("no answer to Hello"); });
+}
+
+void Uplink::on_answer(BytesView bytes) {
+  const auto message = wire::decode_server_message(bytes);
+  if (!message) return link_->fail(message.error().message + ": is this the port of the lock service?");
+  if (message->has_session_over()) return on_refusal(message->session_over().reason());
+  if (message->has_elsewhere()) {
+    const wire::Elsewhere& elsewhere = message->elsewhere();
+    if (!elsewhere.master_host().empty() && elsewhere.master_port() <= UINT16_MAX) {
+      locator_.named({.host = elsewhere.master_host(), .port = static_cast<uint16_t>(elsewhere.master_port())});
+    }
+    return link_->fail(elsewhere.reason());
+  }
+  const wire::Welcome& welcome = message->welcome();
+  if (welcome.epoch() == 0 || welcome.lease_ms() == 0) return link_->fail("Hello was not answered with a Welcome");
+  linked_ = true;
+  refusing_master_.reset();
+  locator_.succeeded();
+  log::info("proxy", "relays to the master",
+            {{"master", env::to_string(locator_.last())}, {"cell", welcome.cell()}, {"epoch", welcome.epoch()}});
+  const Duration lease = Duration::millis(welcome.lease_ms());
+  silent_looks_ = 0;
+  watch_silence(std::max(lease / 3, kSilenceMin));
+  user_.on_linked(welcome.epoch(), lease);
+}
+
+void Uplink::on_refusal(const std::string& reason) {
+  refused_ = true;
+  if (reason.starts_with(kOfAnotherCell)) {
+    refusing_master_.reset();
+  } else {
+    refusing_master_ = locator_.last();
+    locator_.succeeded();
+    locator_.again();
+  }
+  link_->fail(reason.starts_with(kOfEarlierRelease) ? "the master is of an earlier release, and does not relay"
+                                                    : reason);
+}
+
+void Uplink::on_relayed(BytesView bytes) {
+  silent_looks_ = 0;
+  auto message = wire::decode_from_master(bytes);
+  const Result<> taken = message ? user_.on_master(*std::move(message)) : std::unexpected(message.error());
+  if (!taken) link_->fail(taken.error().message);
+}
+
+// The master answers several Renews in that time. Silence is counted in looks: a pause of this process is no fault of
+// the master.
+void Uplink::watch_silence(Duration patience) {
+  timer_.arm(patience / kLooks, [this, patience] {
+    if (++silent_looks_ <= kLooks) return watch_silence(patience);
+    CONCLAVE_PROBE("proxy.master-is-silent");
+    link_->fail(fmt::format("the master has been silent for {} ms", patience.ms()));
+  });
+}
+
+void Uplink::on_end(const std::string& reason) {
+  executor_.post([link = std::move(link_)] {});
+  const std::string before = std::exchange(trouble_, env::to_string(locator_.last()) + ": " + reason);
+  const Instant now = clock_.now();
+  if (!refused_) refusing_master_.reset();
+  if (std::exchange(linked_, false)) {
+    log::warning("proxy", "lost the master", {{"reason", trouble_}});
+    next_warning_ = now + kFirstWarning;
+    user_.on_unlinked();
+  } else if (now >= next_warning_ || (refusing_master_ && trouble_ != before)) {
+    log::warning("proxy", refusing_master_ ? "sends its clients to the master" : "finds no master to relay to",
+                 {{"reason", trouble_}});
+    next_warning_ = now + kWarningEvery;
+  }
+  start();
+}
+
+}  // namespace conclave::proxy

@@ -1,0 +1,114 @@
+// The calls of one client: HTTP/2 on its side, by libnghttp2, and the frames of wire/etcd/relay.h on the server's.
+// Bytes in, bytes out. Pure.
+//
+// Invariants:
+//   S1  The server gets whole messages only, and `cancel` for each call that ends here before its status has come.
+//   S2  The client gets the messages of a call in order, and its status behind the last of them.
+//   S3  A ping is answered only if the server has just been heard, so that keep-alive finds a server that hangs.
+//   S4  The client gets no byte before the server has been heard, so that it does not choose one that hangs.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "base/codec/frame.h"
+#include "base/result.h"
+#include "base/time.h"
+#include "services/relay/core/grpc_framing.h"
+#include "services/relay/core/http2.h"
+#include "services/relay/core/settings.h"
+#include "wire/etcd/relay.h"
+
+namespace conclave::relay {
+
+class Session {
+ public:
+  Session(const Limits& limits, Instant now);
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
+
+  // From the preface on. After an error the session is over.
+  Result<> from_client(BytesView bytes, Instant now);
+  // After an error no more may be given.
+  Result<> from_server(BytesView bytes, Instant now);
+  // Stops once there are `room` bytes. It may add to what is for the server, so take that afterwards.
+  Bytes take_for_client(size_t room);
+  Bytes take_for_server();
+  // Pings a client that has long been silent: TCP finds out that a machine has gone only if something is sent.
+  void on_tick(Instant now);
+
+  // Sends GOAWAY, and ends the calls that stream with `status`. The others get their answers.
+  void drain(const api::Status& status);
+  // Sends GOAWAY, and ends all calls with `status`.
+  void abort(const api::Status& status);
+
+  // All has been said: the connection is to be closed.
+  bool is_over() const;
+  // Answers pile up because the client's window for the whole connection is shut.
+  bool is_blocked() const;
+  size_t held_bytes() const { return answer_bytes_ + partial_bytes_ + frames_.pending_bytes(); }
+
+ private:
+  enum class Kind : uint8_t { unary, stream, health_check, health_watch };
+  struct Call {
+    Kind kind = Kind::unary;
+    MessageReader requests;
+    Bytes answers;  // with their prefixes; those before `sent` have left
+    size_t sent = 0;
+    size_t left = 0;         // of a message that the server sends in parts
+    bool at_server = false;  // the server has it, and has not sent its status
+    bool has_headers = false;
+    bool paused = false;
+    std::optional<api::Status> status;
+  };
+  // The headers of the request that is being read. HTTP/2 lets no others come between them.
+  struct Heading {
+    std::string path;
+    std::string token;
+    bool is_grpc = false;
+    bool needs_leader = false;
+  };
+  using Ping = std::array<uint8_t, 8>;
+
+  static const nghttp2_session_callbacks* callbacks();
+  void on_header(std::string_view name, std::string_view value);
+  void on_frame(const nghttp2_frame& frame);
+  void on_frame_sent(const nghttp2_frame& frame);
+  void on_data(int32_t id, BytesView bytes);
+  void on_stream_closed(int32_t id);
+  void on_ping(const nghttp2_ping& ping);
+  size_t read_answers(int32_t id, uint8_t* into, size_t room, uint32_t* flags);
+
+  void begin(int32_t id);
+  void on_request(int32_t id, Call& call, BytesView message);
+  void on_last_request(int32_t id, Call& call);
+  bool on_server_frame(const api::RelayFrame& frame);
+  // `bytes` are a message or a part of it, of which `left` more follow.
+  void answer(int32_t id, Call& call, BytesView bytes, size_t left = 0);
+  void finish(int32_t id, Call& call, api::Status status);
+  void probe_server();
+  void leave_server(int32_t id, Call& call);
+  void tell_server(api::RelayFrame::Kind kind, int32_t id, BytesView bytes = {});
+  Call* find(int32_t id);
+
+  const Limits limits_;
+  std::unordered_map<int32_t, Call> calls_;  // by the number of their stream, which is their number at the server too
+  Heading heading_;
+  FrameReader frames_;
+  Bytes for_server_;
+  size_t answer_bytes_ = 0;
+  size_t partial_bytes_ = 0;
+  std::vector<Ping> pings_;  // that wait for a sign of the server
+  uint64_t last_probe_ = 0;  // even: the streams of clients are odd
+  Instant client_heard_;
+  std::optional<Instant> server_heard_;
+  std::optional<api::Status> ending_;  // since GOAWAY
+  bool is_broken_ = false;
+  Http2Session http2_;
+};
+
+}  // namespace conclave::relay

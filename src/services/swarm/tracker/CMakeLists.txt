@@ -1,0 +1,1 @@
+conclave_module(services/swarm/tracker DEPS base LIBS fmt::fmt)

@@ -1,0 +1,1 @@
+conclave_module(sim/lessons DEPS base)

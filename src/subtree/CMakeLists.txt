@@ -1,1 +1,0 @@
-conclave_module(subtree COLD DEPS client/zookeeper state/tree env base)

@@ -1,1 +1,0 @@
-conclave_module(tenants PLANTED pace.cc DEPS state/service state/tree state/txn base LIBS fmt::fmt)

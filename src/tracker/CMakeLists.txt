@@ -1,1 +1,0 @@
-conclave_module(tracker DEPS base LIBS fmt::fmt)

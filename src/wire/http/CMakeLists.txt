@@ -1,0 +1,1 @@
+conclave_module(wire/http COLD DEPS env base LIBS fmt::fmt TEST_DEPS sim/world)

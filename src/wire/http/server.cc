@@ -1,0 +1,111 @@
+#include "wire/http/server.h"
+
+#include <fmt/format.h>
+#include <utility>
+
+#include "wire/http/own_host.h"
+
+namespace conclave::http {
+namespace {
+
+constexpr unsigned kForbidden = 403;
+
+}  // namespace
+
+bool is_loopback(std::string_view host) {
+  return host.starts_with("127.") || host == "::1" || host == "localhost";
+}
+
+class Server::Connection final : env::StreamHandler {
+ public:
+  Connection(Server& server, uint64_t number, std::unique_ptr<env::Stream> stream)
+      : server_(server), number_(number), stream_(std::move(stream)) {
+    stream_->set_handler(this);
+    be_patient();
+  }
+  ~Connection() override { server_.executor_.cancel(timer_); }
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+ private:
+  void on_data(BytesView bytes) override {
+    if (request_ || answered_) return;
+    received_ += bytes;
+    auto request = read_request(received_, server_.limits_.body_max);
+    if (!request) {
+      const unsigned status = request.error().kind == ErrorKind::limit ? 413 : 400;
+      return answer({.status = status, .body = request.error().message + "\n"});
+    }
+    request_ = *std::move(request);
+    if (!request_) return;
+    request_->from = stream_->peer().host;
+    ask();
+  }
+  // A client that has sent its request and its FIN still gets the answer.
+  bool on_data_end() override { return answered_; }
+  void on_closed(const Error& /*reason*/) override { server_.connections_.erase(number_); }
+
+  void ask() {
+    if (const auto response = server_.answer(*request_)) return answer(*response);
+    next(Server::kAskAgain, [this] {
+      request_->waited = request_->waited + Server::kAskAgain;
+      ask();
+    });
+  }
+  void answer(const Response& response) {
+    answered_ = true;
+    stream_->write(write_response(response, !received_.starts_with("HEAD ")));
+    stream_->close_after_writes();
+    be_patient();
+  }
+  void be_patient() {
+    next(server_.limits_.patience, [this] { server_.connections_.erase(number_); });
+  }
+  void next(Duration pause, Task task) {
+    server_.executor_.cancel(timer_);
+    timer_ = server_.executor_.schedule(pause, std::move(task));
+  }
+
+  Server& server_;
+  const uint64_t number_;
+  std::unique_ptr<env::Stream> stream_;
+  Bytes received_;
+  std::optional<Request> request_;
+  bool answered_ = false;
+  env::TimerId timer_ = 0;
+};
+
+Result<std::unique_ptr<Server>> Server::listen(env::Executor& executor, env::Network& network,
+                                               const env::Address& address, Handler handler, ServerLimits limits) {
+  std::unique_ptr<Server> server(new Server(executor, std::move(handler), limits));
+  auto listener = network.listen(
+      address, [raw = server.get()](std::unique_ptr<env::Stream> stream) { raw->accept(std::move(stream)); });
+  if (!listener) return std::unexpected(std::move(listener.error()));
+  server->listener_ = *std::move(listener);
+  server->on_loopback_ = is_loopback(address.host);
+  return server;
+}
+
+Server::Server(env::Executor& executor, Handler handler, ServerLimits limits)
+    : executor_(executor), handler_(std::move(handler)), limits_(limits) {}
+
+Server::~Server() = default;
+
+void Server::accept(std::unique_ptr<env::Stream> stream) {
+  if (connections_.size() >= limits_.connections_max) return;
+  const uint64_t number = ++last_;
+  connections_[number] = std::make_unique<Connection>(*this, number, std::move(stream));
+}
+
+std::optional<Response> Server::answer(const Request& request) const {
+  const auto forbid = [](std::string why) { return Response{.status = kForbidden, .body = std::move(why)}; };
+  // Only clients other than browsers leave it out.
+  if (on_loopback_ && !request.host.empty() && !is_own_host(request.host)) {
+    return forbid(fmt::format("ask for this machine as {}\n", env::to_string(address())));
+  }
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  if (!reads && request.has_origin) return forbid("pages of the web change nothing here\n");
+  return handler_(request);
+}
+
+}  // namespace conclave::http
