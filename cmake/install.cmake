@@ -30,15 +30,12 @@ macro(install_built)
 endmacro()
 
 install_built(conclave RUNTIME)
-if(HAS_GATEWAY)
-  install_built(conclave-gateway RUNTIME)
-endif()
 get_property(programs GLOBAL PROPERTY CONCLAVE_COMMAND_PROGRAMS)
 foreach(program ${programs})
-  if(program STREQUAL "conclave-swarm")  # users call it by this name, too
+  if(program MATCHES "^conclave-(swarm|gateway)$")  # users call them by these names, too
     install_built(${program} RUNTIME)
   else()
-    install_built(${program} RUNTIME DESTINATION libexec/conclave)  # where src/cli/programs/programs.cc looks
+    install_built(${program} RUNTIME DESTINATION libexec/conclave)  # where src/cli/programs.cc looks
   endif()
 endforeach()
 # Man pages and completion, which the programs have written when they were built (src/cli/manual).

@@ -3,11 +3,11 @@
 
 usage: check_layers.py [ROOT]
 
-1. The table: a module may include only modules of a strictly lower layer; os only from server, cli, measure and
-   client/blocking; sim/world only from measure, sim/cluster, sim/recording, sim/scenario, sim/compare and sim/mirror.
+1. The table: a module may include only modules of a strictly lower layer; os only from rows with `real_world = true`;
+   no service includes another; sim/world only from measure, sim/cluster, sim/recording, sim/scenario, sim/compare and sim/mirror.
 2. Every #include "..." under src/ names a file of its own module or of a module in its row, and of the modules under
    `only` just the headers listed there.
-3. No module but os, client/blocking, measure, server and cli includes a header of the real world (clocks, threads, sockets, files,
+3. Only a module with `real_world = true` includes a header of the real world (clocks, threads, sockets, files,
    random devices): everything between must run in the simulator unchanged.
 4. Every conclave_module(... DEPS ...) of CMake links modules of its row only.
 5. No file has more than 500 lines, no folder of src/ more than 30 files, and no text names a place on somebody's machine.
@@ -28,7 +28,8 @@ FILES_MAX = 30
 TEST_EXTRA = ["sim/world", "consensus/testing"]
 
 # Who may include a plug, besides itself. "*" rows always may.
-PLUGS = {"os": ["client/blocking", "measure", "server", "cli"], "sim/world": ["sim/cluster", "sim/recording", "sim/scenario", "sim/compare", "sim/flow", "sim/group", "sim/mirror", "sim/spread", "sim/rollout", "measure"]}
+PLUGS = {"sim/world": ["sim/cluster", "sim/recording", "sim/scenario", "sim/compare", "sim/flow",
+                       "sim/group", "sim/mirror", "sim/spread", "sim/rollout", "measure"]}
 
 # Headers that reach past env/ into the real world.
 REAL_WORLD = re.compile(
@@ -36,7 +37,6 @@ REAL_WORLD = re.compile(
     r"filesystem|ctime|time\.h|csignal|signal\.h|unistd\.h|fcntl\.h|poll\.h|pthread\.h|dirent\.h|netdb\.h|liburing\.h|"
     r"sys/(?!types).*|netinet/.*|arpa/.*|linux/.*|boost/.*)$"
 )
-REAL_WORLD_ALLOWED = ["os", "client/blocking", "measure", "server", "cli"]
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>)')
 CMAKE_CALL = re.compile(r"conclave_module\(([^)]*)\)", re.DOTALL)
@@ -99,6 +99,10 @@ class Checker:
                     self.error(where, f"may_include names '{dep}', which has no row")
                 elif self.table[dep]["layer"] >= row["layer"]:
                     self.error(where, f"'{dep}' is not of a lower layer")
+                if dep == "os" and not row.get("real_world"):
+                    self.error(where, "'os' is a plug that only rows with real_world = true may include")
+                if is_other_service(module, dep):
+                    self.error(where, f"'{dep}' belongs to another service")
                 if dep in PLUGS and module not in PLUGS[dep]:
                     self.error(where, f"'{dep}' is a plug that only {', '.join(PLUGS[dep])} may include")
             for dep, headers in row.get("only", {}).items():
@@ -152,10 +156,10 @@ class Checker:
             self.error(where, f'of {target}, {module} may include only {", ".join(only)}')
 
     def check_system_include(self, where, module, test, header):
-        if module in REAL_WORLD_ALLOWED or not REAL_WORLD.match(header):
+        if self.table[module].get("real_world") or not REAL_WORLD.match(header):
             return
         hint = "tests use sim/world" if test else "go through env/"
-        self.error(where, f"<{header}> reaches into the real world; only {' and '.join(REAL_WORLD_ALLOWED)} may ({hint})")
+        self.error(where, f"<{header}> reaches into the real world; that needs real_world = true ({hint})")
 
     # --- 6: rooms
     def note_room(self, module, name, header):
@@ -228,6 +232,11 @@ class Checker:
                     if match:
                         where = f"{path.relative_to(self.root).as_posix()}:{number}"
                         self.error(where, f"names a place on one machine: {match[0]}")
+
+
+def is_other_service(module: str, dep: str) -> bool:
+    both = module.startswith("services/") and dep.startswith("services/")
+    return both and module.split("/")[1] != dep.split("/")[1]
 
 
 def is_test(name):

@@ -20,6 +20,7 @@ may_include = ["base"]
 layer = 2
 may_include = ["env", "base"]
 [os]
+real_world = true
 layer = 2
 may_include = ["env", "base"]
 [replica]
@@ -30,6 +31,7 @@ layer = 5
 may_include = ["replica", "base"]
 only = { replica = ["replica/replica_port.h"] }
 [cli]
+real_world = true
 layer = 7
 may_include = ["*"]
 """
@@ -125,6 +127,10 @@ class CheckLayers(unittest.TestCase):
         self.assertEqual(self.check_files({"src/replica/driver.h": '#include "absl/container/btree_map.h"\n'}), [])
         errors = self.check_files({"src/replica/driver.h": '#include "boost/asio.hpp"\n'})
         self.assert_one_error(errors, "reaches into the real world")
+
+    def test_a_service_may_not_include_another(self):
+        rows = '["services/a"]\nlayer = 1\nmay_include = []\n["services/b"]\nlayer = 2\nmay_include = ["services/a"]\n'
+        self.assert_one_error(self.check_files({"docs/layers.toml": TABLE + rows}), "belongs to another service")
 
     def test_the_real_world_is_for_os_and_programs(self):
         for header in ("chrono", "thread", "sys/socket.h", "fstream", "random", "boost/asio.hpp"):

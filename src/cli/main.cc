@@ -1,28 +1,31 @@
-// The program `conclave`. What it can do is in commands/ and programs/; docs/tools.md is the manual.
-#include <CLI/CLI.hpp>
+// main() of `conclave` and of every conclave-NAME. The programs differ only in their command table (table.h).
+#include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <fmt/format.h>
-#include <signal.h>
 #include <string>
 #include <string_view>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 #include <vector>
 
+#include "base/printing/layout.h"
 #include "base/version/version.h"
-#include "cli/commands/commands.h"
-#include "cli/commands/first_words.h"
+#include "cli/command/parser.h"
 #include "cli/manual/completion.h"
 #include "cli/manual/describe.h"
 #include "cli/manual/help.h"
 #include "cli/manual/questions.h"
-#include "cli/programs/programs.h"
+#include "cli/programs.h"
+#include "cli/table.h"
 #include "os/process/own_program.h"
 
+namespace conclave::cli {
 namespace {
 
-using namespace conclave::cli;
+using Words = std::vector<std::string>;
 
 // A page fault costs microseconds, on virtual machines several, and the load generator should not wait for them. The
 // allocator (mimalloc) reads what it is to do before main(). So the process begins once more, as itself with the same
@@ -40,78 +43,133 @@ void take_own_name() {
   if (std::string_view(name) == "exe") prctl(PR_SET_NAME, program_invocation_short_name);
 }
 
-int answer(const CLI::App& app, char** argv) {
-  CommandText program = describe(app);
-  for (CommandText& command : program.commands) {
-    command.has_page = !is_program_command(command.name);
-    // CLI11 does not know them, and the man page has them from the help.
-    if (command.name != "shell" || argv[1] != kCompleteWord) continue;
-    command.commands = describe_shell_commands();
-    command.arguments = {{.names = {"servers"}}};
+const TableRow* find_row(std::string_view name) {
+  const auto rows = command_table().rows;
+  const auto found = std::ranges::find(rows, name, &TableRow::name);
+  return found == rows.end() ? nullptr : &*found;
+}
+
+std::string command_name(std::span<const std::string> words) {
+  while (json_words(words) > 0) words = words.subspan(json_words(words));
+  return words.empty() ? "" : words.front();
+}
+
+// Lists all commands. If `wanted` is set, only that command gets its options.
+CommandLine declare_program(std::optional<std::string_view> wanted = std::nullopt) {
+  CommandLine program{
+      .name = "conclave",
+      .summary = "Conclave: a coordination service with ZooKeeper's protocol, a lock service and the etcd v3 API"};
+  for (const TableRow& row : command_table().rows) {
+    CommandLine* command = row.subcommand.empty()
+                               ? program.add_subcommand(row.name, row.summary)
+                               : program.subcommands.back().add_subcommand(row.subcommand, row.summary);
+    if (row.declare != nullptr && wanted.value_or(row.name) == row.name) row.declare(command);
   }
-  return answer_question(program, argv);
+  program.footer =
+      "conclave help COMMAND describes a command, with an example. CONCLAVE_SERVERS=HOST,... sets the replicas for all "
+      "of them. "
+      "Durations and sizes take units, such as 5s or 64MiB.";
+  return program;
+}
+
+CommandText describe_program(const CommandLine& program, Audience audience = Audience::person) {
+  CommandText text = describe(program, audience);
+  text.options.push_back({.names = {"-V", "--version"}, .help = "print the version and exit"});
+  text.options.push_back({.names = {"--json"}, .help = "print JSON; may also follow the command"});
+  text.has_page = command_table().only_command.empty();
+  for (CommandText& command : text.commands) {
+    const TableRow* row = find_row(command.name);
+    command.group = row->group;
+    command.has_page = row->declare != nullptr;
+  }
+  return text;
+}
+
+int complete(const std::string& line, char** argv) {
+  const Words typed = typed_words(line);
+  const std::string_view own = command_table().only_command;
+  const TableRow* row =
+      typed.size() > 2 ? find_row(command_name(std::span(typed).subspan(1, typed.size() - 2))) : nullptr;
+  if (own.empty() && row != nullptr && row->declare == nullptr) return become_program(*row, argv);
+  const CommandText program = describe_program(declare_program(), Audience::completion);
+  const bool by_own_name = !own.empty() && typed.front().ends_with(fmt::format("-{}", own));
+  fmt::print("{}", to_string(complete_line(
+                       by_own_name ? *std::ranges::find(program.commands, own, &CommandText::name) : program, line)));
+  return 0;
+}
+
+bool examples_parse(const CommandText& command, const std::string& path) {
+  bool good = true;
+  if (command.example) {
+    Words words = typed_words(path + " " + *command.example);
+    std::erase(words, "");
+    CommandLine program = declare_program(words.front());
+    const Parsed parsed = parse(program, words);
+    good = parsed.error.empty();
+    fmt::print("{} {}: {}\n", parsed.path, *command.example, good ? "ok" : parsed.error);
+  }
+  for (const CommandText& below : command.commands) good = examples_parse(below, path + " " + below.name) && good;
+  return good;
+}
+
+size_t screen_width() {
+  winsize size{};
+  const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+  return known ? std::max<size_t>(size.ws_col, kScreenWidth / 2) : kScreenWidth;
+}
+
+// `conclave get /a` is a common mistake for `conclave shell get /a`.
+bool is_shell_command(const std::string& word) {
+  const CommandLine program = declare_program("shell");
+  const auto& commands = std::ranges::find(program.subcommands, "shell", &CommandLine::name)->subcommands;
+  return std::ranges::find(commands, word, &CommandLine::name) != commands.end();
+}
+
+int run_command(const std::string& name, const Words& words) {
+  CommandLine program = declare_program(name);
+  Parsed parsed = parse(program, words);
+  invocation().name = parsed.path;
+  const bool at_top = parsed.command == &program;
+  if (parsed.wants_help) {
+    const CommandText text = at_top ? describe_program(program) : describe(*parsed.command);
+    print_text(parsed.error.empty() ? stdout : stderr, help_text(text, parsed.path, screen_width()));
+    return parsed.error.empty() ? 0 : kExitUsage;
+  }
+  if (parsed.error.empty()) return parsed.command->run();
+  if (at_top && is_shell_command(name))
+    parsed.error = fmt::format("there is no command \"{0}\": did you mean conclave shell {0}?", name);
+  return refuse(fmt::format("{}\nRun {} --help for more.", parsed.error, parsed.path));
+}
+
+int run_program(Words words, char** argv) {
+  if (words.size() == 2 && words[0] == kCompleteWord) return complete(words[1], argv);
+  if (words.size() == 2 && words[0] == kManualWord) return write_manual(describe_program(declare_program()), words[1]);
+  if (words.size() == 1 && words[0] == kExamplesWord) return examples_parse(describe(declare_program()), "") ? 0 : 1;
+
+  if (!words.empty() && words[0] == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
+  const std::string own(command_table().only_command);
+  if (!own.empty() && command_name(words) != own) words.insert(words.begin(), own);  // as in `conclave-swarm put`
+  const size_t first = own.empty() ? 0 : 1;
+  if (words == Words{"version"} || (words.size() > first && (words[first] == "--version" || words[first] == "-V"))) {
+    fmt::print("conclave{}{} {}\n", own.empty() ? "" : "-", own, build_name());
+    return 0;
+  }
+
+  const std::string name = command_name(words);
+  if (name == "bench" && ask_for_huge_pages()) os::ProgramStart("", argv).exec();
+  take_own_name();
+  if (const TableRow* row = find_row(name); row != nullptr && row->declare == nullptr)
+    return become_program(*row, argv);
+  signal(SIGPIPE, SIG_IGN);  // a closed pipe or socket must fail the write, not end the program
+  return run_command(name, words);
 }
 
 }  // namespace
+}  // namespace conclave::cli
 
 int main(int argc, char** argv) {
-  take_plain_words(argc, argv);
-  const std::string_view name = argc > 1 ? argv[1] : "";
-  if (name == "bench" && ask_for_huge_pages()) conclave::os::ProgramStart("", argv).exec();
-  take_own_name();
-  if (is_program_command(name)) return become_program(name, argc, argv);
-  const bool asked = is_question(argc, argv);
-  if (asked && name == kCompleteWord) {
-    const std::vector<std::string> words = typed_words(argv[2]);
-    if (words.size() > 2 && is_program_command(words[1])) return become_program(words[1], argc, argv);
-  }
-  if (asked && name == kManualWord && !run_built_in_programs(argc, argv)) return 1;
-  // A peer or a pipe that goes away is an error of the write, not the end of the program.
-  signal(SIGPIPE, SIG_IGN);
-
-  // What follows `--` of a command that runs another one is not ours to understand.
-  std::vector<std::string> behind;
-  for (int i = 2; (name == "lock" || name == "elect") && i < argc; ++i) {
-    if (std::string_view(argv[i]) != "--") continue;
-    behind.assign(argv + i + 1, argv + argc);
-    argc = i;
-  }
-
-  CLI::App app(
-      "Conclave: a coordination service with ZooKeeper's protocol and a lock service, on Multi-Paxos, Raft or Zab",
-      "conclave");
-  app.set_version_flag("--version,-V", "conclave " + conclave::build_name());
-  app.require_subcommand(1);
-  app.footer("conclave help COMMAND describes a command. CONCLAVE_SERVERS=HOST,... sets the replicas for all of them.");
-  prepare_help(app);
-  int exit_code = 0;
-  add_server_command(app, &exit_code);
-  add_dev_command(app, &exit_code);
-  add_shell_command(app, &exit_code);
-  add_status_command(app, &exit_code);
-  add_why_command(app, &exit_code);
-  add_member_command(app, &exit_code);
-  add_backup_command(app, &exit_code);
-  add_recover_command(app, &exit_code);
-  add_migrate_command(app, &exit_code);
-  add_subtree_commands(app, &exit_code);
-  add_journal_command(app, &exit_code);
-  add_snapshot_command(app, &exit_code);
-  add_chubby_file_commands(app, &exit_code);
-  add_chubby_lock_commands(app, behind, &exit_code);
-  add_chubby_watch_commands(app, &exit_code);
-  add_group_command(app, &exit_code);
-  add_dns_command(app, &exit_code);
-  add_agent_commands(app, &exit_code);
-  add_user_command(app, &exit_code);
-  add_completion_command(app, &exit_code);
-  for (const ProgramCommand& command : kProgramCommands) app.add_subcommand(command.name, command.what);
-  if (asked) return answer(app, argv);
-  if (const auto refused = refuse_unknown_command(app, argc, argv)) return *refused;
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : kExitUsage;
-  }
-  return exit_code;
+  return conclave::cli::run_program({argv + 1, argv + argc}, argv);
 }

@@ -52,7 +52,6 @@ class Detector {
   Life concluded(MemberId id) const;
   // And the dismissed, who may live all the same. By id.
   std::vector<MemberId> dead() const;
-  int64_t own_slowness() const { return own_.steps(); }
 
  private:
   static constexpr size_t kRelayedMax = 1000;

@@ -1,9 +1,5 @@
 # What measures: load generators, the roofline, the comparison of the engines. Each folder below is a library of its own;
 # docs/layers.toml treats src/measure/** as the one module measure.
-add_subdirectory(bench)
-add_subdirectory(etcd_load)
-add_subdirectory(groups)
-add_subdirectory(keys_load)
 conclave_module(measure/roofline DEPS measure/bench os env base LIBS fmt::fmt absl::flat_hash_map)
 conclave_module(measure/engines DEPS sim/compare consensus/factory base LIBS fmt::fmt)
 conclave_module(measure/gossip COLD DEPS sim/gossip base LIBS fmt::fmt)
@@ -13,7 +9,7 @@ conclave_module(measure/hot_path
   DEPS sim/cluster sim/world frontend/zookeeper frontend/chubby wire/zookeeper replica consensus/factory consensus/api env base
   LIBS fmt::fmt)
 add_executable(conclave_hot_path hot_path/program/main.cc)
-target_link_libraries(conclave_hot_path PRIVATE conclave_measure_hot_path conclave::allocator)
+target_link_libraries(conclave_hot_path PRIVATE conclave_measure_hot_path conclave_cli_manual conclave::allocator)
 set_target_properties(conclave_hot_path PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # Many sessions of the lock service, for tools/bench/proxies.py.

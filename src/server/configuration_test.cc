@@ -25,6 +25,17 @@ TEST(Settings, NamesAreUniqueAndHaveASection) {
   }
 }
 
+TEST(Settings, TimesAndSizesTakeUnits) {
+  Configuration configuration;
+  for (const settings::Setting& setting : table_of(configuration)) {
+    const bool is_time = setting.name.ends_with("_ms");
+    if (!is_time && !setting.name.contains("bytes")) continue;
+    ASSERT_TRUE(set_from_text(setting, fmt::format("{}{}", setting.min, is_time ? "ms" : "B"), 2'000)) << setting.name;
+    EXPECT_EQ(std::get<settings::Number>(setting.option).get(), setting.min) << setting.name;
+    EXPECT_FALSE(set_from_text(setting, is_time ? "1MiB" : "1s", 2'000)) << setting.name;
+  }
+}
+
 TEST(Settings, DefaultsAreWithinTheirOwnRange) {
   Configuration configuration;
   for (const settings::Setting& setting : table_of(configuration)) {

@@ -9,6 +9,7 @@
 #include "os/network/socket.h"
 #include "os/open_files.h"
 #include "os/peers/peer_wire.h"
+#include "process/metrics.h"
 #include "server/process/process_figures.h"
 #include "state/txn/member_number.h"
 #include "wire/peer/frame.h"
@@ -134,7 +135,7 @@ frontend::zookeeper::Settings front_end_settings(const Configuration& configurat
   settings.environment_lines = environment_lines;
   settings.process_figures = [data = replica.data_directory, journal = replica.journal()] {
     return frontend::zookeeper::ProcessFigures{
-        .file_descriptors_open = file_descriptors_open(),
+        .file_descriptors_open = process::file_descriptors_open(),
         .file_descriptors_max = os::open_files_max(),
         .snapshot_bytes = directory_bytes(data + "/snapshots"),
         .journal_bytes = directory_bytes(journal + "/journal"),

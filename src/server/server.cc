@@ -1,7 +1,6 @@
 #include "server/server.h"
 
 #include <cstdlib>
-#include <signal.h>
 #include <string>
 #include <unistd.h>
 #include <utility>
@@ -9,8 +8,8 @@
 #include "base/log.h"
 #include "base/server_number.h"
 #include "os/open_files.h"
-#include "os/private_memory.h"
 #include "os/world.h"
+#include "process/systemd.h"
 #include "server/options.h"
 #include "server/parts.h"
 #include "server/process/service_manager.h"
@@ -22,13 +21,11 @@ namespace {
 
 class Server {
  public:
-  Server(const Configuration& configuration, std::shared_ptr<os::LogFile> log, os::World& world,
-         ServiceManager& manager)
-      : log_(std::move(log)),
-        world_(world),
+  Server(const Configuration& configuration, process::Process& process, ServiceManager& manager)
+      : process_(process),
         manager_(manager),
         parts_(
-            configuration, world, manager, [this](const Error& error) { on_storage_failure(error); },
+            configuration, process.world(), manager, [this](const Error& error) { on_storage_failure(error); },
             [this](const std::string& why) { end_at_once(ServerExit::superseded, why); }) {}
 
   Result<> start() {
@@ -39,26 +36,20 @@ class Server {
       }
     }
     for (const auto& part : parts_) part->begin();
-    world_.on_signal({SIGINT, SIGTERM}, [this](int signal) { on_stop_signal(signal); });
-    world_.on_signal({SIGHUP}, [this](int) { reload(); });
+    process_.on_stop([this] { leave(); });
+    process_.on_reload([this] { reload(); });
     parts_.introduce();
     return {};
   }
 
   ServerExit run() {
-    world_.run();
+    process_.world().run();  // the manager tells systemd when the replica serves
     return exit_;
   }
 
  private:
-  void on_stop_signal(int signal) {
-    if (stopping_) {
-      log::warning("server", "told to stop a second time: ending at once");
-      ::_exit(128 + signal);
-    }
-    stopping_ = true;
-    manager_.stopping("told to stop");
-    log::info("server", "stopping", {{"signal", signal == SIGINT ? "SIGINT" : "SIGTERM"}});
+  void leave() {
+    manager_.unwatch();
     staying_ = parts_.size();
     for (const auto& part : parts_) {
       part->leave([this] {
@@ -70,7 +61,7 @@ class Server {
   void stop() {
     for (const auto& part : parts_) part->stop();
     log::info("server", "stopped");
-    world_.stop();
+    process_.finish();
   }
 
   // Fail-stop: what is on disk is not known any more, so nothing is tried that could make it worse.
@@ -91,7 +82,7 @@ class Server {
     manager_.stopping(why);
     abandon(/*started=*/true);
     exit_ = exit;
-    world_.stop();
+    process_.finish();
   }
 
   void abandon(bool started) {
@@ -99,30 +90,25 @@ class Server {
   }
 
   void reload() {
-    if (const auto reopened = log_->reopen(); !reopened) log::error("server", reopened.error().message);
     for (const auto& part : parts_) part->reload();
   }
 
-  std::shared_ptr<os::LogFile> log_;
-  os::World& world_;
+  process::Process& process_;
   ServiceManager& manager_;
   Parts parts_;
   size_t staying_ = 0;  // parts that have not left yet
-  bool stopping_ = false;
   ServerExit exit_ = ServerExit::stopped;
 };
 
 }  // namespace
 
-ServerExit run_server(const Configuration& configuration, std::shared_ptr<os::LogFile> log) {
-  if (!configuration.replica.core_files) os::keep_memory_private();
+ServerExit run_server(const Configuration& configuration, process::Process& process) {
   os::make_room_for_clients("server", connections_max(configuration),
                             configuration.etcd.port == 0
                                 ? "clients.connections_max (maxCnxns) and chubby.connections_max"
                                 : "connections_max of clients (maxCnxns), chubby and etcd");
   for (const settings::MemberSetting& member : configuration.cell.members) note_number(member.id);
-  const char* const socket = std::getenv("NOTIFY_SOCKET");
-  ServiceManager manager(socket == nullptr ? "" : socket);
+  ServiceManager manager(process::notify_socket());
   const auto cannot_start = [&manager](const Error& error) {
     log::error("server", "cannot start", {{"kind", to_string(error.kind)}, {"reason", error.message}});
     manager.status("cannot start: " + error.message);
@@ -134,9 +120,8 @@ ServerExit run_server(const Configuration& configuration, std::shared_ptr<os::Lo
     cannot_start(Error{ErrorKind::invalid_argument, left_behind});
     return ServerExit::superseded;
   }
-  auto world = os::World::create(world_options(configuration));
-  if (!world) return cannot_start(world.error());
-  Server server(configuration, std::move(log), **world, manager);
+  if (const auto started = process.start(world_options(configuration)); !started) return cannot_start(started.error());
+  Server server(configuration, process, manager);
   if (const auto started = server.start(); !started) return cannot_start(started.error());
   return server.run();
 }

@@ -1,9 +1,7 @@
 // One replica as a process: world, replica and front end put together, signals, and an orderly end.
 #pragma once
 
-#include <memory>
-
-#include "os/log/log_sink.h"
+#include "process/process.h"
 #include "server/configuration.h"
 
 namespace conclave::server {
@@ -18,7 +16,7 @@ enum class ServerExit : int {
   superseded = 5,      // the cell runs without this data: it is superseded, outdated or of another cell
 };
 
-// Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. SIGHUP reopens the log.
-ServerExit run_server(const Configuration& configuration, std::shared_ptr<os::LogFile> log);
+// Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. It starts `process`.
+ServerExit run_server(const Configuration& configuration, process::Process& process);
 
 }  // namespace conclave::server

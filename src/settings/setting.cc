@@ -1,11 +1,13 @@
 #include "settings/setting.h"
 
 #include <algorithm>
+#include <cctype>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <utility>
 
 #include "settings/spelling/scalars.h"
+#include "settings/spelling/units.h"
 
 namespace conclave::settings {
 
@@ -67,6 +69,13 @@ int64_t factor_of(const Setting& setting, int64_t tick_ms) {
   return 1;
 }
 
+bool has_unit(const Setting& setting, std::string_view text) {
+  text = trim(text);
+  return (setting.unit == "ms" || setting.unit == "bytes") && !text.empty() && !parse_integer(text) &&
+         std::isdigit(static_cast<unsigned char>(text.front())) != 0 &&
+         std::isalpha(static_cast<unsigned char>(text.back())) != 0 && hint_on_spelling(text).empty();
+}
+
 Result<> set_from_text(const Setting& setting, std::string_view text, int64_t tick_ms) {
   if (is_text(setting)) return set_text(setting, std::string(trim(text)));
   if (const auto* list = std::get_if<std::vector<std::string>*>(&setting.option)) {
@@ -78,6 +87,10 @@ Result<> set_from_text(const Setting& setting, std::string_view text, int64_t ti
     if (!value) return std::unexpected(value.error());
     **boolean = *value;
     return {};
+  }
+  if (has_unit(setting, text)) {
+    const auto amount = parse_quantity(text, setting.unit == "ms" ? kMilliseconds : kBytes);
+    return amount ? set_integer(setting, *amount) : std::unexpected(amount.error());
   }
   const auto value = parse_integer(text);
   if (!value) return std::unexpected(value.error());

@@ -81,6 +81,8 @@ struct Setting {
 Result<> set_integer(const Setting& setting, int64_t value);
 Result<> set_text(const Setting& setting, std::string value);
 
+// Returns true if the setting is a duration or a size, and `text` tries to give it with a unit, as in "5s" or "64MiB".
+bool has_unit(const Setting& setting, std::string_view text);
 // From text, as in zoo.cfg and on the command line; `tick_ms` is the length of a tick for ZooUnit::ticks.
 Result<> set_from_text(const Setting& setting, std::string_view text, int64_t tick_ms);
 

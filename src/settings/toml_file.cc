@@ -91,8 +91,11 @@ class TomlFile {
                               type_of(setting), quoted ? ": write it without quotes" : ""));
     };
     if (std::holds_alternative<Number>(setting.option)) {
-      const auto* integer = node.as_integer();
-      return integer ? set_integer(setting, integer->get()) : Result<>(wrong_type());
+      if (const auto* text = node.as_string(); text != nullptr && has_unit(setting, text->get())) {
+        return set_from_text(setting, text->get(), /*tick_ms=*/1);
+      }
+      const auto integer = toml_integer(node);
+      return integer ? set_integer(setting, *integer) : Result<>(wrong_type());
     }
     if (const auto* option = std::get_if<bool*>(&setting.option)) {
       const auto* boolean = node.as_boolean();
@@ -104,13 +107,9 @@ class TomlFile {
       const auto* text = node.as_string();
       return text ? set_text(setting, text->get()) : Result<>(wrong_type());
     }
-    const auto* array = node.as_array();
-    if (array == nullptr || !array->is_homogeneous(toml::node_type::string)) {
-      if (array == nullptr || !array->empty()) return wrong_type();
-    }
-    auto& list = *std::get<std::vector<std::string>*>(setting.option);
-    list.clear();
-    for (const toml::node& item : *array) list.push_back(item.as_string()->get());
+    auto list = toml_strings(node);
+    if (!list) return wrong_type();
+    *std::get<std::vector<std::string>*>(setting.option) = *std::move(list);
     return {};
   }
 

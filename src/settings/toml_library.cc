@@ -100,4 +100,19 @@ std::expected<toml::table, TomlError> parse_toml(std::string_view text) {
   return std::move(parsed).table();
 }
 
+std::optional<int64_t> toml_integer(const toml::node& node, std::optional<Unit> unit) {
+  if (const auto* integer = node.as_integer()) return integer->get();
+  if (!unit || !node.is_string()) return std::nullopt;
+  const auto amount = parse_quantity(node.as_string()->get(), *unit);
+  return amount ? std::optional(*amount) : std::nullopt;
+}
+
+std::optional<std::vector<std::string>> toml_strings(const toml::node& node) {
+  const toml::array* array = node.as_array();
+  if (array == nullptr || (!array->empty() && !array->is_homogeneous(toml::node_type::string))) return std::nullopt;
+  std::vector<std::string> strings;
+  for (const toml::node& item : *array) strings.push_back(item.as_string()->get());
+  return strings;
+}
+
 }  // namespace conclave::settings

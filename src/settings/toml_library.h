@@ -2,8 +2,12 @@
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "settings/spelling/units.h"
 
 #define TOML_EXCEPTIONS 0
 #define TOML_ENABLE_FORMATTERS 0
@@ -27,5 +31,10 @@ struct TomlError {
 // ASCII, two things that TOML allows may be errors: a code point of the unassigned plane 13, and a table whose name is
 // written both with and without escape sequences.
 std::expected<toml::table, TomlError> parse_toml(std::string_view text);
+
+// Returns an integer, or with `unit` also the value of a string such as "5s". Returns nothing for anything else.
+std::optional<int64_t> toml_integer(const toml::node& node, std::optional<Unit> unit = std::nullopt);
+// Returns nothing unless the node is an array of strings, which may be empty.
+std::optional<std::vector<std::string>> toml_strings(const toml::node& node);
 
 }  // namespace conclave::settings

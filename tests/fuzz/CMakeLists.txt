@@ -40,7 +40,7 @@ fuzzer(flow wire/flow flow)
 fuzzer(cells client/chubby)
 fuzzer(rollout client/rollout/core services/swarm/tracker)
 fuzzer(swarm os)  # with the two sources that parse, not all of the command
-target_sources(fuzz_swarm PRIVATE ${CMAKE_SOURCE_DIR}/src/cli/swarm/manifest.cc ${CMAKE_SOURCE_DIR}/src/client/rollout/answers.cc)
+target_sources(fuzz_swarm PRIVATE ${CMAKE_SOURCE_DIR}/src/services/swarm/manifest.cc ${CMAKE_SOURCE_DIR}/src/client/rollout/answers.cc)
 target_link_libraries(fuzz_swarm PRIVATE conclave::torrent)
 fuzzer(http wire/http)
 fuzzer(etcd frontend/etcd)
@@ -48,7 +48,7 @@ fuzzer(keys state/keys)
 fuzzer(relay services/relay/core)
 fuzzer(tls security/tls)
 fuzzer(sasl security/sasl)
-fuzzer(file_nodes cli/nodes)
+fuzzer(file_nodes admin/subtree/nodes)
 fuzzer(mirror services/mirror/core)
 
 # The test of the test: the same sources with a bug planted behind the decoder, which a run must find.

@@ -1,6 +1,6 @@
 // Texts of `conclave import`: any bytes give nodes or one error that names a line. What is read and written again is
 // read as the same, and its text does not change any more.
-#include "cli/nodes/file_nodes.h"
+#include "admin/subtree/nodes/file_nodes.h"
 #include "input.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

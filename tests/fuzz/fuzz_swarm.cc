@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <string>
 
-#include "cli/swarm/manifest.h"
 #include "client/rollout/answers.h"
 #include "input.h"
+#include "services/swarm/manifest.h"
 
 namespace conclave::fuzz {
 namespace {

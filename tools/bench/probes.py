@@ -38,7 +38,7 @@ def one_run(system, measure, settings):
 def fill(system, nodes):
     """Nodes of 100 B until so many are there; the same paths each time. The figures of the run."""
     if system.protocol == "etcd":
-        return system.load(load("create", 64, 16, "--size", "100", "--ops", str(nodes)), 1, 0)
+        return system.load(load("fill", 6, 4, "--size", "100", "--keys", str(nodes)), 1, 0)
     run = system.load(("--workload", "fill", "--nodes", str(nodes), "--size", "100", "--base", "/fill"), 1, 0)
     wait_for_nodes(system, nodes)
     return run

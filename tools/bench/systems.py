@@ -57,12 +57,15 @@ class System:
 
     def load(self, arguments, seconds, warmup):
         """One run of the generator; its JSON as a dict. InvalidRun if it does not count."""
-        command = [*self.generator(), "--servers", self.hosts(), "--watch-pids", ",".join(map(str, self.pids())),
-                   "--seconds", str(seconds), "--warmup", str(warmup), "--json", *arguments]
+        command = self.load_command(arguments, seconds, warmup)
         done = subprocess.run(command, capture_output=True, text=True, timeout=seconds + warmup + LOAD_TIMEOUT_S)
         if done.returncode != 0:
             raise InvalidRun(f"{self.title}: {done.stderr.strip()}\n{self.describe()}")
         return json.loads(done.stdout)
+
+    def load_command(self, arguments: tuple[str, ...], seconds: float, warmup: float) -> list[str]:
+        return [*self.generator(), "--servers", self.hosts(), "--watch-pids", ",".join(map(str, self.pids())),
+                "--seconds", str(seconds), "--warmup", str(warmup), "--json", *arguments]
 
     def generator(self):
         named = os.environ.get("CONCLAVE_BENCH")
@@ -189,11 +192,14 @@ class Etcd(EnsembleSystem):
     def __init__(self):
         super().__init__(EtcdEnsemble())
 
-    def generator(self):
-        program = pathlib.Path(os.environ.get("CONCLAVE_ETCD_LOAD") or conclave_binary().parent / "conclave_etcd_load")
+    def load_command(self, arguments: tuple[str, ...], seconds: float, warmup: float) -> list[str]:
+        program = conclave_binary().parent / "conclave_keys_load"
         if not program.is_file():
-            raise EnsembleError(f"no load program at {program}: run ./dev build release conclave_etcd_load")
-        return [str(program)]
+            raise EnsembleError(f"no load program at {program}: run ./dev build release conclave_keys_load")
+        workloads = {"write": "put", "read": "serializable-read" if "--serializable" in arguments else "read"}
+        return [str(program), "--servers", self.hosts(), "--pids", ",".join(map(str, self.pids())), "--size", "1024",
+                "--measured-ms", str(int(seconds * 1000)), "--warmup-ms", str(int(warmup * 1000)),
+                *(workloads.get(word, word) for word in arguments if word != "--serializable")]
 
 
 class Roofline(System):

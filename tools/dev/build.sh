@@ -43,16 +43,20 @@ build_now() {
   NINJA_STATUS='[%f/%t %es] ' ninja -C "$ROOT/build/$preset" -j "$JOBS" "$@"
 }
 
-# build_server [OPTIONS of `./dev run`]: the program `conclave` alone, and `conclave etcd` if they ask for it. Says how long
-# the first time will take, and how far it is.
+# build_server [OPTIONS of `./dev run`]: builds only the commands for a first cell (FIRST in src/cli/commands.cmake), unless
+# the whole `conclave` has been built before. Says how long the first build will take.
 build_server() {
   local dir="$ROOT/build/release" units
   local -a targets=(conclave)
+  if [[ ! -x $dir/conclave || $(stat -c %Y "$dir/conclave") == 1 ]]; then targets=(conclave_first); fi
   [[ " $* " == *" --etcd "* ]] && targets+=(conclave-etcd)
   configure release || return 1
   if [[ ! -x $dir/conclave ]]; then
-    units="$(ninja -C "$dir" -t commands conclave | grep -c -- ' -c /')"
+    units="$(ninja -C "$dir" -t commands "${targets[@]}" | grep -c -- ' -c /')"
     say "$units sources to compile on $JOBS cores: about $(((units * SECONDS_A_UNIT / JOBS + 59) / 60)) minutes, this once"
   fi
-  NINJA_STATUS='[%p  %e s] ' ninja -C "$dir" -j "$JOBS" "${targets[@]}"
+  NINJA_STATUS='[%p  %e s] ' ninja -C "$dir" -j "$JOBS" "${targets[@]}" || return 1
+  [[ ${targets[0]} == conclave_first ]] || return 0
+  # The old date marks the copy, and makes the next full build replace it.
+  cp --remove-destination "$dir/conclave_first" "$dir/conclave" && touch -d @1 "$dir/conclave"
 }

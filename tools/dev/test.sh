@@ -79,7 +79,7 @@ page_tests() {
 # The test programs of the modules that may have threads (tools/check_layers.py), without those that only simulate.
 threaded_tests() {
   configure tsan >&2 && ctest --test-dir "$ROOT/build/tsan" -N 2>/dev/null | sed -nE 's/^ *Test +#[0-9]+: //p' |
-    grep -E '^(os|client_blocking|server|cli|measure)' | grep -vE '^(cli_(sim|scenario)|measure_(engines|gossip))$'
+    grep -E '^(os|client|server|process|admin|services|sim_lab|measure)' | grep -vE '_core$|^measure_(engines|gossip)$'
 }
 
 # unit_tests PRESET FILTER: every test program of the build, in parallel; counts the cases of each.

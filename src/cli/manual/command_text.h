@@ -1,6 +1,7 @@
 // What a command says of itself. Its help, its man page and the completion of the shell are made of it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,7 @@ struct OptionText {
   bool required = false;
   bool repeated = false;
   std::string help;
+  std::vector<std::string> aliases;
 };
 
 // What stands behind the names. Of an argument the name says it, unless it is one of a few words or has a form.
@@ -35,6 +37,8 @@ struct CommandText {
   std::vector<CommandText> commands;
   std::string more;                                             // what stands below the options
   std::vector<std::pair<std::string, std::string>> exit_codes;  // "0", "done"; what is said of no number has none
+  std::optional<std::string> example;                           // its arguments; none if the command only groups others
+  std::string group;                                            // its heading in the list of commands
   bool has_page = true;                                         // false: another program writes its man page
 };
 

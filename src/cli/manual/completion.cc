@@ -10,6 +10,7 @@ namespace {
 const OptionText* find_option(const CommandText& command, std::string_view name) {
   for (const OptionText& option : command.options) {
     if (std::ranges::find(option.names, name) != option.names.end()) return &option;
+    if (std::ranges::find(option.aliases, name) != option.aliases.end()) return &option;
   }
   return nullptr;
 }

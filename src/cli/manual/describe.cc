@@ -16,21 +16,6 @@ std::vector<std::string> split(std::string_view text, char at) {
   return parts;
 }
 
-// What stands between two signs of CLI11's name of a type: "TEXT:{paxos,raft}", "INT:INT in [1 - 99]".
-std::string_view between(std::string_view text, std::string_view left, char right) {
-  const size_t begin = text.find(left);
-  if (begin == text.npos) return "";
-  text.remove_prefix(begin + left.size());
-  return text.substr(0, text.find(right));
-}
-
-std::vector<std::string> choices_of(const CLI::Option& option, std::string_view type) {
-  const std::string& shown = option.get_option_text();
-  if (shown.empty()) return split(between(type, ":{", '}'), ',');
-  const bool words = std::ranges::all_of(shown, [](char c) { return std::islower(c) != 0 || c == '|'; });
-  return words ? split(shown, '|') : std::vector<std::string>();
-}
-
 // "help (default 3; 1 to 99)"
 std::string with_notes(std::string help, const std::vector<std::string>& notes) {
   if (notes.empty()) return help;
@@ -40,25 +25,59 @@ std::string with_notes(std::string help, const std::vector<std::string>& notes) 
   return fmt::format("{}; {})", help, text);
 }
 
-std::string help_of(const CLI::Option& option, std::string_view type) {
+std::string default_of(const Option& option) {
+  return std::visit(
+      []<class Value>(const Value* value) -> std::string {
+        if constexpr (std::is_same_v<Value, Duration>) {
+          return settings::quantity_text(value->ms(), settings::kMilliseconds);
+        } else {
+          return fmt::format("{}", *value);
+        }
+      },
+      option.target);
+}
+
+std::string help_of(const Option& option) {
   std::vector<std::string> notes;
-  const std::string standard = option.get_default_str();
-  if (!standard.empty()) notes.push_back("default " + standard);
-  if (const std::string_view range = between(type, " in [", ']'); !range.empty()) {
-    std::string words(range);
-    if (const size_t dash = words.find(" - "); dash != words.npos) words.replace(dash, 3, " to ");
-    notes.push_back(words);
-  }
-  if (!option.get_envname().empty()) notes.push_back("or " + option.get_envname());
-  if (option.get_required() && !option.get_positional()) notes.emplace_back("required");
+  if (option.shows_default && !default_of(option).empty()) notes.push_back("default " + default_of(option));
+  if (option.bounds) notes.push_back(option.range_text());
+  if (option.bare_unit) notes.push_back(fmt::format("unit {} if omitted", option.bare_unit->name));
+  if (!option.variable.empty()) notes.push_back("or " + option.variable);
+  if (option.is_required && !option.is_positional()) notes.emplace_back("required");
   std::vector<std::string> others;
-  for (const CLI::Option* other : option.get_excludes()) {
-    const bool told = option.get_description().find(other->get_name()) != std::string::npos;
-    if (!told) others.push_back(other->get_name());
+  for (const Option* other : option.excluded) {
+    if (!option.help.contains(other->name())) others.push_back(other->name());
   }
-  std::ranges::sort(others);  // CLI11 has them in the order of their addresses
+  std::ranges::sort(others);
   if (!others.empty()) notes.push_back(fmt::format("not with {}", fmt::join(others, ", ")));
-  return with_notes(option.get_description(), notes);
+  if (!option.aliases.empty()) notes.push_back(fmt::format("alias {}", fmt::join(option.aliases, ", ")));
+  return with_notes(option.help, notes);
+}
+
+std::string value_name_of(const Option& option) {
+  if (option.is_flag() || !option.value.empty()) return option.value;
+  if (!option.allowed.empty()) return fmt::to_string(fmt::join(option.allowed, "|"));
+  if (option.must_exist) return "FILE";
+  if (option.bare_unit && option.bare_unit->dimension == settings::Dimension::size) return "SIZE";
+  if (option.bare_unit || std::holds_alternative<Duration*>(option.target)) return "DURATION";
+  const bool is_text = std::holds_alternative<std::string*>(option.target) ||
+                       std::holds_alternative<std::vector<std::string>*>(option.target);
+  return is_text ? "TEXT" : "N";
+}
+
+OptionText describe_option(const Option& option) {
+  const std::string value = value_name_of(option);
+  const bool may_be_file = value.starts_with("FILE") || value == "TEXT";
+  return {.names = {option.names.rbegin(), option.names.rend()},
+          .value = value,
+          .choices = option.allowed,
+          .kind = may_be_file      ? ValueKind::file
+                  : value == "DIR" ? ValueKind::directory
+                                   : ValueKind::other,
+          .required = option.is_required,
+          .repeated = option.is_repeatable(),
+          .help = help_of(option),
+          .aliases = option.aliases};
 }
 
 // Takes "Exit codes: ..." out of a footer.
@@ -72,7 +91,7 @@ std::vector<std::pair<std::string, std::string>> take_exit_codes(std::string* fo
     ++end;
   }
   std::string text = footer->substr(begin + kBegin.size(), end - begin - kBegin.size());
-  footer->erase(begin, end + 1 - begin);
+  footer->erase(begin, end + (footer->compare(end, 2, ". ") == 0 ? 2 : 1) - begin);
   std::ranges::replace(text, '\n', ' ');
   std::vector<std::pair<std::string, std::string>> codes;
   for (std::string_view part : split(text, ';')) {
@@ -86,51 +105,19 @@ std::vector<std::pair<std::string, std::string>> take_exit_codes(std::string* fo
 
 }  // namespace
 
-OptionText describe(const CLI::Option& option) {
-  OptionText text;
-  if (option.get_positional()) {
-    text.names = {option.get_name(true)};
-  } else {
-    for (const std::string& name : option.get_snames()) text.names.push_back("-" + name);
-    for (const std::string& name : option.get_lnames()) text.names.push_back("--" + name);
+CommandText describe(const CommandLine& command, Audience audience) {
+  CommandText text = describe_usage(command.name, command.summary, command.footer);
+  if (command.run) text.example = command.example;
+  if (command.parses_itself) return text;
+  text.options = {{.names = {"-h", "--help"}, .help = "print this help and exit"}};
+  for (const Option& option : command.options) {
+    if (!option.is_hidden) (option.is_positional() ? text.arguments : text.options).push_back(describe_option(option));
   }
-  const std::string type = option.get_type_name();
-  text.help = help_of(option, type);
-  text.required = option.get_required();
-  if (option.get_items_expected_max() == 0) return text;
-
-  text.repeated = option.get_expected_max() == CLI::detail::expected_max_vector_size;
-  text.choices = choices_of(option, type);
-  // What is checked to be a file is "TEXT:FILE".
-  const std::string base = type.ends_with(":FILE") ? "FILE" : type.substr(0, type.find(':'));
-  if (!option.get_option_text().empty()) {
-    text.value = option.get_option_text();
-  } else if (!text.choices.empty()) {
-    text.value = fmt::format("{}", fmt::join(text.choices, "|"));
-  } else {
-    const bool number = base == "INT" || base == "UINT" || base == "FLOAT";
-    text.value = number ? "N" : base;
-    // Nobody has said what it is: it may be a file.
-    if (base == "FILE" || base == "TEXT") text.kind = ValueKind::file;
-    if (base == "DIR") text.kind = ValueKind::directory;
+  if (command.rest != nullptr) {  // the footer documents its subcommands, and one argument may precede them
+    if (audience == Audience::person) return text;
+    text.arguments = {{.names = {"argument"}}};
   }
-  return text;
-}
-
-CommandText describe(const CLI::App& app) {
-  CommandText text;
-  text.name = app.get_name();
-  text.what = app.get_description();
-  for (const CLI::Option* option : app.get_options()) {
-    if (option->get_group().empty()) continue;  // hidden
-    (option->get_positional() ? text.arguments : text.options).push_back(describe(*option));
-  }
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
-    text.commands.push_back(describe(*command));
-  }
-  std::string footer = app.get_footer();
-  text.exit_codes = take_exit_codes(&footer);
-  text.more = trimmed(footer, " \n");
+  for (const CommandLine& below : command.subcommands) text.commands.push_back(describe(below, audience));
   return text;
 }
 

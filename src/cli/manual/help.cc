@@ -1,71 +1,79 @@
 #include "cli/manual/help.h"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <memory>
-#include <sstream>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 #include "base/printing/layout.h"
-#include "base/printing/printable.h"
-#include "cli/manual/describe.h"
-#include "settings/spelling/near.h"
 
 namespace conclave::cli {
 namespace {
 
-size_t screen_width() {
-  winsize size{};
-  const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
-  return known ? std::max<size_t>(size.ws_col, kScreenWidth / 2) : kScreenWidth;
+constexpr size_t kOptionColumn = 26, kCommandColumn = 10;
+
+std::string help_row(std::string_view left, std::string_view right, size_t column) {
+  if (left.size() <= column) return fmt::format("  {:{}}  {}\n", left, column, right);
+  return fmt::format("  {}\n  {:{}}  {}\n", left, "", column, right);
 }
 
-class WrappingFormatter final : public CLI::Formatter {
- public:
-  std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override {
-    return wrapped(CLI::Formatter::make_help(app, std::move(name), mode), screen_width());
+std::string option_rows(std::string_view title, const std::vector<OptionText>& options) {
+  std::string out = options.empty() ? "" : fmt::format("\n{}:\n", title);
+  for (const OptionText& option : options) {
+    const std::string value = shown_value(option);
+    out += help_row(fmt::format("{}{}{}", fmt::join(option.names, ","), value.empty() ? "" : " ", value), option.help,
+                    kOptionColumn);
   }
-
-  std::string make_option(const CLI::Option* option, bool /*is_positional*/) const override {
-    const OptionText text = describe(*option);
-    const std::string value = shown_value(text);
-    const std::string left = fmt::format("{}{}{}", fmt::join(text.names, ","), value.empty() ? "" : " ", value);
-    std::ostringstream out;
-    CLI::detail::format_help(out, left, text.help, column_width_);
-    return out.str();
-  }
-};
-
-// ": did you mean --servers?" for the first option that nothing takes.
-std::string hint_on_options(const CLI::App* app) {
-  const std::vector<std::string> left = app->remaining(/*recurse=*/true);
-  const auto mistyped = std::ranges::find_if(left, [](const std::string& word) { return word.starts_with("--"); });
-  if (mistyped == left.end()) return "";
-  while (!app->get_subcommands().empty()) app = app->get_subcommands().front();
-  std::vector<std::string> options;
-  for (const CLI::Option* option : app->get_options()) {
-    for (const std::string& name : option->get_lnames()) options.push_back("--" + name);
-  }
-  return settings::hint_on_name(*mistyped, std::vector<std::string_view>(options.begin(), options.end()));
+  return out;
 }
 
-std::string failure_text(const CLI::App* app, const CLI::Error& error) {
-  std::string path = app->get_name();
-  for (const CLI::App* at = app; !at->get_subcommands().empty();) {
-    at = at->get_subcommands().front();
-    path += " " + at->get_name();
+std::string command_rows(const std::vector<CommandText>& commands) {
+  std::string out;
+  std::string_view group;
+  for (const CommandText& command : commands) {
+    if (out.empty() || command.group != group)
+      out += fmt::format("\n{}:\n", command.group.empty() ? "Commands" : command.group);
+    group = command.group;
+    out += help_row(command.name, command.what, kCommandColumn);
   }
-  return fmt::format("{0}: {1}{2}\nRun {0} --help for more.\n", path, printable_lines(error.what()),
-                     printable(hint_on_options(app)));
+  return out;
+}
+
+std::string usage_line(const CommandText& command, std::string_view path) {
+  std::string out = fmt::format("Usage: {} [OPTIONS]", path);
+  for (const OptionText& argument : command.arguments) {
+    const std::string name = argument.names.front() + (argument.repeated ? "..." : "");
+    out += argument.required ? " " + name : " [" + name + "]";
+  }
+  if (!command.commands.empty()) out += command.example ? " [COMMAND]" : " COMMAND";
+  return out + "\n";
 }
 
 }  // namespace
 
-void prepare_help(CLI::App& app) {
-  app.formatter(std::make_shared<WrappingFormatter>());
-  app.failure_message(failure_text);
+std::string examples_text(const CommandText& command, std::string_view path, size_t width) {
+  std::string out;
+  if (command.example) {
+    std::string line = fmt::format("  {}{}{}", path, command.example->empty() ? "" : " ", *command.example);
+    while (line.size() > width) {
+      const size_t option = line.rfind(" --", width - 2);
+      if (option == line.npos || option < line.find_first_not_of(' ')) break;
+      out += line.substr(0, option) + " \\\n";
+      line.replace(0, option, "   ");
+    }
+    out += line + "\n";
+  }
+  for (const CommandText& below : command.commands)
+    out += examples_text(below, fmt::format("{} {}", path, below.name), width);
+  return out;
+}
+
+std::string help_text(const CommandText& command, std::string_view path, size_t width) {
+  std::string out = command.what + "\n" + usage_line(command, path) + command_rows(command.commands) +
+                    option_rows("Arguments", command.arguments) + option_rows("Options", command.options);
+  if (!command.more.empty()) out += "\n" + command.more + "\n";
+  if (!command.exit_codes.empty()) out += "\nExit codes:\n";
+  for (const auto& [code, meaning] : command.exit_codes) out += help_row(code, meaning, 3);
+  const std::string examples = examples_text(command, path, width);
+  return wrapped(out, width) + (examples.empty() ? "" : "\nExamples:\n" + examples);
 }
 
 }  // namespace conclave::cli

@@ -7,6 +7,7 @@
 
 #include "base/codec/text.h"
 #include "base/printing/layout.h"
+#include "cli/manual/help.h"
 
 namespace conclave::cli {
 namespace {
@@ -129,10 +130,11 @@ std::string page_text(const std::string& name, const std::string& path, const Co
       if (!contains(options, option)) options.push_back(option);
     }
   }
-  std::string commands;
+  std::string commands, group;
   std::vector<std::string> others;
   for (const CommandText& part : parts) {
     if (program) {
+      if (std::exchange(group, part.group) != part.group) commands += fmt::format(".SS {}\n", roff_text(part.group));
       commands += item(bold(part.name), part.what);
       others.push_back(fmt::format("{}(1)", bold(name + "-" + part.name)));
     } else {
@@ -154,6 +156,7 @@ std::string page_text(const std::string& name, const std::string& path, const Co
          section("SYNOPSIS", synopsis(path, command) + "\n") + section("DESCRIPTION", paragraphs(command.more)) +
          section("COMMANDS", commands) + section("OPTIONS", options_text(command.arguments) + options_text(options)) +
          section("EXIT STATUS", codes) + section("ENVIRONMENT", environment(command)) +
+         section("EXAMPLES", program ? "" : paragraphs(examples_text(command, path, kLiteralWidth))) +
          section("SEE ALSO", fmt::format("{}\n", fmt::join(others, ",\n")));
 }
 

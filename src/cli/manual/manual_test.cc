@@ -1,8 +1,9 @@
-#include <CLI/CLI.hpp>
 #include <gmock/gmock.h>
 
+#include "cli/command/command_line.h"
 #include "cli/manual/completion.h"
 #include "cli/manual/describe.h"
+#include "cli/manual/help.h"
 #include "cli/manual/man_page.h"
 
 namespace conclave::cli::manual_test {
@@ -17,29 +18,29 @@ using Words = std::vector<std::string>;
 
 // A program with one of everything.
 struct Program {
-  CLI::App app{"A program", "prog"};
+  CommandLine app{.name = "prog", .summary = "A program"};
   std::string text, file, mode, id;
   int number = 0;
   bool only = false;
   Words many;
 
   Program() {
-    CLI::App* server = app.add_subcommand("server", "run a server");
-    server->add_option("--config,-c", file, "its configuration")->type_name("FILE");
-    server->add_option("--mode", mode, "which one (default fast)")->check(CLI::IsMember({"fast", "safe"}));
-    server->add_option("--timeout", number, "in ms")->check(CLI::Range(1, 99))->envname("CONCLAVE_TIMEOUT");
+    CommandLine* server = app.add_subcommand("server", "run a server");
+    server->add_option("--config,-c", file, "its configuration")->value_name("FILE");
+    server->add_option("--mode", mode, "which one (default fast)")->choices({"fast", "safe"});
+    server->add_option("--timeout", number, "in ms")->range(1, 99)->environment("CONCLAVE_TIMEOUT");
     server->add_flag("--check", only, "look only");
-    server->footer(
-        "More in docs/x.md. Exit codes: 0 done; 3 the disk\nfailed (badly); other ones. SIGHUP is a signal.");
-    CLI::App* member = app.add_subcommand("member", "members");
+    server->footer =
+        "More in docs/x.md. Exit codes: 0 done; 3 the disk\nfailed (badly); other ones. SIGHUP is a signal.";
+    CommandLine* member = app.add_subcommand("member", "members");
     for (const char* name : {"add", "remove"}) {
-      CLI::App* part = member->add_subcommand(name, "one of them");
-      part->add_option("--server", text, "whom to ask")->option_text("HOST[:PORT],...");
-      part->add_option("id", id, "its number")->required()->type_name("ID");
+      CommandLine* part = member->add_subcommand(name, "one of them");
+      part->add_option("--server", text, "whom to ask")->value_name("HOST[:PORT],...");
+      part->add_option("id", id, "its number")->required()->value_name("ID");
     }
-    CLI::App* run = app.add_subcommand("run", "-- COMMAND");
-    run->add_option("name", text, "of a node")->type_name("NODE");
-    app.add_subcommand("check", "files")->add_option("paths", many, "to look at")->type_name("FILE");
+    CommandLine* run = app.add_subcommand("run", "-- COMMAND");
+    run->add_option("name", text, "of a node")->value_name("NODE");
+    app.add_subcommand("check", "files")->add_option("paths", many, "to look at")->value_name("FILE");
   }
 
   Completion complete(std::string_view line) const { return complete_line(describe(app), line); }
@@ -75,7 +76,7 @@ TEST(Describe, TakesExitCodesOutOfTheFooter) {
   const CommandText server = describe(program.app).commands.front();
   EXPECT_THAT(server.exit_codes,
               ElementsAre(Pair("0", "done"), Pair("3", "the disk failed (badly)"), Pair("", "other ones")));
-  EXPECT_EQ(server.more, "More in docs/x.md.  SIGHUP is a signal.");
+  EXPECT_EQ(server.more, "More in docs/x.md. SIGHUP is a signal.");
 }
 
 TEST(Describe, FindsOptionsInAUsage) {
@@ -85,6 +86,11 @@ TEST(Describe, FindsOptionsInAUsage) {
   EXPECT_THAT(command.options[0].names, ElementsAre("--all"));
   EXPECT_EQ(command.options[0].value, "");
   EXPECT_EQ(command.options[1].kind, ValueKind::file);
+}
+
+TEST(Help, BreaksALongExampleBetweenOptions) {
+  const CommandText command{.example = "--first one --second two"};
+  EXPECT_EQ(examples_text(command, "prog", 22), "  prog --first one \\\n    --second two\n");
 }
 
 TEST(TypedWords, AreCutAsAShellCutsThem) {
@@ -143,7 +149,7 @@ TEST(ManPage, WhatAllPartsTakeStandsThereOnce) {
 
 TEST(ManPage, KeepsLinesThatAreLaidOut) {
   Program program;
-  program.app.footer("To begin:\n  bash  x\n  zsh   y\nand so on");
+  program.app.footer = "To begin:\n  bash  x\n  zsh   y\nand so on";
   EXPECT_THAT(program.page("prog"), HasSubstr("To begin:\n.PP\n.nf\n  bash  x\n  zsh   y\n.fi\n.PP\nand so on\n"));
   EXPECT_THAT(program.page("prog"), Not(HasSubstr("\n\n")));
 }

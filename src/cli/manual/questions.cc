@@ -37,21 +37,13 @@ constexpr std::pair<const char*, const char*> kScripts[] = {
 
 }  // namespace
 
-bool is_question(int argc, char** argv) {
-  return argc == 3 && (argv[1] == kCompleteWord || argv[1] == kManualWord);
-}
-
-int answer_question(const CommandText& program, char** argv) {
-  if (argv[1] == kCompleteWord) {
-    fmt::print("{}", to_string(complete_line(program, argv[2])));
-    return 0;
-  }
-  const fs::path share = argv[2];
+int write_manual(const CommandText& program, const std::string& directory) {
+  const fs::path share = directory;
   bool good = true;
   for (const ManPage& page : man_pages(program, CONCLAVE_VERSION)) {
     good = good && write(share / "man/man1" / (page.name + ".1"), page.text);
   }
-  if (program.has_page && program.name == "conclave") {
+  if (program.has_page) {
     for (const auto& [shell, path] : kScripts) good = good && write(share / path, completion_script(shell));
   }
   return good ? 0 : 1;

@@ -1,9 +1,11 @@
-// What the build and the shells ask a program about itself. These words are no commands, so no help shows them.
+// Hidden arguments with which shells, the build and the tests ask a program about itself.
 //
-//   conclave __complete LINE     how the line may go on (completion.h)
-//   conclave __manual DIRECTORY  writes man pages and completion there, as they stand below share/
+//   conclave __complete LINE     prints how the line may continue (completion.h)
+//   conclave __manual DIRECTORY  writes man pages and completion scripts there, as they are laid out below share/
+//   conclave __examples          checks that the example of every command parses
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "cli/manual/command_text.h"
@@ -12,9 +14,9 @@ namespace conclave::cli {
 
 inline constexpr std::string_view kCompleteWord = "__complete";
 inline constexpr std::string_view kManualWord = "__manual";
+inline constexpr std::string_view kExamplesWord = "__examples";
 
-bool is_question(int argc, char** argv);
-// The exit code. REQUIRES: is_question.
-int answer_question(const CommandText& program, char** argv);
+// Returns the exit code.
+int write_manual(const CommandText& program, const std::string& directory);
 
 }  // namespace conclave::cli

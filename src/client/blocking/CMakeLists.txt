@@ -1,2 +1,1 @@
 conclave_module(client/blocking DEPS client/recipes client/chubby os env base LIBS Threads::Threads)
-add_subdirectory(tls)

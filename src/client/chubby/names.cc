@@ -14,8 +14,11 @@ constexpr std::string_view kPrefix = "/ls/";
 constexpr std::string_view kLocal = "local";
 
 Outcome<std::string> checked_path(std::string path) {
-  const bool formed = path == "/" || (path.starts_with('/') && !path.ends_with('/') && !path.contains("//"));
-  if (!formed) return failed(CallCode::bad_argument, fmt::format("not a name: {}", path));
+  const std::string_view rule = !path.starts_with('/')                   ? "begin with /"
+                                : path.contains("//")                    ? "not contain //"
+                                : path.size() > 1 && path.ends_with('/') ? "not end with /"
+                                                                         : "";
+  if (!rule.empty()) return failed(CallCode::bad_argument, fmt::format("not a name: {}; a name must {}", path, rule));
   if (path.size() > wire::kPathBytesMax)
     return failed(CallCode::bad_argument, fmt::format("a name of {} bytes", path.size()));
   return path;

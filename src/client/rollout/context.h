@@ -1,5 +1,5 @@
 // What a follower, a seed or a controller needs from its process: the cell, the loop, and a place for its output.
-// cli/rollout/terminal.h implements it for real processes, and sim/rollout for simulated ones. Loop thread only.
+// admin/rollout/terminal.h implements it for real processes, and sim/rollout for simulated ones. Loop thread only.
 #pragma once
 
 #include <functional>

@@ -74,6 +74,8 @@ class Client {
   void begin_backup(Completion<void> done);
   // Part of it, from the server that was asked. Where nobody has read for a minute, or to the end, it is over.
   void read_backup(int64_t offset, int32_t size, Completion<BackupPart> done);
+  // Asks the master of a Conclave cell, which must be the server of this session, to hand over to another voter.
+  void transfer_mastership(int64_t to, Completion<void> done);
   // Has a server of Conclave report every transaction that changes a node at or below `path`, in order with the
   // replies. That ends with the connection. Answers which cell it is; ZooKeeper and earlier releases answer
   // `unimplemented` and close the connection.

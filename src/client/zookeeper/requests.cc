@@ -228,6 +228,10 @@ void Client::reconfig(const MemberChange& change, Completion<NodeData> done) {
          reading<NodeData>(std::move(done), read_node));
 }
 
+void Client::transfer_mastership(int64_t to, Completion<void> done) {
+  submit(OpCode::transfer, TransferRequest{.to = to}, reading<void>(std::move(done), [](Reader*) {}));
+}
+
 void Client::begin_backup(Completion<void> done) {
   submit(OpCode::backup, BackupRequest{},
          reading<void>(std::move(done), [](Reader* in) { in->get<BackupResponse>(); }));

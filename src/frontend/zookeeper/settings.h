@@ -110,6 +110,8 @@ struct Settings {
   std::function<ProcessFigures()> process_figures;              // empty: zeroes
   // The answer to the word `past`, with what came behind it; empty: there is no such word.
   std::function<std::string(std::string_view question)> past;
+  // Begins to transfer the mastership; empty: this server cannot.
+  std::function<Result<>(ReplicaId to)> hand_over;
   // What mntr and cell tell of the other front ends of this process; empty: nothing.
   std::function<std::vector<std::pair<std::string_view, uint64_t>>()> other_figures;
 };

@@ -1,4 +1,4 @@
-conclave_module(measure/bench DEPS client/blocking/tls security/tls os base LIBS fmt::fmt)
+conclave_module(measure/bench DEPS settings client/blocking/tls security/tls os base LIBS fmt::fmt)
 
 # The load generator alone, for measuring other servers of the same protocol without a Conclave build.
 add_executable(conclave_bench standalone/main.cc)

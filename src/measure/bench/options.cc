@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/codec/text.h"
+#include "settings/spelling/units.h"
 
 namespace conclave::measure::bench {
 namespace {
@@ -20,6 +21,15 @@ Result<> read_number(std::string_view option, std::string_view text, T low, T hi
   }
   *out = *value;
   return {};
+}
+
+// Like read_number(), but `text` may have a unit. A bare number, the limits and the result count in `unit`.
+template <class T>
+Result<> read_quantity(std::string_view option, std::string_view text, settings::Unit unit, T low, T high, T* out) {
+  const auto amount = settings::parse_quantity(text, {.dimension = unit.dimension});
+  if (!amount) return read_number(option, text, low, high, out);
+  return read_number(option, fmt::to_string(static_cast<double>(*amount) / static_cast<double>(unit.factor)), low, high,
+                     out);
 }
 
 Result<> parse_servers(std::string_view text, std::vector<Server>* out) {
@@ -98,31 +108,34 @@ struct BlowOptions {
 Result<> parse_option(std::string_view name, std::string_view value, Options* out, BlowOptions* blow) {
   if (name == "--servers") return parse_servers(value, &out->servers);
   if (name == "--tls-ca") return out->tls_files.authorities = value, Result<>();
-  if (name == "--tls-cert") return out->tls_files.certificate = value, Result<>();
-  if (name == "--tls-key") return out->tls_files.key = value, Result<>();
+  if (name == "--client-cert" || name == "--tls-cert") return out->tls_files.certificate = value, Result<>();
+  if (name == "--client-key" || name == "--tls-key") return out->tls_files.key = value, Result<>();
   if (name == "--pin") return parse_pin(value, &out->pinned);
   if (name == "--workload") return parse_workload(value, &out->workload);
   if (name == "--mix") return parse_mix(value, out);
   if (name == "--connections") return read_number<uint32_t>(name, value, 1, 50'000, &out->connections);
   if (name == "--outstanding") return read_number<uint32_t>(name, value, 1, 4096, &out->outstanding);
   if (name == "--rate") return read_number<double>(name, value, 1, 10'000'000, &out->rate);
-  if (name == "--size") return read_number<uint32_t>(name, value, 8, 1'000'000, &out->size_bytes);
+  if (name == "--size") return read_quantity<uint32_t>(name, value, settings::kBytes, 8, 1'000'000, &out->size_bytes);
   if (name == "--keys") return read_number<uint32_t>(name, value, 1, 10'000'000, &out->keys);
   if (name == "--nodes") return read_number<uint32_t>(name, value, 1, 100'000'000, &out->nodes);
   if (name == "--rounds") return read_number<uint32_t>(name, value, 1, 100'000, &out->rounds);
-  if (name == "--seconds") return read_number<double>(name, value, 0.1, 3600, &out->seconds);
-  if (name == "--warmup") return read_number<double>(name, value, 0, 600, &out->warmup_seconds);
+  if (name == "--seconds") return read_quantity<double>(name, value, settings::kSeconds, 0.1, 3600, &out->seconds);
+  if (name == "--warmup") return read_quantity<double>(name, value, settings::kSeconds, 0, 600, &out->warmup_seconds);
   if (name == "--ops") return read_number<uint64_t>(name, value, 1, 1'000'000'000, &out->operations);
-  if (name == "--session-timeout") return read_number<uint32_t>(name, value, 1000, 600'000, &out->session_timeout_ms);
-  if (name == "--request-timeout") return read_number<uint32_t>(name, value, 10, 60'000, &out->request_timeout_ms);
-  if (name == "--at") return read_number<double>(name, value, 0, 3600, &blow->at_s.emplace());
+  if (name == "--session-timeout")
+    return read_quantity<uint32_t>(name, value, settings::kMilliseconds, 1000, 600'000, &out->session_timeout_ms);
+  if (name == "--request-timeout")
+    return read_quantity<uint32_t>(name, value, settings::kMilliseconds, 10, 60'000, &out->request_timeout_ms);
+  if (name == "--at") return read_quantity<double>(name, value, settings::kSeconds, 0, 3600, &blow->at_s.emplace());
   if (name == "--signal") return parse_signal(value, &blow->signal);
   if (name == "--victim") return read_number<int>(name, value, 2, 1 << 30, &blow->victim);
   if (name == "--seed") return read_number<uint64_t>(name, value, 0, UINT64_MAX, &out->seed);
   if (name == "--watch-pids") return parse_pids(value, &out->watch_pids);
   if (name == "--base") return parse_base(value, &out->base);
   if (name == "--svg") return out->svg_file = value, Result<>();
-  if (name == "--interval") return read_number<uint32_t>(name, value, 10, 60'000, &out->interval_ms);
+  if (name == "--interval")
+    return read_quantity<uint32_t>(name, value, settings::kMilliseconds, 10, 60'000, &out->interval_ms);
   return fail(ErrorKind::invalid_argument, fmt::format("{}: no such option (try --help)", name));
 }
 
@@ -241,8 +254,8 @@ failover
 
 TLS, also by CONCLAVE_TLS_CA, CONCLAVE_TLS_CERT and CONCLAVE_TLS_KEY
   --tls-ca FILE      speak it, and trust servers that have a certificate of these authorities
-  --tls-cert FILE    the certificate to show, where servers want one
-  --tls-key FILE     its private key, if that is in a file of its own
+  --client-cert FILE the certificate to show, where servers want one
+  --client-key FILE  its private key, if that is in a file of its own
 
 what to report
   --watch-pids P,..  processes on this machine whose CPU time and memory to report. When there are as many as servers,

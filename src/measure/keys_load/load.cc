@@ -6,12 +6,10 @@
 #include <utility>
 
 #include "base/random.h"
-#include "measure/etcd_load/lane.h"
+#include "measure/keys_load/lane.h"
 
 namespace conclave::measure::keys_load {
 namespace {
-
-using etcd_load::Lane;
 
 constexpr size_t kConnectsAtOnce = 64;
 constexpr size_t kFillBatch = 100;
@@ -56,6 +54,8 @@ class Load {
       }
       issue_all();
     });
+    std::ranges::sort(revisions_);
+    if (std::ranges::adjacent_find(revisions_) != revisions_.end()) give_up("two puts have the same revision");
     return figures_;
   }
 
@@ -192,8 +192,9 @@ class Load {
     if (is_preparing) return put(caller, caller.prepared++);
     if (is_fill) return fill(caller);
     const auto key = static_cast<size_t>(random_.below(keys));
-    if (options_.workload == Workload::read || options_.workload == Workload::serializable_read)
-      return read(caller, key);
+    if (options_.workload == Workload::create) caller.lane.keys()[key].name = fmt::format("{}{:07}", base_, filled_++);
+    const bool is_read = options_.workload == Workload::read || options_.workload == Workload::serializable_read;
+    if (is_read || (options_.workload == Workload::mixed && random_.below(3) > 0)) return read(caller, key);
     caller.awaited += is_own_watch() ? 1 : options_.watchers;
     caller.event_revision = 0;
     put(caller, key);
@@ -226,6 +227,7 @@ class Load {
       int64_t& seen = seen_[caller.lane.connection()];
       seen = std::max(seen, response.header.revision);
       require(caller.lane.check_put(response.header.revision));
+      revisions_.push_back(response.header.revision);
       on_part_done(caller);
     });
   }
@@ -234,7 +236,7 @@ class Load {
     caller.lane.begin_read(key);
     keys::RangeRequest request;
     request.key = caller.lane.key().name;
-    request.serializable = options_.workload == Workload::serializable_read;
+    request.serializable = options_.workload != Workload::read;
     const auto take = [this, &caller](const keys::RangeResponse& response) {
       if (response.kvs.size() != 1)
         give_up(fmt::format("{} values of {}", response.kvs.size(), caller.lane.key().name));
@@ -264,6 +266,7 @@ class Load {
   std::vector<std::unique_ptr<Link>> links_;  // of callers, then of watchers
   std::vector<int64_t> watched_;              // the revision of each watcher's last event
   std::vector<int64_t> seen_;                 // the highest revision answered on each link of callers
+  std::vector<int64_t> revisions_;            // of all puts
   std::vector<Caller> callers_;
   Phase phase_ = Phase::connect;
   size_t connected_ = 0, under_way_ = 0, filled_ = 0;

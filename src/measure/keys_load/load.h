@@ -16,6 +16,8 @@ enum class Workload : uint8_t {
   put,                // to keys that exist
   read,               // linearizable, of one key
   serializable_read,  // likewise, answered by the member alone
+  mixed,              // two serializable reads for each put
+  create,             // puts of new keys
   fill,               // `keys` new keys, in transactions of 100 puts
   watch_one,          // all watch one key; an operation is a put, and ends when the last has its event
   watch_own,          // each watches a prefix of its own; an operation is a put, and ends when its event has come

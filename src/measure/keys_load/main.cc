@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: conclave_keys_load --servers HOST:PORT,... [OPTION VALUE]...\n"
-    "  --workload     put (default), read, serializable-read, fill, watch-one or watch-own\n"
+    "  --workload     put (default), read, serializable-read, mixed, create, fill, watch-one or watch-own\n"
     "  --protocol     grpc (default) or json\n"
     "  --connections  that put or read (1), with --outstanding calls on each (1; always so with JSON)\n"
     "  --watchers     each with a connection of its own; watch-one has one call at a time, watch-own at most as many\n"
@@ -24,8 +24,8 @@ constexpr std::string_view kUsage =
     "exit codes: 0 the run is valid; 1 an answer was wrong or a call failed; 2 bad arguments\n";
 
 // In the order of Workload.
-constexpr auto kWorkloads =
-    std::to_array<std::string_view>({"put", "read", "serializable-read", "fill", "watch-one", "watch-own"});
+constexpr auto kWorkloads = std::to_array<std::string_view>(
+    {"put", "read", "serializable-read", "mixed", "create", "fill", "watch-one", "watch-own"});
 
 template <class T, class Parse>
 bool take_list(std::string_view text, const Parse& parse, std::vector<T>* list) {

@@ -50,7 +50,7 @@ ProgramStart::ProgramStart(const std::string& program, std::vector<std::string> 
 ProgramStart::ProgramStart(const std::string& program, char** argv) : ProgramStart(program, words_of(argv)) {}
 
 void ProgramStart::exec() const {
-  execv(file(), argv());
+  execv(file_.c_str(), argv_.data());
 }
 
 }  // namespace conclave::os

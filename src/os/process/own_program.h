@@ -12,7 +12,7 @@ namespace conclave::os {
 // An absolute path; empty if it is not known.
 std::string own_program();
 
-// The arguments of execv() or posix_spawn(). Construct it before fork(), because that allocates memory.
+// The arguments of execv() or spawn().
 class ProgramStart {
  public:
   // An empty `program` is the running one. `arguments` begin with argv[0].
@@ -21,8 +21,8 @@ class ProgramStart {
   ProgramStart(const ProgramStart&) = delete;
   ProgramStart& operator=(const ProgramStart&) = delete;
 
-  const char* file() const { return file_.c_str(); }
-  char* const* argv() const { return argv_.data(); }
+  const std::string& file() const { return file_; }
+  const std::vector<std::string>& arguments() const { return arguments_; }
   // Returns only if it failed, and errno says why.
   void exec() const;
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/log.h"
+#include "process/watched_files.h"
 #include "server/login/accounts_file.h"
-#include "server/watched_files.h"
 #include "state/keys/users.h"
 
 namespace conclave::server {
@@ -63,7 +63,7 @@ void RootReset::retry(const std::string& problem) {
   if (std::exchange(problem_, problem) != problem && !problem.empty()) {
     log::error("etcd", "cannot complete the reset of root's password; retrying", {{"reason", problem}});
   }
-  timer_ = executor_.schedule(kLookEvery, [this] { look(); });
+  timer_ = executor_.schedule(process::kLookEvery, [this] { look(); });
 }
 
 }  // namespace conclave::server

@@ -41,6 +41,7 @@ class List {
     summary(name, "_sum", milliseconds(times.sum), help);
     summary(name, "_count", times.count, help);
   }
+  void append(const std::vector<Metric>& more) { metrics_.insert(metrics_.end(), more.begin(), more.end()); }
   std::vector<Metric> take() { return std::move(metrics_); }
 
  private:
@@ -136,11 +137,7 @@ void add_process(const Figures& figures, const ProcessUsage& process, List& list
   list.gauge("uptime", figures.uptime.ms(), "Time since the start of the server, in ms");
   list.gauge("open_file_descriptor_count", process.files.file_descriptors_open, "Open files, sockets included");
   list.gauge("max_file_descriptor_count", process.files.file_descriptors_max, "Files that may be open");
-  list.gauge("process_open_fds", process.files.file_descriptors_open, "Open files, sockets included");
-  list.gauge("process_max_fds", process.files.file_descriptors_max, "Files that may be open");
-  list.counter("process_cpu_seconds_total", process.cpu_seconds, "Processor time used, in seconds");
-  list.gauge("process_resident_memory_bytes", process.resident_bytes, "Memory in use");
-  list.gauge("process_virtual_memory_bytes", process.virtual_bytes, "Address space in use");
+  list.append(usage_metrics(process.usage, process.files.file_descriptors_open, process.files.file_descriptors_max));
 }
 
 void add_digests(const replica::DigestStatus& digests, List& list) {
@@ -203,11 +200,6 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
   }
 }
 
-std::string_view type_of(Kind kind) {
-  if (kind == Kind::histogram) return "histogram";
-  return kind == Kind::gauge ? "gauge" : kind == Kind::counter ? "counter" : "summary";
-}
-
 }  // namespace
 
 std::vector<Metric> metrics_of(const Figures& figures, const ProcessUsage& process) {
@@ -219,27 +211,6 @@ std::vector<Metric> metrics_of(const Figures& figures, const ProcessUsage& proce
   add_digests(figures.replica.digests, list);
   add_own(figures, process, list);
   return list.take();
-}
-
-std::string prometheus_text(const std::vector<Metric>& metrics) {
-  std::string out;
-  const auto to = std::back_inserter(out);
-  std::string_view last;
-  for (const Metric& metric : metrics) {
-    if (metric.name != last) {
-      fmt::format_to(to, "# HELP {0} {1}\n# TYPE {0} {2}\n", metric.name, metric.help, type_of(metric.kind));
-      last = metric.name;
-    }
-    fmt::format_to(to, "{}{}", metric.name, metric.part);
-    if (!metric.labels.empty()) fmt::format_to(to, "{{{}}}", metric.labels);
-    const double* const real = std::get_if<double>(&metric.value);
-    if (real != nullptr && std::isnan(*real)) {
-      out += " NaN\n";
-    } else {
-      std::visit([&](auto value) { fmt::format_to(to, " {}\n", value); }, metric.value);
-    }
-  }
-  return out;
 }
 
 }  // namespace conclave::server

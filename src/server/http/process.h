@@ -4,16 +4,18 @@
 #include <cstdint>
 
 #include "frontend/zookeeper/settings.h"
+#include "process/metrics.h"
 
 namespace conclave::server {
 
 struct ProcessUsage {
   frontend::zookeeper::ProcessFigures files;  // open ones, and the bytes of the data
-  double cpu_seconds = 0;
-  int64_t resident_bytes = 0;
-  int64_t virtual_bytes = 0;
+  process::Usage usage;
 };
 
-ProcessUsage process_usage(const frontend::zookeeper::Settings& settings);
+inline ProcessUsage process_usage(const frontend::zookeeper::Settings& settings) {
+  return {.files = settings.process_figures ? settings.process_figures() : frontend::zookeeper::ProcessFigures(),
+          .usage = process::read_usage()};
+}
 
 }  // namespace conclave::server

@@ -7,8 +7,8 @@
 
 #include "base/result.h"
 #include "env/executor.h"
+#include "process/watched_files.h"
 #include "security/login/accounts.h"
-#include "server/watched_files.h"
 
 namespace conclave::server {
 
@@ -29,7 +29,7 @@ class AccountsFile {
 
   const std::string path_;
   AccountsPtr accounts_;
-  WatchedFiles<AccountsPtr> files_;
+  process::WatchedFiles<AccountsPtr> files_;
 };
 
 // What is in such a file. Errors name it.

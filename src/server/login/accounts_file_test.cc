@@ -71,7 +71,7 @@ TEST_F(AccountsFileTest, ChangesCountAndWhatCannotBeReadDoesNot) {
   for (const auto& [content, size] :
        {std::pair{bob + alice, 2u}, std::pair{std::string("nonsense"), 2u}, std::pair{alice, 1u}}) {
     write(content);
-    executor_.advance(kLookEvery);
+    executor_.advance(process::kLookEvery);
     EXPECT_EQ(file.accounts()->size(), size) << content;
   }
 }

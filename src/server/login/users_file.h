@@ -8,10 +8,10 @@
 
 #include "base/result.h"
 #include "env/world.h"
+#include "process/watched_files.h"
 #include "security/sasl/users.h"
 #include "server/login/kerberos.h"
 #include "server/login/settings.h"
-#include "server/watched_files.h"
 
 namespace conclave::server {
 
@@ -37,7 +37,7 @@ class UsersFile {
 
   const std::string path_;
   Logins logins_;
-  WatchedFiles<Logins> files_;
+  process::WatchedFiles<Logins> files_;
 };
 
 // Where Kerberos notes the tickets that it was shown.

@@ -26,7 +26,7 @@ HttpAnswer refusal(client::ErrorCode error, std::string_view path) {
     case bad_version:
       return about(409, "somebody else has changed the node: look at it again");
     case no_children_for_ephemerals:
-      return about(409, "an ephemeral node cannot have children");
+      return about(409, "the parent is an ephemeral node or a file of the lock service, and cannot have children");
     case quota_exceeded:
       return about(409, "a quota would be exceeded, or the limit of a tenant or of the tree's memory");
     case bad_arguments:

@@ -16,16 +16,6 @@ namespace conclave::server {
 
 namespace fs = std::filesystem;
 
-int64_t file_descriptors_open() {
-  // Linux 6.2 and later tell the number. To list them takes a descriptor more, and long if there are many.
-  struct stat status{};
-  if (stat("/proc/self/fd", &status) == 0 && status.st_size > 0) return status.st_size;
-  int64_t count = -1;
-  std::error_code error;
-  for (fs::directory_iterator at("/proc/self/fd", error), end; !error && at != end; at.increment(error)) ++count;
-  return std::max<int64_t>(count, 0);
-}
-
 uint64_t directory_bytes(const std::string& directory) {
   uint64_t bytes = 0;
   std::error_code error;

@@ -7,7 +7,6 @@
 
 namespace conclave::server {
 
-int64_t file_descriptors_open();
 // Sum of the sizes of the files directly in the directory; 0 if there is none.
 uint64_t directory_bytes(const std::string& directory);
 // "key=value", for envi.

@@ -3,26 +3,17 @@
 #include <algorithm>
 #include <cstddef>
 #include <fmt/format.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <utility>
 
 #include "base/server_number.h"
 #include "frontend/zookeeper/server_mode.h"
-#include "os/fd.h"
+#include "process/systemd.h"
 
 namespace conclave::server {
 namespace {
 
 constexpr Duration kUntilReady = Duration::millis(50);
 constexpr Duration kAfterwards = Duration::seconds(1);
-
-// Assignments are lines: one in what is said would end it.
-std::string status_of(std::string_view line) {
-  std::string out = fmt::format("STATUS={}", line);
-  std::ranges::replace(out, '\n', ' ');
-  return out;
-}
 
 }  // namespace
 
@@ -47,7 +38,7 @@ std::string standing_line(const replica::Status& status, bool serving) {
 }
 
 void ServiceManager::status(std::string_view line) {
-  send(status_of(line));
+  notify(socket_, process::Transition::none, line);
 }
 
 void ServiceManager::watch(const env::Clock& clock, env::Executor& executor, const replica::ReplicaPort& replica) {
@@ -64,9 +55,10 @@ void ServiceManager::look() {
   const replica::Status status = replica_->status();
   const bool works = serving || frontend::zookeeper::works_as_witness(status);
   const bool now_ready = !ready_ && (works || clock_->now() - began_ >= kPatience);
-  const std::string line = status_of(standing_line(status, serving));
+  const std::string line = standing_line(status, serving);
   // What could not be sent is said again.
-  if ((now_ready || line != told_) && send((now_ready ? "READY=1\n" : "") + line)) {
+  if ((now_ready || line != told_) &&
+      notify(socket_, now_ready ? process::Transition::ready : process::Transition::none, line)) {
     told_ = line;
     ready_ = ready_ || now_ready;
   }
@@ -75,23 +67,11 @@ void ServiceManager::look() {
 
 void ServiceManager::stopping(std::string_view line) {
   unwatch();
-  send("STOPPING=1\n" + status_of(line));
+  notify(socket_, process::Transition::stopping, line);
 }
 
 void ServiceManager::unwatch() {
   if (timer_ != 0) executor_->cancel(std::exchange(timer_, 0));
-}
-
-// False: it did not arrive. A manager that does not listen is no reason to wait, or to stop.
-bool ServiceManager::send(std::string_view assignments) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (socket_.empty() || socket_.size() >= sizeof(address.sun_path)) return false;
-  std::ranges::copy(socket_, address.sun_path);
-  if (address.sun_path[0] == '@') address.sun_path[0] = '\0';  // an abstract one
-  const os::Fd fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + socket_.size());
-  return fd && ::sendto(fd.get(), assignments.data(), assignments.size(), MSG_DONTWAIT | MSG_NOSIGNAL,
-                        reinterpret_cast<const sockaddr*>(&address), size) >= 0;
 }
 
 }  // namespace conclave::server

@@ -35,7 +35,6 @@ class ServiceManager {
 
  private:
   void look();
-  bool send(std::string_view assignments);
 
   const std::string socket_;
   const env::Clock* clock_ = nullptr;

@@ -66,20 +66,18 @@ class ServicesFile {
     return std::nullopt;
   }
   std::optional<std::vector<std::string>> texts(std::string_view key, const toml::node& node) {
-    const toml::array* array = node.as_array();
-    if (array == nullptr || (!array->empty() && !array->is_homogeneous(toml::node_type::string))) {
-      wrong(node, fmt::format("{} must be a list of texts: [\"...\", \"...\"]", key));
-      return std::nullopt;
-    }
-    std::vector<std::string> out;
-    for (const toml::node& item : *array) out.push_back(item.as_string()->get());
-    return out;
+    auto strings = settings::toml_strings(node);
+    if (!strings) wrong(node, fmt::format("{} must be a list of texts: [\"...\", \"...\"]", key));
+    return strings;
   }
   std::optional<int64_t> number(std::string_view key, const toml::node& node, int64_t min, int64_t max) {
-    const auto* value = node.as_integer();
-    if (value != nullptr && value->get() >= min && value->get() <= max) return value->get();
+    const bool is_time = key.ends_with("_ms");
+    const auto value = settings::toml_integer(node, is_time ? std::optional(settings::kMilliseconds) : std::nullopt);
+    if (value && *value >= min && *value <= max) return value;
     wrong(node, fmt::format("{} must be a whole number from {} to {}{}", key, min, max,
-                            node.is_string() ? ", without quotes" : ""));
+                            !node.is_string() ? ""
+                            : is_time         ? ", without quotes, or a duration such as \"5s\""
+                                              : ", without quotes"));
     return std::nullopt;
   }
 

@@ -124,12 +124,15 @@ class TenantsFile {
   }
 
   uint64_t number(std::string_view key, const toml::node& node) {
-    const auto* const value = node.as_integer();
-    if (value != nullptr && value->get() > 0 && std::cmp_less_equal(value->get(), tenants::Pace::kPerSecondMax)) {
-      return static_cast<uint64_t>(value->get());
+    const bool is_size = key.starts_with("bytes");
+    const auto value = settings::toml_integer(node, is_size ? std::optional(settings::kBytes) : std::nullopt);
+    if (value && *value > 0 && std::cmp_less_equal(*value, tenants::Pace::kPerSecondMax)) {
+      return static_cast<uint64_t>(*value);
     }
     wrong(node, fmt::format("{} must be a whole number from 1 to {}{}", key, tenants::Pace::kPerSecondMax,
-                            node.is_string() ? ", without quotes or units" : "; leave it out for no limit"));
+                            !node.is_string() ? "; leave it out for no limit"
+                            : is_size         ? ", without quotes, or a size such as \"64MiB\""
+                                              : ", without quotes or units"));
     return 0;
   }
 

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "os/world.h"
+#include "process/watched_files.h"
 #include "security/tenants/tenants.h"
 #include "server/memory/refusals.h"
 #include "server/part.h"
 #include "server/replica/part.h"
 #include "server/tenants/settings.h"
-#include "server/watched_files.h"
 
 namespace conclave::server {
 
@@ -42,7 +42,7 @@ class TenantsPart final : public Part {
   ReplicaPart& replica_;
   std::shared_ptr<const WriteRefusals> refusals_;
   std::shared_ptr<tenants::Tenants> tenants_;
-  WatchedFiles<Content> file_;
+  process::WatchedFiles<Content> file_;
 };
 
 }  // namespace conclave::server

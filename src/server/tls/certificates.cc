@@ -122,47 +122,13 @@ Result<tls::Credentials> read_credentials(const TlsSettings& settings) {
   return credentials;
 }
 
-Certificates::Certificates(const TlsSettings& settings, std::vector<std::string> hosts, Duration patience,
-                           env::World world)
-    : patience_(patience),
-      world_(world),
-      files_(world.executor, world.snapshot_worker, paths_of(settings),
-             [settings, hosts = std::move(hosts), &clock = world.clock] {
-               return make_context(settings, hosts, clock.wall_ms() / 1'000);
-             }) {}
-
-Result<> Certificates::load() {
-  auto context = files_.read();
-  if (!context) return fail(context.error().kind, "TLS: " + context.error().message);
-  take(*context, "clients are shown a certificate");
-  const auto network = [&](bool plain_too) {
-    return std::make_unique<tls::Network>(world_.clock, world_.executor, world_.network, *context,
-                                          tls::NetworkSettings{.patience = patience_, .plain_too = plain_too});
+std::unique_ptr<process::Certificates> make_certificates(const TlsSettings& settings, std::vector<std::string> hosts,
+                                                         Duration handshake_timeout, env::World world) {
+  auto read = [settings, hosts = std::move(hosts), &clock = world.clock] {
+    return make_context(settings, hosts, clock.wall_ms() / 1'000);
   };
-  encrypted_ = network(false);
-  either_ = network(true);
-  files_.watch([this](std::optional<Result<ContextPtr>> read) {
-    if (read) renew(*std::move(read));
-    expiry_.look(*context_, world_.clock.wall_ms() / 1'000);
-  });
-  return {};
-}
-
-void Certificates::take(ContextPtr context, std::string_view what) {
-  context_ = std::move(context);
-  expiry_ = Expiry("clients");
-  log::info("tls", what, {{"subject", context_->subject()}, {"expires", context_->expires()}});
-}
-
-void Certificates::renew(Result<ContextPtr> read) {
-  if (!read) {
-    log::error("tls", "files have changed and cannot be used: clients are shown the certificate from before",
-               {{"reason", read.error().message}});
-    return;
-  }
-  take(*read, "files have changed: new connections go by them");
-  encrypted_->renew(*read);
-  either_->renew(*std::move(read));
+  return std::make_unique<process::Certificates>(
+      process::Certificates::Source{"clients", paths_of(settings), std::move(read), handshake_timeout}, world);
 }
 
 }  // namespace conclave::server

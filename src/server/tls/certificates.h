@@ -10,38 +10,14 @@
 
 #include "base/result.h"
 #include "env/world.h"
-#include "security/tls/network.h"
-#include "server/tls/expiry.h"
+#include "process/certificates.h"
 #include "server/tls/settings.h"
-#include "server/watched_files.h"
 
 namespace conclave::server {
 
-class Certificates {
- public:
-  // `hosts`: by which clients come.
-  Certificates(const TlsSettings& settings, std::vector<std::string> hosts, Duration patience, env::World world);
-
-  // The first time, before any port is opened.
-  Result<> load();
-  // REQUIRES: loaded.
-  env::Network& encrypted() { return *encrypted_; }
-  // Clients that do not begin with TLS are served as well.
-  env::Network& either() { return *either_; }
-
- private:
-  using ContextPtr = std::shared_ptr<const tls::Context>;
-
-  void take(ContextPtr context, std::string_view what);
-  void renew(Result<ContextPtr> read);
-
-  Duration patience_;
-  env::World world_;
-  ContextPtr context_;
-  Expiry expiry_{"clients"};
-  std::unique_ptr<tls::Network> encrypted_, either_;
-  WatchedFiles<ContextPtr> files_;
-};
+// `hosts` are the names and addresses that clients connect to.
+std::unique_ptr<process::Certificates> make_certificates(const TlsSettings& settings, std::vector<std::string> hosts,
+                                                         Duration handshake_timeout, env::World world);
 
 // The names and addresses of this replica by which clients within TLS come, as far as the configuration knows them.
 std::vector<std::string> client_hosts(const TlsSettings& tls, const settings::MemberSetting& self);

@@ -6,7 +6,7 @@ namespace conclave::server {
 
 Result<> TlsPart::start() {
   if (!settings_.offered()) return {};
-  certificates_ = std::make_unique<Certificates>(settings_, hosts_, handshake_max_, world_.env());
+  certificates_ = make_certificates(settings_, hosts_, handshake_max_, world_.env());
   return certificates_->load();
 }
 

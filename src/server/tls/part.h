@@ -33,7 +33,7 @@ class TlsPart final : public Part {
   const std::vector<std::string> hosts_;
   const Duration handshake_max_;
   os::World& world_;
-  std::unique_ptr<Certificates> certificates_;  // null: clients connect without TLS
+  std::unique_ptr<process::Certificates> certificates_;  // null: clients connect without TLS
 };
 
 class PeerTlsPart final : public Part {

@@ -118,7 +118,7 @@ std::unique_ptr<env::Stream> PeerTls::connected(std::unique_ptr<env::Stream> str
 
 void PeerTls::take(Context context, std::string_view what) {
   context_ = std::move(context);
-  expiry_ = Expiry("replicas");
+  expiry_ = process::Expiry("replicas");
   log::info("tls", what,
             {{"subject", context_->subject()},
              {"expires", context_->expires()},

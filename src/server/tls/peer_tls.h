@@ -11,11 +11,11 @@
 
 #include "env/world.h"
 #include "os/peers/peer_guard.h"
+#include "process/expiry.h"
+#include "process/watched_files.h"
 #include "security/tls/replica_check.h"
 #include "security/tls/turnstile.h"
-#include "server/tls/expiry.h"
 #include "server/tls/settings.h"
-#include "server/watched_files.h"
 
 namespace conclave::server {
 
@@ -51,8 +51,8 @@ class PeerTls final : public os::PeerGuard {
   std::shared_ptr<tls::ReplicaCheck> check_;
   std::shared_ptr<tls::Turnstile> turnstile_;
   Context context_;
-  Expiry expiry_{"replicas"};
-  WatchedFiles<Context> files_;
+  process::Expiry expiry_{"replicas"};
+  process::WatchedFiles<Context> files_;
 };
 
 // What connections between replicas go by: where they have no file of their own, those for clients count.

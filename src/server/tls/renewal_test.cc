@@ -28,7 +28,7 @@ class RenewalTest : public tls::EndsTest {
     tls.authorities = directory_.path() + "/authorities.pem";
     tls.revocation = directory_.path() + "/revoked.pem";
     const env::World env = server_world();
-    clients_ = std::make_unique<Certificates>(tls, std::vector<std::string>(), Duration::seconds(5), env);
+    clients_ = make_certificates(tls, std::vector<std::string>(), Duration::seconds(5), env);
     replicas_ = std::make_unique<PeerTls>(peers, peer_files(peers, tls), PeerHosts(), env);
     ASSERT_TRUE(clients_->load());
     ASSERT_TRUE(replicas_->load());
@@ -45,7 +45,7 @@ class RenewalTest : public tls::EndsTest {
   // Until the server has looked again.
   void replace(const std::string& name, const Bytes& content) {
     write(name, content);
-    run(kLookEvery + Duration::seconds(1));
+    run(process::kLookEvery + Duration::seconds(1));
   }
 
   void listen_at(const std::string& port) {
@@ -85,7 +85,7 @@ class RenewalTest : public tls::EndsTest {
   os::TemporaryDirectory directory_;
   Made other_ = tls::make_authority("another authority");
   Made own_;
-  std::unique_ptr<Certificates> clients_;
+  std::unique_ptr<process::Certificates> clients_;
   std::unique_ptr<PeerTls> replicas_;
 };
 

@@ -1,4 +1,4 @@
-// A simulated process with a session: what cli/rollout/terminal.h is for a real one.
+// A simulated process with a session: what admin/rollout/terminal.h is for a real one.
 #pragma once
 
 #include <cstdint>

@@ -72,6 +72,8 @@ std::string_view to_string(OpCode op) {
       return "error";
     case OpCode::backup:
       return "backup";
+    case OpCode::transfer:
+      return "transfer";
     case OpCode::follow:
       return "follow";
   }

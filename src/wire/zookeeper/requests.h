@@ -20,6 +20,7 @@
 //   sasl                                          SaslRequest
 //   reconfig                                      ReconfigRequest
 //   backup                                        BackupRequest
+//   transfer                                      TransferRequest
 //   ping, closeSession, whoAmI                    none
 #pragma once
 
@@ -165,6 +166,11 @@ struct BackupRequest {
   int32_t size = 0;  // no more than so many bytes
   static constexpr auto kFields = std::tuple(&BackupRequest::offset, &BackupRequest::size);
   friend bool operator==(const BackupRequest&, const BackupRequest&) = default;
+};
+
+struct TransferRequest {
+  int64_t to = 0;  // the ID of the next master
+  static constexpr auto kFields = std::tuple(&TransferRequest::to);
 };
 
 }  // namespace conclave::wire::zookeeper

@@ -1,4 +1,4 @@
-// Decompresses Snappy blocks (its format_description.txt describes the bytes). Pure.
+// Decompresses Snappy blocks with libsnappy. Pure.
 #pragma once
 
 #include <cstddef>

@@ -100,7 +100,6 @@ class UnansweredCalls {
   bool acquires(uint64_t remote) const;
 
   bool empty() const { return sent_.empty() && queue_.empty() && reopens_.empty(); }
-  bool presenting() const { return !reopens_.empty() || reopens_sent_ != 0; }
   size_t unanswered() const { return sent_.size(); }
   size_t queued() const { return queue_.size(); }
 

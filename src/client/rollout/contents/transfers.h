@@ -1,4 +1,4 @@
-// A peer of BitTorrent: it fetches contents, verifies each piece, and serves what it has. cli/swarm/transfers.h
+// A peer of BitTorrent: it fetches contents, verifies each piece, and serves what it has. services/swarm/transfers.h
 // implements it with libtorrent. Loop thread only.
 #pragma once
 

@@ -7,6 +7,7 @@
 
 #include "base/server_number.h"
 #include "frontend/zookeeper/server_mode.h"
+#include "state/tree/path.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
@@ -165,6 +166,14 @@ void write_cell(const ServerView& view, Bytes* out) {
     lock_service += (lock_service.empty() ? "" : ",") + env::to_string({at->second.host, at->second.port});
   }
   if (!lock_service.empty()) row("lock_service", lock_service);
+  // With these, `conclave status` finds the other replicas without a session, which would need a quorum and a login.
+  const auto config = view.hub.replica.state().get(state::kConfigPath, state::super_identities());
+  if (config && !config->data.empty() && !view.hub.replica.healing()) {
+    std::string list(config->data);
+    std::ranges::replace(list, '\n', ' ');
+    row("id", name_of(view.hub.replica.id()));
+    row("members", list);
+  }
   const Rows members("zk_", out);
   members("member_version", status.member_version);
   members("waits_for", status.waits_for.empty() ? "nothing" : status.waits_for);

@@ -21,6 +21,7 @@ enum class Handling : uint8_t {
   sync,
   reconfig,
   backup,
+  transfer,  // of the mastership; begun at once and answered in order
   close_session,
 };
 
@@ -57,6 +58,8 @@ constexpr OpcodeRow row_of(wire::OpCode op) {
       return {Handling::reconfig, false, "RECO"};
     case backup:
       return {Handling::backup, false, "BCKP"};
+    case transfer:
+      return {Handling::transfer, false, "XFER"};
     case follow:
       return {Handling::read, false, "FLLW"};
     case ping:

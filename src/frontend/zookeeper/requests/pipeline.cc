@@ -9,6 +9,7 @@
 #include "frontend/zookeeper/requests/handling.h"
 #include "frontend/zookeeper/requests/pipeline_link.h"
 #include "frontend/zookeeper/requests/record.h"
+#include "frontend/zookeeper/requests/transfer.h"
 #include "frontend/zookeeper/watches/event_frame.h"
 #include "security/tenants/tenancy.h"
 #include "state/tree/path.h"
@@ -130,6 +131,8 @@ void Pipeline::on_request(BytesView message, Instant received, ErrorCode refused
       return start_reconfig(header, body, received);
     case Handling::backup:
       return start_backup(header, body, received);
+    case Handling::transfer:
+      return answer_or_queue(header, transfer_mastership(*hub_, client_->identities, body), {}, received);
     case Handling::refuse:
       return answer_or_queue(header, ErrorCode::bad_arguments, {}, received);
     case Handling::deny:
@@ -326,6 +329,7 @@ void Pipeline::answer(const PendingRequest& pending) {
       host_->room(/*recheck=*/true);
       return answer_read(pending, pending.body);
     case Handling::backup:
+    case Handling::transfer:
       return send_header(pending, ErrorCode::ok, pending.body);
     case Handling::close_session:
       if (drop_if_unknown(pending)) return;
@@ -339,7 +343,7 @@ void Pipeline::answer(const PendingRequest& pending) {
 }
 
 void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
-  if (pending.op == OpCode::ping) return send_header(pending, ErrorCode::ok);
+  if (pending.op == OpCode::ping || pending.op == OpCode::transfer) return send_header(pending, ErrorCode::ok);
   if (parting_ != nullptr && answer_parting(pending, body)) return;
   const bool may_have_to_wait = pending.op == OpCode::get_data && host_->lacks_memory() && outstanding() == 0;
   if (long_read_weight(pending) > 0 || may_have_to_wait) return start_long_read(pending, body);

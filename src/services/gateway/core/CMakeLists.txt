@@ -1,4 +1,4 @@
-# The messages are generated from lock_service.proto; the gRPC stubs are the business of cli/gateway, which has them
+# The messages are generated from lock_service.proto; the gRPC stubs are the business of services/gateway, which has them
 # generated too. Generated code is not ours to warn about.
 set(generated ${CMAKE_BINARY_DIR}/generated)
 set(messages ${generated}/services/gateway/core/lock_service.pb)

@@ -63,7 +63,6 @@ class Session {
   void greet(bool resumed);
   void tell(chubby::HandleId handle, api::Event::Kind kind, const std::string& child);
   void acknowledge_events(uint64_t sequence);
-  size_t unacknowledged_events() const { return events_.size(); }
 
   // --- time
   void heard(Instant now) { heard_ = now; }

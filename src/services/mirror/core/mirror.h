@@ -39,6 +39,11 @@ class Mirror {
   // Ends both sessions, so that a standby takes over at once. Takes two seconds at most. Once.
   void stop(Task done);
 
+  // Whether this process writes the copy, and is passing on the changes of the source.
+  bool is_following() const {
+    return following_ && source_ != nullptr && source_->trouble().kind == Trouble::Kind::none && target_.ready();
+  }
+
  private:
   void tick();
   void advance();

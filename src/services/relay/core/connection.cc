@@ -50,7 +50,7 @@ void Connection::on_first_bytes() {
   for (const std::string_view preface : {api::kHttp2Preface, api::kProxyPreface}) {
     if (first_bytes_.size() < preface.size() && preface.starts_with(first_bytes_)) return;
   }
-  if (first_bytes_.starts_with(kTlsHandshake)) return refuse("it speaks TLS, and there is no --tls-cert");
+  if (first_bytes_.starts_with(kTlsHandshake)) return refuse("it speaks TLS, and there is no --listen-cert");
   // Otherwise a relay that is its own server would connect to itself without end.
   if (first_bytes_.starts_with(api::kProxyPreface)) return refuse("it is a proxy or a relay, and not a client");
   state_ = State::connecting;
@@ -105,8 +105,7 @@ void Connection::on_server_closed(const Error& reason) {
   if (state_ != State::open) return;
   const bool is_usual = !session_ && (server_side_.has_spoken || client_side_.has_ended);
   if (!is_usual) {
-    const char* const hint =
-        server_side_.has_spoken ? "" : "; is this an etcd.port, with --server-ca if it has etcd.tls?";
+    const char* const hint = server_side_.has_spoken ? "" : "; is this an etcd.port, with --tls-ca if it has etcd.tls?";
     around_.host.note_server_trouble({reason.kind, reason.message + hint});
   }
   if (session_) {

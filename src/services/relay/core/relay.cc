@@ -102,7 +102,7 @@ void Relay::drop_largest_buffers() {
   while (total > settings_.limits.buffer_bytes_max) {
     const auto largest = std::ranges::max_element(connections_, {}, size_of);
     total -= size_of(*largest);
-    log::warning("etcd", "dropped the connection with the largest buffers: together they pass --buffers-mib",
+    log::warning("etcd", "dropped the connection with the largest buffers: together they pass --buffer-size",
                  {{"client", to_string(largest->second->client())}, {"bytes", size_of(*largest)}});
     connections_.erase(largest);
   }

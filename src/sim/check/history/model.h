@@ -34,9 +34,6 @@ struct Position {
 constexpr Position after_all_of(Zxid zxid) {
   return {zxid, UINT32_MAX};
 }
-constexpr Position before_all_of(Zxid zxid) {
-  return {zxid, 0};
-}
 
 struct Node {
   BytesView data;

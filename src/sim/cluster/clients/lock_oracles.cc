@@ -22,11 +22,6 @@ void LockOracles::doubts_all(uint32_t client) {
   for (auto& [path, holders] : beliefs_) holders.erase(client);
 }
 
-bool LockOracles::believes_in(uint32_t client, const std::string& path) const {
-  const auto known = beliefs_.find(path);
-  return known != beliefs_.end() && known->second.contains(client);
-}
-
 LockOracles::Values LockOracles::read(const std::string& lock, const std::string& sequencer) {
   Resource& resource = resources_[lock];
   return {.guarded = resource.guarded,

@@ -51,7 +51,6 @@ class LockOracles {
   void believes(uint32_t client, const std::string& path, bool exclusive);
   void doubts(uint32_t client, const std::string& path);
   void doubts_all(uint32_t client);
-  bool believes_in(uint32_t client, const std::string& path) const;
 
   struct Values {
     uint64_t guarded = 0;

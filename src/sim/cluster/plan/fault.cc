@@ -115,7 +115,11 @@ std::string to_text(Duration duration) {
 Result<Duration> parse_duration(std::string_view text) {
   const std::string_view number = text.substr(0, text.find_first_not_of("0123456789."));
   const std::string_view unit = text.substr(number.size());
-  int64_t scale = unit == "us" ? 1 : unit == "ms" ? 1000 : unit == "s" ? 1'000'000 : unit == "min" ? 60'000'000 : 0;
+  int64_t scale = unit == "us"                   ? 1
+                  : unit == "ms"                 ? 1000
+                  : unit == "s"                  ? 1'000'000
+                  : unit == "min" || unit == "m" ? 60'000'000
+                                                 : 0;
   const size_t point = number.find('.');
   const auto whole = parse_number<int64_t>(number.substr(0, point), 0, kLongestMicros / std::max<int64_t>(scale, 1));
   if (scale == 0 || !whole) {

@@ -1,1 +1,3 @@
-conclave_module(client/blocking/txn/postgres DEPS client/blocking/txn base LIBS fmt::fmt conclave::libpq)
+if(HAS_DATABASES)
+  conclave_module(client/blocking/txn/postgres DEPS client/blocking/txn base LIBS fmt::fmt conclave::libpq)
+endif()

@@ -1,0 +1,268 @@
+#include "admin/backup/backup.h"
+
+#include <ctime>
+#include <filesystem>
+#include <fmt/format.h>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "admin/backup/beside.h"
+#include "admin/backup/contents.h"
+#include "admin/backup/history.h"
+#include "admin/backup/new_cell.h"
+#include "admin/backup/progress.h"
+#include "admin/backup/source/source.h"
+#include "admin/backup/staleness.h"
+#include "base/codec/text.h"
+#include "base/crypto/cell_uid.h"
+#include "base/printing/json.h"
+#include "cli/command/output.h"
+#include "cli/command/print_text.h"
+#include "os/clock.h"
+#include "os/log/log_line.h"
+#include "state/keys/keyspace.h"
+#include "storage/inspect.h"
+
+namespace conclave::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// A file that is there, and the directory that it is in.
+struct Place {
+  std::unique_ptr<os::Files> files;
+  std::string name;
+};
+
+Result<Place> find(const std::string& file) {
+  std::error_code error;
+  const fs::file_status status = fs::status(file, error);
+  if (status.type() == fs::file_type::not_found) return fail(ErrorKind::not_found, file + ": there is no such file");
+  if (status.type() == fs::file_type::directory) {
+    return fail(
+        ErrorKind::invalid_argument,
+        file + ": a directory. To restore an archive, first make a backup of it with conclave backup save --from");
+  }
+  if (status.type() != fs::file_type::regular) return fail(ErrorKind::invalid_argument, file + ": not a regular file");
+  if (fs::file_size(file, error) == 0) return fail(ErrorKind::corrupt, file + ": empty");
+  const fs::path full = fs::canonical(file, error);
+  if (error) return fail(ErrorKind::io, file + ": " + error.message());
+  auto files = os::Files::open_directory(full.parent_path().string());
+  if (!files) return std::unexpected(files.error());
+  return Place{.files = *std::move(files), .name = full.filename().string()};
+}
+
+Result<storage::SnapshotMeta> load(const std::string& file, state::Service& service) {
+  const auto place = find(file);
+  if (!place) return std::unexpected(place.error());
+  if (const auto meta = storage::read_snapshot_meta(*place->files, place->name); !meta) {
+    const bool is_other = meta.error().kind == ErrorKind::corrupt;
+    return fail(meta.error().kind,
+                file + ": " + (is_other ? "not a backup, or its beginning is damaged" : meta.error().message));
+  }
+  auto meta = backup::load_state(*place->files, place->name, service);
+  if (!meta) return fail(meta.error().kind, file + ": damaged: " + meta.error().message);
+  return meta;
+}
+
+// What every command says of a backup in JSON.
+std::string meta_json(const std::string& file, const storage::SnapshotMeta& meta, uint64_t bytes) {
+  return fmt::format(R"("file":{},"transaction":"{:#x}","taken":"{}","bytes":{})", json_string(file), meta.zxid.value,
+                     os::format_utc(meta.taken_ms), bytes);
+}
+
+Result<Beside> begin_file(const std::string& file) {
+  std::error_code error;
+  if (!fs::is_directory(file, error) && !file.ends_with('/')) return Beside::begin(file);
+  return fail(ErrorKind::invalid_argument, fmt::format("{}: a directory: name a file in it, as {}", file,
+                                                       (fs::path(file) / "2026-12-21.backup").string()));
+}
+
+Result<> save_from_cell(const SaveOptions& options) {
+  auto beside = begin_file(options.file);
+  if (!beside) return std::unexpected(beside.error());
+  auto files = os::Files::open_directory(beside->directory());
+  if (!files) return std::unexpected(files.error());
+  const auto got = download_backup(options.cell, **files, "state");
+  if (!got) return std::unexpected(got.error());
+  if (auto done = beside->finish(beside->directory() + "/state"); !done) return done;
+  const std::string server = env::to_string(got->server);
+  if (options.json) {
+    fmt::print("{{{},\"server\":{}}}\n", meta_json(options.file, got->file.meta, got->file.file_bytes),
+               json_string(server));
+  } else {
+    fmt::print("saved {}: transaction {:#x} of {}, {} bytes from {}\n", options.file, got->file.meta.zxid.value,
+               os::format_utc(got->file.meta.taken_ms), got->file.file_bytes, server);
+  }
+  return {};
+}
+
+Result<backup::HeldState> read_until(const Source& source, const backup::Extent& moment, const std::string& text) {
+  source.wait_until_written();
+  auto held = source.read_at(moment);
+  if (held || held.error().kind != ErrorKind::limit) return held;
+  const auto history = source.history(backup::CheckSnapshots::needed);
+  if (!history) return std::unexpected(history.error());
+  return fail(ErrorKind::limit, fmt::format("{} ({}). Omit --until to save the newest state, or choose from:\n{}",
+                                            held.error().message, text, spans_text(*history)));
+}
+
+Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& options) {
+  auto held = source.read({});
+  if (!held) return held;
+  if (!held->whole) {
+    return fail(ErrorKind::corrupt,
+                fmt::format("{}: the log has no index {}: it is damaged, or the log does not go back so far. Save from "
+                            "another replica",
+                            options.from, held->at.index.next().value));
+  }
+  std::error_code ignored;
+  auto why = why_stale(source, *held, fs::absolute(options.file, ignored).parent_path().string());
+  if (why && !options.force) {
+    return fail(
+        ErrorKind::unavailable,
+        *why + ". Nothing was saved. Back up a current member of the cell, or give --force to save this old state");
+  }
+  if (held->at.index == Index()) return fail(ErrorKind::not_found, options.from + ": this replica has no state yet");
+  if (!why) why = why_maybe_stale(source);
+  if (why) print_error("conclave backup save: warning: {}\n", *why);
+  return held;
+}
+
+Result<> save_from_directory(const SaveOptions& options) {
+  const auto moment = parse_moment(options.until);
+  if (!moment) return std::unexpected(moment.error());
+  auto beside = begin_file(options.file);
+  if (!beside) return std::unexpected(beside.error());
+  auto source = Source::open(options.from, options.journal);
+  if (!source) return std::unexpected(source.error());
+  if (!backup::is_data_directory(source->journal())) source->unlock();  // an archive may grow while it is read
+  source->yield_to_replica();
+  auto held = options.until.empty() ? read_newest(*source, options) : read_until(*source, *moment, options.until);
+  if (!held) return std::unexpected(held.error());
+  auto files = os::Files::open_directory(beside->directory());
+  if (!files) return std::unexpected(files.error());
+  held->at.taken_ms = os::Clock().wall_ms();
+  const auto written = backup::write_state(**files, "state", held->at, *held->service, ProgressLines("writing"));
+  if (!written) return std::unexpected(written.error());
+  if (auto done = beside->finish(beside->directory() + "/state/" + written->name); !done) return done;
+  if (options.json) {
+    fmt::print("{{{}}}\n", meta_json(options.file, held->at, written->size));
+    return {};
+  }
+  fmt::print("saved {}: {} at transaction {:#x} of {}, {} bytes\n", options.file, contents_text(*held->service),
+             held->at.zxid.value, os::format_utc(held->service->last_time_ms()), written->size);
+  return {};
+}
+
+Result<> verify(const std::string& file, bool json) {
+  std::error_code error;
+  if (fs::is_directory(file, error)) return verify_history(file, json);
+  state::Service service;
+  const auto meta = load(file, service);
+  if (!meta) return std::unexpected(meta.error());
+  const std::string cell = uid_text(cell_uid(meta->cell, service.cell_secret()));
+  if (json) {
+    const keys::Keyspace& keyspace = service.keyspace();
+    fmt::print("{{{},\"nodes\":{},\"sessions\":{}{},\"cell_identity\":\"{}\"}}\n",
+               meta_json(file, *meta, fs::file_size(file, error)), service.node_count(), service.session_count(),
+               keyspace.is_open() ? fmt::format(",\"keys\":{}", keyspace.key_count()) : "", cell);
+    return {};
+  }
+  fmt::print("{} is whole: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(service),
+             service.session_count(), meta->zxid.value, os::format_utc(service.last_time_ms()),
+             os::format_utc(meta->taken_ms));
+  fmt::print("cell identity: {}\n", cell);
+  return {};
+}
+
+// Does it end as its beginning says? What is between is not read.
+bool has_its_end(env::Files& files, const std::string& name, uint64_t size) {
+  const auto file = files.open(name, env::Files::Open::read_only);
+  if (!file || size < storage::kSnapshotHeaderSize + storage::kSnapshotFooterSize) return false;
+  const auto header = (*file)->read_at(0, storage::kSnapshotHeaderSize);
+  const auto end = (*file)->read_at(size - storage::kSnapshotFooterSize, storage::kSnapshotFooterSize);
+  if (!header || !end) return false;
+  const auto footer = storage::decode_snapshot_footer(*end, storage::snapshot_key(*header));
+  return footer && footer->file_bytes == size;
+}
+
+Result<> list(const std::string& directory, bool json) {
+  const auto files = open_existing_directory(directory);
+  if (!files) return std::unexpected(files.error());
+  const auto names = (*files)->list("");
+  if (!names) return std::unexpected(names.error());
+  size_t backups = 0;
+  for (const std::string& name : *names) {
+    const auto meta = storage::read_snapshot_meta(**files, name);
+    if (!meta) continue;  // something else
+    std::error_code error;
+    const uint64_t bytes = fs::file_size(fs::path(directory) / name, error);
+    if (error) continue;  // it has just been removed
+    const bool whole = has_its_end(**files, name, bytes);
+    if (json) {
+      fmt::print("{}{{{},\"damaged\":{}}}", backups++ == 0 ? "[" : ",\n ", meta_json(name, *meta, bytes), !whole);
+      continue;
+    }
+    if (backups++ == 0) fmt::print("{:<24}  {:<18}  {:>12}  {}\n", "taken", "transaction", "bytes", "file");
+    fmt::print("{:<24}  {:<18}  {:>12}  {}{}\n", os::format_utc(meta->taken_ms), fmt::format("{:#x}", meta->zxid.value),
+               bytes, name, whole ? "" : "  (damaged)");
+  }
+  if (json) {
+    fmt::print("{}]\n", backups == 0 ? "[" : "");
+  } else if (backups == 0) {
+    fmt::print("there is no backup in {}\n", directory);
+  }
+  return {};
+}
+
+Result<> restore(const RestoreOptions& options) {
+  if (auto fine = check_founders(options.founders); !fine) return fine;
+  state::Service service;
+  const auto meta = load(options.file, service);
+  if (!meta) return std::unexpected(meta.error());
+  print_note("{}: {} at transaction {:#x} of {}\n", options.file, contents_text(service), meta->zxid.value,
+             os::format_utc(service.last_time_ms()));
+  return make_cell({.directory = options.data, .founders = options.founders, .engine = options.engine}, service, *meta,
+                   meta->ballot);
+}
+
+}  // namespace
+
+Result<backup::Extent> parse_moment(const std::string& text) {
+  if (text.empty()) return backup::Extent{};
+  if (text.starts_with("0x")) {
+    const auto zxid = parse_hex<uint64_t>(std::string_view(text).substr(2));
+    if (zxid) return backup::Extent{.zxid_max = Zxid(*zxid)};
+  }
+  std::tm time{};
+  const char* const behind = strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &time);
+  const std::string_view rest = behind == nullptr ? "" : behind;
+  std::optional<int64_t> ms;
+  if (rest == "Z") ms = 999;  // all of that second
+  if (rest.size() == 5 && rest.front() == '.' && rest.back() == 'Z') ms = parse_number<int64_t>(rest.substr(1, 3), 0);
+  const int day = time.tm_mday, second = time.tm_sec;
+  const int64_t seconds = timegm(&time);  // it turns 31 February into a day of March
+  if (ms && time.tm_mday == day && time.tm_sec == second) return backup::Extent{.time_ms_max = seconds * 1000 + *ms};
+  return fail(ErrorKind::invalid_argument,
+              text + ": neither a transaction (0x3000012a7) nor a time in UTC (2026-12-21T04:05:06Z)");
+}
+
+int run_backup_save(const SaveOptions& options) {
+  return exit_status(options.from.empty() ? save_from_cell(options) : save_from_directory(options));
+}
+
+int run_backup_verify(const std::string& file, bool json) {
+  return exit_status(verify(file, json));
+}
+
+int run_backup_list(const std::string& directory, bool json) {
+  return exit_status(list(directory, json));
+}
+
+int run_backup_restore(const RestoreOptions& options) {
+  return exit_status(restore(options));
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,148 @@
+#include <fmt/format.h>
+#include <string>
+#include <string_view>
+
+#include "admin/backup/archive.h"
+#include "admin/backup/backup.h"
+#include "admin/backup/recover.h"
+#include "admin/session/named_servers.h"
+#include "cli/command/command_line.h"
+#include "cli/options/addresses.h"
+#include "cli/options/common_options.h"
+#include "cli/options/tls_files.h"
+#include "consensus/factory/engine_kind.h"
+#include "consensus/factory/factory.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr char kJournalHelp[] = "its journal directory, if replica.journal_directory is set";
+constexpr char kDataHelp[] =
+    "the new data directory, which is created; with several replicas it gets a directory for each";
+constexpr char kBackupExitCodes[] =
+    "docs/backup.md explains the next steps. Exit codes: 0 done; 1 not; 2 bad arguments.";
+
+// Exit code of bad arguments; 0: they are fine, and the cell is read from them.
+int read_cell(const std::string& servers, const TlsFiles& files, SaveOptions* options) {
+  auto addresses = zookeeper_servers(servers, files);
+  if (!addresses) return refuse(addresses.error());
+  options->cell.servers = *std::move(addresses);
+  if (auto good = check_auth(options->cell.auth); !good) return refuse(good.error());
+  auto tls = read_tls(files);
+  if (!tls) return refuse(tls.error());
+  options->cell.tls = *std::move(tls);
+  return 0;
+}
+
+void add_save(CommandLine* backup) {
+  CommandLine* command =
+      backup->add_subcommand("save", "copy the state of a running cell, or of a replica, into a file");
+  auto* options = command->make<SaveOptions>();
+  auto* servers = command->make<std::string>();
+  auto* tls = command->make<TlsFiles>();
+  command->add_option("file", options->file, "the backup file, which is created")->required();
+  add_servers_option(command, servers, "clients of ZooKeeper", kZooKeeperPort);
+  add_auth_option(command, &options->cell.auth, "digest:super:PASSWORD; only the super user may save a backup");
+  add_tls_options(command, tls);
+  Option* from =
+      command->add_option("--from", options->from, "read the data directory of a replica instead of asking a cell")
+          ->excludes(command->find("--servers"))
+          ->not_empty();
+  command->add_option("--journal", options->journal, kJournalHelp)->needs(from);
+  command->add_option("--until", options->until, "the state after a transaction (0x...) or at a time in UTC")
+      ->needs(from)
+      ->not_empty();
+  command->add_flag("--force", options->force, "save even if the cell has left this data directory behind")
+      ->needs(from);
+  add_json_option(command, &options->json);
+  command->example = "cell.backup --auth digest:super:PASSWORD";
+  command->run = [=] {
+    const int code = options->from.empty() ? read_cell(*servers, *tls, options) : 0;
+    return code != 0 ? code : run_backup_save(*options);
+  };
+}
+
+void add_archive(CommandLine* backup) {
+  CommandLine* command = backup->add_subcommand("archive", "copy the log of a replica, to restore any moment since");
+  auto* options = command->make<ArchiveOptions>();
+  command->add_option("archive", options->to, "the archive directory, which is created")->required();
+  command->add_option("--from", options->from, "data directory of a replica")->required();
+  command->add_option("--journal", options->journal, kJournalHelp);
+  command->add_option("--every", options->every, "keep running, and copy new entries at this interval")
+      ->unit(settings::kSeconds)
+      ->range(1, 3600);
+  add_process_options(command, &options->process);
+  for (const char* name : {"--log-level", "--log-file", "--metrics-listen", "--core-files"})
+    command->find(name)->needs(command->find("--every"));
+  add_json_option(command);
+  command->example = "/backups/log --from /var/lib/conclave --every 5s";
+  command->run = [=] { return run_archive(*options); };
+}
+
+void add_restore(CommandLine* backup) {
+  CommandLine* command = backup->add_subcommand("restore", "make a new cell from a backup");
+  auto* options = command->make<RestoreOptions>();
+  auto* engine = command->make<std::string>(to_string(consensus::kDefaultEngine));
+  command->add_option("file", options->file, "the backup")->required();
+  command->add_option("--data", options->data, kDataHelp)->required();
+  command->add_option("--replica-ids", options->founders, "the first replicas of the cell (default 1)")
+      ->alias("--replicas")
+      ->value_name("N,N,...")
+      ->comma_separated();
+  command->add_option("--engine", *engine, "the future consensus.engine (default paxos)")
+      ->choices(consensus::engine_names(), Option::Case::ignored);
+  add_json_option(command);
+  command->example = "cell.backup --data restored --replica-ids 1,2,3";
+  command->run = [=] {
+    if (options->founders.empty()) options->founders = {1};
+    options->engine = consensus::number_of(*consensus::parse_engine_kind(*engine));
+    return run_backup_restore(*options);
+  };
+}
+
+}  // namespace
+
+void declare_recover(CommandLine* command) {
+  auto* options = command->make<RecoverOptions>();
+  command->add_option("--from", options->from, "data directory of that replica, which stays unchanged")->required();
+  command->add_option("--journal", options->journal, kJournalHelp);
+  command->add_option("--data", options->data, kDataHelp)->required();
+  command
+      ->add_option("--replica-ids", options->founders, "the first replicas of the cell (default: that replica alone)")
+      ->alias("--replicas")
+      ->value_name("N,N,...")
+      ->comma_separated();
+  command->add_flag("--committed-only", options->committed_only,
+                    "leave out entries that the replica did not know to be committed");
+  command->add_flag("--yes", options->yes, "do not ask");
+  add_json_option(command);
+  command->footer = kBackupExitCodes;
+  command->example = "--from /var/lib/conclave --data recovered";
+  command->run = [=] { return run_recover(*options); };
+}
+
+void declare_backup(CommandLine* command) {
+  command->footer = kBackupExitCodes;
+  add_save(command);
+  add_archive(command);
+
+  CommandLine* verify =
+      command->add_subcommand("verify", "check a backup, or an archive and which times it can restore");
+  auto* file = verify->make<std::string>();
+  verify->add_option("file", *file, "the backup, or the archive directory")->required();
+  auto* json = verify->make<bool>(false);
+  add_json_option(verify, json);
+  verify->example = "cell.backup";
+  verify->run = [=] { return run_backup_verify(*file, *json); };
+
+  CommandLine* list = command->add_subcommand("list", "list the backups in a directory");
+  auto* directory = list->make<std::string>(".");
+  list->add_option("directory", *directory, "directory (default: the current one)");
+  add_json_option(list, json);
+  list->example = "/backups";
+  list->run = [=] { return run_backup_list(*directory, *json); };
+
+  add_restore(command);
+}
+
+}  // namespace conclave::cli

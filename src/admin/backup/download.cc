@@ -1,0 +1,194 @@
+#include "admin/backup/download.h"
+
+#include <algorithm>
+#include <chrono>
+#include <fmt/format.h>
+#include <memory>
+#include <string_view>
+#include <sys/resource.h>
+#include <thread>
+#include <utility>
+
+#include "admin/backup/progress.h"
+#include "admin/session/ask.h"
+#include "admin/session/reach.h"
+#include "admin/session/session_access.h"
+#include "client/zookeeper/four_letter.h"
+#include "os/world.h"
+
+namespace conclave::cli {
+namespace {
+
+using client::ErrorCode;
+using std::chrono::milliseconds;
+using std::chrono::steady_clock;
+
+constexpr Duration kWordPatience = Duration::seconds(1);
+constexpr Duration kConnectPatience = Duration::seconds(3);
+constexpr Duration kCallPatience = Duration::seconds(20);    // the cell may be electing a master
+constexpr Duration kSessionTimeout = Duration::seconds(30);  // a busy server may be slow to answer
+constexpr milliseconds kAskAgainMin{20};                     // before the server is asked again for what it is taking
+constexpr milliseconds kAskAgainMax{500};
+constexpr int32_t kPartBytes = 512 << 10;
+constexpr uint64_t kMiB = 1 << 20;
+constexpr int kBackground = 10;  // as of nice: the servers may be on this machine
+
+// Errors of a server name it; `unavailable` means that another one may be better.
+std::unexpected<Error> refuse(const env::Address& server, std::string_view why,
+                              ErrorKind kind = ErrorKind::unavailable) {
+  return fail(kind, fmt::format("{}: {}", env::to_string(server), why));
+}
+
+std::unexpected<Error> refuse(const env::Address& server, ErrorCode code) {
+  switch (code) {
+    case ErrorCode::no_auth:
+      return refuse(
+          server,
+          "only the super user may save a backup, since it has all data and the passwords of sessions. Set "
+          "clients.super_digest at the replicas and give --auth digest:super:PASSWORD; or save with --from DIR on "
+          "the machine of a replica, which needs no login",
+          ErrorKind::invalid_argument);
+    case ErrorCode::unimplemented:
+      return refuse(
+          server,
+          "gives no backups, as an earlier release of Conclave or a ZooKeeper. Of the former save with --from DIR "
+          "on its machine");
+    case ErrorCode::not_read_only:
+      return refuse(server, "has no master, and cannot know what was acknowledged last. --from DIR saves what it has");
+    case ErrorCode::throttled_op:
+      return refuse(server, "too many backups are being read there now");
+    case ErrorCode::system_error:
+      return refuse(server, "could not take a snapshot or read it; its log says why");
+    case ErrorCode::bad_arguments:
+      return refuse(server, "the connection was lost, and the backup with it");
+    case ErrorCode::operation_timeout:
+      return refuse(server, fmt::format("no answer for {} s", kCallPatience.ms() / 1000));
+    default:
+      return refuse(server, wire::zookeeper::to_string(code));
+  }
+}
+
+// Says now and then that we wait.
+class Waiting {
+ public:
+  void operator()() {
+    const auto now = steady_clock::now();
+    if (now < next_) return;
+    next_ = now + kInterval;
+    fmt::print(stderr, "the replica takes a snapshot: {} s\n",
+               std::chrono::duration_cast<std::chrono::seconds>(now - began_).count());
+  }
+
+ private:
+  static constexpr std::chrono::seconds kInterval{5};
+  const steady_clock::time_point began_ = steady_clock::now();
+  steady_clock::time_point next_ = began_ + kInterval;
+};
+
+Result<> fetch(const env::Address& server, SessionAccess& access, env::File& file) {
+  // What was acknowledged before is applied there then.
+  if (const auto synced = access.sync("/"); !synced) return refuse(server, synced.error());
+  if (const auto begun = access.begin_backup(); !begun) return refuse(server, begun.error());
+  ProgressLines progress("saving", "MiB");
+  Waiting waiting;
+  milliseconds pause = kAskAgainMin;
+  for (uint64_t offset = 0;;) {
+    const auto part = access.read_backup(static_cast<int64_t>(offset), kPartBytes);
+    if (!part) return refuse(server, part.error());
+    if (!part->size) {
+      waiting();
+      std::this_thread::sleep_for(pause);
+      pause = std::min(2 * pause, kAskAgainMax);
+      continue;
+    }
+    if (part->bytes.empty()) return refuse(server, "its backup ends too early");
+    if (auto written = file.write_at(offset, part->bytes); !written) return written;
+    offset += part->bytes.size();
+    const auto size = static_cast<uint64_t>(*part->size);
+    progress(offset / kMiB, size / kMiB);
+    if (offset >= size) return file.sync();
+  }
+}
+
+Result<storage::SnapshotTotals> download_from(const env::Address& server, const RunningCell& cell, os::Files& files,
+                                              const std::string& name) {
+  client::Options options;
+  options.servers = {server};
+  options.session_timeout = kSessionTimeout;
+  auto access = SessionAccess::open(std::move(options), cell.tls, {}, kCallPatience);
+  if (!access) return std::unexpected(access.error());
+  if (auto reached = reach(**access, {server}, cell.tls, kConnectPatience, nullptr); !reached) {
+    std::string why = (*access)->last_failure();  // what reach() says at length, for many servers
+    if (why.empty() || !reached.error().message.ends_with(why)) why = reached.error().message;
+    return fail(ErrorKind::unavailable, std::move(why));
+  }
+  for (const std::string& identity : cell.auth) {
+    const size_t colon = identity.find(':');
+    if (!(*access)->add_auth(identity.substr(0, colon), identity.substr(colon + 1))) {
+      return refuse(server, "refused the credentials of --auth");
+    }
+  }
+  auto file = files.open(name, env::Files::Open::create_or_truncate);
+  if (!file) return std::unexpected(file.error());
+  if (auto fetched = fetch(server, **access, **file); !fetched) return std::unexpected(fetched.error());
+  access->reset();
+  auto totals = storage::read_snapshot(files, name, storage::AtBadChunk::stop, [](const auto&) { return Result<>(); });
+  if (!totals) return refuse(server, "what it gave is damaged: " + totals.error().message);
+  return totals;
+}
+
+// What each says of itself; empty: nothing.
+Result<std::vector<std::string>> ask_srvr(const std::vector<env::Address>& servers, const TlsContext& tls) {
+  auto world = os::World::create({});
+  if (!world) return std::unexpected(world.error());
+  CellNetwork network((*world)->env(), tls);
+  std::vector<std::string> answers(servers.size());
+  size_t unanswered = servers.size();
+  for (size_t i = 0; i < servers.size(); ++i) {
+    client::ask_four_letter_word((*world)->loop(), network.get(), servers[i], "srvr", kWordPatience,
+                                 [&, i](Result<std::string> answer) {
+                                   if (answer) answers[i] = *std::move(answer);
+                                   if (--unanswered == 0) (*world)->stop();
+                                 });
+  }
+  (*world)->run();
+  return answers;
+}
+
+}  // namespace
+
+std::vector<env::Address> followers_first(const std::vector<env::Address>& servers,
+                                          const std::vector<std::string>& answers) {
+  std::vector<env::Address> order, last;
+  for (size_t i = 0; i < servers.size(); ++i) {
+    const bool leads = answers[i].find("\nMode: leader") != std::string::npos;
+    (leads ? last : order).push_back(servers[i]);
+  }
+  order.insert(order.end(), last.begin(), last.end());
+  return order;
+}
+
+Result<Download> download_backup(const RunningCell& cell, os::Files& files, const std::string& name) {
+  std::vector<env::Address> servers = cell.servers;
+  if (servers.size() > 1) {
+    if (const auto reports = ask_replicas(servers, cell.tls, kWordPatience); reports && reports->spans_cells()) {
+      return fail(ErrorKind::invalid_argument,
+                  "the servers belong to different cells, so nothing was saved. conclave status --wide shows the cell "
+                  "identity of each; list the servers of one cell only");
+    }
+    const auto answers = ask_srvr(servers, cell.tls);
+    if (!answers) return std::unexpected(answers.error());
+    servers = followers_first(servers, *answers);
+  }
+  setpriority(PRIO_PROCESS, 0, kBackground);
+  std::string refusals;
+  for (const env::Address& server : servers) {
+    auto totals = download_from(server, cell, files, name);
+    if (totals) return Download{.server = server, .file = *std::move(totals)};
+    if (totals.error().kind != ErrorKind::unavailable) return std::unexpected(totals.error());
+    refusals += (refusals.empty() ? "" : "; ") + totals.error().message;
+  }
+  return fail(ErrorKind::unavailable, std::move(refusals));
+}
+
+}  // namespace conclave::cli

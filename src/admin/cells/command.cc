@@ -1,0 +1,110 @@
+// `conclave cells`.
+#include <fmt/format.h>
+
+#include "admin/cells/backup.h"
+#include "admin/cells/spread.h"
+#include "admin/cells/status.h"
+#include "admin/session/cell_arguments.h"
+#include "cli/command/command_line.h"
+#include "cli/options/common_options.h"
+#include "cli/options/tls_files.h"
+#include "client/chubby/cells/cell_list.h"
+
+namespace conclave::cli {
+namespace {
+
+// Of the commands that go by the configuration files of this machine.
+struct LocalArguments {
+  std::vector<std::string> configurations;
+  TlsFiles tls;
+  bool json = false;
+};
+
+LocalArguments* add_local_arguments(CommandLine* command) {
+  auto* arguments = command->make<LocalArguments>();
+  command
+      ->add_option("--config,-c", arguments->configurations,
+                   fmt::format("configuration of a cell's server, or a directory of such files; may be repeated "
+                               "(default: {})",
+                               kCellsDirectory))
+      ->value_name("FILE|DIR");
+  add_tls_options(command, &arguments->tls);
+  add_json_option(command, &arguments->json);
+  return arguments;
+}
+
+int with_local_cells(LocalArguments arguments,
+                     const std::function<int(const std::vector<LocalCell>&, const TlsContext&)>& run) {
+  if (arguments.configurations.empty()) arguments.configurations = {kCellsDirectory};
+  const auto tls = read_tls(arguments.tls);
+  if (!tls) return refuse(tls.error());
+  const auto cells = read_local_cells(arguments.configurations, *tls != nullptr);
+  if (!cells) return refuse(cells.error());
+  return run(*cells, *tls);
+}
+
+void add_cells_status(CommandLine* cells) {
+  CommandLine* command = cells->add_subcommand("status", "show each cell of this machine, and where the masters are");
+  auto* timeout_ms = command->make<int64_t>(2'000);
+  command->add_option("--timeout", *timeout_ms, "time to wait for each answer (default 2s)")
+      ->unit(settings::kMilliseconds)
+      ->range(1, 600'000);
+  auto* arguments = add_local_arguments(command);
+  command->run = [=] {
+    return with_local_cells(*arguments, [&](const auto& local, const TlsContext& tls) {
+      return run_cells_status(local, tls, Duration::millis(*timeout_ms), arguments->json);
+    });
+  };
+}
+
+void add_cells_backup(CommandLine* cells) {
+  CommandLine* command =
+      cells->add_subcommand("backup", "save all cells of this machine, with each transaction in all or in none");
+  auto* options = command->make<CellsBackupOptions>();
+  command->add_option("directory", options->directory, "is created, with a file NAME.backup for each cell")
+      ->required()
+      ->value_name("DIR")
+      ->not_empty();
+  add_auth_option(command, &options->auth, "credentials, if the cells require a login; may be repeated");
+  auto* arguments = add_local_arguments(command);
+  command->example = "/backups/today";
+  command->run = [=] {
+    return with_local_cells(*arguments, [&](const auto& local, const TlsContext& tls) {
+      if (const auto good = check_auth(options->auth); !good) return refuse(good.error());
+      options->tls = tls;
+      options->json = arguments->json;
+      return run_cells_backup(local, *options);
+    });
+  };
+}
+
+void add_name_command(CommandLine* command, void (*run)(CellRun&, const std::string&)) {
+  auto* name = command->make<std::string>();
+  command->add_option("name", *name, "of the node")->required()->value_name("NODE");
+  auto* cell = add_cell_arguments(command);
+  cell->over_cells = true;
+  command->options.remove_if([](const Option& option) { return option.name() == "--cell"; });
+  command->find("--servers")->value_name("NAME=HOST[:PORT],...;...")->help =
+      "the list of cells, with addresses for clients of the lock service (default: CONCLAVE_SERVERS)";
+  command->example = "/users --servers 'a=10.0.0.1:2190;b=10.0.0.1:2191'";
+  command->run = [=] {
+    return chubby::is_cell_list(cell->servers)
+               ? run_with(*cell, [&](CellRun& started) { run(started, *name); })
+               : refuse("give the list of cells, in quotes: --servers 'a=HOST:PORT,...;b=...'");
+  };
+}
+
+}  // namespace
+
+void declare_cells(CommandLine* cells) {
+  cells->footer =
+      "docs/cells.md explains them. Exit codes: 0 done; 1 refused, not saved, or a cell has no master; 2 bad "
+      "arguments; 3 a cell did not answer.";
+  add_cells_status(cells);
+  add_cells_backup(cells);
+  add_name_command(cells->add_subcommand("spread", "make a directory whose children are spread over the cells"),
+                   run_spread);
+  add_name_command(cells->add_subcommand("where", "show the cell and the path that a name stands for"), run_where);
+}
+
+}  // namespace conclave::cli

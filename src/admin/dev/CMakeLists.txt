@@ -1,0 +1,3 @@
+conclave_module(admin/dev COLD
+  DEPS admin/session client/zookeeper cli/command consensus/factory os os/log env base
+  LIBS fmt::fmt TEST_DEPS server)

@@ -1,0 +1,388 @@
+#include "admin/etcd/import.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "admin/backup/progress.h"
+#include "admin/etcd/leases.h"
+#include "admin/etcd/pages.h"
+#include "admin/etcd/users.h"
+#include "base/checksum.h"
+#include "base/printing/printable.h"
+#include "cli/command/output.h"
+#include "cli/command/print_text.h"
+
+namespace conclave::cli::etcd_import {
+namespace {
+
+constexpr size_t kBatchBytes = 512 << 10;  // a larger value goes alone
+constexpr size_t kFieldBytes = 64;         // of a key in a request, beside its name and value
+constexpr size_t kShownKeyBytes = 200;
+
+uint64_t digest_of(const keys::KeyValue& kv) {
+  const std::string numbers = fmt::format("{} {} {} {}", kv.create_revision, kv.mod_revision, kv.version, kv.lease);
+  return xxh3_64(kv.value, xxh3_64(kv.key, xxh3_64(numbers)));
+}
+
+std::string shown(BytesView key) {
+  return printable(key.substr(0, kShownKeyBytes));
+}
+
+template <class... Arguments>
+void say(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
+  print_note("{}\n", fmt::format(format, std::forward<Arguments>(arguments)...));
+}
+
+class Import {
+ public:
+  Import(Waiter& waiter, const Options& options)
+      : options_(options),
+        source_(waiter, options.source, options.patience),
+        cell_(waiter, options.cell, options.patience),
+        leases_(source_, options.dry_run ? nullptr : &cell_) {}
+
+  Outcome<> run();
+  bool has_written() const { return has_written_; }
+
+ private:
+  Outcome<> connect();
+  Outcome<> look_at_source();
+  Outcome<> look_at_cell();
+  Outcome<> empty_cell();
+  Outcome<> begin();
+  Outcome<> copy_keys();
+  Outcome<> copy_page(std::vector<keys::KeyValue>& kvs);
+  Outcome<> write(std::vector<keys::KeyValue> kvs);
+  Outcome<> finish();
+  Outcome<> copy_users();
+  Outcome<> check_copy();
+  Outcome<> check_source();
+  // Those of the copied keys. Nothing: other keys have changed.
+  Outcome<std::optional<std::set<int64_t>>> leases_ended_in_source(int64_t* revision);
+  Outcome<> renew_leases() { return leases_.renew_and_check(); }
+  void report() const;
+
+  const Options& options_;
+  Store source_;
+  Store cell_;
+  Leases leases_;
+  Census of_source_;
+  Census of_cell_;  // before the import
+  UsersAndRoles users_;
+  int64_t revision_ = 0;  // of the copy
+  bool has_written_ = false;
+  std::vector<uint64_t> digests_;  // of the copied keys, in their order
+  uint64_t bytes_ = 0;
+  std::map<int64_t, int64_t> keys_by_lease_;  // copied or not
+};
+
+Outcome<> Import::run() {
+  using Step = Outcome<> (Import::*)();
+  std::vector<Step> steps = {&Import::connect, &Import::look_at_source, &Import::look_at_cell};
+  if (options_.dry_run) {
+    steps.push_back(&Import::copy_keys);
+  } else {
+    steps.insert(steps.end(), {&Import::empty_cell, &Import::begin, &Import::copy_keys, &Import::finish,
+                               &Import::copy_users, &Import::check_copy, &Import::check_source, &Import::renew_leases});
+  }
+  for (const Step step : steps) {
+    if (auto done = (this->*step)(); !done) return done;
+  }
+  report();
+  return {};
+}
+
+// --- before anything is written
+
+Outcome<> Import::connect() {
+  for (Store* const store : {&source_, &cell_}) {
+    if (auto known = store->identify(); !known) return known;
+  }
+  if (!cell_.is_cell()) {
+    return end_with(Exit::refused, fmt::format("{} is etcd {}, not a cell{}", cell_.name(), cell_.version(),
+                                               source_.is_cell() ? ": --from and --to are swapped" : ""));
+  }
+  for (Store* const store : {&source_, &cell_}) {
+    if (auto opened = store->open(); !opened) return opened;
+  }
+  if (source_.is_cell() && source_.cluster_id() == cell_.cluster_id()) {
+    return end_with(Exit::refused, "--from and --to name the same cell");
+  }
+  return {};
+}
+
+Outcome<> Import::look_at_source() {
+  const auto census = count_keys(source_, range_of(options_.prefix));
+  if (!census) return std::unexpected(census.error());
+  of_source_ = *census;
+  say("source: {} at revision {}, with {} keys{}", source_.is_cell() ? "a cell" : "etcd " + source_.version(),
+      of_source_.revision, of_source_.keys, options_.prefix.empty() ? "" : " that begin with " + options_.prefix);
+  if (of_source_.keys == 0 && !options_.prefix.empty()) return end_with(Exit::refused, "no key begins with --prefix");
+  if (options_.without_users) return {};
+  auto users = read_users(source_);
+  if (!users && users.error().status.code == api::StatusCode::permission_denied) {
+    return end_with(Exit::refused, users.error().message + ": users and roles need the role root, or give --no-users");
+  }
+  if (!users) return std::unexpected(users.error());
+  users_ = *std::move(users);
+  return {};
+}
+
+Outcome<> Import::look_at_cell() {
+  // Only the role root may list users, or import. No key is deleted for a user without it.
+  if (const auto names = cell_.ask<api::UsersResponse>(api::Method::user_list, api::Empty()); !names) {
+    if (names.error().status.code != api::StatusCode::permission_denied) return std::unexpected(names.error());
+    return end_with(Exit::refused, names.error().message + ": an import needs the role root");
+  }
+  const auto all = count_keys(cell_, range_of({}));
+  if (!all) return std::unexpected(all.error());
+  of_cell_ = *all;
+  if (of_cell_.keys == 0) return {};
+  if (!options_.replace) {
+    return end_with(Exit::refused,
+                    fmt::format("the cell has {} keys, and an import needs none: --replace deletes them", all->keys));
+  }
+  if (of_source_.keys == 0) {
+    return end_with(Exit::refused, fmt::format("the source has no keys to replace the cell's {}", all->keys));
+  }
+  const auto inside = count_keys(cell_, range_of(options_.prefix));
+  if (!inside) return std::unexpected(inside.error());
+  if (options_.prefix.empty() || inside->keys == all->keys) return {};
+  return end_with(Exit::refused, fmt::format("the cell has {} keys outside --prefix, and an import needs a keyspace "
+                                             "without any: --replace does not delete those",
+                                             all->keys - inside->keys));
+}
+
+// --- the copy
+
+Outcome<> Import::empty_cell() {
+  if (of_cell_.keys == 0) return {};
+  has_written_ = true;
+  const keys::RangeRequest range = range_of(options_.prefix);
+  const auto deleted = cell_.ask<keys::DeleteResponse>(
+      api::Method::delete_range, keys::DeleteRequest{.key = range.key, .range_end = range.range_end});
+  if (!deleted) return std::unexpected(deleted.error());
+  of_cell_.revision = deleted->header.revision;
+  say("deleted the cell's {} keys", of_cell_.keys);
+  return {};
+}
+
+// A request without keys sets the revision, and frees the history. The cell's present revision is possible only if an
+// import has set it, which ended before its first key.
+Outcome<> Import::begin() {
+  has_written_ = true;
+  revision_ = std::max(of_source_.revision, of_cell_.revision);
+  Outcome<> begun = write({});
+  if (begun || begun.error().status != api::status_of(keys::Code::import_not_first)) return begun;
+  revision_ = std::max(of_source_.revision, of_cell_.revision + 1);
+  return write({});
+}
+
+Outcome<> Import::copy_keys() {
+  if (options_.prefix.empty()) {  // also those without keys
+    const auto all = list_leases(source_);
+    if (!all) return std::unexpected(all.error());
+    if (auto copied = leases_.copy(*all); !copied) return copied;
+  }
+  keys::RangeRequest range = range_of(options_.prefix);
+  range.revision = of_source_.revision;
+  ProgressLines progress(options_.dry_run ? "read" : "copied", "keys");
+  int64_t read = 0;
+  Outcome<> copied = for_each_page(source_, range, [&](keys::RangeResponse& page) {
+    progress(static_cast<uint64_t>(read), static_cast<uint64_t>(of_source_.keys));
+    read += std::ssize(page.kvs);
+    return copy_page(page.kvs);
+  });
+  if (!copied && copied.error().status == api::status_of(keys::Code::compacted)) {
+    return end_with(Exit::source_changed,
+                    fmt::format("the source has compacted revision {} while it was read: stop its clients first",
+                                of_source_.revision));
+  }
+  if (!copied || read == of_source_.keys) return copied;
+  return end_with(Exit::failed, fmt::format("the source counts {} keys, but has sent {}", of_source_.keys, read));
+}
+
+Outcome<> Import::copy_page(std::vector<keys::KeyValue>& kvs) {
+  std::set<int64_t> leases;
+  for (const keys::KeyValue& kv : kvs) {
+    if (kv.lease == 0) continue;
+    leases.insert(kv.lease);
+    ++keys_by_lease_[kv.lease];
+  }
+  if (auto copied = leases_.copy(leases); !copied) return copied;
+
+  std::vector<keys::KeyValue> batch;
+  size_t batch_bytes = 0;
+  for (keys::KeyValue& kv : kvs) {
+    if (kv.lease != 0 && !leases_.is_copied(kv.lease)) continue;
+    const size_t bytes = kv.key.size() + kv.value.size();
+    if (bytes > api::kWriteBytesMax) {
+      return end_with(Exit::failed, fmt::format("key {} has {} bytes with its value, and a cell takes at most {}",
+                                                shown(kv.key), bytes, api::kWriteBytesMax));
+    }
+    if (!batch.empty() && batch_bytes + bytes > kBatchBytes) {
+      if (auto written = write(std::exchange(batch, {})); !written) return written;
+      batch_bytes = 0;
+    }
+    batch_bytes += bytes + kFieldBytes;
+    bytes_ += bytes;
+    digests_.push_back(digest_of(kv));
+    batch.push_back(std::move(kv));
+  }
+  return batch.empty() ? Outcome<>() : write(std::move(batch));
+}
+
+Outcome<> Import::write(std::vector<keys::KeyValue> kvs) {
+  if (options_.dry_run) return {};
+  auto written = cell_.ask<api::HeaderResponse>(api::Method::import_keys,
+                                                keys::ImportRequest{.revision = revision_, .kvs = std::move(kvs)});
+  if (written) return {};
+  Failure& failure = written.error();
+  if (failure.status == api::status_of(keys::Code::import_not_first)) {
+    failure.message = "the cell's keys have changed during the import: a client writes to it, or a lease has ended";
+  } else if (failure.status == api::status_of(keys::Code::no_space)) {
+    failure.message += ": raise memory.bytes or memory.tree_bytes_max of the replicas";
+  }
+  return std::unexpected(std::move(failure));
+}
+
+// Clients such as Patroni watch from the revision of their list, and the cell lacks the events of the imported one. So
+// it goes on with a revision that has none. If that is refused as compacted, check_copy() finds out why.
+Outcome<> Import::finish() {
+  const auto finished = cell_.ask<api::HeaderResponse>(api::Method::compact, api::RevisionRequest{revision_ + 1});
+  if (finished || finished.error().status == api::status_of(keys::Code::compacted)) return {};
+  return std::unexpected(finished.error());
+}
+
+Outcome<> Import::copy_users() {
+  const auto differences = add_users(cell_, users_);
+  if (!differences) return std::unexpected(differences.error());
+  for (const std::string& line : *differences) print_text(stderr, fmt::format("warning: {}\n", line));
+  return {};
+}
+
+// --- checks
+
+Outcome<> Import::check_copy() {
+  ProgressLines progress("checked", "keys");
+  size_t checked = 0;
+  const auto compare = [&](const keys::RangeResponse& page) -> Outcome<> {
+    if (page.header.revision != revision_ + 1)
+      return end_with(Exit::failed, "a client has written to the cell meanwhile");
+    for (const keys::KeyValue& kv : page.kvs) {
+      if (checked == digests_.size() || digests_[checked] != digest_of(kv)) {
+        return end_with(Exit::failed, fmt::format("the cell differs from the source at key {}", shown(kv.key)));
+      }
+      ++checked;
+    }
+    progress(checked, digests_.size());
+    return {};
+  };
+  if (auto compared = for_each_page(cell_, range_of({}), compare); !compared) return compared;
+  if (checked == digests_.size()) return {};
+  return end_with(Exit::failed, fmt::format("the cell has {} of {} keys", checked, digests_.size()));
+}
+
+// Leases end in a source whose clients are stopped, and take their keys along. The cell follows that; any other change
+// is one that it lacks.
+Outcome<> Import::check_source() {
+  int64_t revision = 0;
+  const auto ended = leases_ended_in_source(&revision);
+  if (!ended) return std::unexpected(ended.error());
+  if (!ended->has_value()) {
+    return end_with(Exit::source_changed,
+                    fmt::format("the source has changed during the import, from revision {} to {}: stop its clients "
+                                "first. The cell has a whole copy of revision {}",
+                                of_source_.revision, revision, of_source_.revision));
+  }
+  int64_t keys = 0;
+  for (const int64_t lease : ended->value()) {
+    keys += keys_by_lease_.at(lease);
+    if (auto revoked = leases_.revoke(lease); !revoked) return revoked;
+  }
+  if (keys > 0) say("{} keys have ended with their leases in the source meanwhile, and so in the cell", keys);
+  return {};
+}
+
+// Without a put since the revision of the copy, the source has a subset of its keys, and counting them is enough.
+Outcome<std::optional<std::set<int64_t>>> Import::leases_ended_in_source(int64_t* revision) {
+  constexpr int kTries = 5;  // a lease may end between the list and the count
+  keys::RangeRequest newer = range_of(options_.prefix);
+  newer.min_mod_revision = of_source_.revision + 1;
+  newer.keys_only = true;
+  newer.limit = 1;
+  for (int tries = 0; tries < kTries; ++tries) {
+    const auto living = keys_by_lease_.empty() ? std::set<int64_t>() : list_leases(source_);
+    if (!living) return std::unexpected(living.error());
+    const auto now = count_keys(source_, range_of(options_.prefix));
+    if (!now) return std::unexpected(now.error());
+    *revision = now->revision;
+    if (now->revision == of_source_.revision) return std::set<int64_t>();
+    std::set<int64_t> ended;
+    int64_t expected = of_source_.keys;
+    for (const auto& [lease, keys] : keys_by_lease_) {
+      if (living->contains(lease)) continue;
+      ended.insert(lease);
+      expected -= keys;
+    }
+    if (now->keys != expected) continue;
+    const auto puts = source_.ask<keys::RangeResponse>(api::Method::range, newer);
+    if (!puts) return std::unexpected(puts.error());
+    if (puts->kvs.empty()) return ended;
+    break;
+  }
+  return std::nullopt;
+}
+
+void Import::report() const {
+  const std::map<int64_t, int64_t> leases = leases_.copies();
+  const std::string all = fmt::format("{} keys ({} bytes), {} leases, {} users and {} roles", digests_.size(), bytes_,
+                                      leases.size(), users_.users.size(), users_.roles.size());
+  print_json_result(JsonObject()
+                        .boolean("dry_run", options_.dry_run)
+                        .number("keys", digests_.size())
+                        .number("bytes", bytes_)
+                        .number("leases", leases.size())
+                        .number("users", users_.users.size())
+                        .number("roles", users_.roles.size())
+                        .number("source_revision", of_source_.revision));
+  if (options_.dry_run) {
+    if (of_cell_.keys > 0) say("would delete the cell's {} keys", of_cell_.keys);
+    return say("would import {}; nothing was changed", all);
+  }
+  say("imported {}, and checked them; watches go on from revision {}", all, revision_ + 1);
+  if (revision_ != of_source_.revision) {
+    say("the cell had been at the source's revision or later: watches from the source are told `compacted`, and their "
+        "clients have to list again");
+  }
+  if (!leases.empty()) {
+    const auto shortest = std::ranges::min_element(leases, {}, [](const auto& lease) { return lease.second; });
+    say("leases have their whole TTL from now; the first ends in {} s unless its client renews it", shortest->second);
+  }
+  if (!users_.users.empty()) {
+    say("passwords cannot be copied: set them with `etcdctl user passwd`, that of root first. The import does not "
+        "enable authentication: until `etcdctl auth enable`, any client may read and write all keys");
+  }
+}
+
+}  // namespace
+
+Exit run(const Options& options) {
+  auto world = os::World::create({});
+  if (!world) {
+    print_text(stderr, fmt::format("conclave etcd import: {}\n", world.error().message));
+    return Exit::failed;
+  }
+  Waiter waiter(**world);
+  Import import(waiter, options);
+  const Outcome<> done = import.run();
+  if (done) return Exit::done;
+  print_text(stderr,
+             fmt::format("conclave etcd import: {}\n{}\n", done.error().message,
+                         import.has_written() ? "Do not point clients at the cell. Run the import again with --replace."
+                                              : "Nothing was changed."));
+  return done.error().exit == Exit::refused && import.has_written() ? Exit::failed : done.error().exit;
+}
+
+}  // namespace conclave::cli::etcd_import

@@ -1,0 +1,47 @@
+#include <string>
+
+#include "admin/group/group.h"
+#include "admin/session/cell_arguments.h"
+#include "cli/command/command_line.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr char kGroupCodes[] =
+    "NAME is that of the group, or of its file, /groups/NAME. Exit codes: 0 done; 1 refused, or not found; 2 bad "
+    "arguments; 3 the cell did not answer.";
+
+}  // namespace
+
+void declare_group(CommandLine* group) {
+  const auto add = [group](const std::string& name, const std::string& what) {
+    CommandLine* command = group->add_subcommand(name, what);
+    command->footer = kGroupCodes;
+    return command;
+  };
+
+  CommandLine* list = add("list", "list the groups, and how many members each has");
+  list->run = [=, cell = add_cell_arguments(list)] { return run_with(*cell, run_group_list); };
+
+  CommandLine* show = add("show", "the members of a group, with their addresses");
+  auto* shown = show->make<std::string>();
+  show->add_option("name", *shown, "of the group")->required()->value_name("NAME");
+  show->example = "prices";
+  show->run = [=, cell = add_cell_arguments(show)] {
+    return run_with(*cell, [&](CellRun& run) { run_group_show(run, *shown); });
+  };
+
+  CommandLine* forget = add("forget", "let a group begin anew, without the state of members that are gone for good");
+  auto* options = forget->make<ForgetGroupOptions>();
+  forget->add_option("name", options->name, "of the group")->required()->value_name("NAME");
+  forget->add_flag("--yes", options->yes, "do not ask for confirmation");
+  forget->add_flag("--force,-f", options->force, "even if a member still answers at its address, or has a session");
+  forget->example = "prices";
+  forget->run = [=, cell = add_cell_arguments(forget)] {
+    CellOptions found;
+    const int code = cell_options(*cell, &found);
+    return code != 0 ? code : forget_group(found, *options);
+  };
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,3 @@
+conclave_module(admin/inspect COLD
+  DEPS cli/options cli/command consensus/factory storage os os/log state/txn base/printing
+  LIBS fmt::fmt)

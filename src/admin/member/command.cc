@@ -1,0 +1,186 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <functional>
+#include <utility>
+
+#include "admin/member/run.h"
+#include "admin/member/transfer.h"
+#include "admin/session/named_servers.h"
+#include "cli/command/command_line.h"
+#include "cli/options/addresses.h"
+#include "cli/options/common_options.h"
+#include "cli/options/tls_files.h"
+
+namespace conclave::cli {
+namespace {
+
+struct MemberArguments {
+  std::string servers;
+  std::vector<std::string> auth;
+  TlsFiles tls;
+  Duration timeout = Duration::seconds(600);
+  bool json = false;
+  bool observer = false;
+  bool witness = false;
+  std::string spec;
+  std::string id;
+  std::vector<std::string> ids;  // of remove
+};
+
+using Arguments = MemberArguments*;
+
+Result<MemberOptions> read_options(const MemberArguments& arguments) {
+  auto servers = zookeeper_servers(arguments.servers, arguments.tls);
+  if (!servers) return std::unexpected(servers.error());
+  if (auto good = check_auth(arguments.auth); !good) return std::unexpected(good.error());
+  auto tls = read_tls(arguments.tls);
+  if (!tls) return std::unexpected(tls.error());
+  return MemberOptions{.servers = *std::move(servers),
+                       .tls = *std::move(tls),
+                       .auth = arguments.auth,
+                       .timeout = arguments.timeout,
+                       .on_obstacle = [](const std::string& why) { refuse(why); }};
+}
+
+// What stands in the arguments is read before the cell is asked: a mistake in it is one of usage.
+Result<std::vector<int64_t>> read_ids(const MemberArguments& arguments) {
+  auto ids = wire::zookeeper::parse_server_ids(fmt::format("{}", fmt::join(arguments.ids, ",")));
+  if (ids && ids->empty()) return fail(ErrorKind::invalid_argument, "no member is named");
+  return ids;
+}
+
+Result<int64_t> read_id(const MemberArguments& arguments) {
+  const auto ids = wire::zookeeper::parse_server_ids(arguments.id);
+  if (!ids) return std::unexpected(ids.error());
+  if (ids->size() != 1) return fail(ErrorKind::invalid_argument, "one member is to be named");
+  return ids->front();
+}
+
+Result<MemberSpec> read_spec(const MemberArguments& arguments) {
+  auto spec = parse_member_spec(arguments.spec);
+  if (!spec || !(arguments.observer || arguments.witness)) return spec;
+  ServerLine& server = spec->server;
+  if (spec->role_given && (server.observer != arguments.observer || server.witness != arguments.witness)) {
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("{} contradicts the role \"{}\"", arguments.witness ? "--witness" : "--observer",
+                            server.observer || server.witness ? role_of(server) : "participant"));
+  }
+  server.observer = arguments.observer;
+  server.witness = arguments.witness;
+  spec->role_given = true;
+  return spec;
+}
+
+int run_list(const MemberArguments& arguments) {
+  const auto options = read_options(arguments);
+  return options ? list_members(*options, arguments.json) : refuse(options.error());
+}
+
+int run_transfer(const MemberArguments& arguments) {
+  const auto options = read_options(arguments);
+  if (!options) return refuse(options.error());
+  const auto id = read_id(arguments);
+  return id ? exit_status(transfer_mastership(*options, *id)) : refuse(id.error());
+}
+
+using MakePlan = std::function<Result<MemberPlan>(const MemberConfig&)>;
+
+int run_change(const MemberArguments& arguments, const Result<MakePlan>& plan) {
+  const auto options = read_options(arguments);
+  if (!options) return refuse(options.error());
+  if (!plan) return refuse(plan.error());
+  return change_members(*options, arguments.json, *plan);
+}
+
+Result<MakePlan> add_plan(const MemberArguments& arguments) {
+  auto spec = read_spec(arguments);
+  if (!spec) return std::unexpected(spec.error());
+  return [spec = *std::move(spec)](const MemberConfig& config) { return plan_add(config, spec); };
+}
+
+Result<MakePlan> remove_plan(const MemberArguments& arguments) {
+  auto ids = read_ids(arguments);
+  if (!ids) return std::unexpected(ids.error());
+  return [ids = *std::move(ids)](const MemberConfig& config) { return plan_remove(config, ids); };
+}
+
+Result<MakePlan> promote_plan(const MemberArguments& arguments) {
+  const auto id = read_id(arguments);
+  if (!id) return std::unexpected(id.error());
+  return [id = *id](const MemberConfig& config) { return plan_promote(config, id); };
+}
+
+Result<MakePlan> replace_plan(const MemberArguments& arguments) {
+  const auto old_id = read_id(arguments);
+  if (!old_id) return std::unexpected(old_id.error());
+  auto spec = read_spec(arguments);
+  if (!spec) return std::unexpected(spec.error());
+  return [old_id = *old_id, spec = *std::move(spec)](const MemberConfig& config) {
+    return plan_replace(config, old_id, spec);
+  };
+}
+
+std::pair<CommandLine*, Arguments> add_part(CommandLine* parent, const char* name, const char* help) {
+  CommandLine* part = parent->add_subcommand(name, help);
+  auto* arguments = part->make<MemberArguments>();
+  add_servers_option(part, &arguments->servers, "clients of ZooKeeper", kZooKeeperPort);
+  add_auth_option(part, &arguments->auth);
+  add_tls_options(part, &arguments->tls);
+  part->add_option("--timeout", arguments->timeout, "time for the whole command (default 10m)")
+      ->unit(settings::kSeconds)
+      ->range(1, 86'400);
+  add_json_option(part, &arguments->json);
+  return {part, arguments};
+}
+
+void add_change(CommandLine* part, Arguments arguments, Result<MakePlan> (*plan)(const MemberArguments&)) {
+  part->run = [=] { return run_change(*arguments, plan(*arguments)); };
+}
+
+constexpr char kSpecHelp[] = "ID=HOST:PEER[:ELECTION];[HOST:]CLIENT, in quotes";
+
+}  // namespace
+
+void declare_member(CommandLine* command) {
+  command->footer =
+      "docs/membership.md explains how to add and replace a replica. Exit codes: 0 done; 1 failed; 2 bad arguments.";
+
+  const auto [list, list_arguments] = add_part(command, "list", "list the members with their state");
+  list->run = [=, arguments = list_arguments] { return run_list(*arguments); };
+
+  const auto [add, add_arguments] = add_part(command, "add", "add a replica that has been started");
+  add->add_option("member", add_arguments->spec, kSpecHelp)->required()->value_name("MEMBER");
+  add->add_flag("--observer", add_arguments->observer, "add it without a vote");
+  add->add_flag("--witness", add_arguments->witness, "it is a witness: a voter without a tree")
+      ->excludes(add->find("--observer"));
+  add->example = "'4=10.0.0.4:2888;2181' --auth digest:super:PASSWORD";
+  add_change(add, add_arguments, add_plan);
+
+  const auto [remove, remove_arguments] = add_part(command, "remove", "remove members");
+  remove->add_option("ids", remove_arguments->ids, "numbers of members")->required()->value_name("ID");
+  remove->example = "4 --auth digest:super:PASSWORD";
+  add_change(remove, remove_arguments, remove_plan);
+
+  const auto [promote, promote_arguments] = add_part(command, "promote", "make an observer a voter");
+  promote->add_option("id", promote_arguments->id, "its number")->required()->value_name("ID");
+  promote->example = "4 --auth digest:super:PASSWORD";
+  add_change(promote, promote_arguments, promote_plan);
+
+  const auto [replace, replace_arguments] =
+      add_part(command, "replace", "remove a member and add another one in its place");
+  replace->add_option("old", replace_arguments->id, "number of the member to remove")->required()->value_name("ID");
+  replace->add_option("new", replace_arguments->spec, kSpecHelp)->required()->value_name("MEMBER");
+  replace->add_flag("--observer", replace_arguments->observer,
+                    "the new replica becomes an observer, which does not vote");
+  replace->add_flag("--witness", replace_arguments->witness, "the new replica is a witness: a voter without a tree")
+      ->excludes(replace->find("--observer"));
+  replace->example = "3 '4=10.0.0.4:2888;2181' --auth digest:super:PASSWORD";
+  add_change(replace, replace_arguments, replace_plan);
+
+  const auto [transfer, transfer_arguments] = add_part(command, "transfer", "make another voter the master");
+  transfer->add_option("id", transfer_arguments->id, "its number")->required()->value_name("ID");
+  transfer->example = "2 --auth digest:super:PASSWORD";
+  transfer->run = [arguments = transfer_arguments] { return run_transfer(*arguments); };
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,84 @@
+#include "admin/member/transfer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <fmt/format.h>
+#include <thread>
+
+#include "admin/member/change.h"
+#include "admin/session/ask.h"
+#include "cli/command/output.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr Duration kStatusTimeout = Duration::seconds(2);
+constexpr Duration kTransferTimeout = Duration::seconds(30);  // the master gives up much sooner
+constexpr std::chrono::milliseconds kTransferPoll{50};
+
+Result<> check_successor(const MemberConfig& config, int64_t id) {
+  const auto member = std::ranges::find(config.servers, id, &ServerLine::id);
+  if (member == config.servers.end()) return fail(ErrorKind::not_found, fmt::format("{} is not a member", id));
+  if (!member->observer && !member->witness) return {};
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("{} is {} and cannot be master", id, member->witness ? "a witness" : "an observer"));
+}
+
+Result<> ask_master(MemberOptions options, const env::Address& master, int64_t id) {
+  options.servers = {master};
+  MemberSession session(std::move(options));
+  if (auto opened = session.open(); !opened) return opened;
+  const auto asked = session.transfer_mastership(id);
+  if (asked) return {};
+  switch (asked.error()) {
+    case client::ErrorCode::connection_loss:
+      return {};  // the transfer may have begun
+    case client::ErrorCode::no_auth:
+      return fail(ErrorKind::invalid_argument,
+                  "this needs the super user or write permission on /zookeeper/config: give --auth");
+    case client::ErrorCode::unimplemented:
+      return fail(ErrorKind::unsupported, "the master runs a release without this command");
+    case client::ErrorCode::new_config_no_quorum:
+      return fail(ErrorKind::unavailable,
+                  fmt::format("{} is not connected to the master, or the master has just changed", id));
+    default:
+      return fail(ErrorKind::unavailable, fmt::format("the master refused: {}", to_string(asked.error())));
+  }
+}
+
+}  // namespace
+
+Result<> transfer_mastership(const MemberOptions& options, int64_t id) {
+  const auto deadline =
+      std::chrono::steady_clock::now() + std::chrono::milliseconds(std::min(options.timeout, kTransferTimeout).ms());
+  MemberSession session(options);
+  if (auto opened = session.open(); !opened) return opened;
+  const auto config = read_members(session);
+  if (!config) return std::unexpected(config.error());
+  if (auto good = check_successor(*config, id); !good) return good;
+  session.know(addresses_to_ask(*config, options));
+
+  const auto names_it = [id](const ReplicaReport& replica) {
+    return replica.serves() && replica.number("master") == id;
+  };
+  bool asked = false;
+  do {
+    const auto cell = ask_replicas(session.servers(), options.tls, std::min(options.timeout, kStatusTimeout));
+    if (!cell) return std::unexpected(cell.error());
+    const auto masters = cell->leaders();
+    if (masters.empty() ? std::ranges::any_of(cell->replicas, names_it) : names_it(*masters.front())) {
+      print_note("{} is master {}\n", id, asked ? "now" : "already");
+      print_json_result(JsonObject().number("master", id).boolean("changed", asked));
+      return {};
+    }
+    if (!masters.empty() && !std::exchange(asked, true)) {
+      if (auto begun = ask_master(options, masters.front()->address, id); !begun) return begun;
+    }
+    std::this_thread::sleep_for(kTransferPoll);
+  } while (std::chrono::steady_clock::now() < deadline);
+  return fail(ErrorKind::unavailable, asked
+                                          ? fmt::format("{} has not become master in time; see conclave why master", id)
+                                          : "the master does not answer; add its address to --servers");
+}
+
+}  // namespace conclave::cli

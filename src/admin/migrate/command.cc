@@ -1,0 +1,106 @@
+#include <algorithm>
+#include <fmt/format.h>
+#include <string>
+#include <vector>
+
+#include "admin/migrate/check.h"
+#include "admin/migrate/export.h"
+#include "admin/migrate/import.h"
+#include "cli/command/command_line.h"
+#include "cli/options/addresses.h"
+#include "cli/options/common_options.h"
+#include "consensus/factory/engine_kind.h"
+#include "consensus/factory/factory.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr char kMigrateExitCodes[] =
+    "docs/migrate-from-zookeeper.md describes the steps. Exit codes: 0 done; 1 failed; 2 bad arguments.";
+
+struct EnsembleCheckArguments {
+  std::string servers;
+  int64_t timeout_ms = 2'000;
+  bool json = false;
+};
+
+int check_ensemble(const EnsembleCheckArguments& arguments) {
+  const auto servers = parse_servers(arguments.servers);
+  if (!servers) return refuse(servers.error());
+  return run_ensemble_check(
+      {.servers = *servers, .timeout = Duration::millis(arguments.timeout_ms), .json = arguments.json});
+}
+
+void add_check(CommandLine* migrate) {
+  CommandLine* command = migrate->add_subcommand("check", "check an ensemble before one of its servers is replaced");
+  auto* arguments = command->make<EnsembleCheckArguments>();
+  command->add_option("servers", arguments->servers, "client addresses of all servers")
+      ->value_name("HOST:PORT,...")
+      ->required();
+  command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 2s)")
+      ->unit(settings::kMilliseconds)
+      ->range(1, 600'000);
+  add_json_option(command, &arguments->json);
+  command->footer = "Changes nothing. Exit codes: 0 nothing stands in the way; 1 something does; 2 bad arguments.";
+  command->example = "zk1:2181,zk2:2181,zk3:2181";
+  command->run = [=] { return check_ensemble(*arguments); };
+}
+
+void add_import(CommandLine* migrate) {
+  CommandLine* command = migrate->add_subcommand("import", "make a new cell from the files of a stopped server");
+  auto* options = command->make<ApacheImportOptions>();
+  auto* engine = command->make<std::string>(to_string(consensus::kDefaultEngine));
+  command->add_option("--zookeeper-data", options->from, "dataDir of the server, which is not changed")->required();
+  command->add_option("--zookeeper-logs", options->logs, "its dataLogDir, if zoo.cfg names one");
+  command->add_option(
+      "--data", options->data,
+      "the new data directory, which is created; with several replicas it gets a directory for each. Without "
+      "it the command only says what is there");
+  command->add_option("--replica-ids", options->founders, "the first replicas of the cell (default 1)")
+      ->alias("--replicas")
+      ->value_name("N,N,...")
+      ->comma_separated();
+  command->add_option("--engine", *engine, "the future consensus.engine (default paxos)")
+      ->choices(consensus::engine_names(), Option::Case::ignored);
+  add_json_option(command);
+  command->footer = kMigrateExitCodes;
+  command->example = "--zookeeper-data /var/lib/zookeeper --data imported";
+  command->run = [=] {
+    if (options->founders.empty()) options->founders = {1};
+    options->engine = consensus::number_of(*consensus::parse_engine_kind(*engine));
+    return run_apache_import(*options);
+  };
+}
+
+void add_export(CommandLine* migrate) {
+  CommandLine* command = migrate->add_subcommand("export", "make data directories for Apache ZooKeeper from a backup");
+  auto* options = command->make<ApacheExportOptions>();
+  command->add_option("backup", options->backup, "backup made by `conclave backup save`")->required();
+  command
+      ->add_option("--zookeeper-data", options->data,
+                   "new dataDir to create; with several servers, one subdirectory for each")
+      ->required();
+  command->add_option("--server-ids", options->servers, "numbers of the servers as in their myid files (default 1)")
+      ->alias("--servers")
+      ->value_name("N,N,...")
+      ->comma_separated()
+      ->range(0, 254);
+  add_json_option(command);
+  command->footer = kMigrateExitCodes;
+  command->example = "cell.backup --zookeeper-data exported";
+  command->run = [=] {
+    if (options->servers.empty()) options->servers = {1};
+    return run_apache_export(*options);
+  };
+}
+
+}  // namespace
+
+void declare_migrate(CommandLine* command) {
+  command->footer = kMigrateExitCodes;
+  add_check(command);
+  add_import(command);
+  add_export(command);
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,3 @@
+conclave_module(admin/rollout COLD
+  DEPS admin/chubby admin/session client/rollout cli/options cli/command registry client/rollout/core base/printing
+  LIBS fmt::fmt)

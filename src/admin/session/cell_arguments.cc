@@ -1,0 +1,130 @@
+#include "admin/session/cell_arguments.h"
+
+#include <cstdlib>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "admin/session/named_servers.h"
+#include "cli/command/output.h"
+#include "cli/options/addresses.h"
+#include "cli/options/passwords.h"
+#include "cli/options/tls_files.h"
+#include "client/chubby/cells/cell_list.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr char kPasswordFileVariable[] = "CONCLAVE_PASSWORD_FILE";
+
+Result<std::string> password_of(const std::string& user) {
+  const char* const file = std::getenv(kPasswordFileVariable);
+  if (file != nullptr && *file != '\0') return read_password_file(file);
+  if (::isatty(STDIN_FILENO) != 0) return ask_password(user, false);
+  // Without the user: it may be a password that lacks its name.
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("--user is a user of the cell, whose password is missing: {} is to name the file with it "
+                          "(USER:PASSWORD would be an identity of your own choice, which the cell does not check)",
+                          kPasswordFileVariable));
+}
+
+// Fills in `servers`, and `cells` if the command is to work on a whole list of cells.
+Result<> read_servers(const CellArguments& arguments, CellOptions* options) {
+  options->servers_text = arguments.servers;
+  if (!chubby::is_cell_list(arguments.servers)) {
+    auto servers = lock_servers(arguments.servers, arguments.tls);
+    if (!servers) return std::unexpected(servers.error());
+    options->servers = *std::move(servers);
+    return {};
+  }
+  const auto listed = chubby::parse_cell_list(arguments.servers);
+  if (!listed) return std::unexpected(listed.error());
+  for (const chubby::ListedCell& cell : *listed) {
+    auto servers = parse_servers(cell.servers, kChubbyPort);
+    if (!servers) return fail(servers.error().kind, fmt::format("cell {}: {}", cell.name, servers.error().message));
+    if (cell.name == arguments.cell) {
+      options->servers = *servers;
+      options->servers_text = cell.servers;
+    }
+    options->cells.push_back({.name = cell.name, .replicas = *std::move(servers)});
+  }
+  if (!arguments.cell.empty()) {
+    options->cells.clear();
+    if (options->servers.empty())
+      return fail(ErrorKind::invalid_argument, "the list of cells has no cell " + arguments.cell);
+    return {};
+  }
+  if (!arguments.over_cells) {
+    return fail(ErrorKind::invalid_argument, "this command works on one cell: choose one of the list with --cell NAME");
+  }
+  options->servers = options->cells.front().replicas;
+  return {};
+}
+
+}  // namespace
+
+CellArguments* add_connection_arguments(CommandLine* command) {
+  auto* arguments = command->make<CellArguments>();
+  add_servers_option(command, &arguments->servers, "clients of the lock service", kChubbyPort);
+  command
+      ->add_option("--user", arguments->users,
+                   "credentials; may be repeated. USER alone: a user of the cell; the command asks for the password, "
+                   "or reads it from the file that CONCLAVE_PASSWORD_FILE names. USER:PASSWORD: an identity of your "
+                   "own choice, which the cell does not check")
+      ->value_name("USER[:PASSWORD]")
+      ->environment("CONCLAVE_USER");
+  command
+      ->add_option("--cell", arguments->cell, "refuse a cell with another name; of a list of cells, use only this one")
+      ->value_name("NAME");
+  add_tls_options(command, &arguments->tls);
+  return arguments;
+}
+
+CellArguments* add_cell_arguments(CommandLine* command) {
+  CellArguments* arguments = add_connection_arguments(command);
+  command
+      ->add_option("--timeout", arguments->timeout_ms,
+                   "how long to wait (default: 10s for the cell; then a minute for lost clients that may have "
+                   "cached the node)")
+      ->unit(settings::kMilliseconds)
+      ->range(1, 86'400'000);
+  add_json_option(command, &arguments->json);
+  return arguments;
+}
+
+int cell_options(const CellArguments& arguments, CellOptions* options) {
+  if (const auto read = read_servers(arguments, options); !read) return refuse(read.error());
+  for (const std::string& user : arguments.users) {
+    if (user.empty() || user.starts_with(':')) return refuse("--user is not of the form user or user:password");
+    if (user.contains(':')) {
+      options->users.push_back(user);
+      continue;
+    }
+    if (!options->user.empty()) return refuse("--user names two users of the cell");
+    auto password = password_of(user);
+    if (!password) return refuse(password.error());
+    options->user = user;
+    options->password = *std::move(password);
+  }
+  options->cell = arguments.cell;
+  if (arguments.timeout_ms > 0) {
+    options->patience = Duration::millis(arguments.timeout_ms);
+    options->patience_is_for_all = true;
+  }
+  options->json = arguments.json;
+  if (const TlsFiles& files = arguments.tls; !files.authorities.empty()) {
+    options->tls =
+        blocking::TlsOptions{.authorities = files.authorities, .certificate = files.certificate, .key = files.key};
+  }
+  return 0;
+}
+
+int run_with(const CellArguments& arguments, const std::function<void(CellRun&)>& start) {
+  CellOptions options;
+  if (const int code = cell_options(arguments, &options); code != 0) return code;
+  return run_on_cell(std::move(options), [&](CellRun& run) {
+    start(run);
+    return nullptr;
+  });
+}
+
+}  // namespace conclave::cli

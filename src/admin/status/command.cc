@@ -1,0 +1,63 @@
+#include <algorithm>
+#include <fmt/ranges.h>
+
+#include "admin/member/find_master.h"
+#include "admin/session/ask.h"
+#include "admin/session/named_servers.h"
+#include "admin/session/report.h"
+#include "admin/status/builds.h"
+#include "cli/command/command_line.h"
+#include "cli/command/print_text.h"
+#include "cli/options/addresses.h"
+#include "cli/options/common_options.h"
+#include "cli/options/tls_files.h"
+
+namespace conclave::cli {
+namespace {
+
+struct StatusArguments {
+  std::string servers;
+  std::vector<std::string> named;  // the same, without the option
+  TlsFiles tls;
+  int64_t timeout_ms = 2'000;
+  bool json = false;
+  bool wide = false;
+};
+
+int run(const StatusArguments& arguments) {
+  if (arguments.wide && std::ranges::count(arguments.named, "json") > 0) {  // a habit from etcdctl
+    return refuse("-w means --wide: use --json for JSON, or json:2181 for a host with that name");
+  }
+  const auto servers = arguments.named.empty() ? zookeeper_servers(arguments.servers, arguments.tls)
+                                               : parse_servers(fmt::format("{}", fmt::join(arguments.named, ",")));
+  if (!servers) return refuse(servers.error());
+  const auto tls = read_tls(arguments.tls);
+  if (!tls) return refuse(tls.error());
+  const Duration timeout = Duration::millis(arguments.timeout_ms);
+  auto cell = ask_replicas(*servers, *tls, timeout);
+  if (!cell) return refuse(cell.error(), 1);
+  find_members(*tls, timeout, &*cell);
+  print_text(stdout, arguments.json ? json_text(*cell) : table_text(*cell, arguments.wide));
+  if (!arguments.json) print_text(stdout, builds_text(*cell));
+  return cell->healthy() ? 0 : 1;
+}
+
+}  // namespace
+
+void declare_status(CommandLine* command) {
+  auto* arguments = command->make<StatusArguments>();
+  add_servers_option(command, &arguments->servers, "clients of ZooKeeper", kZooKeeperPort);
+  command->add_option("replicas", arguments->named, "the same, separated by spaces or commas")
+      ->value_name("HOST[:PORT] ...");
+  command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 2s)")
+      ->unit(settings::kMilliseconds)
+      ->range(1, 600'000);
+  command->add_flag("--wide,-w", arguments->wide, "all columns, even if they do not fit the screen");
+  add_tls_options(command, &arguments->tls);
+  add_json_option(command, &arguments->json);
+  command->footer = "Exit codes: 0 there is one master and a quorum; 1 there is not; 2 bad arguments.";
+  command->example = "--servers 10.0.0.1";
+  command->run = [=] { return run(*arguments); };
+}
+
+}  // namespace conclave::cli

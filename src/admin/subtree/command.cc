@@ -1,0 +1,73 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "admin/subtree/export.h"
+#include "admin/subtree/import.h"
+#include "admin/subtree/subtree_arguments.h"
+#include "cli/command/command_line.h"
+#include "cli/options/common_options.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr char kSubtreeFooter[] =
+    "docs/tools.md describes the format. Exit codes: 0 done; 1 not, or not all; 2 bad arguments or file.";
+
+int start_export(const SubtreeArguments& arguments, ExportOptions* options) {
+  auto servers = read_servers(arguments);
+  if (!servers) return refuse(servers.error());
+  if (auto good = check_path(&options->path); !good) return refuse(good.error());
+  options->servers = *std::move(servers);
+  if (options->file == "json") options->file = "-";  // what --output json asks of other commands
+  return run_export(*options);
+}
+
+int start_import(const SubtreeArguments& arguments, ImportOptions* options) {
+  auto servers = read_servers(arguments);
+  if (!servers) return refuse(servers.error());
+  if (auto good = check_path(&options->under); !good) return refuse(good.error());
+  if (options->file.empty() && isatty(STDIN_FILENO) != 0) return refuse("which file? (-: standard input)");
+  if (options->file.empty()) options->file = "-";
+  options->servers = *std::move(servers);
+  return run_import(*options);
+}
+
+}  // namespace
+
+void declare_export(CommandLine* out) {
+  auto* arguments = out->make<SubtreeArguments>();
+  auto* export_options = out->make<ExportOptions>();
+  out->add_option("path", export_options->path, "root of the subtree (default /)");
+  out->add_option("--output,-o", export_options->file, "file to write or replace (default: standard output)");
+  out->add_flag("--without-numbers", export_options->without_numbers,
+                "leave out the next sequence number below each node");
+  out->add_flag("--without-spread", export_options->without_spread,
+                "leave out spread directories, whose children are in several cells");
+  out->add_flag("--json", *out->make<bool>(), "has no effect, because the output is always JSON");
+  add_subtree_arguments(out, arguments);
+  out->footer = kSubtreeFooter;
+  out->example = "/app -o app.jsonl";
+  out->run = [=] { return start_export(*arguments, export_options); };
+}
+
+void declare_import(CommandLine* in) {
+  auto* arguments = in->make<SubtreeArguments>();
+  auto* import_options = in->make<ImportOptions>();
+  in->add_option("file", import_options->file, "file to read (-: standard input)");
+  in->add_option("--under", import_options->under, "import below this node");
+  in->add_flag("--delete", import_options->remove, "delete nodes that are not in the file");
+  in->add_flag("--dry-run", import_options->dry_run, "only show the differences");
+  in->add_flag("--yes", import_options->yes,
+               "import even if many nodes would be deleted, a group is missing or a spread directory is affected");
+  in->add_option("--request-bytes", import_options->request_bytes,
+                 "longest request that the servers accept (default 1048575)")
+      ->unit(settings::kBytes)
+      ->range(1024, 1 << 30);
+  add_json_option(in, &import_options->json);
+  add_subtree_arguments(in, arguments);
+  in->footer = kSubtreeFooter;
+  in->example = "app.jsonl --dry-run";
+  in->run = [=] { return start_import(*arguments, import_options); };
+}
+
+}  // namespace conclave::cli

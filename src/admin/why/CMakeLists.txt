@@ -1,0 +1,4 @@
+conclave_module(admin/why COLD
+  DEPS admin/member admin/session server cli/options client/zookeeper cli/command settings os os/log env base
+       base/printing
+  LIBS fmt::fmt)

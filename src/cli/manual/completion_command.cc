@@ -1,0 +1,25 @@
+#include <fmt/format.h>
+#include <utility>
+
+#include "cli/command/command_line.h"
+#include "cli/manual/completion.h"
+
+namespace conclave::cli {
+
+void declare_completion(CommandLine* command) {
+  auto* shell = command->make<std::string>();
+  command->add_option("shell", *shell, "which one")->required()->choices({"bash", "zsh", "fish"});
+  command->footer =
+      "For this session, or in the shell's start-up file:\n"
+      "  bash  source <(conclave completion bash)\n"
+      "  zsh   source <(conclave completion zsh)    behind compinit\n"
+      "  fish  conclave completion fish | source\n"
+      "Exit codes: 0 done; 2 bad arguments.";
+  command->example = "bash";
+  command->run = [=] {
+    fmt::print("{}", completion_script(*shell));
+    return 0;
+  };
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,48 @@
+#include "cli/programs.h"
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <fmt/format.h>
+#include <string>
+
+#include "os/process/own_program.h"
+
+namespace conclave::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int kExitNoProgram = 127;  // as of a shell
+
+}  // namespace
+
+int become_program(const TableRow& command, char** argv) {
+  const std::string_view name = command.name;
+  if (command.package.empty()) {
+    fmt::print(stderr,
+               "conclave {}: `./dev run` builds only the commands for a first cell. Run `./dev build release conclave` "
+               "to get this one.\n",
+               name);
+    return kExitNoProgram;
+  }
+  const fs::path self = os::own_program();
+  const std::string program = fmt::format("conclave-{}", name);
+  const fs::path beside = fmt::format("{}-{}", self.string(), name);
+  const fs::path installed = self.parent_path().parent_path() / "libexec/conclave" / program;  // cmake/install.cmake
+  for (const fs::path& path : {beside, installed}) {
+    const os::ProgramStart start(path, argv);
+    start.exec();
+    if (errno == ENOENT || errno == ENOTDIR) continue;
+    fmt::print(stderr, "conclave {}: cannot run {}: {}\n", name, path.string(), strerror(errno));
+    return kExitNoProgram;
+  }
+  fmt::print(stderr,
+             "conclave {}: this command is a program of its own, {}, which is not here: there is neither {} nor {}. "
+             "The Debian package {} has it. In the source tree `./dev build` makes it, if its libraries are installed "
+             "(docs/building.md).\n",
+             name, program, beside.string(), installed.string(), command.package);
+  return kExitNoProgram;
+}
+
+}  // namespace conclave::cli

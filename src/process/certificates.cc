@@ -1,0 +1,54 @@
+#include "process/certificates.h"
+
+#include <utility>
+
+#include "base/log.h"
+
+namespace conclave::process {
+
+Certificates::Certificates(Source source, env::World world)
+    : others_(source.others),
+      handshake_timeout_(source.handshake_timeout),
+      world_(world),
+      files_(world.executor, world.snapshot_worker, std::move(source.paths), std::move(source.read)) {}
+
+Result<> Certificates::load() {
+  auto context = files_.read();
+  if (!context) return fail(context.error().kind, "TLS: " + context.error().message);
+  take(*context, "read the certificate");
+  const auto network = [&](bool plain_too) {
+    return std::make_unique<tls::Network>(world_.clock, world_.executor, world_.network, *context,
+                                          tls::NetworkSettings{.patience = handshake_timeout_, .plain_too = plain_too});
+  };
+  encrypted_ = network(false);
+  either_ = network(true);
+  files_.watch([this](std::optional<Result<ContextPtr>> read) {
+    if (read) renew(*std::move(read), "files have changed: new connections go by them");
+    if (!context_->expires().empty()) expiry_.look(*context_, world_.clock.wall_ms() / 1'000);
+  });
+  return {};
+}
+
+void Certificates::reload() {
+  renew(files_.read(), "read the certificate again");
+}
+
+void Certificates::take(ContextPtr context, std::string_view what) {
+  context_ = std::move(context);
+  expiry_ = Expiry(others_);
+  if (context_->expires().empty()) return;  // only authorities
+  log::info("tls", what, {{"for", others_}, {"subject", context_->subject()}, {"expires", context_->expires()}});
+}
+
+void Certificates::renew(Result<ContextPtr> read, std::string_view what) {
+  if (!read) {
+    log::error("tls", "files have changed and cannot be used: the previous ones stay in effect",
+               {{"reason", read.error().message}});
+    return;
+  }
+  take(*read, what);
+  encrypted_->renew(*read);
+  either_->renew(*std::move(read));
+}
+
+}  // namespace conclave::process

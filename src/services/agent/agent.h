@@ -1,0 +1,57 @@
+// The command agent: a member of a gossiping group for this machine, until SIGINT or SIGTERM.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "admin/session/cell_run.h"
+#include "os/files/files.h"
+#include "process/process.h"
+#include "registry/agent.h"
+#include "registry/checks.h"
+#include "registry/memory.h"
+#include "server/registry/answers.h"
+#include "services/agent/meeting.h"
+#include "services/agent/program_run.h"
+#include "wire/http/server.h"
+
+namespace conclave::cli {
+
+// Could not start: an address is taken, say.
+inline constexpr int kAgentCannotStart = 1;
+
+struct AgentCommandOptions {
+  registry::AgentOptions agent;
+  env::Address http;
+  std::string keys_file;        // empty: nothing is sealed
+  std::string services_file;    // empty: there are none
+  std::string state_directory;  // empty: it is a new member each time
+  std::string cell_file;        // empty: others are not looked for through a cell
+};
+
+class AgentCommand {
+ public:
+  AgentCommand(CellRun& run, AgentCommandOptions options, const std::vector<registry::ServiceSpec>& services,
+               process::Process& process);
+
+ private:
+  Result<> start(const std::vector<registry::ServiceSpec>& services);
+  Result<> remember_who_it_is();
+  void keep_memory();
+  void on_service(const std::string& key, const registry::Service* service);
+  void reload();
+
+  CellRun& run_;
+  AgentCommandOptions options_;
+  std::shared_ptr<os::Files> files_;  // shared with what the worker still writes
+  registry::Memory memory_;
+  std::unique_ptr<registry::Agent> agent_;
+  ProgramRuns programs_;
+  std::unique_ptr<registry::Checks> checks_;
+  std::unique_ptr<http::Server> http_;
+  std::unique_ptr<Meeting> meeting_;
+  bool is_kept_ = false;  // memory_, on disk
+};
+
+}  // namespace conclave::cli

@@ -1,0 +1,3 @@
+conclave_module(services/dns COLD
+  DEPS admin/session server frontend/dns cli/options cli/command process os base
+  LIBS fmt::fmt)

@@ -1,0 +1,72 @@
+#include "services/ensemble/ensemble_release.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <fmt/format.h>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "admin/migrate/check.h"
+#include "admin/migrate/core/advice.h"
+#include "admin/subtree/text_file.h"
+#include "base/log.h"
+#include "os/read_file.h"
+
+namespace conclave::cli {
+namespace {
+
+// A server whose line has no client port is assumed to have the same one as this server.
+std::vector<env::Address> client_addresses_of_others(const server::Configuration& configuration) {
+  std::vector<env::Address> addresses;
+  for (const settings::MemberSetting& member : configuration.cell.members) {
+    if (member.id == configuration.self().id) continue;
+    env::Address address{member.peer_addresses.front().host, static_cast<uint16_t>(configuration.clients.port)};
+    if (member.client_listed) {
+      const env::Address& listed = *member.client_address;
+      address.port = listed.port;
+      if (!listed.host.empty() && listed.host != "0.0.0.0" && listed.host != "::") address.host = listed.host;
+    }
+    addresses.push_back(address);
+  }
+  return addresses;
+}
+
+// Servers do not report their release during an election, which they hold just when this server replaces the leader.
+std::optional<migrate::Release> ask_for_release(const std::vector<env::Address>& others,
+                                                std::optional<migrate::Release> stored) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  for (;;) {
+    const auto answers = ask_ensemble(others, Duration::seconds(2)).value_or(std::vector<migrate::ServerAnswers>());
+    const auto found = migrate::release_to_follow(answers, stored);
+    const bool any_runs = std::ranges::any_of(answers, [](const auto& server) { return server.srvr.has_value(); });
+    if (found || !any_runs || std::chrono::steady_clock::now() > deadline) return found;
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+}
+
+}  // namespace
+
+wire::zookeeper::Release find_ensemble_release(const server::Configuration& configuration) {
+  const std::string file = configuration.replica.data_directory + "/conclave-zookeeper-release";
+  const auto stored = wire::zookeeper::parse_release(os::read_whole_file(file).value_or(""));
+  const auto found = ask_for_release(client_addresses_of_others(configuration), stored);
+  if (!found) {
+    log::warning("server",
+                 "no other server reported its release, so this one behaves like ZooKeeper 3.8.0, where `exists` needs "
+                 "no permission: set conclave.clients.zookeeper_release in zoo.cfg");
+    return wire::zookeeper::kDefaultRelease;
+  }
+  const std::string text = to_string(*found);
+  log::info("server", "behaves like the ensemble's release of ZooKeeper", {{"release", text}});
+  if (configuration.self().voter && found != stored) {
+    const auto written = write_whole(file, [&](FILE* out) { fmt::print(out, "{}\n", text); });
+    if (!written) log::warning("server", "cannot store the ensemble's release", {{"reason", written.error().message}});
+  }
+  return *found;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,123 @@
+// `conclave mirror`.
+#include <fmt/format.h>
+
+#include "admin/subtree/subtree_arguments.h"
+#include "base/printing/printable.h"
+#include "cli/command/command_line.h"
+#include "cli/options/common_options.h"
+#include "services/mirror/mirror.h"
+
+namespace conclave::cli {
+namespace {
+
+struct MirrorArguments {
+  SubtreeArguments source;
+  SubtreeArguments target;
+  mirror::Options options;
+  process::Options process;
+  std::string copy;  // of status and accept
+  bool json = false;
+};
+
+int start(const MirrorArguments& arguments) {
+  mirror::Options options = arguments.options;
+  if (arguments.source.servers.empty()) return refuse("--from names the source; see conclave mirror --help");
+  if (options.path.empty()) return refuse("--path names the subtree to copy, such as /global");
+  if (options.into.empty()) options.into = options.path;
+  for (std::string* path : {&options.path, &options.into}) {
+    if (auto good = check_path(path); !good) return refuse(good.error());
+  }
+  for (std::string& path : options.left_out) {
+    if (auto good = check_path(&path); !good) return refuse(good.error());
+  }
+  if (auto good = mirror::check_paths(options); !good) return refuse(good.error());
+  if (!check_auth(arguments.source.auth)) return refuse("--from-auth is not of the form scheme:credentials");
+  auto source = read_servers(arguments.source);
+  if (!source) return refuse("the source: " + source.error().message);
+  auto target = read_servers(arguments.target);
+  if (!target) return refuse("the target: " + target.error().message);
+  options.source = {.servers = source->servers, .auth = source->auth};
+  options.target = {.servers = target->servers, .auth = target->auth};
+  return run_mirror(std::move(options), arguments.source.tls, arguments.target.tls, arguments.process);
+}
+
+// `run` gets the target and the path of the copy.
+template <class Run>
+int ask_target(CommandLine* mirror, const MirrorArguments& arguments, Run run) {
+  if (mirror->given("--from") || mirror->given("--path") || mirror->given("--into")) {
+    return refuse("status and accept ask the target alone, and take no --from, --path or --into");
+  }
+  std::string copy = arguments.copy;
+  if (auto good = copy.empty() ? Result<>() : check_path(&copy); !good) return refuse(good.error());
+  const auto target = read_servers(arguments.target);
+  return target ? run(*target, copy) : refuse(target.error());
+}
+
+void add_source_options(CommandLine* command, SubtreeArguments* source) {
+  command->add_option("--from", source->servers, "addresses of the source's replicas (port 2181 if omitted)")
+      ->value_name("HOST[:PORT],...");
+  command->add_option("--from-auth", source->auth, "credentials at the source; may be repeated")
+      ->value_name("SCHEME:CREDENTIALS")
+      ->environment("CONCLAVE_FROM_AUTH");
+  Option* authorities = command->add_option("--from-tls-ca", source->tls.authorities,
+                                            "use TLS to the source, and trust these authorities");
+  Option* certificate = command->add_option("--from-tls-cert", source->tls.certificate, "our certificate there");
+  authorities->value_name("FILE");
+  certificate->value_name("FILE")->needs(authorities);
+  command->add_option("--from-tls-key", source->tls.key, "its private key, if it is in another file")
+      ->value_name("FILE")
+      ->needs(certificate);
+}
+
+}  // namespace
+
+void declare_mirror(CommandLine* command) {
+  command->footer =
+      "--servers, --auth, --tls-ca and --client-* are for the target. docs/mirrors.md explains the rest. Exit codes: 0 "
+      "done, or all "
+      "mirrors follow; 1 not all do, or nothing was accepted; 2 bad arguments, or a cell refuses them; 3 the target "
+      "did "
+      "not answer.";
+  auto* arguments = command->make<MirrorArguments>();
+  mirror::Options& options = arguments->options;
+  add_source_options(command, &arguments->source);
+  command->add_option("--path", options.path, "subtree of the source")->value_name("PATH");
+  command->add_option("--into", options.into, "place of its copy (default: the same path)")->value_name("PATH");
+  command->add_option("--except", options.left_out, "leave out this subtree of the source; may be repeated")
+      ->value_name("PATH");
+  command
+      ->add_option("--max-deleted", options.deleted_percent_max,
+                   "ask an operator if more of the nodes are gone after an outage (default 10)")
+      ->value_name("PERCENT")
+      ->range(0, 100);
+  command
+      ->add_option("--request-bytes", options.request_bytes_max,
+                   "longest request that the target accepts (default 1048575)")
+      ->unit(settings::kBytes)
+      ->range(1024, 1 << 30);
+  add_subtree_arguments(command, &arguments->target);
+  add_process_options(command, &arguments->process);
+
+  // Options of the target may stand before or after the name of these two.
+  CommandLine* status = command->add_subcommand("status", "show the mirrors of a target, and why one does not follow");
+  status->add_option("path", arguments->copy, "of one copy (default: all)")->value_name("PATH");
+  add_json_option(status, &arguments->json);
+  add_subtree_arguments(status, &arguments->target);
+  CommandLine* accept = command->add_subcommand("accept", "let a held mirror make the copy like the source");
+  accept->add_option("path", arguments->copy, "of the copy")->required()->value_name("PATH");
+  add_subtree_arguments(accept, &arguments->target);
+
+  add_json_option(accept);
+
+  command->example = "--from 10.1.0.1 --path /global --servers 10.2.0.1";
+  command->run = [=] { return start(*arguments); };
+  status->run = [=] {
+    return ask_target(command, *arguments, [=](const auto& target, const auto& copy) {
+      return show_mirrors(target, copy, arguments->json);
+    });
+  };
+  accept->example = "/global";
+  accept->run = [=] { return ask_target(command, *arguments, accept_mirror); };
+}
+
+}  // namespace conclave::cli

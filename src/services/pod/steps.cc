@@ -1,0 +1,101 @@
+#include "services/pod/steps.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace conclave::cli {
+namespace {
+
+const ServerLine* listed_self(const Pod& pod, const PodView& view) {
+  const auto found = std::ranges::find(view.members.servers, pod.id(), &ServerLine::id);
+  return found == view.members.servers.end() ? nullptr : &*found;
+}
+
+bool is_surplus(int64_t ordinal, const PodView& view) {
+  return view.replicas.value_or(0) > 0 && ordinal >= *view.replicas;
+}
+
+std::optional<MemberStep> removal_of_surplus(const Pod& pod, const PodView& view) {
+  std::vector<int64_t> ids;
+  for (const ServerLine& member : view.members.servers) {
+    const auto ordinal = pod.ordinal_of(member);
+    if (ordinal && is_surplus(*ordinal, view)) ids.push_back(member.id);
+  }
+  if (ids.empty()) return std::nullopt;
+  auto plan = plan_remove(view.members, ids);  // refused while none of the pods that stay votes
+  return plan ? std::optional(std::move(plan->steps.front())) : std::nullopt;
+}
+
+std::optional<MemberStep> step_of_master(const Pod& pod, const PodView& view) {
+  if (auto removal = removal_of_surplus(pod, view)) return removal;
+  for (const int64_t ordinal : unlisted_pods(pod, view.members, view.replicas.value_or(0))) {
+    if (std::ranges::find(view.running, ordinal) == view.running.end()) continue;
+    ServerLine newcomer = pod.member(ordinal);
+    newcomer.observer = true;
+    return MemberStep{.joining = {std::move(newcomer)}, .leaving = {}, .done = "another pod was added as an observer"};
+  }
+  return std::nullopt;
+}
+
+PodStep take_role(const Pod& pod, bool observer, std::string done, std::string waits_for) {
+  ServerLine self = pod.member(pod.ordinal);
+  self.observer = observer;
+  return {.change = MemberStep{.joining = {std::move(self)}, .leaving = {}, .done = std::move(done)},
+          .waits_for = std::move(waits_for)};
+}
+
+PodStep wait_for(std::string what) {
+  return {.change = std::nullopt, .waits_for = std::move(what)};
+}
+
+}  // namespace
+
+std::vector<int64_t> unlisted_pods(const Pod& pod, const MemberConfig& members, int64_t pods) {
+  std::vector<int64_t> ordinals;
+  for (int64_t ordinal = 0; ordinal < pods; ++ordinal) {
+    if (std::ranges::count(members.servers, pod.member(ordinal).id, &ServerLine::id) == 0) ordinals.push_back(ordinal);
+  }
+  return ordinals;
+}
+
+PodStep next_step(const Pod& pod, const PodView& view) {
+  if (is_surplus(pod.ordinal, view)) {
+    return {.change = removal_of_surplus(pod, view), .waits_for = "the StatefulSet was scaled down below this pod"};
+  }
+  const ServerLine* const self = listed_self(pod, view);
+  if (self == nullptr) {
+    if (view.replicas.value_or(0) == 0) return wait_for("it is not a member, and is not known to be wanted as one");
+    return take_role(pod, /*observer=*/true, "this pod is an observer now", "it is being added to the members");
+  }
+  if (pod.ordinal_of(*self) != pod.ordinal) {
+    return wait_for("the cell has another host under its number: " + wire::zookeeper::format_server_line(*self));
+  }
+  if (!view.serves || !view.knows_members || !view.in_step) return wait_for("it is catching up with the master");
+  if (view.lost_disk) {
+    return {.change = MemberStep{.joining = {}, .leaving = {pod.id()}, .done = "the lost volume is no member any more"},
+            .waits_for = "its volume was lost, and it is being added again"};
+  }
+  if (self->observer && pod.votes(pod.ordinal)) {
+    return take_role(pod, /*observer=*/false, "this pod votes now", "it is being made a voter");
+  }
+  if (!self->observer && !pod.votes(pod.ordinal)) {
+    return take_role(pod, /*observer=*/true, "this pod is an observer now", "it is being made an observer");
+  }
+  return {.change = view.leads ? step_of_master(pod, view) : std::nullopt, .waits_for = {}};
+}
+
+std::string reason_to_stay(const Pod& pod, const PodView& view) {
+  const ServerLine* const self = listed_self(pod, view);
+  if (self == nullptr || view.replicas.value_or(0) == 0) return {};
+  if (is_surplus(pod.ordinal, view)) return "it is still a member";
+  if (self->observer || !view.serves || view.lost_disk) return {};
+  const int64_t voters = std::ranges::count(view.members.servers, false, &ServerLine::observer);
+  if (view.changing) return "the members are being changed";
+  // A cell of three has two voters while one is being replaced.
+  const int64_t voters_to_be = pod.voters == 0 ? *view.replicas : std::min(pod.voters, *view.replicas);
+  const bool could_be_spared = std::max(voters, voters_to_be) > 2;
+  return could_be_spared && view.other_voters_up <= voters / 2 ? "the other voters that are up are no majority" : "";
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,8 @@
+if(NOT HAS_DATABASES)
+  return()
+endif()
+
+conclave_module(services/txn COLD
+  DEPS admin/chubby admin/session client/blocking client/blocking/txn client/blocking/txn/mariadb
+       client/blocking/txn/postgres cli/options cli/command process base base/printing
+  LIBS fmt::fmt)

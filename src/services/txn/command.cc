@@ -1,0 +1,112 @@
+// `conclave txn`. A program of its own, since it needs the client libraries of databases.
+#include <fmt/format.h>
+#include <string>
+
+#include "admin/session/cell_arguments.h"
+#include "cli/command/command_line.h"
+#include "cli/options/common_options.h"
+#include "services/txn/txn.h"
+
+namespace conclave::cli {
+namespace {
+
+struct TxnArguments {
+  std::string name;
+  std::string database;
+  TxnRecoverOptions recover;
+  int64_t every_ms = 0;
+  int64_t wait_ms = 30'000;
+  int64_t keep_s = 3'600;
+};
+
+// A subcommand that runs `run(CellOptions)`.
+template <class Run>
+CommandLine* add(CommandLine* txn, const std::string& name, const std::string& what, TxnArguments* arguments,
+                 const Run& run) {
+  CommandLine* command = txn->add_subcommand(name, what);
+  command
+      ->add_option("--directory", arguments->recover.directory,
+                   fmt::format("directory of the records in the cell (default {})", txn::kDirectory))
+      ->value_name("NODE");
+  auto* cell = add_cell_arguments(command);
+  command->run = [=] {
+    CellOptions options;
+    const int code = cell_options(*cell, &options);
+    return code != 0 ? code : run(options);
+  };
+  return command;
+}
+
+void add_recover(CommandLine* txn, TxnArguments* arguments) {
+  CommandLine* command = add(txn, "recover", "finish abandoned transactions as they were decided", arguments,
+                             [arguments](const CellOptions& cell) {
+                               TxnRecoverOptions options = arguments->recover;
+                               options.every = Duration::millis(arguments->every_ms);
+                               options.wait = Duration::millis(arguments->wait_ms);
+                               options.kept = Duration::seconds(arguments->keep_s);
+                               return recover_transactions(cell, options);
+                             });
+  const auto add_databases = [&](const char* name, std::vector<std::string>* where, const char* what,
+                                 const char* form) { command->add_option(name, *where, what)->value_name(form); };
+  add_databases("--postgres", &arguments->recover.postgres,
+                "PostgreSQL database, as a connection string of libpq; may be repeated", "\"host=... dbname=...\"");
+  add_databases("--mariadb", &arguments->recover.mariadb,
+                "MariaDB server: host, port, socket, user, password, defaults (an option file); may be repeated",
+                "\"host=... user=...\"");
+  add_databases("--conclave", &arguments->recover.cells,
+                "replicas of another cell whose files take part, with the same connection options; may be repeated",
+                "HOST:PORT,...");
+  command->add_option("--every", arguments->every_ms, "run until a signal, and check at this interval")
+      ->unit(settings::kMilliseconds)
+      ->range(1, 3'600'000);
+  command
+      ->add_option("--wait", arguments->wait_ms,
+                   "without --every: how long to wait for undecided transactions (default 30s)")
+      ->unit(settings::kMilliseconds)
+      ->range(0, 86'400'000);
+  command
+      ->add_option("--keep", arguments->keep_s,
+                   "how long to keep the record of a committed transaction after its end (default 1h)")
+      ->unit(settings::kSeconds)
+      ->range(0, 31'536'000);
+  add_process_options(command, &arguments->recover.process);
+  command->footer =
+      "Transactions that others have prepared are listed and left alone. Several recoveries may run at once. Exit "
+      "codes: 0 all has ended, or "
+      "--every was ended by a signal; 1 not all; 2 bad arguments; 3 the cell did not answer.";
+  command->example = "--every 500ms --postgres 'host=db1 dbname=orders'";
+}
+
+}  // namespace
+
+void declare_txn(CommandLine* txn) {
+  auto* arguments = txn->make<TxnArguments>();
+  constexpr char kCodes[] = "Exit codes: 0 done; 1 refused, or not found; 2 bad arguments; 3 the cell did not answer.";
+  add(txn, "list", "list the transactions with a record", arguments, [arguments](const CellOptions& cell) {
+    return list_transactions(cell, arguments->recover.directory);
+  })->footer = kCodes;
+  CommandLine* show = add(txn, "show", "one of them", arguments, [arguments](const CellOptions& cell) {
+    return show_transaction(cell, arguments->recover.directory, arguments->name);
+  });
+  show->add_option("id", arguments->name, "name of the transaction, or its first characters")
+      ->required()
+      ->value_name("ID");
+  show->footer = kCodes;
+  CommandLine* forget =
+      add(txn, "forget", "let a committed one stop waiting for a database that is gone for good, or was created again",
+          arguments, [arguments](const CellOptions& cell) {
+            return forget_database(cell, arguments->recover.directory, arguments->name, arguments->database);
+          });
+  forget->add_option("id", arguments->name, "name of the transaction, or its first characters")
+      ->required()
+      ->value_name("ID");
+  forget->add_option("database", arguments->database, "name of the database, as `conclave txn show` prints it")
+      ->required()
+      ->value_name("DATABASE");
+  forget->footer = kCodes;
+  add_recover(txn, arguments);
+  show->example = "3f9a";
+  forget->example = "3f9a orders";
+}
+
+}  // namespace conclave::cli

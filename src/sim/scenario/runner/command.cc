@@ -1,0 +1,76 @@
+#include "sim/scenario/command.h"
+
+#include <fmt/format.h>
+#include <string>
+#include <vector>
+
+#include "cli/command/command_line.h"
+#include "consensus/factory/engine_kind.h"
+#include "sim/scenario/runner/files.h"
+
+namespace conclave::cli {
+namespace {
+
+struct ScenarioArguments {
+  std::vector<std::string> paths;
+  bool rewrite = false;
+  std::string seeds;   // empty: as in the files
+  std::string engine;  // empty: as in the files
+  std::string record;  // the file for the recording; empty: there is none
+};
+
+int run(const ScenarioArguments& arguments) {
+  const auto seeds = sim::scenario::parse_numbers(arguments.seeds.empty() ? "0" : arguments.seeds);
+  if (!seeds) return refuse(fmt::format("--seeds: {}", seeds.error().message));
+  const auto engine = consensus::parse_engine_kind(arguments.engine.empty() ? to_string(consensus::kDefaultEngine)
+                                                                            : std::string_view(arguments.engine));
+  if (!engine) return refuse(fmt::format("--engine: {}", engine.error().message));
+  if (!arguments.record.empty() && (arguments.paths.size() != 1 || seeds->size() != 1))
+    return refuse("--record: one FILE and one seed make one recording");
+  const bool as_written = arguments.seeds.empty() && arguments.engine.empty();
+  size_t failed = 0, passed = 0;
+  for (const std::string& path : arguments.paths) {
+    const auto files = scenario_files(path);
+    if (!files) return refuse(files.error());
+    if (!arguments.record.empty() && files->size() != 1)
+      return refuse(fmt::format("--record: {} has {} scenarios, name one", path, files->size()));
+    for (const auto& file : *files) {
+      const ScenarioResult result = !arguments.record.empty()
+                                        ? record_scenario(file, seeds->front(), *engine, arguments.record)
+                                    : as_written ? run_scenario(file, arguments.rewrite)
+                                                 : run_under(file, *seeds, *engine);
+      ++(result.passed ? passed : failed);
+      if (result.rewritten) print_note("{}: rewritten\n", file.string());
+      print_note("{}", result.message);
+    }
+  }
+  print_note("{} passed, {} failed\n", passed, failed);
+  print_json_result(JsonObject().number("passed", passed).number("failed", failed));
+  return failed == 0 ? 0 : 1;
+}
+
+}  // namespace
+
+void declare_scenario(CommandLine* command) {
+  auto* arguments = command->make<ScenarioArguments>();
+  command->add_option("paths", arguments->paths, "files, or folders of *.txt files")->required()->value_name("FILE");
+  Option* rewrite = command->add_flag("--rewrite", arguments->rewrite, "write the present output into the files");
+  command
+      ->add_option("--engine", arguments->engine, "run cells that name no engine with this one, and report only errors")
+      ->choices(consensus::engine_names(), Option::Case::ignored)
+      ->excludes(rewrite);
+  command
+      ->add_option("--seeds", arguments->seeds,
+                   "run each cell with its seed increased by each of these, and report only errors")
+      ->value_name("1..20")
+      ->excludes(rewrite);
+  command->add_option("--record", arguments->record, "run one script and write what happens to this file, for the page")
+      ->value_name("FILE")
+      ->excludes(rewrite);
+  add_json_option(command);
+  command->footer = "Exit codes: 0 all as written; 1 some differ or tell of something wrong; 2 bad arguments.";
+  command->example = "tests/scenarios";
+  command->run = [=] { return run(*arguments); };
+}
+
+}  // namespace conclave::cli

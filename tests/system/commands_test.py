@@ -1,0 +1,114 @@
+#!/usr/bin/python3
+"""Tests commands that see or change a whole cell through one replica, JSON results, units and error messages."""
+import contextlib
+import functools
+import json
+import re
+import subprocess
+import sys
+
+from kazoo.security import make_digest_acl_credential
+
+from cases import expect, run_chosen
+from cell import HOST, Cell, conclave_binary, free_ports, wait_for
+
+SUPER = ("--auth", "digest:super:secret")
+
+
+class ListedCell(Cell):
+    """Its member list has the client addresses."""
+
+    def configure(self, replica):
+        super().configure(replica)
+        replica.config.write_text(re.sub(r"(?m)^server\.(\d+)=.*", lambda line: f"{line[0]};{self.hosts(int(line[1]))}",
+                                         replica.config.read_text()))
+
+
+@contextlib.contextmanager
+def serving(replicas=3, engine=None):
+    settings = {"DigestAuthenticationProvider.superDigest": make_digest_acl_credential("super", "secret"),
+                "conclave.replica.patience_ms": "2s"}
+    with ListedCell(replicas, settings, engine=engine) as cell:
+        cell.start()
+        cell.wait_serving()
+        yield cell
+
+
+def run(*words, code=0):
+    done = subprocess.run([conclave_binary(), *map(str, words)], capture_output=True, text=True, timeout=60, input="")
+    expect(code in (None, done.returncode), f"expected exit code {code}: {done}")
+    return done
+
+
+def result(*words, code=0):
+    return json.loads(run("--json", *words, code=code).stdout)
+
+
+def status():
+    with serving() as cell:
+        master, (asked, dead) = cell.master(), cell.followers()
+        by_name = f"localhost:{cell.replicas[asked].client_port}"
+        listed = [replica["address"] for replica in result("status", by_name)["replicas"]]
+        expect(sorted(listed) == sorted([by_name, cell.hosts(master), cell.hosts(dead)]), str(listed))
+        cell.kill(dead)
+        wait_for(lambda: result("status", by_name)["voters_up"] == 2, 20, "the master misses the voter")
+        table = run("status", cell.hosts(master)).stdout
+        expect(f"{cell.hosts(dead)}: not reachable" in table and "2 of 3 voters" in table, table)
+        cell.kill(master)
+        wait_for(lambda: not cell.mode(asked), 20, "the last replica stops serving")
+        expect(run("status", by_name, code=1).stdout.count("not reachable") == 2, "no list without a quorum")
+
+
+def transfer(engine):
+    with serving(engine=engine) as cell:
+        first, (wanted, other) = cell.master(), cell.followers()
+        command = ("member", "transfer", "--servers", cell.hosts(other))
+        expect("super user" in run(*command, wanted, code=1).stderr and cell.master() == first, "anyone may transfer")
+        expect("not a member" in run(*command, 9, *SUPER, code=1).stderr, "a stranger is accepted")
+        expect(result(*command, wanted, *SUPER) == {"master": wanted, "changed": True}, "wrong result")
+        expect(cell.master() == wanted, "the master is another replica")
+        expect(not result(*command, wanted, *SUPER)["changed"], "a repeated transfer changes something")
+        cell.kill(first)
+        run(*command, first, *SUPER, "--timeout", "3s", code=1)
+
+
+def json_results():
+    with serving(1) as cell:
+        folder, data = cell.replicas[1].directory, cell.replicas[1].data_dir
+        result("backup", "save", folder / "backup", "--servers", cell.hosts(), *SUPER)
+        made = result("backup", "restore", folder / "backup", "--data", folder / "new", "--replicas", "4,5")
+        expect(made["replicas"] == [{"id": n, "directory": f"{folder}/new/{n}"} for n in (4, 5)], str(made))
+        expect(result("backup", "archive", folder / "archive", "--from", data)["bytes"] > 0, "nothing was archived")
+        exported = result("migrate", "export", folder / "backup", "--zookeeper-data", folder / "zookeeper")
+        expect(exported["transaction"] == made["transaction"], str(exported))
+        cell.stop()
+        asked = run("recover", "--json", "--from", data, "--data", folder / "recovered", code=1)
+        expect(asked.stdout == "" and "[y/N]" in asked.stderr, str(asked))
+        recovered = result("recover", "--yes", "--from", data, "--data", folder / "recovered")
+        expect(recovered["nodes"] == made["nodes"] and recovered["incarnation"] != made["incarnation"], str(recovered))
+
+
+def files():
+    with serving(1) as cell:
+        locks = ("--servers", cell.chubby_hosts())
+        for name in ("/jobs/b", "/jobs/a/deep/file"):
+            run("put", "-p", name, "x", *locks)
+        expect(run("ls", "/jobs/", *locks).stdout == "a/\nb\n", "a trailing slash is refused")
+        expect(run("ls", "-R", "/jobs", *locks).stdout == "a/\na/deep/\na/deep/file\nb\n", "ls -R")
+        expect("must begin with /" in run("put", "greeting", "x", *locks, code=1).stderr, "the rule is missing")
+        expect("a file of the lock service" in run("shell", cell.hosts(), "create", "/jobs/b/c", code=1).stderr,
+               "a file is called an ephemeral node")
+
+
+def mistakes():
+    expect("--json" in run("status", "-w", "json", code=2).stderr, "json is taken for a host")
+    for command in (("ls", "/"), ("member", "list")):
+        errors = run(*command, "--servers", f"{HOST}:{free_ports(1)[0]}", "--timeout", "1.5s", code=None).stderr
+        expect(errors.count("refused") == 2, f"the refused connection is not reported before the timeout: {errors}")
+
+
+CASES = {case.__name__: case for case in (status, json_results, files, mistakes)}
+CASES |= {f"transfer_{engine}": functools.partial(transfer, engine) for engine in ("paxos", "raft", "zab")}
+
+if __name__ == "__main__":
+    sys.exit(run_chosen(CASES, __doc__))
