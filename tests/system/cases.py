@@ -12,7 +12,7 @@ import logging
 import os
 import time
 import traceback
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 
 Cases = Mapping[str, Callable[[], str | None]]  # a case may return what it measured
 
@@ -39,9 +39,17 @@ def expect(condition: object, what: str | Callable[[], str]) -> None:
         raise Failed(what() if callable(what) else what)
 
 
-def options(names: Iterable[str], doc: str | None) -> argparse.ArgumentParser:
-    """The parser of a test program with these cases: it knows `--only`. `doc` is its help."""
+def options(names: Iterable[str], doc: str | None, long: Container[str] = ()) -> argparse.ArgumentParser:
+    """The parser of a test program with these cases: it knows `--only` and `--list`. `doc` is its help.
+
+    `long` names the cases that the program runs only on request. pytest collects the others.
+    """
     known = list(names)
+
+    class ListCases(argparse.Action):
+        def __call__(self, parser: argparse.ArgumentParser, *_: object) -> None:
+            print("\n".join(name for name in known if name not in long))
+            parser.exit()
 
     def part(text: str) -> str:
         if not any(text in name for name in known):
@@ -49,18 +57,21 @@ def options(names: Iterable[str], doc: str | None) -> argparse.ArgumentParser:
         return text
 
     parser = argparse.ArgumentParser(description=doc, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", metavar="NAME", type=part, help="the case of this name, or those that contain it")
+    parser.add_argument("--only", metavar="NAME", type=part, action="append",
+                        help="the case of this name, or those that contain it; may be repeated")
+    parser.add_argument("--list", action=ListCases, nargs=0, help="print the cases that run by default, and exit")
     return parser
 
 
-def run_cases(cases: Cases, only: str | None = None, evidence: Callable[[], str] = str) -> int:
+def run_cases(cases: Cases, only: list[str] | None = None, evidence: Callable[[], str] = str) -> int:
     """Prints how each case went, how long it took, and `N passed, M failed`. Returns the exit code.
 
     `evidence`: what to print after a case that failed, such as `Ensemble.evidence` of a cell that all cases share. A
     cell of the case's own tells it by itself when an exception leaves its `with` block.
     """
     logging.getLogger("kazoo").addHandler(logging.NullHandler())  # some of its connections are meant to fail
-    chosen = [name for name in cases if only in (None, name)] or [name for name in cases if str(only) in name]
+    chosen = [name for name in cases
+              if not only or any(text == name if text in cases else text in name for text in only)]
     failed = skipped = 0
     for name in chosen:
         began = time.monotonic()

@@ -126,7 +126,7 @@ CASES = {f"killed, {keep}": keep for keep in KEEPS}
 
 
 def main() -> int:
-    parser = options([*CASES, "people", "two_machines"], __doc__)
+    parser = options([*CASES, "people", "two_machines"], __doc__, long=["two_machines"])
     parser.add_argument("--seconds", type=int, default=3, help="that each book lasts")
     parser.add_argument("--long", action="store_true", help="also on two machines, which needs root and 20 s")
     arguments = parser.parse_args()

@@ -189,7 +189,7 @@ def running_etcd(directory: pathlib.Path, *options: str, tls: ssl.SSLContext | N
 
 def run_short_or_long(short: list[Case], long: list[Case], doc: str | None) -> int:
     """The long cases run with `--long`, or if `--only` names them."""
-    parser = options([case.__name__ for case in short + long], doc)
+    parser = options([case.__name__ for case in short + long], doc, long=[case.__name__ for case in long])
     parser.add_argument("--long", action="store_true", help="all cases")
     arguments = parser.parse_args()
     chosen = short + long if arguments.long or arguments.only else short

@@ -7,16 +7,15 @@ Users with passwords, and groups of them.
 
 Leases last two seconds. Prints the cases and `N passed, M failed`.
 """
-import argparse
 import os
 import re
 import subprocess
 import sys
-import time
 from typing import Callable, Optional
 
-from cell import Cell, EnsembleError, Replica, wait_for
-from chubby_test import DEADLINE_S, Failed, Program, expect
+from cases import run_chosen
+from cell import Cell, Replica, wait_for
+from chubby_test import DEADLINE_S, Program, expect
 from client_test import build_folder
 from tls_test import Authority
 
@@ -214,23 +213,5 @@ CASES: dict[str, Callable[[], None]] = {"moves": moves, "refuses": refuses, "gat
                                         "users": users}
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", choices=CASES)
-    arguments = parser.parse_args()
-    failed = 0
-    chosen = [arguments.only] if arguments.only else list(CASES)
-    for name in chosen:
-        began = time.monotonic()
-        try:
-            CASES[name]()
-            print(f"  {name}: ok ({time.monotonic() - began:.1f} s)", flush=True)
-        except (Failed, EnsembleError, OSError, subprocess.SubprocessError) as error:
-            failed += 1
-            print(f"FAILED: {name}: {error}", flush=True)
-    print(f"{len(chosen) - failed} passed, {failed} failed")
-    return 1 if failed else 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_chosen(CASES, __doc__))

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tempfile
 
-from cases import expect, run_chosen
+from cases import expect, options, run_cases
 from cell import ROOT, Cell
 from chubby_test import Commands
 from databases import DatabaseServer, Mariadb, Postgres
@@ -109,6 +109,8 @@ class Banks:
 
 
 def main() -> int:
+    names = ["example", "settled", "lost"]
+    only = options(names, __doc__).parse_args().only
     with tempfile.TemporaryDirectory(prefix="conclave-txn-") as name, Cell() as cell:
         cell.start()
         directory = pathlib.Path(name)
@@ -119,7 +121,7 @@ def main() -> int:
             cell.wait_serving()
             with Gateway(cell) as gateway:
                 banks = Banks(cell, gateway, [alice, bob, carol])
-                return run_chosen({"example": banks.example, "settled": banks.settled, "lost": banks.lost}, __doc__)
+                return run_cases({case: getattr(banks, case) for case in names}, only)
 
 
 if __name__ == "__main__":
