@@ -1,4 +1,4 @@
-"""What each system test needs from the machine and the build. `run` skips a test that lacks something."""
+"""What each system test needs from the machine and the build. pytest skips a test that lacks something."""
 import glob
 import importlib.util
 import os
@@ -20,7 +20,7 @@ NEEDS = {
     "secure_clients": f"{CLIENTS} stunnel4 puresasl.py /usr/include/sasl/sasl.h /usr/lib/*/sasl2/libdigestmd5.so",
     "kerberos": f"KERBEROS {ZOOKEEPER} krb5kdc kadmin.local kinit kerberos.py",
     "pages": f"root KERBEROS SWARM {GATEWAY} {ZOOKEEPER} ip curl jq dig etcdctl kadmin.local stunnel4",
-    "etcd_compare": "etcd=3.4 grpc.py",
+    "compare": "etcd=3.4 grpc.py",
     "etcd_import": "etcd",
     "etcdctl": "etcdctl",
     "txn": f"{DATABASES} pgbouncer",
@@ -31,7 +31,7 @@ NEEDS = {
     "manners": f"{GATEWAY} zsh fish mandoc",
     "consistency": f"root {GATEWAY} ip nft /usr/lib/*/faketime",
     "two_sites": f"root {GATEWAY} ip nft",
-    "browser": "chromedriver",
+    "page": "chromedriver",
     "views": "chromedriver ip",
     "pod": "root ip curl",
     "cells": "root ip",
@@ -39,7 +39,7 @@ NEEDS = {
     "monitoring": f"{ZOOKEEPER} /usr/share/java/jetty9-server.jar /usr/share/java/jackson-databind.jar",
     **dict.fromkeys(("dns", "registry"), "dig"),
     **dict.fromkeys(("gateway", "proxy", "lock_tls"), GATEWAY),
-    **dict.fromkeys(("differential", "member", "migrate", "ensemble", "subtree", "mirror", "words", "audit"),
+    **dict.fromkeys(("differential", "member", "migrate", "ensemble_kill", "subtree", "mirror", "words", "audit"),
                     ZOOKEEPER),
 }
 ALL_NEED = "kazoo.py openssl"

@@ -105,8 +105,12 @@ unit_tests() {
   return $status
 }
 
-# system_tests [--part PART]
-system_tests() { counted_tests "system${2:+-$2}" "$ROOT/tests/system/run" "$@"; }
+# system_tests alone|together: runs that part of the system tests (tests/system/README.md).
+system_tests() {
+  local workers=0
+  [[ $1 == together ]] && workers=2
+  PYTEST_ADDOPTS= counted_tests "system-$1" "$PYTHON" -m pytest --part="$1" -n "$workers" -v -rPfE --durations=10
+}
 
 # counted_tests NAME COMMAND...: it closes with a line "N passed, M failed[, K skipped]" of its own, which is read here.
 counted_tests() {
@@ -155,7 +159,7 @@ simulations_beside_system_tests() {
   set +m
   # shellcheck disable=SC2064  # the group of now
   trap "kill -- -$group; share_of_session 0" EXIT
-  phase "system tests together" system_tests --part together
+  phase "system tests together" system_tests together
   wait "$group"
   trap - EXIT
   share_of_session 0
@@ -263,10 +267,11 @@ cmd_test() {
     fi
   fi
   if [[ $sim == yes && $system == yes ]]; then
-    phase "system tests alone" system_tests --part alone
+    phase "system tests alone" system_tests alone
     simulations_beside_system_tests
   elif [[ $system == yes ]]; then
-    phase "system tests" system_tests
+    phase "system tests alone" system_tests alone
+    phase "system tests together" system_tests together
   fi
   finish_tests
 }
