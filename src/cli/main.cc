@@ -72,9 +72,13 @@ CommandLine declare_program(std::optional<std::string_view> wanted = std::nullop
   return program;
 }
 
+OptionText version_option() {
+  return {.names = {"-V", "--version"}, .help = "print the version and exit"};
+}
+
 CommandText describe_program(const CommandLine& program, Audience audience = Audience::person) {
   CommandText text = describe(program, audience);
-  text.options.push_back({.names = {"-V", "--version"}, .help = "print the version and exit"});
+  text.options.push_back(version_option());
   text.options.push_back({.names = {"--json"}, .help = "print JSON; may also follow the command"});
   text.has_page = command_table().only_command.empty();
   for (CommandText& command : text.commands) {
@@ -131,7 +135,8 @@ int run_command(const std::string& name, const Words& words) {
   invocation().name = parsed.path;
   const bool at_top = parsed.command == &program;
   if (parsed.wants_help) {
-    const CommandText text = at_top ? describe_program(program) : describe(*parsed.command);
+    CommandText text = at_top ? describe_program(program) : describe(*parsed.command);
+    if (parsed.command->name == command_table().only_command) text.options.push_back(version_option());
     print_text(parsed.error.empty() ? stdout : stderr, help_text(text, parsed.path, screen_width()));
     return parsed.error.empty() ? 0 : kExitUsage;
   }

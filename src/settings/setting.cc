@@ -71,8 +71,8 @@ int64_t factor_of(const Setting& setting, int64_t tick_ms) {
 
 bool has_unit(const Setting& setting, std::string_view text) {
   text = trim(text);
-  return (setting.unit == "ms" || setting.unit == "bytes") && !text.empty() && !parse_integer(text) &&
-         std::isdigit(static_cast<unsigned char>(text.front())) != 0 &&
+  return (setting.unit.starts_with("ms") || setting.unit.starts_with("bytes")) && !text.empty() &&
+         !parse_integer(text) && std::isdigit(static_cast<unsigned char>(text.front())) != 0 &&
          std::isalpha(static_cast<unsigned char>(text.back())) != 0 && hint_on_spelling(text).empty();
 }
 
@@ -89,7 +89,7 @@ Result<> set_from_text(const Setting& setting, std::string_view text, int64_t ti
     return {};
   }
   if (has_unit(setting, text)) {
-    const auto amount = parse_quantity(text, setting.unit == "ms" ? kMilliseconds : kBytes);
+    const auto amount = parse_quantity(text, setting.unit.starts_with("ms") ? kMilliseconds : kBytes);
     return amount ? set_integer(setting, *amount) : std::unexpected(amount.error());
   }
   const auto value = parse_integer(text);

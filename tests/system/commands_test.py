@@ -25,10 +25,10 @@ class ListedCell(Cell):
 
 
 @contextlib.contextmanager
-def serving(replicas=3, engine=None):
+def serving(engine=None):
     settings = {"DigestAuthenticationProvider.superDigest": make_digest_acl_credential("super", "secret"),
                 "conclave.replica.patience_ms": "2s"}
-    with ListedCell(replicas, settings, engine=engine) as cell:
+    with ListedCell(3, settings, engine=engine) as cell:
         cell.start()
         cell.wait_serving()
         yield cell
@@ -73,7 +73,7 @@ def transfer(engine):
 
 
 def json_results():
-    with serving(1) as cell:
+    with serving() as cell:
         folder, data = cell.replicas[1].directory, cell.replicas[1].data_dir
         result("backup", "save", folder / "backup", "--servers", cell.hosts(), *SUPER)
         made = result("backup", "restore", folder / "backup", "--data", folder / "new", "--replicas", "4,5")
@@ -89,7 +89,7 @@ def json_results():
 
 
 def files():
-    with serving(1) as cell:
+    with serving() as cell:
         locks = ("--servers", cell.chubby_hosts())
         for name in ("/jobs/b", "/jobs/a/deep/file"):
             run("put", "-p", name, "x", *locks)

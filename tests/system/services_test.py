@@ -110,7 +110,7 @@ def main():
     cases = {name: functools.partial(life_cycle, name=name) for name in COMMANDS} | {"no_cell": without_a_cell}
     cases |= {f"{name}_renews": functools.partial(renewed_certificate, name=name) for name in ("proxy", "relay")}
     arguments = options(cases, __doc__).parse_args()
-    with Cell(1) as cell:
+    with Cell() as cell:
         cell.start()
         cell.wait_serving()
         for directory in ("/source", "/releases"):

@@ -304,18 +304,18 @@ int run_dev(const DevOptions& options) {
   plan.etcd = options.etcd;
   plan.log_level = options.verbose ? "debug" : "info";
   auto directory = make_directory(options.data);
-  if (!directory) return refuse(directory.error());
+  if (!directory) return refuse(directory.error(), kExitFailed);
   plan.directory = *std::move(directory);
   const auto data = claim_data(plan);  // before anything is written there
-  if (!data) return refuse(data.error());
+  if (!data) return refuse(data.error(), kExitFailed);
   if (const auto chosen = choose_ports(options.base_port, &plan); !chosen) {
     if (options.data.empty()) fs::remove_all(plan.directory);
-    return refuse(chosen.error());
+    return refuse(chosen.error(), kExitFailed);
   }
   auto world = os::World::create({});
-  if (!world) return refuse(world.error());
+  if (!world) return refuse(world.error(), kExitFailed);
   Dev dev(std::move(plan), options.data.empty(), options.verbose, **world);
-  if (const auto started = dev.start(); !started) return refuse(started.error());
+  if (const auto started = dev.start(); !started) return refuse(started.error(), kExitFailed);
   return dev.run();
 }
 

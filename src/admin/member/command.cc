@@ -19,7 +19,6 @@ struct MemberArguments {
   std::vector<std::string> auth;
   TlsFiles tls;
   Duration timeout = Duration::seconds(600);
-  bool json = false;
   bool observer = false;
   bool witness = false;
   std::string spec;
@@ -73,7 +72,7 @@ Result<MemberSpec> read_spec(const MemberArguments& arguments) {
 
 int run_list(const MemberArguments& arguments) {
   const auto options = read_options(arguments);
-  return options ? list_members(*options, arguments.json) : refuse(options.error());
+  return options ? list_members(*options, invocation().json) : refuse(options.error());
 }
 
 int run_transfer(const MemberArguments& arguments) {
@@ -89,7 +88,7 @@ int run_change(const MemberArguments& arguments, const Result<MakePlan>& plan) {
   const auto options = read_options(arguments);
   if (!options) return refuse(options.error());
   if (!plan) return refuse(plan.error());
-  return change_members(*options, arguments.json, *plan);
+  return change_members(*options, invocation().json, *plan);
 }
 
 Result<MakePlan> add_plan(const MemberArguments& arguments) {
@@ -129,7 +128,7 @@ std::pair<CommandLine*, Arguments> add_part(CommandLine* parent, const char* nam
   part->add_option("--timeout", arguments->timeout, "time for the whole command (default 10m)")
       ->unit(settings::kSeconds)
       ->range(1, 86'400);
-  add_json_option(part, &arguments->json);
+  add_json_option(part);
   return {part, arguments};
 }
 

@@ -58,7 +58,7 @@ std::string paragraphs(std::string_view text) {
     }
     if (line.starts_with(' ') != literal) {
       literal = !literal;
-      out += literal ? ".PP\n.nf\n" : ".fi\n.PP\n";
+      out += !literal ? ".fi\n.PP\n" : out.empty() ? ".nf\n" : ".PP\n.nf\n";
     }
     out += roff_text(line) + "\n";
   }

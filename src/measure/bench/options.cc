@@ -254,8 +254,8 @@ failover
 
 TLS, also by CONCLAVE_TLS_CA, CONCLAVE_TLS_CERT and CONCLAVE_TLS_KEY
   --tls-ca FILE      speak it, and trust servers that have a certificate of these authorities
-  --client-cert FILE the certificate to show, where servers want one
-  --client-key FILE  its private key, if that is in a file of its own
+  --client-cert FILE the certificate to show, where servers want one (alias --tls-cert)
+  --client-key FILE  its private key, if that is in another file (alias --tls-key)
 
 what to report
   --watch-pids P,..  processes on this machine whose CPU time and memory to report. When there are as many as servers,
