@@ -288,7 +288,7 @@ def case_tls_to_the_server(_: RelayedCell) -> None:
             Etcdctl(relay.address).says("put secure yes", "OK")
         with Relay(cell, f"{HOST}:{port}", relay_port) as relay:
             expect(not is_healthy(relay.address), "the server takes nothing without TLS")
-            relay.wait_until_logged("--server-ca")
+            relay.wait_until_logged("--tls-ca")
 
 
 def put_somehow(ctl: Etcdctl, key: str) -> None:
