@@ -1,5 +1,7 @@
 #include "process/periodic.h"
 
+#include "base/log.h"
+
 namespace conclave::process {
 namespace {
 
@@ -34,6 +36,8 @@ class Rounds {
 
   void end_round() {
     working_ = false;
+    if (!current_.problem.empty() && current_.problem != last_.problem)
+      log::error("process", "a round failed", {{"reason", current_.problem}});
     last_ = current_;
     ++rounds_;
     if (last_.problem.empty()) {

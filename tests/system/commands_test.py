@@ -54,9 +54,11 @@ def status():
         wait_for(lambda: result("status", by_name)["voters_up"] == 2, 20, "the master misses the voter")
         table = run("status", cell.hosts(master)).stdout
         expect(f"{cell.hosts(dead)}: not reachable" in table and "2 of 3 voters" in table, table)
+        expect(result("status", by_name, cell.hosts(asked))["voters_up"] == 2, "a replica is counted twice")
         cell.kill(master)
         wait_for(lambda: not cell.mode(asked), 20, "the last replica stops serving")
         expect(run("status", by_name, code=1).stdout.count("not reachable") == 2, "no list without a quorum")
+        expect(result("status", by_name, code=1)["voters_up"] == 0, "voters are up without a master")
 
 
 def transfer(engine):
@@ -95,6 +97,9 @@ def files():
             run("put", "-p", name, "x", *locks)
         expect(run("ls", "/jobs/", *locks).stdout == "a/\nb\n", "a trailing slash is refused")
         expect(run("ls", "-R", "/jobs", *locks).stdout == "a/\na/deep/\na/deep/file\nb\n", "ls -R")
+        for name in ("/nodes", "/nodes/a", "/nodes/a/b"):
+            run("shell", cell.hosts(), "create", name, "x")
+        expect(run("ls", "-R", "/nodes", *locks).stdout == "a\na/b\n", "ls -R skips the children of ZooKeeper's nodes")
         expect("must begin with /" in run("put", "greeting", "x", *locks, code=1).stderr, "the rule is missing")
         expect("a file of the lock service" in run("shell", cell.hosts(), "create", "/jobs/b/c", code=1).stderr,
                "a file is called an ephemeral node")

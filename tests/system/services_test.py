@@ -88,6 +88,8 @@ def without_a_cell(cell):
         with Service(cell, name, "--core-files", locks=nowhere, clients=nowhere) as service:
             expect(not service.is_private(), f"{name} ignores --core-files")
             expect((service.get("/health")[0], service.get("/ready")[0]) == (200, 503), f"{name} claims to be ready")
+            if name == "txn":
+                wait_for(lambda: "a round failed" in service.log.read_text(), 20, "the error is in the log file")
 
 
 def renewed_certificate(cell, name):

@@ -79,7 +79,8 @@ class Archiver {
         last_success = now;
         return {.problem = warning_.value_or("")};
       }
-      if (is_permanent(done.error()) || now - last_success > kOutageMax) return {.exit_code = exit_status(done)};
+      if (is_permanent(done.error()) || now - last_success > kOutageMax)
+        return {.problem = done.error().message, .exit_code = exit_status(done)};
       warn_once(fmt::format("{}. Retrying for up to {} minutes", done.error().message, kOutageMax.count()));
       return {.problem = done.error().message};
     };

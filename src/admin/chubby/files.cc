@@ -144,7 +144,8 @@ class Listing : public std::enable_shared_from_this<Listing> {
       const CallCode code = directory.error().code;
       if (relative.empty() || code == CallCode::session_expired)
         return run_.fail(full_name(relative), directory.error());
-      if (code != CallCode::no_node && code != CallCode::handle_invalid) {  // otherwise it was deleted meanwhile
+      const bool is_deleted = code == CallCode::no_node || code == CallCode::handle_invalid;
+      if (!is_deleted && code != CallCode::not_a_directory) {
         run_.complain(Run::text_of(full_name(relative), directory.error()));
         exit_code_ = kCellRefused;
       }
@@ -153,9 +154,8 @@ class Listing : public std::enable_shared_from_this<Listing> {
       if (!relative.empty()) entry.name.insert(0, relative + "/");
       entries_.push_back(std::move(entry));
     }
-    while (recursive_ && visited_ < entries_.size()) {
-      if (const chubby::DirectoryEntry& entry = entries_[visited_++]; entry.stat.directory) return read(entry.name);
-    }
+    // A node that a ZooKeeper client created may have children, although its stat does not call it a directory.
+    if (recursive_ && visited_ < entries_.size()) return read(entries_[visited_++].name);
     if (recursive_) std::ranges::sort(entries_, {}, &chubby::DirectoryEntry::name);
     run_.print(run_.json() ? directory_json(entries_) : directory_text(entries_, with_stat_));
     run_.finish(exit_code_);

@@ -63,7 +63,9 @@ Result<> transfer_mastership(const MemberOptions& options, int64_t id) {
   };
   bool asked = false;
   do {
-    const auto cell = ask_replicas(session.servers(), options.tls, std::min(options.timeout, kStatusTimeout));
+    const auto left = Duration::millis((deadline - std::chrono::steady_clock::now()) / std::chrono::milliseconds(1));
+    const auto cell =
+        ask_replicas(session.servers(), options.tls, std::clamp(left, Duration::millis(1), kStatusTimeout));
     if (!cell) return std::unexpected(cell.error());
     const auto masters = cell->leaders();
     if (masters.empty() ? std::ranges::any_of(cell->replicas, names_it) : names_it(*masters.front())) {

@@ -225,9 +225,12 @@ CellReport::Voters CellReport::voters() const {
   // Masters of the first release counted observers too.
   if (!leader.number("leader_uptime")) voters -= leader.number("synced_observers").value_or(0);
   const int64_t seen_by_leader = leader.number("synced_followers").value_or(0) + 1;
-  const int64_t seen_by_us = std::ranges::count_if(replicas, [](const ReplicaReport& r) {
-    return r.leads() || (r.works() && (r.mode == "follower" || r.is_witness()));
-  });
+  std::set<std::string> seen;  // a replica may have been asked under two addresses
+  for (const ReplicaReport& r : replicas) {
+    if (!r.leads() && !(r.works() && (r.mode == "follower" || r.is_witness()))) continue;
+    seen.insert(r.text("id").empty() ? env::to_string(r.address) : std::string(r.text("id")));
+  }
+  const int64_t seen_by_us = std::ssize(seen);
   return {.up = std::max(seen_by_leader, seen_by_us), .all = voters};
 }
 
@@ -291,7 +294,7 @@ std::string json_text(const CellReport& cell) {
     out += fmt::format("}}, \"warnings\": {}}}", json_strings(warnings_of(replica)));
     first = false;
   }
-  if (cell.voters().all == 0) return out + "]}\n";
+  if (cell.voters().all == 0) return out + "], \"voters\": null, \"voters_up\": 0}\n";
   return out + fmt::format("], \"voters\": {}, \"voters_up\": {}}}\n", cell.voters().all, cell.voters().up);
 }
 

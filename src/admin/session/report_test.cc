@@ -151,6 +151,7 @@ TEST(Status, ATableFitsTheScreen) {
             "b:2      follower  7.1     -     20   5      -\n"
             "c:3      -         -       -     -    -      -\n"
             "c:3: not reachable: connection refused\n"
+            "warning: only 2 of 3 voters are up\n"
             "a:1 is master\n");
   EXPECT_THAT(
       table_text(cell, true),
@@ -190,7 +191,8 @@ TEST(Status, Json) {
       json_text({{read_report(kA, "zk_server_state\tstandalone\nzk_x\t-5\nzk_y\ta\"\\\x01\nzk_z\t0x10\n")}}),
       "{\"healthy\": true, \"verdict\": \"a:1 is master\", \"replicas\": [{\"address\": \"a:1\", \"serves\": true, "
       "\"master\": true, \"mode\": \"standalone\", \"problem\": \"\", \"figures\": {\"server_state\": "
-      "\"standalone\", \"x\": -5, \"y\": \"a\\\"\\\\\\u0001\", \"z\": \"0x10\"}, \"warnings\": []}]}\n");
+      "\"standalone\", \"x\": -5, \"y\": \"a\\\"\\\\\\u0001\", \"z\": \"0x10\"}, \"warnings\": []}], \"voters\": 1, "
+      "\"voters_up\": 1}\n");
 }
 
 TEST(Status, AWitnessCountsForTheMajorityAndServesNobody) {

@@ -16,7 +16,7 @@ sessions = 3
 watches = 4
 [alpha]
 subtrees = ["/", "/a"]
-bytes = 5
+bytes = '5 KiB'
 )",
                                   "t.toml", &problems);
   EXPECT_TRUE(problems.sorted().empty());
@@ -28,7 +28,7 @@ bytes = 5
                  {"x509", "CN=a,O=b"},
                  {"digest", "bob:fyVmFCwVbTJYrznoSu1koqYEYF0="}},
        .limits = {.operations_per_second = 1000, .bytes_per_second = 2, .sessions = 3, .watches = 4}},
-      {.name = "alpha", .subtrees = {"/", "/a"}, .limits = {.bytes = 5}}};
+      {.name = "alpha", .subtrees = {"/", "/a"}, .limits = {.bytes = 5 << 10}}};
   EXPECT_EQ(read, expected);
 }
 
@@ -61,7 +61,7 @@ TEST(TenantsFile, NamesTheLineOfEachMistake) {
       {"[a]\nusers = ['ip:host.example']", "t.toml:2: error: a user is sasl:NAME"},
       {"[a]\nusers = ['digest:bob:hunter2']", "t.toml:2: error: a digest user is digest:NAME:HASH"},
       {"[a]\nusers = ['sasl:a']\nbytes = 1", "t.toml:3: error: bytes needs subtrees"},
-      {"[a]\nsubtrees = ['/a']\nbytes = '1 MiB'", "without quotes or units"},
+      {"[a]\nsubtrees = ['/a']\nbytes = '1 M'", "or a size such as"},
       {"# nothing yet\n", "warning: the file defines no tenants"},
       {"[a]\nsubtrees = ['/kafka/*']", "t.toml:2: warning: '/kafka/*' probably matches no node; wildcards"},
       {"[a]\nsubtrees = ['/kafka ']", "white space counts"},
