@@ -54,7 +54,7 @@ def patches(root: Path, suffixes: tuple[str, ...], *what: str) -> list[tuple[str
         elif line.startswith("+++ b/") and not moved_from:
             found.append((line[6:].rstrip("\t"), line[6:].rstrip("\t"), []))
         elif hunk := HUNK.match(line):
-            first, count = int(hunk[1]), int(hunk[2] or 1)
+            first, count = max(int(hunk[1]), 1), int(hunk[2] or 1)  # a deletion at the top is at line 0
             found[-1][2].append((first, first + max(count, 1) - 1))
     return found
 
