@@ -1,5 +1,6 @@
 #include "process/certificates.h"
 
+#include <fmt/format.h>
 #include <utility>
 
 #include "base/log.h"
@@ -14,7 +15,7 @@ Certificates::Certificates(Source source, env::World world)
 
 Result<> Certificates::load() {
   auto context = files_.read();
-  if (!context) return fail(context.error().kind, "TLS: " + context.error().message);
+  if (!context) return fail(context.error().kind, fmt::format("TLS for {}: {}", others_, context.error().message));
   take(*context, "read the certificate");
   const auto network = [&](bool plain_too) {
     return std::make_unique<tls::Network>(world_.clock, world_.executor, world_.network, *context,

@@ -89,10 +89,10 @@ class Commands:
         expect(code == 0, f"member {arguments}: {code}\n{out}{errors}")
         return out
 
-    def refused(self, pattern, *arguments, code=1, **how):
+    def refused(self, pattern, *arguments, code=1, lines=1, **how):
         got, out, errors = self.run(*arguments, **how)
-        expect(got == code and re.search(pattern, errors) and errors.count("\n") == 1,
-               f"member {arguments}: {got} instead of {code}, or not \"{pattern}\" in one line:\n{out}{errors}")
+        expect(got == code and re.search(pattern, errors) and errors.count("\n") == lines,
+               f"member {arguments}: {got} instead of {code}, or not \"{pattern}\" in {lines} lines:\n{out}{errors}")
 
     def members(self):
         """{id: what the list says of it}"""
@@ -224,7 +224,8 @@ def refusals(cell, c):
     c.refused("the client's address is missing", "add", spec.partition(";")[0], code=2)
     c.refused("the id \"x\" is not a number", "remove", "x", code=2)
     c.refused("--auth is not of the form scheme:credentials", "remove", 3, auth="nonsense", code=2)
-    c.refused("no server could be reached", "list", "--timeout", 3, servers=f"{HOST}:{free_ports(1)[0]}")
+    c.refused("refused\n.*no server could be reached", "list", "--timeout", 3, lines=2,
+              servers=f"{HOST}:{free_ports(1)[0]}")
     expect("is a member already, with these values" in c.good("add", cell.spec(3)), "add of a member")
     expect("1 is a voter already" in c.good("promote", 1), "promote of a voter")
     after = c.good("list", "--json", auth=None)
