@@ -1,4 +1,4 @@
-# The client alone, for another project that has this one in it by FetchContent or add_subdirectory (docs/client.md):
+# The client alone, for another project that has this one in it by FetchContent or add_subdirectory (docs/develop/cpp.md):
 #
 #   conclave::client, conclave::sequencer   as find_package(conclave) gives them, with the same headers
 #   conclave::txn                           transactions over several databases

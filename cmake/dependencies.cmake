@@ -1,4 +1,4 @@
-# Finds the libraries and tools that the build needs, and decides which optional parts are built (docs/building.md).
+# Finds the libraries and tools that the build needs, and decides which optional parts are built (docs/start/building.md).
 # A message names everything that is missing at once, with Debian's package in brackets.
 include(cmake/client_needs.cmake)  # starts the list conclave_missing
 include(cmake/databases.cmake)
@@ -82,7 +82,7 @@ conclave_require(conclave_missing CONCLAVE_PREACT "Preact 8 (node-preact)")
 if(conclave_missing)
   list(JOIN conclave_missing "\n  " conclave_missing)
   message(FATAL_ERROR "Conclave cannot be built without the following. Debian's packages are in brackets, and "
-    "docs/building.md lists the versions.\n  ${conclave_missing}")
+    "docs/start/building.md lists the versions.\n  ${conclave_missing}")
 endif()
 
 conclave_find(no_kerberos libkrb5-dev gssapi/gssapi_ext.h GSSAPI_LIBRARY gssapi_krb5)

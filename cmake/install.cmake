@@ -11,7 +11,7 @@
 # All of it or nothing: the target conclave_installed builds what is needed, and so does `./dev build`.
 #
 # Headers are below include/conclave. They include each other by their path in src/, hence two include directories.
-# docs/client.md tells users.
+# docs/develop/cpp.md tells users.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 

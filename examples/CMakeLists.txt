@@ -1,4 +1,4 @@
-# Programs that use Conclave from outside: they show how, and the snippets of docs/recipes/ are parts of them.
+# Programs that use Conclave from outside: they show how, and the snippets of docs/develop/recipes/ are parts of them.
 #
 #   cmake -S examples -B build/examples && cmake --build build/examples
 #

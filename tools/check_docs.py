@@ -4,9 +4,9 @@
 usage: check_docs.py [ROOT]
 
 1. Every relative link in a Markdown file leads to a file that exists.
-2. Every requirement number cited in a source or page (PX-09, CH-38, B36 ...) is defined in docs/requirements/.
-3. The top-level folder of every module in docs/layers.toml has its row in docs/architecture.md.
-4. Every page of docs/adr is listed in its README.
+2. Every requirement number cited in a source or page (PX-09, CH-38, B36 ...) is defined in docs/internals/requirements/.
+3. The top-level folder of every module in docs/layers.toml has its row in docs/internals/architecture.md.
+4. Every page of docs/internals/adr is listed in its README.
 5. The README of a module has at most 60 lines.
 6. A block of code below `<!-- snippet: FILE#NAME -->` is the part of FILE (from the root) between the comments `[NAME]`
    and the next `[end]`, without its indentation. Inner marks are left out.
@@ -138,7 +138,7 @@ def check(root):
         errors += check_labels(path.relative_to(root).as_posix(), path.read_text(encoding="utf-8", errors="replace"))
 
     defined = set()
-    for page in (root / "docs/requirements").glob("*.md"):
+    for page in (root / "docs/internals/requirements").glob("*.md"):
         defined |= set(DEFINED.findall(page.read_text(encoding="utf-8")))
     for path in files(root, {".md", ".h", ".cc", ".py", ".java", ".js", ".c"}):
         name = path.relative_to(root).as_posix()
@@ -150,18 +150,18 @@ def check(root):
                 if cited.startswith("B") and cited[1].isdigit() and path.suffix != ".md" and not re.search(r"//|#|\*", line):
                     continue
                 if cited not in defined:
-                    errors.append(f"{name}:{number}: {cited} is not defined in docs/requirements")
+                    errors.append(f"{name}:{number}: {cited} is not defined in docs/internals/requirements")
 
-    architecture = (root / "docs/architecture.md").read_text(encoding="utf-8")
+    architecture = (root / "docs/internals/architecture.md").read_text(encoding="utf-8")
     layers = tomllib.loads((root / "docs/layers.toml").read_text(encoding="utf-8"))
     for module in sorted({name.split("/")[0] for name in layers}):
         if not re.search(rf"^\|[^|]*\|[^|]*`{re.escape(module)}`", architecture, re.MULTILINE):
-            errors.append(f"docs/architecture.md: the layer table has no row for {module}")
+            errors.append(f"docs/internals/architecture.md: the layer table has no row for {module}")
 
-    index = (root / "docs/adr/README.md").read_text(encoding="utf-8")
-    for page in sorted((root / "docs/adr").glob("[0-9]*.md")):
+    index = (root / "docs/internals/adr/README.md").read_text(encoding="utf-8")
+    for page in sorted((root / "docs/internals/adr").glob("[0-9]*.md")):
         if f"({page.name})" not in index:
-            errors.append(f"docs/adr/README.md: does not list {page.name}")
+            errors.append(f"docs/internals/adr/README.md: does not list {page.name}")
     return errors
 
 

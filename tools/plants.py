@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """The planted bugs (src/base/plant.h): that they are where they should be, and which unit tests notice them.
 
-usage: plants.py check [ROOT]              the catalogue, the sites, CMake and docs/planted-bugs.md agree
+usage: plants.py check [ROOT]              the catalogue, the sites, CMake and docs/internals/planted-bugs.md agree
        plants.py absent PROGRAM CONTROL    PROGRAM contains nothing of them; CONTROL, which holds the catalogue, does
        plants.py try BUILD [NAME...]       runs every planted unit test program under each bug; prints which tests fail
-       plants.py verify BUILD [ROOT]       the tests that docs/planted-bugs.md names fail with their bug on, pass without
+       plants.py verify BUILD [ROOT]       the tests that docs/internals/planted-bugs.md names fail with their bug on, pass without
        plants.py scenarios PROGRAM [ROOT]  each file of tests/scenarios fails with the bugs on that its header names;
                                            PROGRAM is conclave with all of them
 
@@ -12,7 +12,7 @@ What `check` holds:
 1. A site names a bug of the catalogue, every bug has a site in the source that the catalogue names.
 2. Only sources include base/plant.h, no header and no test does, and exactly those that their module has under PLANTED.
 3. Nothing but base/plant.h looks at CONCLAVE_PLANTS.
-4. The table of docs/planted-bugs.md has the catalogue's rows, in its order.
+4. The table of docs/internals/planted-bugs.md has the catalogue's rows, in its order.
 5. A bug with sites in several engines is noticed in each: by a test that the table names, or by the simulator
    (tools/plant_hunt.toml). One site that is noticed says nothing of the others.
 """
@@ -27,7 +27,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 CATALOGUE = "src/base/plant/catalogue.h"
-PAGE = "docs/planted-bugs.md"
+PAGE = "docs/internals/planted-bugs.md"
 HUNT = "tools/plant_hunt.toml"
 ROW = re.compile(r'X\(\s*(\w+),\s*"([^"]*)",\s*"([^"]*)",\s*"([^"]*)",\s*"([^"]*)"\s*\)')
 SITE = re.compile(r"\bCONCLAVE_PLANT\((\w+)\)")

@@ -20,7 +20,7 @@ GOOD = {
     "src/storage/CMakeLists.txt": "conclave_module(storage\n  PLANTED disk.cc\n  DEPS base)\n",
     "src/storage/disk.cc": '#include "base/plant.h"\nbool a = CONCLAVE_PLANT(lies) || CONCLAVE_PLANT(forgets);\n',
     "src/storage/plain.cc": '#include "storage/plain.h"\n',
-    "docs/planted-bugs.md": "| name | bug | source | what | should be caught by | unit tests |\n| --- | --- | --- | --- | --- | --- |\n"
+    "docs/internals/planted-bugs.md": "| name | bug | source | what | should be caught by | unit tests |\n| --- | --- | --- | --- | --- | --- |\n"
     "| `lies` | B36 | `storage/disk.cc` | says done before it is | durability | `Disk.A`, `Disk.B` |\n"
     "| `forgets` |  | `storage/disk.cc` | forgets | liveness | |\n",
 }
@@ -58,20 +58,20 @@ class Check(unittest.TestCase):
         self.refused("only base/plant.h may look", {"src/storage/plain.cc": "#ifdef CONCLAVE_PLANTS\n#endif\n"})
 
     def test_page_and_catalogue_agree(self):
-        page = GOOD["docs/planted-bugs.md"]
-        self.refused("of lies", {"docs/planted-bugs.md": page.replace("says done", "said done")})
-        self.refused("the table is not", {"docs/planted-bugs.md": page + page.splitlines()[-1] + "\n"})
+        page = GOOD["docs/internals/planted-bugs.md"]
+        self.refused("of lies", {"docs/internals/planted-bugs.md": page.replace("says done", "said done")})
+        self.refused("the table is not", {"docs/internals/planted-bugs.md": page + page.splitlines()[-1] + "\n"})
 
     def test_a_bug_in_several_engines_is_noticed_in_each(self):
         site = '#include "base/plant.h"\nbool a = CONCLAVE_PLANT(lies);\n'
-        page = GOOD["docs/planted-bugs.md"]
+        page = GOOD["docs/internals/planted-bugs.md"]
         tree = {f"src/consensus/{engine}/lead.cc": site for engine in ("paxos", "raft")} | {
             "src/consensus/CMakeLists.txt": "conclave_module(consensus PLANTED paxos/lead.cc raft/lead.cc)",
             "src/consensus/paxos/lead_test.cc": "TEST(Lead, Ends) {}",
-            "docs/planted-bugs.md": page.replace("`Disk.B`", "`Lead.Ends`")}
+            "docs/internals/planted-bugs.md": page.replace("`Disk.B`", "`Lead.Ends`")}
         self.refused("lies has a site in raft", tree)
         for test in ("Lead.Ends`, `Engines/Lead.Ends/raft", "Engines/Lead.Ends/paxos`, `Engines/Lead.Ends/raft"):
-            self.assertEqual(self.errors(tree | {"docs/planted-bugs.md": page.replace("Disk.B", test)}), "")
+            self.assertEqual(self.errors(tree | {"docs/internals/planted-bugs.md": page.replace("Disk.B", test)}), "")
         self.assertEqual(self.errors(tree | {"tools/plant_hunt.toml": '[lies]\nengines = ["raft"]\nseeds = 9\n'}), "")
 
     def test_empty_catalogue(self):

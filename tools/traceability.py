@@ -5,7 +5,7 @@ usage: traceability.py [--check] [ROOT]
 
 A test shows a number when its name (CH_38_...) or a comment in it (CH-38) says so; a comment above all tests counts for
 the file. Ranges (CH-35 … CH-39) say what a file is about and count for nothing. A number without a test needs a reason
-in docs/requirements/untested.toml.
+in docs/internals/requirements/untested.toml.
 
 With --check no table is printed. It fails, as does printing, when
 
@@ -18,8 +18,8 @@ import sys
 import tomllib
 from pathlib import Path
 
-STATEMENTS = "docs/requirements/chubby.md"
-REASONS = "docs/requirements/untested.toml"
+STATEMENTS = "docs/internals/requirements/chubby.md"
+REASONS = "docs/internals/requirements/untested.toml"
 STATEMENT_CHARACTERS = 60
 
 STATEMENT = re.compile(r"^\| (CH-\d\d) \| (.*) \|$", re.MULTILINE)

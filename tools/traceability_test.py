@@ -9,9 +9,9 @@ from pathlib import Path
 import traceability
 
 GOOD = {
-    "docs/requirements/chubby.md": "| number | statement |\n| CH-30 | Open returns a handle. |\n| CH-31 | Bound. |\n"
+    "docs/internals/requirements/chubby.md": "| number | statement |\n| CH-30 | Open returns a handle. |\n| CH-31 | Bound. |\n"
                                    "| CH-01 | A purpose. |\n",
-    "docs/requirements/untested.toml": 'CH-01 = "a purpose"\n',
+    "docs/internals/requirements/untested.toml": 'CH-01 = "a purpose"\n',
     "src/front/a_test.cc": "// CH-30 … CH-31\n\nTEST_F(A, CH_30_Open) {\n}\n\n// CH-31\nTEST(A, Gone) {\n}\n",
     "tests/system/b_test.py": "    def test_open(self):\n        pass  # CH-30\n",
 }
@@ -49,26 +49,26 @@ class Traceability(unittest.TestCase):
             self.assertEqual("| CH-31 | Bound. |" in printed.getvalue(), shows)
 
     def test_what_is_wrong_is_said(self):
-        self.put({"docs/requirements/untested.toml": ""})
+        self.put({"docs/internals/requirements/untested.toml": ""})
         with contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()) as said:
             self.assertEqual(traceability.main(["", "--check", str(self.root)]), 1)
         self.assertIn("CH-01 has no test", said.getvalue())
 
     def test_a_number_with_neither_test_nor_reason(self):
-        self.assertEqual(self.errors({"docs/requirements/untested.toml": ""}),
-                         ["CH-01 has no test, and docs/requirements/untested.toml no reason why"])
+        self.assertEqual(self.errors({"docs/internals/requirements/untested.toml": ""}),
+                         ["CH-01 has no test, and docs/internals/requirements/untested.toml no reason why"])
 
     def test_a_range_shows_nothing(self):
         self.assertEqual(self.errors({"src/front/a_test.cc": "// CH-30 … CH-31\nTEST(A, CH_30_Open) {}\n"}),
-                         ["CH-31 has no test, and docs/requirements/untested.toml no reason why"])
+                         ["CH-31 has no test, and docs/internals/requirements/untested.toml no reason why"])
 
     def test_a_reason_for_what_has_a_test(self):
-        self.assertEqual(self.errors({"docs/requirements/untested.toml": 'CH-01 = "x"\nCH-30 = "x"\n'}),
-                         ["docs/requirements/untested.toml: CH-30 has a test, and needs no reason"])
+        self.assertEqual(self.errors({"docs/internals/requirements/untested.toml": 'CH-01 = "x"\nCH-30 = "x"\n'}),
+                         ["docs/internals/requirements/untested.toml: CH-30 has a test, and needs no reason"])
 
     def test_a_reason_for_what_is_no_requirement(self):
-        self.assertEqual(self.errors({"docs/requirements/untested.toml": 'CH-01 = "x"\nCH-99 = "x"\n'}),
-                         ["docs/requirements/untested.toml: CH-99 is no requirement"])
+        self.assertEqual(self.errors({"docs/internals/requirements/untested.toml": 'CH-01 = "x"\nCH-99 = "x"\n'}),
+                         ["docs/internals/requirements/untested.toml: CH-99 is no requirement"])
 
     def test_long_statements_are_cut_between_words(self):
         self.assertEqual(traceability.first_words("x" * 50 + " `Open(a, b)` and more of it"), "x" * 50 + " `Open(a` …")

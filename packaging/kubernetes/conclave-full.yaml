@@ -1,4 +1,4 @@
-# Made from the chart by `./dev image --manifests`. docs/containers.md says how to use it.
+# Made from the chart by `./dev image --manifests`. docs/operate/containers.md says how to use it.
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

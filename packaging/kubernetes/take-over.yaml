@@ -1,5 +1,5 @@
 # A patch for the StatefulSet of Bitnami's ZooKeeper chart: its pods become servers of Conclave, one after the other,
-# with the volumes, names and settings that they have (docs/containers.md). `kubectl rollout undo` goes back.
+# with the volumes, names and settings that they have (docs/operate/containers.md). `kubectl rollout undo` goes back.
 spec:
   template:
     spec:

@@ -5,7 +5,7 @@
 //
 // In an ordinary build CONCLAVE_PLANT is `false` and nothing of a planted bug is compiled. Only the twins of some
 // sources are compiled with CONCLAVE_PLANTS (cmake/plants.cmake); there a bug is dormant until it is selected at run
-// time (base/plant/catalogue.h). docs/planted-bugs.md is the list.
+// time (base/plant/catalogue.h). docs/internals/planted-bugs.md is the list.
 //
 // Only sources (.cc) that their conclave_module names under PLANTED may include this header, and no header may:
 // then every header, and every other object file, is the same in both builds. tools/check_plants.py holds that.

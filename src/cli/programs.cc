@@ -40,7 +40,7 @@ int become_program(const TableRow& command, char** argv) {
   fmt::print(stderr,
              "conclave {}: this command is a program of its own, {}, which is not here: there is neither {} nor {}. "
              "The Debian package {} has it. In the source tree `./dev build` makes it, if its libraries are installed "
-             "(docs/building.md).\n",
+             "(docs/start/building.md).\n",
              name, program, beside.string(), installed.string(), command.package);
   return kExitNoProgram;
 }

@@ -17,7 +17,7 @@ namespace conclave::commit {
 inline constexpr char kDirectory[] = "/txn";
 // Beside the records: holds the name by which databases know the cell.
 inline constexpr char kCellFile[] = "cell";
-// What a cell has promised: a node for each branch (docs/protocols/transactions.md, "Files of a cell").
+// What a cell has promised: a node for each branch (docs/internals/protocols/transactions.md, "Files of a cell").
 inline constexpr std::string_view kHeldDirectory = "/txn/held";
 // Beside the records: a file that recovery makes to see how far the cell has got.
 std::string mark_name(std::string_view digits);

@@ -1,4 +1,4 @@
-// The sentences of docs/requirements/commit.md, one machine at a time. What whole runs show is in testing/.
+// The sentences of docs/internals/requirements/commit.md, one machine at a time. What whole runs show is in testing/.
 #include <gtest/gtest.h>
 
 #include "commit/machine.h"

@@ -2,7 +2,7 @@
 // gives it the events of a turn of the loop, then takes the output and carries it out. README.md has what the driver
 // promises.
 //
-// Promises (docs/protocols/flows.md):
+// Promises (docs/internals/protocols/flows.md):
 //   L1  The program is told a message at once. What it sends leaves when it cannot be undone that it was sent: under
 //       Keep::log when the journal has its cause. (Under `line` and `own` this holds for what leaves the flow.)
 //   L2  A message is kept by its sender, in checkpoints too, until its receiver need never ask for it again. Both

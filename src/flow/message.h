@@ -1,5 +1,5 @@
 // The messages between two processes of a flow, on one stream that keeps their order. When it breaks, what is missing
-// is sent again on the next one. docs/formats/flow.md has their bytes.
+// is sent again on the next one. docs/internals/formats/flow.md has their bytes.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // What a process of a flow has besides the state of its program, and the two things that are written to its disk:
-// inputs in the journal, and checkpoints. docs/formats/flow.md has their bytes.
+// inputs in the journal, and checkpoints. docs/internals/formats/flow.md has their bytes.
 #pragma once
 
 #include <compare>

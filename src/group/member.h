@@ -1,5 +1,5 @@
 // The contract of process groups: one member, from the view in which it begins until it has left or is left out. Event
-// in, output out; no clock, no disk, no network. docs/protocols/groups.md explains the protocol.
+// in, output out; no clock, no disk, no network. docs/internals/protocols/groups.md explains the protocol.
 //
 // Promises of the members to whoever drives them:
 //   V1  Views are numbered without gaps, and there is one of each number.

@@ -14,7 +14,7 @@ namespace conclave::page {
 BytesView packed();
 std::string plain();
 
-// With a recording (docs/formats/recording.md) inside, which it shows at once: a file to keep and to send.
+// With a recording (docs/internals/formats/recording.md) inside, which it shows at once: a file to keep and to send.
 std::string with_recording(std::string_view recording);
 
 // Headers of the page. The first says that its own script and style may run, and nothing else.

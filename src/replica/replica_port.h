@@ -166,7 +166,7 @@ class ChangeGate {
   virtual bool admit(const state::Transaction& txn, uint64_t ticket) = 0;
 };
 
-// The whole state after one transaction, as the bytes of a snapshot (docs/formats/snapshot.md).
+// The whole state after one transaction, as the bytes of a snapshot (docs/internals/formats/snapshot.md).
 class StateCopy {
  public:
   virtual ~StateCopy() = default;  // REQUIRES: the replica is still there

@@ -76,16 +76,16 @@ TEST(Settings, EachHasAnOptionOfItsOwn) {
   }
 }
 
-// docs/configuration.md is for people, the table for the program: they must not drift apart.
+// docs/operate/configuration.md is for people, the table for the program: they must not drift apart.
 TEST(Settings, DocumentationListsEachWithItsDefaultAndZooKeeperName) {
-  std::ifstream file(std::string(CONCLAVE_SOURCE_DIR) + "/docs/configuration.md");
+  std::ifstream file(std::string(CONCLAVE_SOURCE_DIR) + "/docs/operate/configuration.md");
   ASSERT_TRUE(file.is_open());
   std::stringstream text;
   text << file.rdbuf();
   Configuration configuration;
   for (const settings::Setting& setting : table_of(configuration)) {
     EXPECT_NE(text.str().find(documentation_row(setting)), std::string::npos)
-        << "docs/configuration.md lacks the row:\n"
+        << "docs/operate/configuration.md lacks the row:\n"
         << documentation_row(setting);
   }
 }

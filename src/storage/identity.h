@@ -1,6 +1,6 @@
 // The identity of a replica's disk, whether it took part in founding its cell, and whether the cell has listed it as a
 // member. The file `identity` is beside the segments of the journal, so that it is lost with the journal, and a replica
-// that starts empty is not taken for the former one (B38). docs/formats/identity.md describes every byte.
+// that starts empty is not taken for the former one (B38). docs/internals/formats/identity.md describes every byte.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // The file in which a replica remembers how far the logs of its peers have reached. With it the replica can tell a peer
-// that the peer's disk was replaced by an older copy. docs/formats/identity.md describes every byte.
+// that the peer's disk was replaced by an older copy. docs/internals/formats/identity.md describes every byte.
 #pragma once
 
 #include <map>

@@ -149,7 +149,7 @@ class Nemesis:
                 self.cluster.fill(machine)
 
     def lost_disk(self) -> None:
-        """As docs/membership.md says: the replica starts empty, is removed, and is added again."""
+        """As docs/operate/membership.md says: the replica starts empty, is removed, and is added again."""
         if not self.changing.acquire(blocking=False):
             return
         try:
@@ -206,7 +206,7 @@ class Nemesis:
             if roles == dict.fromkeys(wanted.values(), "voter"):
                 self.cluster.members = wanted
                 return
-            # A change that was interrupted leaves the newcomer as an observer: docs/membership.md.
+            # A change that was interrupted leaves the newcomer as an observer: docs/operate/membership.md.
             if roles.keys() >= set(wanted.values()):
                 for number, role in roles.items():
                     if number not in wanted.values() and all(roles[kept] == "voter" for kept in wanted.values()):

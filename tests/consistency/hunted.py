@@ -1,4 +1,4 @@
-"""The planted bugs that `--plant all` hunts; docs/consistency.md says which checker finds each."""
+"""The planted bugs that `--plant all` hunts; docs/internals/consistency.md says which checker finds each."""
 import dataclasses
 
 

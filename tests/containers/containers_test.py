@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/containers.md, typed as it stands at Podman and at a Kubernetes of one node, while a client writes; and what the
+"""docs/operate/containers.md, typed as it stands at Podman and at a Kubernetes of one node, while a client writes; and what the
 page promises besides. Needs root and build/image/conclave.tar: `./dev image --test [--only NAME]` runs it.
 
 Prints the cases and `N passed, M failed`.
@@ -36,7 +36,7 @@ from steady_writer import SteadyWriter, connected
 IMAGE = "localhost/conclave:0.2.0"
 IDLE = Image(name=PAUSE, user_name="pause", packages=["catatonit"], entrypoint=["catatonit", "-P"])
 WORK = pathlib.Path(os.environ.get(sandbox.WORK, ""))
-PAGE = "containers.md"
+PAGE = "operate/containers.md"
 taken: set[int] = set()  # lines of the page at which blocks begin
 
 

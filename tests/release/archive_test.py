@@ -210,7 +210,7 @@ def contents(system):
 def under_systemd(system, root):
     """Runs the installation and upgrade steps of the archive's own manual."""
     system.unpack()
-    page = (system.top / "share/doc/conclave/install.md").read_text()
+    page = (system.top / "share/doc/conclave/start/install.md").read_text()
     install, upgrade = (steps for steps in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if "systemctl" in steps)
     with CleanDebian(root) as machine:
         def shell(script):

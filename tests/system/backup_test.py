@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Back from the loss of disks, as docs/backup.md tells it.
+"""Back from the loss of disks, as docs/operate/backup.md tells it.
 
     backup_test.py [--engine paxos|raft|zab] [--only NAME]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Conclave's replicas as servers of an ensemble of Apache ZooKeeper, as docs/migrate-from-zookeeper.md tells it.
+"""Conclave's replicas as servers of an ensemble of Apache ZooKeeper, as docs/migrate/from-zookeeper.md tells it.
 
     ensemble_test.py [--only NAME]
 

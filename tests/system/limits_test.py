@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The limit of the tree's memory, and tenants, with real servers and clients (docs/limits.md).
+"""The limit of the tree's memory, and tenants, with real servers and clients (docs/operate/limits.md).
 
     limits_test.py [--only NAME]
 
@@ -145,7 +145,7 @@ def with_tenants(content: bytes, **settings: object) -> Iterator[tuple[Cell, pat
 
 def page() -> None:
     """The file of the page, as Notepad saves it; a new limit of bytes, and a mistake, while the server runs."""
-    example = re.findall(r"```toml\n(\[kafka\].*?)```", (ROOT / "docs" / "limits.md").read_text(), re.DOTALL)[0]
+    example = re.findall(r"```toml\n(\[kafka\].*?)```", (ROOT / "docs" / "operate/limits.md").read_text(), re.DOTALL)[0]
     port = free_ports(1)[0]
     saved = example.replace("\n", "\r\n").encode("utf-16")
     with with_tenants(saved, **{"admin.serverPort": port}) as (cell, file):

@@ -91,7 +91,7 @@ def goes_on(program: Program) -> None:
 
 
 def moves() -> None:
-    """The steps of docs/security.md: none, both, only. Nobody who has moved notices."""
+    """The steps of docs/operate/security.md: none, both, only. Nobody who has moved notices."""
     with LockCell("none") as cell:
         files = cell.sign("program")
         cell.start()

@@ -290,7 +290,7 @@ def case_completion(cell: Cell) -> None:
 
 
 def case_man_pages(cell: Cell) -> None:
-    """Every program writes pages that mandoc finds nothing wrong with. Their exit codes are those of docs/tools.md."""
+    """Every program writes pages that mandoc finds nothing wrong with. Their exit codes are those of docs/reference/command-line.md."""
     share = cell.directory / "share"
     programs = sorted(one for one in conclave_binary().parent.glob("conclave*")
                       if re.fullmatch(r"conclave(-[a-z]+)?", one.name))
@@ -301,7 +301,7 @@ def case_man_pages(cell: Cell) -> None:
     lint = subprocess.run(["mandoc", "-Tlint", "-Wwarning", *pages], capture_output=True, text=True)
     faults = [line for line in lint.stdout.splitlines() if "missing date" not in line]  # a build is the same every day
     expect(not faults, "\n".join(faults))
-    table = (ROOT / "docs/tools.md").read_text().partition("\n## ")[0]
+    table = (ROOT / "docs/reference/command-line.md").read_text().partition("\n## ")[0]
     rows = re.findall(r"^\| (\[?`.*?) \| .* \| (.*?) \|$", table, re.M)
     documented = {name: codes for names, codes in rows for name in re.findall(r"`([a-z]+)`", names)}
     for page in pages:
@@ -309,7 +309,7 @@ def case_man_pages(cell: Cell) -> None:
         status = re.search(r"^\.SH EXIT STATUS\n((?:(?!\.SH).*\n)*)", page.read_text(), re.M)
         if status and name != "gateway":
             lines = [re.sub(r"\\f[BR]", "", line) for line in status[1].splitlines() if not line.startswith(".")]
-            expect(documented.get(name, "").replace(";", "") == " ".join(lines), f"docs/tools.md says of {name}: "
+            expect(documented.get(name, "").replace(";", "") == " ".join(lines), f"docs/reference/command-line.md says of {name}: "
                    f"{documented.get(name)}; the command: {' '.join(lines)}")
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""From Apache ZooKeeper to Conclave by files, and back, as docs/migrate-from-zookeeper.md tells it.
+"""From Apache ZooKeeper to Conclave by files, and back, as docs/migrate/from-zookeeper.md tells it.
 
     migrate_test.py [--only NAME]
 

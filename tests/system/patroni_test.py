@@ -7,7 +7,7 @@ database and of the cell, while a client writes.
 Patroni logs in as a user that may use its own keys only. Replication is synchronous, so no acknowledged row may be
 lost. Both servers are asked all the time whether they are a primary: two at once fail the test. The cases follow each
 other on one cluster, and take three minutes; `./dev setup patroni` installs what they need. With `--from-etcd` the
-cluster begins on Debian's etcd, and is moved as docs/migrate-from-etcd.md tells it.
+cluster begins on Debian's etcd, and is moved as docs/migrate/from-etcd.md tells it.
 
 Prints the cases and `N passed, M failed`.
 """

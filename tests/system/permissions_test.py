@@ -160,7 +160,7 @@ def logins_at_once() -> None:
 
 
 def lost_root_password() -> None:
-    """The procedure of docs/etcd.md, at a follower."""
+    """The procedure of docs/develop/etcd.md, at a follower."""
     with KeysCell(3, settings={"audit.enable": "true"}) as cell:
         cell.start()
         cell.wait_serving()

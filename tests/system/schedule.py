@@ -92,7 +92,7 @@ RUNS = {
     "witness": [Run(TOGETHER, 200)],
     "words": [Run(TOGETHER, 120)],
     "zoo_cfg": [Run(TOGETHER, 100)],
-    # pytest does not run the following programs. docs/testing.md has the commands for the long ones.
+    # pytest does not run the following programs. docs/internals/testing.md has the commands for the long ones.
     "crash_checker": [],  # crash_test.py runs it.
     "ensemble": [],
     "kubernetes": [],

@@ -26,7 +26,7 @@ SUPER = "super:secret"
 
 
 class Authority:
-    """Signs certificates, by the commands of docs/security.md. Files are NAME.pem and NAME.key."""
+    """Signs certificates, by the commands of docs/operate/security.md. Files are NAME.pem and NAME.key."""
 
     def __init__(self, directory: pathlib.Path, name: str = "authority") -> None:
         self.directory, self.name = directory, name

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """A cell over two sites, in network namespaces: one is cut off, the other goes on by `conclave site recover`, and what
-was lost is what the command named. The steps are those of docs/two-sites.md. Needs root.
+was lost is what the command named. The steps are those of docs/operate/two-sites.md. Needs root.
 
     two_sites_test.py [--only NAME]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Cells of two full replicas and a witness, as real processes (docs/witnesses.md).
+"""Cells of two full replicas and a witness, as real processes (docs/operate/witnesses.md).
 
     witness_test.py [--only NAME] [--kills N]
 

@@ -1,4 +1,4 @@
-"""The table of a comparison: as text with the verdict, as Markdown for docs/performance.md, as JSON."""
+"""The table of a comparison: as text with the verdict, as Markdown for docs/reference/benchmarks.md, as JSON."""
 import dataclasses
 import datetime
 import json

@@ -24,7 +24,7 @@ build_image() {
 
 cmd_image() {
   case "${1:-}" in
-    "") build_image && say "to use it: podman load --input build/image/conclave.tar (docs/containers.md)" ;;
+    "") build_image && say "to use it: podman load --input build/image/conclave.tar (docs/operate/containers.md)" ;;
     --manifests) need_programs helm && "$PYTHON" "$ROOT/tools/image/manifests.py" ;;
     --test)
       setup_groups containers && need_programs helm kubectl kubelet coredns && build_image &&

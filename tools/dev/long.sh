@@ -1,4 +1,4 @@
-# ./dev test --long: the checks that CI has no time for (docs/testing.md). Each part is the function long_PART.
+# ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
 LONG_PARTS=(asan tsan packages release image debian13 arm64 peers consistency memory)
 

@@ -51,8 +51,8 @@ check_without_apt() {
   local -a absent=()
   for program in cmake ninja; do command -v "$program" >/dev/null || absent+=("$program"); done
   [[ -n "$(type -P "${CXX:-c++}" g++ clang++)" ]] || absent+=("a C++ compiler")
-  ((${#absent[@]} == 0)) || die "not installed: ${absent[*]} (docs/building.md lists what the build needs)"
-  say "setup ($*): this system has no apt, so nothing is installed; docs/building.md lists what the build needs"
+  ((${#absent[@]} == 0)) || die "not installed: ${absent[*]} (docs/start/building.md lists what the build needs)"
+  say "setup ($*): this system has no apt, so nothing is installed; docs/start/building.md lists what the build needs"
 }
 
 # setup_groups [GROUP...]: the usual groups when none is named.

@@ -247,7 +247,7 @@ cmd_test() {
     return 1
   fi
   if [[ $unit$system == *yes* ]] && grep '^-- Not building the tests' "$ROOT/build/$preset/configure.log" >&2; then
-    die "test: this build has no test programs (docs/building.md)"
+    die "test: this build has no test programs (docs/start/building.md)"
   fi
   if [[ $unit == yes ]]; then
     [[ $preset == coverage ]] && find "$ROOT/build/coverage" -name '*.gcda' -delete

@@ -13,7 +13,7 @@ VALUES = {"conclave.yaml": PLAIN,
 def rendered(name: str) -> str:
     text = subprocess.check_output(["helm", "template", "conclave", PACKAGING / "helm/conclave", "--namespace=conclave",
                                     f"--set={VALUES[name]}"], text=True)
-    return ("# Made from the chart by `./dev image --manifests`. docs/containers.md says how to use it.\n" +
+    return ("# Made from the chart by `./dev image --manifests`. docs/operate/containers.md says how to use it.\n" +
             re.sub(r"^(# Source: .*)?\n", "", text, flags=re.MULTILINE))
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Makes the release archive from the programs of a build with the preset `archive`. `./dev release` calls it.
 
-docs/install.md describes its contents.
+docs/start/install.md describes its contents.
 """
 import argparse
 import datetime

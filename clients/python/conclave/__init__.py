@@ -1,4 +1,4 @@
-"""The lock service of a Conclave cell, through its gRPC gateway. docs/gateway.md is the manual.
+"""The lock service of a Conclave cell, through its gRPC gateway. docs/develop/gateway.md is the manual.
 
     with conclave.Session("127.0.0.1:2290") as session:
         with session.lock("/jobs/nightly") as lock:

@@ -1,4 +1,4 @@
-"""A process group: programs that keep one state in memory together. docs/recipes/groups.md says what it promises.
+"""A process group: programs that keep one state in memory together. docs/addons/groups.md says what it promises.
 
     class Prices(conclave.GroupService):
         def __init__(self): self.prices = {}

@@ -1,4 +1,4 @@
-# docs/containers.md explains how to use the chart. values.schema.json refuses keys that are not here.
+# docs/operate/containers.md explains how to use the chart. values.schema.json refuses keys that are not here.
 
 # For a parent chart that names it in the `condition` of its dependency.
 enabled: true
@@ -18,7 +18,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []  # names
 
-# Settings of the servers, as in conclave.toml (docs/configuration.md). The pods add the members and their directories.
+# Settings of the servers, as in conclave.toml (docs/operate/configuration.md). The pods add the members and their directories.
 configuration: ""
 # Secrets that these settings name files of. Each is mounted at /etc/conclave/files/NAME.
 secrets: []

@@ -20,7 +20,7 @@ constexpr char kJournalHelp[] = "its journal directory, if replica.journal_direc
 constexpr char kDataHelp[] =
     "the new data directory, which is created; with several replicas it gets a directory for each";
 constexpr char kBackupExitCodes[] =
-    "docs/backup.md explains the next steps. Exit codes: 0 done; 1 not; 2 bad arguments.";
+    "docs/operate/backup.md explains the next steps. Exit codes: 0 done; 1 not; 2 bad arguments.";
 
 // Exit code of bad arguments; 0: they are fine, and the cell is read from them.
 int read_cell(const std::string& servers, const TlsFiles& files, SaveOptions* options) {

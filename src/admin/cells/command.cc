@@ -98,7 +98,7 @@ void add_name_command(CommandLine* command, void (*run)(CellRun&, const std::str
 
 void declare_cells(CommandLine* cells) {
   cells->footer =
-      "docs/cells.md explains them. Exit codes: 0 done; 1 refused, not saved, or a cell has no master; 2 bad "
+      "docs/operate/cells.md explains them. Exit codes: 0 done; 1 refused, not saved, or a cell has no master; 2 bad "
       "arguments; 3 a cell did not answer.";
   add_cells_status(cells);
   add_cells_backup(cells);

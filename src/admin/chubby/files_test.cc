@@ -153,7 +153,7 @@ TEST_F(FilesTest, AclSetRefusesListsThatLetNobodyIn) {
   EXPECT_EQ(errors, "");
 }
 
-// The commands of docs/recipes/acl-group.md, and the same with one left out.
+// The commands of docs/develop/recipes/acl-group.md, and the same with one left out.
 TEST_F(FilesTest, AclSetWarnsOfListsThatEverybodyCanWrite) {
   const AclSetOptions by_admins{.read = "admins", .write = "admins", .change_acl = "admins"};
   const auto close = [&](const char* name) { return run([&] { run_acl_set(*this, name, by_admins); }); };

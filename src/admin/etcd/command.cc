@@ -97,12 +97,13 @@ void add_store_options(CommandLine* command, StoreArguments* store, const std::s
 
 void declare_etcd(CommandLine* etcd) {
   etcd->footer =
-      "docs/etcd.md is the manual. Exit codes: 0 done; 1 failed; 2 bad arguments; 3 an import got no answer; 4 its "
+      "docs/develop/etcd.md is the manual. Exit codes: 0 done; 1 failed; 2 bad arguments; 3 an import got no answer; 4 "
+      "its "
       "source has changed.";
   CommandLine* command = etcd->add_subcommand("import", "copy the keys, leases, users and roles of a running etcd");
   command->footer =
       "Stop the clients of the source first. Keys keep their revisions and versions, leases their IDs and TTLs; "
-      "passwords and history are not copied. The source is only read. docs/migrate-from-etcd.md is the manual.\n"
+      "passwords and history are not copied. The source is only read. docs/migrate/from-etcd.md is the manual.\n"
       "Exit codes: 0 done; 1 failed; 2 bad arguments, or the cell has keys; 3 the source or the cell does not answer; "
       "4 the source has changed meanwhile; 130 interrupted.";
   auto* arguments = command->make<ImportArguments>();

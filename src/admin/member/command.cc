@@ -142,7 +142,8 @@ constexpr char kSpecHelp[] = "ID=HOST:PEER[:ELECTION];[HOST:]CLIENT, in quotes";
 
 void declare_member(CommandLine* command) {
   command->footer =
-      "docs/membership.md explains how to add and replace a replica. Exit codes: 0 done; 1 failed; 2 bad arguments.";
+      "docs/operate/membership.md explains how to add and replace a replica. Exit codes: 0 done; 1 failed; 2 bad "
+      "arguments.";
 
   const auto [list, list_arguments] = add_part(command, "list", "list the members with their state");
   list->run = [=, arguments = list_arguments] { return run_list(*arguments); };

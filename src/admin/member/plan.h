@@ -44,7 +44,8 @@ Result<MemberPlan> plan_add(const MemberConfig& config, const MemberSpec& spec);
 Result<MemberPlan> plan_remove(const MemberConfig& config, const std::vector<int64_t>& ids);
 Result<MemberPlan> plan_promote(const MemberConfig& config, int64_t id);
 // The new one gets the role of the old one unless the spec names a role. With the number of the old one it is a replica
-// that has lost its disk: it is removed and then added, since a member is a number and a disk (docs/adr/0015).
+// that has lost its disk: it is removed and then added, since a member is a number and a disk
+// (docs/internals/adr/0015).
 Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, const MemberSpec& spec);
 
 // The request of a step, refused by the cell if its list is not `version` any more.

@@ -16,7 +16,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kMigrateExitCodes[] =
-    "docs/migrate-from-zookeeper.md describes the steps. Exit codes: 0 done; 1 failed; 2 bad arguments.";
+    "docs/migrate/from-zookeeper.md describes the steps. Exit codes: 0 done; 1 failed; 2 bad arguments.";
 
 struct EnsembleCheckArguments {
   std::string servers;

@@ -29,7 +29,8 @@ int run_site(SiteArguments arguments) {
 }  // namespace
 
 void declare_site(CommandLine* site) {
-  constexpr const char* kFooter = "docs/two-sites.md has the steps. Exit codes: 0 done; 1 refused; 2 bad arguments.";
+  constexpr const char* kFooter =
+      "docs/operate/two-sites.md has the steps. Exit codes: 0 done; 1 refused; 2 bad arguments.";
   site->footer = kFooter;
   CommandLine* command = site->add_subcommand("recover", "give up the replicas of a lost site, and go on without them");
   command->footer = kFooter;

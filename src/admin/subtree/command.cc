@@ -11,7 +11,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kSubtreeFooter[] =
-    "docs/tools.md describes the format. Exit codes: 0 done; 1 not, or not all; 2 bad arguments or file.";
+    "docs/reference/command-line.md describes the format. Exit codes: 0 done; 1 not, or not all; 2 bad arguments or "
+    "file.";
 
 int start_export(const SubtreeArguments& arguments, ExportOptions* options) {
   auto servers = read_servers(arguments);

@@ -12,7 +12,7 @@
 
 namespace conclave::plant {
 
-// X(name, bug in docs/requirements/bugs.md or "", source, what is wrong, what should catch it), by source
+// X(name, bug in docs/internals/requirements/bugs.md or "", source, what is wrong, what should catch it), by source
 #define CONCLAVE_PLANTED_BUGS(X)                                                                                       \
   X(delays_not_learnt, "", "consensus/parts/patience.cc",                                                              \
     "silence is borne as long as configured, whatever delays were measured", "a reason for every master")              \

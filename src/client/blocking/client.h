@@ -99,7 +99,8 @@ class Client {
 
   // A client of the cell at these addresses, "HOST:PORT,HOST:PORT,...", on a thread of its own. The first call opens
   // the session. Errors: an invalid address. `options.replicas` is replaced.
-  // With a list of cells, "a=HOST:PORT,HOST:PORT;b=HOST:PORT,...", it is a client of all of them (docs/cells.md).
+  // With a list of cells, "a=HOST:PORT,HOST:PORT;b=HOST:PORT,...", it is a client of all of them
+  // (docs/operate/cells.md).
   [[nodiscard("the session ends with the returned client")]] static Result<std::unique_ptr<Client>> create(
       std::string_view servers, chubby::Options options = {});
   // The same with `options.replicas`. On a loop that several clients share, which must outlive it, or on its own.

@@ -24,7 +24,8 @@ struct Options {
   std::vector<env::Address> replicas = {};
   std::string cell = {};  // as the program was told; empty: whichever answers
   std::vector<Credential> credentials = {};
-  // A user of the cell and the password (docs/logins.md); empty: none. They are sent as they are: use `encryption`.
+  // A user of the cell and the password (docs/operate/logins.md); empty: none. They are sent as they are: use
+  // `encryption`.
   std::string user = {};
   Bytes password = {};
   // Encrypts the connections to the cell; client/blocking/tls/encryption.h makes one. Null: no encryption.

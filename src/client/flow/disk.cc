@@ -13,7 +13,8 @@
 namespace conclave::flow {
 namespace {
 
-// Of a journal whose entries are inputs of a flow (docs/formats/journal.md). No engine of a cell has this number.
+// Of a journal whose entries are inputs of a flow (docs/internals/formats/journal.md). No engine of a cell has this
+// number.
 constexpr EngineNumber kOfFlows{64};
 constexpr ReplicaId kSelf(1);
 constexpr consensus::Ballot kBallot = {.round = 1, .replica = kSelf};

@@ -1,5 +1,5 @@
 // The directory of one process of a flow: the checkpoints, and under Keep::log the journal of all that its program was
-// told. docs/formats/flow.md describes every byte.
+// told. docs/internals/formats/flow.md describes every byte.
 //
 // Loop thread only, but for open() and recover(), which wait for the disk and come before the loop. After the first
 // failed write or sync nothing more is done, and on_failure() hears why (B36).

@@ -1,4 +1,4 @@
-// What programs write for the way into a flow and out of it. docs/recipes/flows.md explains how to use it.
+// What programs write for the way into a flow and out of it. docs/addons/flows.md explains how to use it.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The connection between two processes of a flow: frames that only those can read and send who know the key in the
-// record. docs/formats/flow.md describes every byte. Loop thread only.
+// record. docs/internals/formats/flow.md describes every byte. Loop thread only.
 //
 // Both sides begin with a greeting, drawn at random. Each frame is sealed together with both greetings, with its
 // direction and its number. So one that was taken from somewhere else, left out or repeated is refused, and the

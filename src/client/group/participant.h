@@ -1,6 +1,6 @@
 // A process in a group, on the loop: it finds the group, takes part, and begins again when it was left out. What it
-// does then is in src/group; this carries it out, over the network and the file of a cell. docs/protocols/groups.md
-// explains the protocol.
+// does then is in src/group; this carries it out, over the network and the file of a cell.
+// docs/internals/protocols/groups.md explains the protocol.
 #pragma once
 
 #include <cstddef>

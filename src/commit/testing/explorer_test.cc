@@ -16,7 +16,7 @@ Explored run(const Rules& rules) {
   return out;
 }
 
-// As docs/protocols/commit.md shows them: tools/check_docs.py compares.
+// As docs/internals/protocols/commit.md shows them: tools/check_docs.py compares.
 constexpr std::string_view kBlocked = R"(
 // [blocked]
 1   coordinator begins: WAIT; sends request to participant 1, participant 2

@@ -1,6 +1,6 @@
 // How far one peer is, as its master knows: what was sent, what arrived, what is durable there. Decides what may be
 // sent next and when something must be sent again. Pure.
-// docs/protocols/raft.md draws the states.
+// docs/internals/protocols/raft.md draws the states.
 //
 //   1  durable() <= received() < next().
 //   2  Sent and not known received is bounded by the window given, in slots and bytes.

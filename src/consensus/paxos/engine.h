@@ -1,6 +1,6 @@
 // Multi-Paxos as a consensus::Engine: "Paxos Made Simple" (Lamport 2001) section 3, with a distinguished proposer
 // (PX-12), its three stages (PX-13), pipelined slots, a master lease and quorum read barriers.
-// docs/protocols/paxos.md gives messages and invariants.
+// docs/internals/protocols/paxos.md gives messages and invariants.
 //
 // Pure: event in, output out; no clock, thread or device. Used from one thread.
 #pragma once

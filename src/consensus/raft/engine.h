@@ -1,6 +1,6 @@
 // Raft as a consensus::Engine: "In Search of an Understandable Consensus Algorithm" (Ongaro, Ousterhout 2014; extended
 // version) and what Ongaro's dissertation adds: pre-vote and check-quorum (9.6, 6.2), leadership transfer (3.10),
-// ReadIndex and lease reads (6.4), pipelining (10.2). docs/protocols/raft.md gives messages and invariants.
+// ReadIndex and lease reads (6.4), pipelining (10.2). docs/internals/protocols/raft.md gives messages and invariants.
 //
 // Pure: event in, output out; no clock, thread or device. Used from one thread.
 #pragma once

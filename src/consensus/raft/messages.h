@@ -1,5 +1,5 @@
 // The messages of Raft (figure 2) and the codec of their headers; entries travel beside the header in Message::entries.
-// docs/protocols/raft.md has the table. Pure.
+// docs/internals/protocols/raft.md has the table. Pure.
 //
 // A Ballot is a term and the leader that it has, or would have: so the ballot of an entry is unique to its term, and
 // that of a message says who speaks. decode() checks form and meaning, so that handlers may trust what they get.

@@ -1,5 +1,6 @@
 // Zab, the protocol of Apache ZooKeeper, as a consensus::Engine. What every engine here does comes with it: leases,
-// check-quorum, transfer of the lead, changes of members. docs/protocols/zab.md gives source, messages and invariants.
+// check-quorum, transfer of the lead, changes of members. docs/internals/protocols/zab.md gives source, messages and
+// invariants.
 //
 // Pure: event in, output out; no clock, thread or device. Used from one thread.
 #pragma once

@@ -1,5 +1,5 @@
 // The messages of Zab and the codec of their headers; entries travel beside the header in Message::entries.
-// docs/protocols/zab.md has the table, and the names that the paper and ZooKeeper have for them. Pure.
+// docs/internals/protocols/zab.md has the table, and the names that the paper and ZooKeeper have for them. Pure.
 //
 // A Ballot is an epoch and the leader that it has, or would have: so the ballot of an entry is unique to its epoch
 // (with the index it is the zxid), and that of a message says who speaks. decode() checks form and meaning, so that

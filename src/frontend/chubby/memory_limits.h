@@ -1,5 +1,5 @@
-// The limits of the lock service's tables within the memory account (docs/limits.md). Handles, waiters and cached names
-// count as watches, and undelivered events as responses. Pure.
+// The limits of the lock service's tables within the memory account (docs/operate/limits.md). Handles, waiters and
+// cached names count as watches, and undelivered events as responses. Pure.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Settings and limits of the etcd v3 API. docs/etcd.md explains them to users.
+// Settings and limits of the etcd v3 API. docs/develop/etcd.md explains them to users.
 #pragma once
 
 #include <cstddef>

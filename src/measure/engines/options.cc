@@ -65,7 +65,8 @@ std::string usage() {
   return fmt::format(
       "usage: conclave bench --engines LIST [options]\n"
       "  --engines LIST     compare these consensus engines ({}) in the simulator: what a write costs, how\n"
-      "                     long a fail-over takes, what partial partitions do; docs/engines.md explains the figures\n"
+      "                     long a fail-over takes, what partial partitions do; docs/internals/engines.md explains the "
+      "figures\n"
       "  --seeds N          fail-overs of each kind (default {}); a quarter as many of each partition\n"
       "  --json             one JSON object on standard output, times in microseconds\n",
       fmt::join(consensus::engine_names(), ","), sim::compare::CompareOptions().seeds);

@@ -52,7 +52,7 @@ std::string usage() {
       "usage: conclave bench --gossip MEMBERS [options]\n"
       "  --gossip MEMBERS   how an update spreads over so many simulated members ({} to {}), by each method, beside "
       "what\n"
-      "                     theory says; docs/protocols/gossip.md explains the figures\n"
+      "                     theory says; docs/internals/protocols/gossip.md explains the figures\n"
       "  --runs N           of each method (default {}); shown is their mean\n"
       "  --svg FILE         draws who has not heard of it after each round\n",
       kMembersMin, kMembersMax, Options().runs);

@@ -1,5 +1,5 @@
-// The codec between two replicas: the handshake and the frames after it. docs/formats/peer_connection.md describes
-// every byte. Pure.
+// The codec between two replicas: the handshake and the frames after it. docs/internals/formats/peer_connection.md
+// describes every byte. Pure.
 #pragma once
 
 #include <cstdint>

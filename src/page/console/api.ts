@@ -176,7 +176,7 @@ export interface Transaction {
 }
 
 // POST /v1/follow: 202 {follow: N}; from then on the next write is recorded. GET /v1/follow?follow=N: 202 until
-// somebody has written, then 200 with the recording (docs/formats/recording.md).
+// somebody has written, then 200 with the recording (docs/internals/formats/recording.md).
 export interface Following {
   follow: number;
 }

@@ -1,4 +1,4 @@
-// A recording (docs/formats/recording.md) as the page needs it: lines, messages and moments. Times are in µs. Texts are
+// A recording (docs/internals/formats/recording.md) as the page needs it: lines, messages and moments. Times are in µs. Texts are
 // ready to be shown, but for names of places and the head.
 
 import { visible } from "../parts/words";

@@ -12,7 +12,7 @@ export interface Story {
 
 // POST /v1/run {script, seed, engine}: begins it, 202 {run}. `seed` is added to those of the script, and `engine` is that
 // of cells that name none; both may be left out. GET /v1/run?run=N: 202 while it runs, then 200 with the recording
-// (docs/formats/recording.md), or 422 with what is wrong with the script and the number of the line.
+// (docs/internals/formats/recording.md), or 422 with what is wrong with the script and the number of the line.
 export interface Begun {
   run: number;
 }

@@ -1,5 +1,5 @@
-// What happened in a run, event by event, as text: docs/formats/recording.md. Who records decides on words and looks;
-// the page that draws them knows no protocol. Pure.
+// What happened in a run, event by event, as text: docs/internals/formats/recording.md. Who records decides on words
+// and looks; the page that draws them knows no protocol. Pure.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// One write on its way through the cell, as a recording (docs/formats/recording.md). Each replica noted times by its
-// own clock; those of the others are laid between the master's sending to them and hearing from them, half of what is
-// left over on either way. Pure.
+// One write on its way through the cell, as a recording (docs/internals/formats/recording.md). Each replica noted times
+// by its own clock; those of the others are laid between the master's sending to them and hearing from them, half of
+// what is left over on either way. Pure.
 #pragma once
 
 #include <map>

@@ -119,7 +119,7 @@ int run(const ServerArguments& arguments) {
 
 void declare_server(CommandLine* command) {
   auto* arguments = command->make<ServerArguments>();
-  command->add_option("--config,-c", arguments->config, "configuration in TOML (docs/configuration.md)")
+  command->add_option("--config,-c", arguments->config, "configuration in TOML (docs/operate/configuration.md)")
       ->value_name("FILE");
   command->add_option("--zoo-cfg", arguments->zoo_cfg, "configuration in ZooKeeper's format")->value_name("FILE");
   command->add_flag("--check", arguments->check, "check the configuration and the files that it names, and exit");

@@ -1,5 +1,5 @@
-// What a server shows to monitoring over HTTP: /health, /ready, /metrics and /commands. docs/monitoring.md is its
-// manual. Loop thread only, but for the threads of its own.
+// What a server shows to monitoring over HTTP: /health, /ready, /metrics and /commands. docs/operate/monitoring.md is
+// its manual. Loop thread only, but for the threads of its own.
 #pragma once
 
 #include <functional>

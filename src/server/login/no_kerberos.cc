@@ -8,7 +8,7 @@ namespace conclave::server {
 Result<std::shared_ptr<const Kerberos>> Kerberos::open(const sasl::ServiceKeys& keys, const std::string& /*replays*/) {
   return fail(
       ErrorKind::invalid_argument,
-      fmt::format("{} cannot be used: this program was built without Kerberos (docs/building.md)", keys.keytab));
+      fmt::format("{} cannot be used: this program was built without Kerberos (docs/start/building.md)", keys.keytab));
 }
 
 Result<std::unique_ptr<sasl::TicketReader>> Kerberos::begin() const {

@@ -1,6 +1,6 @@
-// This replica as a member of the registry (docs/registry.md), if it is to be one. It announces its address and whether
-// it serves, and answers programs as `conclave agent` does. What it learns of the other replicas of its cell are hints:
-// where to look for one whose address has changed, and that the master may have failed. They decide nothing.
+// This replica as a member of the registry (docs/addons/registry.md), if it is to be one. It announces its address and
+// whether it serves, and answers programs as `conclave agent` does. What it learns of the other replicas of its cell
+// are hints: where to look for one whose address has changed, and that the master may have failed. They decide nothing.
 #pragma once
 
 #include <cstdint>

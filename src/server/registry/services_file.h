@@ -1,5 +1,5 @@
 // The services of a machine and their checks, as the operator writes them: a file in TOML with a [[service]] for each.
-// docs/registry.md has an example. Pure.
+// docs/addons/registry.md has an example. Pure.
 #pragma once
 
 #include <string>

@@ -43,7 +43,7 @@ void check_zookeeper_data(const ReplicaSettings& replica, bool zoo_names, settin
           fmt::format(
               "Apache ZooKeeper has its data here. It is not read: this replica would begin empty, and "
               "refuse ZooKeeper's clients until they are started anew. Give it a directory of its own and copy "
-              "the nodes over (docs/configuration.md, \"Coming from ZooKeeper\"), or have it begin empty here "
+              "the nodes over (docs/operate/configuration.md, \"Coming from ZooKeeper\"), or have it begin empty here "
               "with --ignore-zookeeper-data or {}",
               zoo_names ? "conclave.replica.ignore_zookeeper_data=true" : "replica.ignore_zookeeper_data = true"));
     }

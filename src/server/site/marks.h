@@ -1,4 +1,4 @@
-// The two files by which data directories remember that one site of a cell went on alone (docs/two-sites.md).
+// The two files by which data directories remember that one site of a cell went on alone (docs/operate/two-sites.md).
 // Blocking.
 #pragma once
 

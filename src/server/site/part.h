@@ -1,5 +1,5 @@
-// Succession (docs/two-sites.md): tells the former replicas of a cell that this one has taken its place, and stops the
-// server when it meets the successor of its own cell.
+// Succession (docs/operate/two-sites.md): tells the former replicas of a cell that this one has taken its place, and
+// stops the server when it meets the successor of its own cell.
 #pragma once
 
 #include <functional>

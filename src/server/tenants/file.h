@@ -1,4 +1,4 @@
-// The file of tenants: TOML, a table for each (docs/limits.md).
+// The file of tenants: TOML, a table for each (docs/operate/limits.md).
 #pragma once
 
 #include <cstddef>

@@ -197,7 +197,8 @@ void declare_agent(CommandLine* command) {
   add_process_options(command, &arguments->process);
   auto* cell = add_connection_arguments(command);
   command->footer =
-      "docs/registry.md explains how to set up a group. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; "
+      "docs/addons/registry.md explains how to set up a group. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not "
+      "start; "
       "2 "
       "bad arguments or files. SIGHUP reads keys and services again and reopens the log file.";
   command->example = "--listen 10.0.1.5 --join 10.0.0.1 --keys gossip.keys";

@@ -1,4 +1,4 @@
-// conclave-gateway: the lock service over gRPC. docs/gateway.md is the manual.
+// conclave-gateway: the lock service over gRPC. docs/develop/gateway.md is the manual.
 #include <string>
 
 #include "cli/command/command_line.h"
@@ -84,7 +84,7 @@ void declare_gateway(CommandLine* command) {
       ->value_name("HOST");
   add_process_options(command, &program.process);
   command->footer =
-      "docs/gateway.md is the manual. Exit codes: 0 stopped by a signal; 1 could not start; 2 bad arguments.";
+      "docs/develop/gateway.md is the manual. Exit codes: 0 stopped by a signal; 1 could not start; 2 bad arguments.";
   command->example = "--servers 10.0.0.1,10.0.0.2,10.0.0.3";
   command->run = [=] { return start_gateway(*arguments); };
 }

@@ -73,7 +73,8 @@ void add_source_options(CommandLine* command, SubtreeArguments* source) {
 
 void declare_mirror(CommandLine* command) {
   command->footer =
-      "--servers, --auth, --tls-ca and --client-* are for the target. docs/mirrors.md explains the rest. Exit codes: 0 "
+      "--servers, --auth, --tls-ca and --client-* are for the target. docs/addons/mirrors.md explains the rest. Exit "
+      "codes: 0 "
       "done, or all "
       "mirrors follow; 1 not all do, or nothing was accepted; 2 bad arguments, or a cell refuses them; 3 the target "
       "did "

@@ -1,4 +1,4 @@
-// The commands of `conclave mirror` (docs/mirrors.md). Each returns its exit code.
+// The commands of `conclave mirror` (docs/addons/mirrors.md). Each returns its exit code.
 #pragma once
 
 #include <string>

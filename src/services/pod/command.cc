@@ -176,7 +176,7 @@ void add_probe(CommandLine* pod, const char* name, const char* what, Probe probe
 }  // namespace
 
 void declare_pod(CommandLine* pod) {
-  pod->footer = "docs/containers.md describes the image and the chart that use these commands.";
+  pod->footer = "docs/operate/containers.md describes the image and the chart that use these commands.";
   add_run(pod);
   add_probe(pod, "ready", "is the replica here a member that is in step and serves?", Probe::ready);
   add_probe(pod, "alive", "does the server here work?", Probe::alive);

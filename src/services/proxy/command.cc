@@ -1,4 +1,4 @@
-// `conclave proxy`. docs/proxies.md is the manual.
+// `conclave proxy`. docs/addons/proxies.md is the manual.
 #include <fmt/format.h>
 #include <string>
 

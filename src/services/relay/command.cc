@@ -1,4 +1,4 @@
-// `conclave etcd grpc`. docs/tools.md is the manual.
+// `conclave etcd grpc`. docs/reference/command-line.md is the manual.
 
 #include <algorithm>
 #include <fmt/format.h>

@@ -160,7 +160,7 @@ void declare_sim(CommandLine* command) {
   command->add_option("--label", options.label, "what the row calls this build, a commit for instance")->show_default();
   command->footer =
       "Exit codes: 0 all passed; 1 a checker found something; 2 wrong arguments; 3 no progress after the faults; "
-      "4 two runs of one seed differ; 5 a run crashed; 6 a run does not end. docs/testing.md explains how to "
+      "4 two runs of one seed differ; 5 a run crashed; 6 a run does not end. docs/internals/testing.md explains how to "
       "continue.";
   command->example = "--seeds 1..100 --engine raft";
   command->run = [=] { return run(*arguments, *command); };

@@ -206,7 +206,7 @@ replica::Options Cell::options_of(ReplicaId id) const {
   return options;
 }
 
-// Who starts with a new disk is configured as docs/membership.md wants it: the present members and itself.
+// Who starts with a new disk is configured as docs/operate/membership.md wants it: the present members and itself.
 std::vector<consensus::Member> Cell::configured(ReplicaId id) const {
   if (!disks_lost_.contains(id)) return founders_;
   std::vector<consensus::Member> members = membership().members;

@@ -1,5 +1,5 @@
 // Whole runs: the same plan is the same run, a healthy cell has nothing to be found, and what a run is judged by is
-// really there. That broken code is found out is shown by the planted bugs (docs/planted-bugs.md).
+// really there. That broken code is found out is shown by the planted bugs (docs/internals/planted-bugs.md).
 #include "sim/cluster/run.h"
 
 #include <gtest/gtest.h>

@@ -16,7 +16,7 @@ namespace conclave::sim::compare {
 
 struct Topology {
   std::string_view name;     // for people, short
-  std::string_view number;   // of docs/requirements/bugs.md
+  std::string_view number;   // of docs/internals/requirements/bugs.md
   std::string_view meaning;  // which parts see each other (measured_cell.h); 1 leads when it begins
   int64_t replicas = 0;
   std::vector<std::pair<uint32_t, uint32_t>> cuts;

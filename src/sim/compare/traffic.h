@@ -26,8 +26,8 @@ struct Traffic {
     Count count;
     friend bool operator==(const Kind&, const Kind&) = default;
   };
-  // By the names of docs/protocols and wire/peer; what Raft and Zab send as a heartbeat, an Append or Proposals without
-  // entries, and its answer stand apart, as "Append (heartbeat)" and "Appended (heartbeat)".
+  // By the names of docs/internals/protocols and wire/peer; what Raft and Zab send as a heartbeat, an Append or
+  // Proposals without entries, and its answer stand apart, as "Append (heartbeat)" and "Appended (heartbeat)".
   std::map<std::string, Kind> kinds;
 
   Count total(bool background) const;

@@ -24,7 +24,7 @@ struct Job {
 Result<Job> parse_job(std::string_view text);
 
 struct Outcome {
-  std::string recording;  // docs/formats/recording.md; empty: there is none, because
+  std::string recording;  // docs/internals/formats/recording.md; empty: there is none, because
   std::string error = {};
   std::optional<size_t> line = {};  // of the script
 };

@@ -1,6 +1,6 @@
-// Writes down what happens in a cell (docs/formats/recording.md): messages between its replicas, their roles, disks and
-// logs, faults, locks. It sees what the checks see, and changes nothing: a recorded run has the trace of one that is
-// not. One thread.
+// Writes down what happens in a cell (docs/internals/formats/recording.md): messages between its replicas, their roles,
+// disks and logs, faults, locks. It sees what the checks see, and changes nothing: a recorded run has the trace of one
+// that is not. One thread.
 //
 //   CellRecorder recorder(recording);
 //   recorder.watch(cell);   // before anything runs

@@ -1,4 +1,4 @@
-// Writes down what bare engines do, action by action (docs/formats/recording.md).
+// Writes down what bare engines do, action by action (docs/internals/formats/recording.md).
 #pragma once
 
 #include <deque>

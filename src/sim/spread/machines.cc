@@ -42,7 +42,7 @@ class Machines::Watcher final : public replica::ReplicaObserver {
   }
 
  private:
-  // As docs/formats/spread.md says, not by the library's code.
+  // As docs/internals/formats/spread.md says, not by the library's code.
   void check_place(std::string_view path) {
     constexpr size_t kPartBytes = std::string_view("/.spread/0123456789abcdef/").size();
     const bool in_part = path.starts_with("/.spread/") && path.size() > kPartBytes;

@@ -1,6 +1,6 @@
 // The bytes of what requests, facts and snapshots have in common. Private to state/keys. Pure.
 //
-// A struct is its fields in the order of fields(), which is part of the format (docs/formats/keyspace.md).
+// A struct is its fields in the order of fields(), which is part of the format (docs/internals/formats/keyspace.md).
 #pragma once
 
 #include <concepts>

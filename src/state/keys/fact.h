@@ -1,5 +1,5 @@
 // What the log holds of the keyspace. A deletion names its range and a lease's end its lease: every replica has the
-// same keys, so their list need not travel. docs/formats/keyspace.md has the bytes. Pure.
+// same keys, so their list need not travel. docs/internals/formats/keyspace.md has the bytes. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// What replicas ask the master to do with the keyspace, and its verdict. docs/formats/keyspace.md has the bytes. Pure.
+// What replicas ask the master to do with the keyspace, and its verdict. docs/internals/formats/keyspace.md has the
+// bytes. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The bytes of a snapshot of the state: docs/formats/state_chunks.md. Private to state/service. Pure.
+// The bytes of a snapshot of the state: docs/internals/formats/state_chunks.md. Private to state/service. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Pieces that the codecs of requests and of transactions share. Private to state/txn. Pure. docs/formats/transaction.md
-// describes every byte.
+// Pieces that the codecs of requests and of transactions share. Private to state/txn. Pure.
+// docs/internals/formats/transaction.md describes every byte.
 #pragma once
 
 #include <string_view>

@@ -28,7 +28,7 @@ struct MemberAddress {
 void add_front_ends(const FrontEnds& more, MemberAddress* address);
 
 // The lock service has its place. Other front ends are carried as peer addresses with the port 0, which earlier
-// releases pass on and do not use (docs/formats/transaction.md).
+// releases pass on and do not use (docs/internals/formats/transaction.md).
 void put(Encoder& out, const MemberAddress& address);
 // Invalid bytes put the decoder into its error state.
 void get(Decoder& in, MemberAddress* address);

@@ -77,7 +77,7 @@ struct MultiRequest {
 // Promises to make these changes, all or none, when DecideRequest says so, and holds what they touch until then:
 // whoever else would change it waits. Refused as a multi if they could not be made now; with lock_held if others are
 // promised for what they touch, bad_arguments for a node that may go by itself or is the cell's own, too_large.
-// Until it is decided a node of commit::kHeldDirectory has the promise (docs/formats/transaction.md).
+// Until it is decided a node of commit::kHeldDirectory has the promise (docs/internals/formats/transaction.md).
 struct PrepareRequest {
   std::string name;  // one component of a path; node_exists if something is promised under it
   MultiRequest changes;

@@ -1,6 +1,6 @@
 // The journal: the one durable log of all engines. Append-only, checksummed records in preallocated, recycled segment
 // files; group commit; the last record of an index wins, so that a Paxos slot can be accepted again under a higher
-// ballot. docs/formats/journal.md describes every byte.
+// ballot. docs/internals/formats/journal.md describes every byte.
 //
 // Used from the loop thread; blocking work runs on the given worker. Nothing is retried: after the first failed write
 // or sync the journal reports `on_failure` once and ignores everything afterwards (B36).

@@ -1,5 +1,5 @@
 // The structures of a journal segment and their codecs: segment header, batch mark, record header, file names.
-// docs/formats/journal.md describes every byte. Pure; any thread.
+// docs/internals/formats/journal.md describes every byte. Pure; any thread.
 //
 // Every structure has a fixed size, its own magic, version and checksum (XXH3-64). The checksum is seeded with the
 // structure's place (segment number, batch sequence, ordinal), so that stale bytes of a recycled segment or a structure

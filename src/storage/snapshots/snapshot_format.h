@@ -1,5 +1,5 @@
 // The structures of a snapshot file and their codecs: header, chunk header, footer, file names.
-// docs/formats/snapshot.md describes every byte. Pure; any thread.
+// docs/internals/formats/snapshot.md describes every byte. Pure; any thread.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // Snapshots: checksummed files, each the exact state at one index, written in chunks while the replica serves. A file
-// gets its final name only when it is complete and durable. docs/formats/snapshot.md describes every byte.
+// gets its final name only when it is complete and durable. docs/internals/formats/snapshot.md describes every byte.
 //
 // Used from the loop thread; blocking work runs on the given worker, except in open() and load(), which run before the
 // loop serves.

@@ -1,5 +1,6 @@
 // Calls of gRPC without HTTP/2: how `conclave etcd grpc` passes those of one client connection to a server, on the port
-// of the JSON. Messages stay the protobuf that the client has sent. docs/protocols/etcd_relay.md has the bytes. Pure.
+// of the JSON. Messages stay the protobuf that the client has sent. docs/internals/protocols/etcd_relay.md has the
+// bytes. Pure.
 #pragma once
 
 #include <cstdint>

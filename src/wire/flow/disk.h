@@ -1,5 +1,5 @@
 // What a process of a flow has on its disk, as bytes, and back: inputs, which are the payloads of a journal
-// (storage/journal), and checkpoints, a file each. docs/formats/flow.md describes every byte. Pure.
+// (storage/journal), and checkpoints, a file each. docs/internals/formats/flow.md describes every byte. Pure.
 #pragma once
 
 #include <optional>

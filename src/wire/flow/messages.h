@@ -1,5 +1,5 @@
 // What processes of a flow tell each other, as bytes, and back. Each message is one frame of a stream
-// (base/codec/frame.h). docs/formats/flow.md describes every byte. Pure.
+// (base/codec/frame.h). docs/internals/formats/flow.md describes every byte. Pure.
 #pragma once
 
 #include "base/bytes.h"

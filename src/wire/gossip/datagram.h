@@ -1,4 +1,5 @@
-// The messages of a gossiping group as datagrams, and back (docs/formats/gossip.md describes every byte). Pure.
+// The messages of a gossiping group as datagrams, and back (docs/internals/formats/gossip.md describes every byte).
+// Pure.
 #pragma once
 
 #include <cstdint>

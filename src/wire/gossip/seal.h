@@ -1,5 +1,5 @@
 // Encrypts gossip datagrams with keys that all members have (AES-256-GCM): only members can read or send them.
-// docs/formats/gossip.md describes every byte.
+// docs/internals/formats/gossip.md describes every byte.
 //
 // The first key encrypts, any of them decrypts. So keys can change while members run: every member gets the new key
 // after the old one, then before it, and at last the old one is removed.

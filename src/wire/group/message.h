@@ -1,4 +1,4 @@
-// Messages of process groups as bytes, and back (docs/formats/group.md describes every byte). Pure.
+// Messages of process groups as bytes, and back (docs/internals/formats/group.md describes every byte). Pure.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // The messages from one member of a group to another as a stream of frames, each sealed with the key of a view
-// (docs/formats/group.md). Only the receiver that is meant can open them, and only in the order sent. Pure.
+// (docs/internals/formats/group.md). Only the receiver that is meant can open them, and only in the order sent. Pure.
 //
 // A frame names the view: its own for a message that names one, otherwise that of the frame before. No message has a
 // key: a member reads those from the cell's file, so only who may read that can go on reading here.

@@ -1,4 +1,4 @@
-// Messages between engines. The header is the engine's own, and opaque here (docs/protocols).
+// Messages between engines. The header is the engine's own, and opaque here (docs/internals/protocols).
 #pragma once
 
 #include "base/bytes.h"

@@ -1,6 +1,6 @@
 // Messages between replicas as frames: the version of the channel's messages (`u8`), the type (`u8`, which tells the
 // channel too), the body. The transport (env/peers.h) carries and checks the bytes. Pure.
-// docs/formats/peer_messages.md gives every byte.
+// docs/internals/formats/peer_messages.md gives every byte.
 #pragma once
 
 #include <cstddef>

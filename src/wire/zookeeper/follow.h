@@ -1,5 +1,5 @@
-// The records of the opcode `follow`, Conclave's own (docs/protocols/zookeeper.md). Its request is a PathRequest.
-// Views: see records.h. Pure.
+// The records of the opcode `follow`, Conclave's own (docs/internals/protocols/zookeeper.md). Its request is a
+// PathRequest. Views: see records.h. Pure.
 #pragma once
 
 #include <cstdint>

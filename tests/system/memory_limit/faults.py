@@ -41,7 +41,7 @@ def restart_all(cell: ContainedCell) -> bool:
 
 
 def replace(cell: ContainedCell) -> bool:
-    """A replica loses its disk, and is removed and added again (docs/membership.md#a-lost-disk)."""
+    """A replica loses its disk, and is removed and added again (docs/operate/membership.md#a-lost-disk)."""
     replica = cell.replicas[any_follower(cell)]
     number = replica.number
     cell.take_down(number)
@@ -80,7 +80,7 @@ def create_node_to_damage(cell: ContainedCell) -> None:
 
 
 def heal(cell: ContainedCell) -> bool:
-    """A bit flips in the memory of a replica, which must notice that and fetch the state (docs/digests.md)."""
+    """A bit flips in the memory of a replica, which must notice that and fetch the state (docs/operate/digests.md)."""
     replica, path = cell.replicas[cell.master() if random.random() < 0.3 else any_follower(cell)], DAMAGED.encode()
     pid = replica.pid
 

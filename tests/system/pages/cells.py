@@ -25,7 +25,7 @@ def add_settings(machine: Machine, text: str) -> None:
 
 def member_settings(machine: Machine, *more: str) -> None:
     """The file of a cell of three, as the page about the configuration has it, and what another page adds."""
-    text = Page("configuration.md").take("toml").text
+    text = Page("operate/configuration.md").take("toml").text
     machine.write(SETTINGS, text.replace("\nid = 1  ", f"\nid = {machine.number}  "))
     for lines in more:
         add_settings(machine, lines)

@@ -131,8 +131,10 @@ def recipes(page: Page, machines: list[Machine]) -> None:
     start_cell(machines)
     one = machines[0]
     endless = ("conclave events", "conclave elect /svc/leader --follow")
-    for file in sorted((ROOT / "docs" / "recipes").glob("*.md")):
-        recipe = Page(f"recipes/{file.name}")
+    docs = ROOT / "docs"
+    addons = [docs / "addons" / name for name in ("flows.md", "groups.md", "transactions.md")]
+    for file in sorted([*docs.glob("develop/recipes/*.md"), *addons], key=lambda file: file.name):
+        recipe = Page(str(file.relative_to(docs)))
         recipe.blocks = [block for block in recipe.blocks if block.language == "sh" and "txn recover" not in block.text]
         while recipe.blocks:
             beside = {"sleep 60": "sleep 60 &"} if "sleep 60" in recipe.blocks[0].text else {}
@@ -250,16 +252,16 @@ def mirrors(page: Page, machines: list[Machine]) -> None:
 
 
 PAGES: dict[str, tuple[int, Callable[[Page, list[Machine]], None]]] = {
-    "operations.md": (3, operations),
-    "backup.md": (3, backup),
-    "membership.md": (4, membership),
-    "registry.md": (2, registry),
-    "dns.md": (3, dns),
-    "mirrors.md": (4, mirrors),
-    "security.md": (3, security),
-    "logins.md": (1, logins),
-    "recipes/README.md": (3, recipes),
-    "migrate-from-zookeeper.md": (3, migrate),
+    "operate/systemd.md": (3, operations),
+    "operate/backup.md": (3, backup),
+    "operate/membership.md": (4, membership),
+    "addons/registry.md": (2, registry),
+    "addons/dns.md": (3, dns),
+    "addons/mirrors.md": (4, mirrors),
+    "operate/security.md": (3, security),
+    "operate/logins.md": (1, logins),
+    "develop/recipes/README.md": (3, recipes),
+    "migrate/from-zookeeper.md": (3, migrate),
 }
 
 

@@ -1,4 +1,4 @@
-"""Transactions over several databases: all commit or none does, whatever stops meanwhile. docs/recipes/transactions.md
+"""Transactions over several databases: all commit or none does, whatever stops meanwhile. docs/addons/transactions.md
 
     with session.transaction() as transfer:
         transfer.enlist(txn.postgres(alice))    # a connection of psycopg2 or psycopg

@@ -1,4 +1,4 @@
-"""Names and records of transactions, as docs/protocols/transactions.md has them. Pure."""
+"""Names and records of transactions, as docs/internals/protocols/transactions.md has them. Pure."""
 import dataclasses
 import enum
 import re

@@ -1,6 +1,6 @@
 // A copy of a cell's log from which nothing is deleted. It has the layout of a data directory, so held_state.h and
 // history.h read it, but its journal is its own: entries are appended by log index, from any replica of the cell.
-// docs/formats/archive.md has the details. Blocking.
+// docs/internals/formats/archive.md has the details. Blocking.
 //
 // Invariants:
 //   - A committed entry or a snapshot in the archive is never changed or removed, also not by a crash.

@@ -1,5 +1,5 @@
-// Adds batches and snapshots to the files of an archive (docs/formats/archive.md). Each addition is durable on return,
-// and complete or invisible after a crash. Nothing that the archive holds is changed. Blocking.
+// Adds batches and snapshots to the files of an archive (docs/internals/formats/archive.md). Each addition is durable
+// on return, and complete or invisible after a crash. Nothing that the archive holds is changed. Blocking.
 #pragma once
 
 #include <cstdint>

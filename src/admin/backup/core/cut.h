@@ -1,4 +1,5 @@
-// One backup of several cells, in which a transaction over them (docs/protocols/transactions.md) is in all or in none.
+// One backup of several cells, in which a transaction over them (docs/internals/protocols/transactions.md) is in all or
+// in none.
 //
 // Such a transaction takes three steps, each after all of the one before: every cell *promises*, the record is
 // *decided*, every cell *applies*. A cut, a zxid for each cell, is consistent if with a step it has all earlier ones.

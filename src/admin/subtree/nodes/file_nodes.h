@@ -1,5 +1,5 @@
 // Nodes as text: a line of JSON for each, sorted by path, such that equal trees are equal files. What is read may also
-// be written by people and by programs: docs/tools.md, "export and import". Pure.
+// be written by people and by programs: docs/reference/command-line.md, "export and import". Pure.
 //
 //   {"path":"/app/a","data":"some text\n"}
 //   {"path":"/app/b","data_base64":"/wA=","acl":["world:anyone:r","digest:ann:4f...=:cdrwa"]}

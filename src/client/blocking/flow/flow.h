@@ -1,5 +1,5 @@
 // Programs that send each other messages and survive kill -9 with exactly the right result: as if none had ever ended.
-// docs/recipes/flows.md is for users.
+// docs/addons/flows.md is for users.
 //
 //   struct Count : flow::Process {
 //     void receive(const flow::Message& message, flow::Context& context) override { ... context.send("sum", bytes); }

@@ -1,6 +1,6 @@
 // Processes that keep one state in memory together. Each sends messages to all, and all deliver them in the same order
 // and say so to a service, which the program writes; whoever joins gets the state first. A cell only keeps the list of
-// those who take part, so messages pass directly, and one survivor is enough. docs/recipes/groups.md is for users.
+// those who take part, so messages pass directly, and one survivor is enough. docs/addons/groups.md is for users.
 //
 //   struct Prices : group::Service {
 //     void deliver(const Message& message) override { prices_.insert(message.content); }

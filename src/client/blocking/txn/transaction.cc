@@ -88,7 +88,7 @@ Duration Transaction::rest() const {
   return std::max(Duration(), deadline_ - core_->now());
 }
 
-// The steps of docs/protocols/transactions.md, which are those of a coordinator of Paxos Commit (src/commit).
+// The steps of docs/internals/protocols/transactions.md, which are those of a coordinator of Paxos Commit (src/commit).
 Ended Transaction::commit() {
   if (std::exchange(over_, true)) return {.outcome = Outcome::undecided, .why = "commit() was called before"};
   if (parts_.empty()) return {.outcome = Outcome::committed, .everywhere = true};

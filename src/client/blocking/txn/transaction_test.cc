@@ -251,7 +251,7 @@ TEST_F(TransactionTest, RecoveryEndsAtOnceWhatALostConnectionHasPrepared) {
 
 // A machine that is lost with its program leaves connections open: nothing tells of it but time.
 TEST_F(TransactionTest, NothingStaysPreparedForFiveSeconds) {
-  const Duration between = Duration::millis(500);  // rounds, as docs/recipes/transactions.md has it
+  const Duration between = Duration::millis(500);  // rounds, as docs/addons/transactions.md has it
   EXPECT_LT((between + Options().timeout + between).ms(), 4'500);
   EXPECT_LE(RecoveryOptions().patience.ms(), Options().timeout.ms()) << "until a connection in the way is closed";
 

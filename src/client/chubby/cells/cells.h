@@ -1,6 +1,6 @@
-// The lock service over several cells, as one (CH-92; docs/cells.md). A name with "/ls/<cell>/" is in that cell, any
-// other in the first, the home cell; the children of a spread directory are each in the cell that their name hashes
-// to. Loop thread only; runs on env/ alone.
+// The lock service over several cells, as one (CH-92; docs/operate/cells.md). A name with "/ls/<cell>/" is in that
+// cell, any other in the first, the home cell; the children of a spread directory are each in the cell that their name
+// hashes to. Loop thread only; runs on env/ alone.
 //
 // It keeps the invariants of client.h, and:
 //   X1  A change takes effect after all earlier calls of the program, whichever cells they went to (line.h). If one

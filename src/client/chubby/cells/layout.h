@@ -1,4 +1,4 @@
-// Where the children of a spread directory are, and the file that says so (docs/formats/spread.md). Pure.
+// Where the children of a spread directory are, and the file that says so (docs/internals/formats/spread.md). Pure.
 //
 // Under the directory's name each of its cells has a file, the marker. The children are in one directory per cell, its
 // part. A file cannot have children, so the cell itself refuses a client that does not know of spreading.

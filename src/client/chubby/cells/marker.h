@@ -1,5 +1,5 @@
-// Recognizes the file that stands for a spread directory (docs/formats/spread.md). It needs nothing else of the
-// library, so that programs which copy trees can use it. Pure.
+// Recognizes the file that stands for a spread directory (docs/internals/formats/spread.md). It needs nothing else of
+// the library, so that programs which copy trees can use it. Pure.
 #pragma once
 
 #include <cstddef>

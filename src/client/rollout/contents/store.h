@@ -1,5 +1,5 @@
-// The local directory in which a process keeps contents; docs/formats/rollout.md has its layout. One process uses it at
-// a time.
+// The local directory in which a process keeps contents; docs/internals/formats/rollout.md has its layout. One process
+// uses it at a time.
 #pragma once
 
 #include <map>

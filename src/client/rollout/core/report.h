@@ -1,5 +1,5 @@
 // A follower's report about its machine: the contents of an ephemeral file in the directory `_reports`. Pure. The
-// format is in docs/formats/rollout.md.
+// format is in docs/internals/formats/rollout.md.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // The messages of Multi-Paxos and the codec of their headers; entries travel beside the header in Message::entries.
-// docs/protocols/paxos.md has the table. Pure.
+// docs/internals/protocols/paxos.md has the table. Pure.
 //
 // Every header begins with kVersion. decode() checks form and meaning (a ballot that its owner cannot have made,
 // entries that do not follow each other or carry another ballot than their message), so that handlers may trust what

@@ -1,5 +1,5 @@
 // "Paxos Made Simple" (Lamport 2001), section 2, sentence by sentence, on the single-decree roles: read it beside the
-// paper. The names P1 to P2c are the paper's, PX-01 to PX-12 are in docs/requirements/paxos.md.
+// paper. The names P1 to P2c are the paper's, PX-01 to PX-12 are in docs/internals/requirements/paxos.md.
 #include <array>
 #include <deque>
 #include <functional>

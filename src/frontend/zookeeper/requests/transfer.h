@@ -1,4 +1,4 @@
-// The opcode `transfer`, which asks the master to hand over to another voter (docs/protocols/zookeeper.md).
+// The opcode `transfer`, which asks the master to hand over to another voter (docs/internals/protocols/zookeeper.md).
 #pragma once
 
 #include "base/log.h"

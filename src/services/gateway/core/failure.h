@@ -34,7 +34,7 @@ struct Failure {
 
 api::Code code_of(chubby::CallCode code);
 Failure failure_of(const chubby::CallError& error);
-// The table of docs/gateway.md. Only what may simply be sent again, under the same number, is UNAVAILABLE.
+// The table of docs/develop/gateway.md. Only what may simply be sent again, under the same number, is UNAVAILABLE.
 RpcStatus status_of(api::Code code);
 // As it stands in the trailing metadata: "LOCK_HELD".
 std::string_view name_of(api::Code code);

@@ -1,7 +1,8 @@
 // The gateway: clients' sessions, each with its own session at the cell (CH-95). gRPC and its threads are elsewhere:
 // the program brings calls and streams to the loop. Loop thread only, on env/ alone.
 //
-// Invariants, which guarantee that a client holds the locks that it believes to hold (docs/gateway.md has the proof):
+// Invariants, which guarantee that a client holds the locks that it believes to hold (docs/develop/gateway.md has the
+// proof):
 //   G1  A client's lease ends before the cell's lease of its session does (S1 of session.h), and counts from when the
 //       client asked.
 //   G2  The gateway closes a session only when its client asked for that. It drops one, without a message to the
@@ -62,7 +63,7 @@ class Gateway {
   // It is gone; the session waits for another one.
   void on_stream_lost(ClientStream& stream);
 
-  // --- process groups (docs/recipes/groups.md)
+  // --- process groups (docs/addons/groups.md)
   // Clients can take part in them. Other members reach them at this host. `machine`: os::network_namespace_id().
   void offer_groups(env::Network& network, std::string host, uint64_t machine);
   void on_group_request(GroupStream& stream, const api::GroupRequest& request);

@@ -1,4 +1,4 @@
-// Settings and limits of a relay. docs/tools.md explains them to users.
+// Settings and limits of a relay. docs/reference/command-line.md explains them to users.
 #pragma once
 
 #include <cstddef>

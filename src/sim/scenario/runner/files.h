@@ -30,8 +30,8 @@ ScenarioResult run_scenario(const std::filesystem::path& file, bool rewrite);
 ScenarioResult run_under(const std::filesystem::path& file, const std::vector<int64_t>& seeds,
                          consensus::EngineKind engine);
 
-// Runs the file once in this way and writes what happens to `to`: docs/formats/recording.md. The file may come without
-// outputs. It passes as above.
+// Runs the file once in this way and writes what happens to `to`: docs/internals/formats/recording.md. The file may
+// come without outputs. It passes as above.
 ScenarioResult record_scenario(const std::filesystem::path& file, int64_t more_seed, consensus::EngineKind engine,
                                const std::filesystem::path& to);
 

@@ -64,7 +64,7 @@ std::map<std::string, std::vector<std::string>> rows_of(const fs::path& page) {
 }
 
 TEST(ScenarioTable, HasEveryRowOfTheCatalogueOnce) {
-  const auto catalogue = rows_of(kSource / "docs/requirements/bugs.md");
+  const auto catalogue = rows_of(kSource / "docs/internals/requirements/bugs.md");
   const auto table = rows_of(kScenarios / "README.md");
   ASSERT_EQ(catalogue.size(), 54u);
   for (const auto& [number, rows] : catalogue) {

@@ -1,4 +1,4 @@
-// The records of the keyspace in a snapshot, in the order in which they come: docs/formats/keyspace.md. Pure.
+// The records of the keyspace in a snapshot, in the order in which they come: docs/internals/formats/keyspace.md. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-// A state that is wrong as text, for a person to examine: lines of JSON (docs/digests.md). Afterwards it tells in which
-// nodes the right state differs. Passwords of sessions and the secret of the cell are left out. Loop thread only.
+// A state that is wrong as text, for a person to examine: lines of JSON (docs/operate/digests.md). Afterwards it tells
+// in which nodes the right state differs. Passwords of sessions and the secret of the cell are left out. Loop thread
+// only.
 #pragma once
 
 #include <cstdint>
