@@ -17,14 +17,14 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent)]
 
 from cases import run_chosen  # noqa: E402
-from cells import SERVERS, SETTINGS, add_settings, expect, member_settings, start_cell  # noqa: E402
+from cells import SETTINGS, add_settings, expect, member_settings, start_cell  # noqa: E402
 from machines import ROOT, Failed, Machine, network  # noqa: E402
 from migration import migrate  # noqa: E402
 from page import Page, commands  # noqa: E402
 
 
-def operations(page: Page, machines: list[Machine]) -> None:
-    one, *others = machines
+def systemd(page: Page, machines: list[Machine]) -> None:
+    one = machines[0]
     for machine in machines:
         machine.stand_in("apt", "systemctl start conclave")
         machine.stand_in("journalctl", "tail /var/log/conclave.log")
@@ -33,13 +33,23 @@ def operations(page: Page, machines: list[Machine]) -> None:
         member_settings(machine)
     page.type_at_once(machines)
     page.type(one)
-    for machine in others:
-        machine.type(SERVERS)
-    page.type(*others, one)
     page.type(one)
     one.type("mkdir -m 777 /mnt/backups")
-    for _ in range(4):
-        page.type(one)
+    page.type(one)
+    page.type(one)
+
+
+def upgrades(page: Page, machines: list[Machine]) -> None:
+    one, *others = machines
+    start_cell(machines)
+    page.type(*others, one)
+
+
+def troubleshooting(page: Page, machines: list[Machine]) -> None:
+    start_cell(machines)
+    for machine in machines:  # one of these restarts changes the master
+        machine.type("systemctl restart conclave")
+    page.type(machines[0])
 
 
 def backup(page: Page, machines: list[Machine]) -> None:
@@ -56,7 +66,9 @@ def backup(page: Page, machines: list[Machine]) -> None:
     page.take("")  # its begin
     page.type(one, endless="conclave backup archive")
     newest = page.type(one).split()[-1]
-    page.type(one, instead={"2026-12-21T04:05:06Z": newest}, asks="conclave recover")
+    page.type(one, instead={"2026-12-21T04:05:06Z": newest})
+    page.blocks.reverse()  # three alternatives remain: recover from the archive, recover from a disk, restore a backup
+    page.type(one, asks="conclave recover")
     one.type("rm -r /var/lib/conclave/recovered && systemctl stop conclave")
     begin_again(machines, page.type(one, asks="conclave recover"))
     begin_again(machines, page.type(one))
@@ -252,7 +264,9 @@ def mirrors(page: Page, machines: list[Machine]) -> None:
 
 
 PAGES: dict[str, tuple[int, Callable[[Page, list[Machine]], None]]] = {
-    "operate/systemd.md": (3, operations),
+    "operate/systemd.md": (3, systemd),
+    "operate/upgrades.md": (3, upgrades),
+    "operate/troubleshooting.md": (3, troubleshooting),
     "operate/backup.md": (3, backup),
     "operate/membership.md": (4, membership),
     "addons/registry.md": (2, registry),
