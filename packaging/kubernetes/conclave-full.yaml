@@ -36,7 +36,7 @@ metadata:
 data:
   conclave.toml: ""
 ---
-# The pods record here that the cell is founded. From then on pods with empty volumes found no other.
+# The pods record here that the cell exists, so that pods with empty volumes do not bootstrap a second one.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -257,7 +257,7 @@ spec:
           requests:
             storage: "8Gi"
 ---
-# Most storage classes bind a claim when a pod uses it. Without this one, helm --wait would wait for the first backup.
+# Most storage classes bind a claim when a pod uses it. Without this Job, helm --wait would wait for the first backup.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,5 +1,5 @@
-# A patch for the StatefulSet of Bitnami's ZooKeeper chart: its pods become servers of Conclave, one after the other,
-# with the volumes, names and settings that they have (docs/operate/containers.md). `kubectl rollout undo` goes back.
+# A patch for the StatefulSet of Bitnami's ZooKeeper chart: its pods switch to Conclave one at a time, and keep
+# their volumes, names and settings (docs/operate/containers.md). To roll back, run `kubectl rollout undo`.
 spec:
   template:
     spec:
@@ -10,7 +10,7 @@ spec:
           args: null
           startupProbe: null
           livenessProbe: null
-          readinessProbe:  # it serves when it has the leader's tree
+          readinessProbe:  # a server is ready once it has synchronized with the leader
             $patch: replace
             exec: {command: [sh, -c, 'echo srvr | nc 127.0.0.1 "${ZOO_PORT_NUMBER:-2181}" | grep ^Mode:']}
             periodSeconds: 2

@@ -1,36 +1,36 @@
 # docs/operate/containers.md explains how to use the chart. values.schema.json refuses keys that are not here.
 
-# For a parent chart that names it in the `condition` of its dependency.
+# Lets a parent chart disable this chart through the `condition` of its dependency.
 enabled: true
 # Set by a parent chart for all of its subcharts.
 global:
   imageRegistry: ""     # replaces the registry of image.repository
   imagePullSecrets: []  # in addition to image.pullSecrets
 
-# Pods, and members of the cell. 0 stops the cell and keeps its members.
+# The number of pods, each a member of the cell (cluster). 0 stops the cell and keeps its members.
 replicas: 3
-# So many pods vote, from the first on; the others are observers. 0: all vote.
+# The number of voting pods, counted from the first. The others are observers. 0: all pods vote.
 voters: 0
 
 image:
   repository: localhost/conclave
   tag: ""  # empty: the chart's appVersion
   pullPolicy: IfNotPresent
-  pullSecrets: []  # names
+  pullSecrets: []  # names of Secrets
 
-# Settings of the servers, as in conclave.toml (docs/operate/configuration.md). The pods add the members and their directories.
+# Server settings, as in conclave.toml (docs/operate/configuration.md). Members and directories are set automatically.
 configuration: ""
-# Secrets that these settings name files of. Each is mounted at /etc/conclave/files/NAME.
+# Secrets with files that these settings refer to. Each is mounted at /etc/conclave/files/NAME.
 secrets: []
 
-# A Secret whose key `password` is the super user's. Empty: the chart draws one, and keeps it on upgrades.
+# A Secret with the super user's password in the key `password`. Empty: the chart generates a password once.
 passwordSecret: ""
 
 tls:
   enabled: false  # between the replicas, and for clients on port 2281
   secret: ""      # an existing Secret with tls.crt, tls.key and ca.crt
-  issuer: {}      # or the issuerRef with which cert-manager fills one. With neither the chart makes a certificate
-  names: []       # further DNS names and IP addresses of the certificate
+  issuer: {}      # or a cert-manager issuerRef. If neither is set, the chart generates a certificate
+  names: []       # additional DNS names and IP addresses for the certificate
 
 storage:
   size: 8Gi
@@ -48,18 +48,18 @@ backup:
   enabled: false
   schedule: "17 3 * * *"
   keepDays: 30
-  claim: ""  # an existing PersistentVolumeClaim. Empty: the chart makes one, which outlives the release
+  claim: ""  # an existing PersistentVolumeClaim. Empty: the chart creates one, which is kept on uninstall
   size: 8Gi
   class: ""
 
-# While one of the first two is set, no pod runs, and a Job makes a new cell on the first pod's volume.
+# While `file` or `zookeeperClaim` is set, the pods are stopped and a Job restores the data to the first pod's volume.
 restore:
-  file: ""            # the name of a backup on the volume of backups
+  file: ""            # the name of a file on the backup volume
   zookeeperClaim: ""  # the claim of a stopped server of Bitnami's ZooKeeper chart
-# What that Job has printed.
+# The incarnation ID that the restore Job printed. Keep it set after a restore.
 incarnation: ""
 
-# The Jobs of backup and restore.
+# Settings for the backup and restore Jobs.
 jobs:
   deadlineSeconds: 21600  # a Job fails after this time, so that one that hangs does not block later backups
   podAnnotations: {}      # override podAnnotations, for example to turn off a service mesh's sidecar
@@ -69,7 +69,7 @@ serviceMonitor:
   interval: 30s
   labels: {}
 
-# Pods on different nodes: required, preferred, or none. `affinity` replaces it.
+# Pod anti-affinity across nodes: required, preferred, or none. `affinity` overrides it.
 spread: preferred
 affinity: {}
 nodeSelector: {}
@@ -87,8 +87,8 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 
-# How long a pod that was told to stop waits to leave the cell, or for the others to be a majority without it.
+# How long a terminating pod waits to leave the cell, or for the other pods to form a majority without it.
 stopTimeoutSeconds: 45
 clusterDomain: cluster.local
-# Of the StatefulSet and the Service. Empty: the release's name, with -conclave behind it unless it has that word.
+# The name of the StatefulSet and the Service. Empty: the release name, plus -conclave unless it contains that word.
 name: ""

@@ -3,7 +3,7 @@
 {{- $plain := ternary .Release.Name (printf "%s-conclave" .Release.Name) (contains "conclave" .Release.Name) -}}
 {{- $name := .Values.name | default $plain -}}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,43}$" $name) -}}
-{{- fail (printf "%s cannot name the cell: set `name` to at most 44 letters, digits and dashes, a letter first" $name) -}}
+{{- fail (printf "%s is not a valid cell name: set `name` to at most 44 letters, digits and dashes, starting with a letter" $name) -}}
 {{- end -}}
 {{- $name -}}
 {{- end }}

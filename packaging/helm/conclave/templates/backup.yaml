@@ -8,7 +8,7 @@ spec: {{- include "conclave.claim" .Values.backup | nindent 2 }}
 ---
 {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "conclave.backupClaim" .) }}
 {{- if ne (dig "status" "phase" "" $claim) "Bound" }}
-# Most storage classes bind a claim when a pod uses it. Without this one, helm --wait would wait for the first backup.
+# Most storage classes bind a claim when a pod uses it. Without this Job, helm --wait would wait for the first backup.
 apiVersion: batch/v1
 kind: Job
 {{- $suffix := printf "-bind-%s" (include "conclave.pod" . | cat (include "conclave.container" .) (include "conclave.jobPodMetadata" .) | sha256sum | trunc 6) }}
