@@ -83,14 +83,14 @@ int64_t file_descriptors_open() {
 
 std::vector<Metric> usage_metrics(const Usage& usage, int64_t files_open, int64_t files_max) {
   return {
-      {.name = "process_open_fds", .help = "Open files, sockets included", .value = files_open},
-      {.name = "process_max_fds", .help = "Files that may be open", .value = files_max},
+      {.name = "process_open_fds", .help = "Open file descriptors", .value = files_open},
+      {.name = "process_max_fds", .help = "Limit on open file descriptors", .value = files_max},
       {.name = "process_cpu_seconds_total",
        .kind = Kind::counter,
-       .help = "Processor time used, in seconds",
+       .help = "CPU time used, in seconds",
        .value = usage.cpu_seconds},
-      {.name = "process_resident_memory_bytes", .help = "Memory in use", .value = usage.resident_bytes},
-      {.name = "process_virtual_memory_bytes", .help = "Address space in use", .value = usage.virtual_bytes},
+      {.name = "process_resident_memory_bytes", .help = "Resident memory size", .value = usage.resident_bytes},
+      {.name = "process_virtual_memory_bytes", .help = "Virtual memory size", .value = usage.virtual_bytes},
   };
 }
 

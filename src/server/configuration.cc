@@ -1,8 +1,6 @@
 #include "server/configuration.h"
 
 #include <algorithm>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <iterator>
 #include <string_view>
 #include <utility>
@@ -81,18 +79,6 @@ settings::Table table_of(Configuration& c) {
     std::ranges::move(section, std::back_inserter(all));
   }
   return settings::Table(std::move(all));
-}
-
-std::string documentation_row(const settings::Setting& setting) {
-  const std::string_view key = setting.name.substr(setting.name.find('.') + 1);
-  const std::string shown_default = setting.name == "replica.id" || setting.name == "replica.data_directory"
-                                        ? ""
-                                        : "`" + settings::value_text(setting) + "`";
-  const std::string zoo = setting.zoo_name.empty() ? "" : fmt::format("`{}`", setting.zoo_name);
-  std::string meaning(setting.meaning);
-  if (!setting.choices.empty()) meaning += fmt::format(" One of `{}`.", fmt::join(setting.choices, "`, `"));
-  return fmt::format("| `{}` | {} | {} | {} | {} |", key, shown_default,
-                     setting.unit.empty() ? settings::type_of(setting) : setting.unit, zoo, meaning);
 }
 
 Configuration load_toml(const std::string& path, const settings::FileReader& read, settings::Problems* problems) {

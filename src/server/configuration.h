@@ -80,9 +80,6 @@ inline std::vector<Places> places_of(const Configuration& c) {
 
 // The configuration outlives the table.
 settings::Table table_of(Configuration& configuration);
-// The row of docs/operate/configuration.md: name, default, unit, ZooKeeper's name, meaning. `setting`: with its
-// default.
-std::string documentation_row(const settings::Setting& setting);
 
 // Each reads a file and checks it. When there is an error among the problems the configuration must not be used.
 Configuration load_toml(const std::string& path, const settings::FileReader& read, settings::Problems* problems);

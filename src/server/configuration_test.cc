@@ -1,10 +1,8 @@
 #include "server/configuration.h"
 
 #include <algorithm>
-#include <fstream>
 #include <gtest/gtest.h>
 #include <set>
-#include <sstream>
 #include <string>
 #include <string_view>
 
@@ -73,20 +71,6 @@ TEST(Settings, EachHasAnOptionOfItsOwn) {
       EXPECT_EQ(value_text(each) != value_text(*before.find(each.name)), each.name == setting.name)
           << each.name << ", when " << setting.name << " is changed";
     }
-  }
-}
-
-// docs/operate/configuration.md is for people, the table for the program: they must not drift apart.
-TEST(Settings, DocumentationListsEachWithItsDefaultAndZooKeeperName) {
-  std::ifstream file(std::string(CONCLAVE_SOURCE_DIR) + "/docs/operate/configuration.md");
-  ASSERT_TRUE(file.is_open());
-  std::stringstream text;
-  text << file.rdbuf();
-  Configuration configuration;
-  for (const settings::Setting& setting : table_of(configuration)) {
-    EXPECT_NE(text.str().find(documentation_row(setting)), std::string::npos)
-        << "docs/operate/configuration.md lacks the row:\n"
-        << documentation_row(setting);
   }
 }
 

@@ -1,5 +1,5 @@
 // One setting: its names, its meaning, its range, and the option behind it, which a file or a command line changes.
-// Files, messages, `conclave server --settings` and docs/operate/configuration.md go by this description. Pure.
+// Files, messages, `conclave server --settings` and docs/reference/settings.md go by this description. Pure.
 #pragma once
 
 #include <cstddef>

@@ -27,7 +27,7 @@ class TomlFile {
     if (!parsed) {
       const std::string_view why = parsed.error().description;
       const std::string_view cure = why.contains("redefine")
-                                        ? ": a section stands in a file once, with all its settings below it"
+                                        ? ": a section may appear only once, with all its settings below it"
                                     : why.contains("utf-8") ? ": save the file as UTF-8"
                                                             : "";
       report_.error({report_.file(), parsed.error().line}, fmt::format("not TOML: {}{}", why, cure));
@@ -69,13 +69,13 @@ class TomlFile {
     const Setting* setting = form_.table.find(name);
     const std::string_view section = std::string_view(name).substr(0, name.find('.'));
     if (node.is_table() && name.substr(section.size() + 1) == section) {
-      report_.error(where, fmt::format("below [{0}] settings stand without \"{0}.\" in front", section));
+      report_.error(where, fmt::format("in section [{0}], write settings without the prefix \"{0}.\"", section));
       return;
     }
     if (setting == nullptr) {
       const std::string_view meant = form_.table.like(name);
-      report_.error(where,
-                    fmt::format("there is no setting {}{}{}", name, meant.empty() ? "" : "; it is written ", meant));
+      report_.error(where, fmt::format("there is no setting {}{}{}", name,
+                                       meant.empty() ? "" : "; the closest known name is ", meant));
       return;
     }
     report_.note(name, where, name);
@@ -85,10 +85,11 @@ class TomlFile {
 
   static Result<> store(const Setting& setting, const toml::node& node) {
     const auto wrong_type = [&] {
-      const bool quoted = node.is_string() && !std::holds_alternative<std::vector<std::string>*>(setting.option);
+      const bool is_list = std::holds_alternative<std::vector<std::string>*>(setting.option);
+      const std::string_view type = is_list ? "list of strings" : is_text(setting) ? "string" : type_of(setting);
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("must be {} {}{}", std::holds_alternative<Number>(setting.option) ? "an" : "a",
-                              type_of(setting), quoted ? ": write it without quotes" : ""));
+                  fmt::format("must be {} {}{}", std::holds_alternative<Number>(setting.option) ? "an" : "a", type,
+                              node.is_string() && !is_list ? ": write it without quotes" : ""));
     };
     if (std::holds_alternative<Number>(setting.option)) {
       if (const auto* text = node.as_string(); text != nullptr && has_unit(setting, text->get())) {
@@ -172,7 +173,7 @@ class TomlFile {
   std::optional<env::Address> take_address(std::string_view key, const toml::node& node) {
     const auto* text = node.as_string();
     const auto address =
-        text ? parse_address(text->get()) : Result<env::Address>(fail(ErrorKind::invalid_argument, "must be a text"));
+        text ? parse_address(text->get()) : Result<env::Address>(fail(ErrorKind::invalid_argument, "must be a string"));
     if (address) return *address;
     report_.error(line_of(node), fmt::format("cell.members: {}: {}", key, address.error().message));
     return std::nullopt;

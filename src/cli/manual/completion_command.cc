@@ -8,13 +8,11 @@ namespace conclave::cli {
 
 void declare_completion(CommandLine* command) {
   auto* shell = command->make<std::string>();
-  command->add_option("shell", *shell, "which one")->required()->choices({"bash", "zsh", "fish"});
+  command->add_option("shell", *shell, "shell to print the script for")->required()->choices({"bash", "zsh", "fish"});
   command->footer =
-      "For this session, or in the shell's start-up file:\n"
-      "  bash  source <(conclave completion bash)\n"
-      "  zsh   source <(conclave completion zsh)    behind compinit\n"
-      "  fish  conclave completion fish | source\n"
-      "Exit codes: 0 done; 2 bad arguments.";
+      "Run one of these, or add it to the shell's start-up file:\n  bash  source <(conclave completion bash)\n  zsh   "
+      "source <(conclave completion zsh)    after compinit\n  fish  conclave completion fish | source\nExit codes: 0 "
+      "success; 2 bad arguments.";
   command->example = "bash";
   command->run = [=] {
     fmt::print("{}", completion_script(*shell));

@@ -110,7 +110,7 @@ std::string environment(const CommandText& command) {
       const std::string name = option.help.substr(begin, end - begin);
       if (std::ranges::find(known, name) != known.end()) continue;
       known.push_back(name);
-      out += item(bold(name), fmt::format("as {}, where that is not given", option.names.back()));
+      out += item(bold(name), fmt::format("used if {} is not given", option.names.back()));
     }
   }
   return out;

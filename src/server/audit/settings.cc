@@ -21,7 +21,7 @@ std::vector<settings::Setting> audit_section(AuditSettings& s) {
       {"audit.subtrees", "", &s.subtrees, "paths",
        "Record only operations on these nodes and below them. Empty: the whole tree."},
       {"audit.queue_bytes_max", "", &s.queue_bytes_max, "bytes",
-       "Size of records that wait to be written. Further records are dropped and counted.", kMiB, 4'096 * kMiB},
+       "Maximum size of the queue of unwritten records. Further records are dropped and counted.", kMiB, 4'096 * kMiB},
   };
 }
 
@@ -51,7 +51,8 @@ void check(const AuditSettings& audit, settings::Report& report) {
     }
   }
   if (audit.journal && !audit.file.empty()) {
-    report.error(report.given_of({"audit.file", "audit.journal"}), "it goes to the journal of the system or to a file");
+    report.error(report.given_of({"audit.file", "audit.journal"}),
+                 "the audit log can go to the systemd journal or to a file, but not to both");
   }
 }
 

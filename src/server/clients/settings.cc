@@ -19,54 +19,52 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "Address to listen on for clients. Empty: every interface."},
       {"clients.port", "clientPort", &s.port, "port", "Port to listen on for clients.", 1, 65'535},
       {"clients.connections_per_address_max", "maxClientCnxns", &limits.connections_per_address_max, "connections",
-       "Connections from one client address; 0: no limit.", 0, kMany},
+       "Maximum number of connections from one address. 0: no limit.", 0, kMany},
       {"clients.connections_max", "maxCnxns", &limits.connections_max, "connections",
-       "Connections in total; 0: no limit.", 0, kMany},
+       "Maximum number of connections in total. 0: no limit.", 0, kMany},
       {"clients.newcomers_max", "", &s.newcomers.in_all, "connections",
-       "Connections that have not made their first request yet, those to the lock service included. If more arrive, "
-       "the oldest of them is closed.",
+       "Maximum number of connections, including those to the lock service, that have not sent a request yet. If more "
+       "arrive, the oldest is closed.",
        1, kMany},
       {"clients.newcomers_per_address_max", "", &s.newcomers.per_address, "connections",
-       "The same limit for one address, or one /64 network of IPv6.", 1, kMany},
+       "Like `newcomers_max`, but for one address or one IPv6 /64 network.", 1, kMany},
       {"clients.frame_bytes_max", "jute.maxbuffer", &limits.frame_bytes_max, "bytes",
-       "Longest client request, and so the largest data of a node.", 1'024, 256 * kMiB},
+       "Maximum size of a request, which also limits the data of a node.", 1'024, 256 * kMiB},
       {"clients.outstanding_max", "globalOutstandingLimit", &limits.outstanding_requests_max, "requests",
-       "Unanswered requests of one connection before the server stops reading from it.", 1, 1'000'000},
+       "The server stops reading from a connection that has this many pending requests.", 1, 1'000'000},
       {"clients.outstanding_bytes_max", "", &limits.outstanding_bytes_max, "bytes",
-       "Total size of a connection's unanswered requests before the server stops reading from it.", 4'096,
-       1'024 * kMiB},
+       "The server stops reading from a connection whose pending requests reach this size.", 4'096, 1'024 * kMiB},
       {"clients.connect_timeout_ms", "", &limits.connect_timeout, "ms",
-       "Time in which a new connection must send its first request completely; otherwise it is closed.", 1, kDay},
+       "Timeout for receiving the first request of a new connection.", 1, kDay},
       {"clients.partial_frame_timeout_ms", "", &limits.partial_frame_timeout, "ms",
-       "Time in which a connection must complete a request that it has begun; otherwise it is closed. Each 10 kB "
-       "received add a second.",
-       1, kDay},
+       "Timeout for receiving the rest of an incomplete request. It grows by one second for every 10 kB received.", 1,
+       kDay},
       {"clients.watches_per_connection_max", "", &limits.watches.watches_per_watcher_max, "watches",
-       "Watches of one connection. A connection that asks for more is closed.", 1, kMany},
+       "Maximum number of watches per connection. A connection that exceeds it is closed.", 1, kMany},
       {"clients.watch_bytes_max", "", &limits.watches.bytes_max, "bytes",
-       "Memory for the watches of all connections: about 150 bytes and the path for each watched node, 50 for each "
-       "further watch of it. A connection that asks for more is closed.",
+       "Memory limit for all watches. A watched node uses about 150 bytes plus its path, and each further watch 50. A "
+       "connection that exceeds the limit is closed.",
        kMiB, int64_t{1} << 40},
       {"clients.unsent_bytes_max", "", &limits.unsent_bytes_max, "bytes",
-       "Size of unread watch events at which a client is disconnected. Answers to its own requests are not limited.",
-       4'096, 1'024 * kMiB},
+       "A client is disconnected when its unread watch events reach this size. Responses do not count.", 4'096,
+       1'024 * kMiB},
       {"clients.long_answers_bytes_max", "", &limits.long_answers_bytes_max, "bytes",
-       "Memory for what all clients have not read, or have sent in part. Near it, long answers slow down and stalled "
-       "connections are closed. At least unsent_bytes_max plus twice frame_bytes_max is used.",
+       "Total buffer memory for unsent responses and incomplete requests. Near the limit, large responses slow down "
+       "and stalled connections are closed. The minimum is `unsent_bytes_max` plus twice `frame_bytes_max`.",
        kMiB, int64_t{1} << 40},
       {"clients.quota_error", "", &s.options.quota_error, "",
-       "Refuse requests above a quota or a limit with error -125. False: with -1, for clients that do not know that "
+       "Return error -125 when a quota or limit is exceeded. If false, return -1, for clients that do not know that "
        "code."},
       {"clients.four_letter_words", "4lw.commands.whitelist", &s.options.four_letter_words, "words",
        "Four-letter words that the server answers; `*`: all of them."},
       {"clients.super_digest", "DigestAuthenticationProvider.superDigest", &s.options.super_digest, "super:hash",
-       "Digest of the super user, who may do everything. Empty: there is none."},
+       "Password digest of the super user, who has all permissions, in the form `super:HASH`."},
       {"clients.read_only_mode", "readonlymode.enabled", &s.options.read_only_mode_enabled, "",
-       "Serve reads to clients that ask for read-only mode while no master is known. A session that starts in this "
-       "mode ends with it, unless sessions may be local."},
+       "While there is no master, serve reads to clients that allow read-only mode. Sessions created in this mode end "
+       "with it, unless `sessions.local` is set."},
       {"clients.zookeeper_release", "", &s.zookeeper_release, "release",
-       "Release of ZooKeeper, 3.8.x or 3.9.x, to behave like where releases differ. From 3.8.4 and 3.9.2 on, `exists` "
-       "needs permission to read. Empty: 3.8.0; for `migrate join`, the release of the ensemble."},
+       "ZooKeeper release to emulate, 3.8.x or 3.9.x. Since 3.8.4 and 3.9.2, `exists` needs read permission. The "
+       "default is 3.8.0, or the ensemble's release for `migrate join`."},
   };
 }
 
@@ -74,11 +72,11 @@ std::vector<settings::Setting> sessions_section(ClientsSettings& s, Duration& to
   using namespace settings;
   return {
       {"sessions.tick_ms", "tickTime", &s.options.tick_time_ms, "ms",
-       "The tick: unit of the default session time-outs, and of some values of zoo.cfg.", 1, kDay},
+       "Length of a tick, the unit of the default session timeouts and of some zoo.cfg values.", 1, kDay},
       {"sessions.timeout_min_ms", "minSessionTimeout", &s.options.session_timeout_min_ms, "ms",
-       "Shortest session time-out a client can get; 0 (zoo.cfg: -1): two ticks.", 0, kMany},
+       "Minimum session timeout. 0 (-1 in zoo.cfg) means two ticks.", 0, kMany},
       {"sessions.timeout_max_ms", "maxSessionTimeout", &s.options.session_timeout_max_ms, "ms",
-       "Longest session time-out a client can get; 0 (zoo.cfg: -1): twenty ticks.", 0, kMany},
+       "Maximum session timeout. 0 (-1 in zoo.cfg) means twenty ticks.", 0, kMany},
       {"sessions.local", "localSessionsEnabled", &s.options.local_sessions_enabled, "",
        "Keep new sessions on their replica only until they need to be global. A cell of one replica has no local "
        "sessions."},
@@ -100,7 +98,7 @@ void check(ClientsSettings& clients, settings::Report& report) {
   if (sessions.session_timeout_max_ms == 0) sessions.session_timeout_max_ms = 20 * sessions.tick_time_ms;
   if (sessions.session_timeout_min_ms > sessions.session_timeout_max_ms) {
     report.error(report.given_of({"sessions.timeout_min_ms", "sessions.timeout_max_ms"}),
-                 fmt::format("the shortest session time-out, {} ms, is above the longest, {} ms",
+                 fmt::format("the minimum session timeout, {} ms, is above the maximum, {} ms",
                              sessions.session_timeout_min_ms, sessions.session_timeout_max_ms));
   }
   if (sessions.local_sessions_upgrading_enabled && !sessions.local_sessions_enabled) {
@@ -120,7 +118,7 @@ void check(ClientsSettings& clients, settings::Report& report) {
                                                 "crst", "srst", "hash", "gtmk", "stmk", "cell"};
   for (const std::string& word : clients.options.four_letter_words) {
     if (std::ranges::find(kWords, word) == std::end(kWords)) {
-      report.warn("clients.four_letter_words", fmt::format("there is no word \"{}\"", word));
+      report.warn("clients.four_letter_words", fmt::format("unknown four-letter word \"{}\"", word));
     }
   }
   // "super:" and the base64 of a SHA-1: 28 characters. The value itself is a secret of a kind and is not repeated.
@@ -132,7 +130,7 @@ void check(ClientsSettings& clients, settings::Report& report) {
                       std::ranges::all_of(digest.substr(colon + 1), base64);
     constexpr std::string_view kForm = "is not of the form user:hash, with 28 characters of base64 as the hash";
     if (!good && report.is_zoo_cfg()) {  // ZooKeeper starts, and knows nobody by it
-      report.warn("clients.super_digest", fmt::format("{}: nobody is the super user", kForm));
+      report.warn("clients.super_digest", fmt::format("{}: the super user is disabled", kForm));
     } else if (!good) {
       report.error("clients.super_digest", kForm);
     }
@@ -140,7 +138,7 @@ void check(ClientsSettings& clients, settings::Report& report) {
   const frontend::zookeeper::Limits& limits = clients.options.limits;
   if (limits.connections_max != 0 && limits.connections_per_address_max > limits.connections_max) {
     report.warn(report.given_of({"clients.connections_per_address_max", "clients.connections_max"}),
-                fmt::format("{} connections from one address are more than the {} allowed in all",
+                fmt::format("the limit of {} connections per address exceeds the total limit of {}",
                             limits.connections_per_address_max, limits.connections_max));
   }
 }

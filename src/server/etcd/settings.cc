@@ -28,42 +28,43 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
   frontend::etcd::Limits& limits = s.options.limits;
   return {
       {"etcd.port", "", &s.port, "port",
-       "Port of the etcd v3 API: JSON over HTTP, and the calls that `conclave etcd grpc` passes on. 0: off. Once a "
-       "replica has offered it, releases without it cannot read the cell's data.",
+       "Port of the etcd v3 API, for JSON over HTTP and for `conclave etcd grpc`. 0 disables it. Once it has been "
+       "enabled, releases without this API cannot read the cell's data.",
        0, kPortMax},
       {"etcd.address", "", &s.address, "host",
        "Address to listen on. Empty: every interface. Until authentication is enabled, anyone who reaches it can read "
        "and write all keys."},
       {"etcd.url", "", &s.options.url, "URL",
-       "Where clients reach this replica, for the member list; that of `conclave etcd grpc` if there is one. Empty: "
-       "this port, at `address` or at the host of this replica's member entry."},
-      {"etcd.tls", "", &s.tls, "", "Take only connections with TLS, with the certificate of section `tls`."},
+       "Client URL to advertise in the member list. Set it to the URL of `conclave etcd grpc` if you run that. By "
+       "default it is built from `port` and `address`, or this member's host."},
+      {"etcd.tls", "", &s.tls, "", "Accept only TLS connections, using the certificate in section `tls`."},
       {"etcd.history_ms", "", &history.age_max, "ms",
-       "Age at which the master compacts old versions of keys. 0: only their size counts.", 0, 3650 * kDay},
+       "Age at which the master compacts old versions of keys. With 0, it compacts by size only.", 0, 3650 * kDay},
       {"etcd.history_bytes", "", &history.bytes_max, "bytes",
-       "Memory of old versions above which the master compacts them sooner. At most a sixteenth of `memory.bytes`, "
-       "unless given.",
+       "The master compacts sooner when old versions use more memory than this. The default is capped at 1/16 of "
+       "`memory.bytes`.",
        0, kBytesMax},
       {"etcd.history_min_ms", "", &history.age_min, "ms",
-       "Age below which the master compacts nothing. If that history takes half of `memory.tree_bytes_max`, puts are "
-       "refused.",
+       "Versions younger than this are not compacted automatically. If they use half of `memory.tree_bytes_max`, puts "
+       "are refused.",
        1'000, kDay},
       {"etcd.progress_ms", "", &s.options.progress_interval, "ms",
-       "Time between two reports of progress to an idle watch that has asked for them.", 100, kDay},
+       "Interval between progress notifications to idle watches that request them.", 100, kDay},
       {"etcd.request_timeout_ms", "", &s.options.request_timeout, "ms",
-       "Time after which a call without an outcome ends with `request timed out`.", 100, kDay},
-      {"etcd.token_ms", "", &s.options.token_lifetime, "ms", "Time for which a login is valid.", 1'000, 3650 * kDay},
-      {"etcd.connections_max", "", &limits.connections_max, "connections",
-       "Connections in total. Further ones are closed.", 1, kMany},
+       "Time after which an unfinished request fails with `request timed out`.", 100, kDay},
+      {"etcd.token_ms", "", &s.options.token_lifetime, "ms", "Lifetime of an authentication token.", 1'000,
+       3650 * kDay},
+      {"etcd.connections_max", "", &limits.connections_max, "connections", "Maximum number of client connections.", 1,
+       kMany},
       {"etcd.watches_max", "", &limits.watches_max, "watches",
-       "Watches in total. They also take at most a sixteenth of `memory.bytes`, and 256 MiB.", 1, kMany},
+       "Maximum number of watches. Their memory is also limited to 1/16 of `memory.bytes`, and to 256 MiB.", 1, kMany},
       {"etcd.answer_bytes_max", "", &limits.answer_bytes_max, "bytes",
-       "Size of one response to a `conclave etcd grpc` of release 0.1.0, which cannot stream it. At most a "
-       "thirty-second of `memory.bytes`, unless given.",
+       "Maximum size of a response to `conclave etcd grpc` 0.1.0, which cannot stream responses. The default is capped "
+       "at 1/32 of `memory.bytes`.",
        4 * kMiB, 1'024 * kMiB},
       {"etcd.unsent_bytes_max", "", &limits.unsent_bytes_max, "bytes",
-       "Size of what all clients have not read, or have sent in part. Near it, large responses wait and "
-       "stalled connections are closed. At most an eighth of `memory.bytes`, unless given.",
+       "Total buffer memory for unsent responses and incomplete requests. Near the limit, large responses wait and "
+       "stalled connections are closed. The default is capped at 1/8 of `memory.bytes`.",
        8 * kMiB, kBytesMax},
   };
 }
@@ -78,12 +79,13 @@ void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Re
   const auto port = static_cast<uint16_t>(s.port);
   s.options.listen = {{.host = s.address, .port = port}};
   if (tls_only && !s.tls && !http::is_loopback(s.address)) {
-    report.warn("etcd.port", "takes connections without TLS, whatever tls.only says: set etcd.tls");
+    report.warn("etcd.port", "accepts connections without TLS even though tls.only is set: set etcd.tls");
   }
   std::string& url = s.options.url;
   if (url.ends_with('/')) url.pop_back();
   if (!url.empty()) {
-    if (!is_member_url(url)) report.error("etcd.url", fmt::format("'{}' is not like http://host:2379", url));
+    if (!is_member_url(url))
+      report.error("etcd.url", fmt::format("'{}' is not a URL of the form http://host:2379", url));
     return;
   }
   const bool is_everywhere = s.address.empty() || s.address == "0.0.0.0" || s.address == "::";

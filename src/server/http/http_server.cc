@@ -86,7 +86,8 @@ struct HttpServer::Callbacks {
     const std::string_view verb = method;
     const bool posts = verb == MHD_HTTP_METHOD_POST;
     if (!posts && verb != MHD_HTTP_METHOD_GET && verb != MHD_HTTP_METHOD_HEAD) {
-      return answer(connection, {.status = MHD_HTTP_METHOD_NOT_ALLOWED, .body = "only GET, HEAD and POST\n"});
+      return answer(connection,
+                    {.status = MHD_HTTP_METHOD_NOT_ALLOWED, .body = "only GET, HEAD and POST are allowed\n"});
     }
     // The first call is for the head, an answer to which would end the connection.
     if (*begun == nullptr) {
@@ -102,8 +103,9 @@ struct HttpServer::Callbacks {
       return MHD_YES;
     }
     if (body.size() > ours.limits_.body_max) {
-      return answer(connection, {.status = MHD_HTTP_CONTENT_TOO_LARGE,
-                                 .body = fmt::format("more than {} bytes\n", ours.limits_.body_max)});
+      return answer(connection,
+                    {.status = MHD_HTTP_CONTENT_TOO_LARGE,
+                     .body = fmt::format("the request body has more than {} bytes\n", ours.limits_.body_max)});
     }
     HttpRequest request{.method = posts ? "POST" : "GET", .path = path, .body = body};
     request.connection = connection;
@@ -167,7 +169,7 @@ Result<> HttpServer::start() {
   try {
     thread_ = std::thread([this] { run(); });
   } catch (const std::system_error& error) {
-    return fail(ErrorKind::io, fmt::format("HTTP: no thread: {}", error.what()));
+    return fail(ErrorKind::io, fmt::format("HTTP: cannot start a thread: {}", error.what()));
   }
   pthread_setname_np(thread_.native_handle(), "http");
   return {};

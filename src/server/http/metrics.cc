@@ -59,36 +59,37 @@ class List {
 
 void add_clients(const Figures& figures, List& list) {
   const frontend::zookeeper::ServerStatistics& s = figures.clients;
-  list.gauge("avg_latency", s.latencies.average_ms(), "Average time to answer a request, in ms");
-  list.gauge("min_latency", s.latencies.min_ms, "Shortest time to answer a request, in ms");
-  list.gauge("max_latency", s.latencies.max_ms, "Longest time to answer a request, in ms");
-  list.times("readlatency", figures.reads, "Time to answer what only reads, in ms; quantiles are of the last minutes");
-  list.times("updatelatency", figures.updates, "Time to answer what changes something, in ms");
+  list.gauge("avg_latency", s.latencies.average_ms(), "Average request latency, in ms");
+  list.gauge("min_latency", s.latencies.min_ms, "Minimum request latency, in ms");
+  list.gauge("max_latency", s.latencies.max_ms, "Maximum request latency, in ms");
+  list.times("readlatency", figures.reads, "Latency of read requests, in ms");
+  list.times("updatelatency", figures.updates, "Latency of write requests, in ms");
   list.gauge("packets_received", s.received, "Requests received");
-  list.gauge("packets_sent", s.sent, "Answers and watch events sent");
-  list.gauge("num_alive_connections", figures.connections, "Connections of clients");
-  list.gauge("outstanding_requests", s.outstanding, "Requests that wait for their answer");
-  list.gauge("auth_failed_count", s.auth_failed, "Proofs of identity that failed");
-  list.gauge("last_client_response_size", s.responses.last, "Bytes of the last answer; -1: none yet");
-  list.gauge("min_client_response_size", s.responses.min, "Bytes of the shortest answer; -1: none yet");
-  list.gauge("max_client_response_size", s.responses.max, "Bytes of the longest answer; -1: none yet");
+  list.gauge("packets_sent", s.sent, "Responses and watch events sent");
+  list.gauge("num_alive_connections", figures.connections, "Open connections of ZooKeeper clients");
+  list.gauge("outstanding_requests", s.outstanding, "Requests in progress");
+  list.gauge("auth_failed_count", s.auth_failed, "Failed authentication attempts");
+  list.gauge("last_client_response_size", s.responses.last, "Bytes in the last response, or -1");
+  list.gauge("min_client_response_size", s.responses.min, "Bytes in the smallest response, or -1");
+  list.gauge("max_client_response_size", s.responses.max, "Bytes in the largest response, or -1");
   list.counter("bytes_received_count", s.received_bytes, "Bytes received from clients");
   list.counter("response_bytes", s.sent_bytes, "Bytes sent to clients");
-  list.counter("connection_request_count", s.connect_requests, "Connections that asked for a session, new or not");
-  list.counter("connection_revalidate_count", s.sessions_resumed, "Connections that asked to go on with a session");
-  list.counter("revalidate_count", s.sessions_confirmed, "Of them, those for which this replica asked the master");
+  list.counter("connection_request_count", s.connect_requests, "Requests to create or resume a session");
+  list.counter("connection_revalidate_count", s.sessions_resumed, "Requests to resume a session");
+  list.counter("revalidate_count", s.sessions_confirmed,
+               "Session resumptions that this replica checked with the master");
   list.counter("connection_rejected", s.connections_rejected, "Connections refused by a limit");
-  list.counter("connection_drop_count", s.connections_dropped, "Connections closed for a fault or a limit");
+  list.counter("connection_drop_count", s.connections_dropped, "Connections closed because of an error or a limit");
   list.gauge("conclave_watch_events_sent", s.watch_events, "Watch events sent");
 }
 
 void add_state(const Figures& figures, List& list) {
   list.gauge("znode_count", figures.nodes, "Nodes in the tree");
   list.gauge("ephemerals_count", figures.ephemerals, "Ephemeral nodes");
-  list.gauge("approximate_data_size", figures.data_bytes, "Bytes of the nodes' paths and data, about");
+  list.gauge("approximate_data_size", figures.data_bytes, "Approximate size of all paths and data, in bytes");
   list.gauge("watch_count", figures.watches, "Watches of clients of this server");
-  list.gauge("global_sessions", figures.replica.sessions_global, "Sessions that the whole cell knows");
-  list.gauge("local_sessions", figures.local_sessions, "Sessions that only this server knows");
+  list.gauge("global_sessions", figures.replica.sessions_global, "Sessions replicated across the cell");
+  list.gauge("local_sessions", figures.local_sessions, "Sessions local to this server");
 }
 
 void add_leader(const replica::Status& replica, List& list) {
@@ -98,82 +99,82 @@ void add_leader(const replica::Status& replica, List& list) {
     learners += peer.connected;
     (peer.voter ? followers : observers) += peer.synced;
   }
-  list.gauge("learners", learners, "Connected replicas, as the master sees them");
-  list.gauge("synced_followers", followers, "Voters that follow the master");
-  list.gauge("synced_observers", observers, "Observers that follow the master");
-  list.gauge("synced_non_voting_followers", 0, "Always 0: who does not vote is an observer");
-  list.gauge("pending_syncs", replica.syncs_waiting, "Read barriers that are not granted yet");
-  list.gauge("leader_uptime", replica.leading.ms(), "Time for which this replica has been the master, in ms");
-  list.gauge("last_proposal_size", replica.proposals.last, "Bytes of the last transaction proposed; -1: none yet");
-  list.gauge("min_proposal_size", replica.proposals.min, "Bytes of the shortest transaction proposed; -1: none yet");
-  list.gauge("max_proposal_size", replica.proposals.max, "Bytes of the longest transaction proposed; -1: none yet");
+  list.gauge("learners", learners, "Replicas connected to the master");
+  list.gauge("synced_followers", followers, "Voting followers that have caught up");
+  list.gauge("synced_observers", observers, "Observers that have caught up");
+  list.gauge("synced_non_voting_followers", 0, "Always 0, because non-voting members count as observers");
+  list.gauge("pending_syncs", replica.syncs_waiting, "Pending sync requests and linearizable reads");
+  list.gauge("leader_uptime", replica.leading.ms(), "Time since this replica became master, in ms");
+  list.gauge("last_proposal_size", replica.proposals.last, "Bytes in the last proposed transaction, or -1");
+  list.gauge("min_proposal_size", replica.proposals.min, "Bytes in the smallest proposed transaction, or -1");
+  list.gauge("max_proposal_size", replica.proposals.max, "Bytes in the largest proposed transaction, or -1");
 }
 
 void add_cell(const Figures& figures, List& list) {
   const replica::Status& replica = figures.replica;
   if (in_ensemble(figures.mode)) {
-    list.gauge("quorum_size", std::ranges::count_if(replica.peers, &replica::PeerStatus::voter), "Voters of the cell");
+    list.gauge("quorum_size", std::ranges::count_if(replica.peers, &replica::PeerStatus::voter),
+               "Voting members of the cell");
   }
   if (figures.mode == ServerMode::leader) add_leader(replica, list);
-  list.counter("looking_count", replica.elections, "Elections in which this replica stood");
-  list.counter("diff_count", replica.catch_ups.by_log, "Replicas that this master brought into step by the log alone");
-  list.counter("snap_count", replica.catch_ups.by_snapshot,
-               "Replicas that this master brought into step by a snapshot");
+  list.counter("looking_count", replica.elections, "Elections in which this replica was a candidate");
+  list.counter("diff_count", replica.catch_ups.by_log, "Times a replica caught up from this master's log");
+  list.counter("snap_count", replica.catch_ups.by_snapshot, "Times a replica caught up from this master's snapshot");
   list.counter("commit_count", figures.history.commits, "Transactions committed by this replica as the master");
-  list.counter("stale_sessions_expired", figures.history.expired, "Sessions that this replica ended as the master");
+  list.counter("stale_sessions_expired", figures.history.expired, "Sessions that this replica expired as the master");
   list.times("election_time", figures.history.elections,
-             "Time for which this replica knew no master before the next one, in ms, since it first served");
-  constexpr std::string_view kOutages = "Times in which this replica served no clients after it once did, in ms";
+             "Duration of periods without a known master, excluding start-up, in ms");
+  constexpr std::string_view kOutages = "Duration of this replica's outages, excluding start-up, in ms";
   list.summary("unavailable_time", "_sum", milliseconds(figures.history.outage), kOutages);
   list.summary("unavailable_time", "_count", figures.history.outages, kOutages);
-  list.times("fsynctime", replica.syncs, "Time to write a batch of the journal to the disk, in ms");
-  list.times("snapshottime", replica.snapshots, "Time from the begin of a snapshot until it is on the disk, in ms");
+  list.times("fsynctime", replica.syncs, "Time to write and sync a journal batch, in ms");
+  list.times("snapshottime", replica.snapshots, "Time to write a snapshot, in ms");
   const Duration recovery = replica.recovery;
   list.times("dbinittime", {.count = 1, .sum = recovery, .p50 = recovery, .p90 = recovery, .p99 = recovery},
-             "Time to read snapshot and journal at the start, in ms");
+             "Time to load the snapshot and journal at start-up, in ms");
 }
 
 void add_process(const Figures& figures, const ProcessUsage& process, List& list) {
   list.gauge("uptime", figures.uptime.ms(), "Time since the start of the server, in ms");
-  list.gauge("open_file_descriptor_count", process.files.file_descriptors_open, "Open files, sockets included");
-  list.gauge("max_file_descriptor_count", process.files.file_descriptors_max, "Files that may be open");
+  list.gauge("open_file_descriptor_count", process.files.file_descriptors_open, "Open file descriptors");
+  list.gauge("max_file_descriptor_count", process.files.file_descriptors_max, "Limit on open file descriptors");
   list.append(usage_metrics(process.usage, process.files.file_descriptors_open, process.files.file_descriptors_max));
 }
 
 void add_digests(const replica::DigestStatus& digests, List& list) {
   using enum replica::DigestStatus::Verdict;
   list.gauge("conclave_state_wrong", digests.verdict == differs || digests.verdict == healing,
-             "1: the state of this replica is wrong, and not replaced yet");
+             "1 if this replica's state is corrupt and not yet replaced");
   list.gauge("conclave_state_disputed", digests.verdict == disputed,
-             "1: its digest differs from that of another replica, and no majority says which is right");
+             "1 if state digests differ and no majority shows which is right");
   list.gauge("conclave_digest_confirmed", digests.confirmed.value,
-             "Last log position at which a majority had the digest of this replica");
+             "Last log position at which a majority confirmed this replica's digest");
   list.counter("conclave_digest_comparisons", digests.comparisons, "Digests compared with those of other replicas");
-  list.counter("digest_mismatches_count", digests.differences, "Times that the state of this replica was found wrong");
-  list.counter("conclave_heals", digests.heals, "Times that a wrong state was replaced by that of another replica");
-  list.counter("conclave_scrubs", digests.scrubs, "Times that the whole state was read and checked against its digest");
+  list.counter("digest_mismatches_count", digests.differences, "Times this replica's state was found corrupt");
+  list.counter("conclave_heals", digests.heals, "Times a corrupt state was replaced from another replica");
+  list.counter("conclave_scrubs", digests.scrubs, "Completed checks of the whole state against its digest");
 }
 
 void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
   const replica::Status& replica = figures.replica;
-  list.gauge("conclave_build_info", 1, "The build that runs",
+  list.gauge("conclave_build_info", 1, "Always 1; the labels identify the build",
              fmt::format("build=\"{}\",engine=\"{}\"", build_name(), replica.engine));
-  list.gauge("conclave_serving", figures.serving, "1: clients are served");
-  list.gauge("conclave_witness", replica.witness, "1: this replica is a witness, which never serves clients");
-  list.gauge("conclave_witness_log_bytes", replica.witness_log_bytes, "Bytes of committed entries that a witness has");
-  list.gauge("conclave_master", number_of(replica.master), "Number of the master; 0: none is known");
+  list.gauge("conclave_serving", figures.serving, "1 if this replica serves clients");
+  list.gauge("conclave_witness", replica.witness, "1 if this replica is a witness");
+  list.gauge("conclave_witness_log_bytes", replica.witness_log_bytes, "Size of the committed log on a witness");
+  list.gauge("conclave_master", number_of(replica.master), "ID of the master, or 0 if unknown");
   list.gauge("conclave_committed", replica.committed.value, "Last log position known to be committed");
   list.gauge("conclave_applied", replica.applied.value, "Last log position applied");
-  list.gauge("conclave_last", replica.last.value, "Last log position here");
+  list.gauge("conclave_last", replica.last.value, "Last position in this replica's log");
   list.gauge("conclave_snapshot", replica.snapshot.value, "Log position of the newest snapshot");
   list.gauge("conclave_damaged", replica.damaged, "Log positions that are being repaired from peers");
-  list.gauge("conclave_lease_valid", replica.lease_valid, "1: the master may answer reads by its lease");
+  list.gauge("conclave_lease_valid", replica.lease_valid, "1 if this replica holds the master's read lease");
   list.gauge("conclave_member_version", replica.member_version, "Version of the list of members");
   list.gauge("conclave_journal_bytes", process.files.journal_bytes, "Bytes of the journal on disk");
   list.gauge("conclave_snapshot_bytes", process.files.snapshot_bytes, "Bytes of the snapshots on disk");
   for (const replica::PeerStatus& peer : replica.peers) {
     if (peer.id == replica.self) continue;
-    list.gauge("conclave_peer_connected", peer.connected, "1: there is a connection to that replica",
+    list.gauge("conclave_peer_connected", peer.connected, "1 if the labelled replica is connected",
                fmt::format("replica=\"{}\"", name_of(peer.id)));
   }
   if (replica.standing == replica::Standing::master) {
@@ -181,7 +182,7 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
       if (peer.id == replica.self) continue;
       const int64_t lag = static_cast<int64_t>(replica.last.value) - static_cast<int64_t>(peer.match.value);
       list.gauge("conclave_peer_lag", std::max<int64_t>(lag, 0),
-                 "Log positions of the master that are not known to be on the disk of that replica",
+                 "Log entries that the labelled replica has not acknowledged",
                  fmt::format("replica=\"{}\"", name_of(peer.id)));
     }
   }

@@ -52,7 +52,8 @@ HttpAnswer answer_path(std::string_view path, OnDemand<Figures>& figures, Listin
   if (path == kCommandsPath || path == "/commands/") return {.type = kHtml, .body = command_links()};
   const bool command = path.starts_with("/commands/");
   if (!command && path != "/health" && path != "/ready" && path != "/metrics") {
-    return {.status = kNotFound, .body = "there is /, /health, /ready, /metrics and /commands\n"};
+    return {.status = kNotFound,
+            .body = "not found; the available paths are /, /health, /ready, /metrics and /commands\n"};
   }
   const std::shared_ptr<const Figures> now = figures.get();
   if (now == nullptr) return {.status = kUnavailable, .body = "the server does not answer\n"};
@@ -95,14 +96,14 @@ void Monitoring::listen(const HttpSettings& http) {
   if (http.exporter) {
     listen(at(http.exporter_address, http.exporter_port), /*usual=*/false, [this](const HttpRequest& request) {
       if (request.path == "/metrics") return answer(request);
-      return HttpAnswer{.status = kNotFound, .body = "there is /metrics\n"};
+      return HttpAnswer{.status = kNotFound, .body = "not found; this port serves only /metrics\n"};
     });
   }
 }
 
 HttpAnswer Monitoring::answer(const HttpRequest& request) {
   if (request.path == "/" || request.path.starts_with("/v1/")) return page_(request);
-  if (request.method != "GET") return {.status = kNotAllowed, .body = "only GET and HEAD\n"};
+  if (request.method != "GET") return {.status = kNotAllowed, .body = "only GET and HEAD are allowed\n"};
   return answer_path(request.path, figures_, listings_, settings_);
 }
 
@@ -112,7 +113,8 @@ void Monitoring::listen(const env::Address& address, bool usual, HttpServer::Han
     servers_.push_back(*std::move(server));
     return;
   }
-  log::write(usual ? log::Level::info : log::Level::warning, "http", "not offered: the server runs without it",
+  log::write(usual ? log::Level::info : log::Level::warning, "http",
+             "cannot open the HTTP port; the server runs without it",
              {{"address", env::to_string(address)}, {"reason", server.error().message}});
 }
 

@@ -17,10 +17,10 @@ std::vector<settings::Setting> http_section(HttpSettings& s) {
        "Address to listen on. Empty: every interface. Anyone who can reach it can read the metrics and commands."},
       {"http.port", "admin.serverPort", &s.port, "port", "Port to listen on.", 1, 65'535},
       {"http.hosts", "", &s.hosts, "names",
-       "Names under which browsers may ask for the console, besides `localhost` and addresses."},
+       "Host names by which browsers may open the console. `localhost` and IP addresses always work."},
       {"http.exporter", "metricsProvider.className", &s.exporter, "",
-       "Also serve `/metrics`, and nothing else, on a port of its own. zoo.cfg: on if the class is ZooKeeper's "
-       "PrometheusMetricsProvider."},
+       "Also serve `/metrics` on a separate port. In zoo.cfg, naming ZooKeeper's PrometheusMetricsProvider enables "
+       "it."},
       {"http.exporter_address", "metricsProvider.httpHost", &s.exporter_address, "host",
        "Address to listen on for the exporter. Empty: every interface."},
       {"http.exporter_port", "metricsProvider.httpPort", &s.exporter_port, "port",
@@ -46,7 +46,8 @@ void check(const HttpSettings& http, settings::Report& report) {
   if (!report.is_zoo_cfg()) return;
   const auto warn_of_loopback = [&report](std::string_view setting, std::string_view address) {
     if (!report.given(setting) || report.given(address)) return;
-    report.warn(setting, fmt::format("only this machine is served: {} opens it to others", report.name(address)));
+    report.warn(setting, fmt::format("listens on loopback only: set {} to allow access from other machines",
+                                     report.name(address)));
   };
   if (http.enabled) warn_of_loopback("http.port", "http.address");
   if (http.exporter) warn_of_loopback("http.exporter", "http.exporter_address");

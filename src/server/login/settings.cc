@@ -10,30 +10,29 @@ std::vector<settings::Setting> login_section(LoginSettings& s) {
   using namespace settings;
   return {
       {"login.users", "", &s.users, "path",
-       "File of the users who may log in by SASL: the JAAS file of a ZooKeeper server, section `Server`. It lists "
-       "users with passwords, the server's keytab for Kerberos, or both. Empty, and no `keytab`: SASL is not offered."},
+       "ZooKeeper JAAS file whose `Server` section lists SASL users with their passwords, a Kerberos keytab, or both. "
+       "SASL is disabled unless this or `keytab` is set."},
       {"login.keytab", "", &s.keytab, "path",
-       "The server's keys for Kerberos. It takes precedence over the keytab in `users`."},
+       "Kerberos keytab of the server. It takes precedence over the keytab in `users`."},
       {"login.principal", "", &s.principal, "principal",
        "Principal that tickets must be issued for: `zookeeper/HOST@REALM`. It takes precedence over the one in "
        "`users`. Empty: any principal with a key in `keytab`."},
       {"login.remove_host", "kerberos.removeHostFromPrincipal", &s.principal_names.without_host, "",
-       "Drop the host from Kerberos names: `app@REALM` for `app/host@REALM`."},
+       "Drop the host from Kerberos names, so that `app/host@REALM` becomes `app@REALM`."},
       {"login.remove_realm", "kerberos.removeRealmFromPrincipal", &s.principal_names.without_realm, "",
-       "Drop the realm from Kerberos names: `alice` for `alice@REALM`. Users of other realms than the server's are "
-       "refused."},
+       "Drop the realm from Kerberos names, so that `alice@REALM` becomes `alice`. Users outside the server's realm "
+       "are refused."},
       {"login.lock_users", "", &s.lock_users, "path",
-       "File of the lock service's users with their password hashes, as `conclave user` writes it. Empty: the lock "
-       "service has no passwords."},
+       "Password file of the lock service, as written by `conclave user`."},
       {"login.super_users", "superUser", &s.super_users, "users",
-       "Users of SASL and of the lock service who may do everything. zoo.cfg: each `superUser.N` adds one."},
+       "SASL and lock service users who have all permissions. In zoo.cfg, each `superUser.N` adds one."},
       {"login.super_subject", "X509AuthenticationProvider.superUser", &s.super_subject, "subject",
-       "Subject of the client certificate that may do everything, as `whoami` shows it."},
+       "Subject of the client certificate that has all permissions, as shown by `whoami`."},
       {"login.required", "enforce.auth.enabled", &s.required, "",
        "Refuse clients that have not authenticated by one of `schemes` or as the super user."},
       {"login.schemes", "enforce.auth.schemes", &s.schemes, "schemes",
        "Accepted schemes: `sasl`, `x509`, `digest` and `ip`. With `digest` any password is accepted, and with `ip` any "
-       "address. zoo.cfg: `sessionRequireClientSASLAuth=true` stands for `required` with `sasl`."},
+       "address. In zoo.cfg, `sessionRequireClientSASLAuth=true` requires `sasl`."},
   };
 }
 
@@ -67,7 +66,7 @@ void check(LoginSettings& login, bool certificates, settings::Report& report) {
   for (const std::string& scheme : login.schemes) {
     if (scheme == "sasl" && !login.sasl_offered() && login.lock_users.empty()) {
       const std::string reason = fmt::format(
-          "sasl needs users: {} names the file that ZooKeeper was given as -Djava.security.auth.login.config",
+          "sasl needs users: set {} to the file that ZooKeeper was given as -Djava.security.auth.login.config",
           report.name("login.users"));
       if (!report.name("login.schemes").ends_with("login.schemes")) {  // ZooKeeper's keys, with which it serves
         report.warn("login.schemes", reason + ". Until then every client is refused");
@@ -75,7 +74,7 @@ void check(LoginSettings& login, bool certificates, settings::Report& report) {
         report.error("login.schemes", reason);
       }
     } else if (scheme == "x509" && !certificates) {
-      report.error("login.schemes", "x509 needs TLS, and certificates of clients");
+      report.error("login.schemes", "x509 needs TLS with client certificates");
     } else if (scheme != "sasl" && scheme != "x509" && scheme != "digest" && scheme != "ip") {
       report.error("login.schemes",
                    fmt::format("there is no scheme \"{}\": sasl, x509, digest and ip are known", scheme));

@@ -30,12 +30,13 @@ std::vector<settings::Setting> memory_section(MemorySettings& s) {
   constexpr int64_t kBytesMax = int64_t{1} << 50;
   return {
       {"memory.bytes", "", &s.bytes, "bytes",
-       "Memory that this server may use. The defaults of the tree's limit and of buffers follow from it. 0: the limit "
-       "of its control group, or the machine's memory.",
+       "Memory that this server may use. The default tree and buffer limits are derived from it. 0: the cgroup limit, "
+       "or the machine's memory.",
        0, kBytesMax},
       {"memory.tree_bytes_max", "", &s.tree_bytes_max, "bytes",
-       "Memory of the tree above which writes that need more are refused. 0: half of `memory.bytes`, less 24 MiB.", 0,
-       kBytesMax},
+       "Memory limit of the tree. Above it, writes that need more memory are refused. 0: half of `memory.bytes`, minus "
+       "24 MiB.",
+       0, kBytesMax},
       {"memory.warning_percent", "", &s.warning_percent, "%",
        "Log a warning when the tree takes this much of its limit.", 1, 100},
   };
@@ -47,8 +48,8 @@ void check(MemorySettings& memory, const settings::FileReader& read, settings::R
     report.error("memory.bytes",
                  fmt::format("{} bytes are too few: a server needs {} (64 MiB)", memory.bytes, kServerBytesMin));
   } else if (available != 0 && memory.bytes > available) {
-    report.warn("memory.bytes", fmt::format("{} MiB are more than the {} MiB that this process may have",
-                                            memory.bytes >> 20, available >> 20));
+    report.warn("memory.bytes", fmt::format("{} MiB exceeds the {} MiB available to this process", memory.bytes >> 20,
+                                            available >> 20));
   }
   memory.bytes_given = memory.bytes != 0;
   memory.tree_bytes_max_given = memory.tree_bytes_max != 0;
@@ -60,7 +61,7 @@ void check(MemorySettings& memory, const settings::FileReader& read, settings::R
                  fmt::format("{} bytes are too few: at least {} (64 KiB)", memory.tree_bytes_max, kTreeBytesMin));
   } else if (memory.bytes != 0 && memory.tree_bytes_max > tree_share_of(memory.bytes)) {
     report.warn("memory.tree_bytes_max",
-                fmt::format("a tree of more than {} MiB may get a server with {} MiB killed by the kernel",
+                fmt::format("with a tree of more than {} MiB, a server with {} MiB may run out of memory and be killed",
                             tree_share_of(memory.bytes) >> 20, memory.bytes >> 20));
   }
 }

@@ -31,7 +31,7 @@ void check_witnesses(const std::vector<settings::MemberSetting>& members, int64_
   for (const settings::MemberSetting& member : members) {
     if (!member.witness) continue;
     if (!member.voter) {
-      report.error(member.where, fmt::format("replica {} is a witness without a vote, which is of no use", member.id));
+      report.error(member.where, fmt::format("replica {} is a witness, so it must be a voter", member.id));
     } else if (++witnesses == voters / 2 + 1) {
       report.error(member.where, fmt::format("with replica {} the witnesses are a majority of the {} voters: every "
                                              "majority needs a full replica",
@@ -54,7 +54,7 @@ void check_members(std::vector<settings::MemberSetting>& members, Report& report
     }
     const auto [other, fresh] = ids.emplace(replica_id_of(member.id), member.id);
     if (!fresh && other->second == member.id) {
-      report.error(member.where, fmt::format("replica {} is named a second time", member.id));
+      report.error(member.where, fmt::format("replica {} is listed twice", member.id));
     } else if (!fresh) {
       report.error(member.where, fmt::format("replicas {} and {} cannot be in one cell, since their numbers differ "
                                              "by a multiple of 255: give one of them another number",
@@ -78,11 +78,12 @@ void check_members(std::vector<settings::MemberSetting>& members, Report& report
   if (voters == 0) {
     report.error(first, "all members are observers: a cell needs a voter");
   } else if (voters > kVotersMax) {
-    report.error(first,
-                 fmt::format("{} voters: a cell has at most {}, and three to seven serve best", voters, kVotersMax));
+    report.error(
+        first, fmt::format("{} voters: a cell has at most {}, and three to seven are recommended", voters, kVotersMax));
   } else if (voters % 2 == 0) {
-    report.warn(first, fmt::format("{} voters survive the loss of {} replicas, no more than {} voters do", voters,
-                                   (voters - 1) / 2, voters - 1));
+    report.warn(first,
+                fmt::format("{} voters tolerate the loss of {} replicas, the same as {} voters: use an odd number",
+                            voters, (voters - 1) / 2, voters - 1));
   }
 }
 
@@ -99,7 +100,8 @@ void find_self(std::vector<settings::MemberSetting>& members, ReplicaSettings& r
     if (members.size() == 1) {
       replica.id = members.front().id;
     } else {
-      report.error("replica.id", fmt::format("is required: which of the {} members this replica is", members.size()));
+      report.error("replica.id",
+                   fmt::format("is required, to say which of the {} members this replica is", members.size()));
     }
     return;
   }
@@ -121,7 +123,7 @@ void check_peer_type(const std::vector<settings::MemberSetting>& members, int64_
     const auto self = std::ranges::find(members, self_id, &settings::MemberSetting::id);
     const bool known = members.size() == 1 || report.given("replica.id");
     if (!known || self == members.end() || self->voter != (role == "observer")) continue;
-    report.warn(where, fmt::format("peerType: {} contradicts server.{}, which holds: {}", role, self->id,
+    report.warn(where, fmt::format("peerType: {} contradicts server.{}, whose role is used: {}", role, self->id,
                                    self->voter ? "participant" : "observer"));
   }
 }
@@ -130,15 +132,14 @@ void check_consensus(const replica::Options& options, Report& report) {
   const consensus::Config& config = options.consensus;
   if (config.election_timeout_min.ms() > config.election_timeout_max.ms()) {
     report.error(report.given_of({"consensus.election_timeout_min_ms", "consensus.election_timeout_max_ms"}),
-                 fmt::format("the shortest election time-out, {} ms, is above the longest, {} ms",
+                 fmt::format("the minimum election timeout, {} ms, is above the maximum, {} ms",
                              config.election_timeout_min.ms(), config.election_timeout_max.ms()));
   }
   if (config.heartbeat.ms() * 2 > config.election_timeout_min.ms()) {
-    report.error(
-        report.given_of({"consensus.heartbeat_ms", "consensus.election_timeout_min_ms"}),
-        fmt::format("a heartbeat of {} ms is more than half of the shortest election time-out, {} ms: one lost "
-                    "message would cost the master its lead",
-                    config.heartbeat.ms(), config.election_timeout_min.ms()));
+    report.error(report.given_of({"consensus.heartbeat_ms", "consensus.election_timeout_min_ms"}),
+                 fmt::format("a heartbeat of {} ms is more than half of the minimum election timeout, {} ms: one lost "
+                             "message would cause an election",
+                             config.heartbeat.ms(), config.election_timeout_min.ms()));
   }
   if (copies_a_log(options.engine) && config.learning != consensus::Learning::distinguished) {
     report.warn("consensus.learning",
@@ -152,7 +153,7 @@ void check_consensus(const replica::Options& options, Report& report) {
   }
   if (config.message_bytes_max > config.bytes_in_flight_max) {
     report.error(report.given_of({"consensus.message_bytes_max", "consensus.bytes_in_flight_max"}),
-                 fmt::format("messages of {} bytes are longer than all that may be in flight, {} bytes",
+                 fmt::format("the message size of {} bytes exceeds the in-flight limit of {} bytes",
                              config.message_bytes_max, config.bytes_in_flight_max));
   }
 }

@@ -12,13 +12,13 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
   using namespace settings;
   return {
       {"tls.address", "secureClientPortAddress", &s.address, "host",
-       "Address to listen on for TLS clients. Not given: the client address of this replica's member entry. Empty, or "
-       "zoo.cfg without it: every interface."},
+       "Address to listen on for TLS clients. Empty: every interface. If omitted in TOML, this member's client address "
+       "is used."},
       {"tls.port", "secureClientPort", &s.port, "port", "Port to listen on for TLS clients. 0: none.", 0, 65'535},
       {"tls.only", "", &s.only, "",
-       "Do not listen on `clients.port`. zoo.cfg: on where `secureClientPort` is given and `clientPort` is not."},
+       "Do not listen on `clients.port`. In zoo.cfg, setting `secureClientPort` without `clientPort` enables this."},
       {"tls.on_client_port", "client.portUnification", &s.on_client_port, "",
-       "Accept TLS on `clients.port` too, next to unencrypted connections."},
+       "Accept both TLS and unencrypted connections on `clients.port`."},
       {"tls.lock_service",
        "",
        &s.lock_service,
@@ -29,20 +29,20 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
        0,
        {"none", "both", "only"}},
       {"tls.certificate", "ssl.keyStore.location", &s.certificate, "path",
-       "Certificate of the server for clients, with the intermediate certificates: PEM, DER or PKCS#12."},
+       "Server certificate chain presented to clients: PEM, DER or PKCS#12."},
       {"tls.key", "", &s.key, "path", "Private key of `certificate`. Empty: it is in the same file."},
       {"tls.password", "ssl.keyStore.password", &s.password, "password",
        "Password of `certificate` and `key`, if they are encrypted."},
       {"tls.password_file", "ssl.keyStore.passwordPath", &s.password_file, "path",
-       "File whose first line is that password. It takes precedence over `tls.password`."},
+       "File whose first line is the certificate's password. It takes precedence over `password`."},
       {"tls.authorities", "ssl.trustStore.location", &s.authorities, "path",
-       "Certificates of the authorities that sign client certificates: PEM, DER or PKCS#12."},
+       "CA certificates used to verify clients: PEM, DER or PKCS#12."},
       {"tls.authorities_password", "ssl.trustStore.password", &s.authorities_password, "password",
        "Password of `authorities`, if the file is encrypted."},
       {"tls.authorities_password_file", "ssl.trustStore.passwordPath", &s.authorities_password_file, "path",
-       "File whose first line is that password."},
+       "File whose first line is the password of the CA file."},
       {"tls.revocation", "", &s.revocation, "path",
-       "Revocation lists (CRL) of these authorities: PEM or DER. Empty: revocation is not checked."},
+       "Certificate revocation lists (CRL) for clients: PEM or DER. Empty: revocation is not checked."},
       {"tls.client_certificates",
        "ssl.clientAuth",
        &s.client_certificates,
@@ -55,9 +55,9 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
        "Require that a client certificate is valid for the address that the client connects from. There is no DNS "
        "lookup."},
       {"tls.versions", "ssl.enabledProtocols", &s.versions, "versions",
-       "TLS versions to offer. zoo.cfg: `ssl.protocol` counts if this is not given."},
+       "TLS versions to offer. In zoo.cfg, `ssl.protocol` is used if this is not set."},
       {"tls.ciphers", "ssl.ciphersuites", &s.ciphers, "ciphers",
-       "Allowed ciphers, by the names of the standard or of OpenSSL. Empty: OpenSSL's default."},
+       "Allowed cipher suites, by their IANA or OpenSSL names. Empty: OpenSSL's default."},
   };
 }
 
@@ -66,27 +66,26 @@ std::vector<settings::Setting> peer_tls_section(PeerTlsSettings& s) {
   return {
       {"tls.peers", "sslQuorum", &s.connect, "", "Connect to other replicas over TLS, and accept only TLS from them."},
       {"tls.peers_plain_too", "portUnification", &s.plain_too, "",
-       "Accept both TLS and unencrypted connections from other replicas, whatever `peers` says. For the time in which "
-       "a cell moves to TLS."},
+       "Accept both TLS and unencrypted connections from other replicas, regardless of `peers`. Use it while a running "
+       "cell moves to TLS."},
       {"tls.peer_hosts", "ssl.quorum.hostnameVerification", &s.check_hosts, "",
        "Require that a replica's certificate is valid for its host. False: any certificate signed by "
        "`peer_authorities` is accepted as a replica's."},
       {"tls.peer_certificate", "ssl.quorum.keyStore.location", &s.certificate, "path",
-       "Certificate of this replica for the others. Empty: `certificate`, with its key and password."},
+       "Certificate presented to other replicas. By default, `certificate` is used with its key and password."},
       {"tls.peer_key", "", &s.key, "path", "Private key of `peer_certificate`. Empty: it is in the same file."},
       {"tls.peer_password", "ssl.quorum.keyStore.password", &s.password, "password",
        "Password of `peer_certificate` and `peer_key`, if they are encrypted."},
       {"tls.peer_password_file", "ssl.quorum.keyStore.passwordPath", &s.password_file, "path",
-       "File whose first line is that password. It takes precedence over `peer_password`."},
+       "File whose first line is the peer certificate's password. It takes precedence over `peer_password`."},
       {"tls.peer_authorities", "ssl.quorum.trustStore.location", &s.authorities, "path",
-       "Certificates of the authorities that sign the certificates of replicas. Empty: `authorities`, with their "
-       "password."},
+       "CA certificates used to verify other replicas. By default, `authorities` is used with its password."},
       {"tls.peer_authorities_password", "ssl.quorum.trustStore.password", &s.authorities_password, "password",
        "Password of `peer_authorities`, if the file is encrypted."},
       {"tls.peer_authorities_password_file", "ssl.quorum.trustStore.passwordPath", &s.authorities_password_file, "path",
-       "File whose first line is that password."},
+       "File whose first line is the password of the CA file."},
       {"tls.peer_revocation", "", &s.revocation, "path",
-       "Revocation lists of `peer_authorities`. Empty: `revocation`, if `peer_authorities` is empty too."},
+       "Certificate revocation lists for replicas. If this and `peer_authorities` are empty, `revocation` is used."},
   };
 }
 
@@ -103,8 +102,7 @@ void check_revocation(std::string_view key, const settings::Property& property, 
   const std::string& lists = for_clients ? tls.revocation : revocation_of(peers, tls);
   if (key.ends_with(".crl") && !lists.empty()) return;
   report.error(report.line_of(property),
-               fmt::format("{}: whether a certificate was revoked is looked up in files alone: name them as "
-                           "conclave.{}{}",
+               fmt::format("{}: certificate revocation is checked only against local CRL files: set conclave.{}{}",
                            property.key, setting, key.ends_with(".crl") ? "" : ", and set this to false"));
 }
 
@@ -120,7 +118,7 @@ void settle_zoo_keys(TlsSettings& tls, const PeerTlsSettings& peers, const setti
     check_revocation(key, property, tls, peers, report);
     if (key == "ssl.hostnameVerification" && tls.client_hosts && settings::lower_case(value) == "false") {
       tls.client_hosts = false;
-      report.warn(where, "ssl.clientHostnameVerification is off too: it counts only where this is on");
+      report.warn(where, "ssl.clientHostnameVerification is off too, because it requires ssl.hostnameVerification");
     }
     if (key != "ssl.protocol" || value == "TLS" || versions_given) continue;
     tls.versions = {std::string(value)};
@@ -154,13 +152,13 @@ void check(TlsSettings& tls, const PeerTlsSettings& peers, const settings::Membe
   }
   if (tls.certificate.empty()) report.error("tls.certificate", "is required for TLS");
   if (tls.authorities.empty() && tls.client_certificates != "none") {
-    report.error("tls.authorities",
-                 fmt::format("is required, to know which certificates of clients are good; {}=none lets "
-                             "in whoever has none",
-                             report.name("tls.client_certificates")));
+    report.error(
+        "tls.authorities",
+        fmt::format("is required to verify client certificates; set {}=none to accept clients without a certificate",
+                    report.name("tls.client_certificates")));
   }
   if (tls.client_certificates == "none" && !tls.revocation.empty()) {
-    report.warn("tls.revocation", "has no effect where clients show no certificate");
+    report.warn("tls.revocation", "has no effect, because client certificates are not requested");
   }
   if (tls.client_certificates == "none" && tls.client_hosts) {
     report.error("tls.client_hosts", fmt::format("clients are not asked for a certificate: {} is none",
@@ -171,10 +169,10 @@ void check(TlsSettings& tls, const PeerTlsSettings& peers, const settings::Membe
     if (version == "TLSv1.2" || version == "TLSv1.3") {
       known.push_back(version);
     } else {
-      report.warn("tls.versions", fmt::format("\"{}\" is not offered", version));
+      report.warn("tls.versions", fmt::format("\"{}\" is not supported", version));
     }
   }
-  if (known.empty()) report.error("tls.versions", "none is left: TLSv1.2 and TLSv1.3 are offered");
+  if (known.empty()) report.error("tls.versions", "no supported version is listed: use TLSv1.2 or TLSv1.3");
   tls.versions = std::move(known);
 }
 
@@ -193,11 +191,10 @@ void check(const PeerTlsSettings& peers, const TlsSettings& tls, bool has_peers,
   }
   const std::string& authorities = peers.authorities.empty() ? tls.authorities : peers.authorities;
   if (authorities.empty()) {
-    report.error("tls.peer_authorities", "is required, to know which certificates of replicas are good");
+    report.error("tls.peer_authorities", "is required to verify the certificates of other replicas");
   } else if (!peers.check_hosts && authorities == tls.authorities && tls.offered()) {
-    report.warn(
-        "tls.peer_hosts",
-        "every client whose certificate is good is taken for a replica: give replicas an authority of their own");
+    report.warn("tls.peer_hosts",
+                "any client with a valid certificate can connect as a replica: use a separate CA for replicas");
   }
 }
 

@@ -39,7 +39,7 @@ std::string_view hint_on_decoration(std::string_view text) {
 std::string_view hint_on_spelling(std::string_view text) {
   if (const std::string_view hint = hint_on_decoration(text); !hint.empty()) return hint;
   const bool ascii = std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-  return ascii ? "" : ": there is a character in it that only looks like one of ASCII";
+  return ascii ? "" : ": it contains a non-ASCII character";
 }
 
 Result<int64_t> parse_integer(std::string_view text) {

@@ -43,9 +43,9 @@ class ZooCfg {
     for (const Property& property : properties) {
       const auto [at, fresh] = first_line.emplace(without_prefix(property.key), property.line);
       if (!fresh) {
-        report_.warn(
-            report_.line_of(property),
-            fmt::format("{} is given a second time (first on line {}): this one holds", property.key, at->second));
+        report_.warn(report_.line_of(property),
+                     fmt::format("{} is given a second time (first on line {}): the last value is used", property.key,
+                                 at->second));
       }
     }
   }
@@ -75,7 +75,7 @@ class ZooCfg {
       return;
     }
     if (key == "clientPort" && property.value == "0") {  // ZooKeeper's word for none
-      report_.warn(where, fmt::format("{}: 0 counts as not given", property.key));
+      report_.warn(where, fmt::format("{}: the value 0 is ignored", property.key));
       return;
     }
     constexpr std::string_view kOwnPrefix = "conclave.";
@@ -96,7 +96,7 @@ class ZooCfg {
       case ZooKeyVerdict::unknown:
         const std::string_view meant = zoo_key_like(key, form_.table);
         report_.warn(where, fmt::format("{} is ignored: {}{}{}", property.key, answer.reason,
-                                        meant.empty() ? "" : "; it is written ", meant));
+                                        meant.empty() ? "" : "; the closest known name is ", meant));
         break;
     }
   }
@@ -105,10 +105,10 @@ class ZooCfg {
     report_.note(setting.name, where, property.key);
     const std::string_view decoration = hint_on_decoration(property.value);
     if (!is_secret(setting) && is_text(setting) && setting.choices.empty() && !decoration.empty()) {
-      report_.warn(where, fmt::format("{}: \"{}\" is taken as it stands{}", property.key, property.value, decoration));
+      report_.warn(where, fmt::format("{}: \"{}\" is used literally{}", property.key, property.value, decoration));
     }
     if (!is_utf8(property.value)) {
-      report_.warn(where, fmt::format("{}: the value is not UTF-8 and taken byte by byte: save the file as UTF-8",
+      report_.warn(where, fmt::format("{}: the value is not UTF-8 and is used as raw bytes: save the file as UTF-8",
                                       property.key));
     }
     if (without_prefix(property.key) != setting.zoo_name) {
@@ -158,12 +158,12 @@ class ZooCfg {
       const std::string_view key = without_prefix(property.key);
       if (key == "version" || take_server(key, property.value, where)) continue;
       const ZooKeyAnswer answer = answer_zoo_key(key, property.value);
-      report_.warn(
-          where, fmt::format("{} is ignored in a dynamic file: {}", property.key,
-                             answer.verdict == ZooKeyVerdict::unknown ? "only server.N stands there" : answer.reason));
+      report_.warn(where, fmt::format("{} is ignored in a dynamic file: {}", property.key,
+                                      answer.verdict == ZooKeyVerdict::unknown ? "only server.N lines are read from it"
+                                                                               : answer.reason));
     }
     if (form_.members.empty()) {
-      report_.warn({dynamic_file_, 0}, "names no server.N: this replica is a cell by itself");
+      report_.warn({dynamic_file_, 0}, "has no server.N line, so this replica runs as a single-replica cell");
     }
   }
 
