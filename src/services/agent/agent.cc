@@ -115,7 +115,7 @@ void AgentCommand::keep_memory() {
   run_.world().env().snapshot_worker.submit(
       [files = files_, memory = std::move(memory)] {
         if (const auto written = registry::write_memory(*files, memory); !written) {
-          log::warning("registry", "cannot keep who this member is", {{"reason", written.error().message}});
+          log::warning("registry", "cannot save this member's identity", {{"reason", written.error().message}});
         }
       },
       [] {});
@@ -123,10 +123,11 @@ void AgentCommand::keep_memory() {
 
 void AgentCommand::on_service(const std::string& key, const registry::Service* service) {
   if (service == nullptr) return agent_->withdraw(key);
-  log::info("registry", service->passing ? "a service passes" : "a service fails",
+  log::info("registry", service->passing ? "a service passes its health checks" : "a service fails its health checks",
             {{"service", key}, {"reason", service->reason}});
   if (!agent_->announce(*service)) {
-    log::error("registry", "cannot tell the group of a service: this member says too much already", {{"service", key}});
+    log::error("registry", "cannot announce a service to the group: this member has too many services",
+               {{"service", key}});
   }
 }
 
@@ -135,10 +136,10 @@ void AgentCommand::reload() {
   auto keys = server::load_keys(options_.keys_file);
   auto services = server::load_services(options_.services_file);
   if (!keys || !services) {
-    return log::error("registry", "goes on with the keys and services of before",
+    return log::error("registry", "reload failed; keeping the previous keys and services",
                       {{"reason", keys ? services.error().message : keys.error().message}});
   }
-  log::info("registry", "has read its files again", {{"keys", keys->size()}, {"services", services->size()}});
+  log::info("registry", "reloaded the keys and services", {{"keys", keys->size()}, {"services", services->size()}});
   agent_->use_keys(*std::move(keys));
   checks_->use(*services);
 }

@@ -33,11 +33,11 @@ int ask_agent(const env::Address& agent, const std::string& target, const std::s
   }
   const http::Response& response = **answer;
   if (response.type != http::Response().type && response.type != "application/json") {
-    complain("what answers there is no agent");
+    complain("the server at this address is not a registry agent");
     return kCellUnreachable;
   }
   if (response.status == 404 && response.body.starts_with("GET /")) {  // it tells what it has
-    complain("it is of a release that does not know this");
+    complain("the agent's release does not support this request");
     return kCellRefused;
   }
   if (response.status != 200) {

@@ -60,7 +60,7 @@ Result<AgentCommandOptions> agent_options(const AgentArguments& arguments) {
     auto advertise = one_address("--advertise", arguments.advertise, agent.listen.port);
     if (!advertise) return std::unexpected(advertise.error());
     if (os::resolve_literal(*advertise).empty()) {
-      return misused(fmt::format("--advertise: {} is a name: give the address", advertise->host));
+      return misused(fmt::format("--advertise: {} is a host name: give an IP address", advertise->host));
     }
     agent.advertise = *std::move(advertise);
   }
@@ -82,7 +82,8 @@ Result<AgentCommandOptions> agent_options(const AgentArguments& arguments) {
     }
     agent.tags.emplace_back(std::move(key), std::move(value));
   }
-  if (agent.tags.size() > registry::kTagsMax) return misused(fmt::format("--tag: more than {}", registry::kTagsMax));
+  if (agent.tags.size() > registry::kTagsMax)
+    return misused(fmt::format("--tag: more than {} tags were given", registry::kTagsMax));
   options.keys_file = arguments.keys;
   options.services_file = arguments.services;
   options.state_directory = arguments.state;
@@ -129,7 +130,7 @@ void add_agent_option(CommandLine* command, RegistryArguments* arguments) {
 void add_question(CommandLine* registry, const std::string& name, const std::string& what) {
   CommandLine* command = registry->add_subcommand(name, what);
   auto* arguments = command->make<RegistryArguments>();
-  if (name == "services") command->add_option("name", arguments->service, "one of them alone")->value_name("NAME");
+  if (name == "services") command->add_option("name", arguments->service, "show only this service")->value_name("NAME");
   add_agent_option(command, arguments);
   add_json_option(command, &arguments->json);
   command->footer = "Exit codes: 0 done; 1 refused; 2 bad arguments; 3 the agent did not answer.";
@@ -144,13 +145,13 @@ void add_question(CommandLine* registry, const std::string& name, const std::str
 }
 
 void add_forget(CommandLine* registry) {
-  CommandLine* command = registry->add_subcommand("forget", "remove a machine that is gone for good");
+  CommandLine* command = registry->add_subcommand("forget", "remove a machine that is permanently gone");
   auto* arguments = command->make<RegistryArguments>();
-  command->add_option("member", arguments->member, "its name, or its id")->value_name("MEMBER")->required();
+  command->add_option("member", arguments->member, "name or id of the member")->value_name("MEMBER")->required();
   add_agent_option(command, arguments);
   command->footer =
-      "All agents remove it. A live member is listed again as soon as it is heard. Exit codes: 0 done; 1 the member is "
-      "alive or unknown; 2 bad arguments; 3 the agent did not answer.";
+      "All agents remove the member. A live member is listed again as soon as it makes contact. Exit codes: 0 done; 1 "
+      "the member is alive or unknown; 2 bad arguments; 3 the agent did not answer.";
   command->example = "web3";
   command->run = [=] {
     const auto agent = one_address("--agent", arguments->agent, server::kAgentPort);
@@ -165,7 +166,7 @@ void add_forget(CommandLine* registry) {
 void declare_agent(CommandLine* command) {
   auto* arguments = command->make<AgentArguments>();
   command->add_option("--name", arguments->name, "name of this machine in the group (default: its host name)");
-  command->add_option("--group", arguments->group, "members of other groups are ignored (default \"default\")");
+  command->add_option("--group", arguments->group, "name of the group to join (default \"default\")");
   command
       ->add_option("--listen", arguments->listen,
                    fmt::format("UDP address for other members (default {}:{})", kLocalAgent, server::kGossipPort))
@@ -177,7 +178,7 @@ void declare_agent(CommandLine* command) {
       ->several_values();
   command
       ->add_option("--meet", arguments->meet,
-                   "find others through this file of the cell that --servers names, e.g. /agents")
+                   "discover members through this file in the cell (see --servers), e.g. /agents")
       ->value_name("NODE");
   command->add_option("--keys", arguments->keys, "file of the keys that all members share; the first one encrypts")
       ->value_name("FILE");
@@ -185,7 +186,7 @@ void declare_agent(CommandLine* command) {
       ->value_name("FILE");
   command
       ->add_option("--state", arguments->state,
-                   "directory for its identity; without one every start makes a new member")
+                   "directory for the agent's identity (default: new identity at each start)")
       ->value_name("DIR");
   command->add_option("--tag", arguments->tags, "tag of this machine that other members see; may be repeated")
       ->value_name("KEY=VALUE")
@@ -206,9 +207,9 @@ void declare_agent(CommandLine* command) {
 }
 
 void declare_registry(CommandLine* registry) {
-  add_question(registry, "members", "who is there");
-  add_question(registry, "services", "services, their instances and their health");
-  add_question(registry, "events", "the latest changes, as the agent learned of them");
+  add_question(registry, "members", "list the machines and their states");
+  add_question(registry, "services", "list services, their instances and their health");
+  add_question(registry, "events", "list recent changes that the agent has seen");
   add_forget(registry);
 }
 

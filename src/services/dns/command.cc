@@ -51,7 +51,7 @@ Result<ServerOptions> server_options(const DnsArguments& arguments) {
     options.responder.registries.push_back(*std::move(registry));
   }
   if (options.responder.zones.empty() && options.responder.registries.empty()) {
-    return fail(ErrorKind::invalid_argument, "give a zone by --zone or --registry");
+    return fail(ErrorKind::invalid_argument, "specify a zone with --zone or --registry");
   }
   options.responder.name_servers = arguments.name_servers;
   options.responder.ttl = static_cast<uint32_t>(arguments.ttl_s);
@@ -83,15 +83,12 @@ void declare_dns(CommandLine* command) {
       ->value_name("ADDRESS[:PORT]")
       ->required()
       ->several_values();
-  command
-      ->add_option("--zone", arguments->zones,
-                   "serve NAME and the names below it from PATH and the nodes below it; may be repeated")
+  command->add_option("--zone", arguments->zones, "serve the zone NAME from the subtree PATH; may be repeated")
       ->value_name("NAME=PATH")
       ->several_values();
   command
       ->add_option("--registry", arguments->registries,
-                   "serve the healthy services that an agent knows (default: the agent of this machine) as names below "
-                   "NAME; may be repeated")
+                   "serve an agent's healthy services as the zone NAME (default: the local agent); may be repeated")
       ->value_name("NAME[=HOST:PORT]")
       ->several_values();
   command
@@ -109,9 +106,10 @@ void declare_dns(CommandLine* command) {
       ->alias("--patience")
       ->unit(settings::kMilliseconds)
       ->range(1, 60'000);
-  command->add_option("--queries-max", arguments->queries_max, "look-ups in progress at a time (default 1000)")
+  command->add_option("--queries-max", arguments->queries_max, "maximum concurrent queries (default 1000)")
       ->range(1, 1'000'000);
-  command->add_option("--connections-max", arguments->connections_max, "concurrent TCP connections (default 100)")
+  command
+      ->add_option("--connections-max", arguments->connections_max, "maximum concurrent TCP connections (default 100)")
       ->range(0, 100'000);
   command->add_option("--idle", arguments->idle_ms, "idle time after which a TCP connection is closed (default 10s)")
       ->unit(settings::kMilliseconds)

@@ -43,7 +43,7 @@ DnsCommand::DnsCommand(CellRun& run, frontend::dns::ServerOptions options, proce
   process.on_metrics([this] { return metrics(); });
   if (options_.responder.zones.empty()) process.on_readiness(nullptr);  // it needs no cell
   for (const env::Address& address : server_->addresses()) {
-    log::info("dns", "answers on UDP and TCP", {{"address", env::to_string(address)}});
+    log::info("dns", "listening on UDP and TCP", {{"address", env::to_string(address)}});
   }
   check_zones();
   schedule_figures();
@@ -64,8 +64,8 @@ void DnsCommand::on_zone(const Zone& zone, const Outcome& opened) {
   const std::string name = zone.apex.text();
   if (opened) {
     run_.service().close(opened->handle, nullptr);
-    if (opened->stat.directory) return log::info("dns", "serves a zone", {{"zone", name}, {"path", zone.path}});
-    return log::warning("dns", "the node of a zone is no directory: there are no names below it",
+    if (opened->stat.directory) return log::info("dns", "serving a zone", {{"zone", name}, {"path", zone.path}});
+    return log::warning("dns", "the zone's node is not a directory, so the zone has no names below it",
                         {{"zone", name}, {"path", zone.path}});
   }
   log::warning("dns", "cannot read the directory of a zone",
@@ -79,7 +79,7 @@ std::vector<process::Metric> DnsCommand::metrics() const {
   const ServerFigures& figures = server_->figures();
   return {process::counter("dns_queries", figures.udp_queries + figures.tcp_queries, "Queries over UDP and TCP"),
           process::counter("dns_failures", figures.failed, "Queries that were answered with SERVFAIL"),
-          process::gauge("dns_queries_in_progress", server_->under_way(), "Queries that wait for their answer")};
+          process::gauge("dns_queries_in_progress", server_->under_way(), "Queries in progress")};
 }
 
 void DnsCommand::stop() {
@@ -101,7 +101,7 @@ void DnsCommand::schedule_figures() {
 void DnsCommand::tell_figures() {
   const ServerFigures& figures = server_->figures();
   const chubby::Figures& client = run_.client().figures();
-  log::info("dns", "figures since the start",
+  log::info("dns", "statistics since startup",
             {{"udp", figures.udp_queries},
              {"tcp", figures.tcp_queries},
              {"answered", figures.answered},

@@ -40,7 +40,7 @@ int join(JoinArguments arguments) {
   }
   if (!problems.has_errors() && configuration.cell.members.size() < 2) {
     problems.error({.file = arguments.zoo_cfg, .line = 0},
-                   "it names no servers of an ensemble: server.N=host:port:port");
+                   "the file lists no ensemble servers: add lines of the form server.N=host:port:port");
   }
   ensemble::MemberSettings settings;
   std::shared_ptr<const ServerLogins> logins;
@@ -62,13 +62,13 @@ int join(JoinArguments arguments) {
 
 void declare_migrate_join(CommandLine* command) {
   auto* arguments = command->make<JoinArguments>();
-  command->add_option("--zoo-cfg", arguments->zoo_cfg, "ZooKeeper's configuration of this server")
+  command->add_option("--zoo-cfg", arguments->zoo_cfg, "this server's ZooKeeper configuration file")
       ->value_name("FILE")
       ->required();
   add_process_options(command, &arguments->process);
   command->footer =
-      "It stops at SIGINT or SIGTERM. Exit codes: 0 stopped; 1 could not start; 2 the configuration is refused; 3 the "
-      "disk failed.";
+      "Runs until SIGINT or SIGTERM. Exit codes: 0 stopped; 1 could not start; 2 invalid configuration; 3 the disk "
+      "failed.";
   command->example = "--zoo-cfg /etc/zookeeper/conf/zoo.cfg";
   command->run = [=] { return join(*arguments); };
 }

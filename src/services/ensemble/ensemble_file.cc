@@ -16,8 +16,8 @@ struct Refused {
   std::string_view reason;
 };
 constexpr Refused kRefused[] = {
-    {"localSessionsEnabled", "this server has global sessions only"},
-    {"client.portUnification", "this server serves clients without TLS"},
+    {"localSessionsEnabled", "this server supports only global sessions"},
+    {"client.portUnification", "TLS for clients is not supported in a ZooKeeper ensemble"},
 };
 
 std::string_view without_prefix(std::string_view key) {
@@ -57,7 +57,7 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
   const settings::MemberSetting& self = configuration.self();
   const server::ReplicaSettings& replica = configuration.replica;
   for (const settings::MemberSetting& member : configuration.cell.members) {
-    if (member.witness) problems->error(member.where, "an ensemble of ZooKeeper has no witnesses");
+    if (member.witness) problems->error(member.where, "a ZooKeeper ensemble cannot have witnesses");
   }
   const int64_t tick_ms = configuration.clients.options.tick_time_ms;
   ensemble::MemberSettings settings{.self = self.id,
@@ -86,10 +86,11 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
     if (key == "dynamicConfigFile") version = version_of(property.value);
     if (key == "extendedTypesEnabled") settings.evaluation.extended_types = on;
     if (key == "oraclePath") {
-      problems->error({file, property.line}, "oraclePath: this server asks no oracle who may go on alone");
+      problems->error({file, property.line}, "oraclePath: this server does not support a quorum oracle");
     }
     if (key == "secureClientPort") {
-      problems->error({file, property.line}, "secureClientPort: this server serves clients without TLS");
+      problems->error({file, property.line},
+                      "secureClientPort: TLS for clients is not supported in a ZooKeeper ensemble");
     }
     for (const Refused& refused : kRefused) {
       if (on && key == refused.key) {

@@ -60,7 +60,7 @@ os::PeerGuard::Refused EnsembleNetwork::log_refusal() {
     const Instant now = world_.clock.now();
     if (logged_ && now - *logged_ < kLogInterval) return;
     logged_ = now;
-    log::warning("ensemble", "no connection with another server",
+    log::warning("ensemble", "a connection with another server failed",
                  {{"address", to_string(other)}, {"reason", reason.message}});
   };
 }

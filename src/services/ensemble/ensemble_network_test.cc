@@ -125,11 +125,11 @@ TEST_F(EnsembleNetworkTest, ServersLogInBehindTheGreeting) {
   for (const Bytes& first : {Bytes(), greeting}) {
     EXPECT_EQ(say(*knows, *knows, first), first + kWord);
     EXPECT_THAT(say(*guesses, *knows, first), testing::HasSubstr("the password of user zk is wrong"));
-    EXPECT_THAT(say(world_->network(), *knows, first), testing::HasSubstr("it does not log in"));
+    EXPECT_THAT(say(world_->network(), *knows, first), testing::HasSubstr("did not try to authenticate"));
   }
   using namespace std::string_view_literals;
   const Bytes odd("\x5F\x24\x35\x01\x35\x01\xED\xCC\0\0\0\0\xFF\xFF\xFF\xFE"sv);
-  EXPECT_THAT(say(world_->network(), *knows, odd), testing::HasSubstr("wrong size"));
+  EXPECT_THAT(say(world_->network(), *knows, odd), testing::HasSubstr("invalid size"));
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ wire::zookeeper::Release find_ensemble_release(const server::Configuration& conf
     return wire::zookeeper::kDefaultRelease;
   }
   const std::string text = to_string(*found);
-  log::info("server", "behaves like the ensemble's release of ZooKeeper", {{"release", text}});
+  log::info("server", "emulating the ensemble's ZooKeeper release", {{"release", text}});
   if (configuration.self().voter && found != stored) {
     const auto written = write_whole(file, [&](FILE* out) { fmt::print(out, "{}\n", text); });
     if (!written) log::warning("server", "cannot store the ensemble's release", {{"reason", written.error().message}});

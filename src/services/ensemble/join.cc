@@ -27,7 +27,8 @@ void warn_if_root_writes_for_another(const std::string& directory) {
   struct stat status{};
   if (::geteuid() != 0 || ::stat(directory.c_str(), &status) != 0 || status.st_uid == 0) return;
   log::warning("server",
-               "runs as root: the owner of the data directory cannot read what is written. Run it as that user",
+               "running as root: the owner of the data directory will not be able to read new files. Run the server as "
+               "that user",
                {{"directory", directory}, {"owner", status.st_uid}});
 }
 

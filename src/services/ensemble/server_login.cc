@@ -60,11 +60,11 @@ class LoginStream final : public env::Stream, private env::StreamHandler {
     const size_t begin = connects_ ? 0 : greeting_size();
     if (held_.size() < begin + kHeadBytes) return;
     Reader in(BytesView(held_).substr(begin));
-    if (in.get<int64_t>() != kMagic) return refuse("it does not log in");
+    if (in.get<int64_t>() != kMagic) return refuse("the other server did not try to authenticate");
     const auto status = in.get<Status>();
     const auto size = Reader(in.rest()).get<int32_t>();  // -1: null
     if (size < -1 || size > static_cast<int32_t>(sasl::kResponseBytesMax))
-      return refuse("its message has a wrong size");
+      return refuse("the other server sent a message of invalid size");
     const std::string token(in.get<BytesView>());
     if (!in.ok()) return;  // more must come
     held_.erase(begin, held_.size() - begin - in.rest().size());
@@ -82,7 +82,8 @@ class LoginStream final : public env::Stream, private env::StreamHandler {
   }
   void answer(Status status, const std::string& token) {
     if (status == Status::done && !expected_.empty() && token == expected_) return go_on();
-    if (status != Status::goes_on || !expected_.empty()) return refuse("it does not take our user and password");
+    if (status != Status::goes_on || !expected_.empty())
+      return refuse("the other server rejected this server's user name and password");
     const auto proof = sasl::answer_digest_md5(token, nonce_, logins_->self);
     if (!proof) return refuse(proof.error().message);
     expected_ = proof->answer;
@@ -146,13 +147,13 @@ std::shared_ptr<const ServerLogins> read_server_logins(const std::string& users,
     problems->error({file, asked->line}, fmt::format("{}: {}", asked->key, reason));
   };
   ServerLogins logins;
-  if (users.empty()) return wrong("the file of the users has to be named: conclave.login.users=PATH"), nullptr;
+  if (users.empty()) return wrong("a users file is required: set conclave.login.users=PATH"), nullptr;
   for (auto& [into, service] : {std::pair(&logins.self, sasl::kAsServer), {&logins.others, sasl::kForServers}}) {
     auto read = server::read_users(users, service);
     if (!read) {
       wrong(read.error().message);
     } else if (read->size() == 0) {
-      wrong(fmt::format("{}: this server logs in to others by DIGEST-MD5 alone, and {} has Kerberos", users,
+      wrong(fmt::format("{}: only DIGEST-MD5 is supported for logins between servers, but {} uses Kerberos", users,
                         service.section));
     } else {
       *into = *std::move(read);

@@ -34,7 +34,7 @@ int start_gateway(GatewayArguments arguments) {
   if (any_port) program.listening.address.port = 0;
   if (const auto good = check(program.listening); !good) return refuse(good.error());
   if (env::is_every_address(program.groups_host) || env::parse_address(program.groups_host)) {
-    return refuse("--groups: one address of this machine, without a port: '" + program.groups_host + "'");
+    return refuse("--groups: expected one address of this machine, without a port: '" + program.groups_host + "'");
   }
   if (!cell_tls.authorities.empty()) program.cell_tls = {cell_tls.authorities, cell_tls.certificate, cell_tls.key};
   return exit_status(run_gateway(program));
@@ -46,7 +46,7 @@ void declare_gateway(CommandLine* command) {
   auto* arguments = command->make<GatewayArguments>();
   GatewayProgram& program = arguments->program;
   add_servers_option(command, &arguments->servers, "clients of the lock service", kServerPort);
-  command->add_option("--cell", program.cell, "refuse a cell with another name")->value_name("NAME");
+  command->add_option("--cell", program.cell, "expected cell name; other cells are refused")->value_name("NAME");
   add_tls_options(command, &arguments->cell_tls, "cell");
   command
       ->add_option("--listen", arguments->listen,
@@ -59,13 +59,12 @@ void declare_gateway(CommandLine* command) {
       ->alias("--tls-key")
       ->existing_file();
   command
-      ->add_option(
-          "--tls-client-ca", program.listening.client_ca,
-          "file with the authorities of client certificates, PEM; only clients with such a certificate are accepted")
+      ->add_option("--tls-client-ca", program.listening.client_ca,
+                   "require client certificates signed by these CAs, PEM")
       ->existing_file();
   command->add_flag("--insecure", program.listening.insecure,
                     "allow plaintext on an address that other machines can reach");
-  command->add_option("--sessions", program.settings.sessions_max, "the most clients at a time (default 10000)")
+  command->add_option("--sessions", program.settings.sessions_max, "maximum concurrent client sessions (default 10000)")
       ->range(1, 100'000);
   command
       ->add_option("--client-timeout", program.settings.client_timeout,
@@ -78,13 +77,12 @@ void declare_gateway(CommandLine* command) {
       ->unit(settings::kMilliseconds)
       ->range(500, 600'000);
   command
-      ->add_option(
-          "--groups", program.groups_host,
-          "address of this machine at which the members of process groups reach the clients (default 127.0.0.1)")
+      ->add_option("--groups", program.groups_host,
+                   "local address for traffic between process group members (default 127.0.0.1)")
       ->value_name("HOST");
   add_process_options(command, &program.process);
   command->footer =
-      "docs/develop/gateway.md is the manual. Exit codes: 0 stopped by a signal; 1 could not start; 2 bad arguments.";
+      "See docs/develop/gateway.md. Exit codes: 0 stopped by a signal; 1 could not start; 2 bad arguments.";
   command->example = "--servers 10.0.0.1,10.0.0.2,10.0.0.3";
   command->run = [=] { return start_gateway(*arguments); };
 }

@@ -71,11 +71,10 @@ grpc_ssl_certificate_config_reload_status FileCredentials::fetch(void* self,
   const auto texts = files.read();
   const auto good = texts ? files.check(*texts) : std::unexpected(texts.error());
   if (!texts || (!good && !first)) {
-    log::error("gateway", "files have changed and cannot be used: programs are shown the certificate from before",
-               {{"reason", good.error().message}});
+    log::error("gateway", "cannot load the new certificates; keeping the old ones", {{"reason", good.error().message}});
     return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_FAIL;
   }
-  if (!first) log::info("gateway", "files have changed: new connections go by them");
+  if (!first) log::info("gateway", "reloaded the certificates; new connections use them");
   const grpc_ssl_pem_key_cert_pair pair{.private_key = texts->key.c_str(), .cert_chain = texts->certificate.c_str()};
   *config = grpc_ssl_server_certificate_config_create(texts->client_ca.empty() ? nullptr : texts->client_ca.c_str(),
                                                       &pair, 1);

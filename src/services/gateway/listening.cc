@@ -16,12 +16,12 @@ bool is_loopback(const std::string& host) {
 Result<> check(const Listening& listening) {
   const bool tls = !listening.certificate.empty();
   const auto refuse = [](std::string why) { return fail(ErrorKind::invalid_argument, std::move(why)); };
-  if (tls != !listening.key.empty()) return refuse("--listen-cert and --listen-key go together");
+  if (tls != !listening.key.empty()) return refuse("--listen-cert and --listen-key must be given together");
   if (!tls && !listening.client_ca.empty()) return refuse("--tls-client-ca needs --listen-cert and --listen-key");
-  if (tls && listening.insecure) return refuse("--insecure and --listen-cert exclude each other");
+  if (tls && listening.insecure) return refuse("--insecure and --listen-cert cannot be used together");
   if (tls || listening.insecure || is_loopback(listening.address.host)) return {};
   return refuse(
-      fmt::format("{} can be reached from other machines, and passwords and contents would pass in the clear: give "
+      fmt::format("{} can be reached from other machines, and passwords and data would be sent unencrypted: give "
                   "--listen-cert and --listen-key, or --insecure if the network is trusted",
                   env::to_string(listening.address)));
 }

@@ -21,8 +21,9 @@ struct MirrorArguments {
 
 int start(const MirrorArguments& arguments) {
   mirror::Options options = arguments.options;
-  if (arguments.source.servers.empty()) return refuse("--from names the source; see conclave mirror --help");
-  if (options.path.empty()) return refuse("--path names the subtree to copy, such as /global");
+  if (arguments.source.servers.empty())
+    return refuse("--from is required: give the source's addresses; see conclave mirror --help");
+  if (options.path.empty()) return refuse("--path is required: give the subtree to copy, such as /global");
   if (options.into.empty()) options.into = options.path;
   for (std::string* path : {&options.path, &options.into}) {
     if (auto good = check_path(path); !good) return refuse(good.error());
@@ -45,7 +46,7 @@ int start(const MirrorArguments& arguments) {
 template <class Run>
 int ask_target(CommandLine* mirror, const MirrorArguments& arguments, Run run) {
   if (mirror->given("--from") || mirror->given("--path") || mirror->given("--into")) {
-    return refuse("status and accept ask the target alone, and take no --from, --path or --into");
+    return refuse("status and accept contact only the target, and take no --from, --path or --into");
   }
   std::string copy = arguments.copy;
   if (auto good = copy.empty() ? Result<>() : check_path(&copy); !good) return refuse(good.error());
@@ -56,15 +57,16 @@ int ask_target(CommandLine* mirror, const MirrorArguments& arguments, Run run) {
 void add_source_options(CommandLine* command, SubtreeArguments* source) {
   command->add_option("--from", source->servers, "addresses of the source's replicas (port 2181 if omitted)")
       ->value_name("HOST[:PORT],...");
-  command->add_option("--from-auth", source->auth, "credentials at the source; may be repeated")
+  command->add_option("--from-auth", source->auth, "credentials for the source; may be repeated")
       ->value_name("SCHEME:CREDENTIALS")
       ->environment("CONCLAVE_FROM_AUTH");
-  Option* authorities = command->add_option("--from-tls-ca", source->tls.authorities,
-                                            "use TLS to the source, and trust these authorities");
-  Option* certificate = command->add_option("--from-tls-cert", source->tls.certificate, "our certificate there");
+  Option* authorities =
+      command->add_option("--from-tls-ca", source->tls.authorities, "use TLS to the source, trusting these CAs");
+  Option* certificate =
+      command->add_option("--from-tls-cert", source->tls.certificate, "client certificate for the source");
   authorities->value_name("FILE");
   certificate->value_name("FILE")->needs(authorities);
-  command->add_option("--from-tls-key", source->tls.key, "its private key, if it is in another file")
+  command->add_option("--from-tls-key", source->tls.key, "private key for --from-tls-cert, if stored separately")
       ->value_name("FILE")
       ->needs(certificate);
 }
@@ -73,39 +75,35 @@ void add_source_options(CommandLine* command, SubtreeArguments* source) {
 
 void declare_mirror(CommandLine* command) {
   command->footer =
-      "--servers, --auth, --tls-ca and --client-* are for the target. docs/addons/mirrors.md explains the rest. Exit "
-      "codes: 0 "
-      "done, or all "
-      "mirrors follow; 1 not all do, or nothing was accepted; 2 bad arguments, or a cell refuses them; 3 the target "
-      "did "
-      "not answer.";
+      "--servers, --auth, --tls-ca and --client-* are for the target. See docs/addons/mirrors.md. Exit codes: 0 done, "
+      "or all mirrors are following; 1 a mirror is not following, or accept failed; 2 bad arguments, or a cell refuses "
+      "them; 3 the target did not answer.";
   auto* arguments = command->make<MirrorArguments>();
   mirror::Options& options = arguments->options;
   add_source_options(command, &arguments->source);
-  command->add_option("--path", options.path, "subtree of the source")->value_name("PATH");
-  command->add_option("--into", options.into, "place of its copy (default: the same path)")->value_name("PATH");
-  command->add_option("--except", options.left_out, "leave out this subtree of the source; may be repeated")
-      ->value_name("PATH");
+  command->add_option("--path", options.path, "source subtree to copy")->value_name("PATH");
+  command->add_option("--into", options.into, "destination path (default: the same path)")->value_name("PATH");
+  command->add_option("--except", options.left_out, "exclude this source subtree; may be repeated")->value_name("PATH");
   command
       ->add_option("--max-deleted", options.deleted_percent_max,
-                   "ask an operator if more of the nodes are gone after an outage (default 10)")
+                   "percentage of nodes that resynchronization may delete without confirmation (default 10)")
       ->value_name("PERCENT")
       ->range(0, 100);
   command
       ->add_option("--request-bytes", options.request_bytes_max,
-                   "longest request that the target accepts (default 1048575)")
+                   "largest request that the target accepts (default 1048575)")
       ->unit(settings::kBytes)
       ->range(1024, 1 << 30);
   add_subtree_arguments(command, &arguments->target);
   add_process_options(command, &arguments->process);
 
   // Options of the target may stand before or after the name of these two.
-  CommandLine* status = command->add_subcommand("status", "show the mirrors of a target, and why one does not follow");
-  status->add_option("path", arguments->copy, "of one copy (default: all)")->value_name("PATH");
+  CommandLine* status = command->add_subcommand("status", "show the state of the mirrors in a target cell");
+  status->add_option("path", arguments->copy, "destination path of one mirror (default: all)")->value_name("PATH");
   add_json_option(status, &arguments->json);
   add_subtree_arguments(status, &arguments->target);
-  CommandLine* accept = command->add_subcommand("accept", "let a held mirror make the copy like the source");
-  accept->add_option("path", arguments->copy, "of the copy")->required()->value_name("PATH");
+  CommandLine* accept = command->add_subcommand("accept", "let a paused (held) mirror overwrite its copy");
+  accept->add_option("path", arguments->copy, "destination path of the mirror")->required()->value_name("PATH");
   add_subtree_arguments(accept, &arguments->target);
 
   add_json_option(accept);

@@ -17,11 +17,14 @@ Result<std::vector<ListedMirror>> read_mirrors(const SubtreeServers& target, con
   const auto tree = read_tree(target, {.subtrees = {std::string(mirror::kDirectory)}});
   if (!tree) return std::unexpected(tree.error());
   std::vector<ListedMirror> mirrors = list_mirrors(tree->nodes);
-  if (mirrors.empty()) return fail(ErrorKind::not_found, "this cell has no mirror; --servers names the target");
+  if (mirrors.empty())
+    return fail(ErrorKind::not_found, "this cell has no mirror; --servers must point to the target cell");
   std::string others;
   for (const ListedMirror& one : mirrors) others += " " + one.path;
   std::erase_if(mirrors, [&](const ListedMirror& one) { return !path.empty() && one.path != path; });
-  if (mirrors.empty()) return fail(ErrorKind::not_found, fmt::format("{} is no copy; these are:{}", path, others));
+  if (mirrors.empty())
+    return fail(ErrorKind::not_found,
+                fmt::format("{} is not the destination of a mirror; the destinations are:{}", path, others));
   return mirrors;
 }
 
@@ -72,7 +75,9 @@ int accept_mirror(SubtreeServers target, const std::string& path) {
   if (!mirrors) return refuse(mirrors.error().message, exit_code_of(mirrors.error()));
   const ListedMirror& held = mirrors->front();
   if (held.state() != "held") {
-    return refuse(fmt::format("the mirror into {} is not held, but {}", path, held.state()), kMirrorFailed);
+    return refuse(fmt::format("the mirror into {} is not held, so there is nothing to accept; its state is {}", path,
+                              held.state()),
+                  kMirrorFailed);
   }
   const auto session = SubtreeSession::open(target);
   if (!session) return refuse(session.error().message, exit_code_of(session.error()));
@@ -85,7 +90,7 @@ int accept_mirror(SubtreeServers target, const std::string& path) {
     return refuse(is_refused ? "give the mirror's credentials with --auth" : to_string(made.error()), kMirrorFailed);
   }
   if (!await_release(**session, path)) {
-    return refuse("the mirror has not gone on; see its log, and conclave mirror status", kMirrorFailed);
+    return refuse("the mirror has not resumed; see its log, and conclave mirror status", kMirrorFailed);
   }
   print_note("accepted: {}\n", held.record.trouble.reason);
   print_json_result(JsonObject().text("path", path).text("accepted", held.record.trouble.reason));

@@ -59,8 +59,8 @@ Result<> check_bitnami(const Environment& environment) {
        {"ZOO_ENABLE_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_QUORUM_ENABLE"}) {
     if (!says_yes(variable_or(environment, name))) continue;
     return fail(ErrorKind::unsupported,
-                fmt::format("{} is on: an ensemble with logins or TLS is not taken over pod by pod; go back (kubectl "
-                            "rollout undo), and move it by its files",
+                fmt::format("{} is on: an ensemble with authentication or TLS cannot be taken over pod by pod; roll "
+                            "back (kubectl rollout undo), and migrate by importing its data files",
                             name));
   }
   return {};
@@ -77,7 +77,8 @@ Result<std::string> bitnami_zoo_cfg(const Environment& environment, const std::s
   const std::vector<std::string> servers = words_in(variable_or(environment, "ZOO_SERVERS"), ";, \n");
   if (servers.size() < 2) {
     return fail(ErrorKind::invalid_argument,
-                "ZOO_SERVERS names no ensemble: a single server is moved by its files (conclave migrate import)");
+                "ZOO_SERVERS lists fewer than two servers: migrate a single server by importing its data files "
+                "(conclave migrate import)");
   }
   for (size_t i = 0; i < servers.size(); ++i) {
     const size_t mark = servers[i].rfind("::");

@@ -81,7 +81,8 @@ Result<PodRun> read_run(const PodArguments& arguments) {
     run.set = *std::move(set);
     if (run.set->api().host.contains(':')) run.pod.every_interface = "::";
   } else if (*ordinal >= run.replicas) {
-    return wrong(fmt::format("{} is not one of {} pods, which count from 0", arguments.name, run.replicas));
+    return wrong(fmt::format("the ordinal of {} is too high for {} pods, which are numbered from 0", arguments.name,
+                             run.replicas));
   }
   auto password = read_password_file(arguments.password_file);
   if (!password) return std::unexpected(password.error());
@@ -115,35 +116,39 @@ int take_over(const PodArguments& arguments) {
 
 void add_run_directory(CommandLine* command, PodArguments* arguments) {
   command
-      ->add_option("--run-directory", arguments->run.run_directory, "for the pod's own files (default /run/conclave)")
+      ->add_option("--run-directory", arguments->run.run_directory,
+                   "directory for runtime files (default /run/conclave)")
       ->value_name("DIR");
 }
 
 void add_run(CommandLine* pod) {
   CommandLine* command = pod->add_subcommand("run", "run this pod's replica, and keep it a member of the cell");
   auto* a = command->make<PodArguments>();
-  command->add_option("--hosts", a->run.pod.hosts, "host of every pod, with {} for its ordinal")
+  command->add_option("--hosts", a->run.pod.hosts, "pod host name pattern, with {} for the ordinal")
       ->value_name("PATTERN")
       ->required();
   command->add_option("--password-file", a->password_file, "file with the password of the super user")
       ->value_name("FILE")
       ->required();
-  command->add_option("--stateful-set", a->stateful_set, "ask Kubernetes for its size")->value_name("NAME");
-  command->add_option("--replicas", a->run.replicas, "number of pods, without Kubernetes")->range(1, kPodsMax);
-  command->add_option("--voters", a->run.pod.voters, "so many pods vote, the others observe (default 0: all vote)")
-      ->range(0, kPodsMax);
-  command->add_option("--name", a->name, "of this pod, with its ordinal at the end (default: the host name)")
+  command->add_option("--stateful-set", a->stateful_set, "StatefulSet that determines the number of pods")
       ->value_name("NAME");
-  command->add_option("--config,-c", a->run.settings.file, "further settings, in TOML")->value_name("FILE");
+  command->add_option("--replicas", a->run.replicas, "number of pods, without Kubernetes")->range(1, kPodsMax);
+  command
+      ->add_option("--voters", a->run.pod.voters, "number of voting pods; others are observers (default 0: all vote)")
+      ->range(0, kPodsMax);
+  command->add_option("--name", a->name, "pod name, ending in its ordinal (default: the host name)")
+      ->value_name("NAME");
+  command->add_option("--config,-c", a->run.settings.file, "TOML file with additional settings")->value_name("FILE");
   command->add_option("--cell", a->run.settings.cell, "name of the cell (default conclave)")->value_name("NAME");
-  command->add_option("--incarnation", a->run.settings.incarnation, "of a cell that was restored")->value_name("HEX");
+  command->add_option("--incarnation", a->run.settings.incarnation, "incarnation id of a restored cell")
+      ->value_name("HEX");
   command->add_option("--data", a->run.settings.data_directory, "data directory (default /var/lib/conclave/data)")
       ->value_name("DIR");
-  command->add_flag("--own-address-only", a->run.pod.own_address_only, "listen at this pod's host, not everywhere");
-  command->add_option("--stop-timeout", a->stop_timeout, "longest wait for the cell on SIGTERM (default 45s)")
+  command->add_flag("--own-address-only", a->run.pod.own_address_only, "listen only on this pod's own address");
+  command->add_option("--stop-timeout", a->stop_timeout, "maximum wait for a safe shutdown after SIGTERM (default 45s)")
       ->unit(settings::kSeconds)
       ->range(0, 86'400);
-  command->add_option("--service-account", a->account, "its token, ca.crt and namespace (default: as mounted)")
+  command->add_option("--service-account", a->account, "service account directory (default: as mounted by Kubernetes)")
       ->value_name("DIR");
   add_run_directory(command, a);
   add_tls_options(command, &a->tls);
@@ -161,11 +166,11 @@ void add_run(CommandLine* pod) {
 void add_probe(CommandLine* pod, const char* name, const char* what, Probe probe) {
   CommandLine* command = pod->add_subcommand(name, what);
   auto* a = command->make<PodArguments>();
-  command->add_option("--http", a->http, "of a server that runs without `pod run` (default 127.0.0.1:8080)")
+  command->add_option("--http", a->http, "HTTP address of a server started without `pod run` (default 127.0.0.1:8080)")
       ->value_name("HOST[:PORT]");
   add_run_directory(command, a);
   add_json_option(command);
-  command->footer = "Exit codes: 0 yes; 1 no; 2 bad arguments.";
+  command->footer = "Exit codes: 0 probe passed; 1 probe failed; 2 bad arguments.";
   command->run = [=] {
     constexpr uint16_t kHttpPort = 8080;
     const auto http = one_address("--http", a->http, kHttpPort);
@@ -178,12 +183,12 @@ void add_probe(CommandLine* pod, const char* name, const char* what, Probe probe
 void declare_pod(CommandLine* pod) {
   pod->footer = "docs/operate/containers.md describes the image and the chart that use these commands.";
   add_run(pod);
-  add_probe(pod, "ready", "is the replica here a member that is in step and serves?", Probe::ready);
-  add_probe(pod, "alive", "does the server here work?", Probe::alive);
+  add_probe(pod, "ready", "readiness probe: check that the replica is a caught-up, serving member", Probe::ready);
+  add_probe(pod, "alive", "liveness probe: check that the server works", Probe::alive);
 
-  CommandLine* command = pod->add_subcommand("take-over", "run in the place of a ZooKeeper server of Bitnami's chart");
+  CommandLine* command = pod->add_subcommand("take-over", "replace a ZooKeeper server deployed by Bitnami's chart");
   auto* a = command->make<PodArguments>();
-  command->add_option("--zookeeper-data", a->zookeeper_data, "its dataDir (default /bitnami/zookeeper/data)")
+  command->add_option("--zookeeper-data", a->zookeeper_data, "ZooKeeper's dataDir (default /bitnami/zookeeper/data)")
       ->value_name("DIR");
   add_run_directory(command, a);
   command->footer = "Reads the variables ZOO_* and JVMFLAGS. Exit codes: those of conclave migrate join.";

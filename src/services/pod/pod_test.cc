@@ -108,13 +108,14 @@ TEST(PodSteps, APodStaysWhileTheCellNeedsIt) {
   EXPECT_THAT(reason_to_stay(pod(2), view(3, 1)), HasSubstr("still a member"));
   EXPECT_EQ(reason_to_stay(pod(2), view(1, 1)), "");
   EXPECT_EQ(reason_to_stay(pod(1), view(2, 2)), "") << "two never have a vote to spare";
-  EXPECT_THAT(reason_to_stay(pod(1), view(2, 3)), HasSubstr("no majority")) << "the third one is on its way";
+  EXPECT_THAT(reason_to_stay(pod(1), view(2, 3)), HasSubstr("would not form a majority"))
+      << "the third one is on its way";
   PodView seen = view(3, 3);
   seen.changing = true;
-  EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("being changed"));
+  EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("membership change is in progress"));
   seen.changing = false;
   seen.other_voters_up = 1;
-  EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("no majority"));
+  EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("would not form a majority"));
   seen.lost_disk = true;
   EXPECT_EQ(reason_to_stay(pod(2), seen), "");
 }

@@ -96,7 +96,7 @@ class Supervisor {
         begin_to_stop();
       }
       if (!told && (may_stop_ || (deadline && now >= *deadline))) {
-        if (!may_stop_) log::warning("pod", "stops without waiting any longer");
+        if (!may_stop_) log::warning("pod", "stopping without waiting any longer for a safe shutdown");
         told = true;
         ::kill(server_, SIGTERM);
       }
@@ -116,7 +116,7 @@ class Supervisor {
     int status = 0;
     for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
       if (child != server_) continue;
-      if (WIFSIGNALED(status)) log::error("pod", "the server was ended by a signal", {{"signal", WTERMSIG(status)}});
+      if (WIFSIGNALED(status)) log::error("pod", "the server was killed by a signal", {{"signal", WTERMSIG(status)}});
       ::_exit(WIFSIGNALED(status) ? kBySignal + WTERMSIG(status) : WEXITSTATUS(status));
     }
   }
@@ -125,7 +125,7 @@ class Supervisor {
     for (;;) {
       const Steward::Next next = steward_.attend();
       if (next == Steward::Next::restart) {
-        log::info("pod", "the StatefulSet was scaled before its cell was founded: the pod starts again");
+        log::info("pod", "the StatefulSet was scaled before the cell was bootstrapped; restarting the pod");
         break;
       }
       std::unique_lock lock(mutex_);
@@ -162,7 +162,7 @@ int run_pod(PodRun run) {
   ::dup2(STDOUT_FILENO, STDERR_FILENO);
   if (const auto opened = process.open_log(); !opened) return exit_status(opened);
   PodState state(run.run_directory, config->http);
-  state.wait_for("it is starting");
+  state.wait_for("the pod is starting");
   auto beginning = decide_beginning(run);
   for (; !beginning; beginning = decide_beginning(run)) {
     state.wait_for(beginning.error().message);

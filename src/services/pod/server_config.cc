@@ -99,7 +99,7 @@ struct PartialConfiguration {
 }  // namespace
 
 Result<PodConfig> configure_pod(const Pod& pod, const PodSettings& given) {
-  constexpr std::string_view kOwn = "is set by `conclave pod run`: leave it out";
+  constexpr std::string_view kOwn = "is set by `conclave pod run`: remove it from the file";
   PartialConfiguration users(given.file, given.text);
   Values values = fixed_values(pod, given);
   for (const auto& [name, value] : values) {

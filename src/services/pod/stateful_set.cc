@@ -19,7 +19,7 @@ constexpr Duration kApiPatience = Duration::seconds(3);
 Result<Json> object_in(std::string_view text, const char* kind) {
   Json object = Json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (object.is_object() && object["kind"] == kind) return object;
-  return fail(ErrorKind::corrupt, fmt::format("the API of Kubernetes has answered with no {}", kind));
+  return fail(ErrorKind::corrupt, fmt::format("the Kubernetes API did not return a {}", kind));
 }
 
 // Null if it is not there: the API leaves out what is 0 or empty.
@@ -48,7 +48,7 @@ Result<StatefulSetSize> size_in(std::string_view scale) {
     const Json value = field_of(*object, part, "replicas");
     if (value.is_null()) continue;
     if (!value.is_number_unsigned() || value.get<uint64_t>() > uint64_t{kPodsMax}) {
-      return fail(ErrorKind::limit, fmt::format("the StatefulSet does not have 0 to {} replicas", kPodsMax));
+      return fail(ErrorKind::limit, fmt::format("the StatefulSet must have 0 to {} replicas", kPodsMax));
     }
     *count = value.get<int64_t>();
   }

@@ -65,22 +65,26 @@ PodStep next_step(const Pod& pod, const PodView& view) {
   }
   const ServerLine* const self = listed_self(pod, view);
   if (self == nullptr) {
-    if (view.replicas.value_or(0) == 0) return wait_for("it is not a member, and is not known to be wanted as one");
-    return take_role(pod, /*observer=*/true, "this pod is an observer now", "it is being added to the members");
+    if (view.replicas.value_or(0) == 0)
+      return wait_for("the pod is not a member, and the StatefulSet's size is unknown or 0");
+    return take_role(pod, /*observer=*/true, "this pod is an observer now", "the pod is being added to the cell");
   }
   if (pod.ordinal_of(*self) != pod.ordinal) {
-    return wait_for("the cell has another host under its number: " + wire::zookeeper::format_server_line(*self));
+    return wait_for("another host has this pod's replica id in the cell: " +
+                    wire::zookeeper::format_server_line(*self));
   }
-  if (!view.serves || !view.knows_members || !view.in_step) return wait_for("it is catching up with the master");
+  if (!view.serves || !view.knows_members || !view.in_step)
+    return wait_for("the replica is catching up with the master");
   if (view.lost_disk) {
-    return {.change = MemberStep{.joining = {}, .leaving = {pod.id()}, .done = "the lost volume is no member any more"},
-            .waits_for = "its volume was lost, and it is being added again"};
+    return {
+        .change = MemberStep{.joining = {}, .leaving = {pod.id()}, .done = "removed the member whose volume was lost"},
+        .waits_for = "the pod's volume was lost, and the pod is being added to the cell again"};
   }
   if (self->observer && pod.votes(pod.ordinal)) {
-    return take_role(pod, /*observer=*/false, "this pod votes now", "it is being made a voter");
+    return take_role(pod, /*observer=*/false, "this pod is a voter now", "the pod is being promoted to voter");
   }
   if (!self->observer && !pod.votes(pod.ordinal)) {
-    return take_role(pod, /*observer=*/true, "this pod is an observer now", "it is being made an observer");
+    return take_role(pod, /*observer=*/true, "this pod is an observer now", "the pod is being demoted to observer");
   }
   return {.change = view.leads ? step_of_master(pod, view) : std::nullopt, .waits_for = {}};
 }
@@ -88,14 +92,15 @@ PodStep next_step(const Pod& pod, const PodView& view) {
 std::string reason_to_stay(const Pod& pod, const PodView& view) {
   const ServerLine* const self = listed_self(pod, view);
   if (self == nullptr || view.replicas.value_or(0) == 0) return {};
-  if (is_surplus(pod.ordinal, view)) return "it is still a member";
+  if (is_surplus(pod.ordinal, view)) return "the pod is still a member of the cell";
   if (self->observer || !view.serves || view.lost_disk) return {};
   const int64_t voters = std::ranges::count(view.members.servers, false, &ServerLine::observer);
-  if (view.changing) return "the members are being changed";
+  if (view.changing) return "a membership change is in progress";
   // A cell of three has two voters while one is being replaced.
   const int64_t voters_to_be = pod.voters == 0 ? *view.replicas : std::min(pod.voters, *view.replicas);
   const bool could_be_spared = std::max(voters, voters_to_be) > 2;
-  return could_be_spared && view.other_voters_up <= voters / 2 ? "the other voters that are up are no majority" : "";
+  return could_be_spared && view.other_voters_up <= voters / 2 ? "the other running voters would not form a majority"
+                                                               : "";
 }
 
 }  // namespace conclave::cli

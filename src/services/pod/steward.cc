@@ -41,7 +41,7 @@ void Steward::warn_once(std::string_view what, const std::string& reason) {
 std::optional<int64_t> Steward::wanted_replicas() {
   if (!options_.set) return std::nullopt;
   const auto size = options_.set->size();
-  if (!size) warn_once("does not know the size of its StatefulSet", size.error().message);
+  if (!size) warn_once("cannot read the size of the StatefulSet", size.error().message);
   return size ? std::optional(size->wanted) : std::nullopt;
 }
 
@@ -76,7 +76,7 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
   }
   if (way.servers.empty()) {
     return fail(ErrorKind::unavailable,
-                "no pod serves; its own server: " + first->replicas[static_cast<size_t>(pod.ordinal)].problem);
+                "no pod is serving; this pod's server: " + first->replicas[static_cast<size_t>(pod.ordinal)].problem);
   }
 
   // The members first: what the servers say afterwards is of this membership or a later one, and a change that is
@@ -144,13 +144,13 @@ void Steward::take(const MemberStep& step, const Sight& sight) {
     own.servers = {address_of(options_.pod.ordinal)};
     changed = take_at(own);
   }
-  if (!changed) warn_once("the members were not changed; it tries again", changed.error().message);
+  if (!changed) warn_once("the membership change failed; retrying", changed.error().message);
 }
 
 void Steward::record_founding() {
   if (!options_.set || recorded_) return;
   const auto done = options_.set->record_founded();
-  if (!done) warn_once("cannot record that the cell is founded", done.error().message);
+  if (!done) warn_once("cannot record that the cell is bootstrapped", done.error().message);
   recorded_ = done.has_value();
 }
 
@@ -174,7 +174,7 @@ Steward::Next Steward::attend() {
   if (!options_.set) view.replicas = kPodsMax;
   PodStep step = next_step(options_.pod, view);
   if (step.waits_for.empty() && options_.set && options_.may_found && !recorded_) {
-    step.waits_for = "it is not recorded yet that the cell is founded";
+    step.waits_for = "the cell is not yet recorded as bootstrapped";
   }
   if (!was_ready_) state_.wait_for(step.waits_for);
   was_ready_ = was_ready_ || step.waits_for.empty();
@@ -195,7 +195,7 @@ bool Steward::may_stop() {
   if (!sight && !leaves && now - *last_seen_ > kElectionPatience) return true;
   const std::string reason = sight ? reason_to_stay(options_.pod, sight->view) : sight.error().message;
   if (reason.empty()) return true;
-  warn_once("does not stop yet", reason);
+  warn_once("delaying shutdown", reason);
   if (!sight || !leaves) return false;
   if (const PodStep step = next_step(options_.pod, sight->view); step.change) take(*step.change, *sight);
   return false;

@@ -29,13 +29,12 @@ int run(ProxyArguments arguments) {
   if (!listen) return refuse("--listen: " + listen.error().message);
   for (const env::Address& address : *listen) {
     if (std::ranges::find(*replicas, address) == replicas->end()) continue;
-    return refuse(env::to_string(address) + " is in --listen and in --servers, which is to name the replicas");
+    return refuse(env::to_string(address) + " is in both --listen and --servers; --servers must list the replicas");
   }
   if (!program.cell_tls.authorities.empty() && program.tls.certificate.empty() && !arguments.insecure) {
     return refuse(
-        "the cell is reached by TLS, and clients would reach it in the clear through this proxy: give --listen-cert, "
-        "or "
-        "--insecure if their network is trusted");
+        "the connection to the cell uses TLS, but clients would connect to this proxy unencrypted: give --listen-cert, "
+        "or --insecure if their network is trusted");
   }
   program.settings.replicas = *std::move(replicas);
   program.settings.listen = *std::move(listen);
@@ -52,11 +51,13 @@ void declare_proxy(CommandLine* command) {
   command->add_option("--listen", arguments->listen, "addresses for clients, TCP and UDP (port 2190 if omitted)")
       ->value_name("HOST[:PORT],...")
       ->required();
-  command->add_option("--cell", program.settings.cell, "refuse a cell with another name")->value_name("NAME");
+  command->add_option("--cell", program.settings.cell, "expected cell name; other cells are refused")
+      ->value_name("NAME");
   add_tls_options(command, &program.cell_tls, "cell");
   add_listen_tls_options(command, &program.tls, &arguments->insecure);
   command
-      ->add_option("--connections-max", program.settings.connections_max, "the most clients at a time (default 100000)")
+      ->add_option("--connections-max", program.settings.connections_max,
+                   "maximum concurrent client connections (default 100000)")
       ->range(1, 1'000'000);
   command->add_option("--cache-size", arguments->cache_mib, "memory for cached nodes (default 256MiB)")
       ->alias("--cache-mib")

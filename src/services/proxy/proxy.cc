@@ -43,7 +43,7 @@ std::vector<process::Metric> metrics_of(const proxy::Proxy& proxy) {
           process::gauge("proxy_cache_bytes", proxy.cache_bytes(), "Bytes in the shared cache"),
           process::counter("proxy_calls_relayed", figures.calls_relayed, "Calls passed on to the master"),
           process::counter("proxy_cache_hits", figures.cache_hits, "Calls answered from the cache"),
-          process::counter("proxy_clients_refused", figures.turned_away, "Clients that were turned away")};
+          process::counter("proxy_clients_refused", figures.turned_away, "Clients that the proxy refused")};
 }
 
 }  // namespace

@@ -39,13 +39,15 @@ Result<RelayProgram> relay_program(GrpcArguments arguments) {
     return own.port == server->port && (own.host == server->host || is_here);
   };
   if (std::ranges::any_of(*listen, is_server)) {
-    return refuse(fmt::format("--server {} is where this command listens; give the replica's etcd.port, another port",
-                              to_string(*server)));
+    return refuse(
+        fmt::format("--server {} is this command's own listen address; give the replica's etcd.port, which must be a "
+                    "different port",
+                    to_string(*server)));
   }
   RelayProgram& program = arguments.program;
   if (!program.server_tls.authorities.empty() && program.tls.certificate.empty() && !arguments.insecure) {
     return refuse(
-        "the server is reached by TLS, and clients would reach it in the clear: give --listen-cert, or "
+        "the connection to the server uses TLS, but clients would connect unencrypted: give --listen-cert, or "
         "--insecure if their network is trusted");
   }
   program.settings.server = *server;
@@ -59,7 +61,7 @@ Result<RelayProgram> relay_program(GrpcArguments arguments) {
 void declare_etcd_grpc(CommandLine* command) {
   auto* arguments = command->make<GrpcArguments>();
   RelayProgram& program = arguments->program;
-  command->add_option("--server", arguments->server, "the replica, with its etcd.port")
+  command->add_option("--server", arguments->server, "the replica's host and etcd.port")
       ->value_name("HOST:PORT")
       ->required();
   command->add_option("--listen", arguments->listen, "addresses for clients (default 127.0.0.1:2379)")
@@ -70,12 +72,11 @@ void declare_etcd_grpc(CommandLine* command) {
   add_listen_tls_options(command, &program.tls, &arguments->insecure);
   command
       ->add_option("--connections-max", program.settings.limits.connections_max,
-                   "the most clients at a time (default 9000)")
+                   "maximum concurrent client connections (default 9000)")
       ->range(1, 1'000'000);
   command
       ->add_option("--buffer-size", arguments->buffers_mib,
-                   "memory for messages on their way, above which the client with the most is dropped "
-                   "(default 1GiB)")
+                   "total buffer memory; when exceeded, the client using most is disconnected (default 1GiB)")
       ->alias("--buffers-mib")
       ->unit(settings::kMebibytes)
       ->range(8, 1 << 20);

@@ -28,7 +28,7 @@ Result<> run_relay(RelayProgram program) {
   if (auto started = process.start(); !started) return started;
   relay::Settings& settings = program.settings;
   os::make_room_for_clients("etcd", 2 * static_cast<int64_t>(settings.limits.connections_max),
-                            "--connections-max, twice");
+                            "--connections-max (each connection needs two file descriptors)");
   const auto to_server = network_to_servers(process, program.server_tls);
   if (!to_server) return std::unexpected(to_server.error());
   const auto for_clients = network_for_clients(process, program.tls, read_https);

@@ -101,7 +101,7 @@ int run_command(Arguments& arguments, const Prepare& prepare) {
   CellOptions session;
   if (const int code = cell_options(*arguments.cell, &session); code != 0) return code;
   Result<PeerOptions> peer = peer_options(arguments);
-  if (!arguments.node.starts_with('/')) peer = misused(arguments.node, "a node of the cell begins with /");
+  if (!arguments.node.starts_with('/')) peer = misused(arguments.node, "a path in the cell must begin with /");
   if (arguments.path.empty()) peer = misused("the local path", "it is empty");
   const Result<Start> start = peer ? prepare(*peer) : std::unexpected(peer.error());
   if (!start) return refuse(start.error());
@@ -113,15 +113,18 @@ int run_command(Arguments& arguments, const Prepare& prepare) {
 // Adds the options that all commands have, behind those of `command`.
 void finish_command(CommandLine* command, Arguments* arguments, Prepare prepare) {
   if (command->find("--listen") == nullptr) {
-    command->add_option("--listen", arguments->listen, "for other peers (default: all IPv4 addresses, a free port)")
+    command
+        ->add_option("--listen", arguments->listen,
+                     "address for peer connections (default: all IPv4 addresses, a free port)")
         ->value_name("ADDRESS[:PORT]");
   }
-  command->add_option("--site", arguments->site, "prefer peers of this site (default: of the same /24 network)")
+  command->add_option("--site", arguments->site, "prefer peers in this site (default: the same /24 network)")
       ->value_name("NAME");
-  command->add_option("--upload-limit", arguments->upload_limit, "such as 100Mbit or 10MB a second")
+  command->add_option("--upload-limit", arguments->upload_limit, "maximum upload per second, e.g. 100Mbit or 10MB")
       ->value_name("RATE");
   if (command->name != "put") {
-    command->add_option("--download-limit", arguments->download_limit, "such as 100Mbit or 10MB a second")
+    command
+        ->add_option("--download-limit", arguments->download_limit, "maximum download per second, e.g. 100Mbit or 10MB")
         ->value_name("RATE");
   }
   arguments->cell = add_cell_arguments(command);
@@ -138,7 +141,7 @@ void add_patience(CommandLine* command, Arguments* arguments) {
 
 void add_service_arguments(CommandLine* command, Arguments* arguments) {
   arguments->service = {.log_level = "error"};
-  command->add_option("directory", arguments->node, "of the releases, in the cell")->required()->value_name("NODE");
+  command->add_option("directory", arguments->node, "release directory in the cell")->required()->value_name("NODE");
   command->add_option("--into", arguments->path, "local directory for the contents")->required()->value_name("DIR");
 }
 
@@ -147,10 +150,13 @@ void add_put(CommandLine* swarm) {
   auto* arguments = command->make<Arguments>();
   auto* options = command->make<SwarmPutOptions>();
   auto* urls = command->make<std::vector<std::string>>();
-  command->add_option("file", arguments->path, "a file or a directory")->required()->value_name("FILE");
-  command->add_option("node", arguments->node, "for its manifest: /releases/web/4711")->required()->value_name("NODE");
-  command->add_option("--url", *urls, "of a copy on a web server; may be repeated")->value_name("URL");
-  command->add_option("--tracker", options->trackers, "for other BitTorrent clients (default: the present seeds)")
+  command->add_option("file", arguments->path, "file or directory to publish")->required()->value_name("FILE");
+  command->add_option("node", arguments->node, "manifest path, e.g. /releases/web/4711")
+      ->required()
+      ->value_name("NODE");
+  command->add_option("--url", *urls, "URL of a copy on a web server; may be repeated")->value_name("URL");
+  command
+      ->add_option("--tracker", options->trackers, "tracker for other BitTorrent clients (default: the current seeds)")
       ->value_name("URL");
   auto* no_upload = command->make<bool>();
   command->add_flag("--no-upload", *no_upload, "only write the manifest");
@@ -183,16 +189,17 @@ void add_put(CommandLine* swarm) {
 void add_get(CommandLine* swarm) {
   CommandLine* command = swarm->add_subcommand("get", "fetch one version");
   auto* arguments = command->make<Arguments>();
-  command->add_option("node", arguments->node, "its manifest: /releases/web/4711")->required()->value_name("NODE");
-  command->add_option("file", arguments->path, "its local name, or a directory to put it in")
+  command->add_option("node", arguments->node, "manifest path, e.g. /releases/web/4711")
       ->required()
-      ->value_name("FILE");
+      ->value_name("NODE");
+  command->add_option("file", arguments->path, "destination file or directory")->required()->value_name("FILE");
   add_patience(command, arguments);
   command->example = "/releases/web/4711 web.tar";
   finish_command(command, arguments, [=](const PeerOptions& peer) -> Result<Start> {
     const auto release = release_of(arguments->node);
     if (!release) return std::unexpected(release.error());
-    if (arguments->path == "-") return misused("-", "pieces come in any order, so it needs a file");
+    if (arguments->path == "-")
+      return misused("-", "cannot write to standard output, because pieces arrive in any order: give a file");
     const GetOptions options{
         .release = *release, .path = arguments->path, .patience = arguments->patience, .peer = peer};
     return [options](CellRun& run) { return start_get(run, options); };
@@ -200,20 +207,23 @@ void add_get(CommandLine* swarm) {
 }
 
 void add_seed(CommandLine* swarm) {
-  CommandLine* command = swarm->add_subcommand("seed", "hold and serve every version, and be a tracker for them");
+  CommandLine* command = swarm->add_subcommand("seed", "store and serve every version, and run a BitTorrent tracker");
   auto* arguments = command->make<Arguments>();
   auto* port = command->make<uint16_t>(uint16_t{6969});
   add_service_arguments(command, arguments);
   command
-      ->add_option("--listen", arguments->listen, "at which other machines reach this one (default port: a free one)")
+      ->add_option("--listen", arguments->listen, "address that other machines connect to (default port: a free one)")
       ->required()
       ->value_name("ADDRESS[:PORT]");
-  command->add_option("--tracker-port", *port, "at the same address")->value_name("PORT")->show_default();
+  command->add_option("--tracker-port", *port, "tracker port on the --listen address")
+      ->value_name("PORT")
+      ->show_default();
   command->example = "/releases/web --into /srv/seed --listen 10.0.1.1";
   finish_command(command, arguments, [=](const PeerOptions& peer) -> Result<Start> {
     if (env::is_every_address(peer.listen.host))
-      return misused("--listen", "a seed needs one address that others reach");
-    if (peer.listen.port == *port && *port != 0) return misused("--listen", "its port is for peers, not the tracker's");
+      return misused("--listen", "a seed needs a specific address that other machines can reach");
+    if (peer.listen.port == *port && *port != 0)
+      return misused("--listen", "the port for peers must differ from --tracker-port");
     const SeedOptions options{
         .directory = arguments->node, .into = arguments->path, .tracker_port = *port, .peer = peer};
     return [=](CellRun& run) { return start_seed(run, *arguments->process, options); };
@@ -222,14 +232,14 @@ void add_seed(CommandLine* swarm) {
 
 void add_follow(CommandLine* swarm) {
   CommandLine* command = swarm->add_subcommand(
-      "follow", "keep DIR/current at this machine's version; with `-- COMMAND...` run that after each switch");
+      "follow", "keep DIR/current at the version assigned to this machine; run `-- COMMAND...` after each switch");
   auto* arguments = command->make<Arguments>();
   auto* options = command->make<FollowOptions>();
   add_service_arguments(command, arguments);
   command->after_dashes = &options->command;
-  command->add_option("--name", options->machine, "of this machine in the registry (default: the host name)")
+  command->add_option("--name", options->machine, "this machine's name in the registry (default: the host name)")
       ->value_name("NAME");
-  command->add_option("--keep", options->keep, "former contents to keep")
+  command->add_option("--keep", options->keep, "number of previous versions to keep")
       ->value_name("N")
       ->range(0, 1000)
       ->show_default();

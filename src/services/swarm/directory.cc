@@ -76,14 +76,14 @@ class PosixFiles final : public rollout::LocalFiles {
   Result<> make_directories(const std::string& name) override {
     std::error_code error;
     fs::create_directories(path_of(name), error);
-    if (error) return cannot("make", path_of(name), error.value());
+    if (error) return cannot("create", path_of(name), error.value());
     return {};
   }
 
   Result<> write(const std::string& name, BytesView bytes) override {
     const std::string path = path_of(name);
     const os::Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, kFileMode));
-    if (!fd) return cannot("make", path);
+    if (!fd) return cannot("create", path);
     while (!bytes.empty()) {
       const ssize_t written = ::write(fd.get(), bytes.data(), bytes.size());
       if (written < 0 && errno != EINTR) return cannot("write", path);
@@ -95,7 +95,7 @@ class PosixFiles final : public rollout::LocalFiles {
 
   Result<> make_link(const std::string& name, const std::string& target) override {
     const std::string path = path_of(name);
-    if (symlink(target.c_str(), path.c_str()) != 0) return cannot("make", path);
+    if (symlink(target.c_str(), path.c_str()) != 0) return cannot("create", path);
     return {};
   }
 
@@ -148,7 +148,7 @@ Result<> sync_directory(const fs::path& directory) {
 Result<rollout::Holdings::Parts> open_directory(CellRun& run, const fs::path& directory, const PeerOptions& options) {
   std::error_code error;
   fs::create_directories(directory / "contents", error);
-  if (error) return cannot("make", directory / "contents", error.value());
+  if (error) return cannot("create", directory / "contents", error.value());
   fs::path absolute = fs::canonical(directory, error);
   os::Fd lock(::open(absolute.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!lock || access(absolute.c_str(), W_OK) != 0) return cannot("write to", directory);
@@ -157,7 +157,7 @@ Result<rollout::Holdings::Parts> open_directory(CellRun& run, const fs::path& di
   }
   const fs::path link = absolute / rollout::Store::kLinkName;
   if (const fs::file_status found = fs::symlink_status(link, error); fs::exists(found) && !fs::is_symlink(found)) {
-    return fail(ErrorKind::already_exists, link.string() + " is in the way: it is not a symbolic link");
+    return fail(ErrorKind::already_exists, link.string() + " already exists and is not a symbolic link");
   }
   return rollout::Holdings::Parts{.files = std::make_unique<PosixFiles>(std::move(absolute), std::move(lock)),
                                   .worker = std::make_shared<os::Worker>(run.world().loop(), "disk"),

@@ -28,7 +28,7 @@ Result<fs::path> destination_of(const fs::path& named, const Manifest& manifest)
   }
   const fs::file_status there = fs::symlink_status(path, error);
   if (fs::exists(there) && (is_inside || manifest.is_directory || !fs::is_regular_file(there))) {
-    return fail(ErrorKind::already_exists, path.string() + " exists, and is not replaced");
+    return fail(ErrorKind::already_exists, path.string() + " already exists and will not be overwritten");
   }
   return path;
 }
@@ -97,7 +97,8 @@ class GetCommand {
     return destination_.parent_path() / fmt::format(".{}.conclave-swarm", destination_.filename().string());
   }
   std::string what_stays() const {
-    return holdings_ ? fmt::format(". The same command goes on with what is in {}", store_path().string()) : "";
+    return holdings_ ? fmt::format(". Run the same command again to resume from the data in {}", store_path().string())
+                     : "";
   }
 
   CellRun& run_;

@@ -32,8 +32,8 @@ std::unexpected<Error> refuse(const fs::path& path, std::string_view why) {
 }
 
 std::unexpected<Error> too_large(const fs::path& path) {
-  return refuse(path,
-                "its manifest would exceed 256 KiB, by the number of files or their size; tar can pack many files");
+  return refuse(
+      path, "the manifest would exceed 256 KiB, because the files are too many or too large; pack many files with tar");
 }
 
 // The regular files at or below `path`, in the order of their names.
@@ -109,7 +109,7 @@ Result<Manifest> hash_files(const fs::path& path, const std::vector<std::string>
 }  // namespace
 
 Result<Manifest> read_manifest(Bytes torrent) {
-  if (torrent.size() > kManifestBytesMax) return fail(ErrorKind::limit, "a manifest has up to 256 KiB");
+  if (torrent.size() > kManifestBytesMax) return fail(ErrorKind::limit, "a manifest must not exceed 256 KiB");
   lt::error_code error;
   const lt::torrent_info info(lt::span<const char>(torrent), error, lt::from_span);
   if (error) return fail(ErrorKind::corrupt, "it is not a manifest (a .torrent file): " + error.message());

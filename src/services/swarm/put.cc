@@ -21,7 +21,8 @@ class PutCommand {
         node_(rollout::node_in(options_.release.directory, version())),
         terminal_(run),
         seeds_(terminal_, options_.release.directory, [this] { on_seeds(); }) {
-    run_.world().on_signal({SIGINT, SIGTERM}, [this](int) { give_up(run_, "interrupted; the same command goes on"); });
+    run_.world().on_signal({SIGINT, SIGTERM},
+                           [this](int) { give_up(run_, "interrupted; run the same command again to resume"); });
   }
 
  private:
@@ -42,10 +43,10 @@ class PutCommand {
       transfers_ = *std::move(transfers);
       transfers_->set_trackers(seeds_.trackers());
     } else if (options_.upload && options_.manifest.urls.empty()) {
-      return give_up(run_,
-                     fmt::format("no machine could fetch it: {} has no seed. Start `conclave-swarm seed`, or name "
-                                 "a web server with --url; --no-upload writes the manifest anyway",
-                                 options_.release.directory));
+      return give_up(
+          run_, fmt::format("no machine would be able to fetch this version: {} has no seed. Start `conclave-swarm "
+                            "seed`, or name a web server with --url; --no-upload writes the manifest anyway",
+                            options_.release.directory));
     }
     make_parents(run_.service(), node_, [this](const std::expected<void, NameError>& made) {
       if (!made) return run_.fail(made.error().name, made.error().error);
@@ -69,7 +70,7 @@ class PutCommand {
     run_.service().get_contents(file, [this, file, torrent](const chubby::Outcome<chubby::Contents>& there) {
       if (!there) return run_.fail(node_, there.error());
       if (const auto former = read_manifest(there->contents); !former || former->id != options_.manifest.id) {
-        return give_up(run_, node_ + " exists and describes another content: choose a new version");
+        return give_up(run_, node_ + " already exists with different content: choose a new version");
       }
       run_.service().set_contents(file, torrent, there->stat.content_generation,
                                   [this](const chubby::Outcome<chubby::Stat>& written) {
@@ -109,11 +110,12 @@ class PutCommand {
       if (std::exchange(verified_, verified) != verified) progressed_ = now();
       if (now() - progressed_ >= options_.patience) {
         const std::string why =
-            statuses.empty()  ? "the seeds are gone"
-            : lacking->second ? fmt::format("the seed at {} does not fetch it; see its log", lacking->first)
+            statuses.empty()  ? "no seed is registered any more"
+            : lacking->second ? fmt::format("the seed at {} is not fetching the version; see its log", lacking->first)
                               : fmt::format("the seed at {}: {}", lacking->first, lacking->second.error().message);
-        return give_up(run_, fmt::format("no progress for {}: {}. The manifest stays, and the same command goes on",
-                                         rollout::time_text(options_.patience), why));
+        return give_up(run_,
+                       fmt::format("no progress for {}: {}. The manifest is kept; run the same command again to resume",
+                                   rollout::time_text(options_.patience), why));
       }
       if (now() - told_ >= kTellEvery) {
         told_ = now();

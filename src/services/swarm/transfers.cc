@@ -94,7 +94,7 @@ std::string problem_of(const lt::alert* alert) {
     return fmt::format("{}: {}", tracker->tracker_url(), reason.empty() ? tracker->error.message() : reason);
   }
   return lt::alert_cast<lt::hash_failed_alert>(alert) != nullptr
-             ? "a source sends other bytes than the manifest has; `put` the version again to repair the seeds"
+             ? "data from a source does not match the manifest's checksums; `put` the version again to repair the seeds"
              : "";
 }
 

@@ -26,7 +26,7 @@ CommandLine* add(CommandLine* txn, const std::string& name, const std::string& w
   CommandLine* command = txn->add_subcommand(name, what);
   command
       ->add_option("--directory", arguments->recover.directory,
-                   fmt::format("directory of the records in the cell (default {})", txn::kDirectory))
+                   fmt::format("directory of transaction records in the cell (default {})", txn::kDirectory))
       ->value_name("NODE");
   auto* cell = add_cell_arguments(command);
   command->run = [=] {
@@ -38,7 +38,7 @@ CommandLine* add(CommandLine* txn, const std::string& name, const std::string& w
 }
 
 void add_recover(CommandLine* txn, TxnArguments* arguments) {
-  CommandLine* command = add(txn, "recover", "finish abandoned transactions as they were decided", arguments,
+  CommandLine* command = add(txn, "recover", "commit or roll back abandoned transactions", arguments,
                              [arguments](const CellOptions& cell) {
                                TxnRecoverOptions options = arguments->recover;
                                options.every = Duration::millis(arguments->every_ms);
@@ -49,14 +49,14 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
   const auto add_databases = [&](const char* name, std::vector<std::string>* where, const char* what,
                                  const char* form) { command->add_option(name, *where, what)->value_name(form); };
   add_databases("--postgres", &arguments->recover.postgres,
-                "PostgreSQL database, as a connection string of libpq; may be repeated", "\"host=... dbname=...\"");
+                "PostgreSQL database, as a libpq connection string; may be repeated", "\"host=... dbname=...\"");
   add_databases("--mariadb", &arguments->recover.mariadb,
                 "MariaDB server: host, port, socket, user, password, defaults (an option file); may be repeated",
                 "\"host=... user=...\"");
   add_databases("--conclave", &arguments->recover.cells,
-                "replicas of another cell whose files take part, with the same connection options; may be repeated",
+                "replicas of another participating cell, with the same connection options; may be repeated",
                 "HOST:PORT,...");
-  command->add_option("--every", arguments->every_ms, "run until a signal, and check at this interval")
+  command->add_option("--every", arguments->every_ms, "run continuously, checking at this interval")
       ->unit(settings::kMilliseconds)
       ->range(1, 3'600'000);
   command
@@ -64,16 +64,14 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
                    "without --every: how long to wait for undecided transactions (default 30s)")
       ->unit(settings::kMilliseconds)
       ->range(0, 86'400'000);
-  command
-      ->add_option("--keep", arguments->keep_s,
-                   "how long to keep the record of a committed transaction after its end (default 1h)")
+  command->add_option("--keep", arguments->keep_s, "how long to keep records of finished commits (default 1h)")
       ->unit(settings::kSeconds)
       ->range(0, 31'536'000);
   add_process_options(command, &arguments->recover.process);
   command->footer =
-      "Transactions that others have prepared are listed and left alone. Several recoveries may run at once. Exit "
-      "codes: 0 all has ended, or "
-      "--every was ended by a signal; 1 not all; 2 bad arguments; 3 the cell did not answer.";
+      "Transactions prepared by other software are only listed. Several recoveries may run at once. Exit codes: 0 all "
+      "transactions finished, or --every stopped by a signal; 1 some are unfinished; 2 bad arguments; 3 the cell did "
+      "not answer.";
   command->example = "--every 500ms --postgres 'host=db1 dbname=orders'";
 }
 
@@ -82,24 +80,20 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
 void declare_txn(CommandLine* txn) {
   auto* arguments = txn->make<TxnArguments>();
   constexpr char kCodes[] = "Exit codes: 0 done; 1 refused, or not found; 2 bad arguments; 3 the cell did not answer.";
-  add(txn, "list", "list the transactions with a record", arguments, [arguments](const CellOptions& cell) {
+  add(txn, "list", "list the recorded transactions", arguments, [arguments](const CellOptions& cell) {
     return list_transactions(cell, arguments->recover.directory);
   })->footer = kCodes;
-  CommandLine* show = add(txn, "show", "one of them", arguments, [arguments](const CellOptions& cell) {
+  CommandLine* show = add(txn, "show", "show one transaction", arguments, [arguments](const CellOptions& cell) {
     return show_transaction(cell, arguments->recover.directory, arguments->name);
   });
-  show->add_option("id", arguments->name, "name of the transaction, or its first characters")
-      ->required()
-      ->value_name("ID");
+  show->add_option("id", arguments->name, "transaction name, or a unique prefix")->required()->value_name("ID");
   show->footer = kCodes;
   CommandLine* forget =
-      add(txn, "forget", "let a committed one stop waiting for a database that is gone for good, or was created again",
-          arguments, [arguments](const CellOptions& cell) {
+      add(txn, "forget", "stop a committed transaction from waiting for a lost or recreated database", arguments,
+          [arguments](const CellOptions& cell) {
             return forget_database(cell, arguments->recover.directory, arguments->name, arguments->database);
           });
-  forget->add_option("id", arguments->name, "name of the transaction, or its first characters")
-      ->required()
-      ->value_name("ID");
+  forget->add_option("id", arguments->name, "transaction name, or a unique prefix")->required()->value_name("ID");
   forget->add_option("database", arguments->database, "name of the database, as `conclave txn show` prints it")
       ->required()
       ->value_name("DATABASE");

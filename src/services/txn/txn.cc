@@ -73,7 +73,8 @@ int find_transaction(const CellOptions& cell, const txn::Ledger& ledger, const s
   if (!transactions) return complain(transactions.error());
   if (!strange.empty()) return complain(strange.front());
   if (transactions->empty()) {
-    return refuse(fmt::format("{} has no record: it was aborted, or has ended everywhere", name), kCellRefused);
+    return refuse(fmt::format("{} has no record: the transaction was aborted, or has finished in all databases", name),
+                  kCellRefused);
   }
   if (transactions->size() > 1) {
     return refuse(fmt::format("{} transactions begin with {}", transactions->size(), name), kCellRefused);
@@ -153,7 +154,7 @@ int forget_database(const CellOptions& cell, const std::string& directory, const
   auto entry = ledger.find(one.name, {.timeout = cell.patience});
   if (!entry) return complain(entry.error());
   if (!*entry || (*entry)->record.state != txn::Decision::committed) {
-    return refuse(fmt::format("{} is not committed: `conclave txn recover` ends it", one.name), kCellRefused);
+    return refuse(fmt::format("{} is not committed: run `conclave txn recover` to finish it", one.name), kCellRefused);
   }
   bool has_part = false;
   for (txn::Member& member : (*entry)->record.members) {
@@ -161,8 +162,9 @@ int forget_database(const CellOptions& cell, const std::string& directory, const
     has_part = member.ended = true;
   }
   if (!has_part) {
-    return refuse(fmt::format("{} has no part in {}: `conclave txn show` names those that have", database, one.name),
-                  kCellRefused);
+    return refuse(
+        fmt::format("{} is not a participant of {}: `conclave txn show` lists the participants", database, one.name),
+        kCellRefused);
   }
   const auto written = ledger.write(**entry, {.timeout = cell.patience});
   return written ? kCellDone : complain(written.error());
@@ -198,7 +200,8 @@ int recover_transactions(const CellOptions& cell, const TxnRecoverOptions& optio
     std::erase_if(*waits, [&](const std::string& name) { return !now.contains(name); });
     if (waits->empty()) return {.exit_code = report->troubles.empty() ? kCellDone : kCellRefused};
     if ((*client)->core()->now() - begun < options.wait) return {};
-    return {.exit_code = refuse(fmt::format("not over yet: {}", fmt::join(*waits, ", ")), kCellRefused)};
+    return {.exit_code =
+                refuse(fmt::format("recovery is not finished yet: {}", fmt::join(*waits, ", ")), kCellRefused)};
   };
   return run_periodically(process, service ? options.every : kPause, round)
       .value_or(service ? kCellDone : kCellRefused);

@@ -9,7 +9,7 @@ namespace conclave::ensemble {
 Result<Listeners> listen_at(env::Network& network, const Addresses& addresses,
                             const std::function<void(std::unique_ptr<env::Stream>)>& accept) {
   Listeners listeners;
-  Error last{.message = "there is no address"};
+  Error last{.message = "there is no address to listen on"};
   for (const env::Address& address : addresses) {
     auto listener = network.listen(address, accept);
     if (listener) {
@@ -18,7 +18,7 @@ Result<Listeners> listen_at(env::Network& network, const Addresses& addresses,
     }
     last = listener.error();
     if (addresses.size() > 1) {
-      log::warning("ensemble", "does not listen at one of its addresses",
+      log::warning("ensemble", "cannot listen on one of this server's addresses",
                    {{"address", to_string(address)}, {"reason", last.message}});
     }
   }

@@ -98,7 +98,7 @@ void ApacheDisk::make_snapshot() {
   behind_snapshot_ = 0;
   making_snapshot_ = true;
   const auto tell = [](const Result<>& kept) {
-    if (!kept) log::warning("ensemble", "could not make a snapshot", {{"reason", kept.error().message}});
+    if (!kept) log::warning("ensemble", "could not write a snapshot", {{"reason", kept.error().message}});
   };
   when_written([this, tell](Zxid last) {
     auto made = std::make_shared<Result<std::string>>();
@@ -172,7 +172,8 @@ Result<Stored> ApacheDisk::Files::load() {
 
 // ZooKeeper's server does not start with a log in which a record lacks sectors.
 Result<> ApacheDisk::Files::cut_torn(const std::string& log, uint64_t at) {
-  log::warning("ensemble", "cuts off what a crash has left of the last transactions", {{"log", log}, {"byte", at}});
+  log::warning("ensemble", "truncating incomplete transactions that a crash left at the end of the log",
+               {{"log", log}, {"byte", at}});
   if (at == 0) {
     if (auto removed = logs_.remove(log); !removed) return removed;
     return logs_.sync_directory(kVersionFolder);
@@ -323,7 +324,7 @@ Result<Disk::State> ApacheDisk::Files::read(Zxid until) const {
   if (!state) return std::unexpected(state.error());
   if (state->last_zxid != until) {
     return fail(ErrorKind::not_found,
-                fmt::format("the disk has 0x{:x} instead of 0x{:x}", state->last_zxid.value, until.value));
+                fmt::format("the last zxid on disk is 0x{:x} instead of 0x{:x}", state->last_zxid.value, until.value));
   }
   return std::make_shared<const migrate::ApacheState>(*std::move(state));
 }

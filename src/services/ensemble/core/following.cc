@@ -59,7 +59,7 @@ void Following::connect() {
   connect_to_any(world_.network, leader_, patience, alive_.guard([this](auto stream) {
     if (over_) return;
     if (stream) return on_connected(*std::move(stream));
-    if (attempts_ == kConnectAttempts) return end("it does not answer: " + stream.error().message);
+    if (attempts_ == kConnectAttempts) return end("the leader does not answer: " + stream.error().message);
     world_.executor.schedule(kConnectPause, alive_.guard([this] {
       if (!over_) connect();
     }));
@@ -103,7 +103,7 @@ void Following::settle() {
   }
   if (other_leads_ && !std::exchange(leaving_, true)) {  // whoever of our clients asked for that gets the answer first
     world_.executor.schedule(kFarewell, alive_.guard([this] {
-      if (!over_) end("another one leads from now on");
+      if (!over_) end("leadership has moved to another server");
     }));
   }
   if (Bytes bytes = learner_->take_bytes(); !bytes.empty()) connection_->write(std::move(bytes));
@@ -128,7 +128,8 @@ void Following::end(const std::string& why, RoleHost::Then then) {
 }
 
 void Following::stray(const Error& error) {
-  log::warning("ensemble", "the tree is not the leader's: takes a whole one", {{"reason", error.message}});
+  log::warning("ensemble", "the data tree differs from the leader's; requesting a full snapshot",
+               {{"reason", error.message}});
   state_.history.strayed = true;
   end(error.message, state_.has_disk() ? RoleHost::Then::load : RoleHost::Then::look);
 }
@@ -137,7 +138,7 @@ void Following::watch_leader() {
   world_.executor.schedule(settings_.tick / 2, alive_.guard([this] {
     if (over_) return;
     const int64_t ticks = learner_->is_synchronised() ? settings_.sync_limit : settings_.init_limit;
-    if (world_.clock.now() - heard_ > settings_.tick * ticks) return end("it is silent");
+    if (world_.clock.now() - heard_ > settings_.tick * ticks) return end("timed out waiting for the leader");
     watch_leader();
   }));
 }

@@ -121,7 +121,7 @@ Leading::Leading(const env::World& world, const MemberSettings& settings, OwnSta
       listen_at(world_.network, settings_.quorum_listen, [this](auto stream) { accept(std::move(stream)); });
   if (!listeners) {
     world_.executor.post(alive_.guard([this, why = listeners.error().message] {
-      if (!over_) end("cannot open the port for learners: " + why);
+      if (!over_) end("cannot open the quorum port: " + why);
     }));
     return;
   }
@@ -154,7 +154,7 @@ void Leading::accept(std::unique_ptr<env::Stream> stream) {
 void Leading::close(LinkId link, const std::string& why) {
   const auto found = connections_.find(link);
   if (found == connections_.end()) return;
-  log::info("ensemble", "lost a learner", {{"reason", why}});
+  log::info("ensemble", "lost the connection to a follower or observer", {{"reason", why}});
   found->second->end();
   gone_.push_back(std::move(found->second));  // it may be what calls
   if (gone_.size() == 1) world_.executor.post(alive_.guard([this] { gone_.clear(); }));
@@ -169,7 +169,7 @@ void Leading::on_data(LinkId link, BytesView bytes) {
 }
 
 void Leading::settle() {
-  if (leader_.surpassed()) return end("another server has more than we have");
+  if (leader_.surpassed()) return end("another server has newer data than this one");
   if (auto steps = leader_.take_disk(); !steps.empty()) state_.write(std::move(steps));
   for (auto news = leader_.take_news(); !news.empty(); news = leader_.take_news()) {
     for (const LeaderNews& item : news) {
@@ -186,7 +186,7 @@ void Leading::settle() {
   if (leader_.wants_disk()) settle_soon();  // by what was just taken
   if (!leader_.has_resigned() || std::exchange(leaving_, true)) return;
   world_.executor.schedule(settings_.tick / 2, alive_.guard([this] {  // by then the others have heard of it
-    if (!over_) end("another one leads from now on");
+    if (!over_) end("leadership has moved to another server");
   }));
 }
 
@@ -215,12 +215,12 @@ void Leading::watch() {
     const Instant now = world_.clock.now();
     if (leader_.has_majority()) seen_majority_ = now;
     if (now - seen_majority_ > (evaluator_ ? settings_.tick : settings_.tick * settings_.init_limit)) {
-      return end("a majority is missing");
+      return end("the leader has no quorum");
     }
     if (evaluator_) {
       expire_sessions();
       if (now - reaped_ >= kReapEvery) reap();
-      if (evaluator_->epoch_nearly_exhausted()) return end("the epoch has no numbers left");
+      if (evaluator_->epoch_nearly_exhausted()) return end("the epoch has run out of zxids");
     }
     leader_.ping();
     settle();
@@ -241,9 +241,9 @@ void Leading::close_silent() {
     }
     const Duration allowed = leader_.is_in_step(link) ? patience : settings_.tick * settings_.init_limit;
     if (now - connection->heard > allowed) {
-      silent.emplace_back(link, "it is silent");
+      silent.emplace_back(link, "timed out waiting for a message from the server");
     } else if (now - connection->advanced > patience) {
-      silent.emplace_back(link, "it acknowledges nothing");
+      silent.emplace_back(link, "timed out waiting for an acknowledgement from the server");
     }
   }
   for (const auto& [link, why] : silent) close(link, why);
@@ -308,7 +308,7 @@ Result<> Leading::take(const Established& news) {
 Result<> Leading::take(const NeedsTree& news) {
   state_.read_tree(news.zxid, alive_.guard([this, link = news.link](Result<Disk::State> state) {
     if (over_ || !connections_.contains(link)) return;
-    if (!state) return close(link, "its tree cannot be read: " + state.error().message);
+    if (!state) return close(link, "cannot read the snapshot to send to the server: " + state.error().message);
     const bool is_first = trees_.empty();
     trees_.try_emplace(link, *std::move(state));
     if (is_first) send_trees();

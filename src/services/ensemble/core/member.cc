@@ -75,10 +75,11 @@ Result<> Member::start(std::function<void(const Error&)> failed) {
   state_.on_failure(std::move(failed));
   if (settings_.is_voter()) {  // once it is elected it is too late to find out
     const auto listeners = listen_at(world_.network, settings_.quorum_listen, [](auto) {});
-    if (!listeners) return fail(listeners.error().kind, "cannot listen for learners: " + listeners.error().message);
+    if (!listeners)
+      return fail(listeners.error().kind, "cannot listen on the quorum port: " + listeners.error().message);
   }
   if (auto listening = port_.listen(); !listening) {
-    return fail(listening.error().kind, "cannot listen for elections: " + listening.error().message);
+    return fail(listening.error().kind, "cannot listen on the election port: " + listening.error().message);
   }
   if (state_.has_disk()) {
     load();
@@ -93,14 +94,13 @@ void Member::load() {
     const auto servers = apache::parse_quorum_config(known);
     const bool is_later = servers && servers->members.version > settings_.servers.members.version;
     if (is_later && !settings_.takes_servers) {
-      return state_.give_up(
-          {ErrorKind::invalid_argument,
-           fmt::format("the list of servers was changed: name this one in a file zoo.cfg.dynamic.{:x}, and that as "
-                       "dynamicConfigFile in zoo.cfg:\n{}",
-                       servers->members.version, known)});
+      return state_.give_up({ErrorKind::invalid_argument,
+                             fmt::format("the list of servers was changed: save the following list as "
+                                         "zoo.cfg.dynamic.{:x}, and set dynamicConfigFile in zoo.cfg to that file:\n{}",
+                                         servers->members.version, known)});
     }
     if (is_later) {  // it was acknowledged; whether it is in force others know
-      log::info("ensemble", "the disk has a later list of servers than zoo.cfg", {{"servers", known}});
+      log::info("ensemble", "the list of servers on disk is newer than the one in zoo.cfg", {{"servers", known}});
       on_next_servers(known);
     }
     look();
@@ -109,7 +109,7 @@ void Member::load() {
 
 void Member::stop() {
   stopping_ = true;
-  on_over("told to stop", Then::look);
+  on_over("the server is shutting down", Then::look);
 }
 
 // --- looking for a leader
@@ -158,7 +158,8 @@ void Member::begin_role() {
   world_.executor.cancel(std::exchange(timer_, 0));
   const int64_t leader = *election_.leader();
   RoleHost& host = *this;
-  log::info("ensemble", leader == settings_.self ? "was elected" : "found a leader", {{"leader", leader}});
+  log::info("ensemble", leader == settings_.self ? "this server was elected leader" : "found a leader",
+            {{"leader", leader}});
   tell_leader_known(true);
   if (leader == settings_.self) {
     role_ = std::make_unique<Leading>(world_, settings_, state_, host, config_);
@@ -171,7 +172,7 @@ void Member::begin_role() {
 
 void Member::on_over(const std::string& why, Then then) {
   if (!role_) return;
-  log::info("ensemble", "looks for a leader", {{"reason", why}});
+  log::info("ensemble", "looking for a leader", {{"reason", why}});
   election_.pause();
   set_serving(false);
   catch_ups_ = catch_ups();
@@ -284,7 +285,7 @@ void Member::touch(SessionId id) {
 
 void Member::copy_state(std::move_only_function<void(Result<std::unique_ptr<replica::StateCopy>>)> done) {
   world_.executor.post([done = std::move(done)]() mutable {
-    done(fail(ErrorKind::unsupported, "this server is one of an ensemble of Apache ZooKeeper"));
+    done(fail(ErrorKind::unsupported, "not supported while this server is a member of an Apache ZooKeeper ensemble"));
   });
 }
 

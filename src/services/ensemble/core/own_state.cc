@@ -37,8 +37,8 @@ Result<OwnState::Done> OwnState::apply(const Record& record) {
   sum_.leave(*transaction, tree_);
   state::Applied applied = tree_.apply(facts->transaction);
   if (applied.skipped) {
-    return fail(ErrorKind::corrupt,
-                fmt::format("transaction 0x{:x} came behind 0x{:x}", record.zxid.value, tree_.last_zxid().value));
+    return fail(ErrorKind::corrupt, fmt::format("transactions are missing: 0x{:x} came directly after 0x{:x}",
+                                                record.zxid.value, tree_.last_zxid().value));
   }
   sum_.enter(tree_);
   compare(*transaction);
@@ -58,7 +58,7 @@ void OwnState::compare(const wire::apache::Transaction& transaction) {
   const auto& theirs = transaction.digest;
   if (!theirs || theirs->version != wire::apache::TreeDigest{}.version || theirs->sum == 0) return;
   if (differs_ || !sum_.get() || *sum_.get() == theirs->sum) return;
-  log::warning("ensemble", "the tree is not the leader's: compare this server with another one",
+  log::warning("ensemble", "the data tree's digest differs from the leader's: compare this server with another one",
                {{"since", fmt::format("0x{:x}", transaction.header.zxid.value)}});
   differs_ = true;  // told once
 }
@@ -115,10 +115,10 @@ void OwnState::load(const std::string& config, std::function<void(const std::str
     history.last_zxid.reset();
     history.open.clear();
     if (!stored->damage.empty()) {
-      log::error("ensemble", "the data is damaged: waits for a leader, and takes its tree",
-                 {{"reason", stored->damage}});
+      log::error("ensemble", "the data is damaged; waiting for a snapshot from a leader", {{"reason", stored->damage}});
     } else if (!stored->state) {
-      log::warning("ensemble", "there is no data: waits for a leader that others elect, and takes its tree");
+      log::warning("ensemble",
+                   "there is no data on disk; waiting for the other servers to elect a leader and send a snapshot");
     }
     std::string known;
     if (stored->state) {
@@ -129,7 +129,7 @@ void OwnState::load(const std::string& config, std::function<void(const std::str
       history.recent = std::move(stored->recent);
       if (stored->state->strayed != Zxid()) {
         log::warning("ensemble",
-                     "the tree on the disk was not that of its leader: compare this server with another one",
+                     "the data tree on disk did not match the leader's digest: compare this server with another one",
                      {{"since", fmt::format("0x{:x}", stored->state->strayed.value)}});
       }
     }

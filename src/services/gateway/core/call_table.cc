@@ -18,7 +18,7 @@ WaiterId CallTable::call(const CallOptions& options, Start start, Done done) {
   };
   if ((options.kind == CallKind::read) != (options.number == 0)) {
     return refuse(api::BAD_NUMBER,
-                  fmt::format("{} {} a number", options.method, options.number == 0 ? "needs" : "does not take"));
+                  fmt::format("{} {} a call number", options.method, options.number == 0 ? "needs" : "does not take"));
   }
   if (options.number != 0) {
     if (options.number < acknowledged_below_) {
@@ -28,18 +28,19 @@ WaiterId CallTable::call(const CallOptions& options, Start start, Done done) {
     if (known != numbers_.end()) {
       const Entry& entry = entries_.at(known->second);
       if (!entry.method.empty() && entry.method != options.method) {
-        return refuse(api::BAD_NUMBER, fmt::format("call {} is a {}", options.number, entry.method));
+        return refuse(api::BAD_NUMBER,
+                      fmt::format("call number {} was already used for {}", options.number, entry.method));
       }
       if (!entry.answer) return wait(known->second, std::move(done));
       done(*entry.answer);
       return {};
     }
     if (numbers_.size() >= kept_max_) {
-      return refuse(api::TOO_MANY_CALLS, fmt::format("{} answers are not acknowledged", kept_max_));
+      return refuse(api::TOO_MANY_CALLS, fmt::format("too many unacknowledged replies: the limit is {}", kept_max_));
     }
   }
   if (running_ >= running_max_) {
-    return refuse(api::TOO_MANY_CALLS, fmt::format("{} calls are under way", running_max_));
+    return refuse(api::TOO_MANY_CALLS, fmt::format("too many calls in flight: the limit is {}", running_max_));
   }
   const EntryId id = ++last_entry_;
   entries_[id] = {.number = options.number, .method = std::string(options.method), .kind = options.kind};
@@ -120,13 +121,13 @@ void CallTable::abandon(WaiterId waiter) {
 
 Answer CallTable::cancel(uint64_t number) {
   const Answer done = std::shared_ptr<const google::protobuf::Message>(std::make_shared<api::CancelReply>());
-  if (number == 0) return refusal(api::BAD_NUMBER, "no call has the number 0");
+  if (number == 0) return refusal(api::BAD_NUMBER, "0 is not a valid call number");
   if (number < acknowledged_below_) return done;
   const auto known = numbers_.find(number);
   if (known == numbers_.end()) {
     // It may still be on its way here.
     if (numbers_.size() >= kept_max_) {
-      return refusal(api::TOO_MANY_CALLS, fmt::format("{} answers are not acknowledged", kept_max_));
+      return refusal(api::TOO_MANY_CALLS, fmt::format("too many unacknowledged replies: the limit is {}", kept_max_));
     }
     const EntryId id = ++last_entry_;
     numbers_[number] = id;
@@ -135,7 +136,7 @@ Answer CallTable::cancel(uint64_t number) {
   }
   Entry& entry = entries_.at(known->second);
   if (entry.kind != CallKind::undoable) {
-    return refusal(api::BAD_NUMBER, fmt::format("a {} cannot be cancelled", entry.method));
+    return refusal(api::BAD_NUMBER, fmt::format("{} calls cannot be cancelled", entry.method));
   }
   if (entry.answer) {
     if (Task undo = std::exchange(entry.undo, nullptr)) {

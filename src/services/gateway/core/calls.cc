@@ -150,7 +150,7 @@ std::optional<uint64_t> generation_of(const Request& request) {
 CallId start(Session& session, const api::OpenRequest& request, Finish finish) {
   std::optional<chubby::OpenOptions> options = options_of(session, request);
   if (!options) {
-    finish(std::unexpected(Failure{.code = api::BAD_ARGUMENT, .message = "no such creation"}), nullptr);
+    finish(std::unexpected(Failure{.code = api::BAD_ARGUMENT, .message = "unknown creation mode"}), nullptr);
     return {};
   }
   LockService& service = session.service();

@@ -88,14 +88,15 @@ void Gateway::on_request(ClientStream& stream, const api::SessionRequest& reques
   if (stream.closed) return;
   if (stream.session == 0) {
     if (request.has_begin()) return on_begin(stream, request.begin());
-    return close_stream(stream, {.code = api::BAD_STREAM, .message = "a stream starts with Begin"});
+    return close_stream(stream,
+                        {.code = api::BAD_STREAM, .message = "the first message of a session stream must be Begin"});
   }
   Session& session = *sessions_.at(stream.session);
   if (request.has_keep_alive()) return on_keep_alive(stream, session, request.keep_alive());
   if (request.has_end()) return on_end(session);
   session.attach(nullptr);
   stream.session = 0;
-  close_stream(stream, {.code = api::BAD_STREAM, .message = "neither KeepAlive nor End"});
+  close_stream(stream, {.code = api::BAD_STREAM, .message = "expected a KeepAlive or End message"});
 }
 
 void Gateway::on_stream_lost(ClientStream& stream) {
@@ -108,7 +109,7 @@ void Gateway::on_stream_lost(ClientStream& stream) {
 }
 
 void Gateway::on_begin(ClientStream& stream, const api::Begin& begin) {
-  if (stopping_) return close_stream(stream, {.code = api::STOPPING, .message = "the gateway stops"});
+  if (stopping_) return close_stream(stream, {.code = api::STOPPING, .message = "the gateway is shutting down"});
   if (begin.session().empty()) return open_session(stream, begin);
   Session* const session = find(begin.session());
   if (session == nullptr || !session->opened) {
@@ -119,11 +120,10 @@ void Gateway::on_begin(ClientStream& stream, const api::Begin& begin) {
 
 void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
   if (sessions_.size() + ending_.size() >= settings_.sessions_max) {
-    log::warning("gateway", "too many sessions: --sessions", {{"max", settings_.sessions_max}});
-    return close_stream(stream,
-                        {.code = api::TOO_MANY_SESSIONS,
-                         .message = fmt::format("{} sessions are open, as many as --sessions of the gateway allows",
-                                                settings_.sessions_max)});
+    log::warning("gateway", "too many sessions: the --sessions limit is reached", {{"max", settings_.sessions_max}});
+    return close_stream(stream, {.code = api::TOO_MANY_SESSIONS,
+                                 .message = fmt::format("{} sessions are open, which is the gateway's --sessions limit",
+                                                        settings_.sessions_max)});
   }
   std::vector<chubby::Credential> credentials;
   for (const api::Credential& credential : begin.credentials()) {
@@ -158,7 +158,7 @@ void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
 void Gateway::resume(ClientStream& stream, Session& session) {
   if (ClientStream* const former = session.stream()) {
     former->session = 0;
-    close_stream(*former, {.code = api::TAKEN_OVER, .message = "another stream goes on with the session"});
+    close_stream(*former, {.code = api::TAKEN_OVER, .message = "another stream has taken over the session"});
   }
   stream.session = session.number();
   session.attach(&stream);
@@ -169,7 +169,8 @@ void Gateway::resume(ClientStream& stream, Session& session) {
 void Gateway::on_keep_alive(ClientStream& stream, Session& session, const api::KeepAlive& request) {
   if (!session.opened) {
     on_stream_lost(stream);
-    return close_stream(stream, {.code = api::BAD_STREAM, .message = "a KeepAlive before Begun"});
+    return close_stream(stream,
+                        {.code = api::BAD_STREAM, .message = "the client sent KeepAlive before it received Begun"});
   }
   const Instant now = clock_.now();
   session.heard(now);
@@ -202,7 +203,7 @@ void Gateway::let_go(uint64_t number, const Failure& why) {
   if (at == sessions_.end()) return;
   std::unique_ptr<Session> session = std::move(at->second);
   sessions_.erase(at);
-  log::info("gateway", "session let go", {{"session", number}, {"reason", why.message}});
+  log::info("gateway", "session dropped", {{"session", number}, {"reason", why.message}});
   Failure answer = why;
   if (session->opened) answer.code = api::SESSION_EXPIRED;
   session->calls().fail_all(answer);
@@ -227,7 +228,7 @@ void Gateway::offer_groups(env::Network& network, std::string host, uint64_t mac
 void Gateway::on_group_request(GroupStream& stream, const api::GroupRequest& request) {
   if (const auto at = groups_.find(&stream); at != groups_.end()) return at->second.client->on_request(request);
   if (request.has_join()) return join_group(stream, request.join());
-  const Failure failure{.code = api::BAD_STREAM, .message = "a stream of a group begins with a join"};
+  const Failure failure{.code = api::BAD_STREAM, .message = "the first message of a group stream must be a join"};
   stream.close(&failure);
 }
 
@@ -238,15 +239,16 @@ void Gateway::join_group(GroupStream& stream, const api::GroupJoin& join) {
   };
   Session* const session = find(join.session());
   if (session == nullptr || !session->opened) return refuse(api::NO_SESSION, "no such session");
-  if (group_network_ == nullptr) return refuse(api::BAD_ARGUMENT, "this gateway has no process groups: --groups");
+  if (group_network_ == nullptr)
+    return refuse(api::BAD_ARGUMENT, "process groups are not enabled on this gateway: see --groups");
   const std::string path = group::path_of(join.group());
   if (!group::is_record(path)) {
-    return refuse(api::BAD_ARGUMENT, "a group is named /groups/NAME, or NAME: '" + path + "'");
+    return refuse(api::BAD_ARGUMENT, "a group name must have the form /groups/NAME or NAME: '" + path + "'");
   }
   if (join.name().size() > group::kNameMax) return refuse(api::BAD_ARGUMENT, "the name is too long");
   if (groups_.size() + leaving_.size() >= settings_.sessions_max) {
     return refuse(api::TOO_MANY_SESSIONS,
-                  fmt::format("{} clients are in process groups, as many as --sessions of the gateway allows",
+                  fmt::format("{} clients are in process groups, which is the gateway's --sessions limit",
                               settings_.sessions_max));
   }
   stream.session = session->number();
@@ -314,7 +316,7 @@ void Gateway::sweep() {
     if (late > kStoodStill) session.forgive(late);
     // One that is being opened ends by the patience of the client library.
     if (!session.opened || !session.silent(now)) continue;
-    const Failure why{.code = api::SESSION_EXPIRED, .message = "its client was not heard from"};
+    const Failure why{.code = api::SESSION_EXPIRED, .message = "no heartbeat from the client within the timeout"};
     // Without a cell the client gets no lease, and stops asking for one after its grace period.
     if (session.lease(now) > Duration()) end_groups(session.number(), why);
     let_go(session.number(), why);
@@ -324,9 +326,9 @@ void Gateway::sweep() {
 
 void Gateway::stop() {
   stopping_ = true;
-  end_groups(std::nullopt, {.code = api::SESSION_EXPIRED, .message = "the gateway stops"});
+  end_groups(std::nullopt, {.code = api::SESSION_EXPIRED, .message = "the gateway is shutting down"});
   while (!sessions_.empty()) {
-    let_go(sessions_.begin()->first, {.code = api::STOPPING, .message = "the gateway stops"});
+    let_go(sessions_.begin()->first, {.code = api::STOPPING, .message = "the gateway is shutting down"});
   }
 }
 

@@ -96,14 +96,14 @@ void GroupClient::on_request(const api::GroupRequest& request) {
       leave();
       break;
     default:
-      return refuse("a stream of a group has one join, which comes first");
+      return refuse("a group stream must have exactly one join, as its first message");
   }
   if (!is_full_) read_on();
 }
 
 void GroupClient::multicast(const api::GroupMulticast& message) {
-  if (message.content().size() >= group::kMessageMax) return refuse("a message of a group has less than 1 MiB");
-  if (listens_) return refuse("a process that only listens to a group sends nothing");
+  if (message.content().size() >= group::kMessageMax) return refuse("a group message must be smaller than 1 MiB");
+  if (listens_) return refuse("a process that only listens to a group cannot send messages");
   ++sent_;
   Bytes content(1, static_cast<char>(message.barrier() ? Kind::barrier : Kind::message));
   if (!message.barrier()) content += message.content();

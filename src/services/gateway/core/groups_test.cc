@@ -81,7 +81,7 @@ TEST_F(GatewayGroups, AMemberOutlivesAClientThatGaveUpWaitingForALease) {
 TEST_F(GatewayGroups, TheGatewayLeavesForASilentClient) {
   EXPECT_EQ(members(), 1U);
   wait_for_timeout(true);
-  EXPECT_EQ(member.closed, "its client was not heard from");
+  EXPECT_EQ(member.closed, "no heartbeat from the client within the timeout");
   EXPECT_EQ(members(), 0U);
   EXPECT_TRUE(cell_sessions.back().ended);
 }

@@ -52,9 +52,10 @@ void Lock::on_directory(const client::NodeData& directory, const std::vector<std
   const std::string name = name_of(options_.into);
   for (const std::string& other : names) {
     if (other == name || !overlap(into_of(other), options_.into)) continue;
-    return finish(fail(ErrorKind::already_exists,
-                       fmt::format("{} overlaps {}, the copy of another mirror; if that one has ended, delete {}/{}",
-                                   options_.into, into_of(other), kDirectory, other)));
+    return finish(
+        fail(ErrorKind::already_exists,
+             fmt::format("{} overlaps {}, the copy of another mirror; if that mirror is no longer used, delete {}/{}",
+                         options_.into, into_of(other), kDirectory, other)));
   }
   if (std::ranges::find(names, name) != names.end()) return read_record();
   change({client::SetOperation{std::string(kDirectory), directory.data, directory.stat.version},
@@ -121,10 +122,9 @@ void Lock::on_error(ErrorCode error) {
   if (is_full(error)) return finish(fail(ErrorKind::limit, std::string(kTargetIsFull)));
   const std::string path = record_path(options_.into);
   if (error != no_auth) return finish(fail(ErrorKind::invalid_argument, fmt::format("{}: {}", path, to_string(error))));
-  finish(fail(ErrorKind::invalid_argument,
-              fmt::format("may not write {} at the target: --auth has to give the identity that made it, or one that "
-                          "may create it",
-                          path)));
+  finish(fail(ErrorKind::invalid_argument, fmt::format("no permission to write {} at the target: use --auth with the "
+                                                       "identity that created it, or one that may create it",
+                                                       path)));
 }
 
 void Lock::finish(Result<Taken> result) {

@@ -173,11 +173,12 @@ void Mirror::on_compared() {
   Changes& differences = *scan_->result();
   trouble_ = brake_->reason_to_hold();
   if (target_.take_acceptance() && target_.record().trouble.kind == Trouble::Kind::held) {
-    log::info("mirror", "an operator has accepted", {{"reason", std::exchange(trouble_, {}).reason}});
+    log::info("mirror", "an operator accepted the pending changes; the mirror resumes",
+              {{"reason", std::exchange(trouble_, {}).reason}});
   }
   if (trouble_.kind != Trouble::Kind::none) return;
   if (!target_.record().origins.empty() && CONCLAVE_PLANT(mirror_forgets_what_it_missed)) differences.clear();
-  log::info("mirror", "follows the source",
+  log::info("mirror", "following the source",
             {{"nodes", source_->nodes().size()},
              {"differences", differences.size()},
              {"zxid", fmt::format("{:#x}", position_.zxid.value)}});
@@ -210,9 +211,11 @@ void Mirror::note_trouble() {
   const Trouble& trouble = source_->trouble().kind != Trouble::Kind::none ? source_->trouble() : trouble_;
   const Trouble& noted = target_.record().trouble;
   if (trouble == noted || (trouble.kind == Trouble::Kind::none && !following_)) return;
-  if (trouble.kind == Trouble::Kind::waiting) log::warning("mirror", "waits", {{"reason", trouble.reason}});
+  if (trouble.kind == Trouble::Kind::waiting)
+    log::warning("mirror", "the mirror is waiting", {{"reason", trouble.reason}});
   if (trouble.kind == Trouble::Kind::held && noted.kind != Trouble::Kind::held) {
-    log::warning("mirror", "is held until `conclave mirror accept`", {{"reason", trouble.reason}});
+    log::warning("mirror", "the mirror is paused until an operator runs `conclave mirror accept`",
+                 {{"reason", trouble.reason}});
   }
   Record record = target_.record();
   record.source = source_name_;

@@ -61,7 +61,7 @@ void Source::on_session(client::SessionState state) {
   }
   if (state != client::SessionState::connected) {
     by_watch_ = options_.by_watch;  // the next server may know `follow`
-    log::info("mirror", "lost the source", {{"reason", connection_->client->last_failure()}});
+    log::info("mirror", "lost the connection to the source", {{"reason", connection_->client->last_failure()}});
     return reconnect(kReconnectPause);
   }
   connection_->since = world_.clock.now();
@@ -138,7 +138,7 @@ void Source::on_refused(client::ErrorCode error, const std::string& if_denied) {
   using enum client::ErrorCode;
   if (subtree::is_lost(error)) return on_session(client::SessionState::connecting);
   if (error == unimplemented && !std::exchange(by_watch_, true)) {
-    log::info("mirror", "the source does not know the opcode follow: uses a watch");
+    log::info("mirror", "the source does not support the `follow` request; using a watch instead");
     return reconnect(Duration());
   }
   trouble_ =

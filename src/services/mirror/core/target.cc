@@ -74,7 +74,7 @@ void Target::on_session(client::SessionState state) {
     has_complained_ = false;
     return begin_again(writes_lost_ < kLossesByChance ? Duration() : kRefusedPause);
   }
-  if (!lost_at_) log::info("mirror", "lost the target", {{"reason", client_->last_failure()}});
+  if (!lost_at_) log::info("mirror", "lost the connection to the target", {{"reason", client_->last_failure()}});
   lost_at_ = lost_at_.value_or(world_.clock.now());
   begin_again(kLostPause);
 }
@@ -115,7 +115,7 @@ void Target::begin() {
 void Target::take_lock() {
   const auto on_standby = [this](const std::string& writer) {
     if (std::exchange(other_writer_, writer) != writer) {
-      log::info("mirror", "stands by: another process writes this mirror", {{"writer", writer}});
+      log::info("mirror", "on standby: another process writes this mirror", {{"writer", writer}});
     }
     listener_.on_standby();
   };
@@ -127,7 +127,7 @@ void Target::take_lock() {
 void Target::on_lock(Result<Lock::Taken> taken) {
   if (!taken && taken.error().kind == ErrorKind::unavailable) return begin_again(kLostPause);
   if (!taken && taken.error().kind == ErrorKind::limit) {
-    log::warning("mirror", "cannot take the lock", {{"reason", taken.error().message}});
+    log::warning("mirror", "cannot acquire the mirror's lock", {{"reason", taken.error().message}});
     return begin_again(kRefusedPause);
   }
   if (!taken) return listener_.on_failure(taken.error());
@@ -322,7 +322,7 @@ void Target::send(Transaction transaction) {
     // A refusal of the whole transaction, as by a full target, is reported for its first part too.
     if (failed == outcome->parts.begin() &&
         (failed->error == client::ErrorCode::bad_version || failed->error == client::ErrorCode::no_node)) {
-      log::warning("mirror", "the record was changed by another process: asks for the lock again");
+      log::warning("mirror", "the mirror record was changed by another process; acquiring the lock again");
       return begin_again(kLostPause);
     }
     if (failed != outcome->parts.end()) {
@@ -352,7 +352,7 @@ void Target::send(const AclChanges& changes) {
 void Target::on_refused(client::ErrorCode error, std::string_view path) {
   if (subtree::is_lost(error)) {
     if (++writes_lost_ == kLossesByChance) {
-      log::warning("mirror", "the target closes the connection at each write: it may not take requests of that size",
+      log::warning("mirror", "the target closes the connection at each write: the requests may exceed its size limit",
                    {{"request_bytes", options_.request_bytes_max}});
     }
     return begin_again(kLostPause);
@@ -364,7 +364,8 @@ void Target::on_refused(client::ErrorCode error, std::string_view path) {
     noted.source = attempt_->next.source;
     noted.trouble = Trouble::waiting(fmt::format("the target refuses a change of {}: {}", path, to_string(error)));
   }
-  if (noted.trouble != record().trouble) log::warning("mirror", "waits", {{"reason", noted.trouble.reason}});
+  if (noted.trouble != record().trouble)
+    log::warning("mirror", "the mirror is waiting", {{"reason", noted.trouble.reason}});
   client_->set(record_path(options_.into), padded_text(noted), attempt_->taken.version,
                [](const client::Outcome<client::Stat>&) {});
   begin_again(kRefusedPause);

@@ -50,7 +50,7 @@ class FramedStream : private env::StreamHandler {
       on_message(message);
       return is_open();
     });
-    if (!read) fail(read.error().message() + ": another protocol, or TLS on one side only?");
+    if (!read) fail(read.error().message() + ": the peer may use another protocol, or TLS is enabled on one side only");
   }
   void on_closed(const Error& reason) override { fail(reason.message); }
 

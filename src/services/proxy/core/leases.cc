@@ -64,10 +64,12 @@ Result<std::vector<std::string>> Leases::on_keep_alive(ClientId client, const wi
     ports_.to_client(client, wire::frame_of(message));
     return {};
   }
-  if (lease.keep_alive) return fail(ErrorKind::invalid_argument, "two KeepAlives at once");
+  if (lease.keep_alive)
+    return fail(ErrorKind::invalid_argument, "the client sent a second KeepAlive before the first was answered");
   const bool is_first = !lease.acknowledged;
   if (!is_first && keep_alive.acknowledged() != *lease.acknowledged + lease.told) {
-    return fail(ErrorKind::invalid_argument, "a KeepAlive does not acknowledge what was told");
+    return fail(ErrorKind::invalid_argument,
+                "the client's KeepAlive does not acknowledge the notifications sent to it");
   }
   lease.acknowledged = keep_alive.acknowledged();
   std::vector<std::string> dropped = acknowledge(client, lease);
@@ -193,7 +195,7 @@ void Leases::renew() {
 
 Result<> Leases::on_renewed(const wire::Renewed& renewed) {
   auto asked = asked_.extract(renewed.number());
-  if (asked.empty()) return fail(ErrorKind::invalid_argument, "the master renewed what was not asked for");
+  if (asked.empty()) return fail(ErrorKind::invalid_argument, "the master sent a lease renewal that was not requested");
   // They are being disconnected.
   const absl::btree_set<ClientId> refused(renewed.refused().begin(), renewed.refused().end());
   Renewal& renewal = asked.mapped();

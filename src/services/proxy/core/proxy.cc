@@ -117,7 +117,7 @@ void Proxy::stop() {
   sockets_.clear();
   for (const auto& [number, client] : clients_) {
     client->id = 0;
-    send_elsewhere(*client, "this proxy stops");
+    send_elsewhere(*client, "this proxy is shutting down");
   }
 }
 
@@ -132,7 +132,7 @@ void Proxy::tick() {
     const auto client = clients_.find(newcomers_.front());
     if (client == clients_.end() || client->second->greeted) continue;
     if (now - client->second->opened < settings_.hello_timeout) break;
-    expel(*client->second, "no Hello came");
+    expel(*client->second, "timed out waiting for the client's Hello message");
   }
   if (relaying_ != nullptr) {
     send_stranded_elsewhere(kStrandedEachTick);
@@ -170,21 +170,21 @@ void Proxy::accept(std::unique_ptr<env::Stream> stream) {
   client.start();
   if (clients_.size() <= settings_.connections_max) return;
   ++figures_.turned_away;
-  send_elsewhere(
-      client, fmt::format("{} connections are open at this proxy, and no more are taken", settings_.connections_max));
+  send_elsewhere(client,
+                 fmt::format("{} connections are open at this proxy, which is its limit", settings_.connections_max));
 }
 
 void Proxy::on_message(Client& client, BytesView bytes) {
   auto message = wire::decode_client_message(bytes);
   if (!message) return expel(client, message.error().message);
   if (message->has_hello() ? client.greeted : !client.welcomed) {
-    return expel(client, "the first message of a connection is Hello, and the next waits for its answer");
+    return expel(client, "a client must send Hello first, and wait for the reply before sending more");
   }
   if (message->has_hello()) return on_hello(client, *std::move(message));
   if (client.id == 0) return;  // stranded
   if (message->has_keep_alive()) return on_keep_alive(client, message->keep_alive());
   if (uplink_.unsent_bytes() > settings_.unsent_bytes_max) {
-    return send_elsewhere(client, "this proxy gets more calls than the master takes");
+    return send_elsewhere(client, "this proxy receives calls faster than the master accepts them");
   }
   if (message->has_call()) return relaying_->calls.on_call(client.id, *std::move(message));
   relay(client.id, *message);
@@ -224,7 +224,7 @@ void Proxy::on_keep_alive(Client& client, const wire::KeepAlive& keep_alive) {
 
 void Proxy::turn_away(Client& client) {
   ++figures_.turned_away;
-  send_elsewhere(client, "this proxy has no master to relay to (" + uplink_.trouble() + ")");
+  send_elsewhere(client, "this proxy is not connected to a master (" + uplink_.trouble() + ")");
 }
 
 void Proxy::send_stranded_elsewhere(size_t most) {
@@ -277,7 +277,7 @@ void Proxy::to_client(ClientId client, Bytes frame) {
   const auto known = relaying_->clients.find(client);
   if (known == relaying_->clients.end() || !known->second->is_open()) return;
   if (known->second->stream().unsent_bytes() > settings_.unsent_bytes_max) {
-    return expel(*known->second, "the client does not read what it asked for");
+    return expel(*known->second, "the client is not reading its replies");
   }
   known->second->write(std::move(frame));
 }
@@ -345,7 +345,8 @@ Result<> Proxy::on_relayed(ClientId id, Bytes frame) {
   const auto known = relaying_->clients.find(id);
   if (!message->has_welcome() || known == relaying_->clients.end()) return {};
   Client& client = *known->second;
-  if (std::exchange(client.welcomed, true)) return fail(ErrorKind::invalid_argument, "a second Welcome for a client");
+  if (std::exchange(client.welcomed, true))
+    return fail(ErrorKind::invalid_argument, "the master sent a second Welcome message for a client");
   client.lease_ms = message->welcome().lease_ms();
   ++figures_.sessions;
   send_stranded_elsewhere(1);

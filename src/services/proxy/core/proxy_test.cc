@@ -334,7 +334,7 @@ TEST_F(ProxyTest, ConnectionsAreLimitedInNumberInSilenceAndInWhatTheyLeaveUnread
   Peer deaf = caching_client();
   const auto silent = network.connect({"10.0.0.2", 40'000});
   Peer third = greeting();
-  EXPECT_THAT(told(third), ElementsAre(HasSubstr("no more are taken")));
+  EXPECT_THAT(told(third), ElementsAre(HasSubstr("which is its limit")));
   deaf.pipe->stuck = true;
   read(deaf);
   read(deaf);

@@ -111,7 +111,7 @@ void Uplink::on_answer(BytesView bytes) {
   linked_ = true;
   refusing_master_.reset();
   locator_.succeeded();
-  log::info("proxy", "relays to the master",
+  log::info("proxy", "connected to the master",
             {{"master", env::to_string(locator_.last())}, {"cell", welcome.cell()}, {"epoch", welcome.epoch()}});
   const Duration lease = Duration::millis(welcome.lease_ms());
   silent_looks_ = 0;
@@ -128,7 +128,7 @@ void Uplink::on_refusal(const std::string& reason) {
     locator_.succeeded();
     locator_.again();
   }
-  link_->fail(reason.starts_with(kOfEarlierRelease) ? "the master is of an earlier release, and does not relay"
+  link_->fail(reason.starts_with(kOfEarlierRelease) ? "the master runs an earlier release that does not support proxies"
                                                     : reason);
 }
 
@@ -155,11 +155,13 @@ void Uplink::on_end(const std::string& reason) {
   const Instant now = clock_.now();
   if (!refused_) refusing_master_.reset();
   if (std::exchange(linked_, false)) {
-    log::warning("proxy", "lost the master", {{"reason", trouble_}});
+    log::warning("proxy", "lost the connection to the master", {{"reason", trouble_}});
     next_warning_ = now + kFirstWarning;
     user_.on_unlinked();
   } else if (now >= next_warning_ || (refusing_master_ && trouble_ != before)) {
-    log::warning("proxy", refusing_master_ ? "sends its clients to the master" : "finds no master to relay to",
+    log::warning("proxy",
+                 refusing_master_ ? "the master refused this proxy; redirecting clients to the master"
+                                  : "cannot connect to a master",
                  {{"reason", trouble_}});
     next_warning_ = now + kWarningEvery;
   }

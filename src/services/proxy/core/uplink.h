@@ -69,7 +69,7 @@ class Uplink {
   bool refused_ = false;  // this attempt
   int silent_looks_ = 0;
   std::optional<env::Address> refusing_master_;
-  std::string trouble_ = "it has just started";
+  std::string trouble_ = "the proxy has just started";
   Instant next_warning_;
   Alive alive_;
 };

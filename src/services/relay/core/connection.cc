@@ -50,9 +50,10 @@ void Connection::on_first_bytes() {
   for (const std::string_view preface : {api::kHttp2Preface, api::kProxyPreface}) {
     if (first_bytes_.size() < preface.size() && preface.starts_with(first_bytes_)) return;
   }
-  if (first_bytes_.starts_with(kTlsHandshake)) return refuse("it speaks TLS, and there is no --listen-cert");
+  if (first_bytes_.starts_with(kTlsHandshake)) return refuse("the client uses TLS, but --listen-cert is not set");
   // Otherwise a relay that is its own server would connect to itself without end.
-  if (first_bytes_.starts_with(api::kProxyPreface)) return refuse("it is a proxy or a relay, and not a client");
+  if (first_bytes_.starts_with(api::kProxyPreface))
+    return refuse("the connection comes from a proxy or another relay, not from a client");
   state_ = State::connecting;
   client_->keep();
   set_paused(*client_, true, &client_side_.paused);
@@ -105,12 +106,13 @@ void Connection::on_server_closed(const Error& reason) {
   if (state_ != State::open) return;
   const bool is_usual = !session_ && (server_side_.has_spoken || client_side_.has_ended);
   if (!is_usual) {
-    const char* const hint = server_side_.has_spoken ? "" : "; is this an etcd.port, with --tls-ca if it has etcd.tls?";
+    const char* const hint =
+        server_side_.has_spoken ? "" : "; check that --server is an etcd.port, and give --tls-ca if etcd.tls is on";
     around_.host.note_server_trouble({reason.kind, reason.message + hint});
   }
   if (session_) {
-    session_->abort(
-        {api::StatusCode::unavailable, "conclave: the connection to the server is lost; a write may have been done"});
+    session_->abort({api::StatusCode::unavailable,
+                     "conclave: the connection to the server is lost; a write may have been applied"});
     client_->write(session_->take_for_client(SIZE_MAX));
   }
   close();

@@ -78,7 +78,7 @@ void Relay::note_server_trouble(const Error& reason) {
   const auto left_out = server_lines_.pass(clock_.now());
   if (!left_out) return;
   told_of_server_ = true;
-  log::warning("etcd", "closed a client's connection: that to the server failed",
+  log::warning("etcd", "closed a client's connection because the connection to the server failed",
                {{"server", to_string(settings_.server)}, {"reason", reason.message}, {"left_out", *left_out}});
 }
 
@@ -102,7 +102,7 @@ void Relay::drop_largest_buffers() {
   while (total > settings_.limits.buffer_bytes_max) {
     const auto largest = std::ranges::max_element(connections_, {}, size_of);
     total -= size_of(*largest);
-    log::warning("etcd", "dropped the connection with the largest buffers: together they pass --buffer-size",
+    log::warning("etcd", "dropped the connection with the largest buffers: total buffer memory exceeds --buffer-size",
                  {{"client", to_string(largest->second->client())}, {"bytes", size_of(*largest)}});
     connections_.erase(largest);
   }

@@ -205,7 +205,7 @@ void Session::on_request(int32_t id, Call& call, BytesView message) {
 
 void Session::on_last_request(int32_t id, Call& call) {
   if (call.requests.pending_bytes() > 0) {
-    finish(id, call, {api::StatusCode::internal, "conclave: the call ends within a message"});
+    finish(id, call, {api::StatusCode::internal, "conclave: the call ended in the middle of a message"});
   } else if (call.at_server) {
     tell_server(FrameKind::end, id);
   } else if (!call.has_headers) {
@@ -246,7 +246,7 @@ Result<> Session::from_server(BytesView bytes, Instant now) {
     is_good = frame && on_server_frame(*frame);
     return is_good;
   });
-  if (!fed || !is_good) return fail(ErrorKind::corrupt, "it answers in another protocol");
+  if (!fed || !is_good) return fail(ErrorKind::corrupt, "the server replied in an unexpected protocol");
   server_heard_ = now;
   for (const Ping& ping : std::exchange(pings_, {})) nghttp2_submit_ping(http2_.get(), NGHTTP2_FLAG_ACK, ping.data());
   return {};

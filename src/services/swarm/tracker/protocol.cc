@@ -27,7 +27,7 @@ std::unexpected<Error> malformed(std::string why) {
 Result<> check_site(std::string_view site) {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
   if (site.size() <= kSiteBytesMax && site.find_first_not_of(kAllowed) == std::string_view::npos) return {};
-  return malformed(fmt::format("a site has up to {} letters, digits, - and _", kSiteBytesMax));
+  return malformed(fmt::format("a site name may have up to {} letters, digits, - and _", kSiteBytesMax));
 }
 
 Result<Announce> read_announce(const std::map<std::string, std::string>& query, BytesView from) {
@@ -35,7 +35,7 @@ Result<Announce> read_announce(const std::map<std::string, std::string>& query, 
     const auto found = query.find(name);
     return found == query.end() ? std::string_view() : std::string_view(found->second);
   };
-  if (value("info_hash").size() != kInfoHashBytes) return malformed("info_hash does not have 20 bytes");
+  if (value("info_hash").size() != kInfoHashBytes) return malformed("info_hash must be 20 bytes long");
   const auto port = parse_number<uint16_t>(value("port"), 1);
   if (!port) return malformed("port is not a number from 1 to 65535");
   const auto left = parse_number<uint64_t>(value("left"));

@@ -130,7 +130,8 @@ void ElectionPort::on_hello(Link* link, const Hello& hello) {
     return keep(server, take(link));
   }
   if (server == settings_.self) {
-    log::warning("ensemble", "another server has our number", {{"number", server}, {"at", to_string(link->peer())}});
+    log::warning("ensemble", "another server has the same server id (myid)",
+                 {{"number", server}, {"at", to_string(link->peer())}});
     return close(link);
   }
   // One that we do not know is called back where it came from, whatever host it names.

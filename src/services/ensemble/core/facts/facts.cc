@@ -49,11 +49,13 @@ class Maker {
   Result<state::FactBody> make(apache::OpCode type, const apache::Create& create) {
     const std::string_view path = canonical(create.path);
     const std::string parent_at(state::parent_path(path));
-    if (!path.starts_with('/') || path == state::kRootPath) return stray(path, "is made, which cannot be");
-    if (state::name_of(path).size() > state::Tree::kNameBytesMax) return stray(path, "has too long a name");
-    if (at(path).exists) return stray(path, "is made, and is there");
+    if (!path.starts_with('/') || path == state::kRootPath)
+      return stray(path, "cannot be created: the path is invalid");
+    if (state::name_of(path).size() > state::Tree::kNameBytesMax)
+      return stray(path, "cannot be created: the name is too long");
+    if (at(path).exists) return stray(path, "cannot be created: it already exists");
     Place& parent = at(parent_at);
-    if (!parent.exists) return stray(path, "is made, and its parent is missing");
+    if (!parent.exists) return stray(path, "cannot be created: its parent is missing");
     parent.creates =
         create.parent_cversion == -1 ? parent.creates + 1 : std::max<int64_t>(parent.creates, create.parent_cversion);
     ++parent.children;
@@ -71,7 +73,7 @@ class Maker {
       fact.ttl_ms = create.ttl_ms;
     }
     if (create.ephemeral) {
-      if (!state_.session(header_.session)) return stray(path, "is made for a session that is not open");
+      if (!state_.session(header_.session)) return stray(path, "cannot be created: its session is not open");
       fact.kind = state::NodeKind::ephemeral;
       fact.owner = header_.session;
     }
@@ -84,7 +86,7 @@ class Maker {
   }
   Result<state::FactBody> make(apache::OpCode, const apache::SetData& set) {
     const std::string_view path = canonical(set.path);
-    if (!at(path).exists) return stray(path, "is changed, and is not there");
+    if (!at(path).exists) return stray(path, "cannot be changed: it does not exist");
     return state::SetDataTxn{.path = std::string(path),
                              .data = set.data.value_or(BytesView()),
                              .version = set.version,
@@ -92,7 +94,7 @@ class Maker {
   }
   Result<state::FactBody> make(apache::OpCode, const apache::SetAcl& set) {
     const std::string_view path = canonical(set.path);
-    if (!at(path).exists) return stray(path, "gets other rights, and is not there");
+    if (!at(path).exists) return stray(path, "cannot get a new ACL: it does not exist");
     return state::SetAclTxn{.path = std::string(path), .acl = acl_of(set.acl), .aversion = set.version};
   }
   Result<state::FactBody> make(apache::OpCode, const apache::Check& check) {
@@ -138,8 +140,8 @@ class Maker {
   }
   Result<state::DeleteTxn> remove(std::string_view path) {
     Place& node = at(path);
-    if (!node.exists || path == state::kRootPath) return stray(path, "is removed, and is not there");
-    if (node.children != 0) return stray(path, "is removed, and has children");
+    if (!node.exists || path == state::kRootPath) return stray(path, "cannot be deleted: it does not exist");
+    if (node.children != 0) return stray(path, "cannot be deleted: it has children");
     node = {};
     Place& parent = at(state::parent_path(path));
     --parent.children;

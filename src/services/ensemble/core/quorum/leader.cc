@@ -88,30 +88,31 @@ Result<> Leader::on(LinkId id, Link& link, BytesView packet) {
   const Result<QuorumMessage> message = decode_quorum_message(packet);
   if (!message) return std::unexpected(message.error());
   const bool is_served = link.phase == Phase::serving;
-  return std::visit(
-      Overloaded{[&](const LearnerInfo& said) { return on_info(link, said); },
-                 [&](const EpochProof& said) { return on_proof(link, said); },
-                 [&](const Ack& said) -> Result<> {
-                   if (link.phase < Phase::following) return refuse("an ACK came before NEWLEADER");
-                   on_ack(link, said.zxid);
-                   return {};
-                 },
-                 [&](const ForwardedRequest&) -> Result<> {
-                   if (!is_served) return refuse("a request came before UPTODATE");
-                   news_.emplace_back(Asked{.link = id, .packet = Bytes(packet)});
-                   return {};
-                 },
-                 [&](const PingAnswer& said) -> Result<> {
-                   news_.emplace_back(SignsOfLife{said.sessions});
-                   return {};
-                 },
-                 [&](const Revalidation& said) -> Result<> {
-                   if (!is_served) return refuse("a session came before UPTODATE");
-                   news_.emplace_back(AskedAboutSession{.link = id, .session = said.session});
-                   return {};
-                 },
-                 [](const auto&) -> Result<> { return refuse("a packet came that learners do not send"); }},
-      *message);
+  return std::visit(Overloaded{[&](const LearnerInfo& said) { return on_info(link, said); },
+                               [&](const EpochProof& said) { return on_proof(link, said); },
+                               [&](const Ack& said) -> Result<> {
+                                 if (link.phase < Phase::following) return refuse("an ACK came before NEWLEADER");
+                                 on_ack(link, said.zxid);
+                                 return {};
+                               },
+                               [&](const ForwardedRequest&) -> Result<> {
+                                 if (!is_served) return refuse("a request came before UPTODATE");
+                                 news_.emplace_back(Asked{.link = id, .packet = Bytes(packet)});
+                                 return {};
+                               },
+                               [&](const PingAnswer& said) -> Result<> {
+                                 news_.emplace_back(SignsOfLife{said.sessions});
+                                 return {};
+                               },
+                               [&](const Revalidation& said) -> Result<> {
+                                 if (!is_served) return refuse("a session revalidation request came before UPTODATE");
+                                 news_.emplace_back(AskedAboutSession{.link = id, .session = said.session});
+                                 return {};
+                               },
+                               [](const auto&) -> Result<> {
+                                 return refuse("received an unexpected packet type from a follower or observer");
+                               }},
+                    *message);
 }
 
 std::vector<std::pair<LinkId, Bytes>> Leader::take_bytes() {
@@ -125,10 +126,10 @@ std::vector<std::pair<LinkId, Bytes>> Leader::take_bytes() {
 // --- discovery
 
 Result<> Leader::on_info(Link& link, const LearnerInfo& info) {
-  if (link.phase != Phase::connected) return refuse("a learner said twice who it is");
-  if (info.protocol < kProtocolVersion) return refuse("the learner speaks a protocol of before Zab 1.0");
+  if (link.phase != Phase::connected) return refuse("a follower or observer identified itself twice");
+  if (info.protocol < kProtocolVersion) return refuse("the follower or observer uses a protocol older than Zab 1.0");
   if (info.config_version.value_or(0) > settings_.config_version) {
-    return refuse("the learner has a later list of servers");
+    return refuse("the follower or observer has a newer list of servers than the leader");
   }
   for (auto& [id, before] : links_) {  // it has come back: what it had on its disk then may be cut off now
     if (before.server == info.server) before.server = kNobody;
@@ -156,12 +157,12 @@ void Leader::choose_epoch() {
 }
 
 Result<> Leader::on_proof(Link& link, const EpochProof& proof) {
-  if (link.phase != Phase::asked) return refuse("ACKEPOCH came out of turn");
+  if (link.phase != Phase::asked) return refuse("ACKEPOCH arrived out of order");
   link.last = proof.last_zxid;
   link.phase = Phase::proven;
   link.votes = proof.current_epoch && proof.last_zxid;
   if (!begun_ && link.votes && std::pair(*proof.current_epoch, *proof.last_zxid) > std::pair(history_.current, last_)) {
-    if (!settings_.voters.contains(link.server)) return refuse("the learner has more than we have");
+    if (!settings_.voters.contains(link.server)) return refuse("a non-voting server has newer data than the leader");
     surpassed_ = true;
   }
   welcome();

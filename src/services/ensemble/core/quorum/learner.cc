@@ -65,7 +65,7 @@ Result<bool> Learner::take_tree(BytesView* in) {
   if (const auto* node = std::get_if<SnapshotNode>(&*item)) {
     state_->last_time_ms = std::max({state_->last_time_ms, node->stat.ctime_ms, node->stat.mtime_ms});
     if (!tree.add(*node)) {
-      return broken(fmt::format("node {} names an access list that is not in the tree", node->path));
+      return broken(fmt::format("node {} refers to an ACL that is not in the snapshot", node->path));
     }
   }
   if (std::holds_alternative<SnapshotEnd>(*item)) {
@@ -79,15 +79,15 @@ Result<bool> Learner::take_tree(BytesView* in) {
 
 Result<> Learner::expect(Phase phase, std::string_view what) const {
   if (phase_ == phase) return {};
-  return broken(fmt::format("{} came out of turn", what));
+  return broken(fmt::format("{} arrived out of order", what));
 }
 
 Result<> Learner::on(const LeaderInfo& said) {
   if (auto due = expect(Phase::discovery, "LEADERINFO"); !due) return due;
-  if (said.protocol < kProtocolVersion) return broken("the leader speaks a protocol of before Zab 1.0");
+  if (said.protocol < kProtocolVersion) return broken("the leader uses a protocol older than Zab 1.0");
   if (said.epoch < history_.accepted) {
-    return broken(fmt::format("the leader has epoch {}, and {} was promised to another one", said.epoch.value,
-                              history_.accepted.value));
+    return broken(fmt::format("the leader has epoch {}, but this server has already accepted epoch {}",
+                              said.epoch.value, history_.accepted.value));
   }
   phase_ = Phase::choice;
   epoch_ = said.epoch;
@@ -104,7 +104,7 @@ Result<> Learner::on(const LeaderInfo& said) {
 
 Result<> Learner::on(const Diff&) {
   if (auto due = expect(Phase::choice, "DIFF"); !due) return due;
-  if (!history_.last_zxid) return broken("DIFF came to a server that has nothing");
+  if (!history_.last_zxid) return broken("the leader sent DIFF, but this server has no data");
   go_on_from(*history_.last_zxid);
   return {};
 }
@@ -120,16 +120,18 @@ Result<> Learner::on(const Trunc& said) {
   if (auto due = expect(Phase::choice, "TRUNC"); !due) return due;
   if (said.last_kept < history_.decided) {  // ZOOKEEPER-3526
     return fail(ErrorKind::corrupt,
-                fmt::format("the log was to go back to 0x{:x}, behind what was decided", said.last_kept.value));
+                fmt::format("the leader asked to truncate the log to 0x{:x}, which would remove committed transactions",
+                            said.last_kept.value));
   }
   write(CutBehind{said.last_kept});
   if (said.last_kept < history_.recent.last()) {
-    return fail(ErrorKind::unavailable, fmt::format("the log goes back to 0x{:x}", said.last_kept.value));
+    return fail(ErrorKind::unavailable, fmt::format("the log is being truncated to 0x{:x}", said.last_kept.value));
   }
   std::deque<Record>& open = history_.open;
   while (!open.empty() && open.back().zxid > said.last_kept) open.pop_back();
   if ((open.empty() ? history_.recent.last() : open.back().zxid) != said.last_kept) {
-    return fail(ErrorKind::corrupt, fmt::format("the log has no 0x{:x} to go back to", said.last_kept.value));
+    return fail(ErrorKind::corrupt,
+                fmt::format("cannot truncate the log to 0x{:x}: it has no such transaction", said.last_kept.value));
   }
   go_on_from(said.last_kept);
   return {};
@@ -147,7 +149,7 @@ Result<> Learner::on(const Snap& said) {
 
 Result<> Learner::on(const NewLeader& said) {
   if (auto due = expect(Phase::history, "NEWLEADER"); !due) return due;
-  if (said.epoch != epoch_) return broken("NEWLEADER is of another epoch than LEADERINFO");
+  if (said.epoch != epoch_) return broken("NEWLEADER and LEADERINFO have different epochs");
   phase_ = Phase::acknowledged;
   config_ = said.config.value_or(BytesView());
   news_.emplace_back(NextServers{config_});
@@ -195,7 +197,7 @@ Result<> Learner::decide(Zxid zxid) {
   if (open_.empty() || open_.front().zxid != zxid) {
     const bool in_tree = state_ && zxid <= state_->last_zxid;
     if (in_tree) return {};
-    return broken(fmt::format("0x{:x} is committed, which is not the next one", zxid.value));
+    return broken(fmt::format("the leader committed transaction 0x{:x} out of order", zxid.value));
   }
   Record record = std::move(open_.front());
   open_.pop_front();
@@ -248,7 +250,7 @@ Result<> Learner::on(const Sync&) {
 
 template <class Other>
 Result<> Learner::on(const Other&) {
-  return broken("a packet came that leaders do not send");
+  return broken("received an unexpected packet type from the leader");
 }
 
 // --- of our clients
