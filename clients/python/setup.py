@@ -40,7 +40,7 @@ class BuildWithStubs(build_py):
             subprocess.run([*command, f"--plugin=protoc-gen-grpc_python={plugin}"], check=True)
         else:
             if protoc.main(command):
-                raise RuntimeError("the stubs could not be made")
+                raise RuntimeError("could not generate the gRPC stubs")
 
 
 class Sdist(sdist):

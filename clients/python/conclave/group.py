@@ -76,7 +76,8 @@ class GroupOut(CallError):
     """This process was left out: the message may count or not. It joins again by itself, and gets the state."""
 
     def __init__(self) -> None:
-        super().__init__(Code["CODE_UNKNOWN"], "this process was left out of the group: the message may count or not")
+        super().__init__(Code["CODE_UNKNOWN"],
+                         "this process was expelled from the group: the message may or may not be delivered")
 
 
 class Group:
@@ -101,7 +102,7 @@ class Group:
         with self._changed:
             if not self._changed.wait_for(lambda: self._joined or self._over, timeout_s):
                 self._replies.cancel()
-                raise TimeoutError("not in the group yet" + (f": {self._waiting}" if self._waiting else ""))
+                raise TimeoutError("timed out joining the group" + (f": {self._waiting}" if self._waiting else ""))
             if self._over:
                 raise self._over
 
@@ -132,11 +133,12 @@ class Group:
 
     def _put(self, message: pb.GroupMulticast, waits: bool) -> int:
         if self._listens:
-            raise CallError(Code["BAD_ARGUMENT"], "a process that only listens to a group sends nothing")
+            raise CallError(Code["BAD_ARGUMENT"], "a process that only listens to a group cannot send messages")
         if waits and threading.current_thread() is self._thread:
-            raise CallError(Code["BAD_ARGUMENT"], "the service must not wait for itself: use send()")
+            raise CallError(Code["BAD_ARGUMENT"],
+                            "a service callback must not wait for a message to be delivered: use send()")
         if len(message.content) >= MESSAGE_BYTES:  # for which the gateway would end the stream
-            raise CallError(Code["BAD_ARGUMENT"], "a message of a group has less than 1 MiB")
+            raise CallError(Code["BAD_ARGUMENT"], "a group message must be smaller than 1 MiB")
         with self._changed:
             if self._over:
                 raise self._over
@@ -152,7 +154,7 @@ class Group:
             delivered = self._waits.pop(number)
             if delivered is None:
                 reason = f": {self._waiting}" if self._waiting else ""
-                raise self._over or TimeoutError("the message may still be delivered" + reason)
+                raise self._over or TimeoutError("timed out, but the message may still be delivered" + reason)
             if not delivered:
                 raise GroupOut()
 

@@ -31,8 +31,8 @@ class Lock:
         if not getattr(self, "_taken", True):
             warn_of_dropped(f"the lock of {self.name} was never taken: use `with session.lock(...)`")
         elif getattr(self, "sequencer", "") and self._session.safe:
-            warn_of_dropped(f"the lock of {self.name} was dropped while it was held, and nobody gets it before the session ends: "
-                            "use `with session.lock(...)`")
+            warn_of_dropped(f"the lock of {self.name} was dropped while it was held, and stays locked until the "
+                            "session ends: use `with session.lock(...)`")
 
     def __enter__(self) -> "Lock":
         self._taken = True

@@ -50,7 +50,8 @@ class Locks:
                 self.locks.append(entered.enter_context(lock))
             for lock in self.locks:
                 if lock.file is None or lock.file.invalid:
-                    raise CallError(Code["LOCK_NOT_HELD"], f"{lock.name}: lost while we waited for others")
+                    raise CallError(Code["LOCK_NOT_HELD"],
+                                    f"{lock.name}: the lock was lost while waiting for the other locks")
             self._entered = entered.pop_all()
         return self
 
@@ -74,5 +75,5 @@ def lock_order(names: Iterable[str], shared: Iterable[str] = ()) -> List[Tuple[s
         known, known_shared = order.get(path.encode(), (name, True))
         order[path.encode()] = (name if cell else known, is_shared and known_shared)
     if len(cells) > 1:
-        raise CallError(Code["WRONG_CELL"], "names of " + " and of ".join(sorted(cells)))
+        raise CallError(Code["WRONG_CELL"], "all names must be in one cell, but are in " + " and ".join(sorted(cells)))
     return [order[path] for path in sorted(order)]

@@ -119,7 +119,7 @@ class Session:
         if self._lease.runs(now):
             return State.SAFE
         if now >= self._lease.end_s + self._grace_s:
-            self._end(SessionExpired("no lease was granted for the grace period"))
+            self._end(SessionExpired("the session's lease was not renewed within the grace period"))
             return State.EXPIRED
         return State.JEOPARDY
 
@@ -246,7 +246,7 @@ class Session:
                 return reply
             except grpc.FutureCancelledError:
                 with self._changed:
-                    raise self._over or SessionExpired("the session is over") from None
+                    raise self._over or SessionExpired("the session has ended") from None
             except grpc.RpcError as error:
                 code = code_of(error)
                 if code in GONE:
@@ -254,7 +254,7 @@ class Session:
                         self._end(SessionExpired(error.details(), code))
                     raise self._over from None
                 if error.code() == grpc.StatusCode.DEADLINE_EXCEEDED and timeout_s is not None:
-                    raise TimeoutError(f"{method}: not within {timeout_s:g} s") from None
+                    raise TimeoutError(f"{method}: timed out after {timeout_s:g} s") from None
                 # The gateway says a code with all that it refuses; without one it is not known what was done.
                 if code != Code.CODE_UNKNOWN or error.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED):
                     raise CallError(code, error.details()) from None
@@ -266,7 +266,7 @@ class Session:
 
     def _wait_safe(self, deadline_s):
         if os.getpid() != self._owner:
-            raise RuntimeError("a session does not live on in a forked process")
+            raise RuntimeError("a session cannot be used in a forked process")
         with self._changed:
             while True:
                 state = self._state()
@@ -276,7 +276,7 @@ class Session:
                     return
                 left_s = None if deadline_s is None else deadline_s - now_s()
                 if left_s is not None and left_s <= 0:
-                    raise TimeoutError("in jeopardy")
+                    raise TimeoutError("timed out while the session was in jeopardy (its lease could not be renewed)")
                 self._changed.wait(left_s if left_s is not None else 1.0)
 
     # ---- the stream
@@ -298,7 +298,7 @@ class Session:
                         raise CallError(code, error.details()) from None
                     if now_s() + RETRY_S > deadline_s:
                         if unreachable:
-                            raise CallError(code, f"no session within {timeout_s:g} s{unreachable}")
+                            raise CallError(code, f"could not open a session within {timeout_s:g} s{unreachable}")
                         raise self._no_gateway(error, timeout_s) from None
                     self._changed.wait(RETRY_S)
                     self._stream = _Stream(self, pb.Begin(session=self._token) if self._token else begin)
@@ -323,7 +323,7 @@ class Session:
         self._stream.cancel()
         if error is not None and code_of(error) == Code.CODE_UNKNOWN:
             return self._no_gateway(error, timeout_s)
-        return CallError(Code.CELL_UNREACHABLE, f"no session within {timeout_s:g} s{unreachable}")
+        return CallError(Code.CELL_UNREACHABLE, f"could not open a session within {timeout_s:g} s{unreachable}")
 
     def _ask(self):
         """With the lock. The next one is due after a third of what is left then."""
@@ -401,7 +401,7 @@ class Session:
             elif kind == "event":
                 self._on_event(reply.event)
             elif kind == "ended":
-                self._end(SessionExpired(reply.ended.message or "as was asked for"))
+                self._end(SessionExpired(reply.ended.message or "the session was closed at the client's request"))
             self._changed.notify_all()
 
     def _on_event(self, message):

@@ -192,7 +192,7 @@ class PostgresTest(unittest.TestCase):
     def test_a_failed_statement_is_no_success(self) -> None:
         """The server rolls back what it is to prepare then, and calls that a success."""
         connection = types.SimpleNamespace(info=types.SimpleNamespace(transaction_status=3))  # PQTRANS_INERROR
-        with self.assertRaisesRegex(RuntimeError, "had failed"):
+        with self.assertRaisesRegex(RuntimeError, "an earlier statement failed"):
             txn.postgres(connection).prepare()
 
 

@@ -52,7 +52,7 @@ class Handle {
   const chubby::Stat& stat() const { return opened_.stat; }  // as it was then
 
   // A node below this one: fails if this is not the same instance any more (CH-45).
-  [[nodiscard("the node is closed when the returned handle goes")]] chubby::Outcome<Handle> open(
+  [[nodiscard("the node is closed when the returned handle is destroyed")]] chubby::Outcome<Handle> open(
       std::string_view name, chubby::OpenOptions options, CallOptions call = {}) const;
   [[nodiscard]] chubby::Outcome<chubby::Contents> get_contents(CallOptions call = {}) const;
   [[nodiscard]] chubby::Outcome<chubby::Stat> get_stat(CallOptions call = {}) const;
@@ -101,16 +101,16 @@ class Client {
   // the session. Errors: an invalid address. `options.replicas` is replaced.
   // With a list of cells, "a=HOST:PORT,HOST:PORT;b=HOST:PORT,...", it is a client of all of them
   // (docs/operate/cells.md).
-  [[nodiscard("the session ends with the returned client")]] static Result<std::unique_ptr<Client>> create(
+  [[nodiscard("the session ends when the returned client is destroyed")]] static Result<std::unique_ptr<Client>> create(
       std::string_view servers, chubby::Options options = {});
   // The same with `options.replicas`. On a loop that several clients share, which must outlive it, or on its own.
   // REQUIRES: at least one replica.
-  [[nodiscard("the session ends when its client goes")]] explicit Client(chubby::Options options,
-                                                                         LoopThread* loop = nullptr);
+  [[nodiscard("the session ends when the returned client is destroyed")]] explicit Client(chubby::Options options,
+                                                                                          LoopThread* loop = nullptr);
   // Over any service, for tests: `make` is called on the loop. Sessions with one FakeCell need one loop.
   //   Client client(loop, [&](env::Executor& executor) { return std::make_unique<chubby::Fake>(cell, executor); });
   using Make = std::function<std::unique_ptr<chubby::LockService>(env::Executor&)>;
-  [[nodiscard("the session ends when its client goes")]] Client(LoopThread& loop, const Make& make);
+  [[nodiscard("the session ends when the returned client is destroyed")]] Client(LoopThread& loop, const Make& make);
   // Ends the session, its handles and locks with it, if the master can be told within kEndPatience; else it lives until
   // its lease ends. Calls under way fail with `cancelled`, and so do later ones on handles that are still there.
   // No callback is called afterwards. REQUIRES: not in a callback.
@@ -128,7 +128,7 @@ class Client {
   void restart();
 
   // --- calls without a handle
-  [[nodiscard("the node is closed when the returned handle goes")]] chubby::Outcome<Handle> open(
+  [[nodiscard("the node is closed when the returned handle is destroyed")]] chubby::Outcome<Handle> open(
       std::string_view name, chubby::OpenOptions options = {}, CallOptions call = {}) const;
   [[nodiscard]] chubby::Outcome<bool> check_sequencer(std::string_view sequencer, CallOptions call = {}) const;
 

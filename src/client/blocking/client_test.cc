@@ -26,7 +26,7 @@ TEST_F(ClientTest, Every_call_on_a_handle) {
   const Contents read = file.get_contents().value();
   EXPECT_EQ(read.contents, "one");
   EXPECT_EQ(code(file.set_contents("two", read.stat.content_generation)), "ok");
-  EXPECT_EQ(code(file.set_contents("three", read.stat.content_generation)), "another generation");
+  EXPECT_EQ(code(file.set_contents("three", read.stat.content_generation)), "the generation does not match");
   EXPECT_EQ(file.get_stat().value().length, 3u);
   EXPECT_EQ(directory.read_directory().value().at(0).name, "f");
   EXPECT_EQ(code(file.set_acl({.read = "all"})), "ok");
@@ -279,14 +279,14 @@ TEST(ServersTest, People_put_blanks_between_them) {
 
 TEST(ServersTest, Says_what_is_wrong_and_where) {
   const auto error = [](std::string_view text) { return parse_servers(text).error().message; };
-  EXPECT_EQ(error(""), "no server is named: give HOST:PORT,HOST:PORT,...");
+  EXPECT_EQ(error(""), "no server was given: expected HOST:PORT,HOST:PORT,...");
   EXPECT_EQ(error("a,,b"), "server '': there is no host");
   EXPECT_EQ(error("a,:7"), "server ':7': there is no host");
   EXPECT_EQ(error("a:0"), "server 'a:0': the port must be 1 to 65535");
   EXPECT_EQ(error("a:65536"), "server 'a:65536': the port must be 1 to 65535");
   EXPECT_EQ(error("a:7x"), "server 'a:7x': the port must be 1 to 65535");
   EXPECT_EQ(error("::1"), "server '::1': an IPv6 address needs brackets");
-  EXPECT_EQ(error("a b"), "server 'a b': there is a blank in it: several are separated by commas");
+  EXPECT_EQ(error("a b"), "server 'a b': the address contains a space: separate addresses with commas");
   EXPECT_EQ(error("http://a:7"), "server 'http://a:7': write it without http://");
   EXPECT_EQ(error("[::1"), "server '[::1': ']' is missing");
   EXPECT_EQ(error("[::1]7"), "server '[::1]7': ':' and a port must follow ']'");

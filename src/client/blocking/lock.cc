@@ -130,7 +130,7 @@ void Lock::clear_name() const {
 
 Outcome<void> Lock::release(CallOptions call) {
   const auto gone = [this] {
-    return failed(CallCode::lock_not_held, handle_.name_ + ": the lock was released before, or is lost");
+    return failed(CallCode::lock_not_held, handle_.name_ + ": the lock was already released, or was lost");
   };
   if (lost()) return gone();
   if (handle_.core_->on_loop_thread()) return handle_.release();  // says that it must not wait

@@ -36,7 +36,7 @@ struct LockOptions {
 };
 
 // The methods are safe from several threads; moving and destroying it is not.
-class [[nodiscard("the lock is free again when this object goes")]] Lock {
+class [[nodiscard("the lock is released when this object is destroyed")]] Lock {
  public:
   // Waits for its turn. Threads of one client exclude each other too. One deadline for all that it takes.
   [[nodiscard("the lock is held only as long as the returned object lives")]] static chubby::Outcome<Lock> acquire(

@@ -33,7 +33,9 @@ Outcome<Locks> Locks::acquire(const Client& client, const std::vector<LockName>&
     held.push_back(*std::move(lock));
   }
   for (size_t i = 0; i < held.size(); ++i) {
-    if (held[i].lost()) return failed(CallCode::lock_not_held, order->at(i).name + ": lost while we waited for others");
+    if (held[i].lost())
+      return failed(CallCode::lock_not_held,
+                    order->at(i).name + ": the lock was lost while waiting for the other locks");
   }
   return Locks(client.core(), std::move(held));
 }

@@ -18,7 +18,7 @@
 namespace conclave::blocking {
 
 // As for Lock: the methods are safe from several threads; moving and destroying it is not.
-class [[nodiscard("the locks are free again when this object goes")]] Locks {
+class [[nodiscard("the locks are released when this object is destroyed")]] Locks {
  public:
   // Names may mean the same node, which is locked once, exclusively if one of them says so. `options` are for each
   // lock; on_lost is called once, when the first is lost. One deadline for all. If it fails nothing stays locked; the

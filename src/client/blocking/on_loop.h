@@ -20,8 +20,8 @@ class OnLoop {
  public:
   // Recipe(LockService&, arguments...).
   template <class... Arguments>
-  [[nodiscard("what the recipe holds is given up when this object goes")]] explicit OnLoop(Client& client,
-                                                                                           Arguments&&... arguments)
+  [[nodiscard("the recipe releases what it holds when this object is destroyed")]] explicit OnLoop(
+      Client& client, Arguments&&... arguments)
       : core_(client.core()) {
     core_->run([&] {
       if (core_->service() == nullptr) return;

@@ -20,7 +20,8 @@ void PendingCall::begin(const std::shared_ptr<Core>& core, CallOptions options) 
 
 void PendingCall::run(const std::shared_ptr<Core>& core, const CallOptions& options, std::optional<Instant> deadline) {
   if (core->service() == nullptr) return;  // whoever waits hears of it as *this is destroyed
-  if (options.stop.stop_requested()) return fail({.code = CallCode::cancelled, .message = "cancelled before it began"});
+  if (options.stop.stop_requested())
+    return fail({.code = CallCode::cancelled, .message = "the call was cancelled before it started"});
   core_ = core;
   id_ = start(*core->service());
   if (settled_) return;
@@ -68,7 +69,7 @@ bool PendingCall::settle() {
 CallError PendingCall::reason(CallError error) const {
   const auto core = core_.lock();
   if (core != nullptr && core->service() == nullptr)
-    return {.code = CallCode::cancelled, .message = "the client was destroyed meanwhile"};
+    return {.code = CallCode::cancelled, .message = "the client was destroyed during the call"};
   if (error.code == CallCode::cancelled && given_up_) return *given_up_;
   return in_words(std::move(error));
 }

@@ -42,7 +42,7 @@ class Answer {
   ~Answer() {
     if (open_) {
       promise_.set_value(
-          chubby::failed(chubby::CallCode::cancelled, "the client, or the recipe, was destroyed meanwhile"));
+          chubby::failed(chubby::CallCode::cancelled, "the client or the recipe was destroyed during the call"));
     }
   }
   void operator()(chubby::Outcome<T> outcome) {

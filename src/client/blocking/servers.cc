@@ -17,7 +17,7 @@ Result<env::Address> parse_server(std::string_view text) {
     return wrong("write it without " + std::string(text.substr(0, scheme + 3)));
   }
   if (text.find_first_of(kSpace) != std::string_view::npos) {
-    return wrong("there is a blank in it: several are separated by commas");
+    return wrong("the address contains a space: separate addresses with commas");
   }
   std::string_view host = text;
   std::string_view port;
@@ -49,8 +49,8 @@ Result<env::Address> parse_server(std::string_view text) {
 Result<std::vector<env::Address>> parse_servers(std::string_view text) {
   std::vector<env::Address> out;
   if (text.contains('='))
-    return fail(ErrorKind::invalid_argument, "a list of cells, where the servers of one cell are needed");
-  if (text.empty()) return fail(ErrorKind::invalid_argument, "no server is named: give HOST:PORT,HOST:PORT,...");
+    return fail(ErrorKind::invalid_argument, "expected the servers of one cell, but got a list of cells");
+  if (text.empty()) return fail(ErrorKind::invalid_argument, "no server was given: expected HOST:PORT,HOST:PORT,...");
   for (bool more = true; more;) {
     const size_t comma = text.find(',');
     auto server = parse_server(trimmed(text.substr(0, comma), kSpace));

@@ -23,7 +23,7 @@ Completion<T> for_new_masters(Completion<T> done) {
                          outcome.error().message == "a call of an unknown kind";
     if (unknown) {
       outcome = failed(CallCode::not_supported,
-                       "the cell's master is of an older release: upgrade its replicas to that of this client");
+                       "the cell's master runs an older release: upgrade its replicas to the release of this client");
     }
     if (done) done(std::move(outcome));
   };
@@ -52,8 +52,9 @@ CallId Client::prepare(std::string_view name, std::vector<Change> changes, Compl
   for (const Change& change : changes) {
     Outcome<Name> parsed = parse_name(change.name);
     if (parsed && !parsed->cell.empty() && !call.cell.empty() && parsed->cell != call.cell) {
-      parsed =
-          failed(CallCode::wrong_cell, fmt::format("one promise names files of {} and {}", call.cell, parsed->cell));
+      parsed = failed(
+          CallCode::wrong_cell,
+          fmt::format("the files of one promise must be in one cell, but are in {} and {}", call.cell, parsed->cell));
     }
     if (parsed && change.contents.size() > wire::kFileBytesMax) {
       parsed = failed(CallCode::too_large, fmt::format("{}: {} bytes", change.name, change.contents.size()));
@@ -67,9 +68,10 @@ CallId Client::prepare(std::string_view name, std::vector<Change> changes, Compl
   }
   const size_t bytes = message.ByteSizeLong();
   if (bytes > wire::kClientFrameBytesMax - kEnvelopeBytes) {  // a larger frame would end the connection
-    complete<void>(std::move(done), failed(CallCode::too_large,
-                                           fmt::format("{} bytes of changes; one transaction has at most {} in a cell",
-                                                       bytes, wire::kClientFrameBytesMax - kEnvelopeBytes)));
+    complete<void>(
+        std::move(done),
+        failed(CallCode::too_large, fmt::format("{} bytes of changes; the limit for one transaction is {} per cell",
+                                                bytes, wire::kClientFrameBytesMax - kEnvelopeBytes)));
     return id;
   }
   call.undo = [this, promised = std::string(name)](const wire::Reply& reply) {

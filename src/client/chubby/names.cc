@@ -18,9 +18,9 @@ Outcome<std::string> checked_path(std::string path) {
                                 : path.contains("//")                    ? "not contain //"
                                 : path.size() > 1 && path.ends_with('/') ? "not end with /"
                                                                          : "";
-  if (!rule.empty()) return failed(CallCode::bad_argument, fmt::format("not a name: {}; a name must {}", path, rule));
+  if (!rule.empty()) return failed(CallCode::bad_argument, fmt::format("invalid name: {}; a name must {}", path, rule));
   if (path.size() > wire::kPathBytesMax)
-    return failed(CallCode::bad_argument, fmt::format("a name of {} bytes", path.size()));
+    return failed(CallCode::bad_argument, fmt::format("the name is too long: {} bytes", path.size()));
   return path;
 }
 
@@ -34,7 +34,7 @@ Outcome<Name> parse_name(std::string_view name) {
     const size_t slash = std::min(path.find('/'), path.size());
     out.cell = path.substr(0, slash);
     path.remove_prefix(slash);
-    if (out.cell.empty()) return failed(CallCode::bad_argument, fmt::format("not a name: {}", name));
+    if (out.cell.empty()) return failed(CallCode::bad_argument, fmt::format("invalid name: {}", name));
     if (out.cell == kLocal) out.cell.clear();
     if (path.empty()) path = "/";
   }
@@ -46,7 +46,7 @@ Outcome<Name> parse_name(std::string_view name) {
 
 Outcome<std::string> path_below(std::string_view parent, std::string_view relative) {
   if (relative.empty() || relative.starts_with('/'))
-    return failed(CallCode::bad_argument, fmt::format("not a name below a handle: {}", relative));
+    return failed(CallCode::bad_argument, fmt::format("invalid name relative to a handle: {}", relative));
   return checked_path(fmt::format("{}/{}", parent == "/" ? "" : parent, relative));
 }
 
@@ -62,7 +62,8 @@ Outcome<std::vector<LockName>> in_lock_order(const std::vector<LockName>& locks,
     auto name = parse_name(lock.name);
     if (!name) return std::unexpected(std::move(name.error()));
     if (home.empty() && !cell.empty() && !name->cell.empty() && name->cell != cell)
-      return failed(CallCode::wrong_cell, fmt::format("names of {} and of {}", cell, name->cell));
+      return failed(CallCode::wrong_cell,
+                    fmt::format("all names must be in one cell, but are in {} and {}", cell, name->cell));
     if (!name->cell.empty()) cell = name->cell;
     const LockMode mode = lock.mode.value_or(otherwise);
     const std::string_view in_cell = home.empty() || name->cell.empty() ? home : name->cell;

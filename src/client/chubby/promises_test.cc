@@ -57,10 +57,10 @@ TEST_F(ClientPromisesTest, RefusesWhatNoMessageHolds) {
     return fmt::format("{}: {}", to_string(out.code), out.message);
   };
   const Change large = {.kind = Kind::create, .name = "/a", .contents = Bytes(256 << 10, 'x')};
-  EXPECT_THAT(error({large, large, large, large}), HasSubstr("one transaction has at most 1048476 in a cell"));
+  EXPECT_THAT(error({large, large, large, large}), HasSubstr("the limit for one transaction is 1048476 per cell"));
   EXPECT_EQ(error({{.kind = Kind::create, .name = "/a", .contents = Bytes((256 << 10) + 1, 'x')}}),
             "too large: /a: 262145 bytes");
-  EXPECT_THAT(error({{.name = "a"}}), HasSubstr("not a name"));
+  EXPECT_THAT(error({{.name = "a"}}), HasSubstr("invalid name"));
   EXPECT_THAT(error({{.name = "/ls/x/a"}, {.name = "/ls/y/a"}}), HasSubstr("another cell"));
   EXPECT_TRUE(no_call());
 }
@@ -116,7 +116,7 @@ TEST_F(FakePromisesTest, AreRefusedIfTheyCouldNotBeKept) {
   EXPECT_EQ(refused({{.kind = Kind::create, .name = "/d/f/x"}}), "not a directory");
   EXPECT_EQ(refused({{.kind = Kind::set_contents, .name = "/d"}}), "not a file");
   EXPECT_EQ(refused({{.name = "/d/f", .generation = stat.content_generation}}), "ok");
-  EXPECT_EQ(refused({{.name = "/d/f", .generation = stat.content_generation + 1}}), "another generation");
+  EXPECT_EQ(refused({{.name = "/d/f", .generation = stat.content_generation + 1}}), "the generation does not match");
   EXPECT_EQ(refused({}), "bad argument");
   const auto left = get([&](auto done) { b.list_promises(std::move(done)); }, std::vector<PromiseInfo>());
   EXPECT_THAT(*left, IsEmpty());

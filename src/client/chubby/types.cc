@@ -17,9 +17,9 @@ std::string_view to_string(CallCode code) {
     case CallCode::handle_invalid:
       return "the handle's node is gone";
     case CallCode::wrong_mode:
-      return "the handle was not opened for this";
+      return "the handle was not opened for this operation";
     case CallCode::generation_mismatch:
-      return "another generation";
+      return "the generation does not match";
     case CallCode::not_a_file:
       return "not a file";
     case CallCode::not_a_directory:
@@ -27,7 +27,7 @@ std::string_view to_string(CallCode code) {
     case CallCode::lock_held:
       return "the lock is held";
     case CallCode::lock_delayed:
-      return "the lock-delay passes";
+      return "the lock is unavailable until its lock-delay ends";
     case CallCode::lock_not_held:
       return "the lock is not held";
     case CallCode::too_large:
@@ -39,7 +39,7 @@ std::string_view to_string(CallCode code) {
     case CallCode::cancelled:
       return "cancelled";
     case CallCode::gave_way:
-      return "gave way to a deadlock";
+      return "the wait was cancelled to break a deadlock";
     case CallCode::session_expired:
       return "session expired";
     case CallCode::poisoned:
@@ -47,7 +47,7 @@ std::string_view to_string(CallCode code) {
     case CallCode::sequencer_invalid:
       return "the sequencer is not valid any more";
     case CallCode::wrong_cell:
-      return "a name of another cell";
+      return "the name belongs to another cell";
     case CallCode::deadline_exceeded:
       return "deadline exceeded";
     case CallCode::would_deadlock:

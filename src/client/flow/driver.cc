@@ -59,7 +59,7 @@ Result<> Driver::recover() {
     for (const Input& input : recovered->inputs) {
       if (auto same = machine_->replay(input); !same) return same;
     }
-    log::info("flow", "has what it had before",
+    log::info("flow", "recovered the process state from disk",
               {{"inputs", machine_->state().position.value}, {"replayed", recovered->inputs.size()}});
   }
   return {};
@@ -71,9 +71,9 @@ void Driver::on_record(const chubby::Outcome<chubby::Contents>& there) {
     const chubby::CallError& error = there.error();
     const std::string why = error.message.empty() ? std::string(to_string(error.code)) : error.message;
     if (error.code == chubby::CallCode::permission_denied) {
-      return fail_with({ErrorKind::invalid_argument, "the cell refuses the record of the flow: " + why});
+      return fail_with({ErrorKind::invalid_argument, "the cell denied access to the flow record: " + why});
     }
-    log::warning("flow", "the cell does not tell the record of the flow", {{"why", why}});
+    log::warning("flow", "cannot read the flow record from the cell", {{"why", why}});
     executor_.schedule(kReadAgain, alive_.guard([this] { parts_.cell.read(); }));
     return;
   }

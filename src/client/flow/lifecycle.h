@@ -46,7 +46,7 @@ class Lifecycle {
   void on_taken(const Result<uint64_t>& life);
   void on_lost();
   void on_record(const chubby::Outcome<chubby::Contents>& there);
-  void on_expired() { shut_down({.why = "the session with the cell is over"}); }
+  void on_expired() { shut_down({.why = "the session with the cell has expired"}); }
   void wake();
   void stop() { shut_down({.is_stopped = true}); }
   void fail_with(Error error) { end(std::unexpected(std::move(error))); }

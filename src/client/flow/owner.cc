@@ -20,7 +20,9 @@ std::string to_text(const Owner& owner) {
 }
 
 Result<Owner> parse_owner(std::string_view text) {
-  const auto corrupt = [] { return fail(ErrorKind::corrupt, "it does not say whose directory this is"); };
+  const auto corrupt = [] {
+    return fail(ErrorKind::corrupt, "the file that identifies the directory's process is malformed");
+  };
   if (take_line(&text) != kTitle) return corrupt();
   Owner owner;
   while (!text.empty()) {

@@ -43,7 +43,8 @@ TEST_F(SeatTest, WhoComesBackToItsDirectoryNeedNotWaitForTheEndOfItsSession) {
 TEST_F(SeatTest, AnotherDirectoryIsRefusedAndToldWhereTheProcessRuns) {
   auto first = take(a, "first", 7);
   EXPECT_THAT(take(b, "second", 8), testing::NotNull());
-  EXPECT_THAT(log, ElementsAre("first has it", HasSubstr("second: the process `count` of /flows/words runs at first")));
+  EXPECT_THAT(log, ElementsAre("first has it",
+                               HasSubstr("second: the process `count` of /flows/words is already running at first")));
   first.reset();
   log.clear();
   const auto later = take(b, "second", 8);
@@ -75,7 +76,7 @@ TEST_F(DiskTest, ADirectoryBelongsToOneProcess) {
 
 TEST_F(DiskTest, WithoutAJournalThereIsNothingToRepeat) {
   EXPECT_FALSE(open("count").value()->has_run());
-  EXPECT_THAT(read_history(world.host(1).env().files).error().message, HasSubstr("kept by `log`"));
+  EXPECT_THAT(read_history(world.host(1).env().files).error().message, HasSubstr("in `log` mode"));
 }
 
 TEST_F(DiskTest, InputsThatAreMissingAreNotPassedOver) {

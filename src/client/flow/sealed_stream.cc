@@ -59,7 +59,7 @@ bool SealedStream::take(BytesView frame) {
   if (is_closed_) return false;
   const auto text = sealing_.cipher.open(frame, context(!is_dialled_, ++received_));
   if (!text) {
-    refuse("it does not know the key of the flow, or something was changed on the way");
+    refuse("cannot decrypt a message: the peer does not have the key of the flow, or the data was changed in transit");
     return false;
   }
   auto message = wire::flow::decode(*text);

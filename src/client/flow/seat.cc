@@ -45,7 +45,7 @@ void Seat::take() {
 
 void Seat::open() {
   if (++tries_ > kTriesMax) {
-    return told(fail(ErrorKind::unavailable, "the lock of the name changes hands all the time"));
+    return told(fail(ErrorKind::unavailable, "cannot acquire the lock on the process name: its holder keeps changing"));
   }
   service_.open(lock_path(taker_.flow, taker_.name),
                 {.mode = {.read = true, .write = true},
@@ -89,15 +89,17 @@ void Seat::look_who_has_it() {
     if (!read) return told(read.error());
     std::string_view holder = read->contents;
     take_until(' ', &holder);
-    told(fail(ErrorKind::unavailable,
-              fmt::format("the process `{}` of {} runs at {}, with another directory, or did until some seconds ago",
-                          taker_.name, taker_.flow, take_line(&holder))));
+    told(
+        fail(ErrorKind::unavailable,
+             fmt::format(
+                 "the process `{}` of {} is already running at {}, with another directory, or stopped only seconds ago",
+                 taker_.name, taker_.flow, take_line(&holder))));
   }));
 }
 
 void Seat::told(const CallError& error) {
   told(fail(error.code == CallCode::session_expired ? ErrorKind::closed : ErrorKind::unavailable,
-            "the cell does not give the lock of the name: " +
+            "cannot acquire the lock on the process name: " +
                 (error.message.empty() ? std::string(to_string(error.code)) : error.message)));
 }
 

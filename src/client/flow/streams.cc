@@ -82,7 +82,7 @@ void Streams::dial(const Name& peer) {
 
 void Streams::on_unreachable(const Name& peer, const Error& reason) {
   if (const Dialled& dialled = dialled_[peer]; dialled.failures == kFailuresUntilWarning) {
-    log::warning("flow", "cannot connect to a process of the flow; its messages wait",
+    log::warning("flow", "cannot connect to a process of the flow; messages to it are queued",
                  {{"process", peer}, {"address", dialled.address}, {"reason", reason.message}});
   }
   dial_later(peer);
@@ -142,7 +142,7 @@ bool Streams::ask_in(SealedStream& stream, PeerMessage message) {
     const auto place = std::ranges::find(strangers_, &stream, &std::unique_ptr<SealedStream>::get);
     if (place == strangers_.end()) return;  // it has gone meanwhile
     if (!is_valid) {
-      log::info("flow", "a process that does not hold the lock of its name was refused",
+      log::info("flow", "refused a process that does not hold the lock on its name",
                 {{"name", std::get<Hello>(message).from}, {"address", env::to_string(stream.peer())}});
       return drop(stream);
     }

@@ -32,6 +32,6 @@ struct Context {
 };
 
 inline constexpr char kProgramIsBehind[] =
-    "the service of this process is too far behind, or hangs; it gets more when it has handled its backlog";
+    "the service of this process is too far behind, or hangs; delivery resumes when it has handled its backlog";
 
 }  // namespace conclave::group

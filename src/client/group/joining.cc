@@ -138,7 +138,7 @@ void Joining::look() {
     context_.say(fmt::format("the only member, at {}, has not sent its state yet: its service is slow or hangs",
                              view_.members.front().who.address));
   } else if (view_.members.size() == kMembersMax) {
-    context_.say(fmt::format("the group has {} members, which is the most: one has to leave first", kMembersMax));
+    context_.say(fmt::format("the group has {} members, which is the limit: one has to leave first", kMembersMax));
   } else {
     context_.say({});
   }

@@ -49,7 +49,7 @@ void Listening::look_for_parent() {
 
 std::string Listening::why_no_parent() const {
   if (is_behind_) return kProgramIsBehind;
-  if (!was_redirected_) return "no member of the group answers, nor is there another process to listen to";
+  if (!was_redirected_) return "no member or listener of the group answers";
   return "the members that answer accept no more listeners, and this process cannot connect to any of their listeners. "
          "Give each listener an address that other machines can reach (gateway: --groups)";
 }

@@ -36,8 +36,9 @@ Participant::~Participant() {
 
 Result<> Participant::begin() {
   if (env::is_every_address(settings_.address.host)) {
-    return fail(ErrorKind::invalid_argument, "the others cannot reach this process at " + to_string(settings_.address) +
-                                                 ": name one address of this machine");
+    return fail(ErrorKind::invalid_argument, "other members cannot reach this process at " +
+                                                 to_string(settings_.address) +
+                                                 ": give a specific address of this machine");
   }
   const auto address = links_.listen(settings_.address);
   if (!address) return std::unexpected(address.error());
@@ -112,7 +113,7 @@ void Participant::become_member(const View& view) {
   reach_members();
   if (leaves_) member_->leave();
   say({});
-  log::info("group", "takes part",
+  log::info("group", "joined the group",
             {{"group", settings_.path}, {"view", view.number}, {"members", view.members.size()}});
   program_.on_member();
   turn_soon();
@@ -130,7 +131,7 @@ void Participant::end_life(uint64_t counted) {
   transfer_.clear();
   program_.on_out(counted);
   if (!leaves_) {
-    log::warning("group", "was left out, and joins again", {{"group", settings_.path}});
+    log::warning("group", "this process was expelled from the group and is rejoining", {{"group", settings_.path}});
     begin_life();
     return pause_if_flapping();
   }

@@ -26,8 +26,8 @@ void Joining::wait_for_members() {
     is_foreign_loopback |= is_loopback_address(listed.who.address) && !on_same_machine(listed.who.id, self_.id);
   }
   context_.say(fmt::format(
-      "no member of view {} answers. The state may be at {}. {}If all of them are lost, `conclave group forget` "
-      "lets the group begin anew, without it",
+      "no member of view {} answers. The group's state may still be at {}. {}If all of them are lost, `conclave group "
+      "forget` lets the group restart without its state",
       view_.number, silent,
       is_foreign_loopback ? "A member with a loopback address may be running on another machine: then restart it with "
                             "an address that this machine can reach. "

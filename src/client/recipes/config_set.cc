@@ -12,7 +12,7 @@ constexpr uint64_t kNumbersTried = 100;  // that publishers left unfinished
 
 Outcome<uint64_t> number_of(const Bytes& text) {
   const auto number = parse_number<uint64_t>(text);
-  if (!number) return failed(CallCode::bad_argument, "not the number of a version: " + text);
+  if (!number) return failed(CallCode::bad_argument, "invalid version number: " + text);
   return *number;
 }
 

@@ -17,8 +17,8 @@ namespace conclave::chubby {
 class Mutex {
  public:
   // `lock_delay_ms`: how long others wait if this process is lost with the lock held (CH-39).
-  [[nodiscard("the lock is free again when this object goes")]] Mutex(LockService& service, std::string name,
-                                                                      uint32_t lock_delay_ms = 0)
+  [[nodiscard("the lock is released when this object is destroyed")]] Mutex(LockService& service, std::string name,
+                                                                            uint32_t lock_delay_ms = 0)
       : file_(
             service, std::move(name),
             {.mode = {.read = true, .write = true}, .lock_delay_ms = lock_delay_ms, .creation = Creation::if_missing}) {

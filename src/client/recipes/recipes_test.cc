@@ -273,14 +273,14 @@ TEST_F(ConfigSetTest, OneOfTwoPublishersWins) {  // CH-48
   mine.publish(0, {{"f", "mine"}}, record<uint64_t>("publish"));
   theirs.publish(0, {{"f", "theirs"}}, record<uint64_t>("publish"));
   settle();
-  EXPECT_THAT(log,
-              testing::UnorderedElementsAre(testing::AnyOf("publish: 1", "publish: 2"), "publish: another generation"));
+  EXPECT_THAT(log, testing::UnorderedElementsAre(testing::AnyOf("publish: 1", "publish: 2"),
+                                                 "publish: the generation does not match"));
   const std::string winner = cell.contents("/config/current").value();
   EXPECT_TRUE(cell.contents("/config/" + winner + "/f"));
   EXPECT_FALSE(cell.contents(winner == "1" ? "/config/2/f" : "/config/1/f"));
   mine.publish(0, {}, record<uint64_t>("late"));
   settle();
-  EXPECT_EQ(log.back(), "late: another generation");
+  EXPECT_EQ(log.back(), "late: the generation does not match");
 }
 
 // Each reader that starts while versions are replaced sees one of them, never parts of two.

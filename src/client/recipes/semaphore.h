@@ -15,9 +15,9 @@ namespace conclave::chubby {
 class Semaphore {
  public:
   // The files are "<name>-0", "<name>-1" ... `first`: which one this object tries first; best a random number.
-  [[nodiscard("the permit is free again when this object goes")]] Semaphore(LockService& service,
-                                                                            const std::string& name, size_t permits,
-                                                                            uint64_t first) {
+  [[nodiscard("the permit is released when this object is destroyed")]] Semaphore(LockService& service,
+                                                                                  const std::string& name,
+                                                                                  size_t permits, uint64_t first) {
     for (size_t i = 0; i < permits; ++i) {
       files_.push_back(std::make_unique<RecipeFile>(
           service, name + "-" + std::to_string((first + i) % permits),

@@ -21,7 +21,7 @@ const T* member(const json& object, const char* name) {
 }  // namespace
 
 Result<std::map<std::string, bool>> read_health(std::string_view text) {
-  const auto no_agent = [] { return fail(ErrorKind::corrupt, "what answers there is no agent"); };
+  const auto no_agent = [] { return fail(ErrorKind::corrupt, "the server at this address is not a registry agent"); };
   const json answer = json::parse(text, nullptr, false);
   const auto* const rows = member<json::array_t>(answer, "services");
   const auto* const silence_ms = member<json::number_unsigned_t>(answer, "silence_ms");
@@ -38,7 +38,8 @@ Result<std::map<std::string, bool>> read_health(std::string_view text) {
     all_healthy = all_healthy && *healthy;
     misses_others = misses_others || *state != "alive";
   }
-  if (misses_others && *silence_ms > kCutOffMs) return fail(ErrorKind::unavailable, "it hears no other machine");
+  if (misses_others && *silence_ms > kCutOffMs)
+    return fail(ErrorKind::unavailable, "the agent has lost contact with all other machines");
   return health;
 }
 

@@ -21,7 +21,7 @@ void Context::outlive_sessions(std::function<void()> look) {
   service_.on_session([this, look = std::move(look)](chubby::SessionEvent event) {
     if (event == chubby::SessionEvent::safe) return problem("session", "");
     problem("session", event == chubby::SessionEvent::jeopardy
-                           ? "the cell does not answer; going on with what it said last"
+                           ? "the cell does not answer; continuing with the last known state"
                            : "the session has expired; opening a new one");
     if (event != chubby::SessionEvent::expired) return;
     executor().post([this, look] {

@@ -64,7 +64,7 @@ class RolloutCommand final : public Control {
       context_.service().try_acquire(file_, chubby::LockMode::exclusive, [this](const Outcome<chubby::Acquired>& got) {
         if (got) return read_target();
         if (got.error().code != chubby::CallCode::lock_held) return fail_at(path_, got.error());
-        end(path_ + " is locked: another roll-out is at work. The lock of a killed one is free within a minute",
+        end(path_ + " is locked: another roll-out is running. If it was killed, its lock is released within a minute",
             Ending::failed);
       });
     });
@@ -88,7 +88,7 @@ class RolloutCommand final : public Control {
 
   bool begin(const Target& found) {
     if (options_.back && !found.is_under_way()) {
-      end("no roll-out is under way; to return to an earlier version, roll that out", Ending::failed);
+      end("no roll-out is in progress; to return to an earlier version, roll that out", Ending::failed);
       return false;
     }
     if (options_.back) options_.plan.version = found.version;
@@ -99,7 +99,8 @@ class RolloutCommand final : public Control {
     }
     has_stages_ = found.is_under_way() || (!found.version.empty() && found.version != version());
     if (has_stages_ && options_.service.empty() && !options_.unwatched && !options_.back) {
-      end("--service names the service whose health decides; --unwatched goes by the time alone", Ending::misused);
+      end("give --service to check a service's health at each stage, or --unwatched to advance by time alone",
+          Ending::misused);
       return false;
     }
     controller_ = *std::move(controller);
@@ -210,7 +211,7 @@ class RolloutCommand final : public Control {
     });
     const bool cannot_tell = !all_report && seeds_.directory().was_read() && seeds_.addresses().empty();
     context_.problem("seeds",
-                     cannot_tell ? "there is no seed to tell whether the machines have fetched the version" : "");
+                     cannot_tell ? "there is no seed to report whether the machines have fetched the version" : "");
   }
 
   void tell(const Decision& decision) {
@@ -241,7 +242,7 @@ class RolloutCommand final : public Control {
         break;
       case Verdict::holding:
         if (told_ != Verdict::holding && told_ != Verdict::next_stage) {
-          context_.tell("holding", version(), "all is well");
+          context_.tell("holding", version(), "no problems detected");
         }
         break;
       default:
@@ -301,8 +302,8 @@ class RolloutCommand final : public Control {
     const auto has_reported = [](const auto& one) { return one.second.has_reported; };
     if (std::ranges::none_of(controller_->fleet().members(), has_reported)) {
       context_.complain(
-          "no follower reports to this cell, so it is unknown which version the machines use. Followers "
-          "do not report if they read a mirror, lack write permission, or are of an earlier release");
+          "no follower reports to this cell, so it is unknown which version the machines use. Followers do not report "
+          "if they read a mirror, lack write permission, or run an earlier release");
     }
     context_.tell(event, version(), text);
     context_.finish(ending);

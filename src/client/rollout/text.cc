@@ -66,7 +66,7 @@ std::string reason_text(Verdict verdict, const Decision& decision, const std::st
     case Verdict::confirming:
       return fmt::format("{} is {}", version, confirmation_text(decision));
     default:
-      return fmt::format("{} of {} machines that switched are ill ({}), and {} of {} others",
+      return fmt::format("{} of {} machines that switched are unhealthy ({}), compared with {} of {} others",
                          decision.switched.ill.size(), decision.switched.counted, names_text(decision.switched.ill),
                          decision.others.ill.size(), decision.others.counted);
   }

@@ -155,14 +155,14 @@ void Client::on_bytes(BytesView bytes) {
   });
   if (finished()) return;
   if (!read) violation_ = read.error().message();
-  if (!violation_.empty()) lose_connection("broke the protocol: " + violation_);
+  if (!violation_.empty()) lose_connection("protocol violation: " + violation_);
 }
 
 bool Client::on_handshake(BytesView message) {
   Reader in(message);
   const ConnectResponse response = decode_connect_response(&in);
   if (!in.ok()) {
-    violation_ = "a malformed answer to the connect request";
+    violation_ = "the reply to the connect request is malformed";
     return false;
   }
   if (response.session.value == 0 || response.timeout_ms <= 0) {
@@ -230,7 +230,7 @@ bool Client::on_frame(BytesView message) {
   Reader in(message);
   const auto header = in.get<ReplyHeader>();
   if (!in.ok()) {
-    violation_ = "a reply without a whole header";
+    violation_ = "received a reply with an incomplete header";
     return false;
   }
   if (header.xid != kXidNotification && header.zxid > last_zxid_) last_zxid_ = header.zxid;
@@ -258,7 +258,7 @@ bool Client::on_frame(BytesView message) {
 void Client::on_notification(Reader* in) {
   const auto wire_event = in->get<WatcherEvent>();
   if (!in->ok()) {
-    violation_ = "a malformed watch event";
+    violation_ = "received a malformed watch event";
     return;
   }
   WatchEvent event{.type = wire_event.type, .path = std::string(wire_event.path)};
@@ -270,8 +270,8 @@ void Client::on_notification(Reader* in) {
 void Client::on_reply(const ReplyHeader& header, Reader* in) {
   const int32_t xid = header.xid;
   if (in_flight_.empty() || in_flight_.front().xid != xid) {
-    violation_ = in_flight_.empty() ? fmt::format("a reply {} that nobody waits for", xid)
-                                    : fmt::format("reply {} instead of {}", xid, in_flight_.front().xid);
+    violation_ = in_flight_.empty() ? fmt::format("received reply {} with no request pending", xid)
+                                    : fmt::format("received reply {} instead of {}", xid, in_flight_.front().xid);
     return;
   }
   Request request = std::move(in_flight_.front());
@@ -280,12 +280,12 @@ void Client::on_reply(const ReplyHeader& header, Reader* in) {
   reading_zxid_ = header.zxid;
   request.done(header.error, in);
   reading_zxid_ = Zxid();
-  if (header.error == ErrorCode::ok && !in->ok()) violation_ = fmt::format("a malformed body of reply {}", xid);
+  if (header.error == ErrorCode::ok && !in->ok()) violation_ = fmt::format("the body of reply {} is malformed", xid);
 }
 
 void Client::on_ping_reply() {
   if (pings_.empty()) {
-    violation_ = "an answer to a ping that was not sent";
+    violation_ = "received a reply to a ping that was not sent";
     return;
   }
   heard_answer_to(pings_.front());
@@ -298,7 +298,7 @@ void Client::heard_answer_to(Instant sent) {
 
 void Client::on_auth_reply(ErrorCode error) {
   if (credentials_answered_ >= credentials_.size()) {
-    violation_ = "an answer to authentication that nobody asked for";
+    violation_ = "received an unexpected authentication reply";
     return;
   }
   Completion<void> done = std::exchange(credentials_[credentials_answered_++].done, {});
@@ -324,7 +324,7 @@ void Client::on_timer() {
   const Instant silent_at = last_heard_ + timeout_ * 2 / 3;
   if (now >= silent_at) {
     CONCLAVE_PROBE("client.server-silent");
-    return lose_connection(fmt::format("silent for {} ms", (now - last_heard_).ms()));
+    return lose_connection(fmt::format("the server was silent for {} ms", (now - last_heard_).ms()));
   }
   if (now >= last_sent_ + timeout_ / 3) {
     link_->write(frame_of(RequestHeader{.xid = kXidPing, .op = OpCode::ping}));

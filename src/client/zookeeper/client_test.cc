@@ -283,9 +283,9 @@ TEST_F(ClientTest, RefusedIdentityEndsTheSession) {
 TEST_F(ClientTest, ProtocolViolations) {
   const std::pair<Bytes, const char*> cases[] = {
       {frame(ReplyHeader{.xid = 99, .zxid = {}, .error = ErrorCode::ok}), "reply 99 instead of"},
-      {frame(int32_t{1}), "a reply without a whole header"},
+      {frame(int32_t{1}), "a reply with an incomplete header"},
       {frame(ReplyHeader{.xid = kXidNotification, .zxid = {}, .error = ErrorCode::ok}), "a malformed watch event"},
-      {frame(ReplyHeader{.xid = kXidAuth, .zxid = {}, .error = ErrorCode::ok}), "that nobody asked for"},
+      {frame(ReplyHeader{.xid = kXidAuth, .zxid = {}, .error = ErrorCode::ok}), "unexpected authentication reply"},
       {Bytes("\xff\xff\xff\xff", 4), "-1"},
   };
   for (const auto& [bytes, reason] : cases) {
@@ -298,7 +298,7 @@ TEST_F(ClientTest, ProtocolViolations) {
   }
   server = network.accept();
   send(frame(int32_t{0}));
-  EXPECT_THAT(client->last_failure(), HasSubstr("a malformed answer to the connect request"));
+  EXPECT_THAT(client->last_failure(), HasSubstr("the reply to the connect request is malformed"));
 }
 
 TEST_F(ClientTest, TruncatedBodyIsAnErrorAndCostsTheConnection) {
@@ -306,13 +306,13 @@ TEST_F(ClientTest, TruncatedBodyIsAnErrorAndCostsTheConnection) {
   client->get("/x", nullptr, record<NodeData>("get"));
   reply(1, ErrorCode::ok, int32_t{100});
   EXPECT_EQ(log.front(), "get: " + std::string(to_string(ErrorCode::marshalling_error)));
-  EXPECT_THAT(client->last_failure(), HasSubstr("a malformed body of reply 1"));
+  EXPECT_THAT(client->last_failure(), HasSubstr("the body of reply 1 is malformed"));
 }
 
 TEST_F(ClientTest, UnexpectedReply) {
   connect();
   reply(5, ErrorCode::ok);
-  EXPECT_THAT(client->last_failure(), HasSubstr("a reply 5 that nobody waits for"));
+  EXPECT_THAT(client->last_failure(), HasSubstr("reply 5 with no request pending"));
 }
 
 TEST_F(ClientTest, CloseTellsTheCell) {

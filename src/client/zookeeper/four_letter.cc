@@ -31,7 +31,7 @@ class Query final : public env::StreamHandler, public std::enable_shared_from_th
   }
   void on_closed(const Error& reason) override {
     if (answer_.empty()) {
-      finish(fail(ErrorKind::closed, "closed without an answer: " + reason.message));
+      finish(fail(ErrorKind::closed, "the connection was closed without an answer: " + reason.message));
     } else {
       finish(std::move(answer_));
     }

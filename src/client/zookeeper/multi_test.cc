@@ -99,7 +99,7 @@ TEST_F(MultiTest, NeedsAResultForEachPart) {
   reply_multi(2, {{.op = OpCode::check, .body = {}}});
   EXPECT_THAT(log, ElementsAre("refused: " + std::string(to_string(ErrorCode::session_moved)),
                                "short: " + std::string(to_string(ErrorCode::marshalling_error))));
-  EXPECT_THAT(client->last_failure(), HasSubstr("a malformed body of reply 2"));
+  EXPECT_THAT(client->last_failure(), HasSubstr("the body of reply 2 is malformed"));
 }
 
 }  // namespace

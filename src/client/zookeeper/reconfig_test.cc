@@ -72,7 +72,7 @@ TEST_F(ReconfigTest, Refusals) {
   client->reconfig({.joining = {}, .leaving = "3", .new_members = {}}, record<NodeData>("short"));
   reply(6, ErrorCode::ok, int32_t{100});
   EXPECT_EQ(log.back(), "short: " + std::string(to_string(ErrorCode::marshalling_error)));
-  EXPECT_THAT(client->last_failure(), HasSubstr("a malformed body of reply 6"));
+  EXPECT_THAT(client->last_failure(), HasSubstr("the body of reply 6 is malformed"));
 }
 
 }  // namespace

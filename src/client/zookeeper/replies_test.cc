@@ -67,7 +67,7 @@ TEST_F(ClientTest, LastContactIsTheNewestFrameThatWasAnswered) {
   EXPECT_EQ(client->last_contact(), contact(4'026, 4'031))
       << "counts from when it was sent, not from when it was asked";
   reply(kXidPing, ErrorCode::ok);
-  EXPECT_THAT(client->last_failure(), HasSubstr("an answer to a ping that was not sent"));
+  EXPECT_THAT(client->last_failure(), HasSubstr("a reply to a ping that was not sent"));
 }
 
 }  // namespace

@@ -260,7 +260,7 @@ void Client::follow(std::string_view path, ChangesFunction on_changes, Completio
 void Client::on_changes(Zxid zxid, Reader* in) {
   const auto frame = in->get<ChangesEvent>();
   if (!in->ok() || !on_changes_) {
-    violation_ = in->ok() ? "changes that nobody asked for" : "a malformed list of changes";
+    violation_ = in->ok() ? "received changes that were not requested" : "received a malformed list of changes";
     return;
   }
   Changes changes{.zxid = zxid, .nodes = {}};

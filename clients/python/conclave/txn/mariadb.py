@@ -41,9 +41,9 @@ class _Mariadb(Participant):
             if number_of(error) != UNKNOWN_VARIABLE:
                 raise
             raise NotSetUp(f"the server is {ask(connection, 'SELECT VERSION()')[0]}: transactions over several "
-                           "databases need MariaDB 10.5 or later, of a release that has server_uid") from None
+                           "databases need MariaDB 10.5 or later, in a release that has server_uid") from None
         if flushes not in ("1", "3"):
-            raise NotSetUp(f"MariaDB at {where} takes no part: a crash may undo what it has committed, since "
+            raise NotSetUp(f"MariaDB at {where} cannot join the transaction: a crash could undo its commits, because "
                            f"innodb_flush_log_at_trx_commit is {flushes}; set it to 1")
         self._wire = Wire(connection.fileno() if hasattr(connection, "fileno") else connection._sock.fileno())
         ask(connection, f"SELECT GET_LOCK({self._lock}, 0)")

@@ -45,9 +45,9 @@ class _Postgres(Participant):
                 "(pg_catalog.date_part('epoch', pg_catalog.pg_postmaster_start_time()) * 1000000)::bigint::text, "
                 "pg_catalog.current_setting('role') FROM pg_catalog.pg_control_system()")
             if prepared_max == "0":
-                raise NotSetUp(f"PostgreSQL's database {database} takes no part: max_prepared_transactions is 0; set "
-                               "it to at least max_connections in postgresql.conf, at its standbys first, and restart "
-                               "each server")
+                raise NotSetUp(f"PostgreSQL database {database} cannot join the transaction: "
+                               "max_prepared_transactions is 0; set it to at least max_connections in "
+                               "postgresql.conf, on the standbys first, and restart each server")
             if connection.info.server_version >= VERSION_OF_CHAIN:
                 ask(connection, "ROLLBACK AND CHAIN")  # so that the program may still SET TRANSACTION
         except BaseException:
@@ -61,7 +61,7 @@ class _Postgres(Participant):
         gone by then, so it is given back first, behind what was deferred."""
         # The server would roll back, and report that as a success.
         if self._connection.info.transaction_status != IN_TRANSACTION:
-            raise RuntimeError("a statement of the transaction had failed, or had ended it")
+            raise RuntimeError("an earlier statement failed or ended the transaction")
         self._may_be_prepared = True
         ask(self._connection, f"SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE {quoted(self._role)}; "
                               f"PREPARE TRANSACTION '{self._name}'; BEGIN")
@@ -93,7 +93,7 @@ class _Postgres(Participant):
                 if error.diag.sqlstate != NOT_IN_STATE:
                     raise
             time.sleep(BUSY_PAUSE_S)
-        raise TimeoutError("somebody else is ending the prepared transaction")
+        raise TimeoutError("another connection is committing or rolling back the prepared transaction")
 
     def interrupt(self) -> None:
         self._wire.cut()

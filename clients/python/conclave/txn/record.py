@@ -54,7 +54,7 @@ def state_in(record: str) -> str:
     """"open", "committed" or "aborted"."""
     state = record[len(BEGINS):].split("\n", 1)[0]
     if not record.startswith(BEGINS) or state not in ("open", "committed", "aborted"):
-        raise ValueError("this is no record of a transaction that this release knows")
+        raise ValueError("the transaction record is not recognized by this release")
     return state
 
 

@@ -70,15 +70,15 @@ class Transaction:
         if self._over:
             raise RuntimeError("the transaction has ended")
         if not isinstance(participant, Participant):
-            raise TypeError("enlist() takes what txn.postgres(connection), txn.mariadb(connection) and the like return")
+            raise TypeError("enlist() takes a participant, such as txn.postgres(connection) or txn.mariadb(connection)")
         if len(self._parts) == BRANCHES_MAX:
             raise ValueError("too many databases in one transaction")
         self._cell = self._cell or self._ledger.cell(now_s() + self._timeout_s)
         database = participant.begin(Branch(self._cell, self.name, len(self._parts) + 1))
         if any(part.database == database and part.participant.run != participant.run for part in self._parts):
             participant.end(False)
-            raise NotSetUp(f"two of the databases are called {database}, since one is a copy of the other: nobody "
-                           "could tell which of them has committed. Give one another name")
+            raise NotSetUp(f"two of the databases are called {database}, because one is a copy of the other, so "
+                           "recovery could not tell which of them has committed. Rename one of them")
         self._parts.append(_Part(participant, database))
 
     def commit(self) -> Ended:
@@ -101,11 +101,11 @@ class Transaction:
             entry = self._ledger.begin(self.name, [part.database for part in self._parts], self._timeout_s, until_s)
             self._everywhere(lambda part: part.participant.prepare(), until_s)
             if now_s() >= until_s:
-                raise TimeoutError("the time was over when all had prepared")
+                raise TimeoutError("the transaction timed out before all databases had prepared")
             outcome = Outcome.UNDECIDED  # whatever happens, until the cell has answered
             outcome = self._ledger.decide(self.name, entry, Outcome.COMMITTED, until_s)
             if outcome == Outcome.ABORTED:
-                why = "its time was over, and somebody else aborted it"
+                why = "the transaction timed out, and another process aborted it"
         except (CallError, TimeoutError, ValueError, _Refused) as error:  # ValueError: the record is none any more
             why = str(error)
         until_s = now_s() + self._timeout_s
@@ -128,8 +128,8 @@ class Transaction:
 
     def __del__(self) -> None:
         if getattr(self, "_parts", None) and not self._over:
-            warn_of_dropped(f"transaction {self.name} was neither committed nor rolled back: its databases wait for "
-                            "the end of their connections; use `with session.transaction()`")
+            warn_of_dropped(f"transaction {self.name} was neither committed nor rolled back: its databases wait until "
+                            "their connections close; use `with session.transaction()`")
 
     def __enter__(self) -> "Transaction":
         return self

@@ -19,13 +19,14 @@ constexpr Duration kPause = Duration::seconds(1);  // while the cell does not an
 
 Result<> check(std::string_view flow, std::string_view name, const Options& options) {
   if (!flow.starts_with(kDirectory) || !is_name(flow.substr(kDirectory.size()))) {
-    return fail(ErrorKind::invalid_argument, fmt::format("`{}` is no file /flows/NAME", flow));
+    return fail(ErrorKind::invalid_argument, fmt::format("`{}` is not a valid flow path: expected /flows/NAME", flow));
   }
   if (!is_name(name)) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("`{}` is no name: up to {} letters, digits, '-' and '_'", name, kNameBytesMax));
+                fmt::format("`{}` is not a valid process name: use up to {} letters, digits, '-' and '_'", name,
+                            kNameBytesMax));
   }
-  if (options.directory.empty()) return fail(ErrorKind::invalid_argument, "a process needs a directory");
+  if (options.directory.empty()) return fail(ErrorKind::invalid_argument, "a flow process needs a data directory");
   return {};
 }
 
@@ -35,7 +36,8 @@ Result<> run(const blocking::Client& client, std::string_view flow, std::string_
              const Options& options) {
   if (const char* const text = std::getenv(kReplay)) {  // NOLINT(concurrency-mt-unsafe): nobody changes it
     const auto what = parse_replay(text);
-    if (!what) return fail(ErrorKind::invalid_argument, fmt::format("{} is `{}`, not DIR:N", kReplay, text));
+    if (!what)
+      return fail(ErrorKind::invalid_argument, fmt::format("{} is `{}`, but must have the form DIR:N", kReplay, text));
     return replay(*what, flow, name, process).value_or(Result<>());
   }
   if (auto fine = check(flow, name, options); !fine) return fine;
@@ -44,8 +46,10 @@ Result<> run(const blocking::Client& client, std::string_view flow, std::string_
     const auto end = Life(client, std::string(flow), Name(name), process, options).take_checkpoint();
     if (!end) return std::unexpected(end.error());
     // Not in the log, which is off by default: the variable may have been left set by mistake.
-    std::fputs(fmt::format("flow: `{}` has its checkpoint, and does not run while {}=1\n", name, kCheckpoint).c_str(),
-               stderr);
+    std::fputs(
+        fmt::format("flow: the checkpoint of `{}` is saved; the process does not run while {}=1\n", name, kCheckpoint)
+            .c_str(),
+        stderr);
     return {};
   }
   const Bytes beginning = process.save();
@@ -56,7 +60,8 @@ Result<> run(const blocking::Client& client, std::string_view flow, std::string_
     has_run = has_run || end->has_run;
     if (end->is_stopped) return {};
     if (!has_run) return fail(ErrorKind::unavailable, end->why);
-    log::warning("flow", "stands still until the cell is back", {{"process", name}, {"why", end->why}});
+    log::warning("flow", "the process is paused until the cell is reachable again",
+                 {{"process", name}, {"why", end->why}});
     process.load(beginning);
     client.core()->sleep(kPause);
   }

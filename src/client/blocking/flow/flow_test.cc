@@ -130,7 +130,7 @@ TEST_F(FlowTest, GoesOnWhereItWasAfterAStopAndAfterTheEndOfItsSession) {
   EXPECT_EQ(again.sum, 15u) << "the beginning is input 1";
   EXPECT_FALSE(replay({.directory = directory, .until = {}}, "/flows/sums", "another", again));
   const auto beyond = replay({.directory = directory, .until = Index(4711)}, "/flows/sums", "sum", again);
-  EXPECT_THAT(beyond.value().error().message, HasSubstr("there are inputs 6 to 7"));
+  EXPECT_THAT(beyond.value().error().message, HasSubstr("the journal only has inputs 6 to 7"));
 }
 
 TEST_F(FlowTest, TheProgramMayBeChangedAfterAnOrderlyStop) {
@@ -187,7 +187,8 @@ TEST_F(FlowTest, ASecondProcessIsRefused) {
 TEST_F(FlowTest, WrongNamesAreToldAtOnce) {
   Sum sum;
   EXPECT_THAT(run(*a, "words", "sum", sum, {.directory = directory}).error().message, HasSubstr("/flows/NAME"));
-  EXPECT_THAT(run(*a, "/flows/words", "a.b", sum, {.directory = directory}).error().message, HasSubstr("no name"));
+  EXPECT_THAT(run(*a, "/flows/words", "a.b", sum, {.directory = directory}).error().message,
+              HasSubstr("not a valid process name"));
   EXPECT_THAT(run(*a, "/flows/words", "sum", sum, {}).error().message, HasSubstr("directory"));
 }
 

@@ -56,7 +56,7 @@ std::optional<Result<>> replay(const Replay& what, std::string_view flow, std::s
   const auto owner = read_owner(**files);
   if (!owner) return std::unexpected(owner.error());
   if (owner->flow != flow || owner->name != name) {
-    say(fmt::format("flow: `{}` of {} has nothing to repeat: the directory is that of `{}` of {}", name, flow,
+    say(fmt::format("flow: `{}` of {} has nothing to replay: the directory belongs to `{}` of {}", name, flow,
                     owner->name, owner->flow));
     return std::nullopt;
   }
@@ -78,9 +78,9 @@ std::optional<Result<>> replay(const Replay& what, std::string_view flow, std::s
     }
     if (auto same = machine.replay(input); !same) return same;
   }
-  say(history->inputs.empty() ? fmt::format("flow: `{}` was told nothing behind its checkpoint", name)
-                              : fmt::format("flow: `{}` did the same again from input {} to {}", name, first.value,
-                                            machine.state().position.value));
+  say(history->inputs.empty() ? fmt::format("flow: `{}` has no inputs to replay after its checkpoint", name)
+                              : fmt::format("flow: `{}` replayed inputs {} to {} with the same results", name,
+                                            first.value, machine.state().position.value));
   return Result<>();
 }
 

@@ -29,7 +29,7 @@ void Attendance::post(std::move_only_function<void(Attendance&)> task) {
 }
 
 Outcome<void> Attendance::begin(const std::string& path, const env::Address& address, Service& service) {
-  Result<> begun = fail(ErrorKind::closed, "the client is gone");
+  Result<> begun = fail(ErrorKind::closed, "the client was destroyed");
   core_->run([&] {
     if (core_->service() != nullptr) begun = begin_on_loop(path, address, service);
   });
@@ -48,11 +48,12 @@ Outcome<void> Attendance::wait_until_joined(const blocking::CallOptions& call) {
 Outcome<uint64_t> Attendance::send(Kind kind, BytesView content, Order order, bool waits,
                                    const blocking::CallOptions& call) {
   if (content.size() >= Group::kMessageMax) {
-    return failed(CallCode::bad_argument, "a message of a group has less than 1 MiB");
+    return failed(CallCode::bad_argument, "a group message must be smaller than 1 MiB");
   }
   const bool may_wait = !would_deadlock();
   if (waits && !may_wait) {
-    return failed(CallCode::would_deadlock, "a call of the service must not wait for the next one: use send()");
+    return failed(CallCode::would_deadlock,
+                  "a service callback must not wait for a message to be delivered: use send()");
   }
   const Patience patience(*core_, call);
   Moment delivered;
@@ -67,7 +68,7 @@ Outcome<uint64_t> Attendance::send(Kind kind, BytesView content, Order order, bo
 }
 
 Outcome<void> Attendance::leave(const blocking::CallOptions& call) {
-  if (would_deadlock()) return failed(CallCode::would_deadlock, "a call of the service must not wait until it is over");
+  if (would_deadlock()) return failed(CallCode::would_deadlock, "leave() must not be called from a service callback");
   outbox_.close(has_left());
   post(&Attendance::leave_now);
   Outcome<void> left = left_.wait(Patience(*core_, call));
@@ -100,7 +101,8 @@ Result<> Attendance::begin_on_loop(const std::string& path, const env::Address& 
           .on_caught_up = [this] { post(&Attendance::turn); },
       });
   if (options_.listens) {
-    outbox_.close({.code = CallCode::bad_argument, .message = "a process that only listens to a group sends nothing"});
+    outbox_.close(
+        {.code = CallCode::bad_argument, .message = "a process that only listens to a group cannot send messages"});
   }
   participant_ =
       std::make_unique<Participant>(Participant::World{.service = *core_->service(),

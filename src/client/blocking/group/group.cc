@@ -36,7 +36,7 @@ std::string_view to_string(CallCode code) {
 Outcome<std::unique_ptr<Group>> Group::join(const blocking::Client& client, std::string_view name, Service& service,
                                             Options options, const blocking::CallOptions& call) {
   const std::string path = path_of(name);
-  if (!is_record(path)) return bad("a group is named /groups/NAME, or NAME: '" + path + "'");
+  if (!is_record(path)) return bad("a group name must have the form /groups/NAME or NAME: '" + path + "'");
   const auto address = env::parse_address(options.address);
   if (!address) return bad("the address has to be HOST:PORT: '" + options.address + "'");
   if (!options.multicast.empty() && !env::parse_address(options.multicast)) {

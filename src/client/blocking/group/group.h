@@ -116,9 +116,10 @@ class Group {
 
   // Waits until this process takes part, with the state of the others. `name`: "/groups/NAME", or NAME alone.
   // REQUIRES: the service outlives the group; the client does, or the group ends with it.
-  [[nodiscard("the process leaves when the returned group goes")]] static Outcome<std::unique_ptr<Group>> join(
-      const blocking::Client& client, std::string_view name, Service& service, Options options = {},
-      const blocking::CallOptions& call = {});
+  [[nodiscard(
+      "the process leaves the group when the returned object is destroyed")]] static Outcome<std::unique_ptr<Group>>
+  join(const blocking::Client& client, std::string_view name, Service& service, Options options = {},
+       const blocking::CallOptions& call = {});
   // Leaves, within kLeavePatience.
   ~Group();
   Group(const Group&) = delete;

@@ -36,8 +36,9 @@ Outcome<void> Moment::wait(const Patience& patience) {
   }
   if (outcome_) return *outcome_;
   if (stop.stop_requested()) return std::unexpected(CallError{.code = CallCode::cancelled, .message = "cancelled"});
-  return std::unexpected(CallError{.code = CallCode::deadline_exceeded,
-                                   .message = fmt::format("not done within {} ms", patience.options_.timeout->ms())});
+  return std::unexpected(
+      CallError{.code = CallCode::deadline_exceeded,
+                .message = fmt::format("the call timed out after {} ms", patience.options_.timeout->ms())});
 }
 
 }  // namespace conclave::group

@@ -86,9 +86,10 @@ void Outbox::deliver(uint64_t number) {
 
 void Outbox::lose(uint64_t number) {
   const std::lock_guard lock(mutex_);
-  answer(number, std::unexpected(CallError{.code = CallCode::out,
-                                           .message = "this process was left out of the group before the message was "
-                                                      "delivered here: the message may count, or not"}));
+  answer(number,
+         std::unexpected(CallError{.code = CallCode::out,
+                                   .message = "this process was expelled from the group before the message was "
+                                              "delivered here: the other members may or may not have received it"}));
 }
 
 void Outbox::close(const CallError& why) {

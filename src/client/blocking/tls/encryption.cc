@@ -45,7 +45,7 @@ class FileEncryption final : public chubby::Encryption {
     if (auto context = read_context(options_)) {
       context_ = *std::move(context);
     } else {
-      log::error("tls", "files have changed and cannot be used: those from before count",
+      log::error("tls", "cannot load the new certificates; keeping the old ones",
                  {{"reason", context.error().message}});
     }
     return context_;
@@ -73,7 +73,7 @@ Result<ContextPtr> read_context(const TlsOptions& options) {
   }
   if (options.key.empty() && credentials.certificate && !tls::may_hold_key(credentials.certificate->content)) {
     return fail(ErrorKind::invalid_argument,
-                options.certificate + " has no private key, and no other file is named that has it");
+                options.certificate + " has no private key, and no separate key file was given");
   }
   const std::string& with_key = options.key.empty() ? options.certificate : options.key;
   if (!with_key.empty()) {

@@ -45,7 +45,7 @@ std::vector<Places::Sight> Places::seen(std::vector<Silent>* silent) {
   const Instant until = core_->now() + patience_;
   for (Place& place : places_) {
     if (!place.told.valid() || !place.told.wait(until)) {
-      silent->push_back({.database = place.name, .why = "it does not answer"});
+      silent->push_back({.database = place.name, .why = "the database does not answer"});
       continue;
     }
     auto told = place.told.get();

@@ -114,9 +114,10 @@ chubby::Outcome<bool> Recovery::judge(const Ledger::Names& names, Case& one, con
     forgotten = true;
     report->troubles.push_back(
         {.where = places_.name(sight.place),
-         .why = fmt::format("{} was prepared before the cell came back from a backup, which does not know how it was "
-                            "decided. Commit it by hand if another database has committed its part, else roll it back",
-                            sight.name)});
+         .why = fmt::format(
+             "{} was prepared before the cell was restored from a backup, and the backup does not contain the "
+             "decision. Commit it by hand if another database has committed its part; otherwise roll it back",
+             sight.name)});
   }
   if (forgotten) return false;
   if (one.decision != Decision::open || abandoned || known >= one.record->record.timeout) return true;
@@ -140,15 +141,16 @@ chubby::Outcome<bool> Recovery::look_for_restore(const Ledger::Names& names, con
 }
 
 std::string Recovery::doubt(const Record& record, const Member& member) const {
-  constexpr std::string_view kCopy = "one is a copy of the other, and what it does not have may be prepared there";
+  constexpr std::string_view kCopy =
+      "one is a copy of the other, and the transaction could still be prepared in either";
   if (places_.copied().contains(member.database)) {
-    return fmt::format("two of the databases given are called so: {}", kCopy);
+    return fmt::format("two of the given databases have this name: {}", kCopy);
   }
-  if (!places_.find(member.database)) return "no database that was given and answers is called so";
+  if (!places_.find(member.database)) return "none of the given databases that answer has this name";
   if (std::ranges::count(record.members, member.database, &Member::database) > 1) {
-    return fmt::format("two databases of the transaction are called so: maybe {}", kCopy);
+    return fmt::format("two databases of the transaction have this name: maybe {}", kCopy);
   }
-  return places_.all_known() ? "" : "a database that has not answered yet may be called so, too";
+  return places_.all_known() ? "" : "a database that has not answered yet may have the same name";
 }
 
 // What is prepared ends as decided, wherever it is and whatever the record says of it: a database may be back from a

@@ -56,8 +56,8 @@ Result<> Transaction::enlist(std::unique_ptr<Participant> participant) {
     if (databases_[i] != *database || !are_copies(parts_[i].participant->run(), participant->run())) continue;
     if (!participant->end(Decision::aborted)) participant->let_go();
     return fail(ErrorKind::unsupported,
-                fmt::format("two of the databases are called {}, since one is a copy of the other: nobody could tell "
-                            "which of them has committed. Give one another name",
+                fmt::format("two of the databases are called {}, because one is a copy of the other, so recovery could "
+                            "not tell which of them has committed. Rename one of them",
                             *database));
   }
   databases_.push_back(*std::move(database));
@@ -90,7 +90,7 @@ Duration Transaction::rest() const {
 
 // The steps of docs/internals/protocols/transactions.md, which are those of a coordinator of Paxos Commit (src/commit).
 Ended Transaction::commit() {
-  if (std::exchange(over_, true)) return {.outcome = Outcome::undecided, .why = "commit() was called before"};
+  if (std::exchange(over_, true)) return {.outcome = Outcome::undecided, .why = "commit() was already called"};
   if (parts_.empty()) return {.outcome = Outcome::committed, .everywhere = true};
   deadline_ = core_->now() + options_.timeout;
   Decision decision = Decision::aborted;  // unless there is a record and all have prepared
@@ -120,7 +120,7 @@ bool Transaction::make_record() {
 bool Transaction::prepare() {
   const bool all = each([](Part& part, Decision) { return part.participant->prepare(); }, Decision::open, rest());
   if (rest() > Duration()) return all;
-  if (why_.empty()) why_ = "its time was over before all had prepared";
+  if (why_.empty()) why_ = "the transaction timed out before all databases had prepared";
   return false;
 }
 
@@ -129,7 +129,7 @@ Decision Transaction::decide() {
   while (rest() > Duration()) {
     const auto decision = ledger_.decide(name_, *entry_, Decision::committed, {.timeout = rest()});
     if (decision) {
-      why_ = *decision == Decision::committed ? "" : "its time was over, and somebody else aborted it";
+      why_ = *decision == Decision::committed ? "" : "the transaction timed out, and another process aborted it";
       return *decision;
     }
     why_ = words(decision.error());

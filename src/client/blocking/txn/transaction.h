@@ -49,7 +49,7 @@ struct Ended {
 class Transaction {
  public:
   // REQUIRES: the client outlives *this.
-  [[nodiscard("what was not committed is rolled back when this object goes")]] explicit Transaction(
+  [[nodiscard("an uncommitted transaction is rolled back when this object is destroyed")]] explicit Transaction(
       const blocking::Client& client, Options options = {});
   // Rolls back what was not committed.
   ~Transaction();
@@ -63,7 +63,7 @@ class Transaction {
   // transaction; then what the connection had begun is rolled back.
   [[nodiscard]] Result<> enlist(std::unique_ptr<Participant> participant);
   // Once. Waits until the databases have answered, for at most twice the time-out.
-  [[nodiscard("it may have been aborted")]] Ended commit();
+  [[nodiscard("the transaction may have been aborted")]] Ended commit();
   void roll_back();
 
  private:

@@ -156,7 +156,7 @@ TEST_F(TransactionTest, WhoeverDecidesFirstIsRight) {
   alice.on_prepare = [&] { EXPECT_EQ(txn::settle(*b, transaction->name()).value(), Outcome::aborted); };
   const Ended ended = transaction->commit();
   EXPECT_EQ(ended.outcome, Outcome::aborted);
-  EXPECT_THAT(ended.why, HasSubstr("somebody else"));
+  EXPECT_THAT(ended.why, HasSubstr("another process aborted it"));
   EXPECT_THAT(ends(alice), ElementsAre(Decision::aborted));
   EXPECT_THAT(ends(bob), ElementsAre(Decision::aborted));
 }
@@ -295,7 +295,7 @@ TEST_F(TransactionTest, ADatabaseThatNeverAnswersHoldsUpNobody) {
   const RecoveryReport report = round(service);
   EXPECT_THAT(ends(bob), ElementsAre(Decision::aborted));
   ASSERT_THAT(report.troubles, SizeIs(1));
-  EXPECT_EQ(report.troubles[0].why, "it does not answer");
+  EXPECT_EQ(report.troubles[0].why, "the database does not answer");
   answers.count_down();
   round(service);
   EXPECT_THAT(ends(alice), ElementsAre(Decision::aborted)) << "what it has told since then counts";
@@ -317,7 +317,7 @@ TEST_F(TransactionTest, WhatWasPreparedBeforeARestoreIsLeftToPeople) {
 
   const RecoveryReport report = round(recovery({&alice, &bob}));
   ASSERT_THAT(report.troubles, SizeIs(1));
-  EXPECT_THAT(report.troubles[0].why, HasSubstr("came back from a backup"));
+  EXPECT_THAT(report.troubles[0].why, HasSubstr("was restored from a backup"));
   EXPECT_THAT(alice.prepared, SizeIs(1));
   EXPECT_THAT(ends(bob), ElementsAre(Decision::committed));
 }
@@ -347,7 +347,7 @@ TEST_F(TransactionTest, ACopyOfADatabaseIsRefusedBesideIt) {
   const auto transaction = begin();
   const auto in = transaction->enlist(std::make_unique<FakeParticipant>(copy));
   ASSERT_FALSE(in);
-  EXPECT_THAT(in.error().message, HasSubstr("called alice, since one is a copy of the other"));
+  EXPECT_THAT(in.error().message, HasSubstr("called alice, because one is a copy of the other"));
   copy.run = "1";
   EXPECT_TRUE(transaction->enlist(std::make_unique<FakeParticipant>(copy))) << "another connection to the same one";
   EXPECT_EQ(transaction->commit().outcome, Outcome::committed);
@@ -387,7 +387,7 @@ TEST_F(TransactionTest, TwoPartsOfOneNameMayBeAtCopies) {
   const RecoveryReport report = round(service);
   EXPECT_THAT(report.ended, SizeIs(1));
   ASSERT_THAT(report.left, SizeIs(1));
-  EXPECT_THAT(report.left[0].why, HasSubstr("two databases of the transaction are called so"));
+  EXPECT_THAT(report.left[0].why, HasSubstr("two databases of the transaction have this name"));
   round(service);
   EXPECT_THAT(records(), ElementsAre(name));
 }

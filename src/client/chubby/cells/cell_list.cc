@@ -35,8 +35,8 @@ Result<std::vector<ListedCell>> parse_cell_list(std::string_view text) {
     const std::string_view servers = trimmed(entry.substr(equals + 1), kBlanks);
     if (servers.contains('=')) return wrong(fmt::format("\"{}\": separate cells by semicolons", entry));
     if (!is_cell_name(name)) {
-      return wrong(
-          fmt::format("\"{}\" is not a name: use letters, digits, '.', '_' and '-', and not the word local", name));
+      return wrong(fmt::format(
+          "\"{}\" is not a valid cell name: use letters, digits, '.', '_' and '-'; the name local is reserved", name));
     }
     if (servers.empty()) return wrong(fmt::format("cell {} has no server", name));
     if (std::ranges::find(cells, name, &ListedCell::name) != cells.end()) {

@@ -147,7 +147,7 @@ TEST_F(OverCells, AClientWithAnotherListIsRefusedAndMakesNothing) {
 TEST_F(OverCells, OnlyANewNameIsSpreadAndSpreadingAgainCompletesIt) {
   Cells& mine = client("ab");
   ASSERT_TRUE(make(mine, "/ls/b/taken"));
-  EXPECT_THAT(spread(mine, "/taken").error().message, HasSubstr("in cell b it is an ordinary node"));
+  EXPECT_THAT(spread(mine, "/taken").error().message, HasSubstr("in cell b the path is an ordinary node"));
   EXPECT_FALSE(cells['a'].contents("/taken"));
   EXPECT_EQ(spread(mine, "/").error().code, CallCode::bad_argument);
   ASSERT_TRUE(spread(mine, "/jobs"));
@@ -308,9 +308,9 @@ TEST(SeveralCells, TheListIsReadAsPeopleWriteItOrTheMistakeIsNamed) {
                                                                     {"x;y", "lacks the name"},
                                                                     {"a=x;a=y", "twice"},
                                                                     {"a=", "no server"},
-                                                                    {"=x", "not a name"},
-                                                                    {"local=x", "not a name"},
-                                                                    {"a/b=x", "not a name"},
+                                                                    {"=x", "not a valid cell name"},
+                                                                    {"local=x", "not a valid cell name"},
+                                                                    {"a/b=x", "not a valid cell name"},
                                                                     {";", "empty"}}) {
     EXPECT_THAT(parse_cell_list(text).error().message, HasSubstr(why)) << text;
   }

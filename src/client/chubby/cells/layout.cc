@@ -26,7 +26,7 @@ const std::string& Layout::cell_of(std::string_view child) const {
 Outcome<Bytes> marker_of(const Layout& layout) {
   Bytes text = fmt::format("{}1\nid {}\ncells {}\nOnly a client with all of these cells in its list sees the children.",
                            kMarkerTitle, layout.id, fmt::join(layout.cells, " "));
-  if (text.size() >= kMarkerBytes) return failed(CallCode::too_large, "the names of the cells are too long together");
+  if (text.size() >= kMarkerBytes) return failed(CallCode::too_large, "the combined cell names are too long");
   text.resize(kMarkerBytes - 1, ' ');
   return text + '\n';
 }
@@ -35,7 +35,7 @@ Outcome<std::optional<Layout>> parse_marker(BytesView contents) {
   if (!is_marker(contents)) return std::nullopt;
   std::string_view rest = contents.substr(kMarkerTitle.size());
   if (take_until('\n', &rest) != "1") {
-    return failed(CallCode::not_supported, "a spread directory of a later release: upgrade this client");
+    return failed(CallCode::not_supported, "the spread directory was created by a later release: upgrade this client");
   }
   const auto value_of = [&rest](std::string_view key) {
     std::string_view line = take_until('\n', &rest);

@@ -54,10 +54,10 @@ Place NameSpace::place_in(const SpreadDirectory& spread, const Place& name) cons
 
 CallError NameSpace::lacks_part(const SpreadDirectory& spread, size_t cell) const {
   return {.code = CallCode::wrong_cell,
-          .message = fmt::format("cell {0} has no part of the spread directory {1}. Either the list names another cell "
-                                 "{0} than the one that has it, or making or removing {1} was interrupted: `conclave "
-                                 "cells spread` completes it",
-                                 name_of(cell), spread.marker.path)};
+          .message = fmt::format(
+              "cell {0} has no part of the spread directory {1}. Either the list of cells has the wrong servers for "
+              "{0}, or creating or removing {1} was interrupted: `conclave cells spread` completes it",
+              name_of(cell), spread.marker.path)};
 }
 
 // --- steps

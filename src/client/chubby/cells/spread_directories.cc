@@ -26,7 +26,8 @@ void NameSpace::make_marker(const TurnPtr& turn, const SpreadDirectory& spread, 
     read_marker(turn, place, [=, this, compared = std::move(compared)](const Outcome<Found>& found) mutable {
       if (!found) return compared(std::unexpected(found.error()));
       if (*found && (*found)->layout == layout) return compared({});
-      compared(failed(CallCode::node_exists, fmt::format("it was made meanwhile in cell {}", name_of(place.cell))));
+      compared(failed(CallCode::node_exists,
+                      fmt::format("another client created the node in cell {} at the same time", name_of(place.cell))));
     });
   };
   const OpenOptions options{.creation = Creation::if_missing, .contents = *std::move(text), .acl = std::move(acl)};
@@ -83,11 +84,13 @@ void NameSpace::spread(const TurnPtr& turn, const Place& name, Layout layout,
     const auto exists = [&](const std::string& what) {
       return failed(CallCode::node_exists, fmt::format("in cell {} {}", name_of(cell), what));
     };
-    if (!found) return exists("it is an ordinary node, and only a new directory can be spread");
+    if (!found) return exists("the path is an ordinary node, and only a new directory can be spread");
     if (found->layout.cells != wanted->layout.cells) {
-      return exists(fmt::format("it is spread over {}, which cannot be changed", fmt::join(found->layout.cells, ", ")));
+      return exists(fmt::format("the directory is spread over {}, which cannot be changed",
+                                fmt::join(found->layout.cells, ", ")));
     }
-    if (std::exchange(*adopted, true) && found->layout != wanted->layout) return exists("it is another directory");
+    if (std::exchange(*adopted, true) && found->layout != wanted->layout)
+      return exists("the path belongs to a different spread directory");
     wanted->layout = found->layout;
     return {};
   };
@@ -98,7 +101,7 @@ void NameSpace::spread(const TurnPtr& turn, const Place& name, Layout layout,
       if (found.error().code != CallCode::no_node) return looked(std::unexpected(found.error()));
       find_spread(turn, place, [looked = std::move(looked)](const Outcome<Found>& above) mutable {
         if (!above || !*above) return looked(without_value(above));
-        looked(failed(CallCode::bad_argument, "it is below the spread directory " + (*above)->marker.path));
+        looked(failed(CallCode::bad_argument, "the path is below the spread directory " + (*above)->marker.path));
       });
     });
   };

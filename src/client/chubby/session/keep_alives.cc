@@ -89,11 +89,11 @@ bool KeepAlives::on_answer(const wire::KeepAliveReply& answer) {
     user_.on_lost(reason, broken_protocol);
     return false;
   };
-  if (answer.number() != number_) return refuse(fmt::format("an answer to KeepAlive {}", answer.number()), true);
-  if (is_endless(answer)) return refuse("a lease without end", true);
+  if (answer.number() != number_) return refuse(fmt::format("unexpected reply to KeepAlive {}", answer.number()), true);
+  if (is_endless(answer)) return refuse("the server granted a lease that is too long", true);
   for (const wire::Notice& notice : answer.notices()) {
     if (notice.sequence() > acted_on_ + 1)
-      return refuse(fmt::format("notice {} after {}", notice.sequence(), acted_on_), true);
+      return refuse(fmt::format("notice {} arrived out of order, after {}", notice.sequence(), acted_on_), true);
     if (notice.sequence() <= acted_on_) continue;
     user_.on_notice(notice);
     acted_on_ = notice.sequence();
@@ -117,7 +117,7 @@ void KeepAlives::on_datagram(Instant sent, const wire::LeaseAnswer& answer) {
   // carries the answer is stuck, and a new connection may not be.
   if (running() && clock_.now() - sent_ > length_ / 4) {
     CONCLAVE_PROBE("chubby-client.stream-is-stuck");
-    user_.on_lost("notices wait at the master, and the connection is silent", false);
+    user_.on_lost("the connection has stalled: pending notifications from the master do not arrive", false);
   }
 }
 

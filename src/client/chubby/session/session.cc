@@ -128,7 +128,7 @@ void Session::on_lost(const std::string& reason, bool broken_protocol) {
   const bool in_tls = reason.starts_with("TLS");  // what is wrong with that explains itself
   if (!answered_ && !in_tls) {
     why += ", in answer to Hello: is this the port of the lock service";
-    why += options_.encryption == nullptr ? ", and does it do without TLS?" : "?";
+    why += options_.encryption == nullptr ? ", and does it accept connections without TLS?" : "?";
   }
   if (broken_protocol) return violated(why);
   Refusal refusal = in_tls ? Refusal::for_good : Refusal::closed;
@@ -139,7 +139,7 @@ void Session::on_lost(const std::string& reason, bool broken_protocol) {
 void Session::violated(const std::string& what) {
   CONCLAVE_PROBE("chubby-client.server-broke-protocol");
   ++figures_.violations;
-  lose_connection("broke the protocol: " + what, answered_ ? Refusal::none : Refusal::for_good);
+  lose_connection("protocol violation: " + what, answered_ ? Refusal::none : Refusal::for_good);
 }
 
 // The one way in which a connection ends without ending the session.

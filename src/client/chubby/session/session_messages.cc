@@ -27,11 +27,12 @@ void Session::on_message(const wire::ServerMessage& message) {
     case wire::ServerMessage::kSessionOver:
       return on_session_over(message.session_over());
     case wire::ServerMessage::kWelcome:
-      return welcomed() ? violated("a second Welcome") : on_welcome(message.welcome());
+      return welcomed() ? violated("received a second Welcome message") : on_welcome(message.welcome());
     case wire::ServerMessage::kKeepAlive:
-      return welcomed() ? on_keep_alive(message.keep_alive()) : violated("a KeepAlive before Welcome");
+      return welcomed() ? on_keep_alive(message.keep_alive())
+                        : violated("received a KeepAlive before the Welcome message");
     case wire::ServerMessage::kReply:
-      return welcomed() ? on_reply(message.reply()) : violated("a reply before Welcome");
+      return welcomed() ? on_reply(message.reply()) : violated("received a reply before the Welcome message");
     case wire::ServerMessage::BODY_NOT_SET:
       break;
   }
@@ -55,9 +56,9 @@ void Session::on_session_over(const wire::SessionOver& message) {
 
 void Session::on_welcome(const wire::Welcome& message) {
   const SessionId session(message.session());
-  if (session == SessionId() || message.epoch() == 0) return violated("a Welcome without session or epoch");
-  if (session_ != SessionId() && session != session_) return violated("a Welcome to another session");
-  if (message.epoch() < epoch_) return lose_connection("a former master");
+  if (session == SessionId() || message.epoch() == 0) return violated("the Welcome message has no session or epoch");
+  if (session_ != SessionId() && session != session_) return violated("the Welcome message is for another session");
+  if (message.epoch() < epoch_) return lose_connection("the server is no longer the master");
   dialling_.welcomed();
   ++figures_.connections;
   cell_ = message.cell();
@@ -99,7 +100,7 @@ void Session::begin_epoch(uint64_t epoch) {
 void Session::on_keep_alive(const wire::KeepAliveReply& message) {
   if (message.epoch() != epoch_) {
     dialling_.locator().again();
-    return lose_connection(fmt::format("epoch {} instead of {}", message.epoch(), epoch_));
+    return lose_connection(fmt::format("the master has changed: epoch {} instead of {}", message.epoch(), epoch_));
   }
   if (!keep_alives_.on_answer(message)) return;
   dialling_.locator().succeeded();
@@ -125,10 +126,10 @@ void Session::on_notice(const wire::Notice& notice) {
 
 void Session::on_reply(const wire::Reply& message) {
   const uint64_t number = message.number();
-  if (!calls_.was_used(number)) return violated(fmt::format("a reply {} to no call", number));
+  if (!calls_.was_used(number)) return violated(fmt::format("received a reply to unknown call {}", number));
   if (message.code() == wire::WRONG_EPOCH) {
     dialling_.locator().again();
-    return lose_connection(fmt::format("epoch {} has ended", epoch_));
+    return lose_connection(fmt::format("the master has changed: epoch {} has ended", epoch_));
   }
   if (message.code() == wire::BUSY || message.code() == wire::UNAVAILABLE) {
     CONCLAVE_PROBE("chubby-client.call-put-off");
@@ -165,7 +166,7 @@ void Session::on_presented(const Call& call, const wire::Reply& reply) {
   const wire::Reopen& asked = call.message.reopen();
   const wire::Reopened& answered = reply.reopened();
   if (reply.code() == wire::OK && answered.codes_size() != asked.handles_size())
-    return violated("Reopened does not answer every handle");
+    return violated("the Reopened reply does not list every handle");
   for (int i = 0; i < asked.handles_size(); ++i) {
     user_.on_presented(asked.handles(i).number(), reply.code() == wire::OK ? answered.codes(i) : reply.code());
   }

@@ -429,7 +429,7 @@ TEST_F(ClientTest, MalformedBytesEndTheConnection) {
     const size_t before = replica.hellos.size();
     replica.send_bytes(bytes);
     ASSERT_TRUE(until([&] { return replica.hellos.size() > before; }));
-    EXPECT_THAT(client->last_failure(), HasSubstr("broke the protocol"));
+    EXPECT_THAT(client->last_failure(), HasSubstr("protocol violation"));
     EXPECT_THAT(client->last_failure(), HasSubstr(words));
     EXPECT_EQ(client->figures().violations, ++violations);
     settle();
@@ -441,14 +441,14 @@ TEST_F(ClientTest, MessagesThatMakeNoSenseEndTheConnection) {
   start_with("/f");
   const std::pair<std::function<void()>, const char*> cases[] = {
       {[&] { replica.welcome(); }, "a second Welcome"},
-      {[&] { replica.reply(99, wire::OK); }, "a reply 99 to no call"},
-      {[&] { replica.grant({ScriptedReplica::invalidation(2, "/f")}); }, "notice 2 after 0"},
-      {[&] { replica.grant({}, Duration::seconds(100'000)); }, "a lease without end"},
+      {[&] { replica.reply(99, wire::OK); }, "a reply to unknown call 99"},
+      {[&] { replica.grant({ScriptedReplica::invalidation(2, "/f")}); }, "notice 2 arrived out of order, after 0"},
+      {[&] { replica.grant({}, Duration::seconds(100'000)); }, "a lease that is too long"},
       {[&] {
          replica.keep_alives.back().set_number(7);
          replica.grant();
        },
-       "an answer to KeepAlive 7"},
+       "unexpected reply to KeepAlive 7"},
   };
   for (const auto& [send, words] : cases) {
     const size_t before = replica.keep_alives.size();
@@ -467,7 +467,7 @@ TEST_F(ClientTest, AnEarlierEpochIsNotFollowed) {  // CH-77
   replica.epoch = 4;
   replica.disconnect();
   settle(Duration::millis(200));
-  EXPECT_THAT(client->last_failure(), HasSubstr("a former master"));
+  EXPECT_THAT(client->last_failure(), HasSubstr("no longer the master"));
   EXPECT_EQ(client->epoch(), 5u);
 }
 

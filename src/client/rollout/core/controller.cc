@@ -28,7 +28,8 @@ Result<std::vector<unsigned>> parse_stages(std::string_view text) {
     if (word.ends_with('%')) word.remove_suffix(1);
     const auto percent = parse_number<unsigned>(word, 0, kEveryMachine);
     if (!percent || (!stages.empty() && *percent <= stages.back())) {
-      return fail(ErrorKind::invalid_argument, "expected rising whole percentages up to 100, such as 0,1,10,50,100");
+      return fail(ErrorKind::invalid_argument,
+                  "expected increasing whole percentages up to 100, such as 0,1,10,50,100");
     }
     stages.push_back(*percent);
   } while (!text.empty());
@@ -38,7 +39,7 @@ Result<std::vector<unsigned>> parse_stages(std::string_view text) {
 Result<Controller> Controller::begin(Plan plan, Target found) {
   if (found.is_under_way() && found.version != plan.version) {
     return fail(ErrorKind::already_exists,
-                fmt::format("the roll-out of {} stands at {} %", found.version, found.percent));
+                fmt::format("the roll-out of {} is still at {} %", found.version, found.percent));
   }
   return Controller(std::move(plan), std::move(found));
 }

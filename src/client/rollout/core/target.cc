@@ -50,7 +50,7 @@ Result<Target> parse_target(std::string_view text) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   constexpr char kForms[] = "expected `VERSION` or `VERSION PERCENT FORMER_VERSION`";
   if (text.size() > kTargetBytesMax) return refuse(kForms);
-  if (text.contains('\0')) return refuse("it has zero bytes: UTF-16 is not read, save it as UTF-8");
+  if (text.contains('\0')) return refuse("the file contains NUL bytes: UTF-16 is not supported, save it as UTF-8");
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   std::vector<std::string_view> words = words_of(text);
   if (words.empty()) return Target{};

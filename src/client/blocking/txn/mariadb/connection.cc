@@ -60,18 +60,16 @@ Result<ServerFacts> ask_server(MYSQL* connection, const std::string& lock) {
                                         ", @@GLOBAL.innodb_flush_log_at_trx_commit, CONCAT(@@hostname, ':', @@port), "
                                         "LEFT(SHA1(CONCAT(@@datadir, @@server_uid)), 12), RIGHT(UUID(), 17)");
   if (!rows && rows.error().number == ER_UNKNOWN_SYSTEM_VARIABLE) {
-    return fail(
-        ErrorKind::unsupported,
-        fmt::format("MariaDB {} has no server_uid, by which its branches are told from those of other servers: a "
-                    "later release of the same series has it",
-                    version));
+    return fail(ErrorKind::unsupported, fmt::format("MariaDB {} has no server_uid, which is needed to identify the "
+                                                    "server: upgrade to a later release of the same series",
+                                                    version));
   }
   if (!rows) return fail(ErrorKind::unavailable, rows.error().message);
   const auto& row = rows->front();
   const std::string where = text_of(row[2]);
   if (text_of(row[1]) != "1" && text_of(row[1]) != "3") {  // 3: one sync more
     return fail(ErrorKind::unsupported,
-                fmt::format("MariaDB at {} takes no part: a crash may undo what it has committed, since "
+                fmt::format("MariaDB at {} cannot join the transaction: a crash could undo its commits, because "
                             "innodb_flush_log_at_trx_commit is {}; set it to 1",
                             where, text_of(row[1])));
   }
@@ -85,17 +83,21 @@ Result<> check_primary(MYSQL* connection, const std::string& name) {
                         "SELECT @@GLOBAL.read_only, VARIABLE_VALUE, @@GLOBAL.gtid_slave_pos <> '' AND "
                         "@@GLOBAL.gtid_slave_pos = @@GLOBAL.gtid_current_pos FROM information_schema.GLOBAL_STATUS "
                         "WHERE VARIABLE_NAME = 'SLAVES_RUNNING'");
-  if (!rows || rows->empty()) return fail(ErrorKind::unavailable, rows ? "no status" : rows.error().message);
+  if (!rows || rows->empty())
+    return fail(ErrorKind::unavailable,
+                rows ? "the server did not report its replication status" : rows.error().message);
   const auto replicated = ask(connection, "SHOW ALL SLAVES STATUS");
   const auto& row = rows->front();
   const bool follows = replicated ? !replicated->empty() : text_of(row[1]) != "0" || text_of(row[2]) != "0";
   if (follows) {
-    return fail(ErrorKind::unsupported,
-                fmt::format("{} follows another server, where is ended what is prepared: name that one{}", name,
-                            replicated ? "" : "; or grant the right SLAVE MONITOR, if it does not any more"));
+    return fail(
+        ErrorKind::unsupported,
+        fmt::format("{} is a replica, and prepared transactions must be finished on its primary: specify the primary{}",
+                    name, replicated ? "" : "; if it is no longer a replica, grant the SLAVE MONITOR privilege"));
   }
   if (text_of(row[0]) != "0" && text_of(row[0]) != "OFF") {
-    return fail(ErrorKind::unavailable, fmt::format("{} is read-only: nothing is ended there", name));
+    return fail(ErrorKind::unavailable,
+                fmt::format("{} is read-only, so prepared transactions cannot be finished there", name));
   }
   return {};
 }
@@ -108,8 +110,9 @@ Result<std::map<std::string, std::string>> parse_words(std::string_view text,
     const size_t equals = std::min(text.find_first_of("= \t\r\n", at), text.size());
     const std::string key(text.substr(at, equals - at));
     if (equals == text.size() || text[equals] != '=' || std::ranges::find(known, key) == known.end()) {
-      return fail(ErrorKind::invalid_argument,
-                  fmt::format("\"{}\" is not one of the words {}=...", key, fmt::join(known, "=..., ")));
+      return fail(
+          ErrorKind::invalid_argument,
+          fmt::format("unknown connection parameter \"{}\": expected one of {}=...", key, fmt::join(known, "=..., ")));
     }
     at = equals + 1;
     std::string& value = words[key];
@@ -121,7 +124,7 @@ Result<std::map<std::string, std::string>> parse_words(std::string_view text,
       value += text[at++];
     }
     if (quoted && at++ == text.size()) {
-      return fail(ErrorKind::invalid_argument, fmt::format("the value of {} lacks its second quote", key));
+      return fail(ErrorKind::invalid_argument, fmt::format("the value of {} has no closing quote", key));
     }
   }
   return words;
@@ -135,7 +138,7 @@ Result<Connection> connect(const std::map<std::string, std::string>& words) {
   unsigned port = 0;
   if (const char* const text = value("port")) {
     const auto number = parse_number<uint16_t>(text);
-    if (!number) return fail(ErrorKind::invalid_argument, fmt::format("port: \"{}\" is none", text));
+    if (!number) return fail(ErrorKind::invalid_argument, fmt::format("port: \"{}\" is not a valid port number", text));
     port = *number;
   }
   // Before 3.4 the client library encrypts only if it is told to, and then takes no server without TLS.

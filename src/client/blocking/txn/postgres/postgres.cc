@@ -132,8 +132,8 @@ Result<Facts> ask_server(PGconn* connection, const std::string& before = {}, con
   if (value(3) == "0") {
     return fail(
         ErrorKind::unsupported,
-        fmt::format("PostgreSQL's database {} takes no part: max_prepared_transactions is 0; set it to at least "
-                    "max_connections in postgresql.conf, at its standbys first, and restart each server",
+        fmt::format("PostgreSQL database {} cannot join the transaction: max_prepared_transactions is 0; set it to at "
+                    "least max_connections in postgresql.conf, on the standbys first, and restart each server",
                     value(1)));
   }
   return Facts{.name = fmt::format("postgres {}/{}", value(0), value(1)),
@@ -170,7 +170,7 @@ class PostgresParticipant final : public Participant {
       return fail(ErrorKind::invalid_argument, "a statement of the connection's transaction has failed: roll it back");
     }
     if (status != PQTRANS_IDLE && status != PQTRANS_INTRANS) {
-      return fail(ErrorKind::unavailable, "the connection is not open, or a statement is under way");
+      return fail(ErrorKind::unavailable, "the connection is not open, or is still running a statement");
     }
     // The transaction begins anew behind the question, so that it may still SET TRANSACTION.
     const bool idle = status == PQTRANS_IDLE;
@@ -194,7 +194,7 @@ class PostgresParticipant final : public Participant {
   Result<> prepare() override {
     // The server would roll back what has failed, and report that as a success.
     if (PQtransactionStatus(connection_) != PQTRANS_INTRANS) {
-      return fail(ErrorKind::invalid_argument, "a statement of the transaction had failed, or had ended it");
+      return fail(ErrorKind::invalid_argument, "an earlier statement failed or ended the transaction");
     }
     may_be_prepared_ = true;
     auto answer = ask(connection_, fmt::format("SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE {}; "
@@ -223,7 +223,7 @@ class PostgresParticipant final : public Participant {
       if (*ended) return {};
       std::this_thread::sleep_for(kBusyPause);
     }
-    return fail(ErrorKind::unavailable, "somebody else is ending the prepared transaction");
+    return fail(ErrorKind::unavailable, "another connection is committing or rolling back the prepared transaction");
   }
 
   void let_go() override {}  // what is prepared does not belong to the session (PREPARE TRANSACTION(7))
