@@ -57,11 +57,11 @@ Result<Record> parse_record(std::string_view text) {
     const std::string_view line = text.substr(0, end);
     const bool good = end != std::string_view::npos && (number == 1 ? line == kFirstLine : parse_line(line, &record));
     if (!good) {
-      return fail(ErrorKind::corrupt, fmt::format("line {} is none of a transaction that this release knows", number));
+      return fail(ErrorKind::corrupt, fmt::format("line {} of the transaction record is not recognized", number));
     }
     text.remove_prefix(end + 1);
   }
-  if (record.members.empty()) return fail(ErrorKind::corrupt, "no database has a part in it");
+  if (record.members.empty()) return fail(ErrorKind::corrupt, "the transaction record lists no database");
   return record;
 }
 

@@ -132,7 +132,8 @@ void Machine::take(Stop /*event*/) {
 
 bool Machine::is_own(const Checkpoint& checkpoint) {
   const Name& name = checkpoint.state.name;
-  if (name != config_.name) end({ErrorKind::invalid_argument, "the disk is that of the process `" + name + "`"});
+  if (name != config_.name)
+    end({ErrorKind::invalid_argument, "the data directory belongs to the process `" + name + "`"});
   return name == config_.name;
 }
 

@@ -59,9 +59,10 @@ Result<> Peers::compare(const Name& name, Connection& connection) {
   const Hello& hello = *connection.hello;
   const Link& link = program_.link(name);
   if (hello.received > link.sent || hello.forgotten > link.received) {
-    return fail(ErrorKind::corrupt, "`" + name + "` knows of more messages between it and `" + program_.state().name +
-                                        "` than is on the disk of that one. Something was lost there, or another " +
-                                        "process of this name was still running: then it is enough to start again");
+    return fail(ErrorKind::corrupt, "`" + name + "` has recorded more messages exchanged with `" +
+                                        program_.state().name +
+                                        "` than the latter has on disk. Either data was lost there, or another " +
+                                        "process of this name was still running, in which case a restart is enough");
   }
   program_.forget(name, hello.acknowledged);
   connection.sent = hello.received;

@@ -36,14 +36,14 @@ Result<> Program::replay(const Input& input) {
     return fail(ErrorKind::corrupt,
                 "input " + std::to_string(input.position.value) + " of `" + state_.name + "`" + what);
   };
-  if (!follows(input)) return wrong(" does not follow what is there");
+  if (!follows(input)) return wrong(" is out of sequence");
   run(input);
   if (misuse_) return std::unexpected(*misuse_);
   if (did_ == input.did) return {};
   return wrong(
-      ": told it again, the program did something else than then. If the program was changed, first run the previous "
-      "version once with CONCLAVE_FLOW_CHECKPOINT=1. Otherwise it depends on something that flow::Context does not "
-      "give");
+      ": the program behaved differently when this input was replayed. If the program was changed, first run the "
+      "previous version once with CONCLAVE_FLOW_CHECKPOINT=1. Otherwise it depends on something that flow::Context "
+      "does not provide");
 }
 
 bool Program::follows(const Input& input) const {

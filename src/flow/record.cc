@@ -141,13 +141,13 @@ Result<Record> parse_record(std::string_view text) {
     const std::string_view line = text.substr(0, end);
     const bool good = end != std::string_view::npos && (number == 1 ? line == kFirstLine : parse_line(line, &record));
     if (!good) {
-      return fail(ErrorKind::corrupt, fmt::format("line {} is none of a flow that this release knows", number));
+      return fail(ErrorKind::corrupt, fmt::format("line {} of the flow record is not recognized", number));
     }
     text.remove_prefix(end + 1);
   }
-  if (record.processes.empty()) return fail(ErrorKind::corrupt, "no process has a part in the flow");
+  if (record.processes.empty()) return fail(ErrorKind::corrupt, "the flow record lists no process");
   if (record.keep != Keep::log && !has_line(record))
-    return fail(ErrorKind::corrupt, "the flow has no line to go back to");
+    return fail(ErrorKind::corrupt, "the flow record has no consistent set of checkpoints to roll back to");
   return record;
 }
 

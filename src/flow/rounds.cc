@@ -34,8 +34,8 @@ void Machine::take(const Chosen& event) {
   const Record& there = event.record;
   const Entry* own = there.find(config_.name);
   if (!there.processes.empty() && there.keep != config_.keep) {
-    return end({ErrorKind::invalid_argument, "the flow is kept by `" + std::string(to_string(there.keep)) +
-                                                 "`, as long as it lives, and not by `" +
+    return end({ErrorKind::invalid_argument, "the flow was created in mode `" + std::string(to_string(there.keep)) +
+                                                 "`, which cannot be changed to `" +
                                                  std::string(to_string(config_.keep)) + "`"});
   }
   if (own != nullptr && own->life > config_.life) {
@@ -51,8 +51,8 @@ void Machine::take(const Chosen& event) {
   }
   if (own == nullptr && config_.keep != Keep::log &&
       (phase_ != Phase::joining || config_.has_run || is_missed(there, config_.name))) {
-    return end({ErrorKind::corrupt, "the record of the flow does not know the process `" + config_.name +
-                                        "`, which has run before: it was removed, or comes from a backup"});
+    return end({ErrorKind::corrupt, "the flow record does not list the process `" + config_.name +
+                                        "`, which has run before: the record was deleted, or restored from a backup"});
   }
   if (own == nullptr && there.processes.size() >= kProcessesMax) {
     return end({ErrorKind::limit, "the process `" + config_.name + "` cannot join: the flow already has " +

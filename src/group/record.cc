@@ -79,10 +79,10 @@ Result<View> parse_view(std::string_view text) {
   for (size_t number = 1; !text.empty(); ++number) {
     const bool is_whole = text.contains('\n');
     if (!parse_line(number, take_until('\n', &text), &view) || !is_whole) {
-      return fail(ErrorKind::corrupt, fmt::format("line {} is none of a group that this release knows", number));
+      return fail(ErrorKind::corrupt, fmt::format("line {} of the group record is not recognized", number));
     }
   }
-  if (view.key.empty()) return fail(ErrorKind::corrupt, "the file holds no view of a group");
+  if (view.key.empty()) return fail(ErrorKind::corrupt, "the file does not contain a group's membership view");
   return view;
 }
 

@@ -52,7 +52,8 @@ Result<std::unique_ptr<Agent>> Agent::start(const Outside& outside, AgentOptions
   if (reached.port == 0) reached.port = (*socket)->local().port;
   if (env::is_every_address(reached.host)) {
     return fail(ErrorKind::invalid_argument,
-                "it listens on every address of this machine: say which of them others are to use");
+                "the agent listens on every address of this machine: use --advertise to say which one other members "
+                "should use");
   }
   std::unique_ptr<Agent> out(new Agent(outside, std::move(options), env::to_string(reached)));
   out->socket_ = *std::move(socket);
@@ -128,7 +129,7 @@ void Agent::refuse(const env::Address& from, const Error& why) {
 void Agent::look_for_rivals() {
   if (gossip_.rivals() < rivals_ + kRivalsMax) return;
   rivals_ = gossip_.rivals();
-  log::error("registry", "another machine speaks as this member: one of them needs a new --state directory",
+  log::error("registry", "another machine uses this member's identity: one of them needs a new --state directory",
              {{"name", options_.name}, {"so_far", rivals_}});
 }
 
@@ -139,7 +140,8 @@ void Agent::take(const Output& output) {
     ++figures_.sent;
     figures_.sent_bytes += datagram.size();
     const auto sent = socket_->send(parse_literal(packet.address), datagram);
-    if (!sent) log::debug("registry", "cannot send", {{"to", packet.address}, {"reason", sent.error().message}});
+    if (!sent)
+      log::debug("registry", "cannot send a datagram", {{"to", packet.address}, {"reason", sent.error().message}});
   }
   for (const gossip::MemberId id : output.changed) roster_.changed(id, now);
   if (!output.changed.empty()) zone_mark_.clear();
@@ -198,7 +200,7 @@ void Agent::tell_whether_alone() {
   if (asked.empty() || now < tell_alone_at_) return;
   tell_alone_at_ = now + kTellEvery;
   const std::string reason = std::exchange(look_up_failure_, {});
-  log::warning("registry", "hears nobody of its group",
+  log::warning("registry", "cannot reach any other member of the group",
                {{"asked", asked}, {"reason", reason.empty() ? "no answer" : reason}});
 }
 
@@ -208,7 +210,7 @@ void Agent::look_for_namesakes() {
     for (const Member& member : gossip_.table().members(part)) {
       const bool is_other = member.id != options_.id && member.address != address_;
       if (!is_other || name_of(member) != options_.name || gossip_.life(member.id) != Life::alive) continue;
-      return log::warning("registry", "another machine has this name, too: who asks for one gets both",
+      return log::warning("registry", "another machine has the same name: queries for it return both",
                           {{"name", options_.name}, {"at", member.address}});
     }
   }
@@ -255,12 +257,12 @@ Result<> Agent::forget(const std::string& name) {
       if (!is_meant || member.dismissed()) continue;
       if (gossip_.life(member.id) == Life::alive) {
         return fail(ErrorKind::unavailable,
-                    fmt::format("{} is there: stop its agent, and forget it when it is suspected or dead", name));
+                    fmt::format("{} is still alive: stop its agent, and forget it when it is suspected or dead", name));
       }
       gone.push_back(member.id);
     }
   }
-  if (gone.empty()) return fail(ErrorKind::not_found, fmt::format("nobody is called {}", name));
+  if (gone.empty()) return fail(ErrorKind::not_found, fmt::format("no member is named {}", name));
   for (const gossip::MemberId id : gone) gossip_.dismiss(outside_.clock.now(), id);
   return {};
 }

@@ -95,7 +95,7 @@ TEST_F(AgentTest, SaysThatAnotherMachineHasItsName) {
   start(1);
   start(2, {}, "m1");
   world_.run_for(Duration::seconds(50));
-  EXPECT_THAT(*told, testing::Contains(HasSubstr("has this name, too")));
+  EXPECT_THAT(*told, testing::Contains(HasSubstr("has the same name")));
 }
 
 TEST_F(AgentTest, SaysThatNobodyAnswers) {
@@ -104,7 +104,7 @@ TEST_F(AgentTest, SaysThatNobodyAnswers) {
   world_.run_for(Duration::seconds(5));
   EXPECT_THAT(*told, testing::IsEmpty()) << "the others may be about to begin";
   world_.run_for(Duration::seconds(60));
-  EXPECT_THAT(*told, ElementsAre("hears nobody of its group: host-1:7946"));
+  EXPECT_THAT(*told, ElementsAre("cannot reach any other member of the group: host-1:7946"));
   start(1);
   world_.run_for(Duration::seconds(120));
   EXPECT_EQ(told->size(), 1U);
@@ -179,7 +179,7 @@ TEST_F(AgentTest, WhoIsCutOffKeepsWhatItLastKnew) {
 TEST_F(AgentTest, WhoIsGoneForGoodIsForgotten) {
   for (const uint32_t host : {1U, 2U, 3U, 4U}) start(host);
   world_.run_for(Duration::seconds(5));
-  EXPECT_THAT(agents_[1]->forget("m4").error().message, HasSubstr("m4 is there"));
+  EXPECT_THAT(agents_[1]->forget("m4").error().message, HasSubstr("m4 is still alive"));
   EXPECT_EQ(agents_[1]->forget("m5").error().kind, ErrorKind::not_found);
   agents_.erase(4);
   agents_[3]->leave([] {});

@@ -80,8 +80,9 @@ class Checks::Check {
 
  private:
   void await_renewal() {
-    timer_ = outside_.executor.schedule(
-        spec_.every, [this] { set(failed(fmt::format("has not said for {} ms that it is well", spec_.every.ms()))); });
+    timer_ = outside_.executor.schedule(spec_.every, [this] {
+      set(failed(fmt::format("the service has sent no heartbeat for {} ms", spec_.every.ms())));
+    });
   }
   void next(Duration pause) {
     timer_ = outside_.executor.schedule(pause, [this] { begin(); });
@@ -97,8 +98,9 @@ class Checks::Check {
     } else {
       run_ = outside_.run_command(std::get<CommandCheck>(spec_.what), std::move(done));
       // K1. The others end by themselves.
-      timer_ = outside_.executor.schedule(
-          spec_.patience, [this] { end(failed(fmt::format("has not ended within {} ms", spec_.patience.ms()))); });
+      timer_ = outside_.executor.schedule(spec_.patience, [this] {
+        end(failed(fmt::format("the health check timed out after {} ms", spec_.patience.ms())));
+      });
     }
   }
 

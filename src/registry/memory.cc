@@ -33,7 +33,7 @@ Result<Memory> read_memory(env::Files& files) {
     const bool is_ours = line.starts_with(kBegin);
     if (is_ours) memory.id = gossip::MemberId(parse_hex<uint64_t>(line.substr(kBegin.size())).value_or(0));
     if (memory.id == gossip::MemberId()) {
-      return fail(ErrorKind::corrupt, fmt::format("the file {} does not begin with a member", kFile));
+      return fail(ErrorKind::corrupt, fmt::format("the file {} does not begin with a member id", kFile));
     }
   }
   if (memory.id != gossip::MemberId()) return memory;

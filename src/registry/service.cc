@@ -30,14 +30,16 @@ std::string one_line(std::string_view text, size_t max) {
 
 Result<> check_name(std::string_view name, size_t max) {
   if (!name.empty() && name.size() <= max && std::ranges::all_of(name, is_letter)) return {};
-  return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is no name: 1 to {} of small letters, digits, - and _",
-                                                       one_line(name, kReasonBytesMax), max));
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("\"{}\" is not a valid name: use 1 to {} lowercase letters, digits, - and _",
+                          one_line(name, kReasonBytesMax), max));
 }
 
 Result<> check_tag(std::string_view tag) {
   if (!tag.empty() && tag.size() <= kTagBytesMax && std::ranges::all_of(tag, is_tag_letter)) return {};
-  return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is no tag: 1 to {} of letters, digits, and - _ . : / =",
-                                                       one_line(tag, kReasonBytesMax), kTagBytesMax));
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("\"{}\" is not a valid tag: use 1 to {} letters, digits, and - _ . : / =",
+                          one_line(tag, kReasonBytesMax), kTagBytesMax));
 }
 
 std::string tag_name(std::string_view tag) {

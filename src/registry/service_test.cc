@@ -59,7 +59,7 @@ TEST(RegistryService, Names) {
   EXPECT_TRUE(check_name("_http-2", kServiceNameMax));
   for (const char* name : {"", "Web", "a.b", "a b", "\xC3\xA4"})
     EXPECT_FALSE(check_name(name, kServiceNameMax)) << name;
-  EXPECT_THAT(check_name("a/b", 50).error().message, HasSubstr("\"a/b\" is no name: 1 to 50"));
+  EXPECT_THAT(check_name("a/b", 50).error().message, HasSubstr("\"a/b\" is not a valid name: use 1 to 50"));
   EXPECT_EQ(service_of(value_name("web")), "web");
   EXPECT_EQ(service_of("name"), std::nullopt);
 }

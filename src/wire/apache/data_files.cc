@@ -48,8 +48,7 @@ Result<Epoch> parse_epoch_text(std::string_view text) {
   const auto digits = first == std::string_view::npos ? std::string_view()
                                                       : text.substr(first, text.find_last_not_of(kSpace) - first + 1);
   const auto epoch = parse_number<uint32_t>(digits);
-  if (!epoch)
-    return fail(ErrorKind::corrupt, fmt::format("\"{}\" is not the number of an epoch", digits.substr(0, 40)));
+  if (!epoch) return fail(ErrorKind::corrupt, fmt::format("\"{}\" is not a valid epoch number", digits.substr(0, 40)));
   return Epoch(*epoch);
 }
 

@@ -35,7 +35,7 @@ Result<size_t> hello_size(BytesView in) {
   const auto protocol = reader.get<int64_t>();
   if (protocol >= 0) return sizeof(int64_t);
   if (protocol != kOneAddress && protocol != kSeveralAddresses) {
-    return fail(ErrorKind::corrupt, fmt::format("an election connection begins with protocol {}", protocol));
+    return fail(ErrorKind::corrupt, fmt::format("an election connection uses unknown protocol {}", protocol));
   }
   if (in.size() < kHelloHeadBytes) return 0;
   reader.get<int64_t>();
@@ -64,8 +64,8 @@ Result<Hello> decode_hello(BytesView message) {
     const size_t bar = text.find('|');
     auto address = zookeeper::parse_host_port(text.substr(0, bar));
     if (!address) {
-      return fail(ErrorKind::corrupt, fmt::format("server {} names its election address wrongly: {}", hello.server,
-                                                  address.error().message));
+      return fail(ErrorKind::corrupt,
+                  fmt::format("server {} sent an invalid election address: {}", hello.server, address.error().message));
     }
     hello.addresses.push_back(*std::move(address));
     if (bar == BytesView::npos) return hello;
@@ -105,9 +105,11 @@ Result<Notification> decode_notification(BytesView frame) {
   } else {
     out.format = 0;
   }
-  if (!in.ok()) return fail(ErrorKind::corrupt, fmt::format("a notification of {} bytes is malformed", frame.size()));
+  if (!in.ok())
+    return fail(ErrorKind::corrupt, fmt::format("an election notification of {} bytes is malformed", frame.size()));
   if (out.state < ServerState::looking || out.state > ServerState::observing) {
-    return fail(ErrorKind::corrupt, fmt::format("a notification names the state {}", static_cast<int32_t>(out.state)));
+    return fail(ErrorKind::corrupt,
+                fmt::format("an election notification has the unknown state {}", static_cast<int32_t>(out.state)));
   }
   return out;
 }

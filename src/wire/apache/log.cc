@@ -58,10 +58,10 @@ Result<LogItem> LogReader::next(BytesView* in, bool complete) {
     if (in->substr(0, kHeaderBytes).find_first_not_of('\0') == BytesView::npos) return LogEnd{.torn = true};
     const auto header = Reader(*in).get<LogHeader>();
     if (header.magic != LogHeader{}.magic) {
-      return fail(ErrorKind::corrupt, "it does not begin as a log of Apache ZooKeeper");
+      return fail(ErrorKind::corrupt, "the file is not an Apache ZooKeeper transaction log");
     }
     if (header.version != LogHeader{}.version) {
-      return fail(ErrorKind::unsupported, fmt::format("the log has format version {}", header.version));
+      return fail(ErrorKind::unsupported, fmt::format("the log has unsupported format version {}", header.version));
     }
     in->remove_prefix(kHeaderBytes);
     offset_ = kHeaderBytes;
@@ -78,7 +78,7 @@ Result<LogItem> LogReader::next(BytesView* in, bool complete) {
     if (length == 0) return LogEnd{.torn = torn_at_.has_value()};
     if (length < 0 || static_cast<size_t>(length) > buffer_bytes_max_) {
       if (torn_at_) return LogEnd{.torn = true};
-      return refuse(fmt::format("a transaction of {} bytes: the limit is {}", length, buffer_bytes_max_));
+      return refuse(fmt::format("a transaction has a length of {} bytes: the limit is {}", length, buffer_bytes_max_));
     }
     const size_t size = kRecordHeadBytes + static_cast<size_t>(length) + sizeof(kRecordEnd);
     if (in->size() < size) return complete ? LogItem(LogEnd{.torn = true}) : LogWaits{};
@@ -86,7 +86,7 @@ Result<LogItem> LogReader::next(BytesView* in, bool complete) {
     const BytesView transaction = in->substr(kRecordHeadBytes, static_cast<size_t>(length));
     const bool is_whole = sum == adler_32(transaction);
     if (!is_whole && !torn_at_) {
-      if (!lacks_a_sector(in->substr(0, size), offset_)) return refuse("a transaction does not have its checksum");
+      if (!lacks_a_sector(in->substr(0, size), offset_)) return refuse("checksum mismatch in a transaction");
       torn_at_ = offset_;
     }
     in->remove_prefix(size);
@@ -94,7 +94,7 @@ Result<LogItem> LogReader::next(BytesView* in, bool complete) {
     if (!torn_at_) return LogRecord{transaction};
     behind_ += is_whole ? 1 : 0;
     if (behind_ >= kTransactionsUnsyncedMax) {
-      return refuse("a transaction does not have its checksum, and what follows was written later");
+      return refuse("checksum mismatch in a transaction that is followed by later writes");
     }
   }
 }

@@ -104,7 +104,7 @@ void encode(const LoginPacket& packet, Bytes* out) {
 
 Result<size_t> login_packet_size(BytesView in, size_t buffer_bytes_max) {
   if (in.size() >= sizeof(kLoginMagic) && Reader(in).get<int64_t>() != kLoginMagic) {
-    return fail(ErrorKind::corrupt, "a server that has to log in sent something else");
+    return fail(ErrorKind::corrupt, "expected a login packet from the other server, but received something else");
   }
   Piece piece(in, buffer_bytes_max);
   piece.fixed(sizeof(kLoginMagic) + sizeof(LoginStatus));

@@ -201,7 +201,7 @@ Result<QuorumMessage> decode_quorum_message(BytesView bytes) {
                 fmt::format("a packet has the unknown type {}", static_cast<int32_t>(packet->type)));
   }
   if (!data.done()) {
-    return fail(ErrorKind::corrupt, fmt::format("a packet {} has malformed data", to_string(packet->type)));
+    return fail(ErrorKind::corrupt, fmt::format("a packet of type {} has malformed data", to_string(packet->type)));
   }
   return *std::move(message);
 }

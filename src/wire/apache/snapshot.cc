@@ -77,7 +77,7 @@ Result<SnapshotItem> SnapshotReader::next(BytesView* in, bool complete) {
   while (part_ != Part::end) {
     const auto size = part_size(*in);
     if (!size) return refuse(size.error().message);
-    if (*size == 0 && complete) return refuse("it ends too early");
+    if (*size == 0 && complete) return refuse("the data is truncated");
     if (*size == 0) return SnapshotWaits{};
     auto item = read(take(in, *size));
     if (!item) return std::unexpected(item.error());
@@ -133,10 +133,11 @@ Result<std::optional<SnapshotItem>> SnapshotReader::read(BytesView part) {
     case Part::header: {
       const auto header = in.get<SnapshotHeader>();
       if (header.magic != SnapshotHeader{}.magic) {
-        return fail(ErrorKind::corrupt, "it does not begin as a snapshot of Apache ZooKeeper");
+        return fail(ErrorKind::corrupt, "the data is not an Apache ZooKeeper snapshot");
       }
       if (header.version != SnapshotHeader{}.version) {
-        return fail(ErrorKind::unsupported, fmt::format("the snapshot has format version {}", header.version));
+        return fail(ErrorKind::unsupported,
+                    fmt::format("the snapshot has unsupported format version {}", header.version));
       }
       part_ = Part::sessions;
       break;
@@ -168,7 +169,7 @@ Result<std::optional<SnapshotItem>> SnapshotReader::read(BytesView part) {
     case Part::end:
       break;
   }
-  if (!in.done() || left_ < 0) return refuse("what comes before this place is malformed");
+  if (!in.done() || left_ < 0) return refuse("the preceding record is malformed");
   return item;
 }
 
@@ -201,8 +202,8 @@ Result<void> SnapshotReader::read_seal(BytesView* in) {
   Reader seal(take(in, kSealBytes));
   const auto stored = seal.get<int64_t>();
   const auto path = seal.get<BytesView>();
-  if (!seal.done() || path != kTreeEnd) return refuse("it ends in a wrong way");
-  if (stored != sum) return refuse("what comes before this place does not have its checksum");
+  if (!seal.done() || path != kTreeEnd) return refuse("the end marker is invalid");
+  if (stored != sum) return refuse("checksum mismatch in the preceding data");
   return {};
 }
 

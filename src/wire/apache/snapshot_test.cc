@@ -157,9 +157,9 @@ TEST(SnapshotTest, DamageIsFound) {
   Bytes damaged = bytes;
   damaged[200] = 'x';
   EXPECT_EQ(reread(SnapshotForm::file, damaged, 100).error,
-            "at byte 1151 of the snapshot: what comes before this place does not have its checksum");
+            "at byte 1151 of the snapshot: checksum mismatch in the preceding data");
   EXPECT_EQ(reread(SnapshotForm::file, "no snapshot at all", 100).error,
-            "it does not begin as a snapshot of Apache ZooKeeper");
+            "the data is not an Apache ZooKeeper snapshot");
 }
 
 TEST(SnapshotTest, LengthsPastTheLimitAreRefusedAtOnce) {
@@ -256,11 +256,11 @@ TEST(LogTest, TornAndDamaged) {
   EXPECT_EQ(read_log(Bytes(5'000, '\0'), 100).end, LogEnd{.torn = true}) << "it had grown, and nothing was written";
   Bytes damaged = bytes;
   damaged[first + 40] = 'x';
-  EXPECT_EQ(read_log(damaged, 100).error, "at byte 77 of the log: a transaction does not have its checksum");
+  EXPECT_EQ(read_log(damaged, 100).error, "at byte 77 of the log: checksum mismatch in a transaction");
   Bytes long_one = bytes.substr(0, first + 8);
   Writer(&long_one).put(static_cast<int32_t>(kBufferBytesMax) + 1);
   EXPECT_EQ(read_log(long_one, 100).error,
-            "at byte 77 of the log: a transaction of 2097151 bytes: the limit is 2097150");
+            "at byte 77 of the log: a transaction has a length of 2097151 bytes: the limit is 2097150");
   EXPECT_NE(read_log(recording("f01-snapshot.0"), 100).error, "");
 }
 
@@ -318,8 +318,8 @@ TEST(LogTest, WhatWasWrittenLongBeforeIsDamage) {
   EXPECT_EQ(read(), LogItem(LogEnd{.torn = true}));
   append_log_record("later", &bytes);
   ASSERT_FALSE(read());
-  EXPECT_EQ(read().error().message, fmt::format("at byte {} of the log: a transaction does not have its checksum, and "
-                                                "what follows was written later",
+  EXPECT_EQ(read().error().message, fmt::format("at byte {} of the log: checksum mismatch in a transaction that is "
+                                                "followed by later writes",
                                                 begin));
 }
 

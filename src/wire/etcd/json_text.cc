@@ -63,7 +63,7 @@ bool JsonScanner::take(char sign) {
 }
 
 void JsonScanner::expect(char sign) {
-  if (!take(sign)) fail(rest_.empty() ? "it ends too early" : fmt::format("{} is expected", sign));
+  if (!take(sign)) fail(rest_.empty() ? "the data is truncated" : fmt::format("{} is expected", sign));
 }
 
 std::string_view JsonScanner::string() {
@@ -79,7 +79,7 @@ std::string_view JsonScanner::string() {
     if (take('"')) return unescaped_;
     unescape();
   }
-  fail("a text has no end");
+  fail("a string has no closing quote");
   return {};
 }
 
@@ -90,7 +90,7 @@ void JsonScanner::unescape() {
     return rest_.remove_prefix(2);
   }
   auto point = code_unit(rest_);
-  if (!point) return fail("a backslash stands before something unknown");
+  if (!point) return fail("a string has an invalid escape sequence");
   rest_.remove_prefix(6);
   if (const auto low = code_unit(rest_); *point >> 10 == 0x36 && low && *low >> 10 == 0x37) {  // surrogates
     point = 0x10000 + ((*point & 0x3FF) << 10 | (*low & 0x3FF));

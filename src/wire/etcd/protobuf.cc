@@ -122,7 +122,7 @@ class ProtobufReader {
     if (++depth_ > schema::kDepthMax) fault_ = "its messages are nested too deeply";
     for (Decoder in(bytes); !in.rest().empty() && fault_ == nullptr;) {
       const RawField raw = take_field(in);
-      if (!in.ok()) fault_ = "a field is cut off";
+      if (!in.ok()) fault_ = "a field is truncated";
       auto take_if_named = [&](uint32_t number, std::string_view, auto&& field) {
         if (number == raw.number) take(raw, field);
       };
@@ -163,7 +163,7 @@ class ProtobufReader {
     if (!kIsNumber<Item> || raw.type != kDelimited) return add(raw);
     for (Decoder in(raw.bytes); !in.rest().empty() && fault_ == nullptr;) {
       add({.number = raw.number, .type = kVarint, .varint = in.varint(), .bytes = {}});
-      if (!in.ok()) fault_ = "a number is cut off";
+      if (!in.ok()) fault_ = "a number is truncated";
     }
   }
 

@@ -57,7 +57,7 @@ Result<RelayFrame> read_frame(BytesView in) {
   }
   frame.bytes = decoder.rest();
   const bool known = frame.kind >= RelayFrame::Kind::begin && frame.kind <= RelayFrame::Kind::part;
-  if (!decoder.ok() || !known) return fail(ErrorKind::corrupt, "malformed frame of a relay");
+  if (!decoder.ok() || !known) return fail(ErrorKind::corrupt, "malformed relay frame");
   return frame;
 }
 

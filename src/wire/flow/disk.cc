@@ -130,10 +130,11 @@ Bytes encode(const Checkpoint& checkpoint) {
 }
 
 Result<Checkpoint> decode_checkpoint(BytesView file) {
-  if (!file.starts_with(kHead)) return fail(ErrorKind::unsupported, "no checkpoint that this release knows");
+  if (!file.starts_with(kHead))
+    return fail(ErrorKind::unsupported, "the checkpoint format is not recognized by this release");
   const BytesView body = file.substr(0, file.size() - std::min(file.size(), sizeof(uint64_t)));
   if (Decoder(file.substr(body.size())).fixed<uint64_t>() != xxh3_64(body)) {
-    return fail(ErrorKind::corrupt, "the checkpoint is damaged, or was not written to its end");
+    return fail(ErrorKind::corrupt, "the checkpoint is damaged or incomplete");
   }
   Decoder in(body.substr(std::min(body.size(), kHead.size())));
   const uint64_t era = in.varint();

@@ -89,7 +89,7 @@ Result<PeerMessage> decode(BytesView bytes) {
   Decoder in(bytes);
   const uint8_t type = in.u8();
   if (type == 0 && !in.rest().empty() && in.rest().front() != kVersion) {
-    return fail(ErrorKind::unsupported, "a process of a flow speaks version " +
+    return fail(ErrorKind::unsupported, "a process of the flow uses protocol version " +
                                             std::to_string(static_cast<uint8_t>(in.rest().front())) + ", not " +
                                             std::to_string(kVersion));
   }

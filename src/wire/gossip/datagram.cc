@@ -164,17 +164,19 @@ Result<Packet> decode(uint64_t group, BytesView datagram) {
   const auto theirs = in.fixed<uint64_t>();
   Packet packet{.from = MemberId(in.fixed<uint64_t>()), .address = {}, .message = {}};
   if (!in.ok() || datagram.size() > kBytesMax) {
-    return fail(ErrorKind::corrupt, "a datagram of " + std::to_string(datagram.size()) + " bytes is no gossip");
+    return fail(ErrorKind::corrupt,
+                "a datagram of " + std::to_string(datagram.size()) + " bytes is not a valid gossip message");
   }
   if (version != kVersion) {
-    return fail(ErrorKind::unsupported, "gossip of version " + std::to_string(version) + ", not " +
-                                            std::to_string(kVersion) + ": sealed with a key, or of another release");
+    return fail(ErrorKind::unsupported, "the gossip message has version " + std::to_string(version) + ", not " +
+                                            std::to_string(kVersion) +
+                                            ": it is encrypted, or comes from another release");
   }
-  if (theirs != group) return fail(ErrorKind::invalid_argument, "gossip of another group");
+  if (theirs != group) return fail(ErrorKind::invalid_argument, "the gossip message is from another group");
   if (!read(in, type, packet.message, std::make_index_sequence<std::variant_size_v<Message>>())) {
-    return fail(ErrorKind::corrupt, "gossip of unknown type " + std::to_string(type));
+    return fail(ErrorKind::corrupt, "gossip message of unknown type " + std::to_string(type));
   }
-  if (!in.done()) return fail(ErrorKind::corrupt, "malformed gossip of type " + std::to_string(type));
+  if (!in.done()) return fail(ErrorKind::corrupt, "malformed gossip message of type " + std::to_string(type));
   return packet;
 }
 

@@ -68,14 +68,14 @@ Result<std::vector<Key>> parse_keys(std::string_view text) {
     if (!bytes) bytes = from_base64(line);
     if (!bytes) {
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("line {} is no key of {} bytes in base64 or hexadecimal digits", number, Key::kBytes));
+                  fmt::format("line {} is not a key of {} bytes in base64 or hexadecimal digits", number, Key::kBytes));
     }
     Key key{.number = number_of(*bytes), .bytes = *std::move(bytes)};
     if (std::ranges::find(keys, key) == keys.end()) keys.push_back(std::move(key));
-    if (keys.size() > kKeysMax) return fail(ErrorKind::limit, fmt::format("more than {} keys", kKeysMax));
+    if (keys.size() > kKeysMax) return fail(ErrorKind::limit, fmt::format("the file has more than {} keys", kKeysMax));
   }
   if (keys.empty()) {
-    return fail(ErrorKind::invalid_argument, "there is no key in it; `openssl rand -base64 32` makes one");
+    return fail(ErrorKind::invalid_argument, "the file contains no key; generate one with `openssl rand -base64 32`");
   }
   return keys;
 }
@@ -103,10 +103,10 @@ Result<Bytes> Seal::open(BytesView sealed) {
   const auto number = in.fixed<uint32_t>();
   const auto key = std::ranges::find(keys_, number, &Key::number);
   if (sealed.size() < kAddedBytes || key == keys_.end()) {
-    return fail(ErrorKind::invalid_argument, "gossip that is sealed with another key, or not at all");
+    return fail(ErrorKind::invalid_argument, "the gossip message is encrypted with another key, or is not encrypted");
   }
   auto datagram = ciphers_[static_cast<size_t>(key - keys_.begin())].open(in.rest(), {});
-  if (!datagram) return fail(ErrorKind::corrupt, "gossip that was changed on its way");
+  if (!datagram) return fail(ErrorKind::corrupt, "the gossip message failed authentication: it was changed in transit");
   return *std::move(datagram);
 }
 

@@ -14,7 +14,7 @@ constexpr uint8_t kDatagramVersion = 1;
 constexpr size_t kDatagramHeadBytes = 1 + sizeof(uint64_t);
 
 std::unexpected<Error> no_key(uint64_t view) {
-  return fail(ErrorKind::not_found, fmt::format("the key of view {} is not here", view));
+  return fail(ErrorKind::not_found, fmt::format("this process does not have the encryption key of view {}", view));
 }
 
 }  // namespace
@@ -40,12 +40,14 @@ Result<Received> open_datagram(BytesView datagram, Keys& keys) {
   Decoder in(datagram);
   const uint8_t version = in.u8();
   const auto view = in.fixed<uint64_t>();
-  if (!in.ok() || version != kDatagramVersion) return fail(ErrorKind::corrupt, "no datagram of a group");
+  if (!in.ok() || version != kDatagramVersion)
+    return fail(ErrorKind::corrupt, "the datagram is not a process group message");
   seal::Cipher* const cipher = keys.find(view);
   if (cipher == nullptr) return no_key(view);
   auto opened = cipher->open(in.rest(), datagram.substr(0, kDatagramHeadBytes));
   if (!opened || opened->size() < sizeof(uint64_t)) {
-    return fail(ErrorKind::corrupt, fmt::format("a datagram that no member of view {} has sent", view));
+    return fail(ErrorKind::corrupt,
+                fmt::format("the datagram cannot be authenticated as coming from a member of view {}", view));
   }
   const auto text = std::make_shared<const Bytes>(*std::move(opened));
   const auto from = Decoder(*text).fixed<uint64_t>();

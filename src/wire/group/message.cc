@@ -391,9 +391,9 @@ Result<Message> get(const std::shared_ptr<const Bytes>& bytes, size_t begin) {
   const uint8_t type = in.u8();
   Result<Message> message(std::in_place);
   if (!read(in, type, *message, std::make_index_sequence<std::variant_size_v<Message>>())) {
-    return fail(ErrorKind::corrupt, fmt::format("a group's message of unknown type {}", type));
+    return fail(ErrorKind::corrupt, fmt::format("group message of unknown type {}", type));
   }
-  if (!in.done()) return fail(ErrorKind::corrupt, fmt::format("a group's malformed message of type {}", type));
+  if (!in.done()) return fail(ErrorKind::corrupt, fmt::format("malformed group message of type {}", type));
   return message;
 }
 

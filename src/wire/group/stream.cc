@@ -62,7 +62,8 @@ seal::Cipher* Keys::find(uint64_t view) {
 Result<Bytes> Writer::write(const Message& message, Keys& keys) {
   view_ = view_that_seals(message, view_);
   seal::Cipher* const cipher = keys.find(view_);
-  if (cipher == nullptr) return fail(ErrorKind::not_found, fmt::format("the key of view {} is not here", view_));
+  if (cipher == nullptr)
+    return fail(ErrorKind::not_found, fmt::format("this process does not have the encryption key of view {}", view_));
   Bytes out;
   for (Written written; !written.all;) {
     FrameWriter frame(&out);
@@ -87,13 +88,13 @@ Result<std::optional<Received>> Reader::next(Keys& keys) {
   std::memcpy(&announced, pending.data(), kFrameLengthBytes);
   const auto length = static_cast<uint32_t>(big_endian(announced));
   if (length < kFrameBytesMin || length > kFrameBytesMax) {
-    return fail(ErrorKind::corrupt, fmt::format("a group has no frames of {} bytes", length));
+    return fail(ErrorKind::corrupt, fmt::format("a group message frame has an invalid length of {} bytes", length));
   }
   if (pending.size() < kFrameLengthBytes + length) return std::nullopt;
 
   Decoder in(pending.substr(kFrameLengthBytes, length));
   if (const uint8_t version = in.u8(); version != kVersion) {
-    return fail(ErrorKind::unsupported, fmt::format("frames of version {}, not {}", version, kVersion));
+    return fail(ErrorKind::unsupported, fmt::format("the peer uses frame version {}, not {}", version, kVersion));
   }
   const auto view = in.fixed<uint64_t>();
   seal::Cipher* const cipher = keys.find(view);
@@ -103,7 +104,8 @@ Result<std::optional<Received>> Reader::next(Keys& keys) {
   }
   auto opened = cipher->open(in.rest(), Context(view, self_, frames_));
   if (!opened) {
-    return fail(ErrorKind::corrupt, fmt::format("a frame that no member of view {} sent to this one now", view));
+    return fail(ErrorKind::corrupt,
+                fmt::format("the frame cannot be authenticated as the next one from a member of view {}", view));
   }
   ++frames_;
   read_ += kFrameLengthBytes + length;

@@ -53,7 +53,7 @@ void Call::on_closed(const Error& /*reason*/) {
 
 std::optional<Result<Response>> Call::read(bool ended) const {
   if (question_.with_body && received_.size() > question_.bytes_max) {
-    return fail(ErrorKind::limit, fmt::format("an answer of more than {} bytes", question_.bytes_max));
+    return fail(ErrorKind::limit, fmt::format("the response is larger than {} bytes", question_.bytes_max));
   }
   auto response = read_response(received_, ended, question_.with_body && question_.method != "HEAD");
   if (!response) return std::unexpected(std::move(response.error()));

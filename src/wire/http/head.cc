@@ -27,7 +27,8 @@ size_t head_bytes(BytesView received) {
 Result<std::optional<Head>> read_head(BytesView received) {
   Head head;
   head.bytes = head_bytes(received);
-  if (std::min(head.bytes, received.size()) > kHeadBytesMax) return fail(ErrorKind::limit, "the head is too long");
+  if (std::min(head.bytes, received.size()) > kHeadBytesMax)
+    return fail(ErrorKind::limit, "the HTTP headers are too long");
   if (head.bytes == BytesView::npos) return std::nullopt;
   std::string_view text = received.substr(0, head.bytes);
   head.first = take_line(&text);
@@ -36,14 +37,14 @@ Result<std::optional<Head>> read_head(BytesView received) {
     std::string name = in_small_letters(take_until(':', &line));
     // Nor is there to be a space before the colon, or a line that goes on with the one before (RFC 9112, 5.1 and 5.2).
     if (!has_colon || name.empty() || name.find_first_of(" \t") != std::string::npos) {
-      head.fault = "a line of the head has no name";
+      head.fault = "a header line has no valid name";
       continue;
     }
     const bool counts = name == "host" || name == "content-length";
     const bool codes = name == "transfer-encoding";
     const bool is_first = head.lines.emplace(std::move(name), trimmed(line, kBlanks)).second;
-    if (counts && !is_first) head.fault = "Host or Content-Length stands there twice";
-    if (codes && !is_first) head.fault = "Transfer-Encoding stands there twice";
+    if (counts && !is_first) head.fault = "duplicate Host or Content-Length header";
+    if (codes && !is_first) head.fault = "duplicate Transfer-Encoding header";
   }
   return head;
 }
@@ -59,7 +60,7 @@ std::string in_small_letters(std::string_view text) {
 }
 
 std::unexpected<Error> malformed(std::string_view why) {
-  return fail(ErrorKind::invalid_argument, fmt::format("no HTTP: {}", why));
+  return fail(ErrorKind::invalid_argument, fmt::format("invalid HTTP: {}", why));
 }
 
 }  // namespace conclave::http

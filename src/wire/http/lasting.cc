@@ -32,11 +32,11 @@ Result<RequestReader::Piece> RequestReader::next(BytesView* in) {
 Result<> RequestReader::take_chunk_line(std::string_view line) {
   if (stage_ == Stage::chunk_size) {
     const auto size = chunk_size(line);
-    if (!size) return malformed("a chunk does not say how long it is");
+    if (!size) return malformed("a chunk has no valid size");
     left_ = *size;
     stage_ = left_ == 0 ? Stage::trailer : Stage::chunk;
   } else if (stage_ == Stage::chunk_end) {
-    if (!line.empty()) return malformed("a chunk is longer than it says");
+    if (!line.empty()) return malformed("a chunk is longer than its declared size");
     stage_ = Stage::chunk_size;
   } else if (line.empty()) {
     stage_ = Stage::body;  // of which nothing is left
@@ -53,7 +53,7 @@ Result<RequestReader::Piece> RequestReader::take_head(BytesView* in) {
   std::string_view first = head.first;
   head_ = {.method = std::string(take_until(' ', &first))};
   std::string_view target = take_until(' ', &first);
-  if (!target.starts_with('/') || !first.starts_with("HTTP/1.")) return malformed("the first line is no request");
+  if (!target.starts_with('/') || !first.starts_with("HTTP/1.")) return malformed("the request line is malformed");
   if (!head.fault.empty()) return malformed(head.fault);
   head_.path = take_until('?', &target);
   head_.authorization = head.line("authorization");
@@ -65,12 +65,12 @@ Result<RequestReader::Piece> RequestReader::take_head(BytesView* in) {
   const std::string_view length = head.line("content-length");
   if (head.lines.contains("transfer-encoding")) {
     if (in_small_letters(head.line("transfer-encoding")) != "chunked" || !length.empty()) {
-      return malformed("a body has either a length or chunks, and no other coding");
+      return malformed("only chunked Transfer-Encoding is supported, and not together with Content-Length");
     }
     stage_ = Stage::chunk_size;
   } else {
     const auto bytes = length.empty() ? std::optional<size_t>(0) : parse_number<size_t>(length);
-    if (!bytes) return malformed("Content-Length is no number");
+    if (!bytes) return malformed("Content-Length is not a number");
     left_ = *bytes;
     stage_ = Stage::body;
   }

@@ -29,7 +29,7 @@ Result<std::optional<Bytes>> join_chunks(BytesView coded) {
   while (coded.contains('\n')) {
     const std::string_view line = take_line(&coded);
     const auto size = chunk_size(line);
-    if (!size) return malformed("a chunk does not say how long it is");
+    if (!size) return malformed("a chunk has no valid size");
     if (*size == 0) {  // lines that may follow say nothing that matters here
       Bytes body;
       for (const BytesView chunk : chunks) body += chunk;
@@ -39,7 +39,7 @@ Result<std::optional<Bytes>> join_chunks(BytesView coded) {
     chunks.push_back(coded.substr(0, *size));
     coded.remove_prefix(*size);
     if (!coded.contains('\n')) break;
-    if (!take_line(&coded).empty()) return malformed("a chunk is longer than it says");
+    if (!take_line(&coded).empty()) return malformed("a chunk is longer than its declared size");
   }
   return std::nullopt;
 }
@@ -48,7 +48,7 @@ Result<std::optional<Bytes>> join_chunks(BytesView coded) {
 Result<std::optional<Bytes>> read_body(const Head& head, BytesView received, bool ended) {
   const std::string coding = in_small_letters(head.line("transfer-encoding"));
   if (coding == "chunked") return join_chunks(received);
-  if (!coding.empty()) return malformed("the answer comes in a coding that was not asked for");
+  if (!coding.empty()) return malformed("the response has an unsupported Transfer-Encoding");
   const auto length = parse_number<size_t>(head.line("content-length"));
   if (length ? received.size() < *length : !ended) return std::nullopt;
   return Bytes(received.substr(0, length.value_or(received.size())));
@@ -72,7 +72,7 @@ Result<std::optional<Request>> read_request(BytesView received, size_t body_max)
     target.remove_prefix(host.size());
   }
   if (request.method.empty() || !target.starts_with('/') || !first.starts_with("HTTP/1.")) {
-    return malformed("the first line is no request");
+    return malformed("the request line is malformed");
   }
   request.path = decoded(take_until('?', &target));
   std::string query(target);
@@ -86,12 +86,12 @@ Result<std::optional<Request>> read_request(BytesView received, size_t body_max)
   request.has_origin = (*head)->lines.contains("origin");
 
   if (!(*head)->fault.empty()) return malformed((*head)->fault);
-  if ((*head)->lines.contains("transfer-encoding")) return malformed("a request in chunks is not understood");
+  if ((*head)->lines.contains("transfer-encoding")) return malformed("chunked requests are not supported");
   const std::string_view length = (*head)->line("content-length");
   const auto body = length.empty() ? std::optional<size_t>(0) : parse_number<size_t>(length);
-  if (!body) return malformed("Content-Length is no number");
-  if (*body > body_max) return fail(ErrorKind::limit, "the request has too many bytes");
-  if (first != "HTTP/1.0" && !(*head)->lines.contains("host")) return malformed("Host is missing");
+  if (!body) return malformed("Content-Length is not a number");
+  if (*body > body_max) return fail(ErrorKind::limit, "the request body is too large");
+  if (first != "HTTP/1.0" && !(*head)->lines.contains("host")) return malformed("the Host header is missing");
   // A client that asks whether to send the body is answered at once (RFC 9110, 10.1.1): it is not needed.
   const bool asks = (*head)->lines.contains("expect");
   if (!asks && received.size() - (*head)->bytes < *body) return std::nullopt;
@@ -108,11 +108,12 @@ Result<std::optional<Response>> read_response(BytesView received, bool ended, bo
   for (int announced = 0; announced <= kAnnouncedMax; ++announced) {
     auto head = read_head(received);
     if (!head) return std::unexpected(std::move(head.error()));
-    if (!*head) return wait(received.empty() ? "closed without an answer" : "the answer ends too early");
+    if (!*head)
+      return wait(received.empty() ? "the connection was closed without an answer" : "the response is truncated");
     std::string_view first = (*head)->first;
     const std::string_view version = take_until(' ', &first);
     const auto status = parse_number<unsigned>(take_until(' ', &first));
-    if (!version.starts_with("HTTP/1.") || !status) return malformed("the first line is no answer");
+    if (!version.starts_with("HTTP/1.") || !status) return malformed("the status line is malformed");
     received.remove_prefix((*head)->bytes);
     if (*status / 100 == 1 && *status != kSwitchingProtocols) continue;  // the answer comes after it (RFC 9110, 15.2)
 
@@ -120,11 +121,11 @@ Result<std::optional<Response>> read_response(BytesView received, bool ended, bo
     if (!with_body || *status == kNoContent || *status == kNotModified) return response;
     auto body = read_body(**head, received, ended);
     if (!body) return std::unexpected(std::move(body.error()));
-    if (!*body) return wait("the answer ends too early");
+    if (!*body) return wait("the response is truncated");
     response.body = **std::move(body);
     return response;
   }
-  return malformed("an answer is announced again and again");
+  return malformed("too many interim (1xx) responses");
 }
 
 Bytes write_request(std::string_view method, std::string_view host, std::string_view target,

@@ -101,10 +101,12 @@ std::optional<Response> Server::answer(const Request& request) const {
   const auto forbid = [](std::string why) { return Response{.status = kForbidden, .body = std::move(why)}; };
   // Only clients other than browsers leave it out.
   if (on_loopback_ && !request.host.empty() && !is_own_host(request.host)) {
-    return forbid(fmt::format("ask for this machine as {}\n", env::to_string(address())));
+    return forbid(
+        fmt::format("the Host header is not accepted: address this machine as {}\n", env::to_string(address())));
   }
   const bool reads = request.method == "GET" || request.method == "HEAD";
-  if (!reads && request.has_origin) return forbid("pages of the web change nothing here\n");
+  if (!reads && request.has_origin)
+    return forbid("requests from web pages (with an Origin header) may not make changes\n");
   return handler_(request);
 }
 

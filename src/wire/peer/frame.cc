@@ -17,7 +17,7 @@ consensus::Ballot get_ballot(Decoder& in) {
 Result<uint8_t> read_head(Decoder& in, BytesView frame, uint8_t version) {
   const uint8_t spoken = in.u8();
   const uint8_t type = in.u8();
-  if (!in.ok()) return fail(ErrorKind::corrupt, "peer message of " + std::to_string(frame.size()) + " bytes");
+  if (!in.ok()) return fail(ErrorKind::corrupt, "truncated peer message of " + std::to_string(frame.size()) + " bytes");
   if (spoken != version) {
     return fail(ErrorKind::unsupported,
                 "peer message version " + std::to_string(spoken) + ", this build speaks " + std::to_string(version));

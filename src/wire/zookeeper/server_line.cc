@@ -28,7 +28,7 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
 Result<std::vector<std::string_view>> split_host_and_ports(std::string_view text) {
   if (const size_t scheme = text.find("://"); scheme != std::string_view::npos) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("\"{}\" is no address: write it without {}", text, text.substr(0, scheme + 3)));
+                fmt::format("\"{}\" is not a valid address: write it without {}", text, text.substr(0, scheme + 3)));
   }
   if (!text.starts_with('[')) return split(text, ':');
   const size_t close = text.find(']');
@@ -58,7 +58,7 @@ Result<std::string> parse_host(std::string_view text) {
   if (text.empty()) return fail(ErrorKind::invalid_argument, "the host is missing");
   if (text.find_first_of(" \t") != std::string_view::npos) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("the host \"{}\" has a blank in it: several are separated by commas", text));
+                fmt::format("the host \"{}\" contains a space: separate hosts with commas", text));
   }
   // What would end the host where it is written into a list of servers.
   constexpr std::string_view kSeparators = "[],=";
@@ -135,7 +135,7 @@ Result<HostPort> parse_client_part(std::string_view text) {
 Result<int64_t> parse_id(std::string_view text) {
   const auto id = text.starts_with('-') ? std::nullopt : parse_number<int64_t>(text);
   if (id) return *id;
-  return fail(ErrorKind::invalid_argument, fmt::format("the id \"{}\" is not a number from 0 on", text));
+  return fail(ErrorKind::invalid_argument, fmt::format("the id \"{}\" is not a non-negative integer", text));
 }
 
 Result<ServerLine> parse_item(std::string_view item) {
@@ -212,7 +212,7 @@ Result<ServerLine> parse_server_value(std::string_view value) {
     auto part = parse_peer_part(text);
     if (!part) return std::unexpected(part.error());
     if (part->role && role && *part->role != *role) {
-      return fail(ErrorKind::invalid_argument, "the addresses name different roles");
+      return fail(ErrorKind::invalid_argument, "the addresses of one server have different roles");
     }
     if (part->role) role = part->role;
     if (server.election_port == 0) server.election_port = part->election_port;

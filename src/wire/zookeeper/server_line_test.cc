@@ -51,11 +51,11 @@ TEST(ServerLine, EveryError) {
       {"2001:db8::1:2888:3888", "an IPv6 address needs brackets"},
       {"zoo1:2888:3888:participant:x", "does not have the form host:peer:election[:role]"},
       {":2888:3888", "the host is missing"},
-      {"zoo 1:2888:3888", "the host \"zoo 1\" has a blank in it: several are separated by commas"},
+      {"zoo 1:2888:3888", "the host \"zoo 1\" contains a space: separate hosts with commas"},
       {"zoo1:0:3888", "the peer port \"0\" is not a number from 1 to 65535"},
       {"zoo1:2888:65536", "the election port \"65536\" is not a number from 1 to 65535"},
       {"zoo1:2888:3888:leader", "the role \"leader\" is not participant, observer or witness"},
-      {"a:1:2:observer|b:1:2:participant", "the addresses name different roles"},
+      {"a:1:2:observer|b:1:2:participant", "the addresses of one server have different roles"},
       {"zoo1:2888:3888;2181;2182", "there is more than one semicolon"},
       {"zoo1:2888:3888;a:b:2181", "does not have the form [clienthost:]clientport"},
       {"zoo1:2888:3888;:2181", "the host is missing"},
@@ -114,11 +114,11 @@ TEST(ServerLines, OneALineOrSeparatedByCommas) {
 TEST(ServerLines, EveryErrorNamesTheItem) {
   const std::pair<const char*, const char*> cases[] = {
       {"server.1=a:1:2,nonsense", "\"nonsense\": it does not have the form server.N=host:peer:election"},
-      {"server.=a:1:2", "\"server.=a:1:2\": the id \"\" is not a number from 0 on"},
-      {"server.-1=a:1:2", "the id \"-1\" is not a number from 0 on"},
-      {"server.1x=a:1:2", "the id \"1x\" is not a number from 0 on"},
-      {"server.99999999999999999999=a:1:2", "is not a number from 0 on"},
-      {"group.1=1:2", "the id \"group.1\" is not a number from 0 on"},
+      {"server.=a:1:2", "\"server.=a:1:2\": the id \"\" is not a non-negative integer"},
+      {"server.-1=a:1:2", "the id \"-1\" is not a non-negative integer"},
+      {"server.1x=a:1:2", "the id \"1x\" is not a non-negative integer"},
+      {"server.99999999999999999999=a:1:2", "is not a non-negative integer"},
+      {"group.1=1:2", "the id \"group.1\" is not a non-negative integer"},
       {"server.1=a:1:2\nserver.2=b", "\"server.2=b\": \"b\" does not have the form host:peer:election[:role]"},
       {"server.1=a:1:2,server.1=b:1:2", "\"server.1=b:1:2\": server 1 is named twice"},
   };
@@ -133,7 +133,7 @@ TEST(ServerLines, Ids) {
   EXPECT_THAT(parse_server_ids("3,5").value(), ElementsAre(3, 5));
   EXPECT_THAT(parse_server_ids(" 255 ,, 1,").value(), ElementsAre(255, 1));
   EXPECT_THAT(parse_server_ids("").value(), IsEmpty());
-  EXPECT_EQ(parse_server_ids("3,x").error().message, "the id \"x\" is not a number from 0 on");
+  EXPECT_EQ(parse_server_ids("3,x").error().message, "the id \"x\" is not a non-negative integer");
   EXPECT_THAT(parse_server_ids("0,999").value(), ElementsAre(0, 999));
   EXPECT_EQ(parse_server_ids("3,3").error().message, "server 3 is named twice");
 }
