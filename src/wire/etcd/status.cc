@@ -41,10 +41,12 @@ Status status_of(keys::Code code) {
     case Code::too_much_work:
       return ours(resource_exhausted, "the ranges of this request cover the same keys too often");
     case Code::answer_too_large:
-      return ours(resource_exhausted, "the response is larger than 2 GiB, or than etcd.answer_bytes_max behind a relay of release 0.1.0: set a limit in the request");
+      return ours(resource_exhausted, "the response is larger than 2 GiB, or than etcd.answer_bytes_max behind a "
+                                      "relay of release 0.1.0: set a limit in the request");
     case Code::import_not_first:
       return ours(failed_precondition, "an import needs an empty keyspace that no other client writes to");
-    case Code::import_invalid: return ours(invalid_argument, "an imported key is inconsistent with the revision of the import");
+    case Code::import_invalid:
+      return ours(invalid_argument, "an imported key is inconsistent with the revision of the import");
     case Code::lease_not_found: return etcds(not_found, "requested lease not found");
     case Code::lease_exists: return etcds(failed_precondition, "lease already exists");
     case Code::ttl_too_large: return etcds(out_of_range, "too large lease TTL");
