@@ -57,10 +57,10 @@ def history(now: int, ids: list[str], *, change: bool = True) -> dict[str, Any]:
                        "replicas": [{"id": one, "part": part.get(one, "follower"),
                                      "ballot": "2.2" if changed else "1.1"} for one in ids]})
     masters = [{"n": 1, "at": now - 16_000_000, "ballot": "1.1", "from": "3", "to": "1", "silent_ms": 4,
-                "why": "3 was told to stop, and handed over the lead."}]
+                "why": "Replica 3 transferred leadership to replica 1, for example because it was shutting down."}]
     if change:
         masters.append({"n": 2, "at": points[105]["at"], "ballot": "2.2", "from": "1", "to": "2", "silent_ms": 131,
-                        "why": "2 heard nothing from the master for 101 ms, and a quorum promised."})
+                        "why": "Replica 2 heard nothing from replica 1 for 101 ms and was elected in its place."})
     incidents = [{"n": 3, "at": now - 300_000, "what": "session", "name": "0x20000002c", "why": "Silent for 10 s."}]
     return {"points": points, "masters": masters, "incidents": incidents, "next": 180}
 
@@ -97,8 +97,8 @@ class Cell:
             self.nodes[f"/app/features/{name}"] = node(f"/app/features/{name}", name.encode())
 
     replicas = [replica(1), replica(2, "master"), replica(3, applied=918203)]
-    verdict = {"ok": True, "text": "Serving. All three replicas are in step.", "may_fail": 1,
-               "more": "One of them may fail, and the cell goes on. Replica 2 is the master since 14:02."}
+    verdict = {"ok": True, "text": "Serving. All three replicas are caught up.", "may_fail": 1,
+               "more": "One of the voters can fail without stopping the cell. Replica 2 has been master since 14:02."}
     figures: dict[str, Any] = {"writes_s": 1240, "reads_s": 18300, "nodes": 51204, "tree_bytes": 38 << 20,
                                "sessions": 214, "locks": 38, "machines": 41, "transactions": 3}
 
@@ -152,7 +152,7 @@ class Cell:
         return 200, machines
 
     def transactions(self) -> list[dict[str, Any]]:
-        return [{"name": "7f3a91", "state": "committed, bank2 still has to hear", "databases": ["bank", "bank2"],
+        return [{"name": "7f3a91", "state": "committed; still pending in: bank2", "databases": ["bank", "bank2"],
                  "since": self.now}, {"name": "c20be4", "state": "undecided for 0.4 s of 10 s",
                                       "databases": ["bank", "bank3"], "since": self.now}]
 

@@ -100,7 +100,7 @@ class Console:
         browser.until(ALERT)
         typed = browser.run(f"return [document.activeElement.value, {ALERT}.querySelector('pre').innerText]")
         expect(typed[0].endswith("it's mine") and typed[1] == "theirs", str(typed))
-        self.press("Write mine in its place")
+        self.press("Keep my changes")
         command = browser.run("return document.querySelector('.command').innerText")
         expect(command.startswith("conclave shell set -v 4 /app/config $'workers"), command)
         self.press("Write version 5")

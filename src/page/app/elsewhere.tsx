@@ -3,10 +3,10 @@ import { h } from "preact";
 import { Frame, Use } from "../parts/frame";
 
 const PROGRAMS = {
-  console: { title: "The console is at the cell", port: 8080, command: "conclave server",
-    why: "It shows a cell that runs. Every server has it at its HTTP port, by default" },
-  lab: { title: "The laboratory is a program of its own", port: 8090, command: "conclave lab",
-    why: "It runs simulated cells, which no server should. Start it, and open" },
+  console: { title: "The console runs on the cell's servers", port: 8080, command: "conclave server",
+    why: "It shows a running cell. Every server serves it on its HTTP port, by default at" },
+  lab: { title: "The laboratory is a separate program", port: 8090, command: "conclave lab",
+    why: "It runs simulated cells. Start it with the command below, and open" },
 };
 
 export function Elsewhere({ use, at }: { use: Use; at?: string }): JSX.Element {

@@ -35,7 +35,7 @@ function Views({ view, figures }: { view: string; figures?: Figures }): JSX.Elem
 function End({ page }: { page: Page }): JSX.Element {
   return <div class="end">{!page.figures_only && <Find />}
     <span class="wide">cell <b>{visible(page.cell)}</b></span>
-    {page.figures_only ? <span>figures only</span> : page.user
+    {page.figures_only ? <span>metrics only</span> : page.user
       ? <span><b>{visible(page.user)}</b> · <button class="link" onClick={logOut}>Log out</button></span>
       : <span><span class="wide">read only · </span><a href="#login">Log in</a></span>}</div>;
 }

@@ -57,11 +57,10 @@ export class Follow extends Component<{ colours: Colours }, State> {
 
   render(_: { colours: Colours }, { run, waits, error }: State): JSX.Element {
     const more = <button class="link" disabled={waits} onClick={this.begin}>
-      {waits ? "Waits for a write" : "Follow the next one"}</button>;
-    return <Card title="One write, followed" note={run ? visible(run.title) : ""} wide={8} more={more}>
+      {waits ? "Waiting for a write" : "Trace the next write"}</button>;
+    return <Card title="Write trace" note={run ? visible(run.title) : ""} wide={8} more={more}>
       {error && <p class="notice">{error}</p>}
-      {!run && waits && <p class="soft">As soon as somebody writes, its way through the replicas is drawn
-        here.</p>}
+      {!run && waits && <p class="soft">The path of the next write through the replicas will be shown here.</p>}
       {run && <Diagram run={run} linear />}
     </Card>;
   }

@@ -26,14 +26,14 @@ export class HandOver extends Component<{ cell: Cell }, State> {
 
   render({ cell: { replicas, master } }: { cell: Cell }, { open, busy, error }: State): JSX.Element {
     const turn = (open: boolean) => (): void => this.setState({ open, error: "" });
-    if (!open) return <p class="buttons"><button class="btn" onClick={turn(true)}>Hand over the lead</button></p>;
+    if (!open) return <p class="buttons"><button class="btn" onClick={turn(true)}>Transfer leadership</button></p>;
     const able = replicas.filter((one) => one.id !== master && one.voter && !one.witness && one.part === "follower");
-    return <div role="group" aria-label="Hand over the lead">
+    return <div role="group" aria-label="Transfer leadership">
       <p class="buttons">{able.map(({ id }) => <button class="btn main" disabled={busy} onClick={() => this.hand(id)}>
         To replica {id}</button>)}<button class="btn" onClick={turn(false)}>Cancel</button></p>
-      {able.length === 0 && <p class="notice">No other replica can lead now.</p>}
+      {able.length === 0 && <p class="notice">No other replica can become master now.</p>}
       {error && <p class="notice" role="alert">{error}</p>}
-      <p class="small soft">Writes wait for some milliseconds. A master that is told to stop hands over, too:
+      <p class="small soft">Writes pause for a few milliseconds. Restarting the master also transfers leadership: run
         <code> systemctl restart conclave</code> on its machine.</p>
     </div>;
   }

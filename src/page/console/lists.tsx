@@ -35,29 +35,29 @@ class List<T> extends Component<ListProps<T>, { shown: number }> {
 }
 
 const SessionRow = (one: Session): JSX.Element => <tr key={one.id}><td class="mono">{one.id}</td>
-  <td>{one.client === null ? <span class="faint">not known here</span> : visible(one.client)}</td>
+  <td>{one.client === null ? <span class="faint">not available</span> : visible(one.client)}</td>
   <td>{visible(one.user ?? "")}</td><td>{span(one.timeout_ms * 1000)}</td><td>{number(one.ephemerals)}</td>
   <td>{one.locks.map((path) => <Path path={path} />)}</td></tr>;
 
 export const SessionsView = ({ find }: { find: string }): JSX.Element => <Card title="Sessions" wide={12}>
-  <input class="field" type="search" placeholder="Id, client, user or lock" aria-label="Find sessions" {...VERBATIM}
+  <input class="field" type="search" placeholder="ID, client, user or lock" aria-label="Find sessions" {...VERBATIM}
     value={find} onInput={typed((text) => location.replace(address("sessions", text)))} />
   <Asked<Sessions> path={question("/v1/sessions", { find })} every={2000} show={({ sessions, more }) => <div>
-    <List rows={sessions} empty={find ? "No session has that in it." : "There are no sessions."} row={SessionRow}
-      head={["Session", "Client", "User", "Time-out", "Ephemeral nodes", "Locks"]} />
-    {more && <p class="notice">There are more than these {number(sessions.length)}: find some above.</p>}</div>} />
+    <List rows={sessions} empty={find ? "No sessions match." : "There are no sessions."} row={SessionRow}
+      head={["Session", "Client", "User", "Timeout", "Ephemeral nodes", "Locks"]} />
+    {more && <p class="notice">Only {number(sessions.length)} sessions are shown. Search for others.</p>}</div>} />
 </Card>;
 
 const LockRow = (lock: Lock): JSX.Element => <tr key={lock.path + lock.generation}><td><Path path={lock.path} /></td>
   <td><Queue lock={lock} /></td><td>{lock.mode}</td><td>{lock.generation}</td></tr>;
 
-export const LocksView = (): JSX.Element => <Card title="Locks" note="who waits for whom" wide={12}>
+export const LocksView = (): JSX.Element => <Card title="Locks" note="holders and waiters" wide={12}>
   <Asked<Locks> path="/v1/locks" show={(locks) => <div>
     <Deadlocks locks={locks} />
-    <List rows={ordered(locks)} empty="Nobody holds a lock." row={LockRow}
-      head={["Lock", "Held by, and waiting", "Mode", "Generation"]} />
-    {locks.more && <p class="notice">There are more than these {number(locks.locks.length)}:
-      <code> conclave locks</code> has all.</p>}</div>} />
+    <List rows={ordered(locks)} empty="No locks are held." row={LockRow}
+      head={["Lock", "Holders and waiters", "Mode", "Generation"]} />
+    {locks.more && <p class="notice">Only {number(locks.locks.length)} locks are shown:
+      <code> conclave locks</code> lists all of them.</p>}</div>} />
 </Card>;
 
 const MachineRow = (one: Machine): JSX.Element => <tr key={one.name}><td><b>{visible(one.name)}</b></td>
@@ -67,15 +67,15 @@ const MachineRow = (one: Machine): JSX.Element => <tr key={one.name}><td><b>{vis
     {visible(name)}:{port}{!well && `, ${visible(why)}`}</span>)}</td></tr>;
 
 export const RegistryView = (): JSX.Element => <Card title="Registry" note="machines and their services" wide={12}>
-  <Asked<Machine[]> path="/v1/registry" show={(machines) => <List rows={machines} empty="It knows no machine."
-    head={["Machine", "Address", "State", "Heard", "Services"]} row={MachineRow} />} />
+  <Asked<Machine[]> path="/v1/registry" show={(machines) => <List rows={machines} empty="No machines found."
+    head={["Machine", "Address", "State", "Last seen", "Services"]} row={MachineRow} />} />
 </Card>;
 
 const TransactionRow = (one: Transaction): JSX.Element => <tr key={one.name}><td class="mono">{visible(one.name)}</td>
   <td>{visible(one.databases.join(", "))}</td><td>{visible(one.state)}</td>
   <td>{one.since !== null && moment(one.since)}</td></tr>;
 
-export const TransactionsView = (): JSX.Element => <Card title="Transactions" note="over several databases" wide={12}>
-  <Asked<Transaction[]> path="/v1/transactions" show={(rows) => <List rows={rows} empty="None is open."
+export const TransactionsView = (): JSX.Element => <Card title="Transactions" note="across databases" wide={12}>
+  <Asked<Transaction[]> path="/v1/transactions" show={(rows) => <List rows={rows} empty="No open transactions."
     head={["Transaction", "Databases", "State", "Since"]} row={TransactionRow} />} />
 </Card>;

@@ -17,12 +17,12 @@ export const Queue = ({ lock }: { lock: Lock }): JSX.Element => <span class="que
 
 export const Path = ({ path }: { path: string }): JSX.Element => path.startsWith("/")
   ? <a class="path" href={address("tree", path.slice(1))}><code>{visible(path)}</code></a>
-  : <span class="path faint" title="You may not list a directory above this node.">{visible(path)}</span>;
+  : <span class="path faint" title="Hidden: you lack permission to list a parent directory.">{visible(path)}</span>;
 
 export const Deadlocks = ({ locks: { deadlocks, locks } }: { locks: Locks }): JSX.Element => <div>
   {locks.some(({ waiting }) => waiting === null) && <p class="small soft">
-    Who waits is known when the master has answered.</p>}
+    Waiters will be shown when the master responds.</p>}
   {deadlocks.map(({ sessions, since }) => <p class="notice" role="status"><Caution /> <b class="warn">Deadlock.</b>
     {` ${visible(deadlock(sessions, locks))}${since === null ? "" : ` since ${moment(since)}`}. `}
-    It ends when one of them lets go.</p>)}
+    To resolve it, one of these clients must release its lock.</p>)}
 </div>;

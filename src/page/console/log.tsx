@@ -16,16 +16,16 @@ export class LogView extends Component<{}, { find: string; stopped: boolean }> {
 
   render(_: {}, { find, stopped }: { find: string; stopped: boolean }): JSX.Element {
     const turn = <button class="link" onClick={() => this.setState({ stopped: !stopped })}>
-      {stopped ? "Follow" : "Stop here"}</button>;
-    return <Card title="Log" note="the newest entry first" wide={12} more={turn}>
-      <input class="field" type="search" placeholder="Only entries with" aria-label="Only entries with this text"
+      {stopped ? "Resume" : "Pause"}</button>;
+    return <Card title="Log" note="newest first" wide={12} more={turn}>
+      <input class="field" type="search" placeholder="Filter entries" aria-label="Filter entries by text"
         value={find} onInput={typed((find) => this.setState({ find }))} />
       <Asked<LogEntry[]> path="/v1/log" every={stopped ? 0 : 1000} join={merged} show={(entries) =>
         <div class="scrolls"><table>
-          <thead><tr><th>Index</th><th>At</th><th>Change</th><th>By</th><th class="wide">Ballot</th>
+          <thead><tr><th>Index</th><th>Time</th><th>Change</th><th>Client</th><th class="wide">Ballot</th>
             <th class="wide">zxid</th></tr></thead>
           <tbody>{rowsOf(entries, find).map((row) => typeof row === "number"
-            ? <tr key={`gap${row}`}><td colSpan={6} class="faint">{number(row)} more in between</td></tr>
+            ? <tr key={`gap${row}`}><td colSpan={6} class="faint">{number(row)} entries not shown</td></tr>
             : Row(row))}</tbody></table>
           {entries.length === 0 && <p class="soft">Nothing has been written yet.</p>}</div>} />
     </Card>;

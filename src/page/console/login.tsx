@@ -41,8 +41,8 @@ export class LoginView extends Component<{}, State> {
         {error && <p class="notice" role="alert">{error}</p>}
         <p class="buttons"><button class="btn main" disabled={busy}>Log in</button></p>
       </form>
-      <p class="small soft">The page may then do what this user may, until it is closed. A name that is no user of the
-        cell is an identity of your own, as with <code>addauth digest</code>.</p>
+      <p class="small soft">The console uses this user's permissions until you close it. A name that is not a configured
+        user logs in as a digest identity, as with <code>addauth digest</code>.</p>
     </Card></div>;
   }
 }

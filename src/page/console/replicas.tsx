@@ -14,7 +14,7 @@ function Lane({ replica, history, now, colours }: {
 }): JSX.Element {
   const stretches = lane(history.points, replica.id, now);
   const told = stretches.map(({ part, from }) => `${part} since ${clock(now - (1 - from) * SHOWN_MS)}`).join(", ");
-  return <svg class="lane" height="20" width="100%" role="img" aria-label={told || "nothing is known yet"}>
+  return <svg class="lane" height="20" width="100%" role="img" aria-label={told || "no data yet"}>
     {stretches.map(({ part, ballot, from, to }) => <line class={`${part} s${colours.of(ballot)}`} y1="10" y2="10"
       x1={percent(from)} x2={percent(to)}><title>{`${part}${ballot && `, ballot ${ballot}`}`}</title></line>)}
     {losses(stretches).map((at) => <svg x={percent(at)} class="lost"><path d="M-4 6l8 8m0-8l-8 8" /></svg>)}
@@ -35,10 +35,10 @@ function Axis({ history, now }: { history: History; now: number }): JSX.Element 
 
 function Position({ replica, cell }: { replica: Replica; cell: Cell }): JSX.Element {
   if (replica.part === "unreachable") {
-    const silence = replica.heard_ms === null ? "not heard of" : `silent for ${span(replica.heard_ms * 1000)}`;
+    const silence = replica.heard_ms === null ? "never seen" : `no contact for ${span(replica.heard_ms * 1000)}`;
     return <span class="bad">{silence}</span>;
   }
-  if (replica.applied === null) return <span class="faint">not known</span>;
+  if (replica.applied === null) return <span class="faint">unknown</span>;
   const behind = Math.max(...cell.replicas.map(({ applied }) => applied ?? 0)) - replica.applied;
   // What other replicas tell is some moments old: they have more by now.
   const since = cell.figures.writes_s * (replica.age_ms ?? 0) / 1000;
@@ -55,10 +55,10 @@ interface Props {
 
 export function Replicas({ cell, history, colours, page }: Props): JSX.Element {
   const now = Date.now();
-  return <Card title="Replicas" note="the last 30 minutes" wide={8}>
+  return <Card title="Replicas" note="last 30 minutes" wide={8}>
     <table class="replicas">
-      <thead><tr><th>Replica</th><th class="time"><Axis history={history} now={now} /></th><th class="num">Position</th>
-        <th class="num wide">Sync, p99</th><th class="num wide">Clients</th></tr></thead>
+      <thead><tr><th>Replica</th><th class="time"><Axis history={history} now={now} /></th>
+        <th class="num">Log index</th><th class="num wide">Sync, p99</th><th class="num wide">Clients</th></tr></thead>
       <tbody>{cell.replicas.map((replica) => <tr key={replica.id}>
         <td><b>{replica.id}</b> <span class="soft wide">{visible(replica.host)}</span>
           {replica.part === "master" ? <span class={`badge k${colours.of(cell.ballot)}`}>master</span>

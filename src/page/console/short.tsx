@@ -13,19 +13,19 @@ import { ordered } from "./waits";
 type Figures = Cell["figures"];
 
 export const ShortLocks = ({ figures }: { figures: Figures }): JSX.Element =>
-  <Card title="Locks: who waits for whom" wide={5}
+  <Card title="Lock holders and waiters" wide={5}
     more={<a href="#locks">All{figures.locks !== null && ` ${number(figures.locks)}`}</a>}>
     <Asked<Locks> path="/v1/locks" every={2000} show={(locks) => <div>
-      {locks.locks.length === 0 && <p class="soft">Nobody holds a lock.</p>}
+      {locks.locks.length === 0 && <p class="soft">No locks are held.</p>}
       <table>{ordered(locks).slice(0, 4).map((lock) => <tr key={lock.path + lock.generation}><td><Path path={lock.path} /></td>
         <td><Queue lock={lock} /></td></tr>)}</table>
       <Deadlocks locks={locks} /></div>} />
   </Card>;
 
 export const ShortTree = (): JSX.Element =>
-  <Card title="Tree" note="who may do what" wide={7} more={<a href="#tree">Browse</a>}>
+  <Card title="Tree" note="nodes and permissions" wide={7} more={<a href="#tree">Browse</a>}>
     <Asked<Nodes> path="/v1/nodes?path=/" every={5000} show={({ children }) => <div class="tree">
-      {children.length === 0 && <p class="soft">There is nothing in it yet.
+      {children.length === 0 && <p class="soft">The tree is empty. To create a node, run
         <code> conclave shell create /hello world</code></p>}
       {children.slice(0, 7).map((node) => <a class="row" key={node.name} href={address("tree", node.name)}>
         <span class="cut mono">/{visible(node.name)}</span>
@@ -37,21 +37,21 @@ export const ShortTree = (): JSX.Element =>
 export const ShortRegistry = ({ figures }: { figures: Figures }): JSX.Element =>
   <Card title="Registry" wide={4}
     more={figures.machines !== null ? <a href="#registry">{number(figures.machines)} machines</a> : null}>
-    {figures.machines === null ? <p class="soft">This server is no member of the registry:
-      <code> registry.enabled</code> makes it one.</p>
+    {figures.machines === null ? <p class="soft">The registry is disabled on this server. Set
+      <code> registry.enabled</code> to turn it on.</p>
       : <Asked<Machine[]> path="/v1/registry" every={2000} show={(machines) => <ul class="lines">
         {services(machines).slice(0, 4).map(({ name, well, all, ill }) => <li key={name}>
           {ill && <Caution />} <b>{visible(name)} </b>
-          <span class="soft">{well} of {all}{ill ? `: ${visible(ill)}` : all === 1 ? " is well" : " are well"}</span>
+          <span class="soft">{well} of {all} healthy{ill && `: ${visible(ill)}`}</span>
         </li>)}</ul>} />}
   </Card>;
 
 export const ShortTransactions = ({ figures }: { figures: Figures }): JSX.Element =>
   <Card title="Transactions" wide={4} more={figures.transactions
     ? <a href="#transactions">{number(figures.transactions)} open</a> : null}>
-    {figures.transactions === 0 ? <p class="soft">None is open.</p>
+    {figures.transactions === 0 ? <p class="soft">No open transactions.</p>
       : <Asked<Transaction[]> path="/v1/transactions" every={2000} show={(rows) => <ul class="lines">
-        {rows.length === 0 && <li class="soft">None is open.</li>}
+        {rows.length === 0 && <li class="soft">No open transactions.</li>}
         {rows.slice(0, 3).map(({ name, databases, state }) => <li key={name}><code>{visible(name)}</code>{" "}
           <span class="soft">{visible(databases.join(", "))}: {visible(state)}</span></li>)}</ul>} />}
   </Card>;

@@ -34,7 +34,7 @@ class Chart extends Component<Props, { at: number | null }> {
     const values = lines.map(({ value }) => points.map(value)), top = ceiling(values.flat());
     const nearest = at === null ? points.length - 1
       : places.reduce((best, place, i) => Math.abs(place - at) < Math.abs(places[best] - at) ? i : best, 0);
-    const told = points.length === 0 ? "not known yet" : lines.map(({ name }, i) => {
+    const told = points.length === 0 ? "no data yet" : lines.map(({ name }, i) => {
       const value = values[i][nearest];
       return <b class={i === lines.length - 1 ? "" : "other"}>{name} {value === null ? "none" : unit(value)}</b>;
     });
@@ -55,13 +55,13 @@ const ms = (value: number): string => span(value * 1000);
 
 export function TimesCard({ history, wide }: { history: History; wide: 4 | 12 }): JSX.Element {
   const shared = { history, now: Date.now() };
-  return <Card title="Times" note="30 minutes" wide={wide}>
+  return <Card title="Latency and load" note="last 30 minutes" wide={wide}>
     <Chart {...shared} title="Write" unit={ms} lines={[
       { name: "p50", value: ({ write_ms }) => write_ms && write_ms.p50 },
       { name: "p99", value: ({ write_ms }) => write_ms && write_ms.p99 }]} />
     <Chart {...shared} title="Disk sync" unit={ms} lines={[
       { name: "p99", value: ({ sync_ms }) => sync_ms && sync_ms.p99 }]} />
-    <Chart {...shared} title="Writes a second" unit={(value) => number(Math.round(value))}
+    <Chart {...shared} title="Writes per second" unit={(value) => number(Math.round(value))}
       lines={[{ name: "", value: ({ writes_s }) => writes_s }]} />
   </Card>;
 }

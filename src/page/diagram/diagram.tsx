@@ -157,8 +157,8 @@ export class Diagram extends Component<Props, State> {
 
   private others(types: Drawing["leftOut"]): JSX.Element {
     const button = (type: string, text: string) => <button class="link" onClick={() => this.setState({ type })}>{text}</button>;
-    return <p class="others">Too many messages to draw all. Others:{" "}
-      {types.map(([type, count]) => button(type, `${type || "without a name"} ${number(count)}`))}
-      {this.state.type && button("", "the rare ones")}</p>;
+    return <p class="others">There are too many messages to draw. Show instead:{" "}
+      {types.map(([type, count]) => button(type, `${type || "unnamed"} ${number(count)}`))}
+      {this.state.type && button("", "least frequent types")}</p>;
   }
 }

@@ -4,7 +4,7 @@ import { arrow, bar, line, mark, Shape } from "./glyphs";
 import { colour, Look, Run } from "./recording";
 
 const MARKS: Record<string, string> = {
-  kill: "crash", chosen: "decided", refused: "refused", saved: "checkpoint", suspect: "takes another for dead",
+  kill: "crash", chosen: "decided", refused: "refused", saved: "checkpoint", suspect: "suspects a failure",
 };
 
 interface Props {
@@ -43,6 +43,6 @@ function rowsOf(run: Run, every: boolean): [Shape, string][] {
   const seen = run.messages.filter((it) => it.sent >= run.begin && !it.background);
   if (seen.some((it) => it.refusal)) rows.push([arrow("no", "got", 0, 7, 24, 7), "refusal"]);
   if (seen.some((it) => it.fate === "lost")) rows.push([arrow("", "lost", 0, 7, 36, 7), "lost"]);
-  rows.push([{ tag: "rect", at: { class: "fold", width: 24, height: 14, rx: 3 } }, "time left out"]);
+  rows.push([{ tag: "rect", at: { class: "fold", width: 24, height: 14, rx: 3 } }, "time skipped"]);
   return rows;
 }

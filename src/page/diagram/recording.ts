@@ -102,7 +102,7 @@ export interface Run {
 export function parse(text: string): Run {
   const lines = text.split("\n").filter((line) => line.trim());
   const head = JSON.parse(lines[0] ?? "null");
-  if (head?.recording !== 1) throw new Error("This is no recording that this page can read.");
+  if (head?.recording !== 1) throw new Error("The format of this recording is not supported.");
   const shown = (value?: string) => visible(value ?? "");
   const { begin = 0, end = 0, places = [] } = head;
   const run: Run = {

@@ -17,7 +17,7 @@ async function through(bytes: Uint8Array, stream: GenericTransformStream): Promi
   const reader = new Blob([bytes]).stream().pipeThrough(stream).getReader(), out: number[] = [];
   for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
     for (const byte of piece.value) out.push(byte);
-    if (out.length > SCRIPT_MAX) throw new Error("The script in this address is too long.");
+    if (out.length > SCRIPT_MAX) throw new Error("The script in this URL is too long.");
   }
   return new Uint8Array(out);
 }

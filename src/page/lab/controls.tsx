@@ -26,12 +26,13 @@ export function Controls({ at, next, playing, every, move, toggle }: Props): JSX
     return <button class={what} aria-label={name} title={name} onClick={pressed(() => move(what))}><Button kind={kind} /></button>;
   };
   return <div class="controls">
-    {button("first", "To the start")}{button("back", "Back")}{button("play", playing ? "Pause" : "Play")}{button("on", "On")}
+    {button("first", "To the start")}{button("back", "Step back")}
+    {button("play", playing ? "Pause" : "Play")}{button("on", "Step forward")}
     <span class="clock">{span(at)}</span>
-    <span class="small soft">{next === null ? "the end" : `next in ${span(next)}`}</span>
+    <span class="small soft">{next === null ? "end of run" : `next step in ${span(next)}`}</span>
     <span class="hints">
       <span><kbd>←</kbd> <kbd>→</kbd> step</span><span><kbd>Space</kbd> play</span>
-      <button aria-pressed={String(every)} onClick={pressed(toggle)}><kbd>M</kbd> every message</button>
+      <button aria-pressed={String(every)} onClick={pressed(toggle)}><kbd>M</kbd> all messages</button>
     </span>
   </div>;
 }

@@ -20,8 +20,8 @@ function Index({ stories }: { stories: Story[] }): JSX.Element {
   const groups = [...new Set(stories.map((story) => story.group))];
   return <Frame use="lab" end="conclave lab">
     <div class="headline"><div><h1>Laboratory</h1>
-      <p>The code that ships, on machines, links and clocks that are simulated. Stop it at any moment, go back, break something,
-        and see what it does.</p></div></div>
+      <p>Conclave's real code runs here on simulated machines, networks and clocks. Pause a run at any moment, step
+        back, inject a fault, and see what happens.</p></div></div>
     <div class="gallery">{groups.map((group) => <section>
       <h2>{visible(group)}</h2>
       <ul class="lines">{stories.filter((story) => story.group === group).map((story) => <li>

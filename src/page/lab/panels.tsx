@@ -37,8 +37,9 @@ function OneMessage({ run, message }: { run: Run; message: Message }): JSX.Eleme
     <header><h2>{type || "A message"}</h2>
       <span class="small faint">from {run.places[from].title} to {run.places[to].title}</span></header>
     <Facts of={[["Sent", span(sent - run.begin)],
-      fate === "got" ? ["Arrives", `${span(ended - run.begin)}, after ${span(ended - sent)}`] : ["Fate", fate],
-      ["Says", text]]} />
+      fate === "got" ? ["Arrives", `${span(ended - run.begin)}, after ${span(ended - sent)}`]
+        : ["Status", fate === "lost" ? "lost" : "in flight"],
+      ["Contents", text]]} />
   </section>;
 }
 
@@ -48,7 +49,7 @@ function Locks({ run, now }: { run: Run; now: number }): JSX.Element | null {
   if (all.length === 0) return null;
   if (all.length > 1) {
     const words = ({ holder, waiting, note }: LockEvent) =>
-      [holder || "nobody", waiting.length > 0 && `waits: ${waiting.join(", ")}`, note].filter(Boolean).join("; ");
+      [holder || "nobody", waiting.length > 0 && `waiting: ${waiting.join(", ")}`, note].filter(Boolean).join("; ");
     return <section class="card">
       <header><h2>Locks</h2></header><Facts of={all.map((it): Fact => [it.lock, words(it)])} />
     </section>;
@@ -56,7 +57,7 @@ function Locks({ run, now }: { run: Run; now: number }): JSX.Element | null {
   const [{ lock, holder, generation, waiting, note }] = all;
   return <section class="card">
     <header><h2>The lock <code>{lock}</code></h2></header>
-    <Facts of={[["Held by", holder || "nobody", "on"], ["Generation", generation], ["Waits", waiting.join(", ")],
+    <Facts of={[["Held by", holder || "nobody", "on"], ["Generation", generation], ["Waiting", waiting.join(", ")],
       ["Note", note, "warn"]]} />
   </section>;
 }
@@ -74,7 +75,7 @@ function Places({ run, now, place }: Props): JSX.Element | null {
     <dd class={TONES[look] ?? ""}>{is}{ballot && `, ballot ${ballot}`}{cut(n)}
       <span class="soft">, since {span(Math.max(from - run.begin, 0))}{why && `: ${why}`}</span></dd>];
   return <section class="card texts">
-    <header><h2>Places</h2><span class="small faint">at {span(now - run.begin)}</span></header>
+    <header><h2>Participants</h2><span class="small faint">at {span(now - run.begin)}</span></header>
     <dl class="facts">{shown.flatMap(row)}</dl>
   </section>;
 }

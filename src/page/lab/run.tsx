@@ -126,7 +126,7 @@ export class RunView extends Component<Props, State> {
     return <div class="tools">
       <a class="btn" href="#lab">Other runs</a>
       {opener("share", "", "Share")}{opener("script", "", "Script")}
-      {canBreak && opener("faults", "main", <span>Break something <kbd>F</kbd></span>)}
+      {canBreak && opener("faults", "main", <span>Inject a fault <kbd>F</kbd></span>)}
     </div>;
   }
 
@@ -142,7 +142,7 @@ export class RunView extends Component<Props, State> {
       </div>
       {bench?.error && open !== "script" && <p class="notice bad" role="alert">{visible(bench.error)}</p>}
       <div class={`run${bench?.busy ? " busy" : ""}${run.steps.length > 0 ? "" : " untold"}`}>
-        <section class="card" aria-label="Drawing">
+        <section class="card" aria-label="Diagram">
           {isCrowd ? <Crowd {...{ run, now, place }} onPick={this.pick} />
             : <Diagram {...{ run, now, every, message, place }} onPick={this.pick} />}
           {run.leftOut > 0 && <p class="others">The run was too long: {number(run.leftOut)} of its events are missing.</p>}

@@ -56,12 +56,12 @@ export class Faults extends Component<FaultsProps, { line: string }> {
     };
     const rows = run.places.map((place, index) => ({ place, is: index === chosen, commands: faults(run, index, now) }))
       .filter((row) => row.commands.length > 0).sort((a, b) => Number(b.is) - Number(a.is));
-    return <div class="menu" role="dialog" aria-label="Break something" onKeyDown={this.keys}>
-      <h2>At {span(now - run.begin)}, something happens to</h2>
+    return <div class="menu" role="dialog" aria-label="Inject a fault" onKeyDown={this.keys}>
+      <h2>Inject a fault at {span(now - run.begin)}</h2>
       <table>{rows.map(({ place, commands }) => <tr><td>{place.title}</td><td>{commands.map(button)}</td></tr>)}</table>
       <code>{line || "\u00a0"}</code>
-      <p class="small soft">A line more in the script. The run begins anew, is the same up to here, and goes on differently.
-        The way back in your browser takes the line out again.</p>
+      <p class="small soft">This adds a line to the script and runs it again. The run stays the same up to this
+        point. To undo the change, use your browser's Back button.</p>
     </div>;
   }
 }
@@ -82,11 +82,11 @@ export class Share extends Component<{}, { copied: boolean }> {
 
   render(_: {}, { copied }: { copied: boolean }): JSX.Element {
     return <div class="menu" role="dialog" aria-label="Share">
-      <h2>The address of this run</h2>
-      <input class="field mono" aria-label="Address" readOnly value={location.href} />
+      <h2>Link to this run</h2>
+      <input class="field mono" aria-label="Link" readOnly value={location.href} />
       <button class="btn" onClick={this.copy}>{copied ? "Copied" : "Copy"}</button>
-      <p class="small soft">It holds the script with all changes. A <code>conclave lab</code> of the same build shows the same run,
-        event by event.</p>
+      <p class="small soft">The link contains the edited script. A <code>conclave lab</code> of the same build shows
+        the same run, event by event.</p>
     </div>;
   }
 }

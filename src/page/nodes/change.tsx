@@ -52,12 +52,12 @@ export class ChangeForm extends Component<Props, State> {
   private plan(): Planned | string {
     const { what, node } = this.props, { name, text, end, base: { version } } = this.state;
     if (what === "remove") {
-      if (node.children > 0) return `It has ${count(node.children, "child", "children")}: remove those first.`;
+      if (node.children > 0) return `Remove this node's ${count(node.children, "child", "children")} first.`;
       return { sent: { what, path: node.path, version }, command: removeCommand(node.path, version) };
     }
     const data = end ? toBytes(text.replaceAll("\n", end)) : fromHex(text);
-    if (!data) return "These are no whole bytes in hexadecimal.";
-    if (data.length > BYTES_MAX) return `The page writes ${bytes(BYTES_MAX)} at most.`;
+    if (!data) return "The data is not valid hexadecimal: use two digits per byte.";
+    if (data.length > BYTES_MAX) return `The console can write at most ${bytes(BYTES_MAX)}.`;
     if (what === "set") {
       return { sent: { what, path: node.path, version, data: toBase64(data) },
         command: setCommand(node.path, data, version) };
@@ -85,13 +85,13 @@ export class ChangeForm extends Component<Props, State> {
     if (what === "create" || node.version === this.state.base.version) return null;
     const data = fromBase64(node.data ?? ""), text = asText(data);
     return <div class="notice" role="alert">
-      <b class="warn">Somebody has changed it.</b> Version {number(node.version)} is:
+      <b class="warn">Another client has changed this node.</b> Version {number(node.version)} is:
       <pre class="data">{text === null ? asHex(data) : readable(text)}</pre>
       <p class="buttons">
         {what === "set" && <button type="button" class="btn" onClick={() => this.setState(begun(this.props))}>
-          Go on from it</button>}
+          Edit the new version</button>}
         <button type="button" class="btn" onClick={() => this.setState({ base: node, error: "" })}>
-          {what === "set" ? "Write mine in its place" : "Remove it all the same"}</button></p></div>;
+          {what === "set" ? "Keep my changes" : "Remove anyway"}</button></p></div>;
   }
 
   private fields(): JSX.Element | null {
@@ -107,7 +107,8 @@ export class ChangeForm extends Component<Props, State> {
 
   render({ what, node, cancel }: Props, { base, error, busy }: State): JSX.Element {
     if (what === "set" && node.bytes > BYTES_MAX) {
-      return <p class="notice">The page writes {bytes(BYTES_MAX)} at most: use <code>conclave shell set</code>.</p>;
+      return <p class="notice">The console can write at most {bytes(BYTES_MAX)}.
+        Use <code>conclave shell set</code>.</p>;
     }
     const plan = this.plan(), wrong = typeof plan === "string" ? plan : "", conflict = this.conflict();
     const does = { create: "Create", set: `Write version ${number(base.version + 1)}`, remove: "Remove" }[what];
@@ -119,7 +120,7 @@ export class ChangeForm extends Component<Props, State> {
         <button class="btn main" data-first={what === "remove"}
           disabled={typeof plan === "string" || busy || !!conflict}>{does}</button>
         <button type="button" class="btn" onClick={cancel}>Cancel</button></p>
-      {typeof plan !== "string" && <p class="small soft">The same as a command:
+      {typeof plan !== "string" && <p class="small soft">Equivalent command:
         <code class="command">{plan.command}</code></p>}
     </form>;
   }

@@ -14,8 +14,8 @@ class Data extends Component<{ node: Node }, { hex: boolean }> {
   state = { hex: false };
 
   render({ node }: { node: Node }, { hex }: { hex: boolean }): JSX.Element {
-    if (node.data === null) return <p class="soft">Its data is not for this reader.</p>;
-    if (node.bytes === 0) return <p class="soft">It has no data.</p>;
+    if (node.data === null) return <p class="soft">You do not have permission to read this node's data.</p>;
+    if (node.bytes === 0) return <p class="soft">This node has no data.</p>;
     const data = fromBase64(node.data), text = asText(data);
     return <div>
       <pre class="data" tabIndex={0} aria-label="Data">{text === null || hex ? dump(data) : readable(text)}</pre>
@@ -29,11 +29,11 @@ class Data extends Component<{ node: Node }, { hex: boolean }> {
 
 function Facts({ node }: { node: Node }): JSX.Element {
   const facts: [string, JSX.Element | string | null][] = [
-    ["Version", number(node.version)], ["Changed", `${ago(node.modified)} (zxid ${node.modified_zxid})`],
-    ["Made", `${ago(node.created)} (zxid ${node.created_zxid})`], ["Children", number(node.children)],
-    ["Ephemeral", node.ephemeral_owner && <span>ends with session <a href={`#sessions/${node.ephemeral_owner}`}>
+    ["Version", number(node.version)], ["Modified", `${ago(node.modified)} (zxid ${node.modified_zxid})`],
+    ["Created", `${ago(node.created)} (zxid ${node.created_zxid})`], ["Children", number(node.children)],
+    ["Ephemeral", node.ephemeral_owner && <span>owned by session <a href={`#sessions/${node.ephemeral_owner}`}>
       {node.ephemeral_owner}</a></span>],
-    ["Watched", node.watchers === null ? null : `by ${number(node.watchers)} here`]];
+    ["Watchers", node.watchers === null ? null : `${number(node.watchers)} on this server`]];
   const rights = (node.rights ?? []).map(({ who, may }): [string, string] =>
     [visible(who), `may ${may.replace("all", "do everything").replace("nothing", "do nothing")}`]);
   return <dl class="facts">{[...facts, ...rights].filter(([, fact]) => fact !== null).map(([name, fact]) =>
@@ -63,7 +63,7 @@ export class NodeCard extends Component<Props, { doing: What | null }> {
       <Asked<Node> path={question("/v1/node", { path })} show={(node) => <div>
         {user ? <p class="buttons">{button("set", "Change")}{button("create", "New child")}
           {path !== "/" && button("remove", "Remove")}</p>
-          : <p class="small soft"><a href="#login">Log in</a> to change it.</p>}
+          : <p class="small soft"><a href="#login">Log in</a> to change this node.</p>}
         {doing && <ChangeForm key={doing} what={doing} node={node} done={this.done} cancel={this.begin(null)} />}
         {doing !== "set" && <Data node={node} />}
         <Facts node={node} />

@@ -63,8 +63,8 @@ class Level extends Component<LevelProps, LevelState> {
     const { path, depth } = this.props, { prefix, starts } = this.state;
     if (!more && !prefix && starts.length === 1) return null;
     return <div class={`pages d${depth}`}>
-      <input class="field" type="search" placeholder="Names that begin with" {...VERBATIM} value={prefix}
-        aria-label={`Children of ${path} that begin with`} onInput={typed((prefix) =>
+      <input class="field" type="search" placeholder="Filter by prefix" {...VERBATIM} value={prefix}
+        aria-label={`Filter the children of ${path} by prefix`} onInput={typed((prefix) =>
           this.setState({ prefix, starts: [""] }))} />
       <button class="link" disabled={starts.length === 1} onClick={() =>
         this.setState({ starts: starts.slice(0, -1) })}>Back</button>
@@ -131,7 +131,7 @@ export class Tree extends Component<Props, { open: Set<string> }> {
   render({ path, user }: Props, { open }: { open: Set<string> }): JSX.Element {
     const seen = { path, open, turn: this.turn };
     return <div class="grid">
-      <Card title="Tree" note="who may do what" wide={7}>
+      <Card title="Tree" note="nodes and permissions" wide={7}>
         <div class="tree" role="tree" aria-label="Nodes" onKeyDown={this.walk}>
           <Row node={{ name: "/" }} path="/" depth={0} seen={seen} />
           {open.has("/") && <Level path="/" depth={1} seen={seen} />}

@@ -67,7 +67,7 @@ export class Asked<T> extends Component<Props<T>, State<T>> {
   }
 
   render({ show, first }: Props<T>, { answer, answered, error }: State<T>): JSX.Element {
-    const old = answered > 0 && ` What is shown is ${span((Date.now() - answered) * 1000)} old.`;
+    const old = answered > 0 && ` The data shown is ${span((Date.now() - answered) * 1000)} old.`;
     return <div class="asked">
       {error && <p class="notice c12" role="status">{error}{old}</p>}
       {(answer || first === null) && show(answer as T)}

@@ -17,7 +17,7 @@ export function Frame({ use, alone, end, views, children }: Props): JSX.Element 
   return <div>
     <header class="bar">
       <a class="brand" href={`#${use}`}><Keyhole />Conclave</a>
-      {!alone && <nav aria-label="Uses">{link("console", "Console")}{link("lab", "Laboratory")}</nav>}
+      {!alone && <nav aria-label="Sections">{link("console", "Console")}{link("lab", "Laboratory")}</nav>}
       <div class="end wide">{end}</div>
     </header>
     {views}

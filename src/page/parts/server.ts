@@ -39,7 +39,7 @@ export async function ask(path: string, body?: object): Promise<Response> {
       method: body ? "POST" : "GET", headers, body: body && JSON.stringify(body), signal: patience.signal });
   } catch {
     heard(false);
-    throw new Refused(0, "The server does not answer.", null);
+    throw new Refused(0, "The server is not responding.", null);
   } finally {
     clearTimeout(timer);
   }
@@ -47,7 +47,7 @@ export async function ask(path: string, body?: object): Promise<Response> {
   if (response.ok) return response;
   if (response.status === 401 && token) useToken(""); // it has ended
   const answer = await response.json().catch(() => null);
-  const error: string = answer?.error ?? `The server answered ${response.status}.`;
+  const error: string = answer?.error ?? `The server returned HTTP status ${response.status}.`;
   throw new Refused(response.status, error[0].toUpperCase() + error.slice(1), answer);
 }
 

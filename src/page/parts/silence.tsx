@@ -16,6 +16,6 @@ export class Silence extends Component<{}, {}> {
 
   render(): JSX.Element {
     return <p class="silence" role="status">{silentSince > 0 && `The server has not answered since ${moment(silentSince)}. `
-      + "The page shows what it knew then, and goes on asking."}</p>;
+      + "This page shows the last data received and keeps retrying."}</p>;
   }
 }

@@ -76,13 +76,13 @@ void applied(Events& events, const std::string& at, Index index, std::optional<I
 
 void answers(Events& events, const std::string& at, std::optional<Instant> when) {
   events.at(when, [at](Recording& out, Instant now) {
-    out.say(now, "The client is answered", fmt::format("Replica {} has applied the write and answers.", at));
+    out.say(now, "The client gets its response", fmt::format("Replica {} has applied the write and responds.", at));
   });
 }
 
 void arrives(Events& events, const std::string& at, const std::string& text, std::optional<Instant> when) {
   events.at(when, [=](Recording& out, Instant now) {
-    out.say(now, "A request arrives", fmt::format("A client of replica {} asks: {}.", at, text));
+    out.say(now, "A request arrives", fmt::format("A client of replica {} requests: {}.", at, text));
   });
 }
 
@@ -95,8 +95,8 @@ void add_master(Events& events, const FollowedWrite& followed) {
     const PickedWrite& chosen = followed.write;
     const auto disks = std::ranges::count_if(chosen.heard, [&](const auto& heard) { return heard.second <= now; }) +
                        (chosen.marks.durable && *chosen.marks.durable <= now);
-    out.mark(now, at, recording::Mark::chosen, fmt::format("on {} disks of {}", disks, followed.voters));
-    out.say(now, "It is committed", "A majority has it on disk. No failure that the cell survives can undo it.");
+    out.mark(now, at, recording::Mark::chosen, fmt::format("on {} of {} disks", disks, followed.voters));
+    out.say(now, "The write is committed", "A majority of the voters has the write on disk, so it is durable.");
   });
   applied(events, at, write.marks.index, write.marks.committed);
   if (write.origin == followed.master) answers(events, at, write.marks.committed);
@@ -187,10 +187,9 @@ WriteMarks read_write_marks(const OrderedJson& json) {
 std::string recording_of(const FollowedWrite& followed) {
   const PickedWrite& write = followed.write;
   Recording out;
-  out.set_title(
-      fmt::format("{}, by a client of replica {}", write.text, name_of(write.origin)),
-      "The way of one write through this cell. The clocks of the replicas differ: times of a follower are laid "
-      "between the master's sending to it and hearing from it, with the same time on either way.");
+  out.set_title(fmt::format("{}, by a client of replica {}", write.text, name_of(write.origin)),
+                "The path of one write through this cell. Because clocks differ, a follower's times are estimated from "
+                "the master's round trip to it, assuming the same network delay in both directions.");
   Events events;
   for (const ReplicaId id : followed.replicas) {
     const bool leads = id == followed.master;
@@ -199,7 +198,7 @@ std::string recording_of(const FollowedWrite& followed) {
                    .title = "Replica " + name_of(id),
                    .note = leads  ? "master"
                            : told ? ""
-                                  : "told nothing: it is not reachable, or its build is older"});
+                                  : "no data: unreachable, or runs an older build"});
   }
   add_master(events, followed);
   for (const auto& [id, told] : followed.followers) add_follower(events, followed, id, told);

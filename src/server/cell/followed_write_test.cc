@@ -60,13 +60,13 @@ TEST(FollowedWrite, TimesOfAFollowerAreLaidBetweenSendingAndHearing) {
   EXPECT_THAT(times_of(recording, "durable", 1), ElementsAre("+490", "+700"));
   EXPECT_THAT(times_of(recording, "type", "Entry"), ElementsAre("+100"));
   EXPECT_THAT(times_of(recording, "mark", "chosen"), ElementsAre("+890"));
-  EXPECT_NE(recording.find("clocks of the replicas differ"), std::string::npos);
+  EXPECT_NE(recording.find("Because clocks differ"), std::string::npos);
 }
 
 TEST(FollowedWrite, OneThatToldNothingIsThere) {
   const std::string recording = recording_of(written());
   EXPECT_NE(recording.find("Replica 3"), std::string::npos);
-  EXPECT_NE(recording.find("told nothing"), std::string::npos);
+  EXPECT_NE(recording.find("no data: unreachable"), std::string::npos);
 }
 
 TEST(FollowedWrite, MarksTravelAsJson) {

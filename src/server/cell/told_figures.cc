@@ -26,7 +26,7 @@ void ToldFigures::ask(ReplicaId peer, std::string_view what, Heard heard) {
 void ToldFigures::on_peer_frame(ReplicaId from, BytesView frame) {
   const auto message = wire::peer::decode_figure_message(frame);
   if (!message) {
-    log::warning("server", "a peer sent figures that cannot be read",
+    log::warning("server", "cannot parse the metrics that a peer sent",
                  {{"peer", name_of(from)}, {"reason", message.error().message}});
     return;
   }

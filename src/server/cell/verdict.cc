@@ -43,8 +43,9 @@ std::vector<std::string> ids_of(const CellState& cell, Which which) {
 }
 
 std::string may_fail_text(int64_t count) {
-  if (count == 0) return "No other voter may fail, or the cell stops.";
-  return fmt::format("{} of them may fail, and the cell goes on.", capital(count_text(static_cast<size_t>(count))));
+  if (count == 0) return "The cell stops serving if one more voter fails.";
+  return fmt::format("{} of the voters can fail without stopping the cell.",
+                     capital(count_text(static_cast<size_t>(count))));
 }
 
 Verdict not_serving(const CellState& cell, int64_t majority) {
@@ -52,17 +53,17 @@ Verdict not_serving(const CellState& cell, int64_t majority) {
   const auto voters = std::ranges::count_if(cell.members, &MemberState::voter);
   Verdict verdict;
   if (!cell.waits_for.empty()) {
-    verdict.text = fmt::format("Not serving: replica {} is no member of a cell yet.", cell.self);
+    verdict.text = fmt::format("Not serving: replica {} is not a member of a cell yet.", cell.self);
     verdict.more = capital(cell.waits_for) + ".";
     return verdict;
   }
   verdict.text = cell.master.empty()
-                     ? fmt::format("Not serving: replica {} knows no master.", cell.self)
+                     ? fmt::format("Not serving: replica {} has no master.", cell.self)
                      : fmt::format("Not serving: replica {} is the master and has lost its quorum.", cell.master);
   if (!cell.why_no_master.empty()) {
     verdict.more = capital(cell.why_no_master) + ".";
   } else if (away.empty()) {
-    verdict.more = "All voters are reachable; they should choose a master within seconds.";
+    verdict.more = "All voters are reachable; they should elect a master within seconds.";
   } else {
     verdict.more = fmt::format("From replica {}, {} {} not reachable; a master needs {} of {} voters.", cell.self,
                                named(away), is_or_are(away), majority, voters);
@@ -77,15 +78,14 @@ Verdict judge_replication(const CellState& cell) {
 
   Verdict verdict;
   if (cell.members.size() == 1) {
-    return {.ok = true, .text = "Serving.", .more = "It is the only replica: if it fails, the cell stops."};
+    return {.ok = true, .text = "Serving.", .more = "This is the only replica: if it fails, the cell stops."};
   }
   if (!cell.master_tells) {
     const auto away = ids_of(cell, [](const MemberState& m) { return !m.reachable; });
     verdict.text = away.empty() ? "Serving."
                                 : fmt::format("Serving, but {} {} not reachable from replica {}.", named(away),
                                               is_or_are(away), cell.self);
-    verdict.more = fmt::format("Which replicas are in step is known to the master, replica {}, which has not told it.",
-                               cell.master);
+    verdict.more = fmt::format("The master, replica {}, has not reported which replicas are caught up.", cell.master);
     return verdict;
   }
 
@@ -97,18 +97,17 @@ Verdict judge_replication(const CellState& cell) {
   const auto silent = ids_of(cell, [](const MemberState& m) { return !m.in_step; });
   const auto behind = ids_of(cell, [](const MemberState& m) { return m.in_step && m.behind > kBehind; });
   if (!silent.empty()) {
-    verdict.text = fmt::format("Serving, but the master does not hear from {}.", named(silent));
+    verdict.text = fmt::format("Serving, but the master has no contact with {}.", named(silent));
   } else if (!behind.empty()) {
     verdict.text = fmt::format("Serving, but {} {} behind.", named(behind), is_or_are(behind));
     const auto furthest = std::ranges::max_element(cell.members, {}, &MemberState::behind);
-    verdict.more =
-        fmt::format("Replica {} lacks {} entries of the log. {}", furthest->id, furthest->behind, verdict.more);
+    verdict.more = fmt::format("Replica {} is {} log entries behind. {}", furthest->id, furthest->behind, verdict.more);
   } else if (const auto away = ids_of(cell, [](const MemberState& m) { return !m.reachable; }); !away.empty()) {
-    verdict.text = fmt::format("Serving, but replica {} does not reach {}.", cell.self, named(away));
+    verdict.text = fmt::format("Serving, but replica {} cannot reach {}.", cell.self, named(away));
   } else {
     verdict.ok = true;
-    verdict.text = fmt::format("Serving. All {} replicas are in step.", count_text(cell.members.size()));
-    if (cell.members.size() == 2) verdict.text = "Serving. Both replicas are in step.";
+    verdict.text = fmt::format("Serving. All {} replicas are caught up.", count_text(cell.members.size()));
+    if (cell.members.size() == 2) verdict.text = "Serving. Both replicas are caught up.";
   }
   return verdict;
 }

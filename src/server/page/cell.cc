@@ -23,7 +23,7 @@ constexpr size_t kIncidentsMax = 200;
 // Questions to other replicas.
 constexpr std::string_view kFigures = "figures", kFiguresAndMasters = "figures, masters", kWaiters = "waiters";
 constexpr unsigned kAccepted = 202, kGone = 410, kBusy = 503;
-constexpr std::string_view kNoLoop = "the server does not answer: its loop is busy, or it stops";
+constexpr std::string_view kNoLoop = "the server is not responding: it is busy or shutting down";
 
 OrderedJson master_json(const MasterChange& change) {
   return {{"at_ms", change.at_ms},
@@ -351,7 +351,7 @@ HttpAnswer CellPage::answer_followed(PageClient& page, const Question& question)
   const Follow::State state = follow_.ask(number, &followed);
   if (state == Follow::State::waits) return following(number);
   if (state == Follow::State::unknown) {
-    return refusal(kGone, "another write is followed by now, or none: POST /v1/follow begins anew");
+    return refusal(kGone, "this write trace is no longer available: start a new one with POST /v1/follow");
   }
   auto text =
       page.ask_loop<std::string>([&page, who = question.viewer->who, write = followed.write](const auto& reply) {

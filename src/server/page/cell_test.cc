@@ -36,7 +36,7 @@ CellPage::Look look() {
 
 TEST(CellPage, ShowsEachReplicaAsFarAsItIsKnown) {
   const nlohmann::json cell = CellPage::cell_json(look());
-  EXPECT_EQ(cell["verdict"]["text"], "Serving, but the master does not hear from replica 3.");
+  EXPECT_EQ(cell["verdict"]["text"], "Serving, but the master has no contact with replica 3.");
   EXPECT_EQ(cell["verdict"]["may_fail"], 0);
   EXPECT_EQ(cell["master"], "2");
   ASSERT_EQ(cell["replicas"].size(), 3U);

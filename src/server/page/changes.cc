@@ -68,7 +68,7 @@ std::optional<HttpAnswer> refuse_part(PageClient& page, const Question& question
       question, [path](const auto& asker, auto answer) { asker.client.exists(path, {}, std::move(answer)); });
   if (!stat) return stat.error();
   if (!*stat || static_cast<size_t>((*stat)->data_length) <= kShownBytesMax) return std::nullopt;
-  return refusal(409, fmt::format("{} has more data than is shown here: set it by `conclave shell`", path));
+  return refusal(409, fmt::format("{} is too large to edit in the console: use `conclave shell`", path));
 }
 
 HttpAnswer change_node(PageClient& page, const Question& question, const std::string& what, const Body& body) {
@@ -76,7 +76,7 @@ HttpAnswer change_node(PageClient& page, const Question& question, const std::st
   const auto data = base64_decode(body.text("data"));
   if (!data) return refusal(400, "data " + data.error().message);
   const auto version = body.number("version");
-  if (what == "set" && !version) return refusal(400, "a change needs the version that it was made from");
+  if (what == "set" && !version) return refusal(400, "a set request must include the node's expected version");
   if (what == "set") {
     if (auto refused = refuse_part(page, question, path)) return *std::move(refused);
   }
@@ -106,18 +106,18 @@ HttpAnswer change_node(PageClient& page, const Question& question, const std::st
 // For those who may change the members of the cell.
 HttpAnswer hand_over(PageClient& page, const Question& question, const HandOver& hand, const std::string& replica) {
   const auto number = parse_number<int64_t>(replica, 0);
-  if (!number) return refusal(400, "path has to be the number of a replica");
+  if (!number) return refusal(400, "the field `path` must be a replica ID");
   const auto handed =
       page.ask<HttpAnswer>(question, [&page, &hand, to = *number](const auto& asker, const auto& answer) {
         const state::Service& state = page.replica().state();
         const auto rights = state.acl(kMembersNode, state::super_identities());
         if (!rights || !state.permitted(*rights, state::kWrite, asker.who)) {
-          return answer(refusal(403, "the lead is handed over by users who may write /zookeeper/config"));
+          return answer(refusal(403, "transferring leadership requires write permission on /zookeeper/config"));
         }
         const auto done = hand(replica_id_of(to));
         if (!done)
           return answer(refusal(done.error().kind == ErrorKind::invalid_argument ? 400 : 409, done.error().message));
-        log::info("page", "hands over the lead", {{"to", to}, {"user", asker.user}});
+        log::info("page", "transferring leadership at a user's request", {{"to", to}, {"user", asker.user}});
         answer(json_answer({{"ok", true}}));
       });
   return handed ? *handed : handed.error();
@@ -129,7 +129,7 @@ HttpAnswer change(PageClient& page, const Question& question, const HandOver& ha
   const std::string what = body.text("what");
   if (what == "hand_over") return hand_over(page, question, hand, body.text("path"));
   if (what == "create" || what == "set" || what == "remove") return change_node(page, question, what, body);
-  return refusal(400, "what has to be create, set, remove or hand_over");
+  return refusal(400, "the field `what` must be create, set, remove or hand_over");
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ std::string_view host_name(std::string_view host) {
 std::string way_in(const HttpRequest& request, const PageDoor& door) {
   const std::string at = door.address.empty() ? "127.0.0.1" : door.address;
   return fmt::format(
-      "other machines see figures alone, since this port has no encryption. For all of it run "
+      "remote browsers see only metrics, because this port is not encrypted. For the full console, run "
       "`ssh -L {0}:{1}:{0} {2}`, and open http://127.0.0.1:{0}/",
       door.port, at.contains(':') ? "[" + at + "]" : at, host_name(request.header("Host")));
 }
@@ -43,8 +43,8 @@ bool is_from_here(const HttpRequest& request) {
 std::optional<HttpAnswer> refuse_host(const HttpRequest& request, const PageDoor& door) {
   const std::string_view host = request.header("Host");
   if (http::is_own_host(host, door.hosts)) return std::nullopt;
-  return refusal(403, fmt::format("this server is not known as \"{}\": ask for its address or for localhost, or add "
-                                  "the name to http.hosts in its configuration",
+  return refusal(403, fmt::format("the host name \"{}\" is not allowed: use the server's IP address or localhost, or "
+                                  "add the name to http.hosts in its configuration",
                                   host_name(host)));
 }
 
@@ -55,13 +55,13 @@ HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, cons
   const auto found = std::ranges::find_if(paths, fits);
   if (found == paths.end()) {
     const auto other = std::ranges::find_if(paths, has_path);
-    if (other == paths.end()) return refusal(404, fmt::format("there is no {}", request.path));
-    return refusal(405, fmt::format("{} takes only {}", request.path, other->method));
+    if (other == paths.end()) return refusal(404, fmt::format("no such endpoint: {}", request.path));
+    return refusal(405, fmt::format("{} accepts only {}", request.path, other->method));
   }
   const bool from_here = is_from_here(request);
   if (found->access != Access::anybody && !from_here) return refusal(403, way_in(request, door));
   if (request.method == "POST" && !is_json(request.header("Content-Type"))) {
-    return refusal(415, fmt::format("{} takes only application/json", request.path));
+    return refusal(415, fmt::format("{} accepts only application/json", request.path));
   }
   std::string_view token = request.header("Authorization");
   if (!token.empty() && !token.starts_with(kBearer)) {
@@ -69,7 +69,7 @@ HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, cons
   }
   if (!token.empty()) token.remove_prefix(kBearer.size());
   Question question{.http = request, .token = from_here ? token : "", .from_here = from_here};
-  if (found->access == Access::user && token.empty()) return refusal(401, "log in to change something");
+  if (found->access == Access::user && token.empty()) return refusal(401, "log in to make changes");
   std::expected<Viewer, HttpAnswer> viewer = std::unexpected(refusal(403, "this server has no users"));
   if (from_here && identify && found->access != Access::local) viewer = identify(token, request.from);
   if (viewer) {

@@ -53,7 +53,7 @@ TEST_F(GuardsTest, OnlyNamesOfThisServer) {
     EXPECT_THAT(ask("GET /v1/nodes", "Host: " + std::string(host) + "\r\n"), StartsWith("HTTP/1.1 403 ")) << host;
   }
   EXPECT_THAT(ask("GET /v1/nodes", "Host: zoo2.example:8080\r\n"),
-              HasSubstr(R"(this server is not known as \"zoo2.example\")"));
+              HasSubstr(R"(the host name \"zoo2.example\" is not allowed)"));
 }
 
 TEST_F(GuardsTest, OtherMachinesSeeFiguresAlone) {
@@ -73,7 +73,7 @@ TEST_F(GuardsTest, AChangeIsAPostOfJson) {
   EXPECT_THAT(ask("POST /v1/change", json, "{}"), StartsWith("HTTP/1.1 401 "));
   EXPECT_THAT(ask("POST /v1/change", "", "{}"), StartsWith("HTTP/1.1 415 "));
   EXPECT_THAT(ask("POST /v1/change", "Content-Type: text/plain\r\n", "{}"), StartsWith("HTTP/1.1 415 "));
-  EXPECT_THAT(ask("GET /v1/change"), AllOf(StartsWith("HTTP/1.1 405 "), HasSubstr("takes only POST")));
+  EXPECT_THAT(ask("GET /v1/change"), AllOf(StartsWith("HTTP/1.1 405 "), HasSubstr("accepts only POST")));
   EXPECT_THAT(ask("POST /v1/nodes", json, "{}"), StartsWith("HTTP/1.1 405 "));
   EXPECT_THAT(ask("OPTIONS /v1/change", "Origin: http://evil.example\r\n"), StartsWith("HTTP/1.1 405 "));
   EXPECT_THAT(ask("GET /v1/nothing"), StartsWith("HTTP/1.1 404 "));

@@ -33,7 +33,7 @@ LogRow row_of(const consensus::Entry& entry) {
   LogRow row;
   row.index = entry.index.value;
   row.ballot = to_string(entry.ballot);
-  row.text = entry.kind == consensus::EntryKind::membership ? "the members of the cell" : "nothing";
+  row.text = entry.kind == consensus::EntryKind::membership ? "membership change" : "no-op";
   if (entry.kind != consensus::EntryKind::transaction) return row;
   const auto txn = state::decode_transaction(entry.payload.view());
   if (!txn) return row;

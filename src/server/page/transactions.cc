@@ -24,11 +24,11 @@ std::string state_text(const commit::Record& record) {
   }
   switch (record.state) {
     case commit::Decision::open:
-      return fmt::format("undecided, for {} s at most", record.timeout.ms() / 1000);
+      return fmt::format("undecided, timeout {} s", record.timeout.ms() / 1000);
     case commit::Decision::aborted:
       return "aborted";
     case commit::Decision::committed:
-      return waits.empty() ? "committed everywhere" : "committed; not heard of it yet: " + waits;
+      return waits.empty() ? "committed everywhere" : "committed; still pending in: " + waits;
   }
   return {};
 }

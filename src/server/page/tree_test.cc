@@ -192,7 +192,7 @@ TEST_F(PageTest, LoginsAreFewButDoNotKeepVerifiedUsersOut) {
   start();
   const std::string first = log_in("guest0", "any");
   for (size_t i = 1; i < PageSessions::kLoginsMax; ++i) EXPECT_NE(log_in(fmt::format("guest{}", i), "any"), "");
-  EXPECT_THAT(post("/v1/login", {{"user", "bob"}, {"password", "any"}}), HasSubstr("429 too many have logged in"));
+  EXPECT_THAT(post("/v1/login", {{"user", "bob"}, {"password", "any"}}), HasSubstr("429 too many console logins"));
   for (size_t i = 0; i < 2 * PageSessions::kLoginsMax; ++i) EXPECT_NE(log_in("alice", "secret"), "") << "reloads";
   EXPECT_THAT(get("/v1/nodes", first), HasSubstr("401 this login has ended"));
 }
@@ -245,7 +245,7 @@ TEST_F(PageTest, ChangesNeedALoginAndTheVersionShown) {
   EXPECT_THAT(change(log_in("bob", "x"), set), HasSubstr("403 "));
   const std::string alice = log_in("alice", "secret");
   EXPECT_EQ(change(alice, set), Json::parse(R"({"ok": true, "version": 1})"));
-  EXPECT_THAT(change(alice, set), HasSubstr("409 /hers: somebody else has changed the node"));
+  EXPECT_THAT(change(alice, set), HasSubstr("409 /hers: another client has changed the node"));
   EXPECT_EQ(get("/v1/node?path=/hers")["data"], base64_encode("2"));
   EXPECT_EQ(change(alice, {{"what", "create"}, {"path", "/hers/new"}, {"data", ""}})["ok"], true);
   EXPECT_THAT(change(alice, {{"what", "create"}, {"path", "/hers/new"}}), HasSubstr("409 "));
@@ -263,7 +263,7 @@ TEST_F(PageTest, WhatIsNotShownWholeIsNotSet) {
   EXPECT_EQ(get("/v1/node?path=/long")["data"], base64_encode(Bytes(kShownBytesMax, 'x')));
   EXPECT_EQ(get("/v1/node?path=/long")["bytes"], kShownBytesMax + 1);
   const Json set = {{"what", "set"}, {"path", "/long"}, {"data", ""}, {"version", 0}};
-  EXPECT_THAT(post("/v1/change", set, log_in("alice", "secret")), HasSubstr("409 /long has more data"));
+  EXPECT_THAT(post("/v1/change", set, log_in("alice", "secret")), HasSubstr("409 /long is too large to edit"));
 }
 
 TEST_F(PageTest, WhoMayChangeTheMembersHandsOverTheLead) {
@@ -278,7 +278,7 @@ TEST_F(PageTest, WhoMayChangeTheMembersHandsOverTheLead) {
 TEST_F(PageTest, AReplicaThatServesNobodySaysWhy) {
   replica.is_serving = false;
   start();
-  EXPECT_THAT(get("/v1/nodes"), HasSubstr("503 this replica serves no clients now: no master is known"));
+  EXPECT_THAT(get("/v1/nodes"), HasSubstr("503 this replica is not serving clients: no master is known"));
 }
 
 }  // namespace

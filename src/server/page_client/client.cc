@@ -6,7 +6,7 @@
 namespace conclave::server {
 
 HttpAnswer not_in_time() {
-  return refusal(503, "the cell does not answer in time; whether something was changed is not known");
+  return refusal(503, "the request to the cell timed out; a change may or may not have been applied");
 }
 
 HttpAnswer refusal(client::ErrorCode error, std::string_view path) {
@@ -18,24 +18,24 @@ HttpAnswer refusal(client::ErrorCode error, std::string_view path) {
     case no_node:
       return about(404, "there is no such node");
     case no_auth:
-      return about(403, "its rights do not allow this; log in as a user who may");
+      return about(403, "permission denied; log in as a user with access to this node");
     case node_exists:
-      return about(409, "there is such a node already");
+      return about(409, "the node already exists");
     case not_empty:
       return about(409, "the node has children: remove them first");
     case bad_version:
-      return about(409, "somebody else has changed the node: look at it again");
+      return about(409, "another client has changed the node: reload it and try again");
     case no_children_for_ephemerals:
       return about(409, "the parent is an ephemeral node or a file of the lock service, and cannot have children");
     case quota_exceeded:
-      return about(409, "a quota would be exceeded, or the limit of a tenant or of the tree's memory");
+      return about(409, "the write would exceed a quota, a tenant's limit or the tree's memory limit");
     case bad_arguments:
-      return about(400, "this is not the path of a node: one begins with /, and has names between slashes");
+      return about(400, "invalid path: it must start with / and have no empty components");
     case connection_loss:
     case session_expired:
     case session_moved:
     case operation_timeout:
-      return refusal(503, "the session with the cell was lost; whether something was changed is not known");
+      return refusal(503, "the session with the cell was lost; a change may or may not have been applied");
     default:
       return about(500, wire::zookeeper::to_string(error));
   }
@@ -45,7 +45,7 @@ PageClient::Outcome<Viewer> PageClient::identify(std::string_view token, const e
   auto viewer = identifying_.ask<Outcome<Viewer>>(
       [this, kept = std::string(token), from](const auto& answer) { answer(sessions_.identify(kept, from)); });
   if (viewer) return *std::move(viewer);
-  return std::unexpected(refusal(503, "the server does not answer: its loop is busy, or it stops"));
+  return std::unexpected(refusal(503, "the server is not responding: it is busy or shutting down"));
 }
 
 // Counting the descendants needs the same permission as listing them, and has the same record in the audit log.
@@ -80,9 +80,10 @@ Permissions PageClient::permissions(const state::Identities& who) const {
 std::optional<HttpAnswer> PageClient::refuse_idle() const {
   if (replica_.serving()) return std::nullopt;
   const replica::Status status = replica_.status();
-  if (status.witness) return refusal(503, "this replica is a witness and has no tree: open the page of another one");
+  if (status.witness)
+    return refusal(503, "this replica is a witness and has no tree: open the console of another replica");
   const std::string& why = status.waits_for;
-  return refusal(503, "this replica serves no clients now: " + (why.empty() ? "no master is known" : why));
+  return refusal(503, "this replica is not serving clients: " + (why.empty() ? "no master is known" : why));
 }
 
 }  // namespace conclave::server

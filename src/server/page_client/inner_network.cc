@@ -97,7 +97,7 @@ class InnerStream final : public env::Stream {
 };
 
 std::unexpected<Error> nobody_comes_in() {
-  return fail(ErrorKind::unsupported, "nobody comes in by the network inside of this server");
+  return fail(ErrorKind::unsupported, "the console's internal network does not support listening");
 }
 
 }  // namespace

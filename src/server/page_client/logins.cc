@@ -27,7 +27,7 @@ bool is_password_of(const sasl::Secret& secret, const std::string& user, const s
 
 void PageLogins::prove(const std::string& user, const std::string& password, const std::string& host, Done done) {
   if (user.empty() || user.contains(':')) {
-    return done(std::unexpected(refusal(400, "a user has a name, which has no colon")));
+    return done(std::unexpected(refusal(400, "the user name must not be empty or contain a colon")));
   }
   if (!checks_.guesses().allows(kThisMachine, user, clock_.now())) return done(std::unexpected(too_many_guesses()));
   Claim claim{.user = user, .host = login::ip_id(host), .who = {}, .done = std::move(done)};

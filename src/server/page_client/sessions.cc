@@ -44,9 +44,9 @@ void PageSessions::log_in(const std::string& user, const std::string& password, 
       user, password, host, [this, done = std::move(done)](std::expected<PageLogins::Proved, HttpAnswer> proved) {
         if (!proved) return done(std::unexpected(std::move(proved.error())));
         if (!make_room(*proved)) {
-          return done(std::unexpected(refusal(429,
-                                              "too many have logged in at this server: one of them has to log "
-                                              "out, or to be silent for ten minutes")));
+          return done(std::unexpected(refusal(
+              429,
+              "too many console logins on this server: wait until a user logs out or has been idle for ten minutes")));
         }
         const Session& made = add({.token = base64_encode(entropy_.bytes(kTokenBytes)),
                                    .user = std::move(proved->name),
@@ -68,7 +68,7 @@ std::expected<Viewer, HttpAnswer> PageSessions::identify(std::string_view token,
     viewer = {.user = (*found)->user, .who = (*found)->who};
   }
   if (!logins_.lets_in(viewer.who)) {
-    return std::unexpected(refusal(401, "this cell answers only users who have logged in (login.schemes)"));
+    return std::unexpected(refusal(401, "this cell requires a login (login.schemes)"));
   }
   viewer.who.push_back({.scheme = "ip", .id = login::ip_id(from.host)});
   return viewer;

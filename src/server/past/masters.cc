@@ -62,33 +62,33 @@ std::string MasterChanges::why(ReplicaId to) const {
   const bool was_silent = loss_ && loss_->silence >= Duration{0};
   if (to == self_) {
     if (master_ == ReplicaId()) {
-      return fmt::format("Replica {} had known of no master since it started, and a quorum took it for one.", next);
+      return fmt::format("Replica {} was elected at start-up.", next);
     }
     if (master_ == self_) {
-      return fmt::format("Replica {} gave up the lead ({}) and got it again.", next, loss_ ? loss_->reason : "");
+      return fmt::format("Replica {} stepped down ({}) and was elected again.", next, loss_ ? loss_->reason : "");
     }
     if (was_silent) {
-      return fmt::format(
-          "Replica {} heard nothing from replica {} for {} ms, and a quorum took it for the next master.", next, from,
-          loss_->silence.ms());
+      return fmt::format("Replica {} heard nothing from replica {} for {} ms and was elected in its place.", next, from,
+                         loss_->silence.ms());
     }
     if (loss_ && loss_->handed_over) {
-      return fmt::format("Replica {} handed the lead to replica {}, as it does when it is told to stop.", from, next);
+      return fmt::format("Replica {} transferred leadership to replica {}, for example because it was shutting down.",
+                         from, next);
     }
-    return fmt::format("Replica {} did not follow replica {} any more ({}), and a quorum took it for the next master.",
-                       next, from, loss_ ? loss_->reason : "");
+    return fmt::format("Replica {} stopped following replica {} ({}) and was elected in its place.", next, from,
+                       loss_ ? loss_->reason : "");
   }
   if (master_ == ReplicaId())
-    return fmt::format("Replica {} was the master when replica {} came.", next, name_of(self_));
+    return fmt::format("Replica {} was already the master when replica {} connected.", next, name_of(self_));
   if (master_ == self_) {
-    return fmt::format("Replica {} gave up the lead ({}), and replica {} has it.", from, loss_ ? loss_->reason : "",
+    return fmt::format("Replica {} stepped down ({}), and replica {} was elected.", from, loss_ ? loss_->reason : "",
                        next);
   }
   if (was_silent) {
-    return fmt::format("Replica {} took the lead; replica {} had heard nothing from replica {} for {} ms either.", next,
+    return fmt::format("Replica {} was elected; replica {} had also heard nothing from replica {} for {} ms.", next,
                        name_of(self_), from, loss_->silence.ms());
   }
-  return fmt::format("Replica {} took the lead from replica {}, and knows why.", next, from);
+  return fmt::format("Replica {} replaced replica {} as master. Only the new master recorded the reason.", next, from);
 }
 
 }  // namespace conclave::server

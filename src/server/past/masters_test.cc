@@ -48,8 +48,8 @@ TEST_F(Masters, ItSaysForHowLongTheFormerOneWasSilentAndNothingWritten) {
   now = now + Duration::millis(4);
   masters.on_new_epoch(Epoch(6), now);
   EXPECT_EQ(told(),
-            "Replica 2 became the master, under ballot 6.2. Replica 2 heard nothing from replica 1 for 101 ms, and a "
-            "quorum took it for the next master. For 111 ms nothing could be written.");
+            "Replica 2 became the master, under ballot 6.2. Replica 2 heard nothing from replica 1 for 101 ms and was "
+            "elected in its place. Writes were unavailable for 111 ms.");
   EXPECT_EQ(masters.changes().rows().back().knows, Knows::all);
 }
 
@@ -58,7 +58,7 @@ TEST_F(Masters, OneThatIsToldToStandWasHandedTheLead) {
   role(100, "candidate", 0, 6, "asks for promises");
   role(2, "master", 2, 6, "serves");
   EXPECT_EQ(masters.changes().rows().back().why,
-            "Replica 1 handed the lead to replica 2, as it does when it is told to stop.");
+            "Replica 1 transferred leadership to replica 2, for example because it was shutting down.");
 }
 
 TEST_F(Masters, AFollowerKnowsLittleAndTheFormerMasterAPart) {
@@ -70,7 +70,8 @@ TEST_F(Masters, AFollowerKnowsLittleAndTheFormerMasterAPart) {
   role(1, "master", 2, 8, "serves");
   role(50, "follower", 0, 8, "lost its quorum");
   role(50, "follower", 3, 9, "heard from a master");
-  EXPECT_EQ(masters.changes().rows().back().why, "Replica 2 gave up the lead (lost its quorum), and replica 3 has it.");
+  EXPECT_EQ(masters.changes().rows().back().why,
+            "Replica 2 stepped down (lost its quorum), and replica 3 was elected.");
   EXPECT_EQ(masters.changes().rows().back().knows, Knows::part);
 }
 

@@ -73,13 +73,13 @@ std::string state_of(const state::Lock& lock) {
   for (const state::LockPlace& place : lock.places() | std::views::take(kToldMax)) {
     const std::string session = name_of(place.holder.session);
     out += out.empty() ? "" : " ";
-    out += place.lost ? fmt::format("Session {} has lost it, and its lock-delay is not over.", session)
-                      : fmt::format("Session {} holds it{}.", session,
+    out += place.lost ? fmt::format("Session {} has lost the lock, and the lock-delay has not ended yet.", session)
+                      : fmt::format("Session {} holds the lock{}.", session,
                                     place.mode == state::LockMode::shared ? " in shared mode" : "");
   }
   if (lock.places().size() > kToldMax)
     out += fmt::format(" {} more sessions are not listed.", lock.places().size() - kToldMax);
-  return out.empty() ? "It is free." : out;
+  return out.empty() ? "The lock is free." : out;
 }
 
 }  // namespace
@@ -124,7 +124,7 @@ std::string Past::answer(std::string_view question) const {
   if (question.starts_with('/')) return answer_lock(question);
   if (question.starts_with("0x")) question.remove_prefix(2);
   const auto session = parse_hex<uint64_t>(question);
-  if (!session) return "{\"error\":\"neither the id of a session nor the path of a lock\"}\n";
+  if (!session) return "{\"error\":\"expected a session ID or the path of a lock\"}\n";
   return answer_session(SessionId(static_cast<int64_t>(*session)));
 }
 
@@ -132,7 +132,7 @@ std::string Past::answer_masters() const {
   const replica::Status status = replica_.status();
   Answer out(status, masters_.changes().complete_since_ms());
   out.state(status.master == ReplicaId()
-                ? fmt::format("Replica {} knows no master now.", name_of(replica_.id()))
+                ? fmt::format("Replica {} currently has no master.", name_of(replica_.id()))
                 : fmt::format("Replica {} is the master, under ballot {}.", name_of(status.master), status.ballot));
   for (const MasterChange& change : masters_.changes().rows()) {
     out.add(change.at_ms, change.ballot, sentence(change), change.knows);
@@ -151,8 +151,8 @@ std::string Past::answer_session(SessionId id) const {
   Answer out(replica_.status(), since_ms);
   if (const auto session = replica_.state().session(id)) {
     out.state(session->owner == state::kNobody
-                  ? std::string("It is ending.")
-                  : fmt::format("It is open; its time-out is {}, and its client connected to replica {} last.",
+                  ? std::string("The session is ending.")
+                  : fmt::format("The session is open. Its timeout is {}, and its client last connected to replica {}.",
                                 time_text(Duration::millis(session->timeout_ms)), name_of(session->owner)));
   }
   for (const ConnectionEnding& ending : connections) {

@@ -53,22 +53,24 @@ TEST_F(PastTest, ASessionExpiresAndItsLockIsLost) {
   make("/nightly");
   const SessionId session = open();
   ask(session, state::AcquireLockRequest{.path = "/nightly", .handle = 1, .delay_ms = 2000});
-  EXPECT_EQ(answer("/nightly")["state"], "Session 0x101 holds it.");
+  EXPECT_EQ(answer("/nightly")["state"], "Session 0x101 holds the lock.");
   past.on_connection_ended(session, "10.0.0.5:41234", "Connection reset by peer");
-  EXPECT_EQ(answer("0x101")["state"], "It is open; its time-out is 4 s, and its client connected to replica 1 last.");
+  EXPECT_EQ(answer("0x101")["state"],
+            "The session is open. Its timeout is 4 s, and its client last connected to replica 1.");
   replica.apply(state::CloseSessionRequest{.expired = true}, session);
 
-  EXPECT_EQ(told("0x101"),
-            (std::vector<std::string>{
-                "The connection of its client, 10.0.0.5:41234, to replica 1 was lost: Connection reset by peer.",
-                "It expired: for 4 s, its time-out, the master heard of no sign of life of its client, which was "
-                "connected to replica 1 last."}));
+  EXPECT_EQ(
+      told("0x101"),
+      (std::vector<std::string>{
+          "The connection from client 10.0.0.5:41234 to replica 1 was lost: Connection reset by peer.",
+          "The session expired: no heartbeat for 4 s, its timeout. The client was last connected to replica 1."}));
   EXPECT_EQ(told("/nightly").front(),
-            "Session 0x101 lost it, because the session expired. Nobody could acquire it for the lock-delay, 2 s.");
-  EXPECT_EQ(answer("/nightly")["state"], "Session 0x101 has lost it, and its lock-delay is not over.");
+            "Session 0x101 lost the lock because the session expired. No client could acquire it during the lock-delay "
+            "of 2 s.");
+  EXPECT_EQ(answer("/nightly")["state"], "Session 0x101 has lost the lock, and the lock-delay has not ended yet.");
   replica.apply(state::EndLockDelayRequest{.path = "/nightly", .session = session, .handle = 1});
-  EXPECT_EQ(told("/nightly")[1], "The lock-delay was over: others could acquire it.");
-  EXPECT_EQ(answer("/nightly")["state"], "It is free.");
+  EXPECT_EQ(told("/nightly")[1], "The lock-delay ended, and the lock became available.");
+  EXPECT_EQ(answer("/nightly")["state"], "The lock is free.");
 }
 
 TEST_F(PastTest, TheEndOfASessionWithManyLocksIsReportedOnceWithItsReason) {
@@ -84,9 +86,10 @@ TEST_F(PastTest, TheEndOfASessionWithManyLocksIsReportedOnceWithItsReason) {
     while (replica.state().session(session)) replica.apply(state::CloseSessionRequest{.expired = true}, session);
     const std::vector<std::string> events = told(expired ? "0x102" : "0x101");
     ASSERT_EQ(events.size(), 1U);
-    EXPECT_TRUE(events[0].starts_with(expired ? "It expired after its timeout of 4 s" : "Its client closed it."))
+    EXPECT_TRUE(events[0].starts_with(expired ? "The session expired after its timeout of 4 s"
+                                              : "The client closed the session."))
         << events[0];
-    EXPECT_EQ(told("/l1").front().contains("lost it"), expired) << told("/l1").front();
+    EXPECT_EQ(told("/l1").front().contains("lost the lock"), expired) << told("/l1").front();
   }
 }
 
@@ -114,9 +117,9 @@ TEST_F(PastTest, AClientClosesItsSession) {
   ask(session, state::AcquireLockRequest{.path = "/b", .handle = 2});
   ask(session, state::ReleaseLockRequest{.path = "/b", .handle = 2});
   ask(session, state::CloseSessionRequest{});
-  EXPECT_EQ(told("101"), std::vector<std::string>{"Its client closed it."});
-  EXPECT_EQ(told("/a").back(), "It was free: session 0x101, which held it, ended.");
-  EXPECT_EQ(told("/b").back(), "Session 0x101 released it.");
+  EXPECT_EQ(told("101"), std::vector<std::string>{"The client closed the session."});
+  EXPECT_EQ(told("/a").back(), "The lock was released because its holder, session 0x101, ended.");
+  EXPECT_EQ(told("/b").back(), "Session 0x101 released the lock.");
 }
 
 TEST_F(PastTest, ALockGoesWithItsNode) {
@@ -124,7 +127,7 @@ TEST_F(PastTest, ALockGoesWithItsNode) {
   const SessionId holder = open(), other = open();
   ask(holder, state::AcquireLockRequest{.path = "/a", .handle = 1});
   ask(other, state::DeleteRequest{.path = "/a"});
-  EXPECT_EQ(told("/a").front(), "Session 0x101 lost it, because session 0x102 deleted the node.");
+  EXPECT_EQ(told("/a").front(), "Session 0x101 lost the lock because session 0x102 deleted the node.");
 }
 
 TEST_F(PastTest, WhatIsNotKnownHasNoEventsAndSaysSinceWhen) {

@@ -19,33 +19,32 @@ std::string time_text(Duration time) {
 std::string sentence(const MasterChange& change) {
   std::string out =
       fmt::format("Replica {} became the master, under ballot {}. {}", name_of(change.to), change.ballot, change.why);
-  if (change.silent >= Duration{0}) out += fmt::format(" For {} nothing could be written.", time_text(change.silent));
+  if (change.silent >= Duration{0}) out += fmt::format(" Writes were unavailable for {}.", time_text(change.silent));
   return out;
 }
 
 std::string sentence(const SessionEnding& ending) {
-  if (!ending.expired) return "Its client closed it.";
+  if (!ending.expired) return "The client closed the session.";
   const std::string timeout = time_text(Duration::millis(ending.was.timeout_ms));
   if (ending.was.owner == ReplicaId()) {
     return fmt::format(
-        "It expired after its timeout of {}, or the master changed while its client was closing it. It had so many "
-        "nodes or locks that it ended in several transactions.",
+        "The session expired after its timeout of {}, or the master changed while its client was closing it. It had so "
+        "many nodes or locks that it ended in several transactions.",
         timeout);
   }
   return fmt::format(
-      "It expired: for {}, its time-out, the master heard of no sign of life of its client, which was connected to "
-      "replica {} last.",
-      timeout, name_of(ending.was.owner));
+      "The session expired: no heartbeat for {}, its timeout. The client was last connected to replica {}.", timeout,
+      name_of(ending.was.owner));
 }
 
 std::string sentence(const ConnectionEnding& ending, ReplicaId replica) {
   if (ending.why.empty()) {
     return fmt::format(
-        "The connection of its client, {}, to replica {} was still open: the client stood still, or the network lost "
-        "what it sent.",
+        "The connection from client {} to replica {} was still open: the client was paused or hung, or the network "
+        "dropped its packets.",
         ending.client, name_of(replica));
   }
-  return fmt::format("The connection of its client, {}, to replica {} was lost: {}.", ending.client, name_of(replica),
+  return fmt::format("The connection from client {} to replica {} was lost: {}.", ending.client, name_of(replica),
                      ending.why);
 }
 
@@ -53,21 +52,23 @@ std::string sentence(const LockChange& change) {
   const std::string holder = name_of(change.holder);
   switch (change.what) {
     case LockChange::What::acquired:
-      return fmt::format("Session {} acquired it.", holder);
+      return fmt::format("Session {} acquired the lock.", holder);
     case LockChange::What::released:
-      if (change.session_ended) return fmt::format("It was free: session {}, which held it, ended.", holder);
-      return fmt::format("Session {} released it.", holder);
+      if (change.session_ended)
+        return fmt::format("The lock was released because its holder, session {}, ended.", holder);
+      return fmt::format("Session {} released the lock.", holder);
     case LockChange::What::lost:
       return fmt::format(
-          "Session {} lost it, because the session expired. Nobody could acquire it for the lock-delay, {}.", holder,
-          time_text(Duration::millis(change.delay_ms)));
+          "Session {} lost the lock because the session expired. No client could acquire it during the lock-delay of "
+          "{}.",
+          holder, time_text(Duration::millis(change.delay_ms)));
     case LockChange::What::free_again:
-      return "The lock-delay was over: others could acquire it.";
+      return "The lock-delay ended, and the lock became available.";
     case LockChange::What::removed:
       if (change.session_ended) {
-        return fmt::format("Session {} ended, and the node went with it, since it was ephemeral.", holder);
+        return fmt::format("Session {} ended, and the lock's ephemeral node was deleted.", holder);
       }
-      return fmt::format("Session {} lost it, because {} deleted the node.", holder,
+      return fmt::format("Session {} lost the lock because {} deleted the node.", holder,
                          change.by == SessionId() ? "the cell" : "session " + name_of(change.by));
   }
   return {};
