@@ -67,8 +67,7 @@ CommandLine declare_program(std::optional<std::string_view> wanted = std::nullop
   }
   program.footer =
       "conclave help COMMAND describes a command, with an example. CONCLAVE_SERVERS=HOST,... sets the replicas for all "
-      "of them. "
-      "Durations and sizes take units, such as 5s or 64MiB.";
+      "commands. Durations and sizes take units, such as 5s or 64MiB.";
   return program;
 }
 

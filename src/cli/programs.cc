@@ -21,8 +21,8 @@ int become_program(const TableRow& command, char** argv) {
   const std::string_view name = command.name;
   if (command.package.empty()) {
     fmt::print(stderr,
-               "conclave {}: `./dev run` builds only the commands for a first cell. Run `./dev build release conclave` "
-               "to get this one.\n",
+               "conclave {}: `./dev run` builds only the basic commands. Run `./dev build release conclave` to get "
+               "this one.\n",
                name);
     return kExitNoProgram;
   }
@@ -38,8 +38,8 @@ int become_program(const TableRow& command, char** argv) {
     return kExitNoProgram;
   }
   fmt::print(stderr,
-             "conclave {}: this command is a program of its own, {}, which is not here: there is neither {} nor {}. "
-             "The Debian package {} has it. In the source tree `./dev build` makes it, if its libraries are installed "
+             "conclave {}: this command needs the separate program {}, which was not found at {} or {}. The Debian "
+             "package {} contains it. In the source tree, `./dev build` builds it, if its libraries are installed "
              "(docs/start/building.md).\n",
              name, program, beside.string(), installed.string(), command.package);
   return kExitNoProgram;

@@ -146,9 +146,9 @@ TEST_F(ArchiveTest, RefusesAnotherCellWithTheSameName) {
   cell.count(20);
   ASSERT_TRUE(update(cell.settled_disk()));
   ArchivedCell other(10, 1);
-  expect_refused(other.settled_disk(), "other entries");  // it is behind the archive
+  expect_refused(other.settled_disk(), "different entries");  // it is behind the archive
   other.count(30);
-  expect_refused(other.settled_disk(), "other entries");
+  expect_refused(other.settled_disk(), "different entries");
   other.count(400);
   expect_refused(other.settled_disk(), "another cell with the same name");  // the logs do not overlap
 }

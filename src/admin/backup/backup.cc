@@ -42,10 +42,11 @@ Result<Place> find(const std::string& file) {
   if (status.type() == fs::file_type::directory) {
     return fail(
         ErrorKind::invalid_argument,
-        file + ": a directory. To restore an archive, first make a backup of it with conclave backup save --from");
+        file +
+            ": this is a directory. To restore an archive, first make a backup of it with conclave backup save --from");
   }
   if (status.type() != fs::file_type::regular) return fail(ErrorKind::invalid_argument, file + ": not a regular file");
-  if (fs::file_size(file, error) == 0) return fail(ErrorKind::corrupt, file + ": empty");
+  if (fs::file_size(file, error) == 0) return fail(ErrorKind::corrupt, file + ": the file is empty");
   const fs::path full = fs::canonical(file, error);
   if (error) return fail(ErrorKind::io, file + ": " + error.message());
   auto files = os::Files::open_directory(full.parent_path().string());
@@ -75,7 +76,7 @@ std::string meta_json(const std::string& file, const storage::SnapshotMeta& meta
 Result<Beside> begin_file(const std::string& file) {
   std::error_code error;
   if (!fs::is_directory(file, error) && !file.ends_with('/')) return Beside::begin(file);
-  return fail(ErrorKind::invalid_argument, fmt::format("{}: a directory: name a file in it, as {}", file,
+  return fail(ErrorKind::invalid_argument, fmt::format("{}: this is a directory: give a file name, such as {}", file,
                                                        (fs::path(file) / "2026-12-21.backup").string()));
 }
 
@@ -112,10 +113,11 @@ Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& o
   auto held = source.read({});
   if (!held) return held;
   if (!held->whole) {
-    return fail(ErrorKind::corrupt,
-                fmt::format("{}: the log has no index {}: it is damaged, or the log does not go back so far. Save from "
-                            "another replica",
-                            options.from, held->at.index.next().value));
+    return fail(
+        ErrorKind::corrupt,
+        fmt::format(
+            "{}: the log has no index {}: that entry is damaged or was already discarded. Save from another replica",
+            options.from, held->at.index.next().value));
   }
   std::error_code ignored;
   auto why = why_stale(source, *held, fs::absolute(options.file, ignored).parent_path().string());
@@ -170,7 +172,7 @@ Result<> verify(const std::string& file, bool json) {
                keyspace.is_open() ? fmt::format(",\"keys\":{}", keyspace.key_count()) : "", cell);
     return {};
   }
-  fmt::print("{} is whole: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(service),
+  fmt::print("{} is intact: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(service),
              service.session_count(), meta->zxid.value, os::format_utc(service.last_time_ms()),
              os::format_utc(meta->taken_ms));
   fmt::print("cell identity: {}\n", cell);

@@ -21,13 +21,13 @@ Result<> check_free(const std::string& target) {
   const fs::file_status status = fs::symlink_status(target, error);
   if (status.type() == fs::file_type::not_found) return {};
   if (status.type() == fs::file_type::directory && fs::is_empty(target, error)) return {};
-  return fail(ErrorKind::already_exists, target + ": there is something already, which is left as it is");
+  return fail(ErrorKind::already_exists, target + ": this path already exists and was not overwritten");
 }
 
 // A server runs as the user to whom its directories belong, and root makes another one there.
 Result<> give_to_owner_of(const fs::path& above, const fs::path& made) {
   struct stat owner{};
-  if (::stat(above.c_str(), &owner) != 0) return os::errno_fail(errno, "look at", above.string());
+  if (::stat(above.c_str(), &owner) != 0) return os::errno_fail(errno, "stat", above.string());
   const auto give = [&](const fs::path& path) -> Result<> {
     if (::lchown(path.c_str(), owner.st_uid, owner.st_gid) == 0) return {};
     return os::errno_fail(errno, "change the owner of", path.string());
@@ -51,9 +51,9 @@ Result<Beside> Beside::begin(const std::string& target) {
   fs::remove_all(directory, error);
   if (error) return os::errno_fail(error.value(), "remove", directory);
   fs::create_directories(fs::path(place).parent_path(), error);
-  if (error) return os::errno_fail(error.value(), "make directory", fs::path(place).parent_path().string());
+  if (error) return os::errno_fail(error.value(), "create directory", fs::path(place).parent_path().string());
   fs::create_directory(directory, error);
-  if (error) return os::errno_fail(error.value(), "make directory", directory);
+  if (error) return os::errno_fail(error.value(), "create directory", directory);
   fs::permissions(directory, fs::perms::owner_all, error);
   return Beside(place, directory);
 }

@@ -16,11 +16,10 @@
 namespace conclave::cli {
 namespace {
 
-constexpr char kJournalHelp[] = "its journal directory, if replica.journal_directory is set";
-constexpr char kDataHelp[] =
-    "the new data directory, which is created; with several replicas it gets a directory for each";
+constexpr char kJournalHelp[] = "the replica's journal directory, if replica.journal_directory is set";
+constexpr char kDataHelp[] = "data directory to create; several replicas get one subdirectory each";
 constexpr char kBackupExitCodes[] =
-    "docs/operate/backup.md explains the next steps. Exit codes: 0 done; 1 not; 2 bad arguments.";
+    "docs/operate/backup.md explains the next steps. Exit codes: 0 done; 1 failed; 2 bad arguments.";
 
 // Exit code of bad arguments; 0: they are fine, and the cell is read from them.
 int read_cell(const std::string& servers, const TlsFiles& files, SaveOptions* options) {
@@ -40,20 +39,18 @@ void add_save(CommandLine* backup) {
   auto* options = command->make<SaveOptions>();
   auto* servers = command->make<std::string>();
   auto* tls = command->make<TlsFiles>();
-  command->add_option("file", options->file, "the backup file, which is created")->required();
-  add_servers_option(command, servers, "clients of ZooKeeper", kZooKeeperPort);
+  command->add_option("file", options->file, "backup file to create")->required();
+  add_servers_option(command, servers, "ZooKeeper clients", kZooKeeperPort);
   add_auth_option(command, &options->cell.auth, "digest:super:PASSWORD; only the super user may save a backup");
   add_tls_options(command, tls);
-  Option* from =
-      command->add_option("--from", options->from, "read the data directory of a replica instead of asking a cell")
-          ->excludes(command->find("--servers"))
-          ->not_empty();
+  Option* from = command->add_option("--from", options->from, "read from a replica's data directory instead of a cell")
+                     ->excludes(command->find("--servers"))
+                     ->not_empty();
   command->add_option("--journal", options->journal, kJournalHelp)->needs(from);
-  command->add_option("--until", options->until, "the state after a transaction (0x...) or at a time in UTC")
+  command->add_option("--until", options->until, "save the state as of a transaction (0x...) or UTC time")
       ->needs(from)
       ->not_empty();
-  command->add_flag("--force", options->force, "save even if the cell has left this data directory behind")
-      ->needs(from);
+  command->add_flag("--force", options->force, "save even if the data directory is out of date")->needs(from);
   add_json_option(command, &options->json);
   command->example = "cell.backup --auth digest:super:PASSWORD";
   command->run = [=] {
@@ -63,9 +60,9 @@ void add_save(CommandLine* backup) {
 }
 
 void add_archive(CommandLine* backup) {
-  CommandLine* command = backup->add_subcommand("archive", "copy the log of a replica, to restore any moment since");
+  CommandLine* command = backup->add_subcommand("archive", "archive a replica's log for point-in-time restore");
   auto* options = command->make<ArchiveOptions>();
-  command->add_option("archive", options->to, "the archive directory, which is created")->required();
+  command->add_option("archive", options->to, "archive directory, created if missing")->required();
   command->add_option("--from", options->from, "data directory of a replica")->required();
   command->add_option("--journal", options->journal, kJournalHelp);
   command->add_option("--every", options->every, "keep running, and copy new entries at this interval")
@@ -80,16 +77,16 @@ void add_archive(CommandLine* backup) {
 }
 
 void add_restore(CommandLine* backup) {
-  CommandLine* command = backup->add_subcommand("restore", "make a new cell from a backup");
+  CommandLine* command = backup->add_subcommand("restore", "create a new cell from a backup");
   auto* options = command->make<RestoreOptions>();
   auto* engine = command->make<std::string>(to_string(consensus::kDefaultEngine));
-  command->add_option("file", options->file, "the backup")->required();
+  command->add_option("file", options->file, "backup file to restore")->required();
   command->add_option("--data", options->data, kDataHelp)->required();
-  command->add_option("--replica-ids", options->founders, "the first replicas of the cell (default 1)")
+  command->add_option("--replica-ids", options->founders, "IDs of the new cell's replicas (default 1)")
       ->alias("--replicas")
       ->value_name("N,N,...")
       ->comma_separated();
-  command->add_option("--engine", *engine, "the future consensus.engine (default paxos)")
+  command->add_option("--engine", *engine, "consensus engine of the new cell (default paxos)")
       ->choices(consensus::engine_names(), Option::Case::ignored);
   add_json_option(command);
   command->example = "cell.backup --data restored --replica-ids 1,2,3";
@@ -104,17 +101,15 @@ void add_restore(CommandLine* backup) {
 
 void declare_recover(CommandLine* command) {
   auto* options = command->make<RecoverOptions>();
-  command->add_option("--from", options->from, "data directory of that replica, which stays unchanged")->required();
+  command->add_option("--from", options->from, "data directory of the surviving replica; it is only read")->required();
   command->add_option("--journal", options->journal, kJournalHelp);
   command->add_option("--data", options->data, kDataHelp)->required();
-  command
-      ->add_option("--replica-ids", options->founders, "the first replicas of the cell (default: that replica alone)")
+  command->add_option("--replica-ids", options->founders, "IDs of the new cell's replicas (default: only the survivor)")
       ->alias("--replicas")
       ->value_name("N,N,...")
       ->comma_separated();
-  command->add_flag("--committed-only", options->committed_only,
-                    "leave out entries that the replica did not know to be committed");
-  command->add_flag("--yes", options->yes, "do not ask");
+  command->add_flag("--committed-only", options->committed_only, "discard log entries not known to be committed");
+  command->add_flag("--yes", options->yes, "do not ask for confirmation");
   add_json_option(command);
   command->footer = kBackupExitCodes;
   command->example = "--from /var/lib/conclave --data recovered";
@@ -126,10 +121,9 @@ void declare_backup(CommandLine* command) {
   add_save(command);
   add_archive(command);
 
-  CommandLine* verify =
-      command->add_subcommand("verify", "check a backup, or an archive and which times it can restore");
+  CommandLine* verify = command->add_subcommand("verify", "check a backup or archive, and show what it can restore");
   auto* file = verify->make<std::string>();
-  verify->add_option("file", *file, "the backup, or the archive directory")->required();
+  verify->add_option("file", *file, "backup file or archive directory")->required();
   auto* json = verify->make<bool>(false);
   add_json_option(verify, json);
   verify->example = "cell.backup";
@@ -137,7 +131,7 @@ void declare_backup(CommandLine* command) {
 
   CommandLine* list = command->add_subcommand("list", "list the backups in a directory");
   auto* directory = list->make<std::string>(".");
-  list->add_option("directory", *directory, "directory (default: the current one)");
+  list->add_option("directory", *directory, "directory of backups (default: the current directory)");
   add_json_option(list, json);
   list->example = "/backups";
   list->run = [=] { return run_backup_list(*directory, *json); };

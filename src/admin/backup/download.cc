@@ -42,25 +42,25 @@ std::unexpected<Error> refuse(const env::Address& server, std::string_view why,
 std::unexpected<Error> refuse(const env::Address& server, ErrorCode code) {
   switch (code) {
     case ErrorCode::no_auth:
-      return refuse(
-          server,
-          "only the super user may save a backup, since it has all data and the passwords of sessions. Set "
-          "clients.super_digest at the replicas and give --auth digest:super:PASSWORD; or save with --from DIR on "
-          "the machine of a replica, which needs no login",
-          ErrorKind::invalid_argument);
+      return refuse(server,
+                    "only the super user may save a backup, because a backup contains all data and the session "
+                    "passwords. Set clients.super_digest on the replicas and give --auth digest:super:PASSWORD; or "
+                    "save with --from DIR on the machine of a replica, which needs no login",
+                    ErrorKind::invalid_argument);
     case ErrorCode::unimplemented:
+      return refuse(server,
+                    "this server does not support online backups: it runs ZooKeeper or an older release of Conclave. "
+                    "For an older Conclave, run this command with --from DIR on the server's machine");
+    case ErrorCode::not_read_only:
       return refuse(
           server,
-          "gives no backups, as an earlier release of Conclave or a ZooKeeper. Of the former save with --from DIR "
-          "on its machine");
-    case ErrorCode::not_read_only:
-      return refuse(server, "has no master, and cannot know what was acknowledged last. --from DIR saves what it has");
+          "this replica has no master, so it may lack the latest writes. Use --from DIR to save its local data");
     case ErrorCode::throttled_op:
-      return refuse(server, "too many backups are being read there now");
+      return refuse(server, "too many backups are being downloaded from this replica; try again later");
     case ErrorCode::system_error:
-      return refuse(server, "could not take a snapshot or read it; its log says why");
+      return refuse(server, "the replica could not take or read a snapshot; see its log for the reason");
     case ErrorCode::bad_arguments:
-      return refuse(server, "the connection was lost, and the backup with it");
+      return refuse(server, "the connection was lost before the backup was complete");
     case ErrorCode::operation_timeout:
       return refuse(server, fmt::format("no answer for {} s", kCallPatience.ms() / 1000));
     default:
@@ -75,7 +75,7 @@ class Waiting {
     const auto now = steady_clock::now();
     if (now < next_) return;
     next_ = now + kInterval;
-    fmt::print(stderr, "the replica takes a snapshot: {} s\n",
+    fmt::print(stderr, "waiting for the replica to take a snapshot: {} s\n",
                std::chrono::duration_cast<std::chrono::seconds>(now - began_).count());
   }
 
@@ -101,7 +101,7 @@ Result<> fetch(const env::Address& server, SessionAccess& access, env::File& fil
       pause = std::min(2 * pause, kAskAgainMax);
       continue;
     }
-    if (part->bytes.empty()) return refuse(server, "its backup ends too early");
+    if (part->bytes.empty()) return refuse(server, "the downloaded backup is truncated");
     if (auto written = file.write_at(offset, part->bytes); !written) return written;
     offset += part->bytes.size();
     const auto size = static_cast<uint64_t>(*part->size);
@@ -133,7 +133,7 @@ Result<storage::SnapshotTotals> download_from(const env::Address& server, const 
   if (auto fetched = fetch(server, **access, **file); !fetched) return std::unexpected(fetched.error());
   access->reset();
   auto totals = storage::read_snapshot(files, name, storage::AtBadChunk::stop, [](const auto&) { return Result<>(); });
-  if (!totals) return refuse(server, "what it gave is damaged: " + totals.error().message);
+  if (!totals) return refuse(server, "the downloaded backup is damaged: " + totals.error().message);
   return totals;
 }
 

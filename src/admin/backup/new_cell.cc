@@ -26,17 +26,19 @@ Result<> write_myid(env::Files& files, int64_t number) {
 
 void print_next_steps(const WantedCell& wanted, CellId cell) {
   const bool alone = wanted.founders.size() == 1;
-  print_note("made {}, a new incarnation of the cell\n\n", wanted.directory);
+  print_note("created {}, a new incarnation of the cell\n\n", wanted.directory);
   print_note("In the configuration of every replica:    [cell] incarnation = \"{:016x}\"\n", cell.value);
   print_note("                            in zoo.cfg:    conclave.cell.incarnation={:016x}\n", cell.value);
   for (const int64_t number : wanted.founders) {
-    print_note("Replica {} begins with the data directory {}{}\n", number, wanted.directory,
+    print_note("Start replica {} with the data directory {}{}\n", number, wanted.directory,
                alone ? "" : fmt::format("/{}", number));
   }
   print_note(
-      "{}\nReplicas of before are refused. Others begin with an empty data directory and are added\n"
-      "(conclave member add).\n",
-      alone ? "It serves alone." : "They serve when a majority of them runs.");
+      "{}\n"
+      "The new cell refuses replicas of the old cell. To add a replica, start it with an empty data directory\n"
+      "and run conclave member add.\n",
+      alone ? "This replica serves clients on its own."
+            : "The cell serves clients once a majority of these replicas is running.");
 }
 
 }  // namespace
@@ -44,11 +46,11 @@ void print_next_steps(const WantedCell& wanted, CellId cell) {
 Result<> check_founders(const std::vector<int64_t>& founders) {
   std::map<ReplicaId, int64_t> seen;
   for (const int64_t number : founders) {
-    if (number < 0) return fail(ErrorKind::invalid_argument, fmt::format("the replica number {} is negative", number));
+    if (number < 0) return fail(ErrorKind::invalid_argument, fmt::format("the replica ID {} is negative", number));
     const auto [other, is_new] = seen.emplace(replica_id_of(number), number);
     if (!is_new) {
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("the replicas {} and {} cannot be in one cell", other->second, number));
+                  fmt::format("the replica IDs {} and {} conflict and cannot be in one cell", other->second, number));
     }
   }
   return {};
@@ -91,7 +93,7 @@ Result<> make_cell(const WantedCell& wanted, state::Service& service, const stor
                         .number("keys", service.keyspace().key_count())
                         .objects("replicas", replicas));
   if (service.keyspace().is_open()) {
-    print_note("The etcd v3 API goes on at revision {}: watches are told `compacted`, and leases begin anew.\n",
+    print_note("The etcd v3 API continues at revision {}: watches get the error `compacted`, and lease TTLs restart.\n",
                service.keyspace().revision());
   }
   return {};

@@ -23,32 +23,33 @@ void print_findings(const Source& source, const backup::HeldState& held, bool co
   if (const keys::Keyspace& keyspace = service.keyspace(); keyspace.is_open()) {
     print_note("  keys              {}, at revision {}\n", keyspace.key_count(), keyspace.revision());
   }
-  print_note("  sessions          {}, which end, with their ephemeral nodes and locks\n\n", service.session_count());
+  print_note("  sessions          {}, which will end, along with their ephemeral nodes and locks\n\n",
+             service.session_count());
 
   print_note("What may be missing:\n");
   print_note(
-      "  - Writes that the other replicas acknowledged without this one. A majority suffices for that, so this\n"
-      "    one may have been behind when it was last heard. If another one has a later transaction, take that.\n");
+      "  - Writes that a majority acknowledged without this replica, which may have been lagging.\n"
+      "    If another replica has a later transaction, recover from that replica instead.\n");
   if (!held.whole) {
-    print_note("  - Everything from index {} on, which is damaged or not there{}.\n", held.at.index.next().value,
-               held.left_out == 0 ? "" : fmt::format("; {} entries behind it are of no use without it", held.left_out));
+    print_note("  - Everything from index {} on, which is damaged or missing{}.\n", held.at.index.next().value,
+               held.left_out == 0 ? "" : fmt::format("; {} later entries cannot be applied without it", held.left_out));
   }
   if (committed_only) {
-    print_note("  - Whatever follows index {}: this replica did not know yet that it was decided.\n",
+    print_note("  - All entries after index {}: this replica did not know whether they were committed.\n",
                held.committed.value);
   } else if (held.at.index > held.committed) {
     print_note(
-        "What may be too much:\n"
-        "  - {} entries from index {} on. This replica did not know yet that they were decided, so a client may\n"
-        "    have been told nothing of them, or that they failed (--committed-only leaves them out).\n",
+        "What is kept but may be uncommitted:\n"
+        "  - {} entries from index {} on. This replica did not know whether they were committed, so their clients\n"
+        "    may have received an error or no reply (--committed-only discards them).\n",
         held.at.index - held.committed, held.committed.next().value);
   }
 }
 
 bool confirmed() {
   print_note(
-      "\nGo on only if the other replicas cannot be brought back: the new cell knows nothing of them.\n"
-      "Make it? [y/N] ");
+      "\nContinue only if the other replicas are permanently lost: they will not be members of the new cell.\n"
+      "Create the new cell? [y/N] ");
   std::string answer;
   std::getline(std::cin, answer);
   return answer == "y" || answer == "yes";
@@ -60,17 +61,19 @@ Result<> recover(const RecoverOptions& options) {
   if (!source) return std::unexpected(source.error());
   if (source->in_use()) {
     const char* const user = backup::is_data_directory(source->journal()) ? "a replica" : "conclave backup archive";
-    return fail(ErrorKind::unavailable, fmt::format("{}: {} runs on it. Stop it first", options.from, user));
+    return fail(ErrorKind::unavailable,
+                fmt::format("{}: {} is using this directory. Stop it first", options.from, user));
   }
   const auto held = source->read({.undecided = !options.committed_only});
   if (!held) return std::unexpected(held.error());
   if (held->at.index == Index()) {
     return fail(ErrorKind::not_found,
-                options.from + (held->whole ? ": this replica never had any state"
-                                            : ": no snapshot can be read, nor the log from its beginning"));
+                options.from +
+                    (held->whole ? ": this replica never had any state"
+                                 : ": there is no readable snapshot, and the log cannot be read from its beginning"));
   }
   print_findings(*source, *held, options.committed_only);
-  if (!options.yes && !confirmed()) return fail(ErrorKind::closed, "nothing was made");
+  if (!options.yes && !confirmed()) return fail(ErrorKind::closed, "cancelled: nothing was created");
   print_note("\n");
   const std::vector<int64_t> itself = {source->number(held->replica)};
   return make_cell({.directory = options.data,

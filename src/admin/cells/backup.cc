@@ -40,7 +40,7 @@ Result<std::unique_ptr<SessionAccess>> connect_to(const LocalCell& cell, const C
   for (const std::string& identity : options.auth) {
     const size_t colon = identity.find(':');
     if (!(*access)->add_auth(identity.substr(0, colon), identity.substr(colon + 1))) {
-      return fail(ErrorKind::invalid_argument, "it refused the credentials of --auth");
+      return fail(ErrorKind::invalid_argument, "the cell refused the credentials of --auth");
     }
   }
   return access;
@@ -57,9 +57,9 @@ Result<std::vector<backup::Rounds>> ask_rounds(const std::vector<LocalCell>& cel
   for (const auto round : {&backup::Rounds::floor, &backup::Rounds::ceiling, &backup::Rounds::horizon}) {
     for (size_t i = 0; i < cells.size(); ++i) {
       if (const auto synced = sessions[i]->sync("/"); !synced) {
-        return of_cell(cells[i], {ErrorKind::unavailable, fmt::format("{} cannot tell what was acknowledged last: {}",
-                                                                      env::to_string(cells[i].local),
-                                                                      wire::zookeeper::to_string(synced.error()))});
+        return of_cell(cells[i], {ErrorKind::unavailable,
+                                  fmt::format("{} could not sync with the master: {}", env::to_string(cells[i].local),
+                                              wire::zookeeper::to_string(synced.error()))});
       }
       rounds[i].*round = Zxid(sessions[i]->describe().last_zxid);
     }
@@ -84,7 +84,8 @@ Result<std::string> save_cell(const LocalCell& cell, const Source& source, const
   auto held = patiently([&]() -> Result<backup::HeldState> {
     auto read = backup::read_held_state(source.data(), source.journal(), {.zxid_max = zxid});
     if (!read || read->at.zxid == zxid) return read;
-    return fail(ErrorKind::unavailable, "its replica has deleted that part of the log meanwhile: try again");
+    return fail(ErrorKind::unavailable,
+                "the replica discarded the required part of its log during the backup: try again");
   });
   if (!held) return std::unexpected(held.error());
   if (held->at.cell != cell.id)
@@ -92,10 +93,9 @@ Result<std::string> save_cell(const LocalCell& cell, const Source& source, const
   const auto settled = backup::settle(cut, &*held);
   if (!settled) return std::unexpected(settled.error());
   for (const std::string& promise : settled->left) {
-    print_text(stderr,
-               fmt::format("conclave cells backup: cell {}: the promise {} stays undecided in the backup: none of "
-                           "these cells has its record\n",
-                           cell.name, promise));
+    print_text(stderr, fmt::format("conclave cells backup: cell {}: the prepared transaction {} stays undecided in the "
+                                   "backup: none of these cells has its transaction record\n",
+                                   cell.name, promise));
   }
   held->at.taken_ms = os::Clock().wall_ms();
   const auto written =
@@ -122,7 +122,8 @@ Result<std::vector<std::string>> save_cells(const std::vector<LocalCell>& cells,
   std::vector<Source> sources;
   for (const LocalCell& cell : cells) {
     if (cell.name.contains('/'))
-      return of_cell(cell, {ErrorKind::invalid_argument, "its name cannot be that of a file"});
+      return of_cell(
+          cell, {ErrorKind::invalid_argument, "the cell's name contains a slash and cannot be used as a file name"});
     auto source = Source::open(cell.data_directory, cell.journal_directory);
     if (!source) return of_cell(cell, source.error());
     if (!source->in_use()) {

@@ -24,8 +24,7 @@ LocalArguments* add_local_arguments(CommandLine* command) {
   auto* arguments = command->make<LocalArguments>();
   command
       ->add_option("--config,-c", arguments->configurations,
-                   fmt::format("configuration of a cell's server, or a directory of such files; may be repeated "
-                               "(default: {})",
+                   fmt::format("a cell's configuration file, or a directory of them; may be repeated (default: {})",
                                kCellsDirectory))
       ->value_name("FILE|DIR");
   add_tls_options(command, &arguments->tls);
@@ -58,10 +57,9 @@ void add_cells_status(CommandLine* cells) {
 }
 
 void add_cells_backup(CommandLine* cells) {
-  CommandLine* command =
-      cells->add_subcommand("backup", "save all cells of this machine, with each transaction in all or in none");
+  CommandLine* command = cells->add_subcommand("backup", "take one consistent backup of all cells on this machine");
   auto* options = command->make<CellsBackupOptions>();
-  command->add_option("directory", options->directory, "is created, with a file NAME.backup for each cell")
+  command->add_option("directory", options->directory, "directory to create, with one NAME.backup for each cell")
       ->required()
       ->value_name("DIR")
       ->not_empty();
@@ -80,12 +78,12 @@ void add_cells_backup(CommandLine* cells) {
 
 void add_name_command(CommandLine* command, void (*run)(CellRun&, const std::string&)) {
   auto* name = command->make<std::string>();
-  command->add_option("name", *name, "of the node")->required()->value_name("NODE");
+  command->add_option("name", *name, "path of the node")->required()->value_name("NODE");
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;
   command->options.remove_if([](const Option& option) { return option.name() == "--cell"; });
   command->find("--servers")->value_name("NAME=HOST[:PORT],...;...")->help =
-      "the list of cells, with addresses for clients of the lock service (default: CONCLAVE_SERVERS)";
+      "the cells and their lock service addresses (default: CONCLAVE_SERVERS)";
   command->example = "/users --servers 'a=10.0.0.1:2190;b=10.0.0.1:2191'";
   command->run = [=] {
     return chubby::is_cell_list(cell->servers)
@@ -98,13 +96,13 @@ void add_name_command(CommandLine* command, void (*run)(CellRun&, const std::str
 
 void declare_cells(CommandLine* cells) {
   cells->footer =
-      "docs/operate/cells.md explains them. Exit codes: 0 done; 1 refused, not saved, or a cell has no master; 2 bad "
-      "arguments; 3 a cell did not answer.";
+      "See docs/operate/cells.md. Exit codes: 0 done; 1 the command failed, or a cell has no master; 2 bad arguments; "
+      "3 a cell did not answer.";
   add_cells_status(cells);
   add_cells_backup(cells);
-  add_name_command(cells->add_subcommand("spread", "make a directory whose children are spread over the cells"),
+  add_name_command(cells->add_subcommand("spread", "create a directory whose children are spread over the cells"),
                    run_spread);
-  add_name_command(cells->add_subcommand("where", "show the cell and the path that a name stands for"), run_where);
+  add_name_command(cells->add_subcommand("where", "show the cell and the path that a name resolves to"), run_where);
 }
 
 }  // namespace conclave::cli

@@ -21,14 +21,14 @@ Result<std::vector<std::string>> configuration_files(const std::string& place) {
   }
   if (!error && !files.empty()) return files;
   return fail(ErrorKind::not_found, fmt::format("{}: {}; --config names the configuration files of the cells", place,
-                                                error ? error.message() : "it has no file NAME.toml"));
+                                                error ? error.message() : "the directory has no file NAME.toml"));
 }
 
 Result<LocalCell> read_local_cell(const std::string& file, bool tls) {
   settings::Problems problems;
   const server::Configuration configuration = server::load_toml(file, os::read_whole_file, &problems);
   if (problems.has_errors()) {
-    std::string text = "a configuration is refused:";
+    std::string text = "a configuration file is invalid:";
     for (const settings::Problem& problem : problems.sorted()) text += "\n" + to_string(problem);
     return fail(ErrorKind::invalid_argument, text);
   }
@@ -67,7 +67,7 @@ Result<std::vector<LocalCell>> read_local_cells(const std::vector<std::string>& 
       if (!cell) return std::unexpected(cell.error());
       if (const auto [other, fresh] = files_by_cell.emplace(cell->name, file); !fresh) {
         return fail(ErrorKind::invalid_argument,
-                    fmt::format("{} and {} are both of the cell \"{}\": each cell needs its own cell.name",
+                    fmt::format("{} and {} both configure the cell \"{}\": each cell needs its own cell.name",
                                 other->second, file, cell->name));
       }
       cells.push_back(*std::move(cell));

@@ -10,7 +10,9 @@ namespace conclave::cli {
 
 void run_spread(CellRun& run, const std::string& name) {
   if (run.options().cells.size() == 1) {
-    run.complain("the list has only one cell, and a directory keeps its cells for ever. Is the list in quotes?");
+    run.complain(
+        "the list has only one cell, and the cells of a spread directory cannot be changed later. Is the list in "
+        "quotes?");
     return run.finish(kCellMisused);
   }
   run.cells().spread(name, [&run, name](chubby::Outcome<std::vector<std::string>> made) {
@@ -21,9 +23,10 @@ void run_spread(CellRun& run, const std::string& name) {
     } else if (made->size() == run.options().cells.size()) {
       run.print(fmt::format("{} is spread over {}\n", name, fmt::join(*made, ", ")));
     } else if (made->empty()) {
-      run.print(name + " was spread over these cells already\n");
+      run.print(name + " is already spread over these cells\n");
     } else {
-      run.print(fmt::format("{} is complete now: it has a new, empty part in {}\n", name, fmt::join(*made, ", ")));
+      run.print(fmt::format("{} is complete now: its missing part was created, empty, in {}\n", name,
+                            fmt::join(*made, ", ")));
     }
     run.finish(kCellDone);
   });

@@ -42,7 +42,7 @@ PrimaryCommand::PrimaryCommand(CellRun& run, std::string name, bool follow)
   if (follow_) run_.world().on_signal({SIGINT, SIGTERM}, [this](int) { run_.finish(kCellDone); });
   OpenOptions open{.events = {.contents = true, .lock_acquired = true}, .on_event = [this](const Event& event) {
                      if (event.kind != EventKind::handle_invalid) return look();
-                     run_.complain(name_ + ": it was removed");
+                     run_.complain(name_ + ": the election file was removed");
                      run_.finish(kCellRefused);
                    }};
   if (!follow_) open.events = {};

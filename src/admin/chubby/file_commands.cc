@@ -14,7 +14,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kExitCodes[] =
-    "Names are /path, or /ls/CELL/path. Exit codes: 0 done; 1 refused; 2 bad arguments; 3 the cell did not answer.";
+    "Node paths have the form /path or /ls/CELL/path. Exit codes: 0 done; 1 refused; 2 bad arguments; 3 the cell did "
+    "not answer.";
 
 CellArguments* add_file_arguments(CommandLine* command) {
   command->footer = kExitCodes;
@@ -25,7 +26,7 @@ CellArguments* add_file_arguments(CommandLine* command) {
 
 void declare_reader(CommandLine* command, void (*start)(Run&, const std::string&)) {
   auto* node = command->make<std::string>();
-  command->add_option("name", *node, "of the node")->required()->value_name("NODE");
+  command->add_option("name", *node, "path of the node")->required()->value_name("NODE");
   auto* cell = add_file_arguments(command);
   command->example = "/app/config";
   command->run = [=] { return run_with(*cell, [&](CellRun& run) { start(run, *node); }); };
@@ -40,9 +41,9 @@ void declare_ls(CommandLine* command) {
     bool recursive = false;
   };
   auto* arguments = command->make<Arguments>();
-  command->add_option("name", arguments->name, "of the directory")->required()->value_name("NODE");
-  command->add_flag("--long,-l", arguments->with_stat, "show kind, size, time of change and lock generation");
-  command->add_flag("--recursive,-R", arguments->recursive, "also list the directories below it");
+  command->add_option("name", arguments->name, "path of the directory")->required()->value_name("NODE");
+  command->add_flag("--long,-l", arguments->with_stat, "show kind, size, modification time and lock generation");
+  command->add_flag("--recursive,-R", arguments->recursive, "list subdirectories recursively");
   auto* cell = add_file_arguments(command);
   command->example = "-l /app";
   command->run = [=] {
@@ -67,9 +68,9 @@ void declare_put(CommandLine* command) {
     std::string generation;
   };
   auto* arguments = command->make<Arguments>();
-  command->add_option("name", arguments->put.name, "of the file")->required()->value_name("NODE");
-  Option* contents =
-      command->add_option("contents", arguments->contents, "contents; -: read standard input")->value_name("CONTENTS");
+  command->add_option("name", arguments->put.name, "path of the file")->required()->value_name("NODE");
+  Option* contents = command->add_option("contents", arguments->contents, "new contents, or - for standard input")
+                         ->value_name("CONTENTS");
   Option* file = command->add_option("--file", arguments->file, "read the contents from this file")
                      ->value_name("FILE")
                      ->excludes(contents);
@@ -95,7 +96,7 @@ void declare_put(CommandLine* command) {
         used = 0;
       }
       if (used == 0 || used != arguments->generation.size() || *put.generation == 0) {
-        return refuse(fmt::format("\"{}\" is no generation", arguments->generation));
+        return refuse(fmt::format("\"{}\" is not a valid generation number", arguments->generation));
       }
     }
     if (file->given) {
@@ -115,8 +116,8 @@ void declare_put(CommandLine* command) {
 
 void declare_rm(CommandLine* command) {
   auto* options = command->make<RemoveOptions>();
-  command->add_option("name", options->name, "of the node")->required()->value_name("NODE");
-  command->add_flag("--recursive,-r", options->recursive, "remove everything below it too");
+  command->add_option("name", options->name, "path of the node")->required()->value_name("NODE");
+  command->add_flag("--recursive,-r", options->recursive, "remove the node and all its descendants");
   command->add_flag("--force,-f", options->missing_is_good, "no error if there is no such node");
   auto* cell = add_file_arguments(command);
   command->example = "-r /app";
@@ -131,16 +132,14 @@ void declare_acl(CommandLine* command) {
     bool force = false;
   };
   auto* arguments = command->make<Arguments>();
-  command->add_option("name", arguments->name, "of the node")->required()->value_name("NODE");
+  command->add_option("name", arguments->name, "path of the node")->required()->value_name("NODE");
   command->add_option("action", arguments->action, "get (default) or set")->choices({"get", "set"});
-  Option* read =
-      command->add_option("--read", arguments->read, "set: name of the list for reading")->value_name("NAME");
-  Option* write = command->add_option("--write", arguments->write, "set: name of the list for writing and locking")
+  Option* read = command->add_option("--read", arguments->read, "with set: ACL name for reading")->value_name("NAME");
+  Option* write = command->add_option("--write", arguments->write, "with set: ACL name for writing and locking")
                       ->value_name("NAME");
-  Option* change =
-      command->add_option("--change-acl", arguments->change, "set: name of the list for changing these names")
-          ->value_name("NAME");
-  command->add_flag("--force,-f", arguments->force, "set: accept a list that is missing or empty, which allows no one");
+  Option* change = command->add_option("--change-acl", arguments->change, "with set: ACL name for changing permissions")
+                       ->value_name("NAME");
+  command->add_flag("--force,-f", arguments->force, "with set: accept a missing or empty ACL, which denies everyone");
   auto* cell = add_file_arguments(command);
   command->example = "/app/config set --write operators";
   command->run = [=] {

@@ -60,7 +60,7 @@ TEST_F(FilesTest, PutMakesAndWrites) {
   EXPECT_EQ(put("/f", "x", {.fresh = true}), kCellRefused);
   EXPECT_EQ(errors, "/f: the node exists");
   EXPECT_EQ(put("/none/f", "x"), kCellRefused);
-  EXPECT_EQ(errors, "/none/f: the directory above it is missing; -p makes it");
+  EXPECT_EQ(errors, "/none/f: the parent directory is missing; -p creates it");
 }
 
 TEST_F(FilesTest, APromptStandsBelowTheContents) {
@@ -142,9 +142,9 @@ TEST_F(FilesTest, AclSetRefusesListsThatLetNobodyIn) {
   EXPECT_EQ(set({.write = "alice"}), kCellRefused);
   EXPECT_THAT(errors, HasSubstr("/acl/alice is empty"));
   EXPECT_EQ(put("/acl/alice", "alice"), 0);
-  EXPECT_THAT(errors, HasSubstr("sasl:alice is a user of the cell")) << "as it is written already";
+  EXPECT_THAT(errors, HasSubstr("write sasl:alice for a user of the cell")) << "as it is written already";
   EXPECT_EQ(set({.write = "alice"}), kCellRefused);
-  EXPECT_THAT(errors, HasSubstr("/acl/alice names nobody: \"alice\" has no scheme"));
+  EXPECT_THAT(errors, HasSubstr("/acl/alice has no valid principal: \"alice\" has no scheme"));
   EXPECT_EQ(open(b, "/f", {})->stat.acl, AclNames()) << "nothing was changed";
   EXPECT_EQ(put("/acl/alice", "sasl:alice"), 0);
   EXPECT_EQ(errors, "");
@@ -180,7 +180,7 @@ TEST(ListFaults, SayWhichLineLetsNobodyIn) {
   EXPECT_THAT(first("user:alice"), HasSubstr("\"user:alice\" is not one of"));
   EXPECT_THAT(first("aclfile:others"), HasSubstr("is not one of")) << "there is no nesting";
   const std::string password = first("digest:jane:secret");
-  EXPECT_THAT(password, HasSubstr("digest:jane: is no hash"));
+  EXPECT_THAT(password, HasSubstr("digest:jane: is not a valid hash"));
   EXPECT_THAT(password, testing::Not(HasSubstr("secret")));
 }
 

@@ -76,7 +76,7 @@ void Holder::lost(const std::string& name, const std::string& why) {
     run_.complain(fmt::format("{}: {}", name, why));
     return stop(kLockFailed);
   }
-  run_.complain(fmt::format("{}: the lock is lost: {}; the command is ended", name, why));
+  run_.complain(fmt::format("{}: the lock is lost: {}; stopping the command", name, why));
   command_->end(options_.kill_after);
 }
 
@@ -95,7 +95,8 @@ void Holder::on_session(SessionEvent event) {
   if (over_ || command_ == nullptr) return;
   switch (event) {
     case SessionEvent::jeopardy:
-      if (options_.in_jeopardy == InJeopardy::stop) return lost(names(), "the session is in jeopardy");
+      if (options_.in_jeopardy == InJeopardy::stop)
+        return lost(names(), "the session is in jeopardy (no master answers)");
       run_.complain("jeopardy: no master answers, the lock may be lost");
       paused_ = options_.in_jeopardy == InJeopardy::pause && !lost_;
       if (paused_) command_->signal(SIGSTOP);
@@ -129,7 +130,8 @@ LockCommand::LockCommand(CellRun& run, const LockOptions& options)
   if (options_.patience) {
     run_.executor().schedule(*options_.patience, [this] {
       if (holder_.over() || sequencers_.size() == locks_.size()) return;
-      run_.complain(fmt::format("{}: not got within {} ms", locks_[sequencers_.size()].name, options_.patience->ms()));
+      run_.complain(fmt::format("{}: the lock was not acquired within {} ms", locks_[sequencers_.size()].name,
+                                options_.patience->ms()));
       holder_.stop(kLockNotGot);
     });
   }

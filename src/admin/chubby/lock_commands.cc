@@ -13,8 +13,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kHeldCodes[] =
-    "The command finds CONCLAVE_SEQUENCER, CONCLAVE_LOCK (the name) and CONCLAVE_SERVERS in its environment. Signals "
-    "are passed on to it, and it is stopped (TERM, then KILL) when the lock is lost. Exit codes: that of the command "
+    "The command gets CONCLAVE_SEQUENCER, CONCLAVE_LOCK (the name) and CONCLAVE_SERVERS in its environment. Signals "
+    "are forwarded to it, and it is stopped (TERM, then KILL) when the lock is lost. Exit codes: that of the command "
     "(128 plus the signal that ended it); 2 bad arguments; 123 the lock was not acquired; 124 the lock was lost; 125 "
     "refused, or the cell did not answer; 126 the command cannot be run; 127 the command was not found.";
 
@@ -26,9 +26,8 @@ void add_hold_options(CommandLine* command, HoldOptions* hold, std::string* jeop
       ->unit(settings::kMilliseconds)
       ->range(0, 60'000);
   command
-      ->add_option(
-          "--jeopardy", *jeopardy,
-          "what happens to the command while no master answers and the lock may be lost: go (default), pause, stop")
+      ->add_option("--jeopardy", *jeopardy,
+                   "action on the command while no master answers: go (keep running, default), pause, stop")
       ->choices({"go", "pause", "stop"}, Option::Case::ignored);
   command->add_option("--kill-after", hold->kill_after, "time between TERM and KILL")
       ->unit(settings::kMilliseconds)
@@ -50,13 +49,12 @@ void declare_lock(CommandLine* command) {
   };
   auto* arguments = command->make<Arguments>();
   command
-      ->add_option(
-          "name", arguments->lock.hold.names,
-          "file to lock, created if missing. Several files are locked all or none, in an order that cannot deadlock")
+      ->add_option("name", arguments->lock.hold.names,
+                   "files to lock, created if missing; all or none are locked, without deadlock")
       ->required()
       ->value_name("NODE");
   add_hold_options(command, &arguments->lock.hold, &arguments->jeopardy);
-  command->add_flag("--shared", arguments->lock.shared, "in shared mode");
+  command->add_flag("--shared", arguments->lock.shared, "acquire the lock in shared mode");
   command->add_flag("--try", arguments->lock.attempt, "fail at once if the lock is not free");
   command->footer =
       std::string(
@@ -68,7 +66,7 @@ void declare_lock(CommandLine* command) {
   command->run = [=] {
     LockOptions options = arguments->lock;
     options.hold.in_jeopardy = jeopardy_of(arguments->jeopardy);
-    if (options.hold.command.empty()) return refuse("give the command behind --");
+    if (options.hold.command.empty()) return refuse("give the command to run after --");
     CellOptions at;
     if (const int code = cell_options(*cell, &at); code != 0) return code;
     at.unreachable = kLockFailed;
@@ -88,13 +86,13 @@ void declare_elect(CommandLine* command) {
   };
   auto* arguments = command->make<Arguments>();
   arguments->hold.names.resize(1);
-  command->add_option("name", arguments->hold.names.front(), "file of the election, created if missing")
+  command->add_option("name", arguments->hold.names.front(), "election file, created if missing")
       ->required()
       ->value_name("NODE");
   add_hold_options(command, &arguments->hold, &arguments->jeopardy);
-  command->add_option("--id", arguments->id, "our identity for others to read, e.g. an address")->value_name("ID");
-  command->add_flag("--follow", arguments->follow,
-                    "without a command: also print every later primary, until interrupted");
+  command->add_option("--id", arguments->id, "identity that this candidate publishes, such as its address")
+      ->value_name("ID");
+  command->add_flag("--follow", arguments->follow, "without a command: keep printing each new primary");
   command->footer = std::string(
                         "Without a command: prints the primary; exits with 1 if there is none, 3 if the cell did "
                         "not answer.\n") +
@@ -104,8 +102,8 @@ void declare_elect(CommandLine* command) {
   command->example = "-p /app/primary --id web1:8000 -- ./serve";
   command->run = [=] {
     const std::vector<std::string>& behind = arguments->hold.command;
-    if (behind.empty() != arguments->id.empty()) return refuse("--id and a command behind -- go together");
-    if (!behind.empty() && arguments->follow) return refuse("--follow does not go with a command");
+    if (behind.empty() != arguments->id.empty()) return refuse("--id and a command after -- must be given together");
+    if (!behind.empty() && arguments->follow) return refuse("--follow cannot be used with a command");
     CellOptions at;
     if (const int code = cell_options(*cell, &at); code != 0) return code;
     if (behind.empty()) {

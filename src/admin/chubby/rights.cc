@@ -62,7 +62,8 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
   // What is not named stays; an empty name would let everybody in.
   void merge() {
     if (!node_.stat.acl && !(change_.read && change_.write && change_.change_acl)) {
-      run_.complain(name_ + ": its rights are not given by names now: name all three");
+      run_.complain(name_ +
+                    ": this node does not use named access lists yet: give all of --read, --write and --change-acl");
       return run_.finish(kCellRefused);
     }
     acl_ = node_.stat.acl.value_or(AclNames());
@@ -102,7 +103,7 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
   void judge(const std::string& path, const Contents& list) {
     const ListFaults faults = faults_of_list(list.contents);
     if (faults.principals == 0) {
-      return refuse(path + (faults.first.empty() ? " is empty" : " names nobody: " + faults.first));
+      return refuse(path + (faults.first.empty() ? " is empty" : " has no valid principal: " + faults.first));
     }
     // A list that this command closes is not open. The directory is closed last, by a member of a list that is closed.
     const std::string changed = path_of(name_);
@@ -110,8 +111,8 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
     const bool directory_is_open = directory_is_open_ && !state::within(changed, state::kAclDirectory);
     if (file_is_open || directory_is_open) {
       run_.complain(
-          fmt::format("{0} can be written by everyone, so anyone can join it: close it with `conclave acl {0} set "
-                      "--write LIST --change-acl LIST`",
+          fmt::format("{0} can be written by everyone, so anyone can add themselves: restrict it with `conclave acl "
+                      "{0} set --write LIST --change-acl LIST`",
                       file_is_open ? path : prefix().append(state::kAclDirectory)));
     }
     look_at_next();
@@ -120,8 +121,8 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
   void refuse(const std::string& why) {
     if (change_.force) return look_at_next();
     run_.complain(
-        fmt::format("{}, so no one would have the permission: write the list first, one principal a line "
-                    "(sasl:alice, say), or use --force",
+        fmt::format("{}, so no one would have the permission: write the list first, one principal per line (such as "
+                    "sasl:alice), or use --force",
                     why));
     run_.finish(kCellRefused);
   }
@@ -178,13 +179,14 @@ ListFaults faults_of_list(BytesView contents) {
     const std::string_view id = colon == std::string_view::npos ? std::string_view() : line.substr(colon + 1);
     std::string fault;
     if (colon == std::string_view::npos) {
-      fault = fmt::format("\"{}\" has no scheme: sasl:{} is a user of the cell", line, line);
+      fault = fmt::format("\"{}\" has no scheme: write sasl:{} for a user of the cell", line, line);
     } else if (scheme == "aclfile" || !state::valid_acl_id(scheme, id)) {
       fault = fmt::format("\"{}\" is not one of sasl:USER, digest:USER:HASH, x509:SUBJECT, ip:ADDRESS, world:anyone",
                           scheme == "digest" ? "digest:..." : line);
     } else if (scheme == "digest" && id.size() - id.find(':') - 1 != kDigestChars) {
-      fault = fmt::format("what stands behind digest:{}: is no hash, the SHA-1 of USER:PASSWORD in Base64",
-                          id.substr(0, id.find(':')));  // it may be the password
+      fault =
+          fmt::format("the value after digest:{}: is not a valid hash; expected the SHA-1 of USER:PASSWORD in Base64",
+                      id.substr(0, id.find(':')));  // it may be the password
     }
     if (fault.empty()) {
       ++out.principals;

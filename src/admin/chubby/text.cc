@@ -65,7 +65,7 @@ std::string places_json(const std::vector<LockPlace>& places, const Clients& cli
 std::string place_text(const LockPlace& place, const Clients& clients) {
   return fmt::format("{} {}{}", client_text(place.session, clients),
                      place.mode == LockMode::shared ? "shared" : "exclusive",
-                     place.lost ? ", lost: its lock-delay passes" : "");
+                     place.lost ? ", lost: waiting for its lock-delay to expire" : "");
 }
 
 }  // namespace
@@ -129,7 +129,7 @@ std::string directory_json(const chubby::Directory& directory) {
 }
 
 std::string acl_text(const std::optional<chubby::AclNames>& acl) {
-  if (!acl) return "acl                 not given by names (see getAcl of conclave shell)\n";
+  if (!acl) return "acl                 a ZooKeeper ACL (see conclave shell getAcl)\n";
   return fmt::format("read                {}\nwrite               {}\nchange acl          {}\n", acl->read, acl->write,
                      acl->change_acl);
 }

@@ -33,7 +33,7 @@ class Child::PipeWatcher final : public os::Watcher {
 
 Result<std::unique_ptr<Child>> Child::start(os::Loop& loop, std::vector<std::string> arguments, Callbacks callbacks) {
   int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(system_error("cannot make a pipe"));
+  if (pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(system_error("cannot create a pipe"));
   os::Fd read_end(ends[0]);
   os::Fd write_end(ends[1]);
   fcntl(read_end.get(), F_SETFL, O_NONBLOCK);

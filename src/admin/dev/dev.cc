@@ -87,7 +87,7 @@ class Dev {
     laboratory_.reset();
     if (!temporary_) return exit_code_;
     if (exit_code_ != 0) {
-      fmt::print("the data and the logs stay in {}\n", plan_.directory);
+      fmt::print("the data and the logs are kept in {}\n", plan_.directory);
     } else {
       std::error_code ignored;  // a temporary directory that cannot be removed is not worth a word
       fs::remove_all(plan_.directory, ignored);
@@ -167,11 +167,12 @@ class Dev {
                  plan_.http_address(id).port, replica(id).child->pid());
     }
     fmt::print(
-        "Connect:  {0} shell {1}\n          or any ZooKeeper client with the same address\n"
+        "Connect:  {0} shell {1}\n"
+        "          or any ZooKeeper client with the same address\n"
         "Lock:     {0} lock --servers {2} /job -- echo alone\n"
-        "Look:     {0} status {1}\n"
+        "Status:   {0} status {1}\n"
         "Console:  http://{3}/ in a browser\n"
-        "Figures:  curl http://{3}/metrics\n",
+        "Metrics:  curl http://{3}/metrics\n",
         program_, plan_.connect_string(), plan_.chubby_servers(), env::to_string(plan_.http_address(1)));
     if (plan_.etcd) fmt::print("etcd API: etcdctl --endpoints {} put greeting hello\n", plan_.etcd_endpoints());
     fmt::print("Stop:     Ctrl-C\n");
@@ -195,11 +196,11 @@ class Dev {
     if (!stopping_) {
       fmt::print("replica {} has died: {}; its log is {}\n", id, how, plan_.log_path(id));
       if (alive_ == 0) {
-        fmt::print("no replica is left\n");
+        fmt::print("no replica is left running\n");
         exit_code_ = 1;
       } else {
-        fmt::print("  {} of {} go on; start it again with: {} server --config {}\n", alive_, plan_.replicas, program_,
-                   plan_.config_path(id));
+        fmt::print("  {} of {} replicas are still running; start this one again with: {} server --config {}\n", alive_,
+                   plan_.replicas, program_, plan_.config_path(id));
       }
       fflush(stdout);
     }
@@ -274,24 +275,24 @@ Result<> choose_ports(std::optional<uint16_t> base_port, DevPlan* plan) {
     plan->base_port = *base_port;
     const auto port = taken_port(*plan);
     if (!port) return {};
-    return fail(ErrorKind::io, fmt::format("port {} is taken; choose others with --base-port", *port));
+    return fail(ErrorKind::io, fmt::format("port {} is already in use; choose other ports with --base-port", *port));
   }
   for (const uint16_t port : kUsualPorts) {
     plan->base_port = port;
     if (!taken_port(*plan)) return {};
   }
-  return fail(ErrorKind::io, "the usual ports are taken; choose others with --base-port");
+  return fail(ErrorKind::io, "the default ports are already in use; choose other ports with --base-port");
 }
 
 Result<std::string> make_directory(const std::string& wanted) {
   std::error_code error;
   if (wanted.empty()) {
     std::string pattern = (fs::temp_directory_path(error) / "conclave-dev-XXXXXX").string();
-    if (mkdtemp(pattern.data()) == nullptr) return fail(ErrorKind::io, "cannot make a temporary directory");
+    if (mkdtemp(pattern.data()) == nullptr) return fail(ErrorKind::io, "cannot create a temporary directory");
     return pattern;
   }
   fs::create_directories(wanted, error);
-  if (error) return fail(ErrorKind::io, fmt::format("cannot make {}: {}", wanted, error.message()));
+  if (error) return fail(ErrorKind::io, fmt::format("cannot create {}: {}", wanted, error.message()));
   return fs::absolute(wanted).lexically_normal().string();
 }
 

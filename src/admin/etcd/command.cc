@@ -41,9 +41,10 @@ Result<std::string> password_of(const StoreArguments& arguments) {
     return read_password_file(arguments.password_file);
   }
   if (arguments.user.contains(':') || ::isatty(STDIN_FILENO) == 0) {
-    return fail(ErrorKind::invalid_argument,
-                fmt::format("{0}user takes a name alone; its password comes from the terminal or from {0}password-file",
-                            arguments.prefix));
+    return fail(
+        ErrorKind::invalid_argument,
+        fmt::format("{0}user takes only a user name; the password is read from the terminal or from {0}password-file",
+                    arguments.prefix));
   }
   return ask_password(fmt::format("{} at {}", arguments.user, arguments.urls), false);
 }
@@ -83,39 +84,38 @@ void add_store_options(CommandLine* command, StoreArguments* store, const std::s
   command->add_option(store->option, store->urls, fmt::format("client URLs of {} (port 2379 if omitted)", what))
       ->required()
       ->value_name("URL,...");
-  Option* user =
-      command->add_option(store->prefix + "user", store->user, "user there; the command asks for the password")
-          ->value_name("NAME");
-  add_file("password-file", store->password_file, "file with that password")->needs(user);
+  Option* user = command->add_option(store->prefix + "user", store->user, "user to log in as; prompts for the password")
+                     ->value_name("NAME");
+  add_file("password-file", store->password_file, "file containing the user's password")->needs(user);
   Option* authorities =
-      add_file("tls-ca", store->tls.authorities, "use TLS, and trust these authorities instead of the system's");
-  Option* certificate = add_file("tls-cert", store->tls.certificate, "our certificate there")->needs(authorities);
-  add_file("tls-key", store->tls.key, "its private key, if it is in another file")->needs(certificate);
+      add_file("tls-ca", store->tls.authorities, "use TLS with these CA certificates instead of the system's");
+  Option* certificate =
+      add_file("tls-cert", store->tls.certificate, "client certificate to present")->needs(authorities);
+  add_file("tls-key", store->tls.key, "the certificate's private key, if in a separate file")->needs(certificate);
 }
 
 }  // namespace
 
 void declare_etcd(CommandLine* etcd) {
   etcd->footer =
-      "docs/develop/etcd.md is the manual. Exit codes: 0 done; 1 failed; 2 bad arguments; 3 an import got no answer; 4 "
-      "its "
-      "source has changed.";
+      "See docs/develop/etcd.md. Exit codes: 0 done; 1 failed; 2 bad arguments; 3 an import got no answer; 4 the "
+      "source changed during an import.";
   CommandLine* command = etcd->add_subcommand("import", "copy the keys, leases, users and roles of a running etcd");
   command->footer =
       "Stop the clients of the source first. Keys keep their revisions and versions, leases their IDs and TTLs; "
-      "passwords and history are not copied. The source is only read. docs/migrate/from-etcd.md is the manual.\n"
-      "Exit codes: 0 done; 1 failed; 2 bad arguments, or the cell has keys; 3 the source or the cell does not answer; "
-      "4 the source has changed meanwhile; 130 interrupted.";
+      "passwords and history are not copied. The source is only read. See docs/migrate/from-etcd.md.\n"
+      "Exit codes: 0 done; 1 failed; 2 bad arguments, or the cell already has keys; 3 the source or the cell does not "
+      "answer; 4 the source changed during the import; 130 interrupted.";
   auto* arguments = command->make<ImportArguments>();
   etcd_import::Options& options = arguments->options;
   add_store_options(command, &arguments->source, "the source");
   add_store_options(command, &arguments->cell, "the cell's etcd v3 API");
-  command->add_option("--prefix", options.prefix, "only the keys that begin with this, and their leases")
+  command->add_option("--prefix", options.prefix, "import only keys with this prefix, and their leases")
       ->value_name("TEXT");
-  command->add_flag("--no-users", options.without_users, "leave out users and roles");
+  command->add_flag("--no-users", options.without_users, "do not import users and roles");
   command->add_flag("--replace", options.replace, "delete the cell's keys first");
-  command->add_flag("--dry-run", options.dry_run, "read the whole source and look at the cell, but change nothing");
-  command->add_option("--timeout", options.patience, "time for which a call is tried (default 30s)")
+  command->add_flag("--dry-run", options.dry_run, "check the source and the cell, but change nothing");
+  command->add_option("--timeout", options.patience, "how long to retry each request (default 30s)")
       ->unit(settings::kSeconds)
       ->range(1, 86'400);
   add_json_option(command);

@@ -122,7 +122,8 @@ Outcome<> Import::look_at_source() {
   if (options_.without_users) return {};
   auto users = read_users(source_);
   if (!users && users.error().status.code == api::StatusCode::permission_denied) {
-    return end_with(Exit::refused, users.error().message + ": users and roles need the role root, or give --no-users");
+    return end_with(Exit::refused, users.error().message +
+                                       ": reading users and roles needs the role root; give --no-users to skip them");
   }
   if (!users) return std::unexpected(users.error());
   users_ = *std::move(users);
@@ -140,17 +141,19 @@ Outcome<> Import::look_at_cell() {
   of_cell_ = *all;
   if (of_cell_.keys == 0) return {};
   if (!options_.replace) {
-    return end_with(Exit::refused,
-                    fmt::format("the cell has {} keys, and an import needs none: --replace deletes them", all->keys));
+    return end_with(
+        Exit::refused,
+        fmt::format("the cell has {} keys, and an import needs an empty keyspace: --replace deletes them", all->keys));
   }
   if (of_source_.keys == 0) {
-    return end_with(Exit::refused, fmt::format("the source has no keys to replace the cell's {}", all->keys));
+    return end_with(Exit::refused,
+                    fmt::format("the source has no keys; refusing to delete the cell's {} keys", all->keys));
   }
   const auto inside = count_keys(cell_, range_of(options_.prefix));
   if (!inside) return std::unexpected(inside.error());
   if (options_.prefix.empty() || inside->keys == all->keys) return {};
-  return end_with(Exit::refused, fmt::format("the cell has {} keys outside --prefix, and an import needs a keyspace "
-                                             "without any: --replace does not delete those",
+  return end_with(Exit::refused, fmt::format("the cell has {} keys outside --prefix, and an import needs an empty "
+                                             "keyspace: --replace does not delete keys outside --prefix",
                                              all->keys - inside->keys));
 }
 
@@ -200,7 +203,7 @@ Outcome<> Import::copy_keys() {
                                 of_source_.revision));
   }
   if (!copied || read == of_source_.keys) return copied;
-  return end_with(Exit::failed, fmt::format("the source counts {} keys, but has sent {}", of_source_.keys, read));
+  return end_with(Exit::failed, fmt::format("the source reported {} keys, but sent {}", of_source_.keys, read));
 }
 
 Outcome<> Import::copy_page(std::vector<keys::KeyValue>& kvs) {
@@ -218,7 +221,7 @@ Outcome<> Import::copy_page(std::vector<keys::KeyValue>& kvs) {
     if (kv.lease != 0 && !leases_.is_copied(kv.lease)) continue;
     const size_t bytes = kv.key.size() + kv.value.size();
     if (bytes > api::kWriteBytesMax) {
-      return end_with(Exit::failed, fmt::format("key {} has {} bytes with its value, and a cell takes at most {}",
+      return end_with(Exit::failed, fmt::format("key {} has {} bytes with its value, and a cell accepts at most {}",
                                                 shown(kv.key), bytes, api::kWriteBytesMax));
     }
     if (!batch.empty() && batch_bytes + bytes > kBatchBytes) {
@@ -240,7 +243,8 @@ Outcome<> Import::write(std::vector<keys::KeyValue> kvs) {
   if (written) return {};
   Failure& failure = written.error();
   if (failure.status == api::status_of(keys::Code::import_not_first)) {
-    failure.message = "the cell's keys have changed during the import: a client writes to it, or a lease has ended";
+    failure.message =
+        "the cell's keys have changed during the import: a client is writing to the cell, or a lease has expired";
   } else if (failure.status == api::status_of(keys::Code::no_space)) {
     failure.message += ": raise memory.bytes or memory.tree_bytes_max of the replicas";
   }
@@ -269,7 +273,7 @@ Outcome<> Import::check_copy() {
   size_t checked = 0;
   const auto compare = [&](const keys::RangeResponse& page) -> Outcome<> {
     if (page.header.revision != revision_ + 1)
-      return end_with(Exit::failed, "a client has written to the cell meanwhile");
+      return end_with(Exit::failed, "a client has written to the cell during the import");
     for (const keys::KeyValue& kv : page.kvs) {
       if (checked == digests_.size() || digests_[checked] != digest_of(kv)) {
         return end_with(Exit::failed, fmt::format("the cell differs from the source at key {}", shown(kv.key)));
@@ -281,7 +285,8 @@ Outcome<> Import::check_copy() {
   };
   if (auto compared = for_each_page(cell_, range_of({}), compare); !compared) return compared;
   if (checked == digests_.size()) return {};
-  return end_with(Exit::failed, fmt::format("the cell has {} of {} keys", checked, digests_.size()));
+  return end_with(Exit::failed,
+                  fmt::format("verification failed: the cell has {} of {} keys", checked, digests_.size()));
 }
 
 // Leases end in a source whose clients are stopped, and take their keys along. The cell follows that; any other change
@@ -293,7 +298,7 @@ Outcome<> Import::check_source() {
   if (!ended->has_value()) {
     return end_with(Exit::source_changed,
                     fmt::format("the source has changed during the import, from revision {} to {}: stop its clients "
-                                "first. The cell has a whole copy of revision {}",
+                                "first. The cell has a complete copy of revision {}",
                                 of_source_.revision, revision, of_source_.revision));
   }
   int64_t keys = 0;
@@ -301,7 +306,8 @@ Outcome<> Import::check_source() {
     keys += keys_by_lease_.at(lease);
     if (auto revoked = leases_.revoke(lease); !revoked) return revoked;
   }
-  if (keys > 0) say("{} keys have ended with their leases in the source meanwhile, and so in the cell", keys);
+  if (keys > 0)
+    say("{} keys were deleted from the cell because their leases ended in the source during the import", keys);
   return {};
 }
 
@@ -351,17 +357,18 @@ void Import::report() const {
     if (of_cell_.keys > 0) say("would delete the cell's {} keys", of_cell_.keys);
     return say("would import {}; nothing was changed", all);
   }
-  say("imported {}, and checked them; watches go on from revision {}", all, revision_ + 1);
+  say("imported {}, and verified them; watches can resume from revision {}", all, revision_ + 1);
   if (revision_ != of_source_.revision) {
-    say("the cell had been at the source's revision or later: watches from the source are told `compacted`, and their "
-        "clients have to list again");
+    say("the cell had already reached the source's revision, so resumed watches get the error `compacted`, and their "
+        "clients have to list the keys again");
   }
   if (!leases.empty()) {
     const auto shortest = std::ranges::min_element(leases, {}, [](const auto& lease) { return lease.second; });
-    say("leases have their whole TTL from now; the first ends in {} s unless its client renews it", shortest->second);
+    say("all leases restart with their full TTL; the first expires in {} s unless its client renews it",
+        shortest->second);
   }
   if (!users_.users.empty()) {
-    say("passwords cannot be copied: set them with `etcdctl user passwd`, that of root first. The import does not "
+    say("passwords cannot be copied: set them with `etcdctl user passwd`, starting with root. The import does not "
         "enable authentication: until `etcdctl auth enable`, any client may read and write all keys");
   }
 }

@@ -127,13 +127,13 @@ Outcome<> Leases::renew_and_check() {
   due_.clear();
   for (const auto& [id, ttl] : leases) due_.emplace(began, id);
   const auto all_renewed = [&] { return due_.empty() || due_.begin()->first > began; };
-  if (auto renewed = cell_->wait_until(all_renewed, "leases are not renewed"); !renewed) return renewed;
+  if (auto renewed = cell_->wait_until(all_renewed, "the leases could not be renewed"); !renewed) return renewed;
 
   const auto living = list_leases(*cell_);
   if (!living) return std::unexpected(living.error());
   for (const auto& [id, ttl] : leases) {
     if (living->contains(id)) continue;
-    return end_with(Exit::failed, fmt::format("lease {:x}, of {} s, has ended in the cell during the import", id, ttl));
+    return end_with(Exit::failed, fmt::format("lease {:x} (TTL {} s) expired in the cell during the import", id, ttl));
   }
   return {};
 }

@@ -99,7 +99,7 @@ Outcome<> Store::identify() {
     answering.push_back(options_.servers[turn_]);
   }
   if (answering.empty()) return end_with(Exit::no_answer, fmt::format("{}", fmt::join(silent, "\n")));
-  for (const std::string& why : silent) print_text(stderr, fmt::format("left out: {}\n", why));
+  for (const std::string& why : silent) print_text(stderr, fmt::format("skipping a server: {}\n", why));
   options_.servers = std::move(answering);
   turn_ = 0;
   return {};
@@ -110,7 +110,7 @@ Outcome<> Store::identify_one() {
   if (!version) return std::unexpected(version.error());
   version_ = text_in(nlohmann::json::parse(version->body, nullptr, false), "etcdserver");
   if (version_.empty() && version->body.contains("HTTPS")) {
-    return end_with(Exit::refused, name() + " speaks TLS: write https://");
+    return end_with(Exit::refused, name() + " requires TLS: use https://");
   }
   if (version_.empty()) {
     return end_with(Exit::refused, fmt::format("{} is a web server without the etcd v3 API: /version has status {}",
@@ -139,8 +139,9 @@ Outcome<http::Response> Store::get(std::string path) {
   std::string message = fmt::format("{}: {}", name(), response.error().message);
   if (response.error().kind == ErrorKind::invalid_argument) {  // it has taken the connection, and is no web server
     message += options_.tls != nullptr
-                   ? fmt::format(". It may want a client certificate ({}tls-cert)", options_.option_prefix)
-                   : ". Does it want TLS (https://), or is it a port for ZooKeeper's clients or for peers?";
+                   ? fmt::format(". The server may require a client certificate ({}tls-cert)", options_.option_prefix)
+                   : ". Check whether the server requires TLS (https://), or whether this is a ZooKeeper client port "
+                     "or a peer port";
   }
   return end_with(Exit::no_answer, std::move(message));
 }
@@ -168,7 +169,7 @@ Outcome<> Store::log_in() {
   if (!login && login.error().status == api::status_of(api::Trouble::authentication_off)) return {};
   if (!login) return std::unexpected(login.error());
   if (login->token.find_first_of("\r\n") != std::string::npos) {
-    return end_with(Exit::failed, name() + ": its token has a line break");
+    return end_with(Exit::failed, name() + ": the server's authentication token contains a line break");
   }
   token_ = login->token;
   return {};
@@ -257,7 +258,7 @@ Outcome<Bytes> Store::body_of(Result<http::Response> response) const {
   if (status) return std::unexpected(failure_of(*status));
   if (response->body.contains("CommonName")) {
     return end_with(Exit::refused, name() +
-                                       ": with authentication enabled, the JSON API of etcd takes only client "
+                                       ": with authentication enabled, the JSON API of etcd accepts only client "
                                        "certificates without a common name");
   }
   return end_with(Exit::failed, fmt::format("{}: status {}: {}", name(), response->status, first_line(response->body)));
@@ -271,7 +272,8 @@ Failure Store::failure_of(const api::Status& status) const {
     failure.exit = Exit::no_answer;
   }
   if (status == api::status_of(keys::Code::not_open) && is_cell_) {
-    failure.message += " (the keyspace opens when all members of the cell run a release that has it)";
+    failure.message +=
+        " (the etcd v3 API becomes available once all members of the cell run a release that supports it)";
   } else if (options_.user.empty() && (status == api::status_of(keys::Code::no_user_given) ||
                                        status.code == api::StatusCode::permission_denied)) {
     failure.exit = Exit::refused;
@@ -279,7 +281,7 @@ Failure Store::failure_of(const api::Status& status) const {
   } else if (status == api::status_of(api::Trouble::authentication_failed)) {
     failure.exit = Exit::refused;
   } else if (status == api::status_of(keys::Code::permission_denied)) {
-    failure.message += fmt::format(" for the user of {}user", options_.option_prefix);
+    failure.message += fmt::format(" for the user given with {}user", options_.option_prefix);
   }
   return failure;
 }

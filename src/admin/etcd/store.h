@@ -88,7 +88,7 @@ class Store {
   Outcome<Response> read(const Outcome<Bytes>& body) const {
     if (!body) return std::unexpected(body.error());
     auto response = api::read_json<Response>(*body);
-    if (!response) return end_with(Exit::failed, name() + ": an answer is unreadable: " + response.error().message);
+    if (!response) return end_with(Exit::failed, name() + ": cannot parse the response: " + response.error().message);
     return *std::move(response);
   }
 

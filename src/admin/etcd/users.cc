@@ -43,7 +43,7 @@ void compare(const Named& wanted, const Named& found, std::string_view kind, std
   for (const auto& [name, own] : wanted) {
     const auto other = found.find(name);
     if (other != found.end() && std::ranges::is_permutation(own, other->second)) continue;
-    differences->push_back(fmt::format("{} {} has other {} in the cell than in the source", kind, name, parts));
+    differences->push_back(fmt::format("{} {} has different {} in the cell than in the source", kind, name, parts));
   }
 }
 

@@ -9,12 +9,12 @@ namespace conclave::cli {
 
 void declare_flow(CommandLine* flow) {
   flow->footer =
-      "Exit codes: 0 done; 1 refused, or there is no such flow; 2 bad arguments, or it cannot be read; 3 the "
-      "cell did not answer.";
+      "Exit codes: 0 done; 1 refused, or there is no such flow; 2 bad arguments, or the flow's data cannot be read; 3 "
+      "the cell did not answer.";
 
-  CommandLine* line = flow->add_subcommand("line", "show where its processes would go back to, and why not less far");
+  CommandLine* line = flow->add_subcommand("line", "show the checkpoints that a flow would roll back to, and why");
   auto* name = line->make<std::string>();
-  line->add_option("name", *name, "of the flow")->required()->value_name("NAME");
+  line->add_option("name", *name, "name of the flow")->required()->value_name("NAME");
   auto* cell = add_cell_arguments(line);
   line->example = "orders";
   line->run = [=] { return run_with(*cell, [&](CellRun& run) { run_flow_line(run, *name); }); };
@@ -24,11 +24,11 @@ void declare_flow(CommandLine* flow) {
     ReplayRange range;
     bool json = false;
   };
-  CommandLine* replay = flow->add_subcommand("replay", "show what a process was told, and how to run it again");
+  CommandLine* replay = flow->add_subcommand("replay", "show the inputs of a process, and how to replay them");
   auto* arguments = replay->make<Arguments>();
-  replay->add_option("directory", arguments->directory, "of the process")->required()->value_name("DIR");
+  replay->add_option("directory", arguments->directory, "data directory of the process")->required()->value_name("DIR");
   replay->add_option("--until", arguments->range.until, "input to stop at (default: the last)")->value_name("N");
-  replay->add_option("--last", arguments->range.shown, "inputs to show (default 10)")->value_name("N");
+  replay->add_option("--last", arguments->range.shown, "number of inputs to show (default 10)")->value_name("N");
   add_json_option(replay, &arguments->json);
   replay->example = "/var/lib/orders/worker-1 --last 20";
   replay->run = [=] { return show_history(arguments->directory, arguments->range, arguments->json); };

@@ -33,11 +33,13 @@ std::vector<Obstacle> obstacles_of(flow::Record record) {
 
 std::string obstacle_text(const Obstacle& one) {
   if (one.process == one.receiver) {
-    return fmt::format("{} not to {}: that knows message {} of {}, which {} would not have sent", one.process,
-                       id_text(one.checkpoint), one.number, one.sender, one.sender);
+    return fmt::format(
+        "{} cannot use checkpoint {}: it includes message {} from {}, which {} would not have sent after the rollback",
+        one.process, id_text(one.checkpoint), one.number, one.sender, one.sender);
   }
-  return fmt::format("{} not to {}: that does not keep message {} any more, which {} would not have received",
-                     one.process, id_text(one.checkpoint), one.number, one.receiver);
+  return fmt::format(
+      "{} cannot use checkpoint {}: it no longer holds message {}, which {} would need again after the rollback",
+      one.process, id_text(one.checkpoint), one.number, one.receiver);
 }
 
 std::string entry_json(const Entry& entry) {
@@ -100,14 +102,15 @@ std::string shell_word(std::string_view word) {
 }
 
 std::string line_text(std::string_view path, const flow::Record& record) {
-  std::string out = fmt::format("{} is kept by `{}`", path, to_string(record.keep));
+  std::string out = fmt::format("{} uses the recovery mode `{}`", path, to_string(record.keep));
   if (record.keep == flow::Keep::log) {
-    out += ": who crashes goes on where it was, and nobody else goes back\n\n";
+    out += ": a crashed process resumes where it stopped, and no other process rolls back\n\n";
     std::vector<std::vector<std::string>> rows = {{"PROCESS", "ADDRESS"}};
     for (const Entry& one : record.processes) rows.push_back({one.name, one.address});
     return out + columns_text(rows);
   }
-  out += fmt::format(": if one crashes all go back to the line. So far {} times\n\n", record.era);
+  out +=
+      fmt::format(": if one process crashes, all roll back to the recovery line. Rollbacks so far: {}\n\n", record.era);
   std::vector<std::vector<std::string>> rows = {{"PROCESS", "ADDRESS", "LINE", "OF", "NEWER", "INPUTS BETWEEN"}};
   for (const Entry& one : record.processes) {
     const Summary& line = one.checkpoints.front();
@@ -117,7 +120,7 @@ std::string line_text(std::string_view path, const flow::Record& record) {
   }
   out += columns_text(rows);
   const std::vector<Obstacle> obstacles = obstacles_of(record);
-  if (!obstacles.empty()) out += "\nWhy not to newer ones:\n";
+  if (!obstacles.empty()) out += "\nWhy newer checkpoints cannot be used:\n";
   for (const Obstacle& one : obstacles) out += "  " + obstacle_text(one) + '\n';
   return out;
 }

@@ -32,7 +32,9 @@ flow::Record record() {
 TEST(FlowText, TheLineSaysWhichMessageForcesIt) {
   const std::string text = line_text("/flows/words", record());
   EXPECT_THAT(text, HasSubstr("count    10.0.0.7:7400  1.1   1970-01-01T00:00:00.000Z  1      7"));
-  EXPECT_THAT(text, HasSubstr("count not to 1.2: that knows message 6 of split, which split would not have sent"));
+  EXPECT_THAT(
+      text,
+      HasSubstr("count cannot use checkpoint 1.2: it includes message 6 from split, which split would not have sent"));
   EXPECT_THAT(line_json("/flows/words", record()),
               HasSubstr(R"("ruled_out":[{"process":"count","checkpoint":"1.2","sender":"split","receiver":"count",)"
                         R"("message":6}])"));
@@ -42,7 +44,7 @@ TEST(FlowText, ByLogNobodyElseGoesBack) {
   flow::Record log = record();
   log.keep = flow::Keep::log;
   for (flow::Entry& one : log.processes) one.checkpoints.clear();
-  EXPECT_THAT(line_text("/flows/words", log), HasSubstr("nobody else goes back"));
+  EXPECT_THAT(line_text("/flows/words", log), HasSubstr("no other process rolls back"));
 }
 
 const flow::Command kCommand = {.directory = "/srv", .arguments = {"./count", "it's", "10.0.0.1:2190"}};

@@ -8,8 +8,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kGroupCodes[] =
-    "NAME is that of the group, or of its file, /groups/NAME. Exit codes: 0 done; 1 refused, or not found; 2 bad "
-    "arguments; 3 the cell did not answer.";
+    "NAME is the group's name or its path, /groups/NAME. Exit codes: 0 done; 1 refused, or not found; 2 bad arguments; "
+    "3 the cell did not answer.";
 
 }  // namespace
 
@@ -23,19 +23,19 @@ void declare_group(CommandLine* group) {
   CommandLine* list = add("list", "list the groups, and how many members each has");
   list->run = [=, cell = add_cell_arguments(list)] { return run_with(*cell, run_group_list); };
 
-  CommandLine* show = add("show", "the members of a group, with their addresses");
+  CommandLine* show = add("show", "show the members of a group, with their addresses");
   auto* shown = show->make<std::string>();
-  show->add_option("name", *shown, "of the group")->required()->value_name("NAME");
+  show->add_option("name", *shown, "name of the group")->required()->value_name("NAME");
   show->example = "prices";
   show->run = [=, cell = add_cell_arguments(show)] {
     return run_with(*cell, [&](CellRun& run) { run_group_show(run, *shown); });
   };
 
-  CommandLine* forget = add("forget", "let a group begin anew, without the state of members that are gone for good");
+  CommandLine* forget = add("forget", "reset a group whose members are permanently lost, discarding their state");
   auto* options = forget->make<ForgetGroupOptions>();
-  forget->add_option("name", options->name, "of the group")->required()->value_name("NAME");
+  forget->add_option("name", options->name, "name of the group")->required()->value_name("NAME");
   forget->add_flag("--yes", options->yes, "do not ask for confirmation");
-  forget->add_flag("--force,-f", options->force, "even if a member still answers at its address, or has a session");
+  forget->add_flag("--force,-f", options->force, "reset even if a member still answers or has a session");
   forget->example = "prices";
   forget->run = [=, cell = add_cell_arguments(forget)] {
     CellOptions found;

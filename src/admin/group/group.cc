@@ -48,7 +48,7 @@ void read_file(chubby::LockService& service, const std::string& path, Read done)
 // Says why it cannot be read. What is no group says so itself.
 void complain(Run& run, const std::string& name, const CallError& error) {
   const bool is_none = error.code == CallCode::bad_argument;
-  run.complain(is_none ? fmt::format("{}: no group: {}", name, error.message)
+  run.complain(is_none ? fmt::format("{}: not a process group: {}", name, error.message)
                        : Run::text_of(name, error) + run.hint(error));
 }
 
@@ -118,10 +118,10 @@ class Unlocking {
 // Whether the user wants it after all that was said.
 bool confirm() {
   if (isatty(STDIN_FILENO) == 0) {
-    refuse("if that is meant, say --yes. Nothing was changed");
+    refuse("give --yes to confirm. Nothing was changed");
     return false;
   }
-  fmt::print(stderr, "Forget them? [y/N] ");
+  fmt::print(stderr, "Forget these members and reset the group? [y/N] ");
   std::string answer;
   std::getline(std::cin, answer);
   if (answer == "y" || answer == "yes") return true;
@@ -150,14 +150,14 @@ void run_group_list(Run& run) {
 void read_group(Run& run, const std::string& name, std::function<void(ListedGroup)> go) {
   const std::string path = group::path_of(name);
   if (!group::is_record(path)) {
-    run.complain(fmt::format("\"{}\" is no group: those are files of {}", name, group::kDirectory));
+    run.complain(fmt::format("\"{}\" is not a process group: groups are files in {}", name, group::kDirectory));
     return run.finish(kCellMisused);
   }
   read_file(run.service(), path, [&run, name, go = std::move(go)](Outcome<ListedGroup> one) {
     if (one) return go(*std::move(one));
     if (one.error().code == CallCode::session_expired) return run.fail(name, one.error());
     if (one.error().code == CallCode::no_node) {
-      run.complain(name + ": there is no such group; `conclave group list` names them");
+      run.complain(name + ": there is no such group; `conclave group list` lists the groups");
     } else {
       complain(run, name, one.error());
     }
@@ -184,7 +184,9 @@ void run_group_forget(Run& run, const ListedGroup& read, const Bytes& key) {
             opened->handle, text, generation, [&run, name](const Outcome<chubby::Stat>& written) {
               if (written) return run.finish(kCellDone);
               if (written.error().code != CallCode::generation_mismatch) return run.fail(name, written.error());
-              run.complain(name + ": a new view began meanwhile, so a member lives. Nothing was changed");
+              run.complain(
+                  name +
+                  ": the group has just installed a new view, so a member is still running. Nothing was changed");
               run.finish(kCellRefused);
             });
       });
@@ -212,14 +214,14 @@ int forget_group(const CellOptions& cell, const ForgetGroupOptions& options) {
 
   const auto say = [&](std::string_view what) { print_error("{}: {}: {}", invocation().name, read->name, what); };
   if (members.empty()) {
-    say("all members have left, so the next process begins the group anew anyway\n");
+    say("all members have left, so no reset is needed: the next process to join starts a new group\n");
     return kCellDone;
   }
   const bool lives =
       std::ranges::any_of(members, [](const FoundMember& one) { return one.presence == Presence::lives; });
   say(fmt::format("members of view {}:\n{}", read->view.number, presence_text(members)));
   if (!options.force && lives) {
-    say("the group lives. End that process first, or use --force. Nothing was changed\n");
+    say("a member of the group still answers. Stop that process first, or use --force. Nothing was changed\n");
     return kCellRefused;
   }
   const auto has_ended_here = [](const FoundMember& one) { return one.is_local && one.presence == Presence::ended; };
@@ -232,13 +234,14 @@ int forget_group(const CellOptions& cell, const ForgetGroupOptions& options) {
     });
     if (probed != kCellDone) return probed;
     if (is_held) {
-      say("a member is still running: its session holds the lock of the group (see `conclave locks`). End that process "
-          "first, or use --force. Nothing was changed\n");
+      say("a member is still running: its session holds the lock of the group (see `conclave locks`). Stop that "
+          "process first, or use --force. Nothing was changed\n");
       return kCellRefused;
     }
   }
-  say("the next process begins the group anew, with an empty state: what only these members know is lost. One that "
-      "lives after all goes on beside the new group, until it hears of it and gives up its own state\n");
+  say("the next process to join starts a new group with an empty state, and any state that only these members hold is "
+      "lost. A member that is in fact still running continues separately until it learns of the new group, and then "
+      "discards its state\n");
   if (!options.yes && !confirm()) return kCellRefused;
   return run_on_cell(cell, [&](CellRun& run) {
     run_group_forget(run, *read, key);

@@ -89,7 +89,7 @@ TEST_F(GroupCommands, ListsGoodOnesBesideABadOne) {
   put("/groups/notes", "buy milk\n");
   EXPECT_EQ(list(), kCellRefused);
   EXPECT_THAT(out, HasSubstr("\nwords   1 "));
-  EXPECT_THAT(errors, testing::StartsWith("/groups/notes: no group: line 1 "));
+  EXPECT_THAT(errors, testing::StartsWith("/groups/notes: not a process group: line 1 "));
 }
 
 TEST_F(GroupCommands, AGroupHasTheNameThatProgramsGive) {
@@ -118,7 +118,7 @@ TEST_F(GroupCommands, WhoseViewChangesMeanwhileIsNotForgotten) {
   const auto before = read("prices");
   put("/groups/prices", to_text(view(8)));
   EXPECT_EQ(forget(*before), kCellRefused);
-  EXPECT_THAT(errors, HasSubstr("a member lives"));
+  EXPECT_THAT(errors, HasSubstr("new view, so a member is still running"));
   EXPECT_EQ(cell.contents("/groups/prices"), to_text(view(8)));
 }
 

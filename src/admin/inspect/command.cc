@@ -7,7 +7,7 @@
 namespace conclave::cli {
 namespace {
 
-constexpr char kExitCodes[] = "Exit codes: 0 clean; 1 damage was found; 2 it cannot be read.";
+constexpr char kExitCodes[] = "Exit codes: 0 no damage; 1 damage was found; 2 the input cannot be read.";
 
 }  // namespace
 
@@ -16,7 +16,7 @@ void declare_journal(CommandLine* journal) {
   auto* inspection = journal->make<JournalInspection>();
   for (const bool dump : {true, false}) {
     CommandLine* command = dump ? journal->add_subcommand("dump", "print every record")
-                                : journal->add_subcommand("verify", "check every byte, print damage and a summary");
+                                : journal->add_subcommand("verify", "check the whole journal, and report any damage");
     command->add_option("path", inspection->path, "data directory, journal directory or one of its files")
         ->required()
         ->value_name("FILE");
@@ -34,8 +34,8 @@ void declare_snapshot(CommandLine* snapshot) {
   snapshot->footer = kExitCodes;
   auto* inspection = snapshot->make<SnapshotInspection>();
   for (const bool inspect : {true, false}) {
-    CommandLine* command = inspect ? snapshot->add_subcommand("inspect", "print what it is and its chunks")
-                                   : snapshot->add_subcommand("verify", "check every byte");
+    CommandLine* command = inspect ? snapshot->add_subcommand("inspect", "print a snapshot's metadata and chunks")
+                                   : snapshot->add_subcommand("verify", "check the whole snapshot for damage");
     command->add_option("file", inspection->path, "snapshot file")->required()->value_name("FILE");
     add_json_option(command, &inspection->json);
     command->example = "cell.backup";

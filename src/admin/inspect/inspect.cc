@@ -62,13 +62,15 @@ void print_summary(const storage::JournalSummary& summary, EngineNumber engine, 
   if (!summary.damaged.empty()) {
     std::string positions;
     for (const Index index : summary.damaged) positions += " " + std::to_string(index.value);
-    fmt::print(out, "positions to be learnt again from peers:{}\n", positions);
+    fmt::print(out, "log positions to be repaired from peers:{}\n", positions);
   }
   if (summary.clean()) {
-    fmt::print(out, "clean{}\n", summary.torn_tail ? ", but for a torn tail that a restart drops" : "");
+    fmt::print(
+        out, "clean{}\n",
+        summary.torn_tail ? ", except for a torn tail (an incomplete last write), which a restart discards" : "");
   } else {
     fmt::print(out, "{} problems{}\n", summary.problems,
-               summary.fatal > 0 ? fmt::format(", {} of which stop a restart", summary.fatal) : "");
+               summary.fatal > 0 ? fmt::format(", {} of which prevent the replica from starting", summary.fatal) : "");
   }
 }
 
@@ -277,7 +279,8 @@ int inspect_journal_command(const JournalInspection& inspection, FILE* out, FILE
   auto summary = storage::inspect_journal(**files, place->directory, *printer);
   if (!summary) return report_error(summary.error(), errors);
   if (!printer->seen()) {
-    const std::string_view what = place->file.empty() ? "there is no journal in it" : "is no file of a journal";
+    const std::string_view what =
+        place->file.empty() ? "there is no journal in this directory" : "is not a journal file";
     return report_error({ErrorKind::not_found, fmt::format("{}: {}", inspection.path, what)}, errors);
   }
   std::vector<Problem> problems = printer->take();
@@ -292,8 +295,9 @@ int inspect_snapshot_command(const SnapshotInspection& inspection, FILE* out, FI
   std::error_code error;
   const fs::path full = fs::absolute(inspection.path, error).lexically_normal();
   if (!fs::is_regular_file(full, error)) {
-    const std::string_view what =
-        fs::is_directory(full, error) ? "is a directory: name a snapshot in it" : "there is no such file";
+    const std::string_view what = fs::is_directory(full, error)
+                                      ? "is a directory: give the path of a snapshot file in it"
+                                      : "there is no such file";
     return report_error({ErrorKind::not_found, fmt::format("{}: {}", inspection.path, what)}, errors);
   }
   auto files = os::Files::open_directory(full.parent_path().string());

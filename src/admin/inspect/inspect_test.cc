@@ -48,9 +48,9 @@ TEST_F(Inspect, WhereNoJournalIsNothingIsClean) {
   }
   EXPECT_EQ(inspect_snapshot_command({.path = directory}, out, out), kUnreadable);
   const std::string text = printed();
-  EXPECT_THAT(text, HasSubstr("/journal: there is no journal in it"));
-  EXPECT_THAT(text, HasSubstr("/notes: is no file of a journal"));
-  EXPECT_THAT(text, HasSubstr(": is a directory: name a snapshot in it"));
+  EXPECT_THAT(text, HasSubstr("/journal: there is no journal in this directory"));
+  EXPECT_THAT(text, HasSubstr("/notes: is not a journal file"));
+  EXPECT_THAT(text, HasSubstr(": is a directory: give the path of a snapshot file in it"));
   EXPECT_THAT(text, testing::Not(HasSubstr("clean")));
 }
 

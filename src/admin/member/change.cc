@@ -53,25 +53,29 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
   if (answer) {
     const auto config = wire::zookeeper::parse_member_config(*answer);
     if (config && shows(*config, step)) return *config;
-    return unavailable("the cell did it, but answered with another list: look at it (conclave member list)");
+    return unavailable(
+        "the cell accepted the change, but returned an unexpected member list: check it with conclave member list");
   }
   switch (answer.error()) {
     case ErrorCode::connection_loss:
     case ErrorCode::session_expired:
-      voice.tell("the connection was lost: the change may have happened or not; waiting until the list shows it");
+      voice.tell(
+          "the connection was lost, so the outcome of the change is unknown; waiting for it to appear in the member "
+          "list");
       if (const auto config = wait_until_shown(step, cell, progress)) return *config;
       return unavailable(
-          "the connection was lost and the list does not show the change: it may yet happen, look at it (conclave "
-          "member "
-          "list)");
+          "the connection was lost and the member list does not show the change: it may still be applied, so check "
+          "with conclave member list");
     case ErrorCode::operation_timeout:
-      return unavailable("no answer in time: the change may yet happen, look at it (conclave member list)");
+      return unavailable("the request timed out: the change may still be applied, so check with conclave member list");
     default:
       break;
   }
   const bool adds_witness = std::ranges::any_of(step.joining, &ServerLine::witness);
   if (adds_witness && answer.error() == ErrorCode::unimplemented) {
-    return unavailable("a member runs a release without witnesses, or has not been reached since this server started");
+    return unavailable(
+        "cannot add a witness: a member runs a release without witnesses, or has not been reached since this server "
+        "started");
   }
   // The leader knows best why it gave up, such as that a newcomer is a witness and was not added as one.
   const bool may_know = answer.error() == ErrorCode::bad_arguments && !step.joining.empty();
@@ -86,10 +90,10 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
 Result<MemberConfig> read_members(MemberCell& cell) {
   const auto text = cell.read();
   if (!text && text.error() == ErrorCode::operation_timeout) {
-    return unavailable("the cell did not answer in time: has it a leader? (conclave status)");
+    return unavailable("the cell did not answer in time: check with conclave status that it has a master");
   }
   if (!text) return unavailable(fmt::format("{}: {}", kMemberConfigPath, reconfig_error_text(text.error())));
-  if (text->empty()) return unavailable("the server has no list of members: it is not one of a cell");
+  if (text->empty()) return unavailable("the server has no list of members: it is not part of a cell");
   auto config = wire::zookeeper::parse_member_config(*text);
   if (!config) return fail(config.error().kind, fmt::format("{}: {}", kMemberConfigPath, config.error().message));
   return config;
@@ -107,7 +111,7 @@ Result<MemberConfig> carry_out(const MemberPlan& plan, const MemberConfig& befor
       std::string lines;
       for (const ServerLine& server : step.joining) lines += fmt::format(" '{}'", format_server_line(server));
       return fail(config.error().kind,
-                  fmt::format("{}; what is missing of it: conclave member add{}", config.error().message, lines));
+                  fmt::format("{}; to complete the change, run: conclave member add{}", config.error().message, lines));
     }
     now = *std::move(config);
     voice.say(fmt::format("{}; version {:x}", step.done, now.version));

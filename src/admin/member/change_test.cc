@@ -102,11 +102,11 @@ TEST_F(MemberChangeTest, ProgressIsToldWhenItChanges) {
 TEST_F(MemberChangeTest, RefusalsSayWhatToDo) {
   cell.answers = {std::unexpected(ErrorCode::bad_version), std::unexpected(ErrorCode::reconfig_disabled),
                   std::unexpected(ErrorCode::operation_timeout), list(kThree, "b"), "nonsense"};
-  EXPECT_THAT(remove_three(), HasSubstr("the members changed meanwhile"));
+  EXPECT_THAT(remove_three(), HasSubstr("the member list was changed concurrently"));
   EXPECT_THAT(remove_three(), HasSubstr("set cell.reconfig = true"));
-  EXPECT_THAT(remove_three(), HasSubstr("no answer in time: the change may yet happen"));
-  EXPECT_THAT(remove_three(), HasSubstr("answered with another list"));
-  EXPECT_THAT(remove_three(), HasSubstr("answered with another list"));
+  EXPECT_THAT(remove_three(), HasSubstr("the request timed out: the change may still be applied"));
+  EXPECT_THAT(remove_three(), HasSubstr("returned an unexpected member list"));
+  EXPECT_THAT(remove_three(), HasSubstr("returned an unexpected member list"));
   EXPECT_EQ(cell.asked.size(), 5u) << "nothing is asked twice";
   EXPECT_THAT(said, IsEmpty());
 }
@@ -122,7 +122,7 @@ TEST_F(MemberChangeTest, ALostConnectionIsWaitedOut) {
     EXPECT_EQ(remove_three(), "");
     EXPECT_THAT(cell.asked, ElementsAre("- / 3 / 10")) << "it is not asked again";
     EXPECT_THAT(said, ElementsAre("3 is not a member any more; version b"));
-    EXPECT_THAT(told, ElementsAre(HasSubstr("the change may have happened or not"), "joint: 1 2 3 to 1 2"));
+    EXPECT_THAT(told, ElementsAre(HasSubstr("the outcome of the change is unknown"), "joint: 1 2 3 to 1 2"));
   }
 }
 
@@ -130,7 +130,7 @@ TEST_F(MemberChangeTest, ALostConnectionWithoutTheChangeEndsWithTheTime) {
   cell.answers = {std::unexpected(ErrorCode::connection_loss)};
   cell.reads = {list(kThree, "a"), list(kThree, "a"), list(kThree, "a"), list(kTwo, "b")};
   cell.pauses = 2;
-  EXPECT_THAT(remove_three(), HasSubstr("the list does not show the change"));
+  EXPECT_THAT(remove_three(), HasSubstr("the member list does not show the change"));
   EXPECT_EQ(cell.reads.size(), 1u);
 }
 
@@ -139,12 +139,12 @@ TEST_F(MemberChangeTest, ALostDiskTakesTwoChangesEachFromTheListOfTheOneBefore) 
   cell.answers = {list(kTwo, "b"), list(kThree, "c")};
   EXPECT_EQ(run(plan), "");
   EXPECT_THAT(cell.asked, ElementsAre("- / 3 / 10", "server.3=c:1:2:participant;0.0.0.0:3 / - / 11"));
-  EXPECT_THAT(said, ElementsAre("3 keeps its number: it is removed, then added, in two changes",
+  EXPECT_THAT(said, ElementsAre("replica 3 keeps its ID, so it is removed and then added again, in two changes",
                                 "3 is not a member any more; version b",
                                 "3 is a member now, as voter: server.3=c:1:2:participant;0.0.0.0:3; version c"));
 
   cell.answers = {list(kTwo, "b"), std::unexpected(ErrorCode::new_config_no_quorum)};
-  EXPECT_THAT(run(plan), testing::AllOf(HasSubstr("no majority of the new members"),
+  EXPECT_THAT(run(plan), testing::AllOf(HasSubstr("the new membership would have no quorum"),
                                         HasSubstr("conclave member add 'server.3=c:1:2:participant;0.0.0.0:3'")));
 }
 

@@ -44,14 +44,14 @@ Result<MemberOptions> read_options(const MemberArguments& arguments) {
 // What stands in the arguments is read before the cell is asked: a mistake in it is one of usage.
 Result<std::vector<int64_t>> read_ids(const MemberArguments& arguments) {
   auto ids = wire::zookeeper::parse_server_ids(fmt::format("{}", fmt::join(arguments.ids, ",")));
-  if (ids && ids->empty()) return fail(ErrorKind::invalid_argument, "no member is named");
+  if (ids && ids->empty()) return fail(ErrorKind::invalid_argument, "give at least one member ID");
   return ids;
 }
 
 Result<int64_t> read_id(const MemberArguments& arguments) {
   const auto ids = wire::zookeeper::parse_server_ids(arguments.id);
   if (!ids) return std::unexpected(ids.error());
-  if (ids->size() != 1) return fail(ErrorKind::invalid_argument, "one member is to be named");
+  if (ids->size() != 1) return fail(ErrorKind::invalid_argument, "give exactly one member ID");
   return ids->front();
 }
 
@@ -122,10 +122,10 @@ Result<MakePlan> replace_plan(const MemberArguments& arguments) {
 std::pair<CommandLine*, Arguments> add_part(CommandLine* parent, const char* name, const char* help) {
   CommandLine* part = parent->add_subcommand(name, help);
   auto* arguments = part->make<MemberArguments>();
-  add_servers_option(part, &arguments->servers, "clients of ZooKeeper", kZooKeeperPort);
+  add_servers_option(part, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
   add_auth_option(part, &arguments->auth);
   add_tls_options(part, &arguments->tls);
-  part->add_option("--timeout", arguments->timeout, "time for the whole command (default 10m)")
+  part->add_option("--timeout", arguments->timeout, "timeout for the whole command (default 10m)")
       ->unit(settings::kSeconds)
       ->range(1, 86'400);
   add_json_option(part);
@@ -150,35 +150,36 @@ void declare_member(CommandLine* command) {
 
   const auto [add, add_arguments] = add_part(command, "add", "add a replica that has been started");
   add->add_option("member", add_arguments->spec, kSpecHelp)->required()->value_name("MEMBER");
-  add->add_flag("--observer", add_arguments->observer, "add it without a vote");
-  add->add_flag("--witness", add_arguments->witness, "it is a witness: a voter without a tree")
+  add->add_flag("--observer", add_arguments->observer, "add the replica as a non-voting observer");
+  add->add_flag("--witness", add_arguments->witness, "add the replica as a witness, which votes but stores no tree")
       ->excludes(add->find("--observer"));
   add->example = "'4=10.0.0.4:2888;2181' --auth digest:super:PASSWORD";
   add_change(add, add_arguments, add_plan);
 
   const auto [remove, remove_arguments] = add_part(command, "remove", "remove members");
-  remove->add_option("ids", remove_arguments->ids, "numbers of members")->required()->value_name("ID");
+  remove->add_option("ids", remove_arguments->ids, "IDs of the members to remove")->required()->value_name("ID");
   remove->example = "4 --auth digest:super:PASSWORD";
   add_change(remove, remove_arguments, remove_plan);
 
   const auto [promote, promote_arguments] = add_part(command, "promote", "make an observer a voter");
-  promote->add_option("id", promote_arguments->id, "its number")->required()->value_name("ID");
+  promote->add_option("id", promote_arguments->id, "ID of the observer")->required()->value_name("ID");
   promote->example = "4 --auth digest:super:PASSWORD";
   add_change(promote, promote_arguments, promote_plan);
 
   const auto [replace, replace_arguments] =
       add_part(command, "replace", "remove a member and add another one in its place");
-  replace->add_option("old", replace_arguments->id, "number of the member to remove")->required()->value_name("ID");
+  replace->add_option("old", replace_arguments->id, "ID of the member to remove")->required()->value_name("ID");
   replace->add_option("new", replace_arguments->spec, kSpecHelp)->required()->value_name("MEMBER");
-  replace->add_flag("--observer", replace_arguments->observer,
-                    "the new replica becomes an observer, which does not vote");
-  replace->add_flag("--witness", replace_arguments->witness, "the new replica is a witness: a voter without a tree")
+  replace->add_flag("--observer", replace_arguments->observer, "add the replica as a non-voting observer");
+  replace
+      ->add_flag("--witness", replace_arguments->witness,
+                 "add the replica as a witness, which votes but stores no tree")
       ->excludes(replace->find("--observer"));
   replace->example = "3 '4=10.0.0.4:2888;2181' --auth digest:super:PASSWORD";
   add_change(replace, replace_arguments, replace_plan);
 
   const auto [transfer, transfer_arguments] = add_part(command, "transfer", "make another voter the master");
-  transfer->add_option("id", transfer_arguments->id, "its number")->required()->value_name("ID");
+  transfer->add_option("id", transfer_arguments->id, "ID of the new master")->required()->value_name("ID");
   transfer->example = "2 --auth digest:super:PASSWORD";
   transfer->run = [arguments = transfer_arguments] { return run_transfer(*arguments); };
 }

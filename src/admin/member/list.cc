@@ -24,7 +24,7 @@ ReplicaReport report_of(const ServerLine& server, const CellReport& cell) {
   const auto address = client_address_of(server);
   const auto found = std::ranges::find_if(cell.replicas, [&](const ReplicaReport& r) { return r.address == address; });
   if (found != cell.replicas.end()) return *found;
-  return {.address = {}, .problem = "the list names no address for clients", .mode = {}, .figures = {}};
+  return {.address = {}, .problem = "the member list has no client address for this member", .mode = {}, .figures = {}};
 }
 
 }  // namespace

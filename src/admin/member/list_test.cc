@@ -49,7 +49,7 @@ TEST(MemberList, Table) {
             "2   voter     follower  [::2]:20  b:22\n"
             "3   observer  -         c:30      -\n"
             "4   observer  -         d:40      d:42\n"
-            "member 3: the list names no address for clients\n"
+            "member 3: the member list has no client address for this member\n"
             "member 4: not reachable: refused\n"
             "version: 10000000a\n");
 }
@@ -69,17 +69,18 @@ TEST(MemberList, WhatTheLeaderSaysOfAChange) {
 TEST(MemberList, Json) {
   MemberList list = three();
   list.config.servers.erase(list.config.servers.begin() + 1);
-  EXPECT_EQ(members_json(list),
-            "{\"version\": \"10000000a\", \"change\": null, \"members\": ["
-            "{\"id\": 1, \"role\": \"voter\", \"peers\": [\"a:10\"], \"election_port\": 11, \"client\": \"a:12\", "
-            "\"serves\": true, \"mode\": \"leader\", \"problem\": \"\", "
-            "\"line\": \"server.1=a:10:11:participant;0.0.0.0:12\"}, "
-            "{\"id\": 3, \"role\": \"observer\", \"peers\": [\"c:30\"], \"election_port\": 31, \"client\": null, "
-            "\"serves\": false, \"mode\": \"\", \"problem\": \"the list names no address for clients\", "
-            "\"line\": \"server.3=c:30:31:observer\"}, "
-            "{\"id\": 4, \"role\": \"observer\", \"peers\": [\"d:40\"], \"election_port\": 41, \"client\": \"d:42\", "
-            "\"serves\": false, \"mode\": \"\", \"problem\": \"not reachable: refused\", "
-            "\"line\": \"server.4=d:40:41:observer;d:42\"}]}\n");
+  EXPECT_EQ(
+      members_json(list),
+      "{\"version\": \"10000000a\", \"change\": null, \"members\": ["
+      "{\"id\": 1, \"role\": \"voter\", \"peers\": [\"a:10\"], \"election_port\": 11, \"client\": \"a:12\", "
+      "\"serves\": true, \"mode\": \"leader\", \"problem\": \"\", "
+      "\"line\": \"server.1=a:10:11:participant;0.0.0.0:12\"}, "
+      "{\"id\": 3, \"role\": \"observer\", \"peers\": [\"c:30\"], \"election_port\": 31, \"client\": null, "
+      "\"serves\": false, \"mode\": \"\", \"problem\": \"the member list has no client address for this member\", "
+      "\"line\": \"server.3=c:30:31:observer\"}, "
+      "{\"id\": 4, \"role\": \"observer\", \"peers\": [\"d:40\"], \"election_port\": 41, \"client\": \"d:42\", "
+      "\"serves\": false, \"mode\": \"\", \"problem\": \"not reachable: refused\", "
+      "\"line\": \"server.4=d:40:41:observer;d:42\"}]}\n");
 }
 
 }  // namespace

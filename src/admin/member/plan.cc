@@ -58,8 +58,8 @@ std::string address_taken(const MemberConfig& config, const ServerLine& server, 
     if (other.id == server.id || other.id == leaving) continue;
     for (const HostPort& peer : server.peers) {
       if (std::ranges::find(other.peers, peer) == other.peers.end()) continue;
-      return fmt::format("{} is the peer address of {} already; each member needs its own", format_host_port(peer),
-                         other.id);
+      return fmt::format("{} is already the peer address of member {}; each member needs its own",
+                         format_host_port(peer), other.id);
     }
   }
   return {};
@@ -77,7 +77,7 @@ std::string fault_of_voters(const MemberConfig& config, const MemberStep& step) 
     if (!changes && std::ranges::find(step.leaving, server.id) == step.leaving.end()) servers.push_back(server);
   }
   std::erase_if(servers, [](const ServerLine& server) { return server.observer; });
-  if (servers.empty()) return "no voter would be left; add or promote another one first";
+  if (servers.empty()) return "no voter would be left; add or promote another member first";
   if (std::ranges::count_if(servers, &ServerLine::witness) <= std::ssize(servers) / 2) return "";
   return "witnesses alone would be a majority of the voters; add a full replica or remove a witness first";
 }
@@ -95,16 +95,16 @@ std::string_view role_of(const ServerLine& server) {
 
 Result<MemberSpec> parse_member_spec(std::string_view text) {
   const auto wrong = [&](std::string_view why) {
-    return refuse(fmt::format("\"{}\": {}; the form is ID=HOST:PEER[:ELECTION];[HOST:]CLIENT", text, why));
+    return refuse(fmt::format("\"{}\": {}; expected the form ID=HOST:PEER[:ELECTION];[HOST:]CLIENT", text, why));
   };
   const size_t equals = text.find('=');
-  if (equals == std::string_view::npos) return wrong("there is no =");
+  if (equals == std::string_view::npos) return wrong("the = after the ID is missing");
   std::string_view key = settings::trim(text.substr(0, equals));
   constexpr std::string_view kPrefix = "server.";
   if (key.starts_with(kPrefix)) key.remove_prefix(kPrefix.size());
   const auto ids = parse_server_ids(key);
   if (!ids) return wrong(ids.error().message);
-  if (ids->size() != 1) return wrong("it names no server, or several");
+  if (ids->size() != 1) return wrong("exactly one ID must come before the =");
 
   const std::string_view value = text.substr(equals + 1);
   const size_t semicolon = std::min(value.find(';'), value.size());
@@ -112,7 +112,7 @@ Result<MemberSpec> parse_member_spec(std::string_view text) {
   if (const auto peer = parse_host_port(peers)) peers += fmt::format(":{}", peer->port);
   auto server = wire::zookeeper::parse_server_value(peers + std::string(value.substr(semicolon)));
   if (!server) return wrong(server.error().message);
-  if (!server->client) return wrong("the client's address is missing");
+  if (!server->client) return wrong("the client address is missing");
   server->id = ids->front();
   std::ranges::transform(peers, peers.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   // No host holds a colon but one of digits.
@@ -125,17 +125,21 @@ Result<MemberPlan> plan_add(const MemberConfig& config, const MemberSpec& spec) 
   const ServerLine& server = spec.server;
   if (const ServerLine* present = find(config, server.id)) {
     if (same(*present, server)) {
-      return MemberPlan{.steps = {}, .note = fmt::format("{} is a member already, with these values", server.id)};
+      return MemberPlan{.steps = {},
+                        .note = fmt::format("{} is a member already, with the same addresses and role", server.id)};
     }
     ServerLine other_role = *present;
     other_role.observer = server.observer;
     if (same(other_role, server)) {
-      return refuse(present->observer ? fmt::format("{} is an observer already: promote {}", server.id, server.id)
-                                      : fmt::format("{} is a voter already: remove it, then add it", server.id));
+      return refuse(
+          present->observer
+              ? fmt::format("{} is an observer already: to make it a voter, run conclave member promote {}", server.id,
+                            server.id)
+              : fmt::format("{} is a voter already: to change its role, remove it and add it again", server.id));
     }
     return refuse(
-        fmt::format("{} is a member already, with other values ({}): remove it first, or give the new one "
-                    "another number",
+        fmt::format("{} is a member already, with different addresses or a different role ({}): remove it first, or "
+                    "give the new replica another ID",
                     server.id, format_server_line(*present)));
   }
   if (const std::string taken = address_taken(config, server, std::nullopt); !taken.empty()) return refuse(taken);
@@ -160,14 +164,15 @@ Result<MemberPlan> plan_promote(const MemberConfig& config, int64_t id) {
   ServerLine promoted = *present;
   promoted.observer = false;
   return checked(
-      config, {.steps = {{.joining = {promoted}, .leaving = {}, .done = fmt::format("{} votes now", id)}}, .note = {}});
+      config,
+      {.steps = {{.joining = {promoted}, .leaving = {}, .done = fmt::format("{} is a voter now", id)}}, .note = {}});
 }
 
 Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, const MemberSpec& spec) {
   const ServerLine* old = find(config, old_id);
   if (old == nullptr) {
-    return refuse(
-        fmt::format("{}: there is nothing to replace; a new one is added by add", not_a_member(config, old_id)));
+    return refuse(fmt::format("{}: there is nothing to replace; use conclave member add to add a replica",
+                              not_a_member(config, old_id)));
   }
   ServerLine server = spec.server;
   if (!spec.role_given) {
@@ -180,7 +185,7 @@ Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, cons
     ServerLine on_its_way = server;
     on_its_way.observer = true;
     if (const ServerLine* present = find(config, server.id); present != nullptr && !same(*present, on_its_way)) {
-      return refuse(fmt::format("{} is a member already: give the new one a number that none has", server.id));
+      return refuse(fmt::format("{} is a member already: give the new replica an unused ID", server.id));
     }
     return checked(config,
                    {.steps = {{.joining = {server},
@@ -190,9 +195,10 @@ Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, cons
   }
   MemberStep leave{.joining = {}, .leaving = {old_id}, .done = fmt::format("{} is not a member any more", old_id)};
   MemberStep join{.joining = {server}, .leaving = {}, .done = now_a_member(server)};
-  return checked(config,
-                 {.steps = {std::move(leave), std::move(join)},
-                  .note = fmt::format("{} keeps its number: it is removed, then added, in two changes", old_id)});
+  return checked(
+      config,
+      {.steps = {std::move(leave), std::move(join)},
+       .note = fmt::format("replica {} keeps its ID, so it is removed and then added again, in two changes", old_id)});
 }
 
 client::MemberChange change_of(const MemberStep& step, uint64_t version) {

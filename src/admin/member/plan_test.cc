@@ -57,12 +57,12 @@ TEST(MemberSpec, EveryForm) {
 
 TEST(MemberSpec, EveryError) {
   const std::pair<const char*, const char*> cases[] = {
-      {"5", "\"5\": there is no =; the form is ID=HOST:PEER[:ELECTION];[HOST:]CLIENT"},
-      {"=h:1;2", "it names no server, or several"},
-      {"5,6=h:1;2", "it names no server, or several"},
+      {"5", "\"5\": the = after the ID is missing; expected the form ID=HOST:PEER[:ELECTION];[HOST:]CLIENT"},
+      {"=h:1;2", "exactly one ID must come before the ="},
+      {"5,6=h:1;2", "exactly one ID must come before the ="},
       {"-1=h:1;2", "the id \"-1\" is not a number from 0 on"},
-      {"5=h:1", "the client's address is missing"},
-      {"5=h:1:2", "the client's address is missing"},
+      {"5=h:1", "the client address is missing"},
+      {"5=h:1:2", "the client address is missing"},
       {"5=h;2", "does not have the form host:peer:election[:role]"},
       {"5=h:1;2;3", "there is more than one semicolon"},
       {"5=h:1;", "the client port \"\" is not a number"},
@@ -84,15 +84,16 @@ TEST(MemberPlans, Add) {
   for (const char* same : {"1=a:10:11;12", "1=a:10:11;0.0.0.0:12", "4=d:40:41:observer;d:42"}) {
     const auto plan = plan_add(four(), spec(same)).value();
     EXPECT_THAT(plan.steps, IsEmpty()) << same;
-    EXPECT_THAT(plan.note, HasSubstr("is a member already, with these values")) << same;
+    EXPECT_THAT(plan.note, HasSubstr("is a member already, with the same addresses and role")) << same;
   }
   const std::pair<const char*, const char*> refusals[] = {
       {"2=e:20:21;b:22",
-       "2 is a member already, with other values (server.2=b:20:21:participant;b:22): remove it first"},
-      {"2=b:20:21;b:23", "2 is a member already, with other values"},
-      {"4=d:40:41;d:42", "4 is an observer already: promote 4"},
-      {"2=b:20:21:observer;b:22", "2 is a voter already: remove it, then add it"},
-      {"5=b:20:51;52", "b:20 is the peer address of 2 already"},
+       "2 is a member already, with different addresses or a different role (server.2=b:20:21:participant;b:22): "
+       "remove it first"},
+      {"2=b:20:21;b:23", "2 is a member already, with different addresses or a different role"},
+      {"4=d:40:41;d:42", "4 is an observer already: to make it a voter, run conclave member promote 4"},
+      {"2=b:20:21:observer;b:22", "2 is a voter already: to change its role, remove it and add it again"},
+      {"5=b:20:51;52", "b:20 is already the peer address of member 2"},
   };
   for (const auto& [text, reason] : refusals) {
     const auto plan = plan_add(four(), spec(text));
@@ -139,7 +140,8 @@ TEST(MemberPlans, ReplaceByAnotherNumberIsOneChange) {
   EXPECT_THAT(plan_replace(four(), 6, spec("7=e:50;52")).error().message,
               HasSubstr("6 is not a member; the members are 1, 2, 3, 4: there is nothing to replace"));
   EXPECT_THAT(plan_replace(four(), 3, spec("4=e:50;52")).error().message, HasSubstr("4 is a member already"));
-  EXPECT_THAT(plan_replace(four(), 3, spec("5=b:20;52")).error().message, HasSubstr("b:20 is the peer address of 2"));
+  EXPECT_THAT(plan_replace(four(), 3, spec("5=b:20;52")).error().message,
+              HasSubstr("b:20 is already the peer address of member 2"));
 }
 
 TEST(MemberPlans, ReplaceGoesOnWhereItWasInterrupted) {
@@ -155,7 +157,7 @@ TEST(MemberPlans, ReplaceByTheSameNumberIsTwoChanges) {
   EXPECT_THAT(plan.steps[0].joining, IsEmpty());
   EXPECT_THAT(plan.steps[1].leaving, IsEmpty());
   EXPECT_EQ(joining(plan.steps[1]), "server.3=c:30:31:participant;c:32");
-  EXPECT_EQ(plan.note, "3 keeps its number: it is removed, then added, in two changes");
+  EXPECT_EQ(plan.note, "replica 3 keeps its ID, so it is removed and then added again, in two changes");
 
   MemberConfig alone{.servers = {four().servers[2]}, .version = 1};
   EXPECT_THAT(plan_replace(alone, 3, spec("3=c:30:31;c:32")).error().message, StartsWith("no voter would be left"));

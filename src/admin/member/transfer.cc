@@ -34,8 +34,9 @@ Result<> ask_master(MemberOptions options, const env::Address& master, int64_t i
     case client::ErrorCode::connection_loss:
       return {};  // the transfer may have begun
     case client::ErrorCode::no_auth:
-      return fail(ErrorKind::invalid_argument,
-                  "this needs the super user or write permission on /zookeeper/config: give --auth");
+      return fail(
+          ErrorKind::invalid_argument,
+          "transferring the mastership needs the super user or write permission on /zookeeper/config: give --auth");
     case client::ErrorCode::unimplemented:
       return fail(ErrorKind::unsupported, "the master runs a release without this command");
     case client::ErrorCode::new_config_no_quorum:

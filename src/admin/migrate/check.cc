@@ -35,7 +35,8 @@ std::string advice_text(const migrate::Advice& advice) {
     text += fmt::format("\n{}\n", title);
     for (const std::string& item : *items) text += wrapped("- " + item, kScreenWidth) + "\n";
   }
-  if (advice.first.empty()) text += "\nNothing stands in the way: replace one server at a time, the leader last.\n";
+  if (advice.first.empty())
+    text += "\nThe ensemble is ready to migrate: replace one server at a time, the leader last.\n";
   return text;
 }
 

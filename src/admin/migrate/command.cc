@@ -41,26 +41,26 @@ void add_check(CommandLine* migrate) {
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
   add_json_option(command, &arguments->json);
-  command->footer = "Changes nothing. Exit codes: 0 nothing stands in the way; 1 something does; 2 bad arguments.";
+  command->footer =
+      "This command changes nothing. Exit codes: 0 ready to migrate; 1 problems were found; 2 bad arguments.";
   command->example = "zk1:2181,zk2:2181,zk3:2181";
   command->run = [=] { return check_ensemble(*arguments); };
 }
 
 void add_import(CommandLine* migrate) {
-  CommandLine* command = migrate->add_subcommand("import", "make a new cell from the files of a stopped server");
+  CommandLine* command = migrate->add_subcommand("import", "create a new cell from a stopped ZooKeeper server's files");
   auto* options = command->make<ApacheImportOptions>();
   auto* engine = command->make<std::string>(to_string(consensus::kDefaultEngine));
-  command->add_option("--zookeeper-data", options->from, "dataDir of the server, which is not changed")->required();
-  command->add_option("--zookeeper-logs", options->logs, "its dataLogDir, if zoo.cfg names one");
+  command->add_option("--zookeeper-data", options->from, "the ZooKeeper server's dataDir; it is only read")->required();
+  command->add_option("--zookeeper-logs", options->logs, "the server's dataLogDir, if zoo.cfg sets one");
   command->add_option(
       "--data", options->data,
-      "the new data directory, which is created; with several replicas it gets a directory for each. Without "
-      "it the command only says what is there");
-  command->add_option("--replica-ids", options->founders, "the first replicas of the cell (default 1)")
+      "data directory to create; several replicas get one subdirectory each. If omitted, only inspect the source");
+  command->add_option("--replica-ids", options->founders, "IDs of the new cell's replicas (default 1)")
       ->alias("--replicas")
       ->value_name("N,N,...")
       ->comma_separated();
-  command->add_option("--engine", *engine, "the future consensus.engine (default paxos)")
+  command->add_option("--engine", *engine, "consensus engine of the new cell (default paxos)")
       ->choices(consensus::engine_names(), Option::Case::ignored);
   add_json_option(command);
   command->footer = kMigrateExitCodes;
@@ -73,14 +73,15 @@ void add_import(CommandLine* migrate) {
 }
 
 void add_export(CommandLine* migrate) {
-  CommandLine* command = migrate->add_subcommand("export", "make data directories for Apache ZooKeeper from a backup");
+  CommandLine* command =
+      migrate->add_subcommand("export", "create data directories for Apache ZooKeeper from a backup");
   auto* options = command->make<ApacheExportOptions>();
   command->add_option("backup", options->backup, "backup made by `conclave backup save`")->required();
   command
       ->add_option("--zookeeper-data", options->data,
                    "new dataDir to create; with several servers, one subdirectory for each")
       ->required();
-  command->add_option("--server-ids", options->servers, "numbers of the servers as in their myid files (default 1)")
+  command->add_option("--server-ids", options->servers, "server IDs, as in the myid files (default 1)")
       ->alias("--servers")
       ->value_name("N,N,...")
       ->comma_separated()

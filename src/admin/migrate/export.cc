@@ -23,11 +23,13 @@ namespace fs = std::filesystem;
 constexpr uint64_t kDataBytesMax = 1'048'575;
 
 void print_result(const ApacheExportOptions& options, const migrate::WrittenState& written, Zxid zxid) {
-  print_note("made {}: {} nodes at transaction {:#x}\n", options.data, written.nodes, zxid.value);
-  if (written.left_out > 0) print_note("without {} nodes that live as long as their clients\n", written.left_out);
+  print_note("created {}: {} nodes at transaction {:#x}\n", options.data, written.nodes, zxid.value);
+  if (written.left_out > 0) print_note("skipped {} ephemeral nodes\n", written.left_out);
   if (written.lock_service_acls > 0) {
-    print_note("{} nodes have permissions by files of the lock service, which ZooKeeper grants to no one\n",
-               written.lock_service_acls);
+    print_note(
+        "{} nodes have ACL entries that refer to access lists of the lock service; in ZooKeeper these entries grant no "
+        "access\n",
+        written.lock_service_acls);
   }
   if (written.ipv6_acls > 0) {
     print_note("{} nodes have permissions for IPv6 addresses, which ZooKeeper grants only from 3.9.4 on\n",
@@ -38,20 +40,20 @@ void print_result(const ApacheExportOptions& options, const migrate::WrittenStat
   }
   print_note("\n");
   for (const int64_t server : options.servers) {
-    print_note("Server {} begins with dataDir={}{}\n", server, options.data,
+    print_note("Start server {} with dataDir={}{}\n", server, options.data,
                options.servers.size() == 1 ? "" : fmt::format("/{}", server));
   }
 }
 
 Result<> export_backup(const ApacheExportOptions& options) {
   if (std::set(options.servers.begin(), options.servers.end()).size() < options.servers.size()) {
-    return fail(ErrorKind::invalid_argument, "a server is named twice");
+    return fail(ErrorKind::invalid_argument, "a server ID is given twice");
   }
   const fs::path backup(options.backup);
   std::error_code error;
   if (fs::is_directory(backup, error)) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("{}: a directory: save what it has first (conclave backup save FILE --from {})",
+                fmt::format("{}: this is a directory: make a backup of it first (conclave backup save FILE --from {})",
                             options.backup, options.backup));
   }
   const auto from = open_existing_directory(backup.has_parent_path() ? backup.parent_path().string() : ".");
@@ -85,7 +87,7 @@ Result<> export_backup(const ApacheExportOptions& options) {
                         .number("nodes_left_out", written.left_out)
                         .number("keys_left_out", service.keyspace().key_count()));
   if (const uint64_t keys = service.keyspace().key_count(); keys > 0) {
-    fmt::print(stderr, "warning: the {} keys of the etcd v3 API are left out: ZooKeeper has no place for them\n", keys);
+    fmt::print(stderr, "warning: the {} keys of the etcd v3 API are not exported: ZooKeeper cannot store them\n", keys);
   }
   return {};
 }

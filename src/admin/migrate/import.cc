@@ -35,10 +35,12 @@ Result<migrate::ApacheState> read_files(const ApacheImportOptions& options) {
     return fail(state.error().kind, options.from + both + ": " + state.error().message);
   }
   if (state->log.empty() && options.logs != options.from) {
-    return fail(ErrorKind::not_found,
-                fmt::format("{}: there are no logs of transactions (log.*), without which the last writes are missing. "
-                            "Name the server's dataLogDir with --zookeeper-logs. If it never had any, name {} there",
-                            log_directory, options.from));
+    return fail(
+        ErrorKind::not_found,
+        fmt::format(
+            "{}: there are no transaction logs (log.*), so the latest writes would be missing. Give the server's "
+            "dataLogDir with --zookeeper-logs. If the server never wrote a log, give --zookeeper-logs {}",
+            log_directory, options.from));
   }
   return state;
 }
@@ -60,16 +62,17 @@ void print_findings(const std::string& from, const migrate::ApacheState& found, 
   print_note("  read from         {} and {} transactions in logs\n",
              found.snapshot.empty() ? "no snapshot" : found.snapshot, found.transactions);
   print_note("  nodes             {}\n", found.tree.nodes().size());
-  print_note("  sessions          {}, which end, with their ephemeral nodes\n", found.tree.sessions().size());
+  print_note("  sessions          {}, which will end, along with their ephemeral nodes\n",
+             found.tree.sessions().size());
   for (const auto& passed : found.passed) print_note("  left aside        {}\n", passed);
   if (found.torn_at) print_note("  cut off           {}\n", cut_off_text(found));
-  if (runs) print_note("  running           what the server writes from now on is not in here\n");
+  if (runs) print_note("  running           the server is still running, and its later writes are not included\n");
   if (found.strayed != Zxid()) {
     print_note(
-        "\nFrom transaction {:#x} on this server had not the tree that its leader had: compare with another server.\n",
+        "\nFrom transaction {:#x} on, this server's tree differed from its leader's: compare with another server.\n",
         found.strayed.value);
   }
-  print_note("\nTake the files of the server that has the latest transaction.\n");
+  print_note("\nUse the files of the server that has the latest transaction.\n");
 }
 
 void print_json(const std::string& from, const migrate::ApacheState& found, bool runs) {
@@ -95,13 +98,13 @@ Result<> import_files(const ApacheImportOptions& options) {
   if (invocation().json && options.data.empty()) return print_json(options.from, *found, runs), Result<>();
   print_findings(options.from, *found, runs);
   if (options.data.empty()) return {};
-  if (runs) return fail(ErrorKind::unavailable, options.from + ": a server runs on it. Stop it first");
+  if (runs) return fail(ErrorKind::unavailable, options.from + ": a server is using this directory. Stop it first");
 
   state::Service service;
   const auto made =
       migrate::make_state(*found, replica_id_of(options.founders.front()), service, {}, [&found] { found->tree = {}; });
   if (!made) return std::unexpected(made.error());
-  if (made->abandoned > 0) print_note("Left out {} ephemeral nodes of sessions that had ended.\n", made->abandoned);
+  if (made->abandoned > 0) print_note("Skipped {} ephemeral nodes of sessions that had ended.\n", made->abandoned);
   print_note("\n");
   const storage::SnapshotMeta at{.index = Index(1), .zxid = found->last_zxid, .taken_ms = found->last_time_ms};
   return make_cell({.directory = options.data, .founders = options.founders, .engine = options.engine}, service, at,

@@ -68,32 +68,36 @@ int run_rollout(CommandLine& command, const Arguments& arguments, const CellArgu
 void declare_rollout(CommandLine* command) {
   auto* arguments = command->make<Arguments>();
   rollout::ControlOptions& options = arguments->options;
-  command->add_option("directory", options.directory, "of the releases, in the cell")->required()->value_name("NODE");
+  command->add_option("directory", options.directory, "directory in the cell that holds the releases")
+      ->required()
+      ->value_name("NODE");
   Option* const version =
-      command->add_option("version", options.plan.version, "to roll out; without one, show what the machines report")
+      command->add_option("version", options.plan.version, "version to roll out; if omitted, show the machines' status")
           ->value_name("VERSION");
   const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
     return command->add_option(name, value, help)->value_name(type)->show_default()->needs(version);
   };
-  add("--stages", arguments->stages, "PERCENT,...", "shares of the machines that use it; at 0 all fetch it");
+  add("--stages", arguments->stages, "PERCENT,...", "percentage of machines switched at each stage; 0 only downloads");
   add("--hold", arguments->hold, "DURATION", "how long each stage has to be healthy")->range(1, kMonthMs);
-  Option* const service = add("--service", options.service, "NAME", "in the registry; its health decides");
-  command->add_flag("--unwatched", options.unwatched, "do without --service: go by the time alone")
+  Option* const service =
+      add("--service", options.service, "NAME", "registry service whose health checks decide on rollback");
+  command->add_flag("--unwatched", options.unwatched, "advance by time alone, without the health checks of --service")
       ->needs(version)
       ->excludes(service);
   command
       ->add_option("--failure-timeout", arguments->patience,
-                   "how long machines may fail to switch, or fail health checks more often than the others")
+                   "how long failed switches or health checks are tolerated before rollback")
       ->alias("--patience")
       ->range(1, kMonthMs)
       ->show_default();
-  add("--tolerance", options.plan.tolerance, "PERCENT", "of the machines that may be ill, or lack the version")
+  add("--tolerance", options.plan.tolerance, "PERCENT",
+      "percentage of machines that may be unhealthy or lack the version")
       ->range(0, 99);
-  command->add_option("--agent", arguments->agent, "the agent of the registry to ask")
+  command->add_option("--agent", arguments->agent, "address of the registry agent to query")
       ->value_name("HOST[:PORT]")
       ->environment("CONCLAVE_AGENT")
       ->show_default();
-  command->add_flag("--back", options.back, "undo the roll-out that is under way")->excludes(version);
+  command->add_flag("--back", options.back, "roll back the roll-out in progress")->excludes(version);
   auto* cell = add_cell_arguments(command);
   command->footer =
       "Exit codes: 0 done; 1 rolled back, not confirmed by the machines, refused or interrupted; 2 bad arguments; 3 "

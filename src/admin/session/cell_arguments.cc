@@ -22,8 +22,8 @@ Result<std::string> password_of(const std::string& user) {
   if (::isatty(STDIN_FILENO) != 0) return ask_password(user, false);
   // Without the user: it may be a password that lacks its name.
   return fail(ErrorKind::invalid_argument,
-              fmt::format("--user is a user of the cell, whose password is missing: {} is to name the file with it "
-                          "(USER:PASSWORD would be an identity of your own choice, which the cell does not check)",
+              fmt::format("the password is missing for --user: set {} to a file that contains it (--user USER:PASSWORD "
+                          "does not log in; it sets a digest identity, which the cell does not verify)",
                           kPasswordFileVariable));
 }
 
@@ -54,7 +54,8 @@ Result<> read_servers(const CellArguments& arguments, CellOptions* options) {
     return {};
   }
   if (!arguments.over_cells) {
-    return fail(ErrorKind::invalid_argument, "this command works on one cell: choose one of the list with --cell NAME");
+    return fail(ErrorKind::invalid_argument,
+                "this command works on one cell: choose one from the list with --cell NAME");
   }
   options->servers = options->cells.front().replicas;
   return {};
@@ -64,16 +65,14 @@ Result<> read_servers(const CellArguments& arguments, CellOptions* options) {
 
 CellArguments* add_connection_arguments(CommandLine* command) {
   auto* arguments = command->make<CellArguments>();
-  add_servers_option(command, &arguments->servers, "clients of the lock service", kChubbyPort);
+  add_servers_option(command, &arguments->servers, "lock service clients", kChubbyPort);
   command
       ->add_option("--user", arguments->users,
-                   "credentials; may be repeated. USER alone: a user of the cell; the command asks for the password, "
-                   "or reads it from the file that CONCLAVE_PASSWORD_FILE names. USER:PASSWORD: an identity of your "
-                   "own choice, which the cell does not check")
+                   "log in as USER (password from a prompt or CONCLAVE_PASSWORD_FILE), or use the unverified digest "
+                   "identity USER:PASSWORD; may be repeated")
       ->value_name("USER[:PASSWORD]")
       ->environment("CONCLAVE_USER");
-  command
-      ->add_option("--cell", arguments->cell, "refuse a cell with another name; of a list of cells, use only this one")
+  command->add_option("--cell", arguments->cell, "expected cell name; selects one from a list of cells")
       ->value_name("NAME");
   add_tls_options(command, &arguments->tls);
   return arguments;
@@ -83,8 +82,7 @@ CellArguments* add_cell_arguments(CommandLine* command) {
   CellArguments* arguments = add_connection_arguments(command);
   command
       ->add_option("--timeout", arguments->timeout_ms,
-                   "how long to wait (default: 10s for the cell; then a minute for lost clients that may have "
-                   "cached the node)")
+                   "how long to wait (default: 10s for the cell, then a minute for cache invalidation)")
       ->unit(settings::kMilliseconds)
       ->range(1, 86'400'000);
   add_json_option(command, &arguments->json);
@@ -99,7 +97,7 @@ int cell_options(const CellArguments& arguments, CellOptions* options) {
       options->users.push_back(user);
       continue;
     }
-    if (!options->user.empty()) return refuse("--user names two users of the cell");
+    if (!options->user.empty()) return refuse("--user names two users of the cell, but only one can log in");
     auto password = password_of(user);
     if (!password) return refuse(password.error());
     options->user = user;

@@ -75,7 +75,7 @@ void CellRun::print(std::string_view text) {
 
 std::string CellRun::hint(const chubby::CallError& error) const {
   if (error.code != chubby::CallCode::permission_denied || options_.users.empty()) return {};
-  return " (--user USER:PASSWORD is an identity of your own choice; if it is a user of the cell, give --user USER)";
+  return " (--user USER:PASSWORD only sets a digest identity; to log in as a user of the cell, give --user USER)";
 }
 
 void CellRun::complain(std::string_view text) {
@@ -126,8 +126,9 @@ void CellRun::ask_for_strangers() {
           const bool is_zookeeper = answer && (*answer == "imok" || answer->starts_with("ruok is not executed"));
           if (!is_zookeeper || ++strangers_ < servers.size()) return;
           if (!waits()) return;
-          complain(fmt::format("{}: this is the port for ZooKeeper's clients: the lock service has another one",
-                               env::to_string(servers.front())));
+          complain(
+              fmt::format("{}: this is the port for ZooKeeper's clients: the lock service listens on a different port",
+                          env::to_string(servers.front())));
           finish(options_.unreachable);
         });
   }
@@ -146,8 +147,8 @@ void CellRun::lose_patience() {
     return;
   }
   const auto end = [this, waited](const std::string& why) {
-    complain(
-        fmt::format("not done within {} ms, though the cell answers{}{}", waited.ms(), why.empty() ? "" : ": ", why));
+    complain(fmt::format("the request timed out after {} ms, although the cell answers{}{}", waited.ms(),
+                         why.empty() ? "" : ": ", why));
     finish(options_.unreachable);
   };
   patience_ = world_.loop().schedule(kSilenceMax, [end] { end(""); });  // it may not answer now
@@ -163,7 +164,8 @@ void CellRun::ask_who_is_waited_for(std::function<void(const std::string&)> tell
                            session.client.empty() ? "(lost)" : session.client);
     }
     if (names.empty()) return tell("");
-    tell("it waits for clients that may have the old state cached, at most until their leases end: session " + names);
+    tell("the master is waiting for these clients to invalidate their caches, or for their leases to expire: session " +
+         names);
   });
 }
 

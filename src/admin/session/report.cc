@@ -91,7 +91,7 @@ void add_figures(std::string_view text, ReplicaReport* report) {
 std::string state_note(const ReplicaReport& replica) {
   const std::string_view state = replica.text("state"), reason = replica.text("state_reason");
   if (state == "healing") {
-    return fmt::format("does not serve, its state is wrong: {}; waits for {}", reason,
+    return fmt::format("not serving because its state is wrong: {}; waiting for {}", reason,
                        replica.text("healing_waits_for"));
   }
   if (state == "wrong") return fmt::format("serves a wrong state, since digests.heal is off: {}", reason);
@@ -99,7 +99,7 @@ std::string state_note(const ReplicaReport& replica) {
   const int64_t heals = replica.number("heals").value_or(0);
   if (heals == 0) return {};
   const std::string_view file = replica.text("wrong_state_file");
-  return fmt::format("healed {} since its start; last reason: {}{}{}",
+  return fmt::format("healed {} since it started; last reason: {}{}{}",
                      heals == 1 ? "once" : fmt::format("{} times", heals), reason, file.empty() ? "" : "; see ", file);
 }
 
@@ -148,7 +148,7 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
   if (!mntr && mntr.error().kind == ErrorKind::closed) {
     if (!tls) return foreign();
     report.foreign = true;
-    report.problem = fmt::format("reachable, but does not answer within TLS: {}", reason_of(mntr.error().message));
+    report.problem = fmt::format("reachable, but does not answer over TLS: {}", reason_of(mntr.error().message));
     return report;
   }
   if (!mntr) {
@@ -242,7 +242,8 @@ bool CellReport::healthy() const {
 std::string CellReport::verdict() const {
   if (spans_cells()) return "these replicas belong to different cells: --wide shows the identity of each";
   const auto leading = leaders();
-  if (leading.empty()) return master_elsewhere ? "there is a master, which was not asked" : "no master";
+  if (leading.empty())
+    return master_elsewhere ? "there is a master, but it is not among the queried replicas" : "no master";
   if (leading.size() > 1) {
     std::string names;
     for (const ReplicaReport* leader : leading) {

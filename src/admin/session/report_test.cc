@@ -99,10 +99,10 @@ TEST(Status, EveryReasonNotToAnswerWithinTls) {
     return report.problem;
   };
   EXPECT_EQ(problem("TLS handshake: the certificate is for b, not for a"),
-            "reachable, but does not answer within TLS: the certificate is for b, not for a");
+            "reachable, but does not answer over TLS: the certificate is for b, not for a");
   EXPECT_EQ(problem("TLS: no certificate was shown"),
-            "reachable, but does not answer within TLS: no certificate was shown");
-  EXPECT_EQ(problem("connection reset"), "reachable, but does not answer within TLS: connection reset");
+            "reachable, but does not answer over TLS: no certificate was shown");
+  EXPECT_EQ(problem("connection reset"), "reachable, but does not answer over TLS: connection reset");
   EXPECT_THAT(read_report(kA, "HTTP/1.1 400 Bad Request\r\n", true).problem, EndsWith("port of the lock service?"));
 }
 
@@ -165,7 +165,7 @@ TEST(Status, AFollowerAloneIsPartOfAHealthyCell) {
   CellReport cell{{read_report(kB, mntr("follower", 1))}};
   cell.master_elsewhere = true;
   EXPECT_TRUE(cell.healthy());
-  EXPECT_EQ(cell.verdict(), "there is a master, which was not asked");
+  EXPECT_EQ(cell.verdict(), "there is a master, but it is not among the queried replicas");
 }
 
 // Apache ZooKeeper tells no log positions; the zxid of srvr stands in.
@@ -217,9 +217,9 @@ TEST(StatusOfStates, SaysWhichAreWrongDisputedOrHealed) {
        with_cell(kB, "conclave_state\tdisputed\n"),
        with_cell(kC, "conclave_state\tsound\nconclave_heals\t2\nconclave_wrong_state_file\tF\n")}};
   const std::string text = table_text(cell, /*wide=*/false);
-  EXPECT_THAT(text, HasSubstr("a:1: does not serve, its state is wrong: R; waits for W\n"));
+  EXPECT_THAT(text, HasSubstr("a:1: not serving because its state is wrong: R; waiting for W\n"));
   EXPECT_THAT(text, HasSubstr(": its state is disputed: R\n"));
-  EXPECT_THAT(text, HasSubstr(": healed 2 times since its start; last reason: R; see F\n"));
+  EXPECT_THAT(text, HasSubstr(": healed 2 times since it started; last reason: R; see F\n"));
 }
 
 }  // namespace

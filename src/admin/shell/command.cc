@@ -82,26 +82,25 @@ void add_shell_words(CommandLine* shell) {
 
 void declare_shell(CommandLine* command) {
   auto* arguments = command->make<ShellArguments>();
-  add_servers_option(command, &arguments->servers, "clients of ZooKeeper", kZooKeeperPort);
+  add_servers_option(command, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
   add_json_option(command, &arguments->json);
-  command->add_option("--session-timeout", arguments->session_timeout_ms, "session time-out (default 10s)")
+  command->add_option("--session-timeout", arguments->session_timeout_ms, "session timeout (default 10s)")
       ->unit(settings::kMilliseconds)
       ->range(100, 3'600'000);
-  command->add_option("--timeout", arguments->patience_ms, "time to connect (default 10s)")
+  command->add_option("--timeout", arguments->patience_ms, "connection timeout (default 10s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 3'600'000);
   add_auth_option(command, &arguments->auth);
   add_tls_options(command, &arguments->tls);
-  command->add_flag("--read-only", arguments->read_only, "accept a server that knows no master");
+  command->add_flag("--read-only", arguments->read_only, "allow a read-only connection to a server without a master");
   // What follows is a command of the shell, its options too.
   command->rest = &arguments->words;
   add_shell_words(command);
   command->footer =
       "Arguments: [HOST[:PORT],...] [COMMAND...]. Without a command, the shell is interactive.\n\nCommands:\n" +
       commands_help() +
-      "\n--json stands right behind the name of a command, or before all. Other options of conclave stand "
-      "before the servers. Exit codes: 0 done; 1 the command failed; 2 it is "
-      "malformed; 3 no server could be reached.";
+      "\nPut --json first or directly after the command name. Put other options before the servers. Exit codes: 0 "
+      "done; 1 the command failed; 2 bad arguments; 3 no server could be reached.";
   command->example = "--servers 10.0.0.1 get /app/config";
   command->run = [=] {
     arguments->servers_given = command->given("--servers");

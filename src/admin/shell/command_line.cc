@@ -12,38 +12,38 @@ namespace conclave::cli {
 namespace {
 
 constexpr CommandSpec kCommands[] = {
-    {"ls", "[-s] [-R] [-w] path", "children of a node; -s with its stat, -R of all below, -w and watch", "sRw", "", 1,
-     1, true},
-    {"get", "[-s] [-w] path", "data of a node; -s with its stat, -w and watch", "sw", "", 1, 1, true},
-    {"set", "[-s] [-v version] path data", "change data; -v only if the version is this one, -s show the stat", "s",
+    {"ls", "[-s] [-R] [-w] path", "list a node's children; -s adds its stat, -R recurses, -w sets a watch", "sRw", "",
+     1, 1, true},
+    {"get", "[-s] [-w] path", "print a node's data; -s adds its stat, -w sets a watch", "sw", "", 1, 1, true},
+    {"set", "[-s] [-v version] path data", "write a node's data; -v requires this version, -s prints the stat", "s",
      "v", 2, 2, true},
     {"create", "[-e] [-s] [-c] [-t ttl] path [data] [acl]",
-     "make a node; -e ephemeral, -s sequential, -c container, -t time to live in ms", "esc", "t", 1, 3, true},
+     "create a node; -e ephemeral, -s sequential, -c container, -t time to live in ms", "esc", "t", 1, 3, true},
     {"delete", "[-v version] path", "remove a node without children", "", "v", 1, 1, true},
-    {"deleteall", "path", "remove a node and all below it", "", "", 1, 1, true},
-    {"stat", "[-w] path", "stat of a node; -w and watch, also where there is no node", "w", "", 1, 1, true},
-    {"watch", "[-r] path", "show every change of a node, -r and of all below it, until unwatch", "r", "", 1, 1, true},
+    {"deleteall", "path", "remove a node and all its descendants", "", "", 1, 1, true},
+    {"stat", "[-w] path", "print a node's metadata; -w sets a watch, even on a missing node", "w", "", 1, 1, true},
+    {"watch", "[-r] path", "print every change to a node until unwatch; -r includes descendants", "r", "", 1, 1, true},
     {"unwatch", "path", "remove the watches on a node", "", "", 1, 1, true},
-    {"getAcl", "[-s] path", "access control list of a node; -s with its stat", "s", "", 1, 1, true},
-    {"setAcl", "[-s] [-R] [-v version] path acl", "change that, e.g. world:anyone:r,ip:10.0.0.1:cdrwa; -R of all below",
-     "sR", "v", 2, 2, true},
+    {"getAcl", "[-s] path", "print a node's ACL; -s adds its stat", "s", "", 1, 1, true},
+    {"setAcl", "[-s] [-R] [-v version] path acl",
+     "set a node's ACL, e.g. world:anyone:r,ip:10.0.0.1:cdrwa; -R recurses", "sR", "v", 2, 2, true},
     {"addauth", "scheme credentials", "authenticate, e.g. digest user:password", "", "", 2, 2, false},
-    {"sync", "[path]", "wait until this replica has everything that was acknowledged before", "", "", 0, 1, true},
+    {"sync", "[path]", "wait until this replica has all acknowledged writes", "", "", 0, 1, true},
     {"config", "[-c] [-s] [-w]",
-     "members of the cell; -c version and client addresses only, -s with the stat of the list, -w and watch", "csw", "",
-     0, 0, false},
+     "list the members; -c prints only version and client addresses, -s adds the stat, -w sets a watch", "csw", "", 0,
+     0, false},
     {"reconfig",
      "[-s] [-v version] [[-file path] | [-members ID=ADDRESSES[,...]]] | [-add ID=ADDRESSES[,...]]* [-remove "
      "ID[,...]]*",
-     "change the members: a whole new list, or who joins and leaves; ADDRESSES are host:port1:port2[:role];port3, -v "
-     "only if the list has this version (hexadecimal, as config shows it)",
+     "replace the member list, or add and remove members; ADDRESSES are host:port1:port2[:role];port3; -v requires "
+     "this list version (hexadecimal, as config shows it)",
      "s", "", 0, 0, false, "v file members add remove"},
-    {"count", "path", "number of all nodes below", "", "", 1, 1, true},
-    {"ephemerals", "[path]", "ephemeral nodes of this session, all or those below a path", "", "", 0, 1, true},
-    {"whoami", "", "identities of this connection", "", "", 0, 0, false},
-    {"session", "", "this session: id, time-out, server", "", "", 0, 0, false},
-    {"help", "[command]", "this list, or one command", "", "", 0, 1, false},
-    {"quit", "", "end the session and leave", "", "", 0, 0, false},
+    {"count", "path", "count a node's descendants", "", "", 1, 1, true},
+    {"ephemerals", "[path]", "list this session's ephemeral nodes, optionally below a path", "", "", 0, 1, true},
+    {"whoami", "", "list the identities of this connection", "", "", 0, 0, false},
+    {"session", "", "print the session's ID, timeout and server", "", "", 0, 0, false},
+    {"help", "[command]", "list the commands, or describe one", "", "", 0, 1, false},
+    {"quit", "", "close the session and exit", "", "", 0, 0, false},
 };
 
 std::unexpected<Error> usage_fault(const CommandSpec& spec, std::string_view what) {
@@ -105,7 +105,7 @@ std::string commands_help() {
 std::string path_fault(std::string_view path) {
   if (!path.starts_with('/')) return fmt::format("the path \"{}\" does not begin with a slash", path);
   if (path.size() > 1 && path.ends_with('/')) return fmt::format("the path \"{}\" ends in a slash", path);
-  if (path.find("//") != std::string_view::npos) return fmt::format("the path \"{}\" has an empty name in it", path);
+  if (path.find("//") != std::string_view::npos) return fmt::format("the path \"{}\" has an empty component", path);
   return {};
 }
 

@@ -116,23 +116,23 @@ std::string reconfig_error_text(client::ErrorCode code) {
   using enum client::ErrorCode;
   switch (code) {
     case reconfig_in_progress:
-      return "another change of members is under way: wait until it is done, then try again";
+      return "another membership change is in progress: wait until it is done, then try again";
     case new_config_no_quorum:
-      return "no majority of the new members is up and up to date: start those that are missing, then try again";
+      return "the new membership would have no quorum of running, up-to-date replicas: start the missing replicas, "
+             "then try again";
     case reconfig_disabled:
       return "changing members is disabled: set cell.reconfig = true (zoo.cfg: reconfigEnabled=true) on every replica";
     case bad_version:
-      return "the members changed meanwhile: look at them, then try again";
+      return "the member list was changed concurrently: check it, then try again";
     case no_auth:
-      return "changing members needs the super user or write permission on /zookeeper/config: --auth, "
-             "or addauth in the shell";
+      return "changing members needs the super user or write permission on /zookeeper/config: use --auth, or addauth "
+             "in the shell";
     case bad_arguments:
-      return "the cell refused the list: each server needs ID=host:port1:port2[:role];port3 with addresses that no "
-             "other one has, and one must be left that votes; a cell with keys of the etcd v3 API also refuses a "
-             "server "
+      return "the cell refused the member list: each server needs ID=host:port1:port2[:role];port3 with unique "
+             "addresses, and at least one voter must remain; a cell with keys of the etcd v3 API also refuses a server "
              "whose release does not have that API";
     case unimplemented:
-      return "the server does not change members: it is no member of a cell, or of a version that cannot";
+      return "the server does not support membership changes: it is not part of a cell, or its release is too old";
     default:
       return error_text(code, {});
   }

@@ -107,13 +107,13 @@ TEST_F(ShellMembers, WhatIsWrongIsSaidBeforeTheCellIsAsked) {
 
 TEST_F(ShellMembers, RefusalsSayWhatToDo) {
   const std::pair<ErrorCode, const char*> cases[] = {
-      {ErrorCode::reconfig_in_progress, "another change of members is under way"},
-      {ErrorCode::new_config_no_quorum, "no majority of the new members is up"},
+      {ErrorCode::reconfig_in_progress, "another membership change is in progress"},
+      {ErrorCode::new_config_no_quorum, "the new membership would have no quorum"},
       {ErrorCode::reconfig_disabled, "set cell.reconfig = true (zoo.cfg: reconfigEnabled=true) on every replica"},
-      {ErrorCode::bad_version, "the members changed meanwhile"},
-      {ErrorCode::no_auth, "needs the super user or write permission on /zookeeper/config: --auth"},
-      {ErrorCode::bad_arguments, "the cell refused the list"},
-      {ErrorCode::unimplemented, "the server does not change members"},
+      {ErrorCode::bad_version, "the member list was changed concurrently"},
+      {ErrorCode::no_auth, "needs the super user or write permission on /zookeeper/config: use --auth"},
+      {ErrorCode::bad_arguments, "the cell refused the member list"},
+      {ErrorCode::unimplemented, "the server does not support membership changes"},
       {ErrorCode::session_expired, "the session has expired"},
   };
   for (const auto& [code, words] : cases) {

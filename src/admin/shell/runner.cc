@@ -115,7 +115,7 @@ CommandResult run_create(const Command& command, Access& access) {
   const bool container = command.has('c');
   const bool ttl = command.numbers.contains('t');
   if (int{ephemeral} + int{container} + int{ttl} > 1 || (container && sequential)) {
-    return {.error = "create: -e, -c and -t exclude each other, and so do -c and -s"};
+    return {.error = "create: give only one of -e, -c and -t, and do not combine -c with -s"};
   }
   client::CreateOptions options;
   options.ttl_ms = command.number('t', 0);

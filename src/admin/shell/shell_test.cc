@@ -62,7 +62,7 @@ TEST(ShellCommandLine, EveryErrorNamesTheUsage) {
       {"ls -x /", "ls: there is no option -x; usage: "},
       {"ls a", "ls: the path \"a\" does not begin with a slash; usage: "},
       {"ls /a/", "ls: the path \"/a/\" ends in a slash; usage: "},
-      {"ls /a//b", "ls: the path \"/a//b\" has an empty name in it; usage: "},
+      {"ls /a//b", "ls: the path \"/a//b\" has an empty component; usage: "},
       {"set -v x /a b", "set: -v: \"x\" is not a whole number; usage: "},
       {"delete /a -v", "delete: -v needs a number; usage: "},
       {"whoami me", "whoami: \"me\" is one argument too many; usage: whoami"},
@@ -77,8 +77,8 @@ TEST(ShellText, Acl) {
   EXPECT_EQ(acl_text(acl), "world:anyone:cdrwa\ndigest:u:h=:r\nip:::1:w\n");
   EXPECT_EQ(parse_acl("auth::r").value().front().id, "");
   EXPECT_THAT(parse_acl("world:cdrwa").error().message, HasSubstr("is not of the form scheme:id:permissions"));
-  EXPECT_THAT(parse_acl("world:anyone:x").error().message, HasSubstr("letters of cdrwa"));
-  EXPECT_THAT(parse_acl("world:anyone:").error().message, HasSubstr("permits nothing"));
+  EXPECT_THAT(parse_acl("world:anyone:x").error().message, HasSubstr("letters from cdrwa"));
+  EXPECT_THAT(parse_acl("world:anyone:").error().message, HasSubstr("grants no permissions"));
   EXPECT_THAT(parse_acl(" , ").error().message, HasSubstr("is empty"));
 }
 
@@ -126,7 +126,7 @@ TEST_F(ShellRunner, ATreeOfNodes) {
   EXPECT_EQ(run("get /a").error, "/a: there is no such node");
   EXPECT_EQ(run("ls -R /a").error, "/a: there is no such node");
   EXPECT_EQ(run("create /x/y").error, "/x/y: its parent does not exist");
-  EXPECT_EQ(run("delete -v 3 /zookeeper").error, "/zookeeper: the version is another by now");
+  EXPECT_EQ(run("delete -v 3 /zookeeper").error, "/zookeeper: the node's version does not match the expected version");
   output("create /b");
   EXPECT_EQ(output("deleteall /"), "Deleted 1 node\n");
   EXPECT_TRUE(access.nodes.contains("/zookeeper"));

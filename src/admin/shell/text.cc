@@ -27,7 +27,7 @@ Result<client::AclEntry> parse_acl_entry(std::string_view text) {
   const size_t last = text.rfind(':');
   if (first == std::string_view::npos || first == last) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("\"{}\" is not of the form scheme:id:permissions, as world:anyone:cdrwa", text));
+                fmt::format("\"{}\" is not of the form scheme:id:permissions, such as world:anyone:cdrwa", text));
   }
   client::AclEntry entry{.permissions = 0,
                          .scheme = std::string(text.substr(0, first)),
@@ -35,11 +35,12 @@ Result<client::AclEntry> parse_acl_entry(std::string_view text) {
   for (const char letter : text.substr(last + 1)) {
     const auto* found = std::ranges::find(kPermissions, letter, &PermissionLetter::letter);
     if (found == std::end(kPermissions)) {
-      return fail(ErrorKind::invalid_argument, fmt::format("\"{}\": permissions are letters of cdrwa", text));
+      return fail(ErrorKind::invalid_argument, fmt::format("\"{}\": permissions must be letters from cdrwa", text));
     }
     entry.permissions |= found->bit;
   }
-  if (entry.permissions == 0) return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" permits nothing", text));
+  if (entry.permissions == 0)
+    return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" grants no permissions", text));
   return entry;
 }
 
@@ -109,23 +110,23 @@ std::string error_text(client::ErrorCode code, std::string_view path) {
     case no_node:
       return about("there is no such node");
     case node_exists:
-      return about("there is such a node already");
+      return about("the node already exists");
     case not_empty:
       return about("the node has children; deleteall removes them too");
     case bad_version:
-      return about("the version is another by now");
+      return about("the node's version does not match the expected version");
     case no_auth:
-      return about("permission denied; addauth proves an identity");
+      return about("permission denied; authenticate with addauth");
     case auth_failed:
       return "the credentials were refused";
     case invalid_acl:
-      return about("the access control list is not valid; the scheme auth needs addauth before");
+      return about("the access control list is not valid; to use the scheme auth, run addauth first");
     case bad_arguments:
-      return about("the server found the request malformed");
+      return about("the server rejected the request as malformed");
     case no_children_for_ephemerals:
       return about("the parent is an ephemeral node or a file of the lock service, and cannot have children");
     case unimplemented:
-      return about("the server does not offer this");
+      return about("the server does not support this operation");
     case not_read_only:
       return "the server is in read-only mode: it knows no master";
     case session_expired:
@@ -133,7 +134,7 @@ std::string error_text(client::ErrorCode code, std::string_view path) {
     case connection_loss:
       return "the connection was lost; whether the request took effect is not known";
     case quota_exceeded:
-      return about("a quota would be exceeded, or the limit of a tenant or of the tree's memory");
+      return about("the request would exceed a quota, a tenant's limit or the memory limit of the tree");
     case no_watcher:
       return about("there is no watch on the node");
     default:

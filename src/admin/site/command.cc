@@ -32,20 +32,21 @@ void declare_site(CommandLine* site) {
   constexpr const char* kFooter =
       "docs/operate/two-sites.md has the steps. Exit codes: 0 done; 1 refused; 2 bad arguments.";
   site->footer = kFooter;
-  CommandLine* command = site->add_subcommand("recover", "give up the replicas of a lost site, and go on without them");
+  CommandLine* command =
+      site->add_subcommand("recover", "abandon the replicas of a lost site, and continue without them");
   command->footer = kFooter;
   auto* arguments = command->make<SiteArguments>();
   SiteRecoverOptions& options = arguments->options;
   command->add_option("--config,-c", options.config, "conclave.toml of the replica on this machine")
       ->value_name("FILE");
-  command->add_option("--zoo-cfg", options.zoo_cfg, "or its zoo.cfg")->value_name("FILE");
-  command->add_option("--lost", options.lost, "the members to give up; all others must answer")
+  command->add_option("--zoo-cfg", options.zoo_cfg, "zoo.cfg of the replica, instead of --config")->value_name("FILE");
+  command->add_option("--lost", options.lost, "IDs of the lost members; all others must be reachable")
       ->value_name("N,N,...")
       ->required()
       ->comma_separated();
   command->add_option("--data", options.data, "the data directory to create")->value_name("DIR");
-  command->add_flag("--dry-run", options.dry_run, "show what may be lost and change nothing; the replica may run");
-  command->add_flag("--yes", options.yes, "do not ask");
+  command->add_flag("--dry-run", options.dry_run, "only show what may be lost; works on a running replica");
+  command->add_flag("--yes", options.yes, "do not ask for confirmation");
   command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 3s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);

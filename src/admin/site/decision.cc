@@ -64,7 +64,7 @@ Result<> check_lost_numbers(const std::vector<SiteMember>& members, const std::v
     }
     if (member->local) {
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("--lost {}: that is this replica; run the command at the site that goes on", number));
+                  fmt::format("--lost {}: that is this replica; run the command at the surviving site", number));
     }
   }
   return {};
@@ -104,11 +104,11 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
   }
   if (const auto serving = std::ranges::find_if(members, &SiteMember::serves); serving != members.end()) {
     return refuse(name_and_address(*serving) +
-                  " serves clients: the cell has a quorum. To do without a member, use conclave member remove");
+                  " serves clients: the cell has a quorum. To remove a member, use conclave member remove");
   }
   if (can_elect(members)) {
     return refuse(
-        "this replica and those that answer are a quorum. Start this replica and let them reach each other: they "
+        "this replica and the reachable replicas are a quorum. Start this replica and let them reach each other: they "
         "should elect a master and lose nothing. If they do not, their logs name the reason; conclave recover is the "
         "last resort");
   }
@@ -116,7 +116,7 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
   for (const SiteMember& member : members) {
     if (member.local) continue;
     if (is_named(lost, member)) {
-      if (member.silence.empty()) return refuse(name_and_address(member) + " answers, and --lost names it");
+      if (member.silence.empty()) return refuse(name_and_address(member) + " is listed in --lost, but still answers");
     } else if (!member.silence.empty()) {
       return refuse(
           fmt::format("{} does not answer: {}. Start it, since it may have the longest log; or add it to "
@@ -124,7 +124,8 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
                       name_and_address(member), member.silence));
     } else if (!member.witness && !member.end) {
       return refuse(name_and_address(member) +
-                    " does not tell how long its log is: it needs this release, and mntr in clients.four_letter_words");
+                    " does not report the length of its log: upgrade it to this release, and allow mntr in "
+                    "clients.four_letter_words");
     } else if (!member.witness && member.end > longest->end) {
       longest = &member;
     }

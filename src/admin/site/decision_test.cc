@@ -124,7 +124,7 @@ TEST(SiteDecision, TheLongestLogIsTheSource) {
   members[1].end = {.epoch = 1, .index = 500};
   EXPECT_EQ(refusal(members, {4, 5, 6}), "") << "the entries of a former master were replaced";
   members[1].end.reset();
-  EXPECT_THAT(refusal(members, {4, 5, 6}), HasSubstr("does not tell"));
+  EXPECT_THAT(refusal(members, {4, 5, 6}), HasSubstr("does not report the length"));
 }
 
 TEST(SiteDecision, OnlyAMajorityAcknowledgesWritesByItself) {

@@ -32,7 +32,7 @@ Result<std::vector<SiteMember>> members_of(const server::Configuration& configur
   const std::vector<env::Address> secure = server::secure_addresses(configuration);
   if (tls && secure.empty()) return fail(ErrorKind::invalid_argument, "--tls-ca: this cell has no port for TLS");
   if (!tls && configuration.tls.only) {
-    return fail(ErrorKind::invalid_argument, "this cell takes only clients with TLS: give --tls-ca");
+    return fail(ErrorKind::invalid_argument, "this cell accepts only TLS connections: give --tls-ca");
   }
   auto cell = replica::membership_of(*held.service);
   if (!cell) return std::unexpected(cell.error());
@@ -43,7 +43,8 @@ Result<std::vector<SiteMember>> members_of(const server::Configuration& configur
   std::set<ReplicaId> ids(membership.outgoing.begin(), membership.outgoing.end());
   for (const consensus::Member& member : membership.members) ids.insert(member.id);
   if (!ids.contains(held.replica)) {
-    return fail(ErrorKind::invalid_argument, "this replica is not a member of its cell any more: use one that is");
+    return fail(ErrorKind::invalid_argument,
+                "this replica is not a member of its cell any more: run the command on a current member");
   }
   std::vector<SiteMember> members;
   for (const ReplicaId id : ids) {

@@ -25,7 +25,7 @@ Result<server::Configuration> read_configuration(const SiteRecoverOptions& optio
                                             ? server::load_zoo_cfg(options.zoo_cfg, os::read_whole_file, &problems)
                                             : server::load_toml(options.config, os::read_whole_file, &problems);
   if (!problems.has_errors()) return configuration;
-  std::string text = "the configuration is refused:";
+  std::string text = "the configuration is invalid:";
   for (const settings::Problem& problem : problems.sorted()) text += "\n" + to_string(problem);
   return fail(ErrorKind::invalid_argument, text);
 }
@@ -36,7 +36,7 @@ Result<backup::HeldState> read_own_state(const Source& source, const server::Con
   if (!held) return held;
   if (held->at.cell != configuration.cell.id() || held->replica != replica_id_of(configuration.replica.id)) {
     return fail(ErrorKind::invalid_argument,
-                source.directory() + " has the data of another cell or replica than the configuration names");
+                source.directory() + " has the data of another cell or replica than the one in the configuration");
   }
   if (held->at.index == Index()) return fail(ErrorKind::not_found, source.directory() + " has no state");
   return held;
@@ -56,7 +56,7 @@ void print_members(const std::vector<SiteMember>& members) {
 
 void print_losses(const backup::HeldState& held, bool lost_had_quorum) {
   const state::Service& service = *held.service;
-  print_note("\nThe cell goes on from transaction {:#x} of {}, with {}.\n\nWhat may be lost:\n", held.at.zxid.value,
+  print_note("\nThe cell continues from transaction {:#x} of {}, with {}.\n\nWhat may be lost:\n", held.at.zxid.value,
              os::format_utc(service.last_time_ms()), contents_text(service));
   print_note("  - Every write with a later transaction than {:#x}.\n", held.at.zxid.value);
   print_note(
@@ -64,9 +64,9 @@ void print_losses(const backup::HeldState& held, bool lost_had_quorum) {
       lost_had_quorum
           ? "    No full replica of this site was needed to acknowledge them. If the lost replicas still run as a\n"
             "    quorum, their further writes are lost too: stop them, or keep clients away from them.\n"
-          : "    The lost replicas were no quorum, so each acknowledged write had reached this site.\n");
+          : "    The lost replicas were not a quorum, so each acknowledged write had reached this site.\n");
   if (!held.whole) print_note("    This log is damaged at index {}, and ends there.\n", held.at.index.next().value);
-  print_note("  - Every session, with its ephemeral nodes and locks; open: {}.\n", service.session_count());
+  print_note("  - Every session, with its ephemeral nodes and locks; open sessions: {}.\n", service.session_count());
   if (held.at.index > held.committed) {
     print_note("Kept: the log after index {}, which this replica did not know to be committed.\n",
                held.committed.value);
@@ -74,7 +74,7 @@ void print_losses(const backup::HeldState& held, bool lost_had_quorum) {
 }
 
 bool confirmed() {
-  print_note("\nGive up the lost replicas for good, and go on alone? [y/N] ");
+  print_note("\nPermanently abandon the lost replicas, and continue with this replica alone? [y/N] ");
   std::string answer;
   std::getline(std::cin, answer);
   return answer == "y" || answer == "Y" || answer == "yes";
@@ -96,10 +96,11 @@ Result<> make_successor(const SiteRecoverOptions& options, const server::Configu
                  .add_files = [&](const std::string& into) { return server::write_former_replicas(into, former); }},
                 *held.service, held.at, held.promised);
   if (!made) return made;
-  print_note("Former replicas stop as soon as this one reaches them, and do not start again with their data.\n");
+  print_note("Former replicas stop as soon as this one reaches them, and cannot be restarted with their old data.\n");
   if (const auto marked = server::mark_superseded(configuration.replica.data_directory, successor); !marked) {
     fmt::print(stderr,
-               "conclave site recover: warning: never start a replica on {} again; it could not be marked: {}\n",
+               "conclave site recover: warning: never start a replica on {} again; the directory could not be marked "
+               "as superseded: {}\n",
                configuration.replica.data_directory, marked.error().message);
   }
   return {};
@@ -131,11 +132,12 @@ Result<> recover_site(const SiteRecoverOptions& options) {
                           .text("transaction", fmt::format("{:#x}", held->at.zxid.value))
                           .boolean("lost_had_quorum", lost_could_decide(*members, options.lost))
                           .boolean("log_damaged", !held->whole));
-    print_note("\nNothing was changed. To go on, {}run the command without --dry-run.\n",
+    print_note("\nNothing was changed. To continue, {}run the command without --dry-run.\n",
                source->in_use() ? "stop this replica and " : "");
     return {};
   }
-  if (source->in_use()) return fail(ErrorKind::unavailable, "this replica is running: stop it, and only it, first");
+  if (source->in_use())
+    return fail(ErrorKind::unavailable, "this replica is running: stop it first, and leave the other replicas running");
   if (!options.yes) {
     if (!confirmed()) return fail(ErrorKind::closed, "nothing was changed");
     members = survey();  // the question may have been open for hours

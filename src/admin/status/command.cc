@@ -46,16 +46,17 @@ int run(const StatusArguments& arguments) {
 
 void declare_status(CommandLine* command) {
   auto* arguments = command->make<StatusArguments>();
-  add_servers_option(command, &arguments->servers, "clients of ZooKeeper", kZooKeeperPort);
-  command->add_option("replicas", arguments->named, "the same, separated by spaces or commas")
+  add_servers_option(command, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
+  command->add_option("replicas", arguments->named, "alternative to --servers, separated by spaces or commas")
       ->value_name("HOST[:PORT] ...");
   command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 2s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
-  command->add_flag("--wide,-w", arguments->wide, "all columns, even if they do not fit the screen");
+  command->add_flag("--wide,-w", arguments->wide, "show all columns, even if they do not fit the screen");
   add_tls_options(command, &arguments->tls);
   add_json_option(command, &arguments->json);
-  command->footer = "Exit codes: 0 there is one master and a quorum; 1 there is not; 2 bad arguments.";
+  command->footer =
+      "Exit codes: 0 there is one master and a quorum; 1 no single master, or no quorum; 2 bad arguments.";
   command->example = "--servers 10.0.0.1";
   command->run = [=] { return run(*arguments); };
 }

@@ -20,14 +20,14 @@ std::string words_of(client::ErrorCode error) {
     case no_auth:
       return "permission denied; give other credentials with --auth, for example those of the super user";
     case invalid_acl:
-      return "the cell does not know such rights as its acl has";
+      return "the cell rejected the node's ACL as invalid";
     case unimplemented:
-      return "the server has no nodes with a time to live (extendedTypesEnabled)";
+      return "the server does not support nodes with a time to live (extendedTypesEnabled)";
     case node_exists:
     case no_node:
     case bad_version:
     case not_empty:
-      return "another client has just changed it";
+      return "another client changed the node during the import";
     default:
       return std::string(wire::zookeeper::to_string(error));
   }

@@ -11,8 +11,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kSubtreeFooter[] =
-    "docs/reference/command-line.md describes the format. Exit codes: 0 done; 1 not, or not all; 2 bad arguments or "
-    "file.";
+    "docs/reference/command-line.md describes the format. Exit codes: 0 done; 1 failed or incomplete; 2 bad arguments "
+    "or file.";
 
 int start_export(const SubtreeArguments& arguments, ExportOptions* options) {
   auto servers = read_servers(arguments);
@@ -27,7 +27,8 @@ int start_import(const SubtreeArguments& arguments, ImportOptions* options) {
   auto servers = read_servers(arguments);
   if (!servers) return refuse(servers.error());
   if (auto good = check_path(&options->under); !good) return refuse(good.error());
-  if (options->file.empty() && isatty(STDIN_FILENO) != 0) return refuse("which file? (-: standard input)");
+  if (options->file.empty() && isatty(STDIN_FILENO) != 0)
+    return refuse("give the file to import, or - for standard input");
   if (options->file.empty()) options->file = "-";
   options->servers = *std::move(servers);
   return run_import(*options);
@@ -41,9 +42,9 @@ void declare_export(CommandLine* out) {
   out->add_option("path", export_options->path, "root of the subtree (default /)");
   out->add_option("--output,-o", export_options->file, "file to write or replace (default: standard output)");
   out->add_flag("--without-numbers", export_options->without_numbers,
-                "leave out the next sequence number below each node");
+                "omit each node's counter for sequential children");
   out->add_flag("--without-spread", export_options->without_spread,
-                "leave out spread directories, whose children are in several cells");
+                "omit spread directories, whose children are in several cells");
   out->add_flag("--json", *out->make<bool>(), "has no effect, because the output is always JSON");
   add_subtree_arguments(out, arguments);
   out->footer = kSubtreeFooter;
@@ -54,14 +55,14 @@ void declare_export(CommandLine* out) {
 void declare_import(CommandLine* in) {
   auto* arguments = in->make<SubtreeArguments>();
   auto* import_options = in->make<ImportOptions>();
-  in->add_option("file", import_options->file, "file to read (-: standard input)");
+  in->add_option("file", import_options->file, "file to read, or - for standard input");
   in->add_option("--under", import_options->under, "import below this node");
   in->add_flag("--delete", import_options->remove, "delete nodes that are not in the file");
   in->add_flag("--dry-run", import_options->dry_run, "only show the differences");
   in->add_flag("--yes", import_options->yes,
-               "import even if many nodes would be deleted, a group is missing or a spread directory is affected");
+               "proceed despite many deletions, missing ACL groups or affected spread directories");
   in->add_option("--request-bytes", import_options->request_bytes,
-                 "longest request that the servers accept (default 1048575)")
+                 "largest request that the servers accept (default 1048575)")
       ->unit(settings::kBytes)
       ->range(1024, 1 << 30);
   add_json_option(in, &import_options->json);

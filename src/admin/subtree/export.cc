@@ -33,7 +33,7 @@ Result<> check_readable(const TreeNodes& nodes) {
       ErrorKind::invalid_argument,
       fmt::format(
           "{}: no permission to read {}; give other credentials with --auth, for example those of the super user",
-          printable(wrong->first), wrong->second.hidden ? "it" : "the secrets in its acl"));
+          printable(wrong->first), wrong->second.hidden ? "it" : "the password hashes in its ACL"));
 }
 
 // The name by which databases know this cell, and its promises in transactions over them. A cell that is made from the
@@ -66,7 +66,8 @@ std::string quotas_of(const ExportOptions& options) {
   const auto limits =
       std::ranges::count_if(tree->nodes, [&](const auto& entry) { return entry.first.ends_with(kLimits); });
   if (limits == 0) return "";
-  return fmt::format("not in it: {} quota{}, which `conclave export {}` has\n", limits, limits == 1 ? "" : "s", place);
+  return fmt::format("not exported: {} quota{}; use `conclave export {}` to export quotas\n", limits,
+                     limits == 1 ? "" : "s", place);
 }
 
 std::string groups_of(const TreeNodes& nodes) {
@@ -75,7 +76,7 @@ std::string groups_of(const TreeNodes& nodes) {
   std::string notes;
   for (const std::string& path : paths) {
     if (!nodes.contains(path))
-      notes += fmt::format("not in it: the group {}, which access lists name\n", printable(path));
+      notes += fmt::format("not exported: the group {}, which access lists refer to\n", printable(path));
   }
   return notes;
 }
@@ -89,10 +90,10 @@ Result<std::string> check_spread(const ExportOptions& options, TreeNodes* nodes)
     const std::string path = printable(node->first);
     const std::string part = part_of(*node->second.data);
     if (options.without_spread && node->first != options.path) {
-      notes += fmt::format("not in it: the spread directory {}\n", path);
+      notes += fmt::format("not exported: the spread directory {}\n", path);
       nodes->erase(node);
     } else if (nodes->contains(part)) {
-      notes += fmt::format("not in it: the children of the spread directory {} that are in other cells\n", path);
+      notes += fmt::format("not exported: the children of the spread directory {} that are in other cells\n", path);
     } else {
       return fail(
           ErrorKind::unsupported,
@@ -120,8 +121,8 @@ Result<> check_not_spread(const ExportOptions& options) {
 std::string moment_of(const TreeState& tree) {
   if (tree.exact) return fmt::format("as of transaction {:#x}", tree.last.value);
   return fmt::format(
-      "NOT of one moment: the tree changed all the time, and each node is as it was at some transaction from {:#x} to "
-      "{:#x} (`conclave backup save` is exact)",
+      "NOT a consistent snapshot: the tree kept changing, and each node is as it was at some transaction from {:#x} to "
+      "{:#x} (use `conclave backup save` for a consistent copy)",
       tree.first.value, tree.last.value);
 }
 
@@ -136,9 +137,9 @@ Result<> export_tree(const ExportOptions& options) {
   const size_t ephemerals = std::erase_if(tree->nodes, [](const auto& entry) { return entry.second.ephemeral; });
   if (tree->nodes.empty()) {
     if (auto plain = check_not_spread(options); !plain) return plain;
-    return fail(ErrorKind::not_found, printable(options.path) + (ephemerals == 0 ? ": there is no such node"
-                                                                                 : ": an ephemeral node, which lives "
-                                                                                   "only as long as its program"));
+    return fail(ErrorKind::not_found,
+                printable(options.path) + (ephemerals == 0 ? ": there is no such node"
+                                                           : ": this is an ephemeral node, which cannot be exported"));
   }
   if (auto readable = check_readable(tree->nodes); !readable) return readable;
   const auto spread_notes = check_spread(options, &tree->nodes);
@@ -150,7 +151,7 @@ Result<> export_tree(const ExportOptions& options) {
     }
   });
   if (!written) return written;
-  const std::string left_out = ephemerals == 0 ? "" : fmt::format(", without {} ephemeral ones", ephemerals);
+  const std::string left_out = ephemerals == 0 ? "" : fmt::format(", skipping {} ephemeral nodes", ephemerals);
   print_text(stderr, fmt::format("exported {} nodes of {}{}, {}\n", tree->nodes.size(), options.path, left_out,
                                  moment_of(*tree)) +
                          quotas_of(options) + groups_of(tree->nodes) + *spread_notes);

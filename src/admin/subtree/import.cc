@@ -68,13 +68,13 @@ class Import {
     if (!read) return refuse(name, read.error());
     auto nodes = reader.end();
     if (!nodes) return refuse(name, nodes.error());
-    if (nodes->empty()) return refuse(name, Error{.message = "there is no node in it"});
+    if (nodes->empty()) return refuse(name, Error{.message = "the input contains no nodes"});
     wanted_ = moved_under(*std::move(nodes), options_.under);
     for (const char* const path : {"/keeper/api_version", "/keeper/feature_flags"}) {
       if (wanted_.erase(path) == 0) continue;
       say(fmt::format("{} is not imported: it would make ClickHouse send requests that only its Keeper serves", path));
     }
-    if (wanted_.empty()) return refuse(name, Error{.message = "there is no other node in it"});
+    if (wanted_.empty()) return refuse(name, Error{.message = "the input contains no other nodes to import"});
     for (int attempt = 1;; ++attempt) {
       const auto code = try_once(attempt == kAttemptsMax);
       if (code) return *code;
@@ -112,17 +112,17 @@ class Import {
     if (!session) return failed(session.error().message);
     const Applied applied = apply(**session, plan->acls, *transactions);
     made_ += applied.steps;
-    const std::string so_far = fmt::format("{} changes were made, and the same command goes on from there", made_);
+    const std::string so_far = fmt::format("{} changes were made; run the same command again to continue", made_);
     switch (applied.end) {
       case Applied::End::done:
         return report();
       case Applied::End::interrupted:
         return failed("interrupted: " + so_far);
       case Applied::End::refused:
-        return failed(applied.why + ". Before that " + so_far);
+        return failed(applied.why + ". Before this error, " + so_far);
       case Applied::End::again:
-        if (last) return failed(applied.why + ", again and again. Before that " + so_far);
-        say(applied.why + ": looks again at what is there");
+        if (last) return failed(applied.why + "; giving up after several attempts. Before this error, " + so_far);
+        say(applied.why + "; reading the tree again and retrying");
     }
     return std::nullopt;
   }
@@ -146,7 +146,7 @@ class Import {
         return false;
       }
       for (const std::string& path : groups) {
-        const std::string named = "access lists in the file name the group " + printable(path);
+        const std::string named = "access lists in the file refer to the group " + printable(path);
         if (files->nodes.contains(path)) {
           say(named + ": its members in this cell get these permissions");
         } else {
@@ -165,20 +165,21 @@ class Import {
     if (acls + transactions == 0) return true;
     std::string how = transactions == 1 ? ", in one transaction" : "";
     if (transactions > 1) {
-      how =
-          fmt::format(", in {} transactions, parents first: until the last one others see a part of it", transactions);
+      how = fmt::format(
+          ", in {} transactions, parents first: other clients see a partial import until the last one commits",
+          transactions);
     }
-    if (acls > 0) how += fmt::format("; before that {} access lists, one by one", acls);
-    say(fmt::format("{} nodes to make, {} to change, {} to delete{}", total_.created, total_.changed, total_.removed,
+    if (acls > 0) how += fmt::format("; {} access lists are changed first, one at a time", acls);
+    say(fmt::format("{} nodes to create, {} to change, {} to delete{}", total_.created, total_.changed, total_.removed,
                     how));
     const size_t there = total_.removed + total_.changed + total_.equal;
     if (options_.yes || total_.removed <= kMuch || total_.removed * 10 <= there) return true;
     const std::string much = fmt::format("{} of {} nodes would be deleted", total_.removed, there);
     if (options_.file == "-" || isatty(STDIN_FILENO) == 0) {
-      say(much + "; if that is meant, say --yes. Nothing was changed");
+      say(much + "; give --yes to confirm. Nothing was changed");
       return false;
     }
-    fmt::print(stderr, "{}. Go on? [y/N] ", much);
+    fmt::print(stderr, "{}. Continue? [y/N] ", much);
     std::string answer;
     std::getline(std::cin, answer);
     if (answer == "y" || answer == "yes") return true;
@@ -202,7 +203,7 @@ class Import {
       return kDone;
     }
     print_text(stdout, fmt::format("{}", fmt::join(shown, "")));
-    fmt::print("would make {} nodes, change {} and delete {}; {} are equal\n", total_.created, total_.changed,
+    fmt::print("would create {} nodes, change {} and delete {}; {} are equal\n", total_.created, total_.changed,
                total_.removed, total_.equal);
     return kDone;
   }
@@ -212,10 +213,10 @@ class Import {
       fmt::print("{{{}}}\n", counts());
       return kDone;
     }
-    fmt::print("made {} nodes, changed {} and deleted {}; {} were equal\n", total_.created, total_.changed,
+    fmt::print("created {} nodes, changed {} and deleted {}; {} were equal\n", total_.created, total_.changed,
                total_.removed, total_.equal);
     if (total_.ephemerals_kept > 0) {
-      fmt::print("{} ephemeral nodes, which are not in the file, stay until their programs end\n",
+      fmt::print("{} ephemeral nodes that are not in the file are kept until their sessions end\n",
                  total_.ephemerals_kept);
     }
     return kDone;

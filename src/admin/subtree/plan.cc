@@ -131,7 +131,9 @@ Result<ImportPlan> plan_import(const FileNodes& wanted, const TreeNodes& there, 
       return wrong_line(node.line, printable(path) + ": no permission to read it; give other credentials with --auth");
     }
     if (old->second.ephemeral) {
-      return wrong_line(node.line, printable(path) + ": there it is the ephemeral node of a program that runs");
+      return wrong_line(
+          node.line,
+          printable(path) + ": this path already exists in the cell as an ephemeral node of an active session");
     }
     const bool other_data = !old->second.same_data;
     const bool other_acl = !old->second.same_acl;
@@ -161,8 +163,8 @@ Result<std::vector<ImportSteps>> cut_in_transactions(const ImportSteps& steps, s
     const size_t more = request_bytes(step);
     if (kRequestBytes + more > request_bytes_max) {
       return fail(ErrorKind::limit,
-                  fmt::format("{} needs a request of {} bytes, and a server takes {} unless it is told otherwise "
-                              "(jute.maxbuffer, clients.frame_bytes_max): --request-bytes tells how many it takes",
+                  fmt::format("{} needs a request of {} bytes, but the limit is {}. If the servers accept larger "
+                              "requests (jute.maxbuffer, clients.frame_bytes_max), raise --request-bytes",
                               printable(step.path), kRequestBytes + more, request_bytes_max));
     }
     if (step.kind != ImportStep::Kind::pass_numbers) {

@@ -103,7 +103,8 @@ TEST(ImportPlan, WhatCannotBeMadeSoIsNamed) {
   there["/a"].ephemeral = true;
   const auto ephemeral = plan_import({{"/a", {.line = 3}}}, there, false);
   ASSERT_FALSE(ephemeral);
-  EXPECT_THAT(ephemeral.error().message, HasSubstr("line 3: /a: there it is the ephemeral node"));
+  EXPECT_THAT(ephemeral.error().message,
+              HasSubstr("line 3: /a: this path already exists in the cell as an ephemeral node"));
   there["/a"] = {.hidden = true};
   EXPECT_FALSE(plan_import({{"/a", {}}}, there, false));
   EXPECT_TRUE(plan_import({{"/a/b", {}}}, there, false)) << "above the file it need only be there";

@@ -41,9 +41,9 @@ Result<TreeState> read_tree(const SubtreeServers& servers, const ReadOrder& orde
       return TreeState{
           .nodes = std::move(reader.nodes()), .exact = reader.exact(), .first = reader.first(), .last = reader.last()};
     }
-    const std::string why = fmt::format("while it was read: {}", wire::zookeeper::to_string(*reader.failure()));
+    const std::string why = fmt::format("reading the tree failed: {}", wire::zookeeper::to_string(*reader.failure()));
     if (!is_lost(*reader.failure()) || attempt == kAttemptsMax) return fail(ErrorKind::unavailable, why);
-    print_error("{}: {}; once more\n", invocation().name, why);
+    print_error("{}: {}; retrying\n", invocation().name, why);
   }
 }
 

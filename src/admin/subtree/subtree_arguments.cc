@@ -9,7 +9,7 @@
 namespace conclave::cli {
 
 void add_subtree_arguments(CommandLine* command, SubtreeArguments* arguments) {
-  add_servers_option(command, &arguments->servers, "clients of ZooKeeper", kZooKeeperPort);
+  add_servers_option(command, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
   add_auth_option(command, &arguments->auth);
   add_tls_options(command, &arguments->tls);
 }
@@ -26,7 +26,7 @@ Result<SubtreeServers> read_servers(const SubtreeArguments& arguments) {
 Result<> check_path(std::string* path) {
   while (path->size() > 1 && path->ends_with('/')) path->pop_back();
   if (state::valid_path(*path)) return {};
-  return fail(ErrorKind::invalid_argument, fmt::format("{}: no path of a node, as /app/config", *path));
+  return fail(ErrorKind::invalid_argument, fmt::format("{}: not a valid node path, such as /app/config", *path));
 }
 
 }  // namespace conclave::cli

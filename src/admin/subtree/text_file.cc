@@ -54,7 +54,8 @@ Result<> read_pieces(const std::string& file, const std::function<Result<>(std::
     if (n == 0) return {};
     const auto bytes = static_cast<size_t>(n);
     total += bytes;
-    if (total > kInputBytesMax) return fail(ErrorKind::limit, fmt::format("longer than {} GiB", kInputBytesMax >> 30));
+    if (total > kInputBytesMax)
+      return fail(ErrorKind::limit, fmt::format("the input is larger than {} GiB", kInputBytesMax >> 30));
     if (auto taken = take(std::string_view(piece).substr(0, bytes)); !taken) return taken;
   }
 }

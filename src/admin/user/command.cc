@@ -54,7 +54,8 @@ Result<> write_accounts(const std::string& path, const AccountFile& before, cons
   auto written = write_whole(path, [&](FILE* out) { (void)std::fwrite(text.data(), 1, text.size(), out); });
   if (!written || before.found.st_nlink == 0) return written;
   if (::chown(path.c_str(), before.found.st_uid, before.found.st_gid) == 0) return {};
-  return fail(ErrorKind::io, fmt::format("{} is written and has another owner now: {}", path, std::strerror(errno)));
+  return fail(ErrorKind::io, fmt::format("{} was written, but its previous owner could not be restored: {}", path,
+                                         std::strerror(errno)));
 }
 
 int add_user(const UserArguments& arguments) {
@@ -70,7 +71,7 @@ int add_user(const UserArguments& arguments) {
     return refuse(written.error(), kNotDone);
   }
   const bool is_new = file->accounts.mark_of(arguments.name).empty();
-  print_note("{} {}\n", arguments.name, is_new ? "is a user now" : "has a new password");
+  print_note("{} {}\n", arguments.name, is_new ? "has been added" : "has a new password");
   print_json_result(JsonObject().text("user", arguments.name).text("result", is_new ? "added" : "changed"));
   return kDone;
 }
@@ -118,9 +119,9 @@ void declare_user(CommandLine* user) {
     command->run = [=] { return run(*arguments); };
     return command;
   };
-  for (CommandLine* command : {add("add", "add a user or change a password, which the command asks for", add_user),
+  for (CommandLine* command : {add("add", "add a user or change a password; prompts for the password", add_user),
                                add("remove", "remove a user", remove_user)}) {
-    command->add_option("name", arguments->name, "of the user")->required()->value_name("USER");
+    command->add_option("name", arguments->name, "name of the user")->required()->value_name("USER");
     add_json_option(command);
     command->example += " jane";
   }

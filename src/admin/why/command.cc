@@ -43,8 +43,8 @@ int run_session(const WhyArguments& arguments) {
   const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), id, 16);
   if (read.ec != std::errc() || read.ptr != digits.data() + digits.size()) {
     return refuse(
-        fmt::format("\"{}\" is no session: write its id as 0x1000a3c5 (conclave sessions lists those of the "
-                    "lock service; clients of ZooKeeper log theirs)",
+        fmt::format("\"{}\" is not a session ID: expected a hexadecimal number such as 0x1000a3c5 (conclave sessions "
+                    "lists the sessions of the lock service; ZooKeeper clients log their session IDs)",
                     printable(arguments.name)));
   }
   return explain(arguments, fmt::format("session 0x{:x}", id));
@@ -56,14 +56,14 @@ int run_lock(WhyArguments arguments) {
     const size_t path = arguments.name.find('/', 4);
     if (path != std::string::npos) arguments.name.erase(0, path);
   }
-  if (!arguments.name.starts_with('/')) return refuse("a lock is a node: write its path, as /nightly");
+  if (!arguments.name.starts_with('/')) return refuse("give the path of the lock's node, such as /nightly");
   return explain(arguments, "the lock " + arguments.name);
 }
 
 std::pair<CommandLine*, WhyArguments*> add_part(CommandLine* parent, const char* name, const char* help) {
   CommandLine* part = parent->add_subcommand(name, help);
   auto* arguments = part->make<WhyArguments>();
-  add_servers_option(part, &arguments->servers, "clients of ZooKeeper", kZooKeeperPort);
+  add_servers_option(part, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
   part->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 2s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
@@ -75,18 +75,18 @@ std::pair<CommandLine*, WhyArguments*> add_part(CommandLine* parent, const char*
 }  // namespace
 
 void declare_why(CommandLine* command) {
-  command->footer = "Exit codes: 0 done; 1 nothing is known of it; 2 bad arguments; 3 no server could tell.";
+  command->footer = "Exit codes: 0 done; 1 no matching events; 2 bad arguments; 3 no server could answer.";
 
-  const auto [master, master_arguments] = add_part(command, "master", "the last changes of the master");
+  const auto [master, master_arguments] = add_part(command, "master", "explain the recent changes of master");
   master->run = [=, arguments = master_arguments] { return explain(*arguments, "a master"); };
 
-  const auto [session, session_arguments] = add_part(command, "session", "the end of a session");
-  session->add_option("id", session_arguments->name, "its id in hexadecimal")->required()->value_name("ID");
+  const auto [session, session_arguments] = add_part(command, "session", "explain why a session ended");
+  session->add_option("id", session_arguments->name, "session ID in hexadecimal")->required()->value_name("ID");
   session->example = "0x1000a3c5";
   session->run = [=, arguments = session_arguments] { return run_session(*arguments); };
 
-  const auto [lock, lock_arguments] = add_part(command, "lock", "how a lock changed hands");
-  lock->add_option("path", lock_arguments->name, "of its node")->required()->value_name("PATH");
+  const auto [lock, lock_arguments] = add_part(command, "lock", "explain why a lock's holder changed");
+  lock->add_option("path", lock_arguments->name, "path of the lock's node")->required()->value_name("PATH");
   lock->example = "/jobs/nightly";
   lock->run = [=, arguments = lock_arguments] { return run_lock(*arguments); };
 }

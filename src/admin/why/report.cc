@@ -25,17 +25,17 @@ int degree_of(std::string_view knows) {
 // Why a server does not tell.
 std::string refusal(const Result<std::string>& past, const Result<std::string>& srvr, bool tls) {
   if (past && past->find("is not in the whitelist") != std::string::npos) {
-    return "does not answer past: add it, or mntr, to clients.four_letter_words";
+    return "does not allow the four-letter command `past`: add past or mntr to clients.four_letter_words";
   }
   constexpr std::string_view kVersion = "Zookeeper version: ";
   if (srvr && srvr->starts_with(kVersion)) {
     const std::string version = srvr->substr(kVersion.size(), srvr->find_first_of(",\n") - kVersion.size());
     return version.find("conclave") == std::string::npos
-               ? fmt::format("is Apache ZooKeeper {}, which keeps no reasons", version)
-               : fmt::format("keeps no reasons: its release is an earlier one, {}", version);
+               ? fmt::format("is Apache ZooKeeper {}, which keeps no event history", version)
+               : fmt::format("keeps no event history because it runs an older release, {}", version);
   }
   if (srvr && srvr->starts_with("This ZooKeeper instance")) {
-    return "knows no master, and keeps no reasons: its release is an earlier one";
+    return "knows no master, and keeps no event history because it runs an older release";
   }
   return read_report({}, srvr, tls).problem;
 }
@@ -50,7 +50,8 @@ std::string states_text(const std::vector<PastAnswer>& answers) {
   }
   std::string out;
   for (const auto& [sentence, who] : by_sentence) {
-    out += by_sentence.size() == 1 ? sentence + "\n" : fmt::format("Now, says replica {}: {}\n", who, sentence);
+    out += by_sentence.size() == 1 ? sentence + "\n"
+                                   : fmt::format("Current state according to replica {}: {}\n", who, sentence);
   }
   return out;
 }
@@ -125,7 +126,7 @@ std::string past_text(const PastReport& report) {
     out += fmt::format("{}  {}\n", os::format_utc(event.at_ms), printable(event.text));
   out += states_text(report.answers);
   if (report.answered() && !report.known()) {
-    out += fmt::format("Nothing is known of {}. The replicas remember what happened since {}.\n",
+    out += fmt::format("No events are recorded for {}. The replicas' event history begins at {}.\n",
                        printable(report.subject), os::format_utc(known_since(report.answers)));
   }
   for (const PastAnswer& answer : report.answers) {

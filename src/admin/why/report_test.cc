@@ -42,12 +42,13 @@ TEST(PastReport, WhoDisagreesIsNamedAndWhoCannotTellSaysWhy) {
                   answer(3, fail(ErrorKind::closed, "closed")),
                   answer(4, fail(ErrorKind::closed, "x"), fail(ErrorKind::unavailable, "refused")),
                   answer(5, std::string("past is not executed because it is not in the whitelist.\n"))}};
-  EXPECT_EQ(past_text(report),
-            "Now, says replica 2: It is ending.\n"
-            "Now, says replica 1: It is open.\n"
-            "127.0.0.1:3: keeps no reasons: its release is an earlier one, 3.8.0-conclave-0.1.0\n"
-            "127.0.0.1:4: not reachable: refused\n"
-            "127.0.0.1:5: does not answer past: add it, or mntr, to clients.four_letter_words\n");
+  EXPECT_EQ(
+      past_text(report),
+      "Current state according to replica 2: It is ending.\n"
+      "Current state according to replica 1: It is open.\n"
+      "127.0.0.1:3: keeps no event history because it runs an older release, 3.8.0-conclave-0.1.0\n"
+      "127.0.0.1:4: not reachable: refused\n"
+      "127.0.0.1:5: does not allow the four-letter command `past`: add past or mntr to clients.four_letter_words\n");
 }
 
 TEST(PastReport, WhatIsUnknownSaysSinceWhenItWouldBeKnown) {
@@ -56,8 +57,9 @@ TEST(PastReport, WhatIsUnknownSaysSinceWhenItWouldBeKnown) {
       .answers = {answer(1, std::string(R"({"replica":"1","since_ms":9000,"state":"","events":[]})")),
                   answer(2, std::string(R"({"replica":"2","since_ms":4000,"state":"","events":[]})"))}};
   EXPECT_FALSE(report.known());
-  EXPECT_EQ(past_text(report),
-            "Nothing is known of session 0x1. The replicas remember what happened since 1970-01-01T00:00:04.000Z.\n");
+  EXPECT_EQ(
+      past_text(report),
+      "No events are recorded for session 0x1. The replicas' event history begins at 1970-01-01T00:00:04.000Z.\n");
 }
 
 TEST(PastReport, WhatAnotherBuildWritesOtherwiseIsPassedOver) {

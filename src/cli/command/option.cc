@@ -39,7 +39,7 @@ Option* Option::check(Validator function) {
 }
 
 Option* Option::not_empty() {
-  return check([](const std::string& text) { return std::string(text.empty() ? "it is empty" : ""); });
+  return check([](const std::string& text) { return std::string(text.empty() ? "the value must not be empty" : ""); });
 }
 
 Option* Option::needs(const Option* other) {

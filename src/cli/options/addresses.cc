@@ -24,20 +24,21 @@ Result<std::vector<env::Address>> parse_servers(const std::string& text, uint16_
   std::vector<env::Address> servers;
   for (const std::string& item : settings::parse_list(text)) {
     if (item.find_first_not_of("0123456789") == std::string::npos) {
-      return fail(ErrorKind::invalid_argument, fmt::format("{0} is a port alone: write HOST:{0}", item));
+      return fail(ErrorKind::invalid_argument, fmt::format("{0} is a port without a host: write HOST:{0}", item));
     }
     auto address = settings::parse_address(has_port(item) ? item : fmt::format("{}:{}", item, default_port));
     if (!address) return std::unexpected(address.error());
     servers.push_back(*std::move(address));
   }
-  if (servers.empty()) return fail(ErrorKind::invalid_argument, "no server is named");
+  if (servers.empty()) return fail(ErrorKind::invalid_argument, "no server address was given");
   return servers;
 }
 
 Result<env::Address> one_address(const char* option, const std::string& text, uint16_t port) {
   const auto addresses = parse_servers(text, port);
   if (addresses && addresses->size() == 1) return addresses->front();
-  const std::string why = addresses ? fmt::format("one address, not {}", addresses->size()) : addresses.error().message;
+  const std::string why =
+      addresses ? fmt::format("expected one address, not {}", addresses->size()) : addresses.error().message;
   return fail(ErrorKind::invalid_argument, fmt::format("{}: {}", option, why));
 }
 

@@ -13,7 +13,7 @@ void add_servers_option(CommandLine* command, std::string* servers, const std::s
   *servers = named != nullptr && *named != '\0' ? named : kLocalServer;
   command
       ->add_option("--servers", *servers,
-                   fmt::format("addresses of the replicas for {} (default: {}, or {}; port {} if omitted)", whose,
+                   fmt::format("replica addresses for {} (default: {}, or {}; port {} if omitted)", whose,
                                kServersVariable, kLocalServer, default_port))
       ->value_name("HOST[:PORT],...");
 }
@@ -43,7 +43,8 @@ void add_process_options(CommandLine* command, process::Options* options) {
       ->check([](const std::string& text) {
         return std::string(env::parse_address(text) ? "" : "expected HOST:PORT, such as 127.0.0.1:9100");
       });
-  command->add_flag("--core-files", options->core_files, "allow core files and debuggers: both see keys and passwords");
+  command->add_flag("--core-files", options->core_files,
+                    "allow core dumps and debuggers, which can expose keys and passwords");
 }
 
 }  // namespace conclave::cli

@@ -20,7 +20,7 @@ void add_servers_option(CommandLine* command, std::string* servers, const std::s
 // --auth, which may be repeated, or the environment variable CONCLAVE_AUTH: it keeps the password out of the list of
 // processes.
 void add_auth_option(CommandLine* command, std::vector<std::string>* auth,
-                     const std::string& help = "whose rights to use; may be repeated");
+                     const std::string& help = "credentials to authenticate with; may be repeated");
 Result<> check_auth(const std::vector<std::string>& auth);
 
 // --log-level, --log-file, --core-files and --metrics-listen, for a long-running command.

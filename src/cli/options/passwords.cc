@@ -79,11 +79,11 @@ Result<std::string> ask(const std::string& prompt) {
 
 Result<std::string> ask_password(const std::string& user, bool is_new) {
   if (::isatty(STDIN_FILENO) == 0) return first_line(read_input(false));
-  auto password = ask(fmt::format("{}password of {}: ", is_new ? "new " : "", user));
+  auto password = ask(fmt::format("{}password for {}: ", is_new ? "new " : "", user));
   if (!password || !is_new) return password;
-  const auto again = ask("once more: ");
+  const auto again = ask("repeat the password: ");
   if (!again) return again;
-  if (*again != *password) return wrong("the passwords differ");
+  if (*again != *password) return wrong("the passwords do not match");
   return password;
 }
 

@@ -11,7 +11,7 @@
 namespace conclave::cli {
 namespace {
 
-constexpr char kKeyHelp[] = "private key of that certificate, if it is in another file";
+constexpr char kKeyHelp[] = "the certificate's private key, if in a separate file";
 
 // PEM is accepted in any encoding that editors save it in. Other formats are binary.
 Result<tls::StoreFile> read_store(const std::string& path) {
@@ -47,8 +47,8 @@ Result<std::shared_ptr<const tls::Context>> read_context(const TlsFiles& files, 
 }  // namespace
 
 void add_tls_options(CommandLine* command, TlsFiles* files, const std::string& alias_prefix) {
-  Option* authorities = command->add_option("--tls-ca", files->authorities,
-                                            "use TLS, and trust server certificates of these authorities");
+  Option* authorities =
+      command->add_option("--tls-ca", files->authorities, "use TLS, and verify servers with these CA certificates");
   Option* certificate =
       command->add_option("--client-cert", files->certificate, "certificate to present to servers that require one");
   Option* key = command->add_option("--client-key", files->key, kKeyHelp);
@@ -72,8 +72,7 @@ void add_listen_tls_options(CommandLine* command, TlsFiles* files, bool* insecur
           ->value_name("FILE")
           ->alias("--tls-cert");
   command->add_option("--listen-key", files->key, kKeyHelp)->value_name("FILE")->alias("--tls-key")->needs(certificate);
-  command
-      ->add_option("--tls-client-ca", files->authorities, "accept only clients with a certificate of these authorities")
+  command->add_option("--tls-client-ca", files->authorities, "require client certificates signed by these CAs")
       ->value_name("FILE")
       ->needs(certificate);
   command->add_flag("--insecure", *insecure, "serve clients without TLS although the cell is reached over TLS")

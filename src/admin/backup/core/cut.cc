@@ -104,8 +104,9 @@ Result<Window> read_window(env::Files& files, env::Files& journal, const Rounds&
                        }});
   if (!held) return std::unexpected(held.error());
   if (held->service->last_zxid() != rounds.horizon) {
-    return fail(ErrorKind::unavailable, fmt::format("its log does not have the transactions from {:#x} to {:#x}",
-                                                    rounds.floor.value, rounds.horizon.value));
+    return fail(ErrorKind::unavailable,
+                fmt::format("the replica's log does not have the transactions from {:#x} to {:#x}", rounds.floor.value,
+                            rounds.horizon.value));
   }
   return reader.finish(*held->service);
 }
@@ -162,7 +163,8 @@ Result<Settled> settle(const Cut& cut, HeldState* held) {
     const state::Request request{.identities = state::super_identities(), .body = std::move(body)};
     const auto evaluated = evaluator.evaluate(request, {.time_ms = service.last_time_ms()});
     const auto* const txn = std::get_if<state::Transaction>(&evaluated);
-    if (txn == nullptr) return fail(ErrorKind::corrupt, "promised changes cannot be made any more");
+    if (txn == nullptr)
+      return fail(ErrorKind::corrupt, "the changes of a prepared transaction can no longer be applied");
     service.apply(*txn);
     evaluator.on_applied(txn->zxid);
   }

@@ -67,7 +67,7 @@ Result<> load_newest_snapshot(env::Files& files, const Extent& extent, HeldState
     if (!extent.holds(file.meta.zxid, INT64_MIN) || file.meta.zxid > extent.snapshot_max) continue;
     const auto meta = load_state(files, snapshot_path(file), *held->service);
     if (!meta) {
-      log::warning("backup", "passes over a snapshot that cannot be read", {{"reason", meta.error().message}});
+      log::warning("backup", "skipping a snapshot that cannot be read", {{"reason", meta.error().message}});
     } else if (extent.holds(meta->zxid, held->service->last_time_ms())) {
       held->at = *meta;
       return {};
@@ -119,7 +119,8 @@ Result<storage::Identity> read_identity(env::Files& journal) {
 Result<> refuse_witness(env::Files& journal) {
   const auto identity = read_identity(journal);
   if (!identity || !identity->witness) return {};
-  return fail(ErrorKind::unsupported, "this is the data of a witness, which has no tree: use that of a full replica");
+  return fail(ErrorKind::unsupported,
+              "this is the data of a witness, which stores no tree: use the data directory of a full replica");
 }
 
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service) {

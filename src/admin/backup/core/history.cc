@@ -69,7 +69,7 @@ class HistoryReader {
       const storage::SnapshotFile& file = snapshots_[passed_];
       const bool reached = file.meta.index <= at_;
       if (reached && file.meta.zxid != last_) {
-        history_.damage.push_back(snapshot_path(file) + ": the log has another transaction at this index");
+        history_.damage.push_back(snapshot_path(file) + ": the log has a different transaction at this index");
       }
       if (reached && check_ == CheckSnapshots::needed) continue;
       state::Service service;

@@ -32,7 +32,8 @@ Result<Bytes> secret_of(const Directory& directory, const Survey& surveyed) {
   const auto held = read_held_state(directory.files, directory.journal, {});
   if (!held) return std::unexpected(held.error());
   if (held->service->cell_secret().empty() && !held->whole) {
-    return fail(ErrorKind::unavailable, "cannot compare the replica with the archive: one has no readable state");
+    return fail(ErrorKind::unavailable,
+                "cannot compare the replica with the archive: one of them has no readable state");
   }
   return Bytes(held->service->cell_secret());
 }
@@ -107,7 +108,8 @@ Result<> check_continues(const Directory& archive, const Survey& archived, const
   if (!match) return std::unexpected(match.error());
   if (*match == Fingerprints::Match::same) return {};
   if (*match == Fingerprints::Match::different) {
-    return foreign("its log has other entries at the same indexes, so the cell was bootstrapped again or rolled back");
+    return foreign(
+        "its log has different entries at the same indexes, so the cell was bootstrapped again or rolled back");
   }
 
   // The logs do not overlap. The name of a snapshot has its transaction and the time at which it was taken.

@@ -51,23 +51,22 @@ struct KnownBug {
 };
 constexpr KnownBug kBugs[] = {
     {{{{3, 8, 5}, {3, 9, 3}}},
-     "ZOOKEEPER-2623: a client that sends `check` outside a transaction ends the leader for good. Usual clients do "
-     "not"},
+     "ZOOKEEPER-2623: a client that sends `check` outside a transaction stops the leader permanently. Common clients "
+     "never send this request"},
     {{{{3, 8, 5}, {3, 9, 2}}},
-     "ZOOKEEPER-4643, 4646: a server that comes back acknowledges before its log is on the disk. Replace one at a "
-     "time, "
-     "and go on when it follows"},
+     "ZOOKEEPER-4643, 4646: a rejoining server acknowledges transactions before they are on its disk. Replace one "
+     "server at a time, and wait until it is a follower before you continue"},
     {{{{3, 8, 5}, {3, 9, 4}}},
-     "ZOOKEEPER-4846: a server may not start again after a crash, since its snapshot lacks an access list. Then it "
-     "takes "
-     "the data of the others, from an empty dataDir, while all of these are up"},
+     "ZOOKEEPER-4846: a server may not start again after a crash, since its snapshot lacks an access list. If that "
+     "happens, start it with an empty dataDir while all other servers are up, so that it copies their data"},
     {{{{3, 9, 3}, {3, 9, 3}}},
-     "ZOOKEEPER-4394, 4712: a server that comes back while clients write may break off. Then it lacks transactions, or "
-     "has them twice. Let clients rest meanwhile, or see that zk_digest_mismatches_count stays 0"},
+     "ZOOKEEPER-4394, 4712: a server that rejoins while clients write may fail to synchronize, and then miss "
+     "transactions or apply them twice. Pause writes during the migration, or check that zk_digest_mismatches_count "
+     "stays 0"},
 };
 constexpr std::string_view kStrayed =
-    "A server that led for a moment may keep nodes that no other has. After each change of leader see that "
-    "zk_digest_mismatches_count stays 0";
+    "A server that was briefly the leader may keep nodes that no other server has. After each change of leader, check "
+    "that zk_digest_mismatches_count stays 0";
 
 bool has(const KnownBug& bug, const Release& release) {
   for (const Release& fixed : bug.fixed) {
@@ -96,29 +95,34 @@ class Adviser {
   }
 
   void look_at(const ServerFacts& server) {
-    if (server.role.empty()) return first(server, "it does not serve. All servers have to be up");
-    if (server.role == "standalone") return first(server, "it is no ensemble: go by files (conclave migrate import)");
+    if (server.role.empty()) return first(server, "this server is not serving requests. All servers have to be up");
+    if (server.role == "standalone")
+      return first(server, "this server is standalone: migrate its data files instead (conclave migrate import)");
     if (server.release && *server.release < Release{3, 5, 0}) {
-      first(server, "releases before 3.5 speak otherwise: update it, or go by files (conclave migrate import)");
+      first(server,
+            "releases before 3.5 use a different quorum protocol: upgrade this server, or migrate its data files "
+            "instead (conclave migrate import)");
     }
     if (server.settings.empty() || server.figures.empty()) {
-      first(
-          server,
-          "it does not answer `conf` and `mntr`: allow them (4lw.commands.whitelist), or see for yourself that it uses "
-          "neither TLS nor local sessions");
+      first(server,
+            "this server does not answer `conf` and `mntr`: allow them (4lw.commands.whitelist), or check manually "
+            "that it uses neither TLS nor local sessions");
     }
     const auto port = server.settings.find("secureClientPort");
     if (port != server.settings.end() && port->second != "-1" && port->second != "0") {
       first(server,
-            "it serves clients within TLS, which `migrate join` does not: go by files (conclave migrate import)");
+            "this server serves clients over TLS, which `migrate join` does not support: migrate its data files "
+            "instead (conclave migrate import)");
     }
     if (server.figure("local_sessions").value_or(0) > 0) {
-      first(server, "it has local sessions: set localSessionsEnabled=false everywhere, and let the clients come again");
+      first(server,
+            "this server has local sessions: set localSessionsEnabled=false on all servers, and let the clients "
+            "reconnect");
     }
     if (server.figure("digest_mismatches_count").value_or(0) > 0) {
       first(server,
-            "its tree has differed from that of its leader: stop it, empty its dataDir but for myid while all "
-            "others are up, and start it again");
+            "this server's tree has differed from the leader's (digest mismatch): while all other servers are up, stop "
+            "it, empty its dataDir except for myid, and start it again");
     }
   }
 
@@ -127,7 +131,8 @@ class Adviser {
     const auto leads = [](const ServerFacts& server) { return server.role == "leader"; };
     const auto leader = std::ranges::find_if(servers, leads);
     if (std::ranges::count_if(servers, leads) != 1) {
-      advice_.first.emplace_back("Not exactly one of them leads: name all servers of one ensemble, and no others");
+      advice_.first.emplace_back(
+          "The given servers do not have exactly one leader: list all servers of one ensemble, and no others");
     }
     if (leader == servers.end()) return;
     int64_t voters = 0;
@@ -135,18 +140,20 @@ class Adviser {
       voters += key.starts_with("server.") && value.find(":observer") == std::string::npos;
     }
     if (static_cast<int64_t>(servers.size()) < voters) {
-      advice_.first.push_back(fmt::format("The ensemble has {} voters: name all of them", voters));
+      advice_.first.push_back(fmt::format("The ensemble has {} voters: list all of them on the command line", voters));
     }
     const auto followers = leader->figure("synced_followers");
     if (voters > 0 && followers && *followers < voters - 1) {
-      first(*leader, fmt::format("{} of its {} followers are in step: wait for the others", *followers, voters - 1));
+      first(*leader, fmt::format("only {} of this leader's {} followers are in sync: wait for the others to catch up",
+                                 *followers, voters - 1));
     }
     for (const std::string_view name : {"tickTime", "initLimit", "syncLimit"}) {
       std::set<std::string_view> values;
       for (const ServerFacts& server : servers) {
         if (const auto value = server.settings.find(name); value != server.settings.end()) values.insert(value->second);
       }
-      if (values.size() > 1) advice_.first.push_back(fmt::format("{} is not the same at all servers: set it", name));
+      if (values.size() > 1)
+        advice_.first.push_back(fmt::format("{} differs between the servers: set the same value on all of them", name));
     }
   }
 
@@ -157,11 +164,12 @@ class Adviser {
     }
     if (releases.size() > 1) {
       advice_.first.emplace_back(
-          "They are of several releases: bring them to one, since leaders of later ones write what "
-          "earlier ones lose (ZOOKEEPER-4026)");
+          "The servers run different releases: upgrade them to the same one, because older followers can lose "
+          "transactions that a newer leader writes (ZOOKEEPER-4026)");
     }
     if (releases.contains(Release{3, 9, 3})) {
-      advice_.first.emplace_back("Update 3.9.3: as a leader it may leave out transactions (ZOOKEEPER-4925)");
+      advice_.first.emplace_back(
+          "Upgrade from ZooKeeper 3.9.3: a leader of that release may skip transactions (ZOOKEEPER-4925)");
     }
     for (const KnownBug& bug : kBugs) {
       if (std::ranges::any_of(releases, [&](const Release& release) { return has(bug, release); })) {
@@ -181,11 +189,11 @@ class Adviser {
     if (check_needs_multi(release)) changes.emplace_back("`check` is served outside a multi");
     if (release >= Release{3, 9, 6}) changes.emplace_back("setWatches reports changes of unreadable nodes");
     if (changes.empty()) return;
-    advice_.different.push_back(fmt::format(
-        "By default a cell behaves like 3.8.0: {}. Set clients.zookeeper_release to {} (in zoo.cfg: "
-        "conclave.clients.zookeeper_release). `migrate join` does so by itself if it reaches another server's client "
-        "port",
-        fmt::join(changes, "; "), to_string(release)));
+    advice_.different.push_back(
+        fmt::format("By default a cell behaves like 3.8.0: {}. Set clients.zookeeper_release to {} (in zoo.cfg: "
+                    "conclave.clients.zookeeper_release). `migrate join` sets it automatically if it reaches another "
+                    "server's client port",
+                    fmt::join(changes, "; "), to_string(release)));
   }
 
   Advice advice_;

@@ -49,18 +49,19 @@ TEST(AdviceTest, WhatStandsInTheWayIsNamed) {
     return advise(servers).first;
   };
   EXPECT_THAT(first([](auto& s) { s[0] = {.address = "gone:1", .srvr = {}, .mntr = {}, .conf = {}}; }),
-              Contains(HasSubstr("gone:1: it does not serve")));
-  EXPECT_THAT(first([](auto& s) { s[1] = server(2, "follower"); }), Contains(HasSubstr("Not exactly one")));
+              Contains(HasSubstr("gone:1: this server is not serving")));
+  EXPECT_THAT(first([](auto& s) { s[1] = server(2, "follower"); }),
+              Contains(HasSubstr("do not have exactly one leader")));
   EXPECT_THAT(first([](auto& s) { s.pop_back(); }), Contains(HasSubstr("has 3 voters")));
-  EXPECT_THAT(first([](auto& s) { s[1] = server(2, "leader", "3.8.4"); }), Contains(HasSubstr("several releases")));
+  EXPECT_THAT(first([](auto& s) { s[1] = server(2, "leader", "3.8.4"); }), Contains(HasSubstr("different releases")));
   EXPECT_THAT(first([](auto& s) { s[1].conf = "conf is not executed because it is not in the whitelist."; }),
               Contains(HasSubstr("4lw.commands.whitelist")));
   EXPECT_THAT(first([](auto& s) { replace(&s[2].conf, "secureClientPort=-1", "secureClientPort=2182"); }),
               Contains(HasSubstr("TLS")));
   EXPECT_THAT(first([](auto& s) { replace(&s[1].mntr, "synced_followers\t2", "synced_followers\t1"); }),
-              Contains(HasSubstr("1 of its 2 followers")));
+              Contains(HasSubstr("1 of this leader's 2 followers")));
   EXPECT_THAT(first([](auto& s) { replace(&s[2].mntr, "mismatches_count\t0", "mismatches_count\t7"); }),
-              Contains(HasSubstr("10.0.0.3:2181: its tree")));
+              Contains(HasSubstr("10.0.0.3:2181: this server's tree")));
   EXPECT_THAT(first([](auto& s) { replace(&s[2].conf, "tickTime=2000", "tickTime=3000"); }),
               Contains(HasSubstr("tickTime")));
 }

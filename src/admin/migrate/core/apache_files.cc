@@ -63,11 +63,10 @@ class StateReader {
       if (auto replayed = replay(log_folder_ + log_name(*first)); !replayed) return std::unexpected(replayed.error());
     }
     if (compared_from_ && state_.last_zxid < compared_from_->zxid) {
-      return fail(
-          ErrorKind::corrupt,
-          fmt::format("{} has effects of transactions up to 0x{:x}, and the logs end at 0x{:x}: what was between "
-                      "is missing. Take the files of another server",
-                      state_.snapshot, compared_from_->zxid.value, state_.last_zxid.value));
+      return fail(ErrorKind::corrupt,
+                  fmt::format("{} has effects of transactions up to 0x{:x}, and the logs end at 0x{:x}: the "
+                              "transactions in between are missing. Use the files of another server",
+                              state_.snapshot, compared_from_->zxid.value, state_.last_zxid.value));
     }
     return std::move(state_);
   }
@@ -152,8 +151,9 @@ class StateReader {
       if (const auto* node = std::get_if<SnapshotNode>(&item)) {
         state_.last_time_ms = std::max({state_.last_time_ms, node->stat.ctime_ms, node->stat.mtime_ms});
         if (!state_.tree.add(*node)) {
-          return fail(ErrorKind::corrupt,
-                      fmt::format("node {} names the access list {}, which is not there", node->path, node->acl));
+          return fail(
+              ErrorKind::corrupt,
+              fmt::format("node {} refers to the ACL {}, which is missing from the snapshot", node->path, node->acl));
         }
       }
       const auto* end = std::get_if<SnapshotEnd>(&item);
@@ -188,16 +188,14 @@ class StateReader {
       const bool follows =
           zxid.epoch() == state_.last_zxid.epoch() ? zxid.value == state_.last_zxid.value + 1 : zxid.counter() == 1;
       if (!follows) {
-        return fail(ErrorKind::corrupt,
-                    fmt::format("transaction 0x{:x} comes after 0x{:x}: what was between is missing. Take the files of "
-                                "another server",
-                                zxid.value, state_.last_zxid.value));
+        return fail(ErrorKind::corrupt, fmt::format("transaction 0x{:x} comes after 0x{:x}: the transactions in "
+                                                    "between are missing. Use the files of another server",
+                                                    zxid.value, state_.last_zxid.value));
       }
       if (state_.snapshot.empty() && !has_what_it_needs(*transaction)) {
-        return fail(ErrorKind::corrupt,
-                    fmt::format("there is no snapshot, and transaction 0x{:x} needs what was before the logs. Take the "
-                                "files of another server",
-                                zxid.value));
+        return fail(ErrorKind::corrupt, fmt::format("there is no snapshot, and transaction 0x{:x} depends on data "
+                                                    "older than the logs. Use the files of another server",
+                                                    zxid.value));
       }
       if (replay_.on_transaction) replay_.on_transaction(state_.last_zxid, zxid, record->transaction);
       state_.tree.apply(*transaction);

@@ -178,8 +178,8 @@ TEST_F(MigrateTest, NewestWholeSnapshotIsTaken) {
   EXPECT_TRUE(state->tree.has_digest(18'067'552'858));
   EXPECT_EQ(state->strayed, Zxid());
   ASSERT_EQ(state->passed.size(), 3u);
-  EXPECT_EQ(state->passed[0], "snapshot.10000000e.gz: its packed bytes end too early");
-  EXPECT_EQ(state->passed[1], "snapshot.10000000d.snappy: its packed bytes end too early");
+  EXPECT_EQ(state->passed[0], "snapshot.10000000e.gz: the compressed data is truncated");
+  EXPECT_EQ(state->passed[1], "snapshot.10000000d.snappy: the compressed data is truncated");
   EXPECT_TRUE(state->passed[2].ends_with("of the snapshot: it ends too early")) << state->passed[2];
 }
 
@@ -191,8 +191,8 @@ TEST_F(MigrateTest, MissingTransactionsAreNoticed) {
   const auto state = read();
   ASSERT_FALSE(state);
   EXPECT_EQ(state.error().message,
-            "version-2/log.100000002: transaction 0x100000002 comes after 0x0: what was between is missing. Take the "
-            "files of another server");
+            "version-2/log.100000002: transaction 0x100000002 comes after 0x0: the transactions in between are "
+            "missing. Use the files of another server");
 }
 
 TEST_F(MigrateTest, WithoutASnapshotTheLogsMustHaveEverything) {
@@ -210,8 +210,8 @@ TEST_F(MigrateTest, WithoutASnapshotTheLogsMustHaveEverything) {
     const auto state = read();
     ASSERT_FALSE(state);
     EXPECT_EQ(state.error().message,
-              "version-2/log.200000001: there is no snapshot, and transaction 0x200000001 needs what was before the "
-              "logs. Take the files of another server");
+              "version-2/log.200000001: there is no snapshot, and transaction 0x200000001 depends on data older than "
+              "the logs. Use the files of another server");
   }
   ASSERT_TRUE(env.files.remove("version-2/log.200000001"));
 
@@ -233,8 +233,8 @@ TEST_F(MigrateTest, SnapshotWithMoreThanTheLogsIsRefused) {
   const auto state = read();
   ASSERT_FALSE(state);
   EXPECT_EQ(state.error().message,
-            "snapshot.100000004 has effects of transactions up to 0x100000009, and the logs end at 0x100000004: what "
-            "was between is missing. Take the files of another server");
+            "snapshot.100000004 has effects of transactions up to 0x100000009, and the logs end at 0x100000004: the "
+            "transactions in between are missing. Use the files of another server");
 }
 
 TEST_F(MigrateTest, LogThatIsCutOffIsNamed) {

@@ -19,10 +19,10 @@ constexpr size_t kSnappyHeaderBytes = 16;
 constexpr size_t kSnappyBlockBytesMax = size_t{64} << 20;
 
 std::unexpected<Error> end_too_early() {
-  return fail(ErrorKind::corrupt, "its packed bytes end too early");
+  return fail(ErrorKind::corrupt, "the compressed data is truncated");
 }
 std::unexpected<Error> damaged() {
-  return fail(ErrorKind::corrupt, "its packed bytes are damaged");
+  return fail(ErrorKind::corrupt, "the compressed data is damaged");
 }
 
 }  // namespace
@@ -37,7 +37,8 @@ Result<Pieces> Pieces::open(env::Files& files, const std::string& name, Compress
   pieces.compression_ = compression;
   if (compression == Compression::gzip) {
     auto stream = std::make_unique<z_stream>();
-    if (inflateInit2(stream.get(), kGzip) != Z_OK) return fail(ErrorKind::limit, "no memory to unpack it");
+    if (inflateInit2(stream.get(), kGzip) != Z_OK)
+      return fail(ErrorKind::limit, "not enough memory to decompress the file");
     pieces.stream_.reset(stream.release());
   }
   return pieces;

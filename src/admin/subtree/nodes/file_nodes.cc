@@ -66,20 +66,22 @@ Result<client::AclEntry> read_entry(const std::string& text) {
   const size_t first = text.find(':');
   const size_t last = text.rfind(':');
   if (first == text.npos || first == last) {
-    return fail(ErrorKind::invalid_argument,
-                fmt::format("\"{}\" in acl is not of the form scheme:id:permissions, as world:anyone:cdrwa", text));
+    return fail(
+        ErrorKind::invalid_argument,
+        fmt::format("\"{}\" in acl is not of the form scheme:id:permissions, such as world:anyone:cdrwa", text));
   }
   client::AclEntry entry{
       .permissions = 0, .scheme = text.substr(0, first), .id = text.substr(first + 1, last - first - 1)};
   if (entry.scheme == "digest" && entry.id.ends_with(":x")) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("\"{}\" in acl has no secret: export it with the rights of the super user (--auth)", text));
+                fmt::format("\"{}\" in acl has no password hash: export the node as the super user (--auth)", text));
   }
   for (const char c : text.substr(last + 1)) {
     const auto* const known =
         std::ranges::find(kPermissions, c, [](const auto& permission) { return permission.first; });
     if (known == std::end(kPermissions)) {
-      return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" in acl: permissions are letters of cdrwa", text));
+      return fail(ErrorKind::invalid_argument,
+                  fmt::format("\"{}\" in acl: permissions must be letters from cdrwa", text));
     }
     entry.permissions |= known->second;
   }
@@ -89,9 +91,9 @@ Result<client::AclEntry> read_entry(const std::string& text) {
 Result<> check_path(const std::string& path) {
   if (state::valid_path(path)) return {};
   const std::string shown = printable(path);
-  const std::string_view why = !path.starts_with('/')                   ? "a path begins with a slash"
-                               : path.size() > 1 && path.ends_with('/') ? "a path does not end with a slash"
-                                                                        : "no node can have this path";
+  const std::string_view why = !path.starts_with('/')                   ? "a path must begin with a slash"
+                               : path.size() > 1 && path.ends_with('/') ? "a path must not end with a slash"
+                                                                        : "this is not a valid node path";
   return fail(ErrorKind::invalid_argument, fmt::format("\"{}\": {}", shown, why));
 }
 
@@ -104,10 +106,10 @@ Result<> read_field(const std::string& name, const Json& value, std::string* pat
                                               [](std::string_view known) { return settings::letters_of(known); });
   if (field == kFields.end()) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("a node has no field \"{}\"{}", printable(name), settings::hint_on_name(name, kFields)));
+                fmt::format("unknown field \"{}\"{}", printable(name), settings::hint_on_name(name, kFields)));
   }
   if (*field == "path" || *field == "data" || *field == "data_base64") {
-    if (!value.is_string()) return wrong("is no text: texts stand in quotes");
+    if (!value.is_string()) return wrong("must be a string in quotes");
     const auto& text = value.get_ref<const std::string&>();
     if (*field == "path") {
       *path = text;
@@ -117,22 +119,22 @@ Result<> read_field(const std::string& name, const Json& value, std::string* pat
     if (!data) return fail(data.error().kind, fmt::format("{} {}", *field, data.error().message));
     node->data = *std::move(data);
   } else if (*field == "acl") {
-    if (!value.is_array() || value.empty()) return wrong("is no list of texts, as [\"world:anyone:r\"]");
+    if (!value.is_array() || value.empty()) return wrong("must be a list of strings, such as [\"world:anyone:r\"]");
     node->acl.clear();
     for (const Json& item : value) {
-      if (!item.is_string()) return wrong("is no list of texts, as [\"world:anyone:r\"]");
+      if (!item.is_string()) return wrong("must be a list of strings, such as [\"world:anyone:r\"]");
       auto entry = read_entry(item.get_ref<const std::string&>());
       if (!entry) return std::unexpected(entry.error());
       node->acl.push_back(*std::move(entry));
     }
   } else if (*field == "container") {
-    if (!value.is_boolean()) return wrong("is neither true nor false");
+    if (!value.is_boolean()) return wrong("must be true or false");
     node->container = value.get<bool>();
   } else {
     const bool is_ttl = *field == "ttl_ms";
     const int64_t max = is_ttl ? kTtlMaxMs : kNumberMax;
     const bool fits = value.is_number_unsigned() && value.get<uint64_t>() - 1 < static_cast<uint64_t>(max);
-    if (!fits) return wrong(fmt::format("is no number from 1 to {}", max));
+    if (!fits) return wrong(fmt::format("must be a number from 1 to {}", max));
     (is_ttl ? node->ttl_ms : node->next_number) = value.get<int64_t>();
   }
   return {};
@@ -156,11 +158,12 @@ Result<> read_object(std::string_view text, std::string* path, FileNode* node) {
     });
   } catch (const Json::parse_error& error) {
     if (!is_utf8(text)) {
-      return fail(ErrorKind::invalid_argument, "neither UTF-8 nor UTF-16: save the file so, or give data_base64");
+      return fail(ErrorKind::invalid_argument,
+                  "the text is neither UTF-8 nor UTF-16: save the file as UTF-8, or use data_base64 for binary data");
     }
     const auto lines = std::ranges::count(text.substr(0, error.byte), '\n');
-    const std::string where = lines == 0 ? "" : fmt::format(", {} lines further", lines);
-    return fail(ErrorKind::invalid_argument, fmt::format("no JSON{}: {}", where, reason_of(error)));
+    const std::string where = lines == 0 ? "" : fmt::format(", {} lines further down", lines);
+    return fail(ErrorKind::invalid_argument, fmt::format("invalid JSON{}: {}", where, reason_of(error)));
   }
   std::set<std::string> fields;
   for (const auto& [name, value] : object.items()) {
@@ -168,13 +171,13 @@ Result<> read_object(std::string_view text, std::string* path, FileNode* node) {
     fields.insert(settings::letters_of(name));
   }
   const auto wrong = [](std::string why) { return fail(ErrorKind::invalid_argument, std::move(why)); };
-  if (fields.size() != names) return wrong("a field is there twice");
+  if (fields.size() != names) return wrong("a field appears twice");
   if (path->empty()) return wrong("the node has no path");
   if (fields.contains("data") == fields.contains("database64")) {
     return wrong(printable(*path) + (fields.contains("data") ? " has both data and data_base64"
-                                                             : " has no data: an empty node has \"data\":\"\""));
+                                                             : " has no data: for an empty node, write \"data\":\"\""));
   }
-  if (node->container && node->ttl_ms > 0) return wrong(printable(*path) + ": a container has no time to live");
+  if (node->container && node->ttl_ms > 0) return wrong(printable(*path) + ": a container cannot have a time to live");
   return {};
 }
 
@@ -271,7 +274,7 @@ Result<> NodesReader::take(std::string_view bytes) {
     const auto [there, is_new] = nodes_.try_emplace(std::move(path), std::move(node));
     if (!is_new) {
       return wrong_line(objects_.line(),
-                        fmt::format("{} stands in line {} already", printable(there->first), there->second.line));
+                        fmt::format("{} already appears in line {}", printable(there->first), there->second.line));
     }
   }
 }

@@ -38,23 +38,24 @@ Result<std::string_view> JsonObjects::next() {
     } else if (c == '#' || text_.compare(at_, 2, "//") == 0) {
       at_ = std::min(text_.find('\n', at_), text_.size()) - 1;
     } else if (c == '[') {
-      if (list_line_ != 0) return wrong_line(line_, "a list begins in another one");
+      if (list_line_ != 0) return wrong_line(line_, "lists of nodes cannot be nested");
       list_line_ = line_;
     } else if (c == ']') {
-      if (list_line_ == 0) return wrong_line(line_, "a list ends that has not begun");
+      if (list_line_ == 0) return wrong_line(line_, "found ] without a matching [");
       list_line_ = 0;
     } else if (c != ' ' && c != '\t' && c != ',') {
       const std::string rest = text_.substr(at_, std::min(text_.find('\n', at_) - at_, kQuotedMax));
-      return wrong_line(line_,
-                        fmt::format("a node begins with {{, a comment with #, and this with \"{}\"", printable(rest)));
+      return wrong_line(
+          line_, fmt::format("expected {{ to begin a node or # to begin a comment, but found \"{}\"", printable(rest)));
     }
   }
   return std::string_view();
 }
 
 Result<> JsonObjects::end() const {
-  if (depth_ > 0) return wrong_line(object_line_, "the node that begins here has no end: the file is cut off");
-  if (list_line_ != 0) return wrong_line(list_line_, "the list that begins here has no end: the file is cut off");
+  if (depth_ > 0) return wrong_line(object_line_, "the node that begins here is not closed: the file may be truncated");
+  if (list_line_ != 0)
+    return wrong_line(list_line_, "the list that begins here is not closed: the file may be truncated");
   return {};
 }
 
@@ -63,7 +64,7 @@ Result<std::string_view> JsonObjects::take_object() {
     const char c = text_[at_];
     if (c == '\n') {
       if (in_quotes_)
-        return wrong_line(line_, "a quote is missing: no text goes on in the next line (\\n is a line end)");
+        return wrong_line(line_, "a closing quote is missing: a string cannot span lines (write \\n for a line break)");
       ++line_;
     } else if (in_quotes_) {
       in_quotes_ = c != '"';
@@ -71,7 +72,7 @@ Result<std::string_view> JsonObjects::take_object() {
     } else if (c == '"') {
       in_quotes_ = true;
     } else if (c == '{' || c == '[') {
-      if (++depth_ > kDepthMax) return wrong_line(line_, "too many braces in each other for a node");
+      if (++depth_ > kDepthMax) return wrong_line(line_, "braces or brackets are nested too deeply");
     } else if ((c == '}' || c == ']') && --depth_ == 0) {
       ++at_;
       return std::string_view(text_).substr(begin_, at_ - begin_);
