@@ -93,7 +93,7 @@ Result<> parse_mix(std::string_view text, Options* out) {
 Result<> parse_base(std::string_view text, std::string* out) {
   if (text.size() < 2 || text.front() != '/' || text.back() == '/' || text.find('/', 1) != std::string_view::npos)
     return fail(ErrorKind::invalid_argument,
-                fmt::format("--base {}: must be a path of one component, as /bench", text));
+                fmt::format("--base {}: must be a path of one component, such as /bench", text));
   *out = text;
   return {};
 }
@@ -220,50 +220,50 @@ bool Options::shows_progress() const {
 std::string usage() {
   return R"(usage: conclave bench --servers HOST:PORT[,HOST:PORT...] [options]
 
-what to do
+workload
   --workload NAME    (default write)
-      write          setData on own keys
-      create         new nodes, until the time is over
-      read           getData of own keys
-      mixed          both, as --mix R:W says: R reads to W writes (default 2:1)
-      idle           sessions that only ping: their memory and CPU at the servers
-      watch          every connection watches one node: how long until the last is told of a change
-      fill           new nodes until --nodes N (default 100000) are there: rate, memory per node
-      failover       writes by clients that go to another server when theirs fails: the gap
-  --size BYTES       data of a node (default 1024)
-  --keys N           nodes written and read (default 1000, at least one a connection)
-  --base /NAME       where the nodes live (default /bench); they are left there
-  --seed N           order of the keys (default 1)
+      write          each connection calls setData on its own keys
+      create         create nodes until the time is up
+      read           each connection calls getData on its own keys
+      mixed          reads and writes in the ratio --mix R:W (default 2:1)
+      idle           sessions that only ping; measures memory and CPU at the servers
+      watch          every connection watches one node; measures the time until all are notified
+      fill           create --nodes N nodes (default 100000); measures rate and memory per node
+      failover       writers reconnect when their server fails; measures the outage
+  --size BYTES       data size of each node (default 1024)
+  --keys N           nodes written and read (default 1000, at least one per connection)
+  --base /NAME       parent of the nodes (default /bench); not deleted afterwards
+  --seed N           random seed for the key order (default 1)
 
-how much, how long
+load and duration
   --connections N    client sessions (default 64; failover 16, watch 5000, idle 10000)
   --outstanding N    requests in flight on each connection (default 16; failover 1)
-  --spread, --pin N  the connections go to all servers in turn (default), or all to the Nth of --servers
-  --rate OPS         write, create, read, mixed: so many operations a second, whether or not the servers keep up;
-                     latency counts from when each was due
+  --spread, --pin N  connect to all servers in turn (default), or only to the Nth of --servers
+  --rate OPS         write, create, read, mixed: fixed operations per second, whether or not the servers keep up;
+                     latency counts from each operation's scheduled time
   --seconds S        measured time (default 5) after --warmup S (default 1)
-  --ops N            stop after N operations instead; without --warmup's time
-  --rounds N         watch: changes measured (default 20)
-  --session-timeout MS   asked of the servers (default 30000); idle sessions ping at a third of it
+  --ops N            stop after N operations instead, with no warm-up
+  --rounds N         watch: number of changes to measure (default 20)
+  --session-timeout MS   session timeout to request (default 30000); idle sessions ping at a third of it
 
 failover
-  --request-timeout MS   unanswered for so long, a client goes to the next server (default 500)
+  --request-timeout MS   time without a reply before a client tries the next server (default 500)
   --at S --signal KILL|STOP|TERM --victim PID
-                     sends the signal, S seconds into the measured time, and measures from that instant, if need be
-                     beyond --seconds until a write is answered; the victim is left as it is then
+                     send the signal S seconds into the measurement, and measure until a write succeeds,
+                     even beyond --seconds; the process is not restarted or resumed
 
-TLS, also by CONCLAVE_TLS_CA, CONCLAVE_TLS_CERT and CONCLAVE_TLS_KEY
-  --tls-ca FILE      speak it, and trust servers that have a certificate of these authorities
-  --client-cert FILE the certificate to show, where servers want one (alias --tls-cert)
-  --client-key FILE  its private key, if that is in another file (alias --tls-key)
+TLS, also set by CONCLAVE_TLS_CA, CONCLAVE_TLS_CERT and CONCLAVE_TLS_KEY
+  --tls-ca FILE      use TLS, and verify servers with these CA certificates
+  --client-cert FILE client certificate to present (alias --tls-cert)
+  --client-key FILE  the certificate's private key, if in a separate file (alias --tls-key)
 
-what to report
-  --watch-pids P,..  processes on this machine whose CPU time and memory to report. When there are as many as servers,
-                     each is taken for the server in the same place
-  --svg FILE         a plot of latency and throughput over time, in intervals of --interval MS (default 100);
+output
+  --watch-pids P,..  report CPU time and memory of these local processes; with one PID per server,
+                     list them in the order of --servers
+  --svg FILE         plot latency and throughput over time, in intervals of --interval MS (default 100);
                      not for idle and watch
-  --progress         a line each second on standard error; without it only when that is a terminal
-  --json             one JSON object on standard output instead of the table
+  --progress         print progress to standard error every second (default on a terminal)
+  --json             print one JSON object instead of the table
 )";
 }
 

@@ -16,7 +16,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kExitCodes[] =
-    "\nExit codes: 0 valid run; 1 a reply was lost, doubled, reordered or wrong, or a measurement does not count; 2 "
+    "\nExit codes: 0 valid run; 1 a reply was lost, duplicated, reordered or wrong, or a measurement is invalid; 2 "
     "bad\n"
     "arguments.\n";
 

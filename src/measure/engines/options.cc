@@ -64,11 +64,10 @@ bool asked_for(std::span<const std::string> args) {
 std::string usage() {
   return fmt::format(
       "usage: conclave bench --engines LIST [options]\n"
-      "  --engines LIST     compare these consensus engines ({}) in the simulator: what a write costs, how\n"
-      "                     long a fail-over takes, what partial partitions do; docs/internals/engines.md explains the "
-      "figures\n"
-      "  --seeds N          fail-overs of each kind (default {}); a quarter as many of each partition\n"
-      "  --json             one JSON object on standard output, times in microseconds\n",
+      "  --engines LIST     compare these consensus engines ({}) in the simulator: write cost,\n"
+      "                     failover time and partial partitions; see docs/internals/engines.md\n"
+      "  --seeds N          failovers of each kind (default {}); partitions get a quarter as many runs\n"
+      "  --json             print one JSON object, with times in microseconds\n",
       fmt::join(consensus::engine_names(), ","), sim::compare::CompareOptions().seeds);
 }
 
@@ -88,7 +87,7 @@ Result<Options> parse_options(std::span<const std::string> args) {
       name = name.substr(0, equals);
     }
     if (name != kEngines && name != "--seeds") {
-      return wrong(fmt::format("{}: does not go with --engines (try --help)", name));
+      return wrong(fmt::format("{}: cannot be used with --engines (try --help)", name));
     }
     if (!value && i + 1 < args.size()) value = args[++i];
     if (!value) return wrong(fmt::format("{}: a value is missing", name));

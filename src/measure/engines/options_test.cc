@@ -50,9 +50,9 @@ TEST(EnginesOptions, WhatIsWrongIsNamed) {
       {{"--engines", "raft", "--seeds", "1.5"}, "--seeds 1.5: must be a whole number from 1 to 100000"},
       {{"--engines", "raft", "--seeds", "-1"}, "--seeds -1: must be a whole number from 1 to 100000"},
       {{"--engines", "raft", "--seeds"}, "--seeds: a value is missing"},
-      {{"--engines", "raft", "--servers", "a:1"}, "--servers: does not go with --engines (try --help)"},
-      {{"--workload=write", "--engines", "raft"}, "--workload: does not go with --engines (try --help)"},
-      {{"--engines", "raft", "paxos"}, "paxos: does not go with --engines (try --help)"},
+      {{"--engines", "raft", "--servers", "a:1"}, "--servers: cannot be used with --engines (try --help)"},
+      {{"--workload=write", "--engines", "raft"}, "--workload: cannot be used with --engines (try --help)"},
+      {{"--engines", "raft", "paxos"}, "paxos: cannot be used with --engines (try --help)"},
   };
   for (const auto& [args, message] : cases) {
     const auto options = parse_options(args);

@@ -50,11 +50,10 @@ bool asked_for(std::span<const std::string> args) {
 std::string usage() {
   return fmt::format(
       "usage: conclave bench --gossip MEMBERS [options]\n"
-      "  --gossip MEMBERS   how an update spreads over so many simulated members ({} to {}), by each method, beside "
-      "what\n"
-      "                     theory says; docs/internals/protocols/gossip.md explains the figures\n"
-      "  --runs N           of each method (default {}); shown is their mean\n"
-      "  --svg FILE         draws who has not heard of it after each round\n",
+      "  --gossip MEMBERS   simulate how each gossip method spreads an update among this many members ({} to {}),\n"
+      "                     and compare with theory; see docs/internals/protocols/gossip.md\n"
+      "  --runs N           runs to average for each method (default {})\n"
+      "  --svg FILE         plot how many members lack the update after each round\n",
       kMembersMin, kMembersMax, Options().runs);
 }
 
@@ -70,7 +69,7 @@ Result<Options> parse_options(std::span<const std::string> args) {
       name = name.substr(0, equals);
     }
     if (name != kGossip && name != "--runs" && name != "--svg") {
-      return wrong(fmt::format("{}: does not go with --gossip (try --help)", name));
+      return wrong(fmt::format("{}: cannot be used with --gossip (try --help)", name));
     }
     if (!value && i + 1 < args.size()) value = args[++i];
     if (!value || value->empty()) return wrong(fmt::format("{}: a value is missing", name));

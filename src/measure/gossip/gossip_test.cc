@@ -26,7 +26,7 @@ TEST(BenchGossip, SaysWhatIsWrong) {
   EXPECT_THAT(error({"--gossip"}), HasSubstr("a value is missing"));
   EXPECT_THAT(error({"--gossip", "2"}), HasSubstr("from 3 to 10000"));
   EXPECT_THAT(error({"--gossip", "many"}), HasSubstr("--gossip many"));
-  EXPECT_THAT(error({"--gossip", "10", "--seeds", "3"}), HasSubstr("--seeds: does not go with --gossip"));
+  EXPECT_THAT(error({"--gossip", "10", "--seeds", "3"}), HasSubstr("--seeds: cannot be used with --gossip"));
 }
 
 TEST(BenchGossip, ShowsWhatWasMeasuredBesideTheory) {

@@ -17,10 +17,11 @@ constexpr std::string_view kUsage =
     "usage: conclave_keys_load --servers HOST:PORT,... [OPTION VALUE]...\n"
     "  --workload     put (default), read, serializable-read, mixed, create, fill, watch-one or watch-own\n"
     "  --protocol     grpc (default) or json\n"
-    "  --connections  that put or read (1), with --outstanding calls on each (1; always so with JSON)\n"
-    "  --watchers     each with a connection of its own; watch-one has one call at a time, watch-own at most as many\n"
+    "  --connections  number of client connections (1), with --outstanding calls on each (1; always 1 with JSON)\n"
+    "  --watchers     number of watch connections; calls in flight: 1 for watch-one, at most this number for "
+    "watch-own\n"
     "  --keys (1000), --size of a value (256, at least 8), --rate of operations a second (0: no limit; not for fill)\n"
-    "  --warmup-ms (500), --measured-ms (2000), --pids P,... whose CPU time counts\n"
+    "  --warmup-ms (500), --measured-ms (2000), --pids P,... of the processes whose CPU time is measured\n"
     "exit codes: 0 the run is valid; 1 an answer was wrong or a call failed; 2 bad arguments\n";
 
 // In the order of Workload.

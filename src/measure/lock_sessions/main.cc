@@ -179,7 +179,7 @@ int run(std::string_view servers, const std::string& source, std::string_view se
   chubby::Options options;
   while (!servers.empty()) {
     const auto address = env::parse_address(take_until(',', &servers));
-    if (!address) give_up("servers are HOST:PORT,...");
+    if (!address) give_up("the servers must be given as HOST:PORT,...");
     options.replicas.push_back(*address);
   }
   const auto from = os::resolve_literal({.host = source + ".1", .port = 0});

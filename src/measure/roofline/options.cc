@@ -22,15 +22,13 @@ bool asked_for(std::span<const std::string> args) {
 
 std::string usage() {
   return "usage: conclave bench --roofline [options]\n"
-         "  --roofline         drive the load at a null log of three processes instead of --servers: what this "
-         "machine's\n"
-         "                     disk and loopback leave to a service whose software costs nothing; takes every option "
-         "of\n"
-         "                     the load, and reports the CPU of the three\n"
-         "  --directory DIR    where their logs are (default: a temporary directory, removed afterwards); must be on "
-         "the\n"
-         "                     disk that is to be measured\n"
-         "  --serve-only       drive no load: print the addresses and process ids, and serve until SIGINT or SIGTERM\n";
+         "  --roofline         measure the upper bound that this machine's disk and loopback allow: run the load "
+         "against a\n"
+         "                     minimal log of three processes instead of --servers, and report their CPU time; "
+         "accepts\n"
+         "                     all workload options\n"
+         "  --directory DIR    directory for the logs, on the disk to measure (default: a temporary directory)\n"
+         "  --serve-only       run no load: print the addresses and process IDs, and serve until SIGINT or SIGTERM\n";
 }
 
 Result<Options> parse_options(std::span<const std::string> args) {
@@ -51,13 +49,15 @@ Result<Options> parse_options(std::span<const std::string> args) {
       if (options.directory.empty())
         return fail(ErrorKind::invalid_argument, fmt::format("{}: a value is missing", kDirectory));
     } else if (name == "--servers" || name == "--watch-pids") {
-      return fail(ErrorKind::invalid_argument, fmt::format("{}: with {} the servers are its own", name, kRoofline));
+      return fail(ErrorKind::invalid_argument,
+                  fmt::format("{}: cannot be used with {}, which starts its own servers", name, kRoofline));
     } else {
       options.load.push_back(args[i]);
     }
   }
   if (options.serve_only && !options.load.empty() && !options.help)
-    return fail(ErrorKind::invalid_argument, fmt::format("{}: with --serve-only there is no load", options.load[0]));
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("{}: cannot be used with --serve-only, which runs no load", options.load[0]));
   return options;
 }
 

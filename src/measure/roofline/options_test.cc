@@ -28,9 +28,9 @@ TEST(RooflineOptions, WhatIsWrongIsNamed) {
   const std::vector<std::pair<Args, std::string>> cases = {
       {{"--roofline", "--directory"}, "--directory: a value is missing"},
       {{"--roofline", "--directory="}, "--directory: a value is missing"},
-      {{"--roofline", "--servers", "a:1"}, "--servers: with --roofline the servers are its own"},
-      {{"--roofline", "--watch-pids=3"}, "--watch-pids: with --roofline"},
-      {{"--roofline", "--serve-only", "--size", "5"}, "--size: with --serve-only there is no load"},
+      {{"--roofline", "--servers", "a:1"}, "--servers: cannot be used with --roofline, which starts its own servers"},
+      {{"--roofline", "--watch-pids=3"}, "--watch-pids: cannot be used with --roofline"},
+      {{"--roofline", "--serve-only", "--size", "5"}, "--size: cannot be used with --serve-only, which runs no load"},
   };
   for (const auto& [args, words] : cases) {
     const auto options = parse_options(args);

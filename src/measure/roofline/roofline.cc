@@ -19,12 +19,12 @@ class Directory {
     std::error_code problem;
     if (!named.empty()) {
       std::filesystem::create_directories(named, problem);
-      if (problem) return fail(ErrorKind::io, fmt::format("make directory {}: {}", named, problem.message()));
+      if (problem) return fail(ErrorKind::io, fmt::format("cannot create directory {}: {}", named, problem.message()));
       return Directory(named, false);
     }
     std::string path = (std::filesystem::temp_directory_path(problem) / "conclave-roofline-XXXXXX").string();
     if (problem || mkdtemp(path.data()) == nullptr)
-      return fail(ErrorKind::io, fmt::format("make directory {}: name another one by --directory", path));
+      return fail(ErrorKind::io, fmt::format("cannot create directory {}: choose another one with --directory", path));
     return Directory(path, true);
   }
   Directory(Directory&& other) noexcept

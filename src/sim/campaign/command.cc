@@ -49,7 +49,8 @@ int run(SimArguments& arguments, CommandLine& command) {
       return refuse(fmt::format("--seeds {}: expected FIRST..LAST", arguments.seeds));
     }
     if (dots == std::string::npos && arguments.minutes <= 0) return refuse("--seeds FIRST needs --minutes");
-    if (options.last_seed < options.first_seed) return refuse(fmt::format("--seeds {}: no seeds", arguments.seeds));
+    if (options.last_seed < options.first_seed)
+      return refuse(fmt::format("--seeds {}: the range contains no seeds", arguments.seeds));
   }
   if (arguments.minutes > 0) options.minutes = arguments.minutes;
   const auto safety = sim::parse_duration(arguments.safety);
@@ -74,13 +75,13 @@ int run(SimArguments& arguments, CommandLine& command) {
   options.without = {arguments.without.begin(), arguments.without.end()};
   const bool one = command.given("--seed") || command.given("--replay");
   const int shown = (options.trace ? 1 : 0) + (options.print_plan ? 1 : 0) + (options.page.empty() ? 0 : 1);
-  if (shown > 0 && !one) return refuse("--trace, --page and --plan go with --seed or --replay");
+  if (shown > 0 && !one) return refuse("--trace, --page and --plan require --seed or --replay");
   if (shown > 1) return refuse("give one of --trace, --page and --plan");
   if (arguments.profile == "gossip" || arguments.profile == "flows" || arguments.profile == "groups" ||
       arguments.profile == "mirrors" || arguments.profile == "spread" || arguments.profile == "rollouts") {
     for (const char* other : {"--replay", "--plan", "--page", "--json-file", "--ledger"}) {
       if (command.given(other)) {
-        return refuse(fmt::format("{} does not go with --profile {}", other, arguments.profile));
+        return refuse(fmt::format("{} cannot be used with --profile {}", other, arguments.profile));
       }
     }
     if (arguments.profile == "gossip") return static_cast<int>(run_gossip_trials(options));
@@ -108,24 +109,20 @@ void declare_sim(CommandLine* command) {
   command->add_option("--seeds", arguments->seeds, "run these seeds")->value_name("FIRST..LAST");
   command->add_option("--minutes", arguments->minutes, "run seeds for this much real time")->unit(settings::kMinutes);
   command->add_option("--replay", options.replay, "run the plan in this file")->value_name("FILE");
-  command->add_flag("--plan", options.print_plan, "print the plan of the seed and end");
-  command->add_flag("--trace", options.trace, "print every event of the virtual world and every log line");
-  command->add_option("--page", options.page, "write a page to this file that shows the run, event by event")
-      ->value_name("FILE");
-  command->add_option("--safety", arguments->safety, "virtual time under faults of a drawn plan")
+  command->add_flag("--plan", options.print_plan, "print the seed's fault plan and exit");
+  command->add_flag("--trace", options.trace, "print every simulated event and log line");
+  command->add_option("--page", options.page, "write an HTML page that shows the run's events")->value_name("FILE");
+  command->add_option("--safety", arguments->safety, "simulated time during which faults are injected")
       ->value_name("DURATION")
       ->show_default();
   command
       ->add_option("--profile", arguments->profile,
-                   "what is drawn: swarm, everything; locks, the lock service; proxies, the same through proxies; "
-                   "members, changes of the membership; tenants, clients that ask for more than they may; "
-                   "meetings, two things at once and again; busy, machines with much to do; disasters, most disks "
-                   "are lost or all; transactions, several databases and cells; standard, five usual replicas; gossip, "
-                   "no cell but a group of members that gossip; flows, programs that survive kills; groups, process "
-                   "groups whose views a cell decides; mirrors, a copy of a subtree of another cell"
-                   "; spread, several cells as one name space; rollouts, fleets that get good and bad releases"
-                   "; digests, replicas whose states become wrong; keys, the etcd v3 API"
-                   "; archives, the log is archived and restored")
+                   "what to simulate: swarm (everything), locks (the lock service), proxies (locks through proxies), "
+                   "members (membership changes), tenants (clients over their limits), meetings (coinciding events), "
+                   "busy (overloaded machines), disasters (loss of most or all disks), transactions (across databases "
+                   "and cells), standard (five ordinary replicas), gossip (without a cell), flows, groups (process "
+                   "groups), mirrors, spread (several cells as one namespace), rollouts, digests (corrupted replica "
+                   "state), keys (the etcd v3 API), archives (log archiving and restore)")
       ->choices({"swarm",        "locks",    "proxies", "members", "meetings", "busy",    "disasters",
                  "transactions", "standard", "gossip",  "flows",   "groups",   "mirrors", "spread",
                  "rollouts",     "tenants",  "digests", "keys",    "bulk",     "archives"})
@@ -133,10 +130,10 @@ void declare_sim(CommandLine* command) {
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->choices(consensus::engine_names())
       ->show_default();
-  command->add_option("--jobs,-j", options.jobs, "worker processes (default: one a core)")->range(1, 256);
+  command->add_option("--jobs,-j", options.jobs, "worker processes (default: one per core)")->range(1, 256);
   command->add_option("--repeat", options.repeat_percent, "percent of the seeds to run twice and compare")
       ->range(0, 100);
-  command->add_option("--failures-max", options.failures_max, "stop after so many failed seeds")->show_default();
+  command->add_option("--failures-max", options.failures_max, "stop after this many failed seeds")->show_default();
   command->add_flag("--no-shrink", arguments->no_shrink, "do not search for a smaller plan that fails in the same way");
   command->add_option("--failures", options.failures_directory, "directory for the plans of failed seeds")
       ->value_name("DIR")
@@ -156,12 +153,12 @@ void declare_sim(CommandLine* command) {
   command->add_option("--json-file", options.json, "write the statistics to this file")
       ->alias("--json")
       ->value_name("FILE");
-  command->add_option("--ledger", options.ledger, "append a row to this file")->value_name("FILE");
-  command->add_option("--label", options.label, "what the row calls this build, a commit for instance")->show_default();
+  command->add_option("--ledger", options.ledger, "append a summary row to this file")->value_name("FILE");
+  command->add_option("--label", options.label, "build name for the --ledger row, such as a commit")->show_default();
   command->footer =
-      "Exit codes: 0 all passed; 1 a checker found something; 2 wrong arguments; 3 no progress after the faults; "
-      "4 two runs of one seed differ; 5 a run crashed; 6 a run does not end. docs/internals/testing.md explains how to "
-      "continue.";
+      "Exit codes: 0 all passed; 1 a checker found a violation; 2 bad arguments; 3 no progress after the faults; 4 two "
+      "runs of one seed differ; 5 a run crashed; 6 a run hung. docs/internals/testing.md explains how to investigate "
+      "failures.";
   command->example = "--seeds 1..100 --engine raft";
   command->run = [=] { return run(*arguments, *command); };
 }

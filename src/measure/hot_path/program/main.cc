@@ -45,14 +45,15 @@ int main(int argc, char** argv) {
   using namespace conclave::measure::hot_path;
   Settings settings;
   uint64_t warm_up = 2000, requests = 10'000;
-  conclave::cli::CommandLine app{.name = "conclave_hot_path",
-                                 .summary = "What one request costs the replicas of a cell; run it under callgrind"};
+  conclave::cli::CommandLine app{
+      .name = "conclave_hot_path",
+      .summary = "Measure what one request costs the replicas of a cell; run it under callgrind"};
   std::string workload = "write", engine(to_string(settings.engine));
   app.add_option("--workload", workload, "write, read or create")->choices({"write", "read", "create"});
   app.add_option("--engine", engine, "consensus engine")->choices(conclave::consensus::engine_names());
   app.add_option("--connections", settings.connections, "client connections")->range(1, 1000);
-  app.add_option("--outstanding", settings.outstanding, "requests of each connection")->range(1, 1000);
-  app.add_option("--size", settings.data_bytes, "bytes of each node")->range(0, 1 << 20);
+  app.add_option("--outstanding", settings.outstanding, "requests in flight on each connection")->range(1, 1000);
+  app.add_option("--size", settings.data_bytes, "bytes of data in each node")->range(0, 1 << 20);
   app.add_option("--warm-up", warm_up, "requests before counting begins");
   app.add_option("--requests", requests, "requests that are counted")->range(1, INT64_MAX);
   const auto parsed = parse(app, {argv + 1, argv + argc});

@@ -85,7 +85,7 @@ int run(ExploreArguments arguments) {
   const auto engine = consensus::parse_engine_kind(arguments.engine);
   if (!engine) return refuse(engine.error());
   options.engine = *engine;
-  if (arguments.first > sim::explore::kReplicasMax) return refuse("first candidate: no such replica");
+  if (arguments.first > sim::explore::kReplicasMax) return refuse("--first: there is no such replica");
   options.first_candidate = ReplicaId(static_cast<uint8_t>(arguments.first));
   if (arguments.led) options.start = ExploreStart::led;
   if (const std::string wrong = check(options); !wrong.empty()) return refuse(wrong);
@@ -108,36 +108,36 @@ int run(ExploreArguments arguments) {
 
 void declare_explore(CommandLine* command) {
   command->footer =
-      "Without --states and --seconds it runs until every state within the bounds was seen; each state takes about "
-      "100 bytes of memory. Exit codes: 0 no invariant is broken in what was seen; 1 one is; 2 bad arguments.";
+      "Without --states or --seconds, the search visits every state within the bounds; each takes about 100 bytes of "
+      "memory. Exit codes: 0 no violation was found; 1 an invariant was violated; 2 bad arguments.";
   auto* arguments = command->make<ExploreArguments>();
   ExploreOptions& options = arguments->options;
   const auto bound = [&](const std::string& name, uint8_t& value, const std::string& what) {
     command->add_option("--" + name, value, what)->range(0, 255)->show_default();
   };
-  command->add_option("--engine", arguments->engine, "the engine to run")
+  command->add_option("--engine", arguments->engine, "consensus engine to explore")
       ->choices(consensus::engine_names(), Option::Case::ignored)
       ->show_default();
-  command->add_option("--replicas", options.replicas, "replicas of the cell, 2 to 5")
+  command->add_option("--replicas", options.replicas, "number of replicas")
       ->range(2, static_cast<int>(sim::explore::kReplicasMax))
       ->show_default();
-  bound("timeouts", options.bounds.timeouts, "election timeouts that pass");
-  bound("resends", options.bounds.resends, "times after which something is sent again, at most 8");
-  bound("crashes", options.bounds.crashes, "crashes, each with every prefix of what was being written");
-  bound("proposals", options.bounds.proposals, "values proposed at a replica that considers itself master");
-  bound("reads", options.bounds.reads, "read barriers");
-  bound("transfers", options.bounds.transfers, "transfers of the mastership");
+  bound("timeouts", options.bounds.timeouts, "maximum number of election timeouts");
+  bound("resends", options.bounds.resends, "maximum number of retransmission timeouts, at most 8");
+  bound("crashes", options.bounds.crashes, "maximum number of crashes, each tried with every partial write");
+  bound("proposals", options.bounds.proposals, "maximum number of proposed values");
+  bound("reads", options.bounds.reads, "maximum number of read barriers");
+  bound("transfers", options.bounds.transfers, "maximum number of mastership transfers");
   bound("drops", options.bounds.drops,
-        "messages taken from the network; one that never arrives needs none, so this adds states and no behaviour");
-  bound("duplicates", options.bounds.duplicates, "messages that arrive once more");
-  command->add_option("--depth", options.depth, "actions in a row");
+        "maximum number of explicit message drops; undelivered messages are explored anyway");
+  bound("duplicates", options.bounds.duplicates, "maximum number of duplicated messages");
+  command->add_option("--depth", options.depth, "maximum number of actions in one run");
   command->add_option("--states", options.states, "stop at this number of states");
   command->add_option("--seconds", arguments->seconds, "stop after this time")->unit(settings::kSeconds);
-  command->add_option("--first", arguments->first, "only runs whose first election timeout is at this replica");
+  command->add_option("--first", arguments->first, "explore only runs whose first election timeout is at this replica");
   command->add_flag("--led", arguments->led, "begin when replica 1, or --first, has been elected");
-  command->add_flag("--leases", options.leases, "reads under the master lease");
-  command->add_flag("--instant-writes", options.instant_writes, "restrict: every write is durable at once");
-  command->add_flag("--lose-idle", options.lose_idle, "restrict: messages that would change nothing now are lost");
+  command->add_flag("--leases", options.leases, "serve reads under the master lease");
+  command->add_flag("--instant-writes", options.instant_writes, "assume that every write is durable immediately");
+  command->add_flag("--lose-idle", options.lose_idle, "drop messages that would currently have no effect");
   add_json_option(command);
   command->example = "--engine raft --seconds 10";
   command->run = [=] { return run(*arguments); };

@@ -26,7 +26,7 @@ int run(const ScenarioArguments& arguments) {
                                                                             : std::string_view(arguments.engine));
   if (!engine) return refuse(fmt::format("--engine: {}", engine.error().message));
   if (!arguments.record.empty() && (arguments.paths.size() != 1 || seeds->size() != 1))
-    return refuse("--record: one FILE and one seed make one recording");
+    return refuse("--record needs exactly one FILE and one seed");
   const bool as_written = arguments.seeds.empty() && arguments.engine.empty();
   size_t failed = 0, passed = 0;
   for (const std::string& path : arguments.paths) {
@@ -53,22 +53,22 @@ int run(const ScenarioArguments& arguments) {
 
 void declare_scenario(CommandLine* command) {
   auto* arguments = command->make<ScenarioArguments>();
-  command->add_option("paths", arguments->paths, "files, or folders of *.txt files")->required()->value_name("FILE");
-  Option* rewrite = command->add_flag("--rewrite", arguments->rewrite, "write the present output into the files");
-  command
-      ->add_option("--engine", arguments->engine, "run cells that name no engine with this one, and report only errors")
+  command->add_option("paths", arguments->paths, "scenario files, or directories of *.txt files")
+      ->required()
+      ->value_name("FILE");
+  Option* rewrite =
+      command->add_flag("--rewrite", arguments->rewrite, "replace the files' expected output with the actual output");
+  command->add_option("--engine", arguments->engine, "engine for scenarios that specify none; report only errors")
       ->choices(consensus::engine_names(), Option::Case::ignored)
       ->excludes(rewrite);
-  command
-      ->add_option("--seeds", arguments->seeds,
-                   "run each cell with its seed increased by each of these, and report only errors")
+  command->add_option("--seeds", arguments->seeds, "repeat with each of these seed offsets; report only errors")
       ->value_name("1..20")
       ->excludes(rewrite);
-  command->add_option("--record", arguments->record, "run one script and write what happens to this file, for the page")
+  command->add_option("--record", arguments->record, "record one script's run to this file, for the laboratory")
       ->value_name("FILE")
       ->excludes(rewrite);
   add_json_option(command);
-  command->footer = "Exit codes: 0 all as written; 1 some differ or tell of something wrong; 2 bad arguments.";
+  command->footer = "Exit codes: 0 all scenarios passed; 1 an output differs or reports an error; 2 bad arguments.";
   command->example = "tests/scenarios";
   command->run = [=] { return run(*arguments); };
 }
