@@ -37,7 +37,7 @@ std::string errno_words(int code) {
 
 Error thread_error(const std::system_error& thrown) {
   return {ErrorKind::limit, "cannot start a thread: " + thrown.code().message() +
-                                " (systemd limits them by TasksMax, a shell by ulimit -u)"};
+                                " (check TasksMax under systemd, or ulimit -u in a shell)"};
 }
 
 bool is_refused_call(int code) {

@@ -35,7 +35,7 @@ void make_room_for_clients(std::string_view component, int64_t clients, std::str
   const int64_t max = open_files_max(), needed = clients + kReserved;
   if (max >= needed) return;
   const std::string wanted = std::to_string(needed);
-  log::warning(component, "fewer clients can connect than the configuration allows: too few files may be open",
+  log::warning(component, "the open file limit is too low for the configured number of client connections",
                {{"open_files_max", max},
                 {"needed", needed},
                 {"help", "raise the hard limit (systemd: LimitNOFILE=" + wanted + "; a shell: ulimit -Hn " + wanted +

@@ -16,7 +16,7 @@ Certificates::Certificates(Source source, env::World world)
 Result<> Certificates::load() {
   auto context = files_.read();
   if (!context) return fail(context.error().kind, fmt::format("TLS for {}: {}", others_, context.error().message));
-  take(*context, "read the certificate");
+  take(*context, "loaded the certificate");
   const auto network = [&](bool plain_too) {
     return std::make_unique<tls::Network>(world_.clock, world_.executor, world_.network, *context,
                                           tls::NetworkSettings{.patience = handshake_timeout_, .plain_too = plain_too});
@@ -24,14 +24,14 @@ Result<> Certificates::load() {
   encrypted_ = network(false);
   either_ = network(true);
   files_.watch([this](std::optional<Result<ContextPtr>> read) {
-    if (read) renew(*std::move(read), "files have changed: new connections go by them");
+    if (read) renew(*std::move(read), "the certificate files have changed: new connections use them");
     if (!context_->expires().empty()) expiry_.look(*context_, world_.clock.wall_ms() / 1'000);
   });
   return {};
 }
 
 void Certificates::reload() {
-  renew(files_.read(), "read the certificate again");
+  renew(files_.read(), "reloaded the certificate");
 }
 
 void Certificates::take(ContextPtr context, std::string_view what) {
@@ -43,7 +43,7 @@ void Certificates::take(ContextPtr context, std::string_view what) {
 
 void Certificates::renew(Result<ContextPtr> read, std::string_view what) {
   if (!read) {
-    log::error("tls", "files have changed and cannot be used: the previous ones stay in effect",
+    log::error("tls", "cannot load the new certificate files; keeping the old ones",
                {{"reason", read.error().message}});
     return;
   }

@@ -15,17 +15,18 @@ void Expiry::look(const tls::Context& context, int64_t now_s) {
   if (context.expires_s() - now_s <= 14 * kDay && now_s >= certificate_again_s_) {
     certificate_again_s_ = now_s + kDay;
     log::warning("tls",
-                 fmt::format("the certificate that {} are shown {}", others_,
-                             context.expires_s() > now_s ? "expires soon" : "has expired: they will not connect"),
+                 fmt::format("the certificate presented to {} {}", others_,
+                             context.expires_s() > now_s ? "expires soon" : "has expired: they cannot connect"),
                  {{"subject", context.subject()}, {"expires", context.expires()}});
   }
   const auto revocation = context.revocation_expires_s();
   if (revocation && *revocation - now_s <= kDay && now_s >= revocation_again_s_) {
     revocation_again_s_ = now_s + kDay;
-    log::warning(
-        "tls", fmt::format("a list of revoked certificates of {} {}", others_,
-                           *revocation > now_s ? "expires within a day: then they are refused until there is a new one"
-                                               : "has expired: they are refused until there is a new one"));
+    log::warning("tls",
+                 fmt::format("a certificate revocation list (CRL) for {} {}", others_,
+                             *revocation > now_s
+                                 ? "expires within a day: their connections will then be refused until it is renewed"
+                                 : "has expired: their connections are refused until it is renewed"));
   }
 }
 

@@ -18,9 +18,9 @@ class Rounds {
     process_.on_readiness([this] { return last_.problem; });
     process_.on_metrics([this] {
       return std::vector{
-          counter("rounds", rounds_, "Rounds of work that have ended"),
-          counter("rounds_failed", failed_, "Rounds of work that have failed"),
-          gauge("last_success_timestamp_seconds", last_success_s_, "When the last successful round ended")};
+          counter("rounds", rounds_, "Completed runs of the periodic task"),
+          counter("rounds_failed", failed_, "Failed runs of the periodic task"),
+          gauge("last_success_timestamp_seconds", last_success_s_, "Unix time at which the last successful run ended")};
     });
     begin_round();
     process_.run();
@@ -37,7 +37,7 @@ class Rounds {
   void end_round() {
     working_ = false;
     if (!current_.problem.empty() && current_.problem != last_.problem)
-      log::error("process", "a round failed", {{"reason", current_.problem}});
+      log::error("process", "a run of the periodic task failed", {{"reason", current_.problem}});
     last_ = current_;
     ++rounds_;
     if (last_.problem.empty()) {
@@ -53,7 +53,7 @@ class Rounds {
   const Duration interval_;
   const std::function<Round()>& work_;
   Round current_;  // belongs to the worker while working_ is true
-  Round last_{.problem = "the first round has not ended yet"};
+  Round last_{.problem = "the first run has not finished yet"};
   uint64_t rounds_ = 0, failed_ = 0, last_success_s_ = 0;
   bool working_ = false, stopping_ = false;
 };

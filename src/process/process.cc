@@ -68,12 +68,12 @@ Result<env::Network*> Process::tls_network(Certificates::Source source) {
 void Process::on_stop(std::function<void()> stop, std::function<void()> hurry) {
   world_->on_signal({SIGINT, SIGTERM}, [this, stop = std::move(stop), hurry = std::move(hurry)](int signal) {
     if (!std::exchange(stopping_, true)) {
-      notify(notify_socket(), Transition::stopping, "told to stop");
+      notify(notify_socket(), Transition::stopping, "shutting down");
       log::info(name_, "stopping", {{"signal", signal == SIGINT ? "SIGINT" : "SIGTERM"}});
       return stop();
     }
     if (hurry) return hurry();
-    log::warning(name_, "told to stop a second time: ending at once");
+    log::warning(name_, "received a second stop signal: exiting immediately");
     ::_exit(128 + signal);
   });
 }
@@ -110,7 +110,7 @@ http::Response Process::answer(const http::Request& request) const {
 
   std::vector<Metric> common = usage_metrics(read_usage(), file_descriptors_open(), os::open_files_max());
   common.push_back(gauge("ready", problem.empty() ? 1 : 0, "1 if /ready succeeds"));
-  common.push_back(gauge("build_info", 1, "The build that runs"));
+  common.push_back(gauge("build_info", 1, "Build of the running program, given in the labels"));
   common.back().labels = fmt::format(R"(build="{}",service="{}")", build_name(), name_);
   return {.type = "text/plain; version=0.0.4; charset=utf-8",
           .body = prometheus_text(common) + (metrics_ ? prometheus_text(metrics_()) : "")};

@@ -165,7 +165,7 @@ TEST_P(Digests, AmongReplicasOfAnEarlierReleaseADamagedOneStops) {
   });
   flip(ReplicaId(1));
   ASSERT_TRUE(until([&] { return cell->process(ReplicaId(1)).fatal.has_value(); }));
-  EXPECT_THAT(cell->process(ReplicaId(1)).fatal->message, HasSubstr("waited 2 s for a replica that vouches"));
+  EXPECT_THAT(cell->process(ReplicaId(1)).fatal->message, HasSubstr("waited 2 s for a replica with a verified state"));
 }
 
 TEST_P(Digests, AReplicaThatKeepsGoingWrongPauses) {

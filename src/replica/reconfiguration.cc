@@ -41,7 +41,7 @@ bool takes_the_place_of_another(const ReconfigRequest::Joining& joining, const C
   const int64_t present = state::number_of(joining.id, known->second);
   const int64_t wanted = state::number_of(joining.id, joining.address);
   if (present == wanted) return false;
-  log::info("replica", "refuses a member while another one is there whose number differs by a multiple of 255",
+  log::info("replica", "refused a new member: its id differs from an existing member's id by a multiple of 255",
             {{"member", wanted}, {"other", present}});
   return true;
 }
@@ -97,7 +97,7 @@ std::expected<bool, Code> Reconfiguration::judge(const ReconfigRequest& request,
     }
   }
   if (auto taken = want(std::move(wanted), now); !taken) {
-    log::info("replica", "refuses to change the members", {{"reason", taken.error().message}});
+    log::info("replica", "refused a membership change", {{"reason", taken.error().message}});
     return std::unexpected(code_of(taken.error()));
   }
   asked_ = Asked{.tag = tag, .ticket = ticket, .verdict = std::nullopt};
@@ -127,7 +127,8 @@ std::optional<ReplicaId> Reconfiguration::successor(const WantedMembers& wanted)
 void Reconfiguration::hand_over(Instant now) {
   if (hand_over_->state == HandOver::wanted) {
     hand_over_->state = HandOver::begun;
-    log::info("replica", "hands the lead to who stays, before it leaves", {{"to", to_string(hand_over_->to)}});
+    log::info("replica", "transferring leadership before this replica stops being a voter",
+              {{"to", to_string(hand_over_->to)}});
     driver_.feed(consensus::TransferLead{hand_over_->to});
   } else if (now >= hand_over_->until) {
     hand_over_->state = HandOver::over;
@@ -154,7 +155,7 @@ void Reconfiguration::advance(Instant now) {
   }
   if (settling_ && driver_.status().membership_firm) {
     settling_ = false;
-    log::info("replica", "the members are as wanted", {{"membership", to_string(members_.current())}});
+    log::info("replica", "the membership change is complete", {{"membership", to_string(members_.current())}});
     finish(true);
   }
   if (change_.wanted()) watch_progress(now);
@@ -165,7 +166,7 @@ void Reconfiguration::watch_progress(Instant now) {
   for (const ReplicaId id : newcomers) {
     const Member* member = members_.current().find(id);
     if (member == nullptr || !met_.has_other_role(*member)) continue;
-    return give_up(fmt::format("{} is {}: remove it, and add it again in its role", number_of(id),
+    return give_up(fmt::format("{} is {}: remove it, and add it again with the correct role", number_of(id),
                                member->witness ? "a full replica, not a witness" : "a witness, not a full replica"),
                    Code::bad_arguments);
   }
@@ -192,14 +193,14 @@ void Reconfiguration::on_foreign_peer(ReplicaId peer) {
 void Reconfiguration::give_up(std::string why, Code code) {
   failure_ = std::move(why);
   change_.forget();
-  log::warning("replica", "gives up a change of the members", {{"state", failure_}});
+  log::warning("replica", "aborted a membership change", {{"state", failure_}});
   finish(std::unexpected(code));
 }
 
 std::string Reconfiguration::state() const {
   const consensus::Membership& now = members_.current();
   if (now.joint()) return "changing the voters: " + to_string(now);
-  if (settling_) return "the last voters learn of it: " + to_string(now);
+  if (settling_) return "notifying the remaining voters: " + to_string(now);
   if (!change_.wanted()) return failure_.empty() ? "none" : "failed: " + failure_;
   std::string text;
   const consensus::EngineStatus engine = driver_.status();
@@ -207,7 +208,7 @@ std::string Reconfiguration::state() const {
     const auto peer = std::ranges::find(engine.peers, id, &consensus::EngineStatus::Peer::id);
     text += text.empty() ? "adding " : ", ";
     if (met_.disk_of(id) == consensus::DiskId() && (peer == engine.peers.end() || peer->since_heard < Duration{0})) {
-      text += fmt::format("{}: not met yet", number_of(id));
+      text += fmt::format("{}: not connected yet", number_of(id));
     } else {
       const uint64_t match = peer == engine.peers.end() ? 0 : peer->match.value;
       text += fmt::format("{}: {} of {} entries", number_of(id), match, engine.committed.value);

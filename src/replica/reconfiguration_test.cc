@@ -137,7 +137,7 @@ TEST(Reconfiguration, TheWholeListLeavesOutWhoIsNotInIt) {
 TEST(Reconfiguration, AnotherListInTheConfigurationIsNotTakenSilently) {
   std::vector<std::string> warnings;
   log::set_sink([&](log::Level level, std::string_view, std::string_view message, log::Fields fields) {
-    if (level != log::Level::warning || !message.starts_with("the configuration lists")) return;
+    if (level != log::Level::warning || !message.starts_with("the members in the configuration differ")) return;
     for (const log::Field& field : fields) warnings.push_back(std::string(field.key) + "=" + field.value);
   });
   TestCell cell = cell_with_spare();
@@ -196,7 +196,7 @@ TEST(Reconfiguration, OneAtATimeAndOthersAreServedMeanwhile) {
   cell.at(asked).submit(reconfig(joins(kD)), [&](const Reply& r) { reply = r; });
   cell.world.run_until([] { return false; }, Duration::seconds(1));
   EXPECT_FALSE(reply) << "the newcomer is not there";
-  EXPECT_THAT(cell.at(master).status().member_change, HasSubstr("adding 4: not met yet"));
+  EXPECT_THAT(cell.at(master).status().member_change, HasSubstr("adding 4: not connected yet"));
   EXPECT_EQ(code(cell.write(master, reconfig(leaves({kA})))), Code::reconfig_in_progress);
   EXPECT_TRUE(cell.write(master, create("/n")));
   cell.world.host(kD).restart();
@@ -209,7 +209,7 @@ TEST(Reconfiguration, IsGivenUpWhenNewcomersMakeNoProgress) {
   const ReplicaId master = cell.wait_for_master();
   cell.world.host(kD).crash();
   EXPECT_EQ(code(cell.write(master, reconfig(joins(kD)))), Code::new_config_no_quorum);
-  EXPECT_THAT(cell.at(master).status().member_change, HasSubstr("failed: adding 4: not met yet"));
+  EXPECT_THAT(cell.at(master).status().member_change, HasSubstr("failed: adding 4: not connected yet"));
   const Member* newcomer = cell.at(master).membership().find(kD);
   ASSERT_NE(newcomer, nullptr);
   EXPECT_FALSE(newcomer->voter) << "it stays an observer";
@@ -298,7 +298,8 @@ TEST(Reconfiguration, ALostDiskIsRemovedAndAddedAgain) {
 TEST(Reconfiguration, WhoKnowsNoCellYetTellsWhomItMisses) {
   std::vector<std::string> warnings;
   log::set_sink([&](log::Level level, std::string_view, std::string_view message, log::Fields) {
-    if (message.starts_with("the configuration lists") && level == log::Level::warning) warnings.emplace_back(message);
+    if (message.starts_with("the members in the configuration differ") && level == log::Level::warning)
+      warnings.emplace_back(message);
   });
   TestCell cell = cell_with_spare();
   const ReplicaId lost = cell.follower();

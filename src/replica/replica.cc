@@ -243,7 +243,7 @@ void Replica::mind_ranks() {
     if (!ranks_.outranked() || reconfiguration_.under_way()) return;
     const auto successor = ranks_.successor(driver_.status(), roster_.current(), now());
     if (!successor) return;
-    log::info("replica", "hands the lead to a replica of higher rank", {{"to", name_of(*successor)}});
+    log::info("replica", "transferring leadership to a replica with a higher rank", {{"to", name_of(*successor)}});
     return driver_.feed(consensus::TransferLead{*successor});
   }
   if (options_.rank == 0 || role_.role != consensus::Role::follower || role_.master == ReplicaId()) return;
@@ -307,7 +307,8 @@ Result<> Replica::hand_over(ReplicaId to) {
                                             : fmt::format("replica {} is the master", name_of(role_.master)));
   }
   if (to == id() || !roster_.current().is_voter(to)) {
-    return fail(ErrorKind::invalid_argument, fmt::format("replica {} is no other voter of the cell", name_of(to)));
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("replica {} is not a voter, or is already the master", name_of(to)));
   }
   if (roster_.current().is_witness(to)) {
     return fail(ErrorKind::invalid_argument, fmt::format("replica {} is a witness", name_of(to)));
@@ -386,7 +387,7 @@ void Replica::end_mastership() {
 }
 
 void Replica::on_fatal(const Error& error) {
-  log::error("replica", "the journal failed: this replica stops", {{"reason", error.message}});
+  log::error("replica", "the journal failed: this replica is stopping", {{"reason", error.message}});
   if (driver_.failed()) hear_nobody();
   requests_.fail_all();
   if (fatal_) std::exchange(fatal_, nullptr)(error);

@@ -46,7 +46,8 @@ void Serving::review() {
     return;
   }
   if (!heard && serves_) CONCLAVE_PROBE("replica.master-does-not-hear-us");
-  change(heard, heard ? "the master hears this replica" : "the master does not hear this replica");
+  change(heard, heard ? "the master is receiving this replica's messages"
+                      : "the master is not receiving this replica's messages");
 }
 
 void Serving::change(bool serves, std::string_view why) {

@@ -22,7 +22,7 @@ constexpr size_t kMessageBytesMax = wire::peer::kFrameBytesMax / 2;
 // Larger values were always accepted, and never worked.
 void limit(std::string_view setting, size_t* value, size_t max, settings::Report& report) {
   if (*value <= max) return;
-  report.warn(setting, fmt::format("{} is more than a message between replicas holds; it is {}", *value, max));
+  report.warn(setting, fmt::format("{} exceeds the size limit for messages between replicas; using {}", *value, max));
   *value = max;
 }
 
@@ -44,16 +44,16 @@ void compare_with_elections(const Configuration& c, settings::Report& report) {
   const int64_t timeout_ms = c.clients.options.session_timeout_min_ms, lease_ms = c.locks.options.lease.ms();
   if (timeout_ms < 2 * election_ms) {
     report.warn(report.given_of({"sessions.timeout_min_ms", "sessions.tick_ms", "consensus.election_timeout_max_ms"}),
-                fmt::format("session time-outs of {} ms are shorter than a change of master may take ({} ms)",
+                fmt::format("session timeouts of {} ms are shorter than a change of master may take ({} ms)",
                             timeout_ms, 2 * election_ms));
   }
   const bool has_lock_service =
       std::ranges::any_of(c.cell.members, [](const auto& member) { return member.chubby_address.has_value(); });
   if (has_lock_service && lease_ms < 4 * election_ms) {
-    report.warn(
-        report.given_of({"chubby.lease_ms", "consensus.election_timeout_max_ms"}),
-        fmt::format("a lease of {} ms is so short that every change of master puts all sessions in jeopardy ({} ms)",
-                    lease_ms, 4 * election_ms));
+    report.warn(report.given_of({"chubby.lease_ms", "consensus.election_timeout_max_ms"}),
+                fmt::format("a lease of {} ms is so short that every change of master puts all sessions at risk of "
+                            "expiry (use at least {} ms)",
+                            lease_ms, 4 * election_ms));
   }
 }
 
@@ -97,11 +97,12 @@ void check_subject(std::string_view setting, std::string_view subject, settings:
 void check_proxies(const Configuration& c, settings::Report& report) {
   for (const std::string& entry : c.locks.options.proxies) {
     if (!names_proxies(entry)) {
-      report.error("chubby.proxies", fmt::format("'{}' is none of x509:SUBJECT, ip:ADDRESS and ip:ADDRESS/BITS; "
-                                                 "there are no host names or ports here",
-                                                 entry));
+      report.error(
+          "chubby.proxies",
+          fmt::format("'{}' must be x509:SUBJECT, ip:ADDRESS or ip:ADDRESS/BITS; host names and ports are not allowed",
+                      entry));
     } else if (entry.starts_with("x509:") && c.tls.lock_service == "none") {
-      report.warn("chubby.proxies", fmt::format("'{}' has no effect where tls.lock_service is none", entry));
+      report.warn("chubby.proxies", fmt::format("'{}' has no effect when tls.lock_service is none", entry));
     } else if (entry.starts_with("x509:")) {
       check_subject("chubby.proxies", entry.substr(entry.find(':') + 1), report);
     }
@@ -116,19 +117,21 @@ void check_across(Configuration& c, settings::Report& report) {
   check_subject("login.super_subject", c.login.super_subject, report);
   fit_buffers(c, report);
   if (c.tls.lock_service != "none" && !c.locks.enabled) {
-    report.warn("tls.lock_service", "has no effect where chubby.enabled is false");
+    report.warn("tls.lock_service", "has no effect when chubby.enabled is false");
   }
   if (!c.tls.only && c.tls.port != 0 && c.tls.port == c.clients.port && c.tls.address == c.clients.address) {
-    report.error("tls.port", fmt::format("{} is the port for clients without TLS, too", c.tls.port));
+    report.error("tls.port", fmt::format("{} is already the port for clients without TLS", c.tls.port));
   }
   if (c.etcd.port != 0 && c.etcd.port == c.clients.port) {
-    report.error("etcd.port", fmt::format("{} is the port for ZooKeeper's clients, too", c.etcd.port));
+    report.error("etcd.port", fmt::format("{} is already the port for ZooKeeper clients", c.etcd.port));
   }
   if (const auto& history = c.replica.options.history;
       history.age_max != Duration() && history.age_max < history.age_min) {
-    report.warn(report.given_of({"etcd.history_ms", "etcd.history_min_ms"}),
-                fmt::format("old versions stay for {} ms, since etcd.history_min_ms counts more than etcd.history_ms",
-                            history.age_min.ms()));
+    report.warn(
+        report.given_of({"etcd.history_ms", "etcd.history_min_ms"}),
+        fmt::format(
+            "old revisions are kept for {} ms, because etcd.history_min_ms takes precedence over etcd.history_ms",
+            history.age_min.ms()));
   }
   if (c.replica.options.evaluator.skip_acl) report.warn("tree.skip_acl", "access control lists are not enforced");
 

@@ -65,10 +65,10 @@ void check_own_lock_service_address(const Configuration& configuration, settings
     return other.port == port && (other.host == listen.host || other.host.empty() || listen.host.empty());
   };
   if (collides({configuration.clients.address, static_cast<uint16_t>(configuration.clients.port)})) {
-    report.error(where, fmt::format("the Chubby port {} is the port for clients of the ZooKeeper protocol, too", port));
+    report.error(where, fmt::format("the Chubby port {} is already the port for ZooKeeper clients", port));
   }
   if (!self->peer_addresses.empty() && collides(self->peer_addresses.front())) {
-    report.error(where, fmt::format("the Chubby port {} is the port for peers, too", port));
+    report.error(where, fmt::format("the Chubby port {} is already the port for peers", port));
   }
 }
 
@@ -99,7 +99,7 @@ void check_client_address(Configuration& configuration, settings::Report& report
         fmt::format("{} differs from the client address {} of member {}", clients.address, listed, self->id);
     // A name may well mean the same.
     if (is_number(listed) && is_number(clients.address)) return report.error("clients.address", reason);
-    report.warn("clients.address", reason + ", which holds");
+    report.warn("clients.address", reason + ", which takes precedence");
     clients.address = listed;
   }
 }
@@ -122,14 +122,14 @@ void check_lock_service_addresses(Configuration& configuration, settings::Report
     }
     if (!member.chubby_address) {
       if (!member.voter || member.witness) continue;
-      report.error(where, fmt::format("replica {} has no Chubby address, and others have: as the master it would "
-                                      "leave the lock service's clients without one",
+      report.error(where, fmt::format("replica {} has no Chubby address, but other replicas do: the lock service would "
+                                      "be unreachable while it is the master",
                                       member.id));
       continue;
     }
     const auto [other, fresh] = taken.emplace(*member.chubby_address, member.id);
     if (!fresh) {
-      report.error(where, fmt::format("the Chubby address {} of replica {} is that of replica {}, too",
+      report.error(where, fmt::format("the Chubby address {} of replica {} is also used by replica {}",
                                       env::to_string(*member.chubby_address), member.id, other->second));
     }
   }

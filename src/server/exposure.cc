@@ -22,9 +22,9 @@ std::string to_string(const OpenPorts& ports) {
 }
 
 std::string_view rights_of_anybody(const Configuration& configuration) {
-  if (configuration.replica.options.evaluator.skip_acl) return "do everything: tree.skip_acl";
-  if (configuration.login.required) return "do nothing to nodes before a login (login.required)";
-  return "do everything to nodes without an access list";
+  if (configuration.replica.options.evaluator.skip_acl) return "read and change all nodes (tree.skip_acl)";
+  if (configuration.login.required) return "access no nodes without logging in (login.required)";
+  return "read and change all nodes that no ACL protects";
 }
 
 std::string file_for_others(const std::string& directory) {

@@ -28,11 +28,11 @@ TEST(Exposure, PortsWithoutTls) {
 
 TEST(Exposure, RightsOfAnybody) {
   Configuration configuration;
-  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("without an access list"));
+  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("that no ACL protects"));
   configuration.login.required = true;
-  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("before a login"));
+  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("without logging in"));
   configuration.replica.options.evaluator.skip_acl = true;
-  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("do everything: tree.skip_acl"));
+  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("read and change all nodes (tree.skip_acl)"));
 }
 
 class FilesTest : public testing::Test {

@@ -79,12 +79,12 @@ void log_start(const Configuration& c, const ClientsPart& clients, const LocksPa
 }
 
 void log_exposure(const Configuration& c, const OpenPorts& open) {
-  log::info("server", "accepts connections without TLS",
+  log::info("server", "accepting connections without TLS",
             {{"without_tls", to_string(open)}, {"anybody_may", rights_of_anybody(c)}});
   for (const std::string& directory : {c.replica.data_directory, c.replica.journal_directory}) {
     const std::string file = directory.empty() ? "" : file_for_others(directory);
     if (file.empty()) continue;
-    log::warning("server", "other users of this machine may read what clients have stored",
+    log::warning("server", "file permissions allow other users of this machine to read client data",
                  {{"file", file}, {"help", "chmod -R go= " + directory}});
   }
 }

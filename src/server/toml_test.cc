@@ -142,18 +142,18 @@ TEST(Toml, EveryErrorWithItsLine) {
       {"[replica]\nid = 2\n[[cell.members]]\nid = 1\npeer = \"a:1\"",
        "conclave.toml:2: error: replica.id: 2 is not among the members"},
       {"[sessions]\ntick_ms = 1",
-       "conclave.toml:2: warning: sessions.tick_ms: session time-outs of 2 ms are shorter than a change of master may "
+       "conclave.toml:2: warning: sessions.tick_ms: session timeouts of 2 ms are shorter than a change of master may "
        "take (600 ms)"},
       {"[clients]\nconnections_max = 5",
        "conclave.toml:2: warning: clients.connections_max: 60 connections from one address are more than the 5 allowed "
        "in all"},
       {"[clients]\nframe_bytes_max = 200000000\n[storage]\nsegment_bytes = 1073741824\n[replica]\nid = 1\n"
        "[[cell.members]]\nid = 1\npeer = \"a:1\"",
-       "conclave.toml:2: warning: clients.frame_bytes_max: 200000000 is more than a message between replicas holds; it "
-       "is 62914560"},
+       "conclave.toml:2: warning: clients.frame_bytes_max: 200000000 exceeds the size limit for messages between "
+       "replicas; using 62914560"},
       {"[consensus]\nmessage_bytes_max = 67108864",
-       "conclave.toml:2: warning: consensus.message_bytes_max: 67108864 is more than a message between replicas holds; "
-       "it is 33554432"},
+       "conclave.toml:2: warning: consensus.message_bytes_max: 67108864 exceeds the size limit for messages between "
+       "replicas; using 33554432"},
   };
   for (const auto& [text, message] : cases) {
     const Loaded loaded = load(text);

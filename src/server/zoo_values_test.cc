@@ -159,10 +159,9 @@ TEST(ZooValues, JournalFilesHoldTheLongestRequestsWhateverTheirSizeIsSaidToBe) {
 }
 
 TEST(ZooValues, AMessageNamesTheKeyThatStandsInTheFile) {
-  EXPECT_THAT(
-      load_text("dataDir=/d\ntickTime=100\n").warnings,
-      ElementsAre("zoo.cfg:2: warning: tickTime: session time-outs of 200 ms are shorter than a change of master "
-                  "may take (600 ms)"));
+  EXPECT_THAT(load_text("dataDir=/d\ntickTime=100\n").warnings,
+              ElementsAre("zoo.cfg:2: warning: tickTime: session timeouts of 200 ms are shorter than a change of "
+                          "master may take (600 ms)"));
   EXPECT_THAT(
       load_text("dataDir=/d\nmaxCnxns=50\n").warnings,
       ElementsAre("zoo.cfg:2: warning: maxCnxns: 60 connections from one address are more than the 50 allowed in "
@@ -176,7 +175,7 @@ TEST(ZooValues, AListeningAddressMayBeNamedInTwoWays) {
   const Loaded name = load_text("dataDir=/d\nclientPortAddress=zoo1\nserver.1=a:1:2;10.0.0.1:2191\n");
   EXPECT_THAT(name.errors, IsEmpty());
   EXPECT_THAT(name.warnings, ElementsAre("zoo.cfg:2: warning: clientPortAddress: zoo1 differs from the client address "
-                                         "10.0.0.1 of member 1, which holds"));
+                                         "10.0.0.1 of member 1, which takes precedence"));
   EXPECT_EQ(name.configuration.clients.address, "10.0.0.1");
 }
 

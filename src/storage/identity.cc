@@ -128,8 +128,8 @@ Result<Identity> open_identity(env::Files& files, const std::string& directory, 
   if (!*there) {
     if (*segments && !CONCLAVE_PLANT(lost_identity_replaced))
       return fail(ErrorKind::corrupt, path +
-                                          ": missing, though the journal beside it is there: put it back. If this is "
-                                          "an archive, make a data directory from it with conclave recover");
+                                          ": missing, although the journal exists: restore the file. If this is an "
+                                          "archive, create a data directory from it with conclave recover");
     const Identity fresh{.cell = cell,
                          .replica = replica,
                          .disk = consensus::DiskId(entropy.u64() | 1),

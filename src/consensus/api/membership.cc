@@ -81,19 +81,19 @@ std::string_view why_not(const Membership& now, const Membership& next) {
   if (next.version != now.version + 1) return "its version is not the next one";
   const std::vector<ReplicaId> before = now.voters();
   const std::vector<ReplicaId> after = next.voters();
-  if (after.empty()) return "nobody would vote";
+  if (after.empty()) return "there would be no voters";
   if (after.size() + before.size() > Membership::kVotersMax) return "too many voters";
-  if (now.joint()) return next == settled(now) ? "" : "a change of voters is under way";
+  if (now.joint()) return next == settled(now) ? "" : "a change of voters is in progress";
   if (next.outgoing != (before == after ? std::vector<ReplicaId>() : before))
-    return "it does not leave the voters that are";
+    return "its outgoing voters do not match the current voters";
   if (next.leaving_witnesses != leaving_witnesses(now, next)) return "it does not name the witnesses that leave";
   if (witnesses_decide_alone(next.members)) return "witnesses alone would be a majority";
   for (const Member& member : next.members) {
     const Member* known = now.find(member.id);
-    if (!known && member.voter) return "a voter to be must be an observer first";
-    if (known && known->disk != DiskId() && known->disk != member.disk) return "the disk of a member does not change";
+    if (!known && member.voter) return "a new voter must be an observer first";
+    if (known && known->disk != DiskId() && known->disk != member.disk) return "the disk of a member cannot change";
     if (known && known->witness != member.witness) {
-      return "a witness does not become a full replica, nor the reverse";
+      return "a member cannot change between witness and full replica";
     }
   }
   return "";
@@ -138,7 +138,7 @@ Result<MembershipPayload> decode_membership(BytesView payload) {
   for (size_t n = in.count(); n > 0; --n) membership.outgoing.emplace_back(in.u8());
   std::vector<ReplicaId> witnesses;
   for (size_t n = format == kFormat ? 0 : in.count(); n > 0; --n) witnesses.emplace_back(in.u8());
-  if (!in.done() || !whole.ok()) return fail(ErrorKind::corrupt, "membership: of the wrong length");
+  if (!in.done() || !whole.ok()) return fail(ErrorKind::corrupt, "membership: wrong length");
   const bool sorted = increasing(membership.members, &Member::id) && increasing(membership.outgoing, std::identity());
   const bool numbered = (membership.members.empty() || membership.members.front().id != ReplicaId()) &&
                         (membership.outgoing.empty() || membership.outgoing.front() != ReplicaId());
@@ -148,7 +148,7 @@ Result<MembershipPayload> decode_membership(BytesView payload) {
   }
   const size_t voters = membership.voters().size();
   if (membership.version == 0 || voters == 0 || voters + membership.outgoing.size() > Membership::kVotersMax) {
-    return fail(ErrorKind::corrupt, "membership: cannot exist");
+    return fail(ErrorKind::corrupt, "membership: invalid version or number of voters");
   }
   out.extra = whole.rest();
   return out;

@@ -40,16 +40,17 @@ TEST(Membership, SaysWhyOneCannotFollow) {
   const Membership four = after(kThree, {{kA}, {kB}, {kC}, {kD, false, DiskId(7)}});
   const Membership joint = after(four, {{kB}, {kC}, {kD, true, DiskId(7)}});
   EXPECT_EQ(why_not(kThree, kThree), "its version is not the next one");
-  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA, false}})), "nobody would vote");
-  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA}, {kB}, {kD}})), "a voter to be must be an observer first");
-  EXPECT_EQ(why_not(kThree, {.version = 2, .members = {{kA}, {kB}}}), "it does not leave the voters that are");
+  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA, false}})), "there would be no voters");
+  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA}, {kB}, {kD}})), "a new voter must be an observer first");
+  EXPECT_EQ(why_not(kThree, {.version = 2, .members = {{kA}, {kB}}}),
+            "its outgoing voters do not match the current voters");
   EXPECT_EQ(why_not(four, {.version = 3, .members = four.members, .outgoing = {kA}}),
-            "it does not leave the voters that are");
+            "its outgoing voters do not match the current voters");
   EXPECT_EQ(why_not(four, changed(four, {{kA}, {kB}, {kC}, {kD, false, DiskId(8)}})),
-            "the disk of a member does not change");
+            "the disk of a member cannot change");
   Membership other = settled(joint);
   other.members.pop_back();
-  EXPECT_EQ(why_not(joint, other), "a change of voters is under way");
+  EXPECT_EQ(why_not(joint, other), "a change of voters is in progress");
   EXPECT_EQ(why_not({}, four), "") << "a newcomer takes what its log has";
 }
 
@@ -82,7 +83,7 @@ TEST(Membership, WitnessesAreKeptAlsoWhileTheyLeaveAndChangeTheFormat) {
   }
   EXPECT_EQ(to_string(now), "version 1: 1 2 3, of these witnesses 3");
   EXPECT_EQ(why_not(now, changed(now, {now.members.back()})), "witnesses alone would be a majority");
-  EXPECT_EQ(why_not(now, changed(now, kThree.members)), "a witness does not become a full replica, nor the reverse");
+  EXPECT_EQ(why_not(now, changed(now, kThree.members)), "a member cannot change between witness and full replica");
 }
 
 TEST(Membership, RefusesWhatCannotBeOne) {
@@ -90,14 +91,14 @@ TEST(Membership, RefusesWhatCannotBeOne) {
     const auto read = decode_membership(encode_membership(membership));
     return read ? std::string("no") : read.error().message;
   };
-  EXPECT_EQ(refused({.version = 0, .members = {{kA}}}), "membership: cannot exist");
-  EXPECT_EQ(refused({.version = 2, .members = {{kA, false}}}), "membership: cannot exist");
+  EXPECT_EQ(refused({.version = 0, .members = {{kA}}}), "membership: invalid version or number of voters");
+  EXPECT_EQ(refused({.version = 2, .members = {{kA, false}}}), "membership: invalid version or number of voters");
   EXPECT_EQ(refused({.version = 2, .members = {{kB}, {kA}}}), "membership: members out of order");
   EXPECT_EQ(refused({.version = 2, .members = {{kA}, {kA}}}), "membership: members out of order");
   EXPECT_EQ(refused({.version = 2, .members = {{kA}}, .outgoing = {ReplicaId()}}), "membership: members out of order");
   Membership many{.version = 2};
   for (uint8_t id = 1; id <= 65; ++id) many.members.push_back({ReplicaId(id)});
-  EXPECT_EQ(refused(many), "membership: cannot exist");
+  EXPECT_EQ(refused(many), "membership: invalid version or number of voters");
   const Bytes whole = encode_membership(kThree);
   for (size_t n = 0; n < whole.size(); ++n) EXPECT_FALSE(decode_membership(BytesView(whole).substr(0, n))) << n;
 }

@@ -18,7 +18,7 @@ Output EngineBase::step(const Event& event) {
   std::visit([this](const auto& body) { on(body); }, event.body);
   settle();
   if (lead() && lead()->removed()) {
-    step_down("is not a voter any more");
+    step_down("is no longer a voter");
     following_->forget();
   }
   report_role();
@@ -104,7 +104,8 @@ void EngineBase::on(const TransferLead& event) {
     return candidacy_->stand();
   }
   if (lead()) return lead()->transfer(event.to);
-  log::warning(engine_->name, "cannot transfer the lead: not the master", {{"to", to_string(event.to)}});
+  log::warning(engine_->name, "cannot transfer leadership: this replica is not the master",
+               {{"to", to_string(event.to)}});
 }
 
 void EngineBase::on(const Persisted& event) {
@@ -123,7 +124,8 @@ void EngineBase::on(const PeerHint& event) {
 void EngineBase::stand_for(ReplicaId from, Ballot master) {
   // It may have been silent for so long that it is not followed any more: its word counts while its ballot does.
   if (following_->ballot() != master || !may_stand()) {
-    return engine_->log_drop(from, "told to stand by one that is not followed, or cannot stand");
+    return engine_->log_drop(
+        from, "leadership transfer from a replica that is not the master, or this replica cannot be elected");
   }
   if (lead() || candidacy_->standing() || ballot().round != master.round) return;
   following_->forget();
@@ -163,7 +165,7 @@ void EngineBase::report_role() {
           role.reason = reasons_->candidate;
           break;
         case Role::synchronising:
-          role.reason = "has the lead";
+          role.reason = "won the election";
           break;
         case Role::master:
           role.reason = reasons_->master;

@@ -130,7 +130,8 @@ void EngineBase::hear(ReplicaId from, Result<Body> said, On on) {
   std::visit(
       [&]<class M>(M& message) {
         if constexpr ((std::is_same_v<M, Own> || ...)) {
-          if (message.ballot.replica != from) return engine_->log_drop(from, "speaks for another's ballot");
+          if (message.ballot.replica != from)
+            return engine_->log_drop(from, "the ballot does not belong to the sender");
         }
         on(std::move(message));
       },

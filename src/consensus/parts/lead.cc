@@ -121,7 +121,7 @@ void Lead::request_snapshot(ReplicaId to, Progress& peer, Index base) {
 void Lead::find_loss(ReplicaId from, Progress& peer, Instant sent) {
   if (!peer.heartbeat_answered(sent)) return;
   CONCLAVE_PROBE("lead.sends-lost-entries-again");
-  log::debug(engine_->name, "sends lost entries again", {{"to", to_string(from)}, {"from", to_string(peer.next())}});
+  log::debug(engine_->name, "resending lost log entries", {{"to", to_string(from)}, {"from", to_string(peer.next())}});
 }
 
 // ---------------------------------------------------------------- heartbeats
@@ -177,7 +177,7 @@ void Lead::grant_reads(uint64_t confirmed) {
 void Lead::transfer(ReplicaId to) {
   const bool may_lead = engine_->quorum().is_voter(to) && !engine_->memberships.current().is_witness(to);
   if (!serves() || !peers_.contains(to) || !may_lead) {
-    log::warning(engine_->name, "cannot transfer the lead", {{"to", to_string(to)}});
+    log::warning(engine_->name, "cannot transfer leadership", {{"to", to_string(to)}});
     return;
   }
   const Duration patience = engine_->distance.added_to(engine_->config.election_timeout_max);
@@ -189,7 +189,8 @@ void Lead::advance_transfer() {
   if (!transfer_) return;
   if (engine_->now >= transfer_->deadline) {
     CONCLAVE_PROBE("lead.transfer-times-out");
-    log::warning(engine_->name, "transfer of the lead did not happen; goes on", {{"to", to_string(transfer_->to)}});
+    log::warning(engine_->name, "the leadership transfer did not complete; this replica remains the master",
+                 {{"to", to_string(transfer_->to)}});
     transfer_.reset();
     return;
   }

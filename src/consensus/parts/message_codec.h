@@ -155,7 +155,7 @@ class MessageCodec {
     if (reader.in.u8() != Protocol::kVersion) return malformed(message.type, "unknown version");
     Protocol::fields(reader, m);
     if (!reader.in.done()) return malformed(message.type, "header of the wrong length");
-    if (!reader.times_fit) return malformed(message.type, "a time that cannot be");
+    if (!reader.times_fit) return malformed(message.type, "a time value is out of range");
     if constexpr (CarriesEntries<M>) {
       m.entries = std::move(message.entries);
       for (const Entry& entry : m.entries) {
@@ -168,7 +168,7 @@ class MessageCodec {
       if (!message.entries.empty()) return malformed(message.type, "unexpected entries");
     }
     if constexpr (requires { m.ballot; }) {
-      if (!Protocol::can_exist(m.ballot)) return malformed(message.type, "ballot cannot exist");
+      if (!Protocol::can_exist(m.ballot)) return malformed(message.type, "invalid ballot");
     }
     if (const char* what = Protocol::fault(m); *what) return malformed(message.type, what);
     return m;

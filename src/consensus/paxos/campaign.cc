@@ -28,7 +28,7 @@ void Campaign::on(ReplicaId from, const PreVoteReply& reply) {
 bool Campaign::take_ballot() {
   const uint64_t round = std::max(state_.round_seen, state_.promised.round);
   if (!has_next_ballot(state_.config.self, round)) {
-    log::error("paxos", "cannot campaign: no ballot is left above one that was named", {{"round", round}});
+    log::error("paxos", "cannot start an election: the ballot numbers are exhausted", {{"round", round}});
     return false;
   }
   Ballot ballot = next_ballot(state_.config.self, round);
@@ -36,7 +36,7 @@ bool Campaign::take_ballot() {
   state_.promised = ballot;
   state_.saw(ballot);
   promises_.emplace(ballot, state_.log.committed().next());
-  log::info("paxos", "campaigns for the lead", {{"ballot", to_string(ballot)}, {"transfer", proof() ? "yes" : "no"}});
+  log::info("paxos", "starting an election", {{"ballot", to_string(ballot)}, {"transfer", proof() ? "yes" : "no"}});
   return true;
 }
 
@@ -50,7 +50,7 @@ void Campaign::send_requests() {
 
 void Campaign::timed_out() {
   CONCLAVE_PROBE("paxos.campaign-times-out");
-  state_.reason = "no quorum promised in time";
+  state_.reason = "the election timed out without a quorum";
   // Witnesses do not answer a candidate that is behind their logs, and those who promised wait for this one.
   // So it has to catch up.
   if (promises_ && promises_->committed() > state_.log.committed()) {

@@ -297,7 +297,8 @@ void Mastership::stood_still(Duration time) {
 const char* Mastership::lost() const {
   if (!lease().has_quorum(state_.now, state_.patience.get()) && !CONCLAVE_PLANT(check_quorum_left_out))
     return "lost its quorum";
-  if (stage_ != Stage::serve && behind() && state_.now >= learn_by_) return "could not learn what was chosen";
+  if (stage_ != Stage::serve && behind() && state_.now >= learn_by_)
+    return "timed out while fetching committed entries";
   return nullptr;
 }
 
@@ -308,7 +309,7 @@ void Mastership::settle() {
       !behind() && state_.log.committed() >= std::max(proposed_, promises_.last()) && has_promises();
   if (stage_ == Stage::synchronise && (synchronised || CONCLAVE_PLANT(serves_before_synchronised))) {
     stage_ = Stage::serve;
-    state_.reason = "serves: all that may have been chosen before is committed";
+    state_.reason = "committed all entries from earlier ballots";
   }
   advance_transfer();
   ask_for_reads();

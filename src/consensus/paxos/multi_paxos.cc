@@ -14,9 +14,9 @@ namespace {
 constexpr Duration kSnapshotPause = Duration::seconds(1);  // between two snapshots asked for in answer to Learn
 
 constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the master",
-                                          .next_ballot = "takes the next ballot",
+                                          .next_ballot = "moves to the next ballot",
                                           .candidate = "asks for promises",
-                                          .master = "has the lead",
+                                          .master = "won the election",
                                           .follower = "heard from a master",
                                           .follower_of_nobody = "promised a higher ballot"};
 
@@ -132,7 +132,7 @@ void MultiPaxos::on(ReplicaId from, Prepare&& message) {
   }
   if (!state_.damaged.empty() && !CONCLAVE_PLANT(damaged_replica_votes)) {
     CONCLAVE_PROBE("paxos.damaged-abstains");
-    log::info("paxos", "does not promise while positions await repair", {{"damaged", state_.damaged.size()}});
+    log::info("paxos", "not voting until damaged log entries are repaired", {{"damaged", state_.damaged.size()}});
     return;
   }
   const bool vouches = state_.config.witness && CONCLAVE_PLANT(witness_vouches_for_any_log);
@@ -145,7 +145,7 @@ void MultiPaxos::on(ReplicaId from, Prepare&& message) {
     return;
   }
   if (message.ballot > state_.promised) {
-    step_down(message.proof ? "transferred the lead" : "promised a higher ballot");
+    step_down(message.proof ? "transferred leadership" : "promised a higher ballot");
     follower_.forget();
     state_.promised = message.ballot;
     if (!CONCLAVE_PLANT(voter_stands_too)) campaign_.master_lives();  // gives the candidate its time
@@ -166,13 +166,14 @@ void MultiPaxos::on(ReplicaId from, Nack&& message) {
   state_.saw(message.promised);
   if (mastership_ && message.ballot == mastership_->ballot() && message.promised > message.ballot) {
     CONCLAVE_PROBE("paxos.master-ballot-refused");
-    log::info("paxos", "its ballot is refused", {{"by", to_string(from)}, {"promised", to_string(message.promised)}});
-    step_down("a higher ballot was promised elsewhere");
+    log::info("paxos", "a peer rejected the ballot of this replica",
+              {{"by", to_string(from)}, {"promised", to_string(message.promised)}});
+    step_down("another replica promised a higher ballot");
     return;
   }
   if (campaign_.standing() && message.ballot == state_.promised) {
     CONCLAVE_PROBE("paxos.campaign-refused");
-    state_.reason = "refused by a replica that is bound to another master or ballot";
+    state_.reason = "rejected by a replica that follows another master or ballot";
     campaign_.give_up();
   }
 }
@@ -186,7 +187,7 @@ void MultiPaxos::step_down(const char* reason) {
     if (campaign_.standing()) state_.reason = reason;
     return campaign_.give_up();
   }
-  log::info("paxos", "gives up the lead", {{"ballot", to_string(mastership_->ballot())}, {"why", reason}});
+  log::info("paxos", "stepping down as master", {{"ballot", to_string(mastership_->ballot())}, {"why", reason}});
   end_lead(reason);
 }
 
@@ -198,7 +199,7 @@ bool MultiPaxos::heed(ReplicaId from, Ballot ballot, const Stamp& stamp) {
     state_.outbox.send(from, Nack{.ballot = ballot, .promised = state_.promised});
     return false;
   }
-  if (mastership_ || campaign_.standing()) step_down("a master with a higher ballot is at work");
+  if (mastership_ || campaign_.standing()) step_down("found a master with a higher ballot");
   state_.distance.set(stamp.distance);
   follower_.follow(ballot);
   campaign_.master_lives();
@@ -245,7 +246,7 @@ void MultiPaxos::on(ReplicaId, Chosen&& message) {
 
 void MultiPaxos::settle() {
   if (std::optional<PromiseSet> promises = campaign_.take_won()) {
-    state_.reason = "a quorum promised";
+    state_.reason = "a quorum voted for it";
     mastership_ = std::make_unique<Mastership>(state_, learner_, std::move(*promises));
   }
   const bool moved = learner_.advance();

@@ -42,17 +42,19 @@ struct Protocol {
   static bool can_exist(const Ballot& ballot) { return consensus::is_ballot(ballot); }
 
   static const char* fault(const RequestVote& m) {
-    if (!consensus::is_position(m.last_index, m.last_ballot)) return "the last entry cannot exist";
-    return !m.proof || can_exist(m.proof) ? "" : "proof cannot exist";
+    if (!consensus::is_position(m.last_index, m.last_ballot)) return "invalid position of the last entry";
+    return !m.proof || can_exist(m.proof) ? "" : "invalid proof ballot";
   }
   static const char* fault(const Vote& m) { return consensus::is_round(m.term) ? "" : "term out of range"; }
   static const char* fault(const Append& m) {
-    if (!consensus::is_position(m.prev_index, m.prev_ballot)) return "the entry before cannot exist";
+    if (!consensus::is_position(m.prev_index, m.prev_ballot)) return "invalid position of the previous entry";
     const auto not_later = [&](Index, const Ballot& ballot) { return ballot.round <= m.ballot.round; };
     const char* const what = consensus::fault_of(m.entries, m.prev_index, m.prev_ballot, not_later);
-    return *what || m.last >= m.prev_index + m.entries.size() ? what : "entries beyond the last one";
+    return *what || m.last >= m.prev_index + m.entries.size() ? what : "entries extend past the last index";
   }
-  static const char* fault(const Appended& m) { return m.durable > m.received ? "durable beyond received" : ""; }
+  static const char* fault(const Appended& m) {
+    return m.durable > m.received ? "the durable index is above the received index" : "";
+  }
   static const char* fault(const Conflict& m) {
     return consensus::fault_of_hint(m.prev_index, m.hint_index, m.hint_term);
   }

@@ -10,9 +10,9 @@ namespace conclave::raft {
 namespace {
 
 constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the leader",
-                                          .next_ballot = "takes the next term",
+                                          .next_ballot = "moves to the next term",
                                           .candidate = "asks for votes",
-                                          .master = "serves: the no-op of its term is committed",
+                                          .master = "committed the first entry of its term",
                                           .follower = "heard from a leader",
                                           .follower_of_nobody = "voted, or heard of a later term"};
 
@@ -77,7 +77,7 @@ void Raft::on(ReplicaId from, RequestVote&& message) {
   const bool bound = bound_to_other(from, message.proof);
   // While a leader lives its followers take no term from another (6.2): no lease could be relied on.
   if (bound && message.ballot.round > state_.term()) return state_.outbox.send(from, answer_to(message, false));
-  enter(message.ballot.round, message.proof ? "transferred the lead" : "voted in a later term");
+  enter(message.ballot.round, message.proof ? "transferred leadership" : "voted in a later term");
   const bool granted = message.ballot.round == state_.term() && electable(from, message);
   if (!granted) return state_.outbox.send(from, answer_to(message, false));
   state_.promised.replica = from;
@@ -87,13 +87,13 @@ void Raft::on(ReplicaId from, RequestVote&& message) {
 
 void Raft::on(ReplicaId from, Vote&& message) {
   if (message.term > state_.term() && !(message.pre && message.granted)) {
-    return enter(message.term, "a later term was heard of");
+    return enter(message.term, "saw a later term");
   }
   election_.on(from, message);
 }
 
 void Raft::on(ReplicaId, HigherTerm&& message) {
-  enter(message.term, "a later term was heard of");
+  enter(message.term, "saw a later term");
 }
 
 void Raft::on(ReplicaId from, TimeoutNow&& message) {
@@ -104,9 +104,10 @@ void Raft::on(ReplicaId from, TimeoutNow&& message) {
 
 void Raft::on(ReplicaId from, Append&& message) {
   if (message.ballot.round < state_.term()) return state_.outbox.send(from, HigherTerm{.term = state_.term()});
-  if (leadership_ && message.ballot.round == state_.term()) return state_.log_drop(from, "Append: of our own term");
-  enter(message.ballot.round, "a leader of a later term is at work");
-  if (election_.standing()) step_down("another was elected in its term");
+  if (leadership_ && message.ballot.round == state_.term())
+    return state_.log_drop(from, "Append: another replica claims to lead this replica's term");
+  enter(message.ballot.round, "found a leader with a later term");
+  if (election_.standing()) step_down("another replica was elected in this term");
   follow(message.ballot, message.committed, message.stamp);
   follower_.append(std::move(message));
 }

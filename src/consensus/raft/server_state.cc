@@ -8,7 +8,7 @@ namespace conclave::raft {
 namespace {
 
 constexpr consensus::LogWords kWords{.round = "term",
-                                     .stands = "stands for the lead",
+                                     .stands = "starting an election",
                                      .elected = "a majority voted for it",
                                      .split = "the vote is split",
                                      .unanswered = "no majority voted in time"};

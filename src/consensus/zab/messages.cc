@@ -48,16 +48,16 @@ struct Protocol {
   static bool can_exist(const Ballot& ballot) { return consensus::is_ballot(ballot); }
 
   static const char* fault(const Age& history, const Ballot& ballot) {
-    if (!consensus::is_position(history.last_index, history.last_ballot)) return "the last entry cannot exist";
+    if (!consensus::is_position(history.last_index, history.last_ballot)) return "invalid position of the last entry";
     if (history.current < history.last_ballot.round || history.current >= ballot.round) {
-      return "a history of an epoch that it cannot have";
+      return "the history has an invalid epoch";
     }
     return "";
   }
   static const char* fault(const Notification& m) { return fault(m.history, m.ballot); }
   static const char* fault(const Vote& m) { return consensus::is_round(m.accepted) ? "" : "epoch out of range"; }
   static const char* fault(const NewEpoch& m) {
-    return !m.proof || can_exist(m.proof) ? fault(m.history, m.ballot) : "proof cannot exist";
+    return !m.proof || can_exist(m.proof) ? fault(m.history, m.ballot) : "invalid proof ballot";
   }
   static const char* fault(const EpochAccepted& m) {
     return consensus::is_round(m.accepted) ? "" : "epoch out of range";
@@ -68,13 +68,15 @@ struct Protocol {
       return index > m.history ? ballot == m.ballot : ballot.round < m.ballot.round;
     };
     if (!consensus::is_position(m.prev_index, m.prev_ballot) || !of_its_epoch(m.prev_index, m.prev_ballot)) {
-      return "the entry before cannot exist";
+      return "invalid position of the previous entry";
     }
     const char* const what = consensus::fault_of(m.entries, m.prev_index, m.prev_ballot, of_its_epoch);
     const Index upto = std::max(m.prev_index + m.entries.size(), m.history);
-    return *what || m.last >= upto ? what : "entries beyond the last one";
+    return *what || m.last >= upto ? what : "entries extend past the last index";
   }
-  static const char* fault(const Ack& m) { return m.durable > m.received ? "durable beyond received" : ""; }
+  static const char* fault(const Ack& m) {
+    return m.durable > m.received ? "the durable index is above the received index" : "";
+  }
   static const char* fault(const Mismatch& m) {
     return consensus::fault_of_hint(m.prev_index, m.hint_index, m.hint_epoch);
   }

@@ -8,9 +8,9 @@ namespace conclave::zab {
 namespace {
 
 constexpr consensus::LogWords kWords{.round = "epoch",
-                                     .stands = "asks to begin an epoch",
+                                     .stands = "starting an election",
                                      .elected = "a majority accepted its epoch",
-                                     .split = "another began the same epoch",
+                                     .split = "another replica proposed the same epoch",
                                      .unanswered = "no majority accepted its epoch in time"};
 
 }  // namespace

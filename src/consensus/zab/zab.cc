@@ -10,9 +10,9 @@ namespace conclave::zab {
 namespace {
 
 constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the leader",
-                                          .next_ballot = "takes the next epoch",
-                                          .candidate = "asks to begin an epoch",
-                                          .master = "serves: a majority is in step with its epoch",
+                                          .next_ballot = "moves to the next epoch",
+                                          .candidate = "proposes a new epoch",
+                                          .master = "a majority has caught up with its epoch",
                                           .follower = "heard from a leader",
                                           .follower_of_nobody = "accepted an epoch, or heard of a later one"};
 
@@ -32,7 +32,7 @@ std::unique_ptr<consensus::Engine> Zab::clone() const {
 void Zab::install(const consensus::SnapshotInstalled& snapshot) {
   enter(snapshot.ballot.round, "installed a snapshot of a later epoch");  // as after a restart
   LogEngine::install(snapshot);
-  if (election_.standing() && snapshot.ballot.round == state_.accepted()) step_down("another leads in its epoch");
+  if (election_.standing() && snapshot.ballot.round == state_.accepted()) step_down("another replica leads this epoch");
 }
 
 void Zab::receive(ReplicaId from, Message message) {
@@ -63,7 +63,7 @@ void Zab::on(ReplicaId from, Notification&& message) {
 
 void Zab::on(ReplicaId from, Vote&& message) {
   if (!message.granted && message.accepted > state_.accepted()) {
-    return enter(message.accepted, "a later epoch was heard of");
+    return enter(message.accepted, "saw a later epoch");
   }
   election_.on(from, message);
 }
@@ -77,7 +77,7 @@ void Zab::on(ReplicaId from, NewEpoch&& message) {
   if (message.ballot.round > state_.accepted() && bound_to_other(from, message.proof)) {
     return state_.outbox.send(from, answer(false));
   }
-  enter(message.ballot.round, message.proof ? "transferred the lead" : "accepted a later epoch");
+  enter(message.ballot.round, message.proof ? "transferred leadership" : "accepted a later epoch");
   if (!electable(message.ballot, message.history)) return state_.outbox.send(from, answer(false));
   state_.promised.replica = from;
   election_.master_lives();  // gives the leader to be its time
@@ -85,12 +85,12 @@ void Zab::on(ReplicaId from, NewEpoch&& message) {
 }
 
 void Zab::on(ReplicaId from, EpochAccepted&& message) {
-  if (message.accepted > state_.accepted()) return enter(message.accepted, "a later epoch was heard of");
+  if (message.accepted > state_.accepted()) return enter(message.accepted, "saw a later epoch");
   election_.on(from, message);
 }
 
 void Zab::on(ReplicaId, HigherEpoch&& message) {
-  enter(message.accepted, "a later epoch was heard of");
+  enter(message.accepted, "saw a later epoch");
 }
 
 void Zab::on(ReplicaId from, LeadNow&& message) {
@@ -103,10 +103,10 @@ void Zab::on(ReplicaId from, Proposals&& message) {
   if (message.ballot.round < state_.accepted())
     return state_.outbox.send(from, HigherEpoch{.accepted = state_.accepted()});
   if (leadership_ && message.ballot.round == state_.accepted()) {
-    return state_.log_drop(from, "Proposals: of our own epoch");
+    return state_.log_drop(from, "Proposals: another replica claims to lead this replica's epoch");
   }
-  enter(message.ballot.round, "a leader of a later epoch is at work");
-  if (election_.standing()) step_down("another leads in its epoch");
+  enter(message.ballot.round, "found a leader with a later epoch");
+  if (election_.standing()) step_down("another replica leads this epoch");
   follow(message.ballot, message.committed, message.stamp);
   follower_.take(std::move(message));
 }

@@ -43,7 +43,7 @@ void Connection::relay_to(FrameTaker* taker) {
 void Connection::send(Bytes frame) {
   if (closed_ || finishing_) return;
   if (taker_ == nullptr && stream_->unsent_bytes() > unsent_bytes_max_) {
-    return fail("the client does not read what it asked for");
+    return fail("the client is not reading its responses");
   }
   stream_->write(std::move(frame));
 }
@@ -120,7 +120,7 @@ bool Connection::on_frame(BytesView frame, Budget& budget) {
   } else if (session_ != SessionId() && !message->has_hello()) {
     host_->on_message(this, std::move(*message));
   } else if (!message->has_hello() || std::exchange(greeted_, true)) {
-    fail("the first message of a connection is Hello, and the next waits for its answer");
+    fail("protocol error: the client must send Hello first and wait for the response");
   } else {
     stream_->keep();
     const uint64_t takes = message->hello().frame_bytes_max();

@@ -71,7 +71,8 @@ env::Progress Master::take_over(Budget& budget) {
   ready_ = true;
   steps_.reach(FailOverStep::sessions);
   reaper_.begin(clock_.now());
-  log::info("chubby", "master of the lock service", {{"epoch", to_string(epoch_)}, {"sessions", sessions_.size()}});
+  log::info("chubby", "this replica is now the master of the lock service",
+            {{"epoch", to_string(epoch_)}, {"sessions", sessions_.size()}});
   gate_.begin();
   on_ready_();
   return env::Progress::done;

@@ -13,7 +13,7 @@ void ProxyLinks::add(Connection* link, std::unique_ptr<Relay> relay) {
 }
 
 void ProxyLinks::gone(std::unique_ptr<Connection> link) {
-  log::info("chubby", "a proxy has gone", {{"proxy", link->peer()}, {"reason", link->why_closed()}});
+  log::info("chubby", "a proxy has disconnected", {{"proxy", link->peer()}, {"reason", link->why_closed()}});
   std::unique_ptr<Relay> relay = std::move(open_.extract(link->number()).mapped().relay);
   gone_.push_back({.link = std::move(link), .relay = std::move(relay)});
 }
@@ -36,9 +36,9 @@ void ProxyLinks::on_tick(Duration tick, const Settings& settings) {
   for (auto next = open_.begin(); next != open_.end();) {
     const Open& proxy = (next++)->second;
     if (tick * proxy.relay->tick() > settings.lease / 2) {
-      proxy.link->fail("the proxy has been silent for half a lease");
+      proxy.link->fail("the proxy sent no heartbeat for half of the lease time");
     } else if (proxy.link->unsent_bytes() / kUnsentClientsOfProxy > settings.limits.unsent_bytes_max) {
-      proxy.link->fail("the proxy does not read what its clients asked for");
+      proxy.link->fail("the proxy is not reading the responses for its clients");
     }
   }
 }

@@ -114,7 +114,7 @@ void Server::turn_away(std::unique_ptr<env::Stream> stream) {
                {{"client", env::to_string(stream->peer())}, {"max", max}});
   if (turned_away_.size() >= kTurnedAwayMax) return;
   wire::ServerMessage message;
-  message.mutable_elsewhere()->set_reason(fmt::format("{} connections are open here, and no more are taken", max));
+  message.mutable_elsewhere()->set_reason(fmt::format("the server has reached its limit of {} connections", max));
   stream->write(wire::frame_of(message));
   stream->close_after_writes();
   turned_away_.push_back(std::move(stream));
@@ -300,10 +300,11 @@ void Server::check_user(Connection* connection, BytesView user_and_password, Ask
     if (here == nullptr) return;
     if (verdict == login::PasswordChecks::Verdict::good) return proved(here, std::move(asked));
     if (verdict == login::PasswordChecks::Verdict::later) {
-      return send_elsewhere(here, "too many passwords are being tried, from this address or in all: wait a minute");
+      return send_elsewhere(here, "too many password attempts, from this address or in total: wait a minute");
     }
     // Which of the two is for the log alone. Where there is no such user the name may be a password.
-    if (!asked.user.empty()) log::info("chubby", "a wrong password", {{"client", here->peer()}, {"user", user}});
+    if (!asked.user.empty())
+      log::info("chubby", "login failed: wrong password", {{"client", here->peer()}, {"user", user}});
     refuse_login(here, "wrong user or password");
   };
   passwords_.check(connection->number(),
@@ -364,7 +365,7 @@ void Server::resume_session(Connection* connection, SessionId session, const Byt
   holders_[session] = connection->number();
   connection->claim(session);
   if (const auto older = connections_.find(before); older != connections_.end()) {
-    older->second->fail("the client came back on another connection");
+    older->second->fail("the client reconnected on another connection");
   }
   state::Request request{.session = session,
                          .identities = who,
@@ -376,7 +377,7 @@ void Server::resume_session(Connection* connection, SessionId session, const Byt
     Connection* const here = still_here(number, epoch);
     if (here == nullptr) return;
     const auto now_at = holders_.find(session);
-    if (now_at == holders_.end() || now_at->second != number) return here->fail("the client came back elsewhere");
+    if (now_at == holders_.end() || now_at->second != number) return here->fail("the client reconnected elsewhere");
     if (reply.outcome.code == state::Code::session_expired) return refuse(here, "the session has expired");
     if (reply.outcome.code != state::Code::ok) return send_elsewhere(here, "the session cannot be resumed now");
     welcome(here, session, password, std::move(who));
@@ -483,7 +484,7 @@ bool Server::close_silent_connections(Budget& budget) {
     const auto found = connections_.find(newcomers_.front());
     if (found == connections_.end() || found->second->greeted()) continue;
     if (found->second->opened() >= late) break;
-    found->second->fail("no Hello came");
+    found->second->fail("timed out waiting for the client's Hello message");
     budget.spend(2 * kSendCost);
   }
   return true;

@@ -18,7 +18,7 @@ bool plain(char c) {
 }
 
 std::unexpected<Error> refuse(std::string_view text, std::string_view why) {
-  return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is no name: {}", text, why));
+  return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is not a valid DNS name: {}", text, why));
 }
 
 }  // namespace
@@ -37,15 +37,15 @@ Result<Name> Name::parse(std::string_view text) {
   while (!rest.empty() || (wire.empty() && text != ".")) {
     const size_t dot = std::min(rest.find('.'), rest.size());
     const std::string_view label = rest.substr(0, dot);
-    if (label.empty() || dot + 1 == rest.size()) return refuse(text, "an empty label");
-    if (label.size() > kLabelBytesMax) return refuse(text, "a label of more than 63 bytes");
-    if (!std::ranges::all_of(label, plain)) return refuse(text, "a character that is not allowed here");
+    if (label.empty() || dot + 1 == rest.size()) return refuse(text, "it has an empty label");
+    if (label.size() > kLabelBytesMax) return refuse(text, "a label is longer than 63 bytes");
+    if (!std::ranges::all_of(label, plain)) return refuse(text, "it contains an invalid character");
     wire += static_cast<char>(label.size());
     wire += label;
     rest.remove_prefix(std::min(dot + 1, rest.size()));
   }
   wire += '\0';
-  if (wire.size() > kWireBytesMax) return refuse(text, "more than 255 bytes");
+  if (wire.size() > kWireBytesMax) return refuse(text, "it is longer than 255 bytes");
   return Name(std::move(wire));
 }
 
@@ -55,7 +55,7 @@ Result<Name> Name::parse(std::string_view text, const Name& origin) {
   if (!name || text.ends_with('.')) return name;
   name->wire_.pop_back();
   name->wire_ += origin.wire_;
-  if (name->wire_.size() > kWireBytesMax) return refuse(text, "more than 255 bytes with that of the zone");
+  if (name->wire_.size() > kWireBytesMax) return refuse(text, "it is longer than 255 bytes including the zone name");
   return name;
 }
 

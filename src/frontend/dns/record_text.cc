@@ -54,11 +54,11 @@ class Words {
         continue;
       }
       const std::optional<char> escaped = escape();
-      if (!escaped) return wrong("a backslash that is followed by nothing, or by no number up to 255");
+      if (!escaped) return wrong("a backslash must be followed by a character or a number up to 255");
       word.text += *escaped;
     }
     if (!word.quoted) return word;
-    if (rest_.empty()) return wrong("a quote that is not closed");
+    if (rest_.empty()) return wrong("a closing quote is missing");
     rest_.remove_prefix(1);
     return word;
   }
@@ -88,7 +88,7 @@ Result<Rdata> read_address(Fields fields, Type type) {
   if (fields.size() != 1) return wrong(fmt::format("{} takes one address", to_string(type)));
   const Bytes& text = fields[0].text;
   auto rdata = type == Type::a ? parse_ipv4(text) : parse_ipv6(text);
-  if (!rdata) return wrong(fmt::format("\"{}\" is no IPv{} address", text, type == Type::a ? 4 : 6));
+  if (!rdata) return wrong(fmt::format("\"{}\" is not an IPv{} address", text, type == Type::a ? 4 : 6));
   return *std::move(rdata);
 }
 
@@ -97,7 +97,7 @@ Result<Rdata> read_service(Fields fields, const Name& origin) {
   Rdata rdata;
   for (size_t i = 0; i < 3; ++i) {
     const auto value = parse_number<uint16_t>(fields[i].text);
-    if (!value) return wrong(fmt::format("\"{}\" is no number from 0 to 65535", fields[i].text));
+    if (!value) return wrong(fmt::format("\"{}\" is not a number from 0 to 65535", fields[i].text));
     append_u16(*value, &rdata);
   }
   const auto target = Name::parse(fields[3].text, origin);
@@ -109,11 +109,11 @@ Result<Rdata> read_text(Fields fields) {
   if (fields.empty()) return wrong("TXT takes one string or more");
   Rdata rdata;
   for (const Word& word : fields) {
-    if (word.text.size() > kStringBytesMax) return wrong("a string of more than 255 bytes");
+    if (word.text.size() > kStringBytesMax) return wrong("a string is longer than 255 bytes");
     rdata += static_cast<char>(word.text.size());
     rdata += word.text;
   }
-  if (rdata.size() > kRdataBytesMax) return wrong("a record of more than 65535 bytes");
+  if (rdata.size() > kRdataBytesMax) return wrong("the record is longer than 65535 bytes");
   return rdata;
 }
 
@@ -123,12 +123,12 @@ Result<FileRecord> read_record(Fields fields, const Name& origin, uint32_t ttl) 
     const auto value = parse_number<uint32_t>(fields[0].text, 0, kTtlMax);
     const bool is_address = fields.size() == 1 && parse_ipv4(fields[0].text);
     if (is_address) return wrong(fmt::format("the type is missing: write A {}", fields[0].text));
-    if (!value) return wrong(fmt::format("\"{}\" is no time to live", fields[0].text));
+    if (!value) return wrong(fmt::format("\"{}\" is not a valid TTL", fields[0].text));
     record.ttl = *value;
     fields = fields.subspan(1);
   }
   if (!fields.empty() && lower(fields[0].text) == "in") fields = fields.subspan(1);
-  if (fields.empty()) return wrong("there is no type");
+  if (fields.empty()) return wrong("the record type is missing");
   const std::string type = lower(fields[0].text);
   fields = fields.subspan(1);
   Result<Rdata> rdata;
@@ -142,7 +142,7 @@ Result<FileRecord> read_record(Fields fields, const Name& origin, uint32_t ttl) 
     record.type = Type::txt;
     rdata = read_text(fields);
   } else {
-    return wrong(fmt::format("\"{}\" is not one of A, AAAA, SRV and TXT, with which a record begins here", type));
+    return wrong(fmt::format("\"{}\" is not a supported record type: use A, AAAA, SRV or TXT", type));
   }
   if (!rdata) return std::unexpected(std::move(rdata.error()));
   record.rdata = *std::move(rdata);

@@ -28,7 +28,7 @@ std::string relative(const Name& name, const Name& apex) {
 
 Result<RegistryOptions> parse_registry(std::string_view text, uint16_t port) {
   const auto refuse = [&](std::string_view why) {
-    return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is no zone of the registry: {}", text, why));
+    return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is not a valid registry zone: {}", text, why));
   };
   const size_t equals = std::min(text.find('='), text.size());
   auto apex = Name::parse(text.substr(0, equals));
@@ -43,7 +43,7 @@ Result<RegistryOptions> parse_registry(std::string_view text, uint16_t port) {
   if (in_brackets) agent = agent.substr(1, agent.size() - 2);
   if (!number.empty()) options.agent.port = parse_number<uint16_t>(number).value_or(0);
   if (agent.empty() || options.agent.port == 0) {
-    return refuse("write NAME=HOST:PORT, where an agent answers HTTP");
+    return refuse("write NAME=HOST:PORT, with the HTTP address of an agent");
   }
   if (agent.contains(':') && !in_brackets) return refuse("an IPv6 address needs brackets");
   options.agent.host = agent;
@@ -80,15 +80,15 @@ Instant RegistryZone::take(const Result<http::Response>& response) {
   } else if (response->status != 200) {
     failure = fmt::format("status {}", response->status);
   } else if (response->type != registry::kZoneType) {
-    failure = "what answers there is no agent";
+    failure = "the server at this address is not a registry agent";
   }
   if (failure != failure_) {
     const std::string zone = options_.apex.text();
     const std::string agent = env::to_string(options_.agent);
     if (failure.empty()) {
-      log::info("dns", "an agent says who is healthy", {{"zone", zone}, {"agent", agent}});
+      log::info("dns", "receiving service health from the registry agent", {{"zone", zone}, {"agent", agent}});
     } else {
-      log::warning("dns", "the agent does not say who is healthy",
+      log::warning("dns", "cannot get service health from the registry agent",
                    {{"zone", zone}, {"agent", agent}, {"reason", failure}});
     }
   }

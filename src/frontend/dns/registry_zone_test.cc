@@ -149,7 +149,7 @@ TEST(RegistryZone, AZoneAndItsAgent) {
   EXPECT_EQ(parse_registry("a=[::1]", kPort)->agent, (env::Address{.host = "::1", .port = kPort}));
   for (const char* text : {"a..b", "a=", "a=:80", "a=::1", "a=host:x", "a=host:0", "a=host:99999"}) {
     ASSERT_FALSE(parse_registry(text, kPort)) << text;
-    EXPECT_THAT(parse_registry(text, kPort).error().message, HasSubstr("is no zone of the registry"));
+    EXPECT_THAT(parse_registry(text, kPort).error().message, HasSubstr("is not a valid registry zone"));
   }
 }
 

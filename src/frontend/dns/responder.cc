@@ -72,7 +72,7 @@ Result<std::unique_ptr<Responder>> Responder::create(const Outside& outside, con
 
 Result<> Responder::add_zone(const Name& apex, std::unique_ptr<ZoneSource> source, const ResponderOptions& options) {
   if (std::ranges::find(zones_, apex, &Served::apex) != zones_.end()) {
-    return fail(ErrorKind::invalid_argument, fmt::format("the zone {} is named twice", apex.text()));
+    return fail(ErrorKind::invalid_argument, fmt::format("the zone {} is specified twice", apex.text()));
   }
   Served served{.apex = apex, .source = std::move(source), .soa = {}, .ns = {}};
   served.ns = {.owner = apex, .type = Type::ns, .ttl = options.ttl};

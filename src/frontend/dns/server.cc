@@ -64,7 +64,7 @@ void Server::on_datagram(size_t endpoint, const env::Address& from, BytesView me
   ++figures_.udp_queries;
   take(message, true, [this, endpoint, from](Bytes answer) {
     const auto sent = endpoints_[endpoint].datagrams->send(from, answer);
-    if (!sent) log::debug("dns", "cannot answer", {{"to", to_string(from)}, {"reason", sent.error().message}});
+    if (!sent) log::debug("dns", "cannot send a response", {{"to", to_string(from)}, {"reason", sent.error().message}});
   });
 }
 
@@ -189,10 +189,10 @@ void Server::on_timer() {
 void Server::on_session(SessionEvent event) {
   switch (event) {
     case SessionEvent::jeopardy:
-      return log::warning("dns", "the cell does not answer: what is asked waits, then is answered SERVFAIL",
+      return log::warning("dns", "the cell is not responding: queries wait and then fail with SERVFAIL",
                           {{"patience_ms", options_.patience.ms()}});
     case SessionEvent::safe:
-      return log::info("dns", "the cell answers again");
+      return log::info("dns", "the cell is responding again");
     case SessionEvent::expired:
       log::error("dns", "the session has expired: a new one is opened by the next query");
       return outside_.service.restart();

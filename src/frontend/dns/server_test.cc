@@ -398,7 +398,7 @@ TEST_F(ServerTest, CH_96_WhatCannotBeStarted) {
   EXPECT_FALSE(Server::start(outside, options)) << "the address is taken";
   options.listen = {sim::World::address(1, 54)};
   options.responder.zones.push_back(*parse_zone("EXAMPLE.com=/other"));
-  EXPECT_EQ(Server::start(outside, options).error().message, "the zone EXAMPLE.com. is named twice");
+  EXPECT_EQ(Server::start(outside, options).error().message, "the zone EXAMPLE.com. is specified twice");
   options.responder.zones.pop_back();
   options.responder.name_servers = {"a..b"};
   EXPECT_FALSE(Server::start(outside, options));

@@ -19,7 +19,7 @@ bool can_be_a_node(std::string_view label) {
 
 Result<Zone> parse_zone(std::string_view text) {
   const auto refuse = [&](std::string_view why) {
-    return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is no zone: {}", text, why));
+    return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is not a valid zone: {}", text, why));
   };
   const size_t equals = text.find('=');
   if (equals == std::string_view::npos) return refuse("write NAME=PATH");

@@ -42,11 +42,12 @@ std::string below(const std::string& directory, std::string_view name) {
 
 void tell(const std::string& path, const std::vector<Problem>& problems) {
   for (size_t i = 0; i < problems.size() && i < kProblemsTold; ++i) {
-    log::warning("dns", "a line is no record and was passed over",
+    log::warning("dns", "skipped a line that is not a valid DNS record",
                  {{"path", path}, {"line", problems[i].line}, {"reason", problems[i].reason}});
   }
   if (problems.size() <= kProblemsTold) return;
-  log::warning("dns", "more lines of it are no records", {{"path", path}, {"lines", problems.size() - kProblemsTold}});
+  log::warning("dns", "skipped more invalid lines in the same node",
+               {{"path", path}, {"lines", problems.size() - kProblemsTold}});
 }
 
 }  // namespace

@@ -86,8 +86,8 @@ class Server::Impl final : replica::ReplicaObserver {
     if (are_too_many || !cell_.buffers().has_room_for_connection()) {
       if (!std::exchange(told_of_connections_, true)) {
         log::warning("etcd",
-                     are_too_many ? "refuses connections: there are etcd.connections_max"
-                                  : "refuses connections: there is no memory for more",
+                     are_too_many ? "refusing connections: etcd.connections_max is reached"
+                                  : "refusing connections: there is no memory for more",
                      {{"count", connections_.size()}});
       }
       return;
@@ -118,9 +118,11 @@ class Server::Impl final : replica::ReplicaObserver {
     cell_.ask(encode(request), [this, opens = !cell_.keyspace().is_open()](const Cell::Answer& answer) {
       next_announcement_ = context_.clock.now() + kAnnouncePause;
       if (answer && answer->code == keys::Code::not_open && !std::exchange(told_of_releases_, true)) {
-        log::info("etcd", "the API waits until every member has been seen with a release that has the keyspace");
+        log::info("etcd",
+                  "the etcd API is unavailable until every member has connected with a release that supports it");
       } else if (answer && answer->code == keys::Code::ok && opens) {
-        log::info("etcd", "the keyspace is open; releases without it cannot read this cell's data any more");
+        log::info("etcd",
+                  "the etcd keyspace is enabled; releases without the etcd API can no longer read this cell's data");
       }
     });
   }

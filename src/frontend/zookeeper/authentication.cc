@@ -42,14 +42,15 @@ void SaslLogin::step(BytesView token, const Login& login, env::Entropy& entropy,
 
 Result<sasl::Answer> SaslLogin::step_digest_md5(BytesView token, const sasl::Users& users, env::Entropy& entropy) {
   if (users.size() == 0) {
-    return fail(ErrorKind::unsupported, "the client comes with a name and a password, and only Kerberos is offered");
+    return fail(ErrorKind::unsupported, "the client tried a password login, but only Kerberos is enabled");
   }
   if (token.empty()) {
     nonce_ = base64_encode(entropy.bytes(kNonceBytes));
     return sasl::Answer{.token = sasl::digest_md5_challenge(nonce_), .user = {}};
   }
   const std::string nonce = std::exchange(nonce_, {});
-  if (nonce.empty()) return fail(ErrorKind::unsupported, "the client answers a challenge that it was not given");
+  if (nonce.empty())
+    return fail(ErrorKind::unsupported, "the client sent a SASL response before it received a challenge");
   auto accepted = sasl::check_digest_md5(token, nonce, users);
   if (!accepted) return std::unexpected(accepted.error());
   return sasl::Answer{.token = std::move(accepted->answer), .user = std::move(accepted->user)};
@@ -61,7 +62,7 @@ void SaslLogin::step_kerberos(BytesView token, const Login& login, Answered answ
     if (login.kerberos) reader = login.kerberos();
     if (!reader) return answered(std::unexpected(reader.error()));
     if (*reader == nullptr) {
-      return answered(fail(ErrorKind::unsupported, "the client comes with Kerberos, which is not offered"));
+      return answered(fail(ErrorKind::unsupported, "the client tried a Kerberos login, but Kerberos is not enabled"));
     }
     kerberos_ = std::make_shared<sasl::GssapiLogin>(*std::move(reader), login.principal_names);
   }

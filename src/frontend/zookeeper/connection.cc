@@ -203,7 +203,7 @@ void Connection::on_connect_request(BytesView message) {
                  {"ours", hex(ours.value)},
                  {"left_out", *left_out}});
     }
-    return close_now("the client is ahead");
+    return close_now("the client has seen a later transaction than this replica");
   }
   timeout_ms_ = std::clamp<int64_t>(request.timeout_ms, hub_->settings.session_timeout_min_ms,
                                     hub_->settings.session_timeout_max_ms);
@@ -233,7 +233,7 @@ void Connection::create_session(const wire::ConnectRequest&) {
                          if (!alive || (*alive)->is_closed()) return;
                          Connection& connection = **alive;
                          if (reply.outcome.code != state::Code::ok) {
-                           return connection.close_now("the session could not be made", log::Level::info);
+                           return connection.close_now("the session could not be created", log::Level::info);
                          }
                          connection.establish(connection.timeout_ms_);
                        });
@@ -359,9 +359,9 @@ bool Connection::check_deadlines(Instant now) {
     if (is_established()) touch_session(now);
   }
   if (state_ == State::greeting && now >= deadline_) {
-    close_now("no complete connect request in time", log::Level::info);
+    close_now("timed out waiting for the connect request", log::Level::info);
   } else if (partial_since_ && now - *partial_since_ >= limits.partial_frame_timeout) {
-    close_now("a frame was not completed in time", log::Level::info);
+    close_now("timed out waiting for the rest of a request", log::Level::info);
   } else if (parts_at_ && now >= *parts_at_) {
     finish("this replica has left the cell");
   }

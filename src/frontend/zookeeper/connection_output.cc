@@ -82,8 +82,7 @@ void Connection::flush() {
   const size_t unsent = unsent_bytes();
   if (unsent <= limits.unsent_bytes_pause) events_unread_ = 0;
   if (std::min(events_unread_, unsent) > limits.unsent_bytes_max) {
-    return close_now("the client does not read: more events wait for it than clients.unsent_bytes_max",
-                     log::Level::info);
+    return close_now("the client is not reading: its pending events exceed clients.unsent_bytes_max", log::Level::info);
   }
   long_ == nullptr ? give(std::exchange(output_, {})) : stream_->recount();
   if (state_ == State::established) settle_reading();
@@ -147,16 +146,16 @@ env::Progress Connection::send_long_answers(Budget& budget) {
     long_->recount(now, budget);
     stream_->recount();
     if (state_ == State::closing && now - read_at_ > kLinger) {
-      close_now("the client does not read its last answer");
+      close_now("the client did not read its last response");
     } else if (now < hub_->long_reads.wanted_until && now - read_at_ > env::ClientLimits().stall_timeout) {
-      close_now("the client has stalled, and the memory of its answers is needed", log::Level::info);
+      close_now("the client has stalled, and the memory of its responses is needed", log::Level::info);
     }
     return env::Progress::blocked;
   }
   Bytes piece;
   const auto left = long_->write(std::min(unsent_max_ - unsent, kPieceBytes), budget, &piece);
   if (left == LongAnswer::Left::lost) {
-    close_now("the state was replaced while an answer was being sent");
+    close_now("the state was replaced while a response was being sent");
     return env::Progress::done;
   }
   left == LongAnswer::Left::nothing ? long_.reset() : long_->recount(now, budget);

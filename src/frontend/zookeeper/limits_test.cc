@@ -364,8 +364,8 @@ TEST_F(FrontEndTest, OfEachKindOfRefusalOneLineASecondIsLogged) {
   }
   log::set_sink({});
   const std::vector<std::pair<std::string, std::string>> expected = {
-      {"refused an opcode that is not served", "0"}, {"refused a login", "0"}, {"closed a connection", "0"},
-      {"refused an opcode that is not served", "4"}, {"refused a login", "4"}, {"closed a connection", "4"}};
+      {"refused an unsupported opcode", "0"}, {"refused a login", "0"}, {"closed a connection", "0"},
+      {"refused an unsupported opcode", "4"}, {"refused a login", "4"}, {"closed a connection", "4"}};
   EXPECT_EQ(lines, expected);
 }
 

@@ -92,7 +92,8 @@ bool Server::make_room(const Numbers& among) {
   for (const WatcherId number : among) {
     const auto found = connections_.find(number);
     if (found == connections_.end() || !found->second->is_greeting()) continue;
-    found->second->close_now("closed for another one: it had asked for nothing yet", log::Level::info);
+    found->second->close_now("closed to make room for a new connection: the client had not sent a request yet",
+                             log::Level::info);
     return true;
   }
   return false;
@@ -152,7 +153,7 @@ size_t Server::close_all(std::string_view reason, Which which) {
 
 void Server::stop() {
   listeners_.clear();
-  close_all("the server stops", [](const Connection&) { return true; });
+  close_all("the server is shutting down", [](const Connection&) { return true; });
 }
 
 std::optional<SeenClient> Server::client_of(SessionId session) const {
@@ -211,8 +212,9 @@ void Server::tell_followers(const state::Applied& applied) {
     Connection& connection = *connections_.at(number);
     if (!connection.is_established()) continue;
     if (bytes > hub_.buffers.unsent_bytes_max()) {
-      connection.close_now("one transaction has more for all followers than clients.long_answers_bytes_max",
-                           log::Level::info);
+      connection.close_now(
+          "sending one transaction to all clients that follow the log would exceed clients.long_answers_bytes_max",
+          log::Level::info);
       continue;
     }
     hub_.delivery.catch_up(number);
@@ -265,7 +267,7 @@ void Server::holds_session(Connection* connection) {
   Connection*& holder = sessions_[connection->session()];
   Connection* before = std::exchange(holder, connection);
   if (before != nullptr && before != connection && !before->is_closed()) {
-    before->close_now("the client came back on another connection");
+    before->close_now("the client reconnected on another connection");
   }
 }
 

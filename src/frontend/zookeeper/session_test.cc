@@ -392,7 +392,7 @@ TEST_F(FrontEndTest, AReplicaOutsideOfItsCellHasNoReadOnlyMode) {
 
 TEST_F(FrontEndTest, ANewReplicaServesReadOnlyClientsUntilItHearsOfACellWithoutIt) {
   start({.read_only_mode_enabled = true});
-  replica.waits_for = "a new cell begins when all its voters have met";
+  replica.waits_for = "a new cell is bootstrapped when all its voters have connected";
   replica.bootstrapping = true;
   replica.set_serving(false);
   executor.run();

@@ -80,7 +80,8 @@ void TcpListener::refuse(const SocketAddress& from) {
   const Instant now = clock_.now();
   if (refusal_logged_ && now - *refusal_logged_ < kRefusalLogPause) return;
   refusal_logged_ = now;
-  log::warning("os", "refused a client: so many files are open that the rest is kept for the replica itself",
+  log::warning("os",
+               "refused a client: too many open files; the remaining file descriptors are reserved for the server",
                {{"client", to_string(from.numeric())},
                 {"listening", to_string(local_)},
                 {"open_files_max", open_files_max()},
@@ -90,7 +91,7 @@ void TcpListener::refuse(const SocketAddress& from) {
 void TcpListener::pause(int code) {
   // The first of a row is logged, then one a minute.
   if (pauses_++ % 600 == 0) {
-    log::warning("os", "cannot accept a connection; waiting a moment",
+    log::warning("os", "cannot accept a connection; retrying shortly",
                  {{"listening", to_string(local_)}, {"reason", errno_words(code)}});
   }
   loop_.unwatch(fd_.get(), this);

@@ -63,7 +63,7 @@ void TcpStream::set_priority(env::Priority priority) {
 void TcpStream::make_room() {
   loop_.post([this, alive = alive_] {
     if (!*alive || newcomers_ == nullptr) return;  // it has spoken since
-    close(Error{ErrorKind::limit, "closed here for others: it had not said what it comes for"});
+    close(Error{ErrorKind::limit, "closed to make room for new connections: no request was received"});
   });
 }
 
@@ -127,7 +127,7 @@ void TcpStream::linger() {
   linger_ = loop_.schedule(kLinger, [this] {
     linger_ = 0;
     if (unsent_ > 0 && unsent_ < unsent_before_) return linger();
-    close(Error{ErrorKind::closed, "closed here; the other side did not follow"});
+    close(Error{ErrorKind::closed, "closed locally; timed out waiting for the other side to close"});
   });
 }
 

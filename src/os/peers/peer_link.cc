@@ -76,7 +76,7 @@ void PeerLink::on_data(BytesView bytes) {
     owner_->on_hello(*this, (*decoded)->hello);
   }
   if (owner_ == nullptr || bytes.empty()) return;
-  if (!open_) return fail_with(Error{ErrorKind::corrupt, "frames before the end of the handshake"});
+  if (!open_) return fail_with(Error{ErrorKind::corrupt, "received data before the end of the handshake"});
   const auto fed = reader_.feed(bytes, [this](BytesView frame) {
     owner_->on_frame(*this, frame);
     return owner_ != nullptr;

@@ -43,7 +43,7 @@ Bytes encode(const Hello& hello) {
 
 Result<std::optional<DecodedHello>> decode_hello(BytesView bytes) {
   if (bytes.substr(0, kMagic.size()) != kMagic.substr(0, bytes.size())) {
-    return fail(ErrorKind::invalid_argument, "not a peer of Conclave: the first bytes are not its magic number");
+    return fail(ErrorKind::invalid_argument, "not a Conclave replica: the handshake has the wrong magic number");
   }
   if (bytes.size() < kHelloHeaderBytes) return std::nullopt;
   Decoder envelope(bytes.substr(kMagic.size()));
@@ -105,8 +105,8 @@ Result<> PeerFrameReader::check(const Header& header, BytesView payload) {
     return fail(ErrorKind::corrupt, "frame " + std::to_string(next_sequence_) + " fails its checksum");
   }
   if (header.sequence != next_sequence_) {
-    return fail(ErrorKind::corrupt, "frame " + std::to_string(header.sequence) + " came where frame " +
-                                        std::to_string(next_sequence_) + " was due");
+    return fail(ErrorKind::corrupt, "frame " + std::to_string(header.sequence) + " arrived when frame " +
+                                        std::to_string(next_sequence_) + " was expected");
   }
   ++next_sequence_;
   return {};

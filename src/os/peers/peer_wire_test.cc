@@ -133,9 +133,9 @@ TEST(PeerFrameReader, LostAndRepeatedFramesAreFound) {
   const Bytes one = frames({"a"}), two = frames({"a", "b"});
   const auto ignore = [](BytesView) { return true; };
   PeerFrameReader repeated(100);
-  EXPECT_EQ(repeated.feed(one + one, ignore).error().message, "frame 0 came where frame 1 was due");
+  EXPECT_EQ(repeated.feed(one + one, ignore).error().message, "frame 0 arrived when frame 1 was expected");
   PeerFrameReader lost(100);
-  EXPECT_EQ(lost.feed(two.substr(one.size()), ignore).error().message, "frame 1 came where frame 0 was due");
+  EXPECT_EQ(lost.feed(two.substr(one.size()), ignore).error().message, "frame 1 arrived when frame 0 was expected");
 }
 
 TEST(PeerFrameReader, LengthIsCheckedBeforeAnythingIsKept) {

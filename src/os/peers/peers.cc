@@ -17,8 +17,7 @@ constexpr NewcomerLimits kNewcomers = {.in_all = 64, .per_address = 32};
 constexpr Duration kLasting = Duration::seconds(1);
 constexpr Duration kStrangersLogPause = Duration::seconds(1);  // they choose what their lines say
 constexpr const char* kNumbers =
-    "a server has its number from the file myid in dataDir (zoo.cfg) or replica.id "
-    "(conclave.toml)";
+    "a server's id comes from the file myid in dataDir (zoo.cfg) or replica.id (conclave.toml)";
 
 }  // namespace
 
@@ -47,7 +46,7 @@ Result<std::unique_ptr<Peers>> Peers::create(Loop& loop, Network& network, uint6
         [raw = peers.get()](auto stream) { raw->accept(std::move(stream)); });
     if (!listener && listener.error().kind == ErrorKind::io) {  // it may be the address of another machine
       return fail(ErrorKind::io, listener.error().message + ", where replica " + name_of(peers->options_.self) +
-                                     " is to listen; " + kNumbers);
+                                     " is configured to listen; " + kNumbers);
     }
     if (!listener) return std::unexpected(listener.error());
     peers->listeners_.push_back(std::move(*listener));
@@ -69,7 +68,8 @@ void Peers::set_peers(env::PeerTable table) {
     if (!table.replicas.contains(id) && peer.let_in_by <= members_) parted.push_back(id);
   }
   for (const ReplicaId id : parted) {
-    log::info("os", "parts from a replica that is no member any more", {{"peer", name_of(id)}, {"members", members_}});
+    log::info("os", "disconnecting from a replica that is no longer a member",
+              {{"peer", name_of(id)}, {"members", members_}});
     take_down(id);
     peers_.erase(id);
   }
@@ -113,8 +113,8 @@ void Peers::send(ReplicaId to, Bytes frame) {
     ++peer.frames_dropped;
     if (may_log("dropped " + to_string(to))) {
       log::warning("os",
-                   too_long ? "a frame is longer than the program of a peer takes, until that is upgraded; dropped"
-                            : "the queue to a peer is full; dropped",
+                   too_long ? "dropped a message that is too large for the peer's release: upgrade the peer"
+                            : "dropped a message because the send queue to a peer is full",
                    {{"peer", name_of(to)}, {"bytes", frame.size()}, {"dropped_so_far", peer.frames_dropped}});
     }
     return;
@@ -275,8 +275,9 @@ Hello Peers::hello_to(ReplicaId peer, Hello::Status status) const {
 std::string Peers::namesake(const Hello& hello) const {
   if (hello.from != options_.self) return {};
   const std::string own = name_of(options_.self);
-  if (hello.incarnation != incarnation_) return "two servers are replica " + own + "; " + kNumbers;
-  return "this server is replica " + own + ", at the address of replica " + name_of(hello.to) + "; " + kNumbers;
+  if (hello.incarnation != incarnation_) return "two servers are configured as replica " + own + "; " + kNumbers;
+  return "this server is replica " + own + ", but it runs at the address of replica " + name_of(hello.to) + "; " +
+         kNumbers;
 }
 
 void Peers::log_refused(const PeerLink& link, const std::string& reason) {
@@ -288,25 +289,26 @@ void Peers::log_refused(const PeerLink& link, const std::string& reason) {
 std::string Peers::objection(const Hello& hello, ReplicaId expected) const {
   if (hello.version < kPeerVersionMin || hello.version_min > kPeerVersion) {
     return "peer protocol versions " + std::to_string(hello.version_min) + " to " + std::to_string(hello.version) +
-           " of replica " + name_of(hello.from) + " do not meet " + std::to_string(kPeerVersionMin) + " to " +
-           std::to_string(kPeerVersion) + " of replica " + name_of(options_.self);
+           " of replica " + name_of(hello.from) + " are incompatible with versions " + std::to_string(kPeerVersionMin) +
+           " to " + std::to_string(kPeerVersion) + " of replica " + name_of(options_.self);
   }
   if (hello.cell != options_.cell) {
-    return "replica " + name_of(hello.from) + " is of cell " + to_string(hello.cell) + ", replica " +
-           name_of(options_.self) + " of cell " + to_string(options_.cell) +
-           ": all replicas of a cell have one cell.name, and one cell.incarnation if it was restored";
+    return "replica " + name_of(hello.from) + " belongs to cell " + to_string(hello.cell) + ", replica " +
+           name_of(options_.self) + " to cell " + to_string(options_.cell) +
+           ": all replicas of a cell need the same cell.name, and the same cell.incarnation after a restore";
   }
   if (hello.engine != options_.engine) {
     return "replica " + name_of(hello.from) + " runs " + options_.engine_title(hello.engine) + ", replica " +
-           name_of(options_.self) + " of this cell " + options_.engine_title(options_.engine) +
-           ": all replicas of a cell run one engine (consensus.engine)";
+           name_of(options_.self) + " of this cell runs " + options_.engine_title(options_.engine) +
+           ": all replicas of a cell must run the same engine (consensus.engine)";
   }
   if (std::string wrong = namesake(hello); !wrong.empty()) return wrong;
   if (hello.to != options_.self) {
-    return "meant for replica " + name_of(hello.to) + ", but this is replica " + name_of(options_.self);
+    return "the connection was meant for replica " + name_of(hello.to) + ", but this is replica " +
+           name_of(options_.self);
   }
   if (expected != ReplicaId() && hello.from != expected) {
-    return "replica " + name_of(hello.from) + " is where replica " + name_of(expected) + " was expected";
+    return "replica " + name_of(hello.from) + " answered where replica " + name_of(expected) + " was expected";
   }
   if (!peers_.contains(hello.from) && hello.members <= members_) {
     return "replica " + name_of(hello.from) + " is not a member of the cell, as far as replica " +
@@ -329,7 +331,7 @@ void Peers::on_hello(PeerLink& link, const Hello& hello) {
   }
   if (answer && hello.status == Hello::Status::refused) {
     if (may_log("refused by " + to_string(link.peer()))) {
-      log::warning("os", "refused by a peer",
+      log::warning("os", "a peer refused the connection",
                    {{"peer", name_of(link.peer())}, {"address", link.remote()}, {"reason", hello.reason}});
     }
     const ReplicaId id = link.peer();
@@ -398,7 +400,7 @@ void Peers::on_link_closed(PeerLink& link, const Error& reason) {
     bury(std::move(was_pending));
     if (id != ReplicaId()) return dial_failed(id, reason);
     if (reason.kind != ErrorKind::closed && may_log("stranger")) {
-      log::warning("os", "closed a connection to the peer port in its handshake",
+      log::warning("os", "closed a connection to the peer port during the handshake",
                    {{"address", link.remote()}, {"reason", reason.message}});
     }
     return;

@@ -194,13 +194,15 @@ TEST_F(PeersTest, WrongOnesAreRefusedInWordsOnBothSides) {
     uint8_t believed = 1;  // the id that replica 1 is taken for
   };
   const std::vector<Case> cases = {
-      {"replica 2 is of cell 78, replica 1 of cell 77: all replicas of a cell have one cell.name, and one "
-       "cell.incarnation if it was restored",
+      {"replica 2 belongs to cell 78, replica 1 to cell 77: all replicas of a cell need the same cell.name, and the "
+       "same cell.incarnation after a restore",
        [](PeerOptions& o) { o.cell = CellId(78); }},
-      {"replica 2 runs engine 2, replica 1 of this cell engine 1", [](PeerOptions& o) { o.engine = EngineNumber{2}; }},
+      {"replica 2 runs engine 2, replica 1 of this cell runs engine 1",
+       [](PeerOptions& o) { o.engine = EngineNumber{2}; }},
       {"replica 4 is not a member of the cell, as far as replica 1 knows (members version 0)",
        [](PeerOptions& o) { o.self = ReplicaId(4); }},
-      {"meant for replica 3, but this is replica 1", [](PeerOptions& o) { o.self = ReplicaId(4); }, 3},
+      {"the connection was meant for replica 3, but this is replica 1", [](PeerOptions& o) { o.self = ReplicaId(4); },
+       3},
   };
   for (const Case& it : cases) {
     lines_.clear();
@@ -211,13 +213,13 @@ TEST_F(PeersTest, WrongOnesAreRefusedInWordsOnBothSides) {
     peers.replicas[ReplicaId(it.believed)] = addresses_[1];
     auto other = start(std::move(wrong), 1, peers);
     const std::string mine = std::string("refused a peer address=127.0.0.1:");
-    ASSERT_TRUE(wait_for([&] { return lines_with(it.reason) >= 2 && lines_with("refused by a peer") > 0; }))
+    ASSERT_TRUE(wait_for([&] { return lines_with(it.reason) >= 2 && lines_with("a peer refused the connection") > 0; }))
         << it.reason;
     // Many more attempts follow, and no line.
     uint32_t until = 0;
     ASSERT_TRUE(wait_for([&] { return ++until > 100; }));
     EXPECT_EQ(lines_with("refused a peer"), 1u) << it.reason;
-    EXPECT_EQ(lines_with("refused by a peer"), 1u) << it.reason;
+    EXPECT_EQ(lines_with("a peer refused the connection"), 1u) << it.reason;
     EXPECT_EQ(one->receiver.ups + other->receiver.ups, 0);
     addresses_.erase(2);
     addresses_.erase(4);
@@ -234,14 +236,16 @@ TEST_F(PeersTest, ServersWithOneNumberHearOfEachOther) {
     auto twin = start(options(number), 2, where_two_should_be);
     EXPECT_TRUE(wait_for([&] {
       return lines_with("refused a peer address=127.0.0.1:") == 1 &&
-             lines_with("two servers are replica " + std::to_string(number) + "; a server has its number from") > 0;
+             lines_with("two servers are configured as replica " + std::to_string(number) +
+                        "; a server's id comes from") > 0;
     })) << int{number};
     EXPECT_EQ(one->receiver.ups + twin->receiver.ups, 0);
     auto misplaced = start(options(number), 3, {});
     where_two_should_be.replicas[ReplicaId(2)] = addresses_[number];
     misplaced->peers->set_peers(where_two_should_be);
     EXPECT_TRUE(wait_for([&] {
-      return lines_with("this server is replica " + std::to_string(number) + ", at the address of replica 2") > 0;
+      return lines_with("this server is replica " + std::to_string(number) +
+                        ", but it runs at the address of replica 2") > 0;
     }));
     addresses_.clear();
   }
@@ -337,7 +341,7 @@ TEST_F(PeersWireTest, StrangersAndSpoiltHandshakesAreClosed) {
   Hello old = hello_from(2);
   old.version = 0;
   EXPECT_EQ(refusal(talk(*one, encode(old))),
-            "peer protocol versions 2 to 0 of replica 2 do not meet 2 to 2 of replica 1");
+            "peer protocol versions 2 to 0 of replica 2 are incompatible with versions 2 to 2 of replica 1");
   Hello welcome = hello_from(2);
   welcome.status = Hello::Status::welcome;
   EXPECT_EQ(refusal(talk(*one, encode(welcome))), "handshake out of order");
@@ -361,7 +365,8 @@ TEST_F(PeersWireTest, AWelcomeFromAnotherEngineIsRefused) {
   other.engine = EngineNumber{2};
   auto two = start(std::move(other));
   ASSERT_TRUE(wait_for([&] { return wire.closed; }));
-  EXPECT_EQ(lines_with("replica 1 runs engine 1, replica 2 of this cell engine 2"), 2u) << "refused, and not reached";
+  EXPECT_EQ(lines_with("replica 1 runs engine 1, replica 2 of this cell runs engine 2"), 2u)
+      << "refused, and not reached";
   EXPECT_EQ(two->receiver.ups, 0);
 }
 
@@ -439,7 +444,7 @@ TEST_F(PeersTest, LongFramesGoToWhoTakesThem) {
   }));
   EXPECT_EQ(two->receiver.frames[ReplicaId(1)].back(), "next");
   EXPECT_EQ(three->receiver.frames[ReplicaId(1)].front().size(), kFrameBytesOnce + 1);
-  EXPECT_EQ(lines_with("longer than the program of a peer takes"), 1u);
+  EXPECT_EQ(lines_with("too large for the peer's release"), 1u);
   EXPECT_EQ(one->receiver.downs, 0);
 }
 
@@ -453,7 +458,7 @@ TEST_F(PeersTest, BadOptionsFailAtOnce) {
   of_another_machine.listen = {"192.0.2.1", 2888};
   const auto refused = Peers::create(loop_, network_, 1, of_another_machine);
   ASSERT_FALSE(refused);
-  EXPECT_TRUE(refused.error().message.contains("where replica 2 is to listen; a server has its number from"));
+  EXPECT_TRUE(refused.error().message.contains("where replica 2 is configured to listen; a server's id comes from"));
 }
 
 TEST(World, BundlesAllAndRuns) {

@@ -70,7 +70,7 @@ void give_terminal_to(pid_t group) {
 
 Result<pid_t> spawn(SpawnOptions options) {
   int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(spawn_error("cannot make a pipe", errno));
+  if (pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(spawn_error("cannot create a pipe", errno));
   const Fd read_end(ends[0]);
   Fd write_end(ends[1]);
   std::vector<std::string> environment = environment_with(options.environment);

@@ -147,16 +147,18 @@ void DigestCheck::note_dispute(const Tally& tally, Instant now) {
   }
   if (peers.empty()) {
     disputed_since_.reset();
-    if (std::exchange(disputed_, false)) log::info("replica", "the digest of this replica is no longer disputed");
+    if (std::exchange(disputed_, false))
+      log::info("replica", "the state digest of this replica no longer conflicts with other replicas");
     return;
   }
   if (!disputed_since_) disputed_since_ = now;
   if (disputed_ || now - *disputed_since_ < options_.interval * kIntervalsUntilDisputed) return;
   disputed_ = true;
-  status_.why =
-      fmt::format("at index {} its digest differs from that of replica {}, and no majority says which is right",
-                  first.value, names_of(peers));
-  log::error("replica", "the state of this replica is disputed: it goes on serving", {{"reason", status_.why}});
+  status_.why = fmt::format("at index {} its digest differs from that of replica {}, and neither digest has a majority",
+                            first.value, names_of(peers));
+  log::error("replica",
+             "the state of this replica is disputed (digest mismatch without a majority); it continues to serve",
+             {{"reason", status_.why}});
 }
 
 void DigestCheck::found_wrong(Healing::Cause cause, std::string why) {
@@ -165,11 +167,12 @@ void DigestCheck::found_wrong(Healing::Cause cause, std::string why) {
   status_.why = std::move(why);
   next_report_ = Instant{0};  // K2
   if (!options_.heal) {
-    log::error("replica", "the state of this replica is wrong: it goes on serving, since digests.heal is off",
+    log::error("replica", "the state of this replica is wrong; it continues to serve because digests.heal is off",
                {{"reason", status_.why}});
     return;
   }
-  log::error("replica", "the state of this replica is wrong: it stops serving until it has that of another",
+  log::error("replica",
+             "the state of this replica is wrong: it stops serving until it has copied the state from another replica",
              {{"reason", status_.why}, {"applied", to_string(driver_.applied())}});
   healing_.begin(cause, status_.why);
 }

@@ -77,7 +77,7 @@ void Healing::on_tick(const std::vector<ReplicaId>& sources) {
   } else if (only_voter) {
     give_up("no other voter has the state");
   } else if (driver_.status().role == consensus::Role::master) {
-    wait_for("another replica to take the lead");
+    wait_for("another replica to become master");
   } else if (received_) {
     return replace(*std::exchange(received_, std::nullopt), now);
   } else if (transfer_.receiving()) {
@@ -97,14 +97,14 @@ bool Healing::must_rest(Instant now) {
   const DigestOptions& options = options_.digests;
   while (!loads_.empty() && now - loads_.front() >= options.heals_window) loads_.pop_front();
   if (loads_.size() < options.heals_max) return false;
-  wait_for(fmt::format("a pause to end: its state was replaced {} times within {} s", loads_.size(),
+  wait_for(fmt::format("the healing rate limit: its state was replaced {} times within {} s", loads_.size(),
                        options.heals_window.ms() / 1000));
   return true;
 }
 
 // One at a time, since it costs that replica a snapshot; and the master last.
 void Healing::ask(const std::vector<ReplicaId>& sources, Instant now) {
-  if (sources.empty()) return wait_for("a replica that vouches for its state");
+  if (sources.empty()) return wait_for("a replica with a verified state");
   const auto asked = std::ranges::find(sources, source_);
   if (asked == sources.end()) {
     const ReplicaId master = driver_.status().master;
@@ -114,7 +114,7 @@ void Healing::ask(const std::vector<ReplicaId>& sources, Instant now) {
     source_ = asked + 1 == sources.end() ? sources.front() : *(asked + 1);
     source_since_ = now;
   }
-  wait_for(fmt::format("a snapshot of replica {}", name_of(source_)));
+  wait_for(fmt::format("a snapshot from replica {}", name_of(source_)));
   if (now < next_ask_) return;
   next_ask_ = now + kAskAgain;
   world_.peers.send(source_, encode(wire::peer::StateWanted{floor_}));
@@ -177,7 +177,7 @@ void Healing::finish() {
   ++heals_;
   transfer_.want_from(std::nullopt);
   CONCLAVE_PROBE("replica.healed");
-  log::info("replica", "healed: the state is that of another replica",
+  log::info("replica", "healed: replaced the state with a copy from another replica",
             {{"index", to_string(file.meta.index)},
              {"entries_behind_it", entries},
              {"ms", (world_.clock.now() - began_).ms()}});
@@ -186,7 +186,7 @@ void Healing::finish() {
 
 void Healing::put_aside(const storage::SnapshotFile& file) {
   if (const auto aside = store_.quarantine(file); !aside) {
-    log::warning("replica", "cannot put a snapshot aside", {{"reason", aside.error().message}});
+    log::warning("replica", "cannot quarantine a snapshot", {{"reason", aside.error().message}});
   }
 }
 
@@ -199,7 +199,7 @@ void Healing::wait_for(std::string what) {
 void Healing::give_up(std::string_view why) {
   given_up_ = true;
   handler_.on_healing_failed(
-      {ErrorKind::corrupt, fmt::format("{}; {}. A start rebuilds the state from the disk", why_, why)});
+      {ErrorKind::corrupt, fmt::format("{}; {}. Restart the server to rebuild the state from disk", why_, why)});
 }
 
 void Healing::describe(DigestStatus* status) const {

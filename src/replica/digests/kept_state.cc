@@ -32,7 +32,8 @@ struct KeptState::Writer {
     if (!free) return std::unexpected(free.error());
     if (expected_bytes > *free / kFreeShare) {
       return fail(ErrorKind::no_space,
-                  fmt::format("it would take {} bytes of {} that are free", expected_bytes, *free));
+                  fmt::format("the file would take {} bytes, too much of the {} bytes of free disk space",
+                              expected_bytes, *free));
     }
     auto names = files.list(kDirectory);
     if (!names) return std::unexpected(names.error());
@@ -83,29 +84,31 @@ KeptState::~KeptState() {
 }
 
 void KeptState::write(Bytes slice, bool last) {
-  world_.snapshot_worker.submit(
-      [writer = writer_, slice = std::move(slice), last] { writer->write(slice, last); },
-      [this, alive = alive_, last] {
-        if (!*alive) return;
-        finished_ = last || !writer_->result;
-        if (!writer_->result) {
-          return log::warning("replica", "cannot keep the wrong state", {{"reason", writer_->result.error().message}});
-        }
-        if (last) {
-          file_ = writer_->name;
-          return log::info("replica", "kept the wrong state", {{"file", file_}, {"bytes", writer_->size}});
-        }
-        Bytes next;
-        const bool more = dump_.next(kSliceBytes, &next);
-        write(std::move(next), !more);
-      });
+  world_.snapshot_worker.submit([writer = writer_, slice = std::move(slice), last] { writer->write(slice, last); },
+                                [this, alive = alive_, last] {
+                                  if (!*alive) return;
+                                  finished_ = last || !writer_->result;
+                                  if (!writer_->result) {
+                                    return log::warning("replica", "cannot save the wrong state for diagnosis",
+                                                        {{"reason", writer_->result.error().message}});
+                                  }
+                                  if (last) {
+                                    file_ = writer_->name;
+                                    return log::info("replica", "saved the wrong state for diagnosis",
+                                                     {{"file", file_}, {"bytes", writer_->size}});
+                                  }
+                                  Bytes next;
+                                  const bool more = dump_.next(kSliceBytes, &next);
+                                  write(std::move(next), !more);
+                                });
 }
 
 bool KeptState::log_differences(Budget& budget) {
   if (file_.empty()) return true;
   if (!dump_.find_differences(kPathsLogged, budget, &found_)) return false;
   if (found_.count == 0) return true;
-  log::warning("replica", "nodes that were wrong", {{"count", found_.count}, {"paths", json_strings(found_.paths)}});
+  log::warning("replica", "found nodes that differed from the correct state",
+               {{"count", found_.count}, {"paths", json_strings(found_.paths)}});
   return true;
 }
 

@@ -32,14 +32,14 @@ void Laggards::on_tick() {
       peer.given_up = false;
       if (peer.has > peer.snapshot) peer.snapshot = Index();
     } else if (world_.clock.now() - peer.moved > kPatience) {
-      give_up(id, "it does not get further");
+      give_up(id, "the peer is making no progress");
     }
     if (!peer.given_up) needed = std::min(needed, peer.has);
   }
   for (auto& [id, peer] : peers_) {
     if (peer.has != needed || needed >= needless || !keeper_.holds_too_much(peer.snapshot != Index())) continue;
     CONCLAVE_PROBE("replica.peer-slower-than-the-cell");
-    give_up(id, "it would be too long");
+    give_up(id, "the retained log would be too large");
   }
   keeper_.keep_for_peers(needed);
 }
@@ -62,7 +62,7 @@ void Laggards::hear(const consensus::EngineStatus& engine) {
 void Laggards::give_up(ReplicaId id, const char* why) {
   Peer& peer = peers_.at(id);
   if (std::exchange(peer.given_up, true) || !master_) return;
-  log::info("replica", "the log is not kept in memory any longer for a peer that lags: it will need a snapshot",
+  log::info("replica", "no longer keeping log entries in memory for a lagging peer: it will need a snapshot",
             {{"peer", name_of(id)}, {"has", to_string(peer.has)}, {"reason", why}});
 }
 

@@ -123,8 +123,7 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
     // A snapshot of another cell: it is valid, and needed when the configuration is corrected.
     if (result.error().kind == ErrorKind::invalid_argument) return std::unexpected(result.error());
     CONCLAVE_PROBE("replica.snapshot-put-aside");
-    log::error("replica", "a snapshot is damaged and put aside",
-               {{"file", file.name}, {"reason", result.error().message}});
+    log::error("replica", "quarantined a damaged snapshot", {{"file", file.name}, {"reason", result.error().message}});
     if (auto aside = recovered.snapshots->quarantine(file); !aside) return std::unexpected(aside.error());
   }
   if (!loaded) {

@@ -29,7 +29,7 @@ class SnapshotCopies::Copy final : public StateCopy {
   void read(uint64_t offset, size_t size, std::move_only_function<void(Result<Bytes>)> done) override {
     if (file_ == nullptr) {
       return executor_.post([done = std::move(done)]() mutable {
-        done(fail(ErrorKind::unavailable, "nobody has read it for too long"));
+        done(fail(ErrorKind::unavailable, "the snapshot was released because the client stopped reading it"));
       });
     }
     await_reader();
@@ -40,7 +40,7 @@ class SnapshotCopies::Copy final : public StateCopy {
   void await_reader() {
     executor_.cancel(pause_);
     pause_ = executor_.schedule(kPauseMax, [this] {
-      log::info("replica", "a snapshot is held no longer for a reader that pauses", {{"name", file_->name}});
+      log::info("replica", "released a snapshot because its reader has stalled", {{"name", file_->name}});
       file_.reset();
       place_.reset();
     });
@@ -57,7 +57,7 @@ class SnapshotCopies::Copy final : public StateCopy {
 void SnapshotCopies::begin(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) {
   if (*copies_ >= kCopiesMax) {
     return world_.executor.post([done = std::move(done)]() mutable {
-      done(fail(ErrorKind::limit, "as many copies of the state as may be are being read"));
+      done(fail(ErrorKind::limit, "too many snapshot downloads are in progress"));
     });
   }
   keeper_.take([this, place = take_place(copies_), done = std::move(done)](Result<storage::SnapshotFile> file) mutable {

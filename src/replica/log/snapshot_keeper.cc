@@ -262,7 +262,7 @@ void SnapshotKeeper::written(uint64_t bytes, Duration worked) {
 void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
   const std::unique_ptr<Job> job = std::move(job_);
   if (!file && job->base) {
-    log::warning("replica", "the last snapshot cannot be taken over: all nodes are written anew",
+    log::warning("replica", "cannot reuse the previous snapshot: writing a full snapshot",
                  {{"reason", file.error().message}});
     job->cursor.reset();
     begin_now({});

@@ -193,7 +193,7 @@ void SnapshotTransfer::on_tick() {
   if (std::erase_if(outgoing_, is_done) > 0) keeper_.trim();
   if (incoming_ && !incoming_->writing && now - incoming_->last_progress > kPatience) {
     CONCLAVE_PROBE("replica.snapshot-transfer-stops");
-    log::warning("replica", "the snapshot from a peer stopped coming; what is here is kept to resume",
+    log::warning("replica", "the snapshot transfer from a peer has stalled; keeping the partial file to resume later",
                  {{"from", name_of(incoming_->from)}, {"bytes", incoming_->receiver->have()}});
     incoming_.reset();
   }

@@ -135,8 +135,8 @@ std::string Founding::waits_for() const {
     return "this replica is not a member of the cell yet: add it (conclave member add)";
   }
   if (!log_is_empty_) {
-    return "this replica has data of a cell and no vote in it: it has to hear from a member that has one; if all their "
-           "disks are lost, see conclave recover";
+    return "this replica has data of a cell but cannot vote, and is waiting for a voter; if the disks of all voters "
+           "are lost, see conclave recover";
   }
   std::string silent, different, with_log;
   for (const Member& member : configured_) {
@@ -151,11 +151,14 @@ std::string Founding::waits_for() const {
     }
   }
   if (!with_log.empty()) {
-    return "no new cell begins here, since replicas " + with_log +
-           " belong to one already: start those that have its data, or, if their disks are lost, see conclave recover";
+    return "not bootstrapping a new cell, because replicas " + with_log +
+           " already belong to one: start the replicas that have its data, or, if their disks are lost, see conclave "
+           "recover";
   }
-  if (!different.empty()) return "replicas " + different + " are configured with other members than this one";
-  return "a new cell begins when all its voters have met; not met yet: " + (silent.empty() ? "none" : silent);
+  if (!different.empty())
+    return "replicas " + different + " are configured with a different member list than this replica";
+  return "a new cell is bootstrapped when all its voters have connected; not connected yet: " +
+         (silent.empty() ? "none" : silent);
 }
 
 }  // namespace conclave::replica

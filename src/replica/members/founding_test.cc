@@ -175,7 +175,7 @@ TEST(Founding, ACellBeginsWhenAllItsVotersHaveMet) {
   while (town.deliver(kA, kB) || town.deliver(kB, kA)) {
   }
   EXPECT_EQ(town.founded(), 0u) << "two of three may be the rest of a cell whose third member knows it";
-  EXPECT_THAT(town.at(kA).waits_for(), HasSubstr("not met yet: 3"));
+  EXPECT_THAT(town.at(kA).waits_for(), HasSubstr("not connected yet: 3"));
   town.settle();
   EXPECT_EQ(town.founded(), 3u);
   const std::vector<Member> all = {{kA, true, DiskId(1)}, {kB, true, DiskId(2)}, {kC, true, DiskId(3)}};
@@ -234,7 +234,7 @@ TEST(Founding, DisksLostOneAfterTheOtherMakeNoSecondCell) {  // N2
   ASSERT_TRUE(town.holds_log(kA));
   EXPECT_EQ(town.founded(), 0u) << "the first one has the tree";
   EXPECT_THAT(town.at(kA).waits_for(), HasSubstr("lost its disk"));
-  EXPECT_THAT(town.at(kC).waits_for(), HasSubstr("replicas 1, 2 belong to one already"));
+  EXPECT_THAT(town.at(kC).waits_for(), HasSubstr("replicas 1, 2 already belong to one"));
   for (const ReplicaId id : {kA, kB, kC}) {
     town.stop(id);
     town.start(id);
@@ -287,7 +287,7 @@ TEST(Founding, OthersThatAreConfiguredDifferentlyAreNamed) {
   const uint64_t call = founding.introduction_to(kB, false).call;
   founding.on_introduction(kB, {.call = 9, .heard = call, .disk = DiskId(2), .founders = {{kA}, {kB}, {kC}, {kD}}},
                            false);
-  EXPECT_THAT(founding.waits_for(), HasSubstr("replicas 2 are configured with other members"));
+  EXPECT_THAT(founding.waits_for(), HasSubstr("replicas 2 are configured with a different member list"));
 }
 
 TEST(Founding, ANewcomerIsToldToBeAdded) {

@@ -54,7 +54,7 @@ bool Members::apply(const consensus::Entry& entry) {
   CONCLAVE_ASSERT(next.has_value());
   const std::string_view fault = consensus::why_not(current_.membership, next->membership);
   if (!fault.empty()) {
-    log::info("replica", "passes over a membership",
+    log::info("replica", "ignoring an invalid membership change",
               {{"index", to_string(entry.index)}, {"membership", to_string(next->membership)}, {"why", fault}});
     return false;
   }

@@ -58,15 +58,18 @@ bool Roster::has_witnesses() const {
 
 void Roster::start() {
   renew_peers();
-  if (!cell_known()) log::info("replica", "knows no cell yet", {{"waits_for", waits_for()}});
+  if (!cell_known())
+    log::info("replica", "this replica has not joined or bootstrapped a cell yet", {{"waits_for", waits_for()}});
 }
 
 void Roster::on_serving() {
   if (!cell_known() || std::exchange(compared_, true)) return;
   const std::string cell = names_of(current().members), configured = names_of(founding_.configured());
   if (configured.empty() || cell == configured) return;
-  log::warning("replica", "the configuration lists other members than the cell has; `conclave member` changes them",
-               {{"cell", cell}, {"configuration", configured}});
+  log::warning(
+      "replica",
+      "the members in the configuration differ from the cell's members; use `conclave member` to change the cell",
+      {{"cell", cell}, {"configuration", configured}});
 }
 
 void Roster::on_peer_up(ReplicaId peer) {
@@ -130,7 +133,7 @@ void Roster::on_introduction(ReplicaId from, const wire::peer::Introduction& int
       return save_identity([this] {
         members_.founded(founding_.founders());
         renew_peers();
-        log::info("replica", "the cell is founded", {{"membership", to_string(current())}});
+        log::info("replica", "bootstrapped a new cell", {{"membership", to_string(current())}});
         on_founded_(founding_.founders());
         introduce_to_all();
       });
@@ -235,7 +238,7 @@ std::string Roster::waits_for() const {
   if (self != nullptr && self->witness != options_.consensus.witness) {
     return std::string(self->witness ? "the cell lists this full replica as a witness"
                                      : "the cell lists this witness as a full replica") +
-           ", so it has no vote: remove it from the members, and add it again in its role";
+           ", so it cannot vote: remove it from the members, and add it again with the correct role";
   }
   return cell_known() ? std::string() : founding_.waits_for();
 }

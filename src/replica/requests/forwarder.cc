@@ -114,7 +114,7 @@ void Forwarder::finish_answer(const Answer& answer, Reply reply) {
     if (outcome) {
       reply.outcome = std::move(*outcome);
     } else {
-      log::error("replica", "answer of the master cannot be read", {{"reason", outcome.error().message}});
+      log::error("replica", "cannot decode a response from the master", {{"reason", outcome.error().message}});
       reply.outcome.code = state::Code::system_error;
     }
     give_up_before(answer.number, pending->request, reply.outcome.code);
@@ -153,7 +153,7 @@ void Forwarder::give_up_before(uint64_t number, const state::Request& request, s
     } else {
       if (CONCLAVE_PLANT(lost_refusal_asked_again)) continue;
       CONCLAVE_PROBE("replica.lost-refusal");
-      log::info("replica", "an answer of the master was lost on the way: the client must ask again",
+      log::info("replica", "a response from the master was lost: the client must retry",
                 {{"session", to_string(session)}});
     }
     finish(earlier, {.outcome = {.code = state::Code::connection_loss, .ops = {}}, .zxid = Zxid()});
@@ -216,7 +216,7 @@ void Forwarder::refuse_too_long(Zxid applied_zxid) {
   for (const uint64_t number : std::exchange(too_long_, {})) {
     const Pending* const pending = find(number);
     if (pending == nullptr) continue;
-    log::warning("replica", "a request is longer than a message to the master can be; it is refused",
+    log::warning("replica", "refused a request that is too large to forward to the master",
                  {{"session", to_string(pending->request.session)}, {"bytes_max", kRequestBytesMax}});
     finish(number, {.outcome = {.code = state::Code::bad_arguments, .ops = {}}, .zxid = applied_zxid});
   }

@@ -267,14 +267,15 @@ void Proposer::on_tick() {
     // What is under way would be lost with the epoch, and an expired session have its whole timeout once more.
     if (offers_.in_flight() > 0) return flush();
     CONCLAVE_PROBE("replica.epoch-used-up");
-    log::info("replica", "the zxids of this epoch are nearly used up; going on in the next one",
+    log::info("replica", "the zxids of this epoch are nearly exhausted; starting the next epoch",
               {{"epoch", to_string(epoch_)}});
     return ports_.take_next_ballot();
   }
   close_ending_sessions();
   for (const SessionId session : deadlines_.expired_sessions()) expire(session);
   for (state::LockClaim& lost : deadlines_.past_lock_delays()) {
-    log::info("replica", "lock-delay is over", {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
+    log::info("replica", "the lock-delay has ended",
+              {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
     own_request(state::EndLockDelayRequest{std::move(lost.path), lost.holder.session, lost.holder.handle}, SessionId());
   }
   end_key_leases();

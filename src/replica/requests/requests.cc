@@ -93,7 +93,7 @@ std::expected<bool, state::Code> Requests::reconfigured(const state::ReconfigReq
     const bool reads_keys =
         !world_.peers.connected(joining.id) || (world_.peers.features(joining.id) & env::kKeepsKeys) != 0;
     if (reads_keys || joining.id == self_ || !service_.keyspace().is_open()) continue;
-    log::warning("replica", "refuses a member whose release cannot read the keyspace of this cell: upgrade it",
+    log::warning("replica", "refused a member whose release cannot read the etcd keyspace of this cell: upgrade it",
                  {{"member", name_of(joining.id)}});
     return std::unexpected(state::Code::bad_arguments);
   }
@@ -189,7 +189,8 @@ void Requests::on_peer_frame(ReplicaId from, BytesView frame) {
 
 void Requests::on_peer_up(ReplicaId peer) {
   if (service_.keyspace().is_open() && (world_.peers.features(peer) & env::kKeepsKeys) == 0) {
-    log::warning("replica", "a peer runs a release without the keyspace and cannot take part in this cell: upgrade it",
+    log::warning("replica",
+                 "a peer runs a release without the etcd keyspace and cannot take part in this cell: upgrade it",
                  {{"peer", name_of(peer)}});
   }
   if (!CONCLAVE_PLANT(request_not_sent_again)) forwarder_.on_connected(peer, world_.clock.now());

@@ -68,7 +68,7 @@ std::vector<TakenRequest> Streams::take(ReplicaId from, const wire::peer::Forwar
     if (forwarded.kind == ForwardKind::request) {
       auto request = state::decode_request(forwarded.body.view());
       if (!request) {
-        log::warning("replica", "a peer forwarded a malformed request; it is ignored until it makes sense",
+        log::warning("replica", "ignoring a malformed request forwarded by a peer",
                      {{"peer", name_of(from)}, {"reason", request.error().message}});
         break;
       }

@@ -19,13 +19,13 @@ std::string_view user_of(std::string_view line) {
 
 Result<> check_user_name(std::string_view name) {
   const auto wrong = [](std::string_view what) { return fail(ErrorKind::invalid_argument, std::string(what)); };
-  if (name.empty()) return wrong("the name of the user is empty");
+  if (name.empty()) return wrong("the user name is empty");
   const auto is_control = [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; };
   if (name.contains(':') || std::ranges::any_of(name, is_control)) {
-    return wrong("the name of a user has no colon and no control characters");
+    return wrong("a user name must not contain a colon or control characters");
   }
   if (name.starts_with('#') || trimmed(name).size() != name.size()) {
-    return wrong("the name of a user does not begin with #, and neither begins nor ends with a space");
+    return wrong("a user name must not begin with #, or begin or end with a space");
   }
   return {};
 }
@@ -45,7 +45,7 @@ Result<Accounts> Accounts::read(std::string_view text) {
     auto hash = PasswordHash::parse(trimmed(line.substr(colon + 1)));
     if (!hash) return wrong(hash.error().message);
     if (!accounts.hashes_.emplace(name, *std::move(hash)).second) {
-      return wrong(fmt::format("{} has a line already", name));
+      return wrong(fmt::format("user {} is listed twice", name));
     }
   }
   return accounts;

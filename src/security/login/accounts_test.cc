@@ -44,16 +44,16 @@ TEST(PasswordHashTest, GoesToTextAndBack) {
 
 TEST(PasswordHashTest, WhatIsNoneIsSaidAndNotRepeated) {
   for (const auto& [text, why] : {
-           std::pair{"secret", "there is no hash"},
-           std::pair{"$2y$10$abc", "there is no hash"},
-           std::pair{"$scrypt$ln=14,r=8$c2FsdA$aGFzaA", "does not say what it costs"},
-           std::pair{"$scrypt$ln=0,r=8,p=1$c2FsdA$aGFzaA", "does not say what it costs"},
-           std::pair{"$scrypt$ln=14,r=8,p=-1$c2FsdA$aGFzaA", "does not say what it costs"},
+           std::pair{"secret", "expected a password hash"},
+           std::pair{"$2y$10$abc", "expected a password hash"},
+           std::pair{"$scrypt$ln=14,r=8$c2FsdA$aGFzaA", "has no valid cost parameters"},
+           std::pair{"$scrypt$ln=0,r=8,p=1$c2FsdA$aGFzaA", "has no valid cost parameters"},
+           std::pair{"$scrypt$ln=14,r=8,p=-1$c2FsdA$aGFzaA", "has no valid cost parameters"},
            std::pair{"$scrypt$ln=20,r=8,p=1$c2FsdA$aGFzaA", "too long to check"},
-           std::pair{"$scrypt$ln=99999999999999999999,r=8,p=1$c2FsdA$aGFzaA", "does not say what it costs"},
-           std::pair{"$scrypt$ln=14,r=8,p=5$c2FsdA$aGFzaA", "is not whole"},
-           std::pair{"$scrypt$ln=14,r=8,p=5$c2FsdA", "is not whole"},
-           std::pair{"$scrypt$ln=14,r=8,p=5$c2F!dA$S7FwBvpu+z8K0PUVUagFRTUAB2dAxIZpzVHvLZir+98", "is not whole"},
+           std::pair{"$scrypt$ln=99999999999999999999,r=8,p=1$c2FsdA$aGFzaA", "has no valid cost parameters"},
+           std::pair{"$scrypt$ln=14,r=8,p=5$c2FsdA$aGFzaA", "is incomplete"},
+           std::pair{"$scrypt$ln=14,r=8,p=5$c2FsdA", "is incomplete"},
+           std::pair{"$scrypt$ln=14,r=8,p=5$c2F!dA$S7FwBvpu+z8K0PUVUagFRTUAB2dAxIZpzVHvLZir+98", "is incomplete"},
        }) {
     const auto hash = PasswordHash::parse(text);
     ASSERT_FALSE(hash) << text;
@@ -77,11 +77,11 @@ TEST(AccountsTest, KnowTheirPasswords) {
 
 TEST(AccountsTest, ErrorsNameTheLineAndNoPassword) {
   EXPECT_EQ(refusal("\nalice"), "line 2: NAME:HASH is expected; `conclave user add` writes it");
-  EXPECT_THAT(refusal("alice:hunter2"), HasSubstr("line 1: there is no hash of a password"));
+  EXPECT_THAT(refusal("alice:hunter2"), HasSubstr("line 1: expected a password hash"));
   EXPECT_THAT(refusal("alice:hunter2"), Not(HasSubstr("hunter2")));
-  EXPECT_EQ(refusal(":" + std::string(kSecret)), "line 1: the name of the user is empty");
+  EXPECT_EQ(refusal(":" + std::string(kSecret)), "line 1: the user name is empty");
   const std::string twice = "alice:" + std::string(kSecret) + "\nalice:" + kOther;
-  EXPECT_EQ(refusal(twice), "line 2: alice has a line already");
+  EXPECT_EQ(refusal(twice), "line 2: user alice is listed twice");
 }
 
 TEST(AccountsTest, ALineIsReplacedAndTheRestStays) {

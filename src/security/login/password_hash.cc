@@ -70,25 +70,25 @@ bool is_bearable(const Cost& cost) {
 
 Result<PasswordHash> PasswordHash::make(BytesView password, Bytes salt, const Cost& cost) {
   Bytes key = derive(password, salt, cost, kKeyBytes);
-  if (key.empty()) return fail(ErrorKind::unsupported, "OpenSSL does not give a hash of the password (scrypt)");
+  if (key.empty()) return fail(ErrorKind::unsupported, "OpenSSL failed to hash the password (scrypt)");
   return PasswordHash(cost, std::move(salt), std::move(key));
 }
 
 Result<PasswordHash> PasswordHash::parse(std::string_view text) {
   const auto wrong = [](std::string_view what) { return fail(ErrorKind::invalid_argument, std::string(what)); };
-  if (!text.starts_with(kBegin)) return wrong("there is no hash of a password, which begins with $scrypt$");
+  if (!text.starts_with(kBegin)) return wrong("expected a password hash that begins with $scrypt$");
   text.remove_prefix(kBegin.size());
   std::string_view costs = take_until('$', &text);
   Cost cost;
   const bool read = take_number(take_until(',', &costs), "ln=", &cost.log_n) &&
                     take_number(take_until(',', &costs), "r=", &cost.r) &&
                     take_number(take_until(',', &costs), "p=", &cost.p) && costs.empty();
-  if (!read) return wrong("the hash of the password does not say what it costs, as in $scrypt$ln=14,r=8,p=5$");
-  if (!is_bearable(cost)) return wrong("the hash of the password would take too long to check");
+  if (!read) return wrong("the password hash has no valid cost parameters, as in $scrypt$ln=14,r=8,p=5$");
+  if (!is_bearable(cost)) return wrong("the password hash would take too long to check");
   Bytes salt = from_base64(take_until('$', &text));
   Bytes key = from_base64(text);
   if (salt.empty() || key.size() < kKeyBytesMin || key.size() > kKeyBytesMax) {
-    return wrong("the hash of the password is not whole");
+    return wrong("the password hash is incomplete");
   }
   return PasswordHash(cost, std::move(salt), std::move(key));
 }

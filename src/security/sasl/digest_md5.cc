@@ -22,7 +22,7 @@ std::string lower_case_of(std::string_view text) {
 }
 
 std::unexpected<Error> malformed(std::string_view what) {
-  return fail(ErrorKind::invalid_argument, fmt::format("the answer to the challenge is malformed: {}", what));
+  return fail(ErrorKind::invalid_argument, fmt::format("the DIGEST-MD5 response is malformed: {}", what));
 }
 
 // NAME=VALUE with commas or blanks between; values may stand in quotes.
@@ -34,11 +34,11 @@ Result<Directives> parse_directives(std::string_view text) {
   constexpr std::string_view kSeparators = ", \t\r\n";
   for (skip(kSeparators); !text.empty(); skip(kSeparators)) {
     const size_t name_size = text.find_first_of("=, \t\r\n");
-    if (name_size == 0 || name_size == std::string_view::npos) return malformed("a name without a value");
+    if (name_size == 0 || name_size == std::string_view::npos) return malformed("a parameter has no value");
     const std::string name = lower_case_of(text.substr(0, name_size));
     text.remove_prefix(name_size);
     skip(kBlanks);
-    if (!text.starts_with('=')) return malformed("a name without a value");
+    if (!text.starts_with('=')) return malformed("a parameter has no value");
     text.remove_prefix(1);
     skip(kBlanks);
     std::string value;
@@ -52,9 +52,10 @@ Result<Directives> parse_directives(std::string_view text) {
         if (text[i] == '\\') ++i;
         if (i < text.size()) value += text[i];
       }
-      if (i >= text.size()) return malformed("a quote that is not closed");
+      if (i >= text.size()) return malformed("a closing quote is missing");
       text.remove_prefix(i + 1);
-      if (!text.empty() && !kSeparators.contains(text.front())) return malformed("something right behind a quote");
+      if (!text.empty() && !kSeparators.contains(text.front()))
+        return malformed("unexpected text after a closing quote");
     }
     if (!out.emplace(name, std::move(value)).second) return malformed("a value is given twice");
   }
@@ -72,7 +73,8 @@ Result<Proof> answer_digest_md5(std::string_view challenge, std::string_view cno
   const auto& [section, realm, uri] = self.service();
   if (!directives || !directives->contains("nonce") || !directives->contains("realm") ||
       directives->at("realm") != realm) {
-    return fail(ErrorKind::invalid_argument, fmt::format("the challenge is none for {}", realm));
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("the DIGEST-MD5 challenge is not valid for the realm {}", realm));
   }
   const std::string& nonce = directives->at("nonce");
   const auto& [user, secret] = *self.all().begin();
@@ -104,23 +106,22 @@ Result<Accepted> check_digest_md5(std::string_view response, std::string_view no
   const auto refuse = [](std::string reason) { return fail(ErrorKind::invalid_argument, std::move(reason)); };
 
   const std::string_view user = given("username");
-  if (user.empty()) return malformed("it names no user");
+  if (user.empty()) return malformed("it has no user name");
   if (given("nonce") != nonce && CONCLAVE_PLANT(old_answer_taken)) nonce = given("nonce");
   if (!same_secret(given("nonce"), nonce) || given("nc", kFirstCount) != kFirstCount) {
-    return refuse(
-        fmt::format("user {} answers another challenge than this one: somebody may repeat an old answer", user));
+    return refuse(fmt::format("user {} responded to a different challenge: this may be a replay attack", user));
   }
   const Service& service = users.service();
   if (given("realm") != service.realm) {
-    return refuse(
-        fmt::format("user {} logs in to the realm \"{}\", which is {} here", user, given("realm"), service.realm));
+    return refuse(fmt::format("user {} requested the realm \"{}\", but this server's realm is {}", user, given("realm"),
+                              service.realm));
   }
   if (lower_case_of(given("digest-uri")) != service.uri) {
-    return refuse(
-        fmt::format("user {} logs in to the service \"{}\", which is {} here", user, given("digest-uri"), service.uri));
+    return refuse(fmt::format("user {} requested the service \"{}\", but this service is {}", user, given("digest-uri"),
+                              service.uri));
   }
   if (given("qop", "auth") != "auth") {
-    return refuse(fmt::format("user {} asks for encryption by SASL, which is not offered: use TLS", user));
+    return refuse(fmt::format("user {} requested SASL encryption, which is not supported: use TLS", user));
   }
   if (given("cnonce").empty()) return malformed("it has no cnonce");
 

@@ -83,13 +83,13 @@ TEST(DigestMd5, LettersAsEachClientHasThem) {
 TEST(DigestMd5, WhoIsRefusedAndWhy) {
   EXPECT_EQ(Client{.password = "guess"}.error(), "the password of user alice is wrong");
   EXPECT_EQ((Client{.user = "eve", .password = "guess"}.error()), "there is no user eve");
-  EXPECT_THAT(Client{.nonce = "old"}.error(), HasSubstr("user alice answers another challenge"));
-  EXPECT_THAT(Client{.realm = "else"}.error(), HasSubstr("the realm \"else\", which is zk-sasl-md5 here"));
+  EXPECT_THAT(Client{.nonce = "old"}.error(), HasSubstr("user alice responded to a different challenge"));
+  EXPECT_THAT(Client{.realm = "else"}.error(), HasSubstr("the realm \"else\", but this server's realm is zk-sasl-md5"));
   EXPECT_THAT(Client{.uri = "hdfs/host"}.error(), HasSubstr("the service \"hdfs/host\""));
   EXPECT_THAT(Client{.more = ",qop=auth-conf"}.error(), HasSubstr("use TLS"));
   EXPECT_THAT(Client{.more = ",username=\"bob\""}.error(), HasSubstr("given twice"));
   EXPECT_THAT(Client{.more = ",x=" + std::string(kResponseBytesMax, 'x')}.error(), HasSubstr("too long"));
-  EXPECT_THAT(Client{.user = ""}.error(), HasSubstr("names no user"));
+  EXPECT_THAT(Client{.user = ""}.error(), HasSubstr("has no user name"));
 }
 
 TEST(DigestMd5, WhatIsMalformedIsRefused) {

@@ -27,15 +27,15 @@ Result<std::string> user_of(const Ticket& ticket, PrincipalNames names) {
   const std::string_view realm = realm_of(principal);
   std::string_view name = principal.substr(0, principal.size() - realm.size());
   const size_t slash = std::min(name.find('/'), name.size());
-  if (principal.starts_with(kAnonymous)) return refused("the ticket is one of those that do not say whose they are");
+  if (principal.starts_with(kAnonymous)) return refused("anonymous Kerberos tickets are not accepted");
   // A backslash stands before signs that would else separate the parts.
   if (slash == 0 || realm.size() < 2 || principal.contains('\\') || principal.find('@') != name.size() ||
       name.find('/', slash + 1) != name.npos) {
-    return refused(fmt::format("{} cannot be the name of a user here: NAME@REALM and NAME/HOST@REALM can", principal));
+    return refused(fmt::format("the principal {} is not supported: expected NAME@REALM or NAME/HOST@REALM", principal));
   }
   if (names.without_realm && realm != realm_of(ticket.service)) {
-    return refused(
-        fmt::format("{} is of another realm, and would be taken for somebody of ours without it", principal));
+    return refused(fmt::format(
+        "{} belongs to another realm, and could be mistaken for a local user once the realm is removed", principal));
   }
   if (names.without_host) name = name.substr(0, slash);
   return std::string(name) + std::string(names.without_realm ? std::string_view() : realm);
@@ -48,14 +48,14 @@ Result<Answer> GssapiLogin::step(BytesView token) {
     case Stage::ticket:
       return take_ticket(token);
     case Stage::silence:
-      if (!token.empty()) return refused("the client has more to say than its ticket");
+      if (!token.empty()) return refused("the client sent unexpected data after its Kerberos ticket");
       return offer();
     case Stage::choice:
       return take_choice(token);
     case Stage::over:
       break;
   }
-  return refused("the login is over");
+  return refused("the login has already finished");
 }
 
 Result<Answer> GssapiLogin::take_ticket(BytesView token) {
@@ -84,9 +84,9 @@ Result<Answer> GssapiLogin::offer() {
 Result<Answer> GssapiLogin::take_choice(BytesView token) {
   const auto choice = reader_->unseal(token);
   if (!choice) return std::unexpected(choice.error());
-  if (choice->size() < kOffer.size()) return refused("the client's choice of a protection is cut short");
+  if (choice->size() < kOffer.size()) return refused("the client's choice of a SASL security layer is truncated");
   if (choice->front() != kNoProtection) {
-    return refused(fmt::format("{} asks for encryption by SASL, which is not offered: use TLS", user_));
+    return refused(fmt::format("{} requested SASL encryption, which is not supported: use TLS", user_));
   }
   return Answer{.token = std::nullopt, .user = std::exchange(user_, {})};
 }

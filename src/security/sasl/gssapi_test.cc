@@ -30,7 +30,7 @@ TEST(GssapiLogin, AClientThatAsksForNoProof) {
   ASSERT_TRUE(done) << error_of(done);
   EXPECT_EQ(done->user, "alice@REALM");
   EXPECT_EQ(done->token, std::nullopt);
-  EXPECT_EQ(error_of(java.step(sealed(kAnyOne))), "the login is over");
+  EXPECT_EQ(error_of(java.step(sealed(kAnyOne))), "the login has already finished");
 }
 
 TEST(GssapiLogin, AClientThatWantsTheServerToProveItself) {
@@ -45,8 +45,8 @@ TEST(GssapiLogin, AClientThatWantsTheServerToProveItself) {
 
   GssapiLogin talkative = login();
   EXPECT_TRUE(talkative.step(mutual_ticket_of("alice@REALM")));
-  EXPECT_THAT(error_of(talkative.step("x")), HasSubstr("more to say"));
-  EXPECT_EQ(error_of(talkative.step("")), "the login is over");
+  EXPECT_THAT(error_of(talkative.step("x")), HasSubstr("unexpected data"));
+  EXPECT_EQ(error_of(talkative.step("")), "the login has already finished");
 }
 
 TEST(GssapiLogin, ATicketInTwoParts) {
@@ -62,16 +62,16 @@ TEST(GssapiLogin, WhoIsRefusedAndWhy) {
   EXPECT_THAT(error_of(login().step(std::string(kTokenBytesMax + 1, 'x'))), HasSubstr("too long"));
   const std::pair<std::string, const char*> choices[] = {
       {"guess", "not sealed"},
-      {sealed({"\1\0\0", 3}), "cut short"},
-      {sealed(""), "cut short"},
-      {sealed({"\2\0\0\0", 4}), "alice@REALM asks for encryption by SASL, which is not offered: use TLS"},
+      {sealed({"\1\0\0", 3}), "truncated"},
+      {sealed(""), "truncated"},
+      {sealed({"\2\0\0\0", 4}), "alice@REALM requested SASL encryption, which is not supported: use TLS"},
       {sealed({"\0\0\0\0", 4}), "use TLS"},
   };
   for (const auto& [choice, reason] : choices) {
     GssapiLogin client = login();
     ASSERT_TRUE(client.step(ticket_of("alice@REALM")));
     EXPECT_THAT(error_of(client.step(choice)), HasSubstr(reason));
-    EXPECT_EQ(error_of(client.step(sealed(kAnyOne))), "the login is over") << reason;
+    EXPECT_EQ(error_of(client.step(sealed(kAnyOne))), "the login has already finished") << reason;
   }
 }
 
@@ -96,11 +96,11 @@ TEST(UserOf, IsThePrincipalOrLess) {
 }
 
 TEST(UserOf, NobodyIsTakenForSomebodyElse) {
-  EXPECT_THAT(user("alice@OTHER", {.without_realm = true}), HasSubstr("refused: alice@OTHER is of another realm"));
-  EXPECT_THAT(user("WELLKNOWN/ANONYMOUS@WELLKNOWN:ANONYMOUS"), HasSubstr("do not say whose"));
+  EXPECT_THAT(user("alice@OTHER", {.without_realm = true}), HasSubstr("refused: alice@OTHER belongs to another realm"));
+  EXPECT_THAT(user("WELLKNOWN/ANONYMOUS@WELLKNOWN:ANONYMOUS"), HasSubstr("anonymous Kerberos tickets"));
   for (const char* principal :
        {"", "alice", "@REALM", "/host@REALM", "alice@", "a/b/c@REALM", "a\\/b@REALM", "a\\@b@REALM", "a@b@REALM"}) {
-    EXPECT_THAT(user(principal), HasSubstr("cannot be the name of a user")) << principal;
+    EXPECT_THAT(user(principal), HasSubstr("is not supported: expected NAME@REALM")) << principal;
     EXPECT_THAT(user(principal, {.without_host = true, .without_realm = true}), HasSubstr("refused")) << principal;
   }
 }

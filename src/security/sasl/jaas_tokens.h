@@ -53,7 +53,7 @@ class JaasTokens {
     while (!rest_.empty()) {
       if (rest_.starts_with("/*")) {
         const size_t end = rest_.find("*/", 2);
-        if (end == std::string_view::npos) return fail("the comment that begins here has no end");
+        if (end == std::string_view::npos) return fail("the comment that begins here is not closed");
         drop(end + 2);
       } else if (rest_.front() == '/') {
         drop(std::min(rest_.find('\n'), rest_.size()));

@@ -48,18 +48,17 @@ class Reader {
     while (tokens_.next()) {
       if (!tokens_.is_text()) return expected("the name of a section");
       const std::string section = tokens_.text;
-      if (!tokens_.next() || !tokens_.is('{')) return expected("{ behind the name of a section");
+      if (!tokens_.next() || !tokens_.is('{')) return expected("{ after the name of a section");
       if (auto read = read_modules(section == service_.section); !read) return read;
-      if (!tokens_.next() || !tokens_.is(';')) return expected("; behind the } of a section");
+      if (!tokens_.next() || !tokens_.is(';')) return expected("; after the } of a section");
       sections += (sections.empty() ? "" : ", ") + section;
       found |= section == service_.section;
     }
     if (!tokens_.fault.empty()) return expected("");
     if (!secrets_.empty() || service_keys_) return {};
     if (found) {
-      return wrong(
-          fmt::format("its section {} names no user, as user_NAME=\"PASSWORD\" does, and has no {} for Kerberos",
-                      service_.section, kKerberosModule));
+      return wrong(fmt::format("its section {} defines no user (user_NAME=\"PASSWORD\") and has no {} for Kerberos",
+                               service_.section, kKerberosModule));
     }
     return wrong(sections.empty() ? fmt::format("it has no section {}", service_.section)
                                   : fmt::format("it has no section {}, only {}", service_.section, sections));
@@ -79,17 +78,17 @@ class Reader {
       if (!tokens_.is_text()) return expected("the class of a login module, or }");
       const bool kerberos = ours && tokens_.text.ends_with(kKerberosModule);
       if (kerberos) service_keys_.emplace();
-      if (!tokens_.next() || !tokens_.is_text()) return expected("`required` behind the class of a login module");
+      if (!tokens_.next() || !tokens_.is_text()) return expected("`required` after the class of a login module");
       while (tokens_.next() && !tokens_.is(';')) {
         if (auto read = read_option(ours, kerberos); !read) return read;
       }
-      if (!tokens_.is(';')) return expected("; behind the last option");
+      if (!tokens_.is(';')) return expected("; after the last option");
     }
     return tokens_.is('}') ? Result<>() : expected("}");
   }
 
   Result<> read_option(bool ours, bool kerberos) {
-    constexpr std::string_view kWanted = "NAME=\"VALUE\", or ; behind the last option,";
+    constexpr std::string_view kWanted = "NAME=\"VALUE\", or ; after the last option,";
     if (!tokens_.is_text()) return expected(kWanted);
     const std::string key = tokens_.text;
     if (!tokens_.next() || !tokens_.is('=') || !tokens_.next() || !tokens_.is_text()) return expected(kWanted);
@@ -115,7 +114,8 @@ class Reader {
   Result<> take_text(std::string_view key, std::string* text) const {
     if (tokens_.text.contains("${")) {
       return wrong(
-          fmt::format("line {}: {} has ${{...}}, for Java to replace: write out what it means", tokens_.line, key));
+          fmt::format("line {}: {} contains ${{...}}, but Java properties are not expanded: write the value itself",
+                      tokens_.line, key));
     }
     *text = tokens_.text;
     return {};
@@ -129,13 +129,13 @@ class Reader {
     const auto refuse = [&](std::string_view reason) {
       return wrong(fmt::format("line {}: {}{} {}", tokens_.line, kUserPrefix, name, reason));
     };
-    if (name.empty()) return refuse("names nobody");
+    if (name.empty()) return refuse("has an empty user name");
     if (password.empty()) return refuse("has an empty password: anybody could log in");
     if (password.contains("${")) {
-      return refuse("has ${...} in its password, for Java to replace: write out what it means");
+      return refuse("has ${...} in its password, but Java properties are not expanded: write the value itself");
     }
     if (!tokens_.is_quoted() && (password.starts_with("\u201C") || password.starts_with("\u201E"))) {
-      return refuse("has its password in quotes of a word processor: write \"");
+      return refuse("has its password in typographic quotes: use \"");
     }
     secrets_[name] = secret_of(name, password, service_.realm);
     return {};

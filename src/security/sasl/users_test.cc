@@ -80,15 +80,15 @@ TEST(Users, ErrorsNameTheLine) {
   EXPECT_EQ(error_of("server { M required user_a=\"b\"; };\nClient { };"),
             "it has no section Server, only server, Client");
   EXPECT_THAT(error_of("Server { M required debug=true; };"),
-              HasSubstr("names no user, as user_NAME=\"PASSWORD\" does, and has no Krb5LoginModule for Kerberos"));
+              HasSubstr("defines no user (user_NAME=\"PASSWORD\") and has no Krb5LoginModule for Kerberos"));
   EXPECT_THAT(error_of("Server {\nKrb5LoginModule required\nkeyTab=\"${etc}/a\";\n};"), HasSubstr("line 3: keyTab"));
   EXPECT_EQ(error_of("Server {\nM required\nuser_a=\"\";\n};"),
             "line 3: user_a has an empty password: anybody could log in");
-  EXPECT_THAT(error_of("Server { M required user_a=\"${a.b}\"; };"), HasSubstr("write out"));
-  EXPECT_THAT(error_of("Server { M required user_a=\u201Cb\u201D; };"), HasSubstr("word processor"));
+  EXPECT_THAT(error_of("Server { M required user_a=\"${a.b}\"; };"), HasSubstr("write the value itself"));
+  EXPECT_THAT(error_of("Server { M required user_a=\u201Cb\u201D; };"), HasSubstr("typographic quotes"));
   EXPECT_EQ(error_of("Server {\nM required\nuser_a=\"b;\n};"), "line 3: a quote is opened and not closed on this line");
-  EXPECT_EQ(error_of("Server {\n/* M"), "line 2: the comment that begins here has no end");
-  EXPECT_EQ(error_of("Server { M required user_a=\"b\"; }"), "line 1: ; behind the } of a section is expected");
+  EXPECT_EQ(error_of("Server {\n/* M"), "line 2: the comment that begins here is not closed");
+  EXPECT_EQ(error_of("Server { M required user_a=\"b\"; }"), "line 1: ; after the } of a section is expected");
 }
 
 TEST(Users, ErrorsRepeatNoPassword) {

@@ -38,7 +38,7 @@ Result<> set_versions(SSL_CTX* context, const std::vector<std::string>& names) {
     most = number;
   }
   if (least == 0)
-    return fail(ErrorKind::invalid_argument, "no version of TLS is allowed: TLSv1.2 and TLSv1.3 are known");
+    return fail(ErrorKind::invalid_argument, "no supported TLS version is enabled: use TLSv1.2 or TLSv1.3");
   SSL_CTX_set_min_proto_version(context, least);
   SSL_CTX_set_max_proto_version(context, most);
   return {};
@@ -52,7 +52,7 @@ Result<> set_ciphers(SSL_CTX* context, const std::vector<std::string>& names) {
     const int known =
         tls13 ? SSL_CTX_set_ciphersuites(context, own.c_str()) : SSL_CTX_set_cipher_list(context, own.c_str());
     ERR_clear_error();
-    if (known != 1) return fail(ErrorKind::invalid_argument, fmt::format("there is no cipher {}", name));
+    if (known != 1) return fail(ErrorKind::invalid_argument, fmt::format("unknown cipher {}", name));
     std::string& list = tls13 ? of_tls13 : before;
     list += (list.empty() ? "" : ":") + own;
   }
@@ -131,7 +131,7 @@ Result<std::shared_ptr<const Context>> Context::make(const Credentials& credenti
     if (auto trusted = trust(context, *credentials.authorities); !trusted) return std::unexpected(trusted.error());
     made->authorities_name_ = credentials.authorities->name;
   } else if (SSL_CTX_set_default_verify_paths(context) != 1) {
-    return std::unexpected(refused("the authorities that this system trusts").error());
+    return std::unexpected(refused("the system's trusted CA certificates").error());
   }
   if (credentials.revocation) {
     const auto first_end = refuse_revoked(context, *credentials.revocation);

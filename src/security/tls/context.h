@@ -54,7 +54,7 @@ class Context {
   SslContextPtr context_;
   ClientCertificates client_certificates_ = ClientCertificates::need;
   bool client_addresses_ = false;
-  std::string authorities_name_ = "this system";
+  std::string authorities_name_ = "the system's trust store";
   std::string subject_, expires_;
   int64_t expires_s_ = 0;
   std::optional<int64_t> revocation_expires_s_;

@@ -65,17 +65,16 @@ TEST_F(HandshakeTest, AClientWithoutACertificateIsRefusedWhereOneIsNeeded) {
   client.certificate.reset();
   meet(server_credentials(), client);
   EXPECT_EQ(server_.text, "");
-  EXPECT_THAT(logged_, ElementsAre("TLS handshake: the client shows no certificate, and one is needed"));
-  EXPECT_EQ(reason(client_), "TLS: the server needs a certificate of its clients, and none was shown");
+  EXPECT_THAT(logged_, ElementsAre("TLS handshake: the client sent no certificate, but one is required"));
+  EXPECT_EQ(reason(client_), "TLS: the server requires a client certificate, but none was sent");
 }
 
 TEST_F(HandshakeTest, AClientsCertificateMustBeGood) {
   const Made other = make_authority("another authority");
   const std::pair<Credentials, const char*> cases[] = {
       {client_with({.subject = "a stranger"}, &other),
-       "TLS handshake: the certificate of CN=a stranger is not signed by an authority of clients.pem, but by "
-       "CN=another authority: that one is missing there, or it stands in between, and the other side must show its "
-       "certificate too"},
+       "TLS handshake: the certificate of CN=a stranger is not signed by a CA in clients.pem, but by CN=another "
+       "authority: add that CA there, or, if it is an intermediate CA, the other side must send its certificate too"},
       {client_with({.subject = "a veteran", .until_s = 1'700'000'000}, &authority_),
        "TLS handshake: the certificate of CN=a veteran expired on 2023-11-14 22:13 UTC"},
       {client_with({.subject = "a novice", .from_s = 1'800'000'000}, &authority_),
@@ -175,7 +174,7 @@ TEST_F(HandshakeTest, AnAuthorityThatIsNamedNeedsNoListOfAnother) {
   EXPECT_EQ(server_.text, "hello");
   EXPECT_EQ(context(server)->revocation_expires_s(), 1'900'000'000);
   server.revocation->content = "nothing";
-  EXPECT_EQ(Context::make(server).error().message, "revoked.pem has no revocation list (CRL): PEM and DER are read");
+  EXPECT_EQ(Context::make(server).error().message, "revoked.pem has no revocation list (CRL) in PEM or DER format");
 }
 
 TEST_F(HandshakeTest, AServersCertificateMustBeForItsHost) {
@@ -226,7 +225,7 @@ TEST_F(HandshakeTest, NoVersionAndNoCipherInCommon) {
   server.versions = {"TLSv1.3"};
   client.versions = {"TLSv1.2"};
   meet(server, client);
-  EXPECT_THAT(logged_, ElementsAre("TLS handshake: the other side has no version of TLS that is allowed here"));
+  EXPECT_THAT(logged_, ElementsAre("TLS handshake: the other side supports none of the allowed TLS versions"));
 }
 
 TEST_F(HandshakeTest, CiphersMayHaveTheNamesThatJavaKnows) {
@@ -248,7 +247,7 @@ TEST_F(HandshakeTest, CiphersMayHaveTheNamesThatJavaKnows) {
     EXPECT_EQ(server_.text, "hello") << "with DHE: " << reason(client_);
   }
   server.ciphers = {"ECDHE-RSA-AES128-GCM-SHA256", "TLS_AES_1_GCM"};
-  EXPECT_EQ(Context::make(server).error().message, "there is no cipher TLS_AES_1_GCM");
+  EXPECT_EQ(Context::make(server).error().message, "unknown cipher TLS_AES_1_GCM");
 }
 
 TEST_F(HandshakeTest, WhoDoesNotSpeakTlsIsClosed) {
@@ -286,9 +285,9 @@ TEST_F(HandshakeTest, WhoDoesNotFinishInTimeIsClosed) {
   run(Duration::millis(4'900));
   EXPECT_FALSE(server_.closed);
   run(Duration::millis(200));
-  EXPECT_EQ(reason(server_), "TLS handshake: not complete in time");
+  EXPECT_EQ(reason(server_), "TLS handshake: timed out");
   EXPECT_TRUE(client_.closed);
-  EXPECT_THAT(logged_, ElementsAre("TLS handshake: not complete in time"));
+  EXPECT_THAT(logged_, ElementsAre("TLS handshake: timed out"));
 }
 
 TEST_F(HandshakeTest, WhoSaysNothingLeavesNoLine) {

@@ -46,10 +46,10 @@ bool is_java_key_store(BytesView content) {
 }
 
 std::unexpected<Error> refuse_java_key_store(const StoreFile& file) {
-  return wrong(file, fmt::format("is a key store that only Java reads (JKS). This command makes one of it that can be "
-                                 "named here instead: keytool -importkeystore -srckeystore {0} -destkeystore {0}.p12 "
-                                 "-deststoretype PKCS12",
-                                 file.name));
+  return wrong(file,
+               fmt::format("is a Java key store (JKS), which is not supported. Convert it to PKCS#12 and use the new "
+                           "file: keytool -importkeystore -srckeystore {0} -destkeystore {0}.p12 -deststoretype PKCS12",
+                           file.name));
 }
 
 Result<Store> read_pem(const StoreFile& file) {
@@ -73,7 +73,7 @@ Result<Store> read_pem(const StoreFile& file) {
     return wrong(file, fmt::format("has a damaged private key: {}", words_of(error)));
   }
   return wrong(file, file.password.empty() ? "has an encrypted private key, and no password is given"
-                                           : "has an encrypted private key that the password given does not open");
+                                           : "has an encrypted private key, and the given password is wrong");
 }
 
 // The release archive has its own OpenSSL, with this module beside the library instead of in the system's directory.
@@ -112,14 +112,14 @@ Result<Store> read_pkcs12(const StoreFile& file, PKCS12* archive) {
   if (parsed) return store;
   if (ERR_GET_REASON(error) == PKCS12_R_MAC_VERIFY_FAILURE) {
     return wrong(file, file.password.empty() ? "needs a password (PKCS#12), and none is given"
-                                             : "does not open with the password given (PKCS#12)");
+                                             : "cannot be decrypted with the given password (PKCS#12)");
   }
   return wrong(file, fmt::format("cannot be read (PKCS#12): {}", words_of(error)));
 }
 
 Result<Store> read_store(const StoreFile& file) {
   if (file.content.empty()) return wrong(file, "is empty");
-  if (file.content.size() > kFileBytesMax) return wrong(file, "is too long for certificates and keys");
+  if (file.content.size() > kFileBytesMax) return wrong(file, "is too large for a certificate or key file");
   if (is_java_key_store(file.content)) return refuse_java_key_store(file);
   if (BytesView(file.content).contains("-----BEGIN ")) return read_pem(file);
   const auto* bytes = reinterpret_cast<const unsigned char*>(file.content.data());
@@ -136,7 +136,7 @@ Result<Store> read_store(const StoreFile& file) {
   }
   ERR_clear_error();
   if (store.certificates.empty() && store.key == nullptr) {
-    return wrong(file, "has neither a certificate nor a key: PEM, DER and PKCS#12 are read");
+    return wrong(file, "has neither a certificate nor a key in PEM, DER or PKCS#12 format");
   }
   return store;
 }
@@ -165,7 +165,7 @@ Result<Identity> read_identity(const StoreFile& certificates, const StoreFile& k
   }
   ERR_clear_error();
   if (identity.certificate == nullptr) {
-    return wrong(key, fmt::format("has a private key that belongs to no certificate of {}", certificates.name));
+    return wrong(key, fmt::format("has a private key that does not match any certificate in {}", certificates.name));
   }
   return identity;
 }
@@ -177,12 +177,12 @@ bool may_hold_key(BytesView content) {
 Result<std::vector<CertificatePtr>> read_authorities(const StoreFile& file) {
   auto store = read_store(file);
   if (!store) return std::unexpected(store.error());
-  if (store->certificates.empty()) return wrong(file, "has no certificate of an authority");
+  if (store->certificates.empty()) return wrong(file, "has no CA certificate");
   return std::move(store->certificates);
 }
 
 Result<std::vector<RevocationListPtr>> read_revocation_lists(const StoreFile& file) {
-  if (file.content.size() > kRevocationBytesMax) return wrong(file, "is too long for revocation lists");
+  if (file.content.size() > kRevocationBytesMax) return wrong(file, "is too large for a revocation list file");
   std::vector<RevocationListPtr> lists;
   const BioPtr reader = reader_of(file);
   const bool is_pem = BytesView(file.content).contains("-----BEGIN ");
@@ -197,7 +197,7 @@ Result<std::vector<RevocationListPtr>> read_revocation_lists(const StoreFile& fi
   if (is_pem && ERR_GET_REASON(error) != PEM_R_NO_START_LINE) {
     return wrong(file, fmt::format("has a damaged revocation list: {}", words_of(error)));
   }
-  if (lists.empty()) return wrong(file, "has no revocation list (CRL): PEM and DER are read");
+  if (lists.empty()) return wrong(file, "has no revocation list (CRL) in PEM or DER format");
   return lists;
 }
 

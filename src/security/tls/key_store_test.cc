@@ -46,7 +46,7 @@ TEST_F(KeyStoreTest, FilesAsEditorsSaveThem) {
 TEST_F(KeyStoreTest, AKeyOfItsOwnFileMayBeEncrypted) {
   EXPECT_EQ(error_of(file(certificate()), file(key("secret"), "secret", "own.key")), "none");
   EXPECT_EQ(error_of(file(certificate()), file(key("secret"), "wrong", "own.key")),
-            "own.key has an encrypted private key that the password given does not open");
+            "own.key has an encrypted private key, and the given password is wrong");
   EXPECT_EQ(error_of(file(certificate()), file(key("secret"), "", "own.key")),
             "own.key has an encrypted private key, and no password is given");
 }
@@ -54,7 +54,8 @@ TEST_F(KeyStoreTest, AKeyOfItsOwnFileMayBeEncrypted) {
 TEST_F(KeyStoreTest, Pkcs12HoldsBoth) {
   const Bytes archive = pkcs12_of(own_, "secret");
   EXPECT_EQ(error_of(file(archive, "secret", "own.p12")), "none");
-  EXPECT_EQ(error_of(file(archive, "wrong", "own.p12")), "own.p12 does not open with the password given (PKCS#12)");
+  EXPECT_EQ(error_of(file(archive, "wrong", "own.p12")),
+            "own.p12 cannot be decrypted with the given password (PKCS#12)");
   EXPECT_EQ(error_of(file(archive, "", "own.p12")), "own.p12 needs a password (PKCS#12), and none is given");
   EXPECT_EQ(read_authorities(file(archive, "secret", "own.p12"))->size(), 1u);
 }
@@ -63,11 +64,11 @@ TEST_F(KeyStoreTest, WhatIsMissingIsNamed) {
   EXPECT_EQ(error_of(file(certificate())), "own.pem has no private key");
   EXPECT_EQ(error_of(file(key())), "own.pem has no certificate");
   EXPECT_EQ(error_of(file("")), "own.pem is empty");
-  EXPECT_EQ(error_of(file("hello")), "own.pem has neither a certificate nor a key: PEM, DER and PKCS#12 are read");
-  EXPECT_EQ(read_authorities(file(key())).error().message, "own.pem has no certificate of an authority");
+  EXPECT_EQ(error_of(file("hello")), "own.pem has neither a certificate nor a key in PEM, DER or PKCS#12 format");
+  EXPECT_EQ(read_authorities(file(key())).error().message, "own.pem has no CA certificate");
   const Made other = make_certificate({});
   EXPECT_EQ(error_of(file(certificate()), file(pem_of(other.key.get()), "", "other.key")),
-            "other.key has a private key that belongs to no certificate of own.pem");
+            "other.key has a private key that does not match any certificate in own.pem");
 }
 
 TEST_F(KeyStoreTest, JavasOwnFormatIsRefusedWithTheCommandThatConvertsIt) {

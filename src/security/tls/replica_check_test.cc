@@ -101,7 +101,7 @@ TEST_F(ReplicaContextTest, AnotherAuthorityIsNoneWhateverTheHost) {
   const Made other = make_authority("another authority");
   meet(make_certificate({.subject = "replica 2", .hosts = "DNS:zoo2.example"}, &other));
   EXPECT_EQ(server_.text, "");
-  EXPECT_THAT(refused_, HasSubstr("the certificate of CN=replica 2 is not signed by an authority of clients.pem"));
+  EXPECT_THAT(refused_, HasSubstr("the certificate of CN=replica 2 is not signed by a CA in clients.pem"));
 }
 
 }  // namespace

@@ -143,7 +143,7 @@ void TlsStream::shake_hands() {
     return refuse(ErrorKind::closed, untrusted_.empty() ? why_failed(error) : untrusted_);
   }
   if (handshake_bytes_ > kHandshakeBytesMax) {
-    refuse(ErrorKind::limit, fmt::format("{} bytes came, and no handshake was complete", handshake_bytes_));
+    refuse(ErrorKind::limit, fmt::format("received {} bytes without completing the handshake", handshake_bytes_));
   }
 }
 
@@ -263,7 +263,7 @@ void TlsStream::on_farewell() {
 bool TlsStream::on_data_end() {
   if (state_ == State::plain) return handler_->on_data_end();
   if (state_ == State::handshake && !reason_) {
-    refuse(ErrorKind::closed, "the other side left before the handshake was complete");
+    refuse(ErrorKind::closed, "the other side disconnected before the handshake was complete");
   }
   return farewell_heard_;
 }
@@ -329,7 +329,7 @@ void TlsStream::watch_time() {
   timer_ = executor_.schedule(terms_.patience, [this] {
     if (!held_.empty()) return watch_time();  // it is we who take long
     timer_ = 0;
-    reason_ = Error{ErrorKind::timed_out, "TLS handshake: not complete in time"};
+    reason_ = Error{ErrorKind::timed_out, "TLS handshake: timed out"};
     if (terms_.on_refused && state_ != State::fresh) terms_.on_refused(peer_, *reason_);
     close(Error(*reason_));
   });

@@ -154,9 +154,7 @@ TEST_P(StreamTest, ConnectionsKeepTheCertificatesThatTheyBeganWith) {
   client_ = {};
   connect(client_credentials());
   run();
-  EXPECT_EQ(reason(client_),
-            "TLS handshake: the certificate of CN=replica 1 is not signed by an authority of "
-            "servers.pem");
+  EXPECT_EQ(reason(client_), "TLS handshake: the certificate of CN=replica 1 is not signed by a CA in servers.pem");
 }
 
 TEST_P(StreamTest, ShortReadsChangeNothing) {

@@ -49,7 +49,7 @@ std::string address_text(const ASN1_OCTET_STRING* address) {
 
 std::string words_of(unsigned long error) {
   const char* reason = ERR_reason_error_string(error);
-  return reason == nullptr ? "no reason is known" : reason;
+  return reason == nullptr ? "unknown error" : reason;
 }
 
 std::string subject_of(const X509* certificate) {
@@ -109,7 +109,7 @@ std::string why_untrusted(X509_STORE_CTX* check, const std::string& authorities,
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
       return fmt::format("the certificate is for {}, not for {}", hosts_of(certificate), host);
     case X509_V_ERR_INVALID_PURPOSE:
-      return who + "is not made for this: its extended key usage lacks clients or servers";
+      return who + "cannot be used for this purpose: its extended key usage lacks clientAuth or serverAuth";
     case X509_V_ERR_CERT_REVOKED:
       return fmt::format("{}was revoked{}", who, when_revoked(check));
     case X509_V_ERR_UNABLE_TO_GET_CRL:
@@ -121,17 +121,17 @@ std::string why_untrusted(X509_STORE_CTX* check, const std::string& authorities,
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
       return fmt::format(
-          "the certificate of {} is not signed by an authority of {}, but by {}: that one is missing "
-          "there, or it stands in between, and the other side must show its certificate too",
+          "the certificate of {} is not signed by a CA in {}, but by {}: add that CA there, or, if it is an "
+          "intermediate CA, the other side must send its certificate too",
           subject_of(X509_STORE_CTX_get0_cert(check)), authorities, issuer_of(certificate));
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
       // OpenSSL complains of the last certificate that was shown; people know the first.
-      return fmt::format("the certificate of {} is not signed by an authority of {}",
+      return fmt::format("the certificate of {} is not signed by a CA in {}",
                          subject_of(X509_STORE_CTX_get0_cert(check)), authorities);
     default:
-      return fmt::format("{}does not count: {}", who, X509_verify_cert_error_string(error));
+      return fmt::format("{}is not valid: {}", who, X509_verify_cert_error_string(error));
   }
 }
 
@@ -139,12 +139,12 @@ std::string why_failed(unsigned long error) {
   if (ERR_GET_LIB(error) != ERR_LIB_SSL) return words_of(error);
   switch (ERR_GET_REASON(error)) {
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return "the client shows no certificate, and one is needed";
+      return "the client sent no certificate, but one is required";
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-      return "the server needs a certificate of its clients, and none was shown";
+      return "the server requires a client certificate, but none was sent";
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-      return "the other side does not trust the authority of our certificate, or lacks one in between: our file must "
-             "have its certificate too";
+      return "the other side does not trust the CA of our certificate, or an intermediate certificate is missing from "
+             "our certificate file";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
       return "the other side says that our certificate has expired";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
@@ -160,9 +160,9 @@ std::string why_failed(unsigned long error) {
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
     case SSL_R_VERSION_TOO_LOW:
-      return "the other side has no version of TLS that is allowed here";
+      return "the other side supports none of the allowed TLS versions";
     case SSL_R_NO_SHARED_CIPHER:
-      return "the other side has no cipher that is allowed here";
+      return "the other side supports none of the allowed ciphers";
     default:
       return words_of(error);
   }

@@ -105,10 +105,10 @@ void AuditLog::Shared::complain(bool now) {
   const uint64_t lost = dropped;
   if (lost == complained_of) return;
   if (!now && complained && steady_clock::now() - *complained < kComplainEvery) return;
-  log::warning("audit", "records are lost",
+  log::warning("audit", "audit records were dropped",
                {{"count", lost - complained_of},
                 {"since_start", lost},
-                {"reason", fault.empty() ? "they come faster than they can be written" : fault}});
+                {"reason", fault.empty() ? "records arrive faster than they can be written" : fault}});
   complained = steady_clock::now();
   complained_of = lost;
   fault.clear();
@@ -131,7 +131,7 @@ AuditLog::~AuditLog() {
     thread_.join();
     return;
   }
-  log::warning("audit", "the audit log is not written to its end: its outlet takes nothing", {{"left", left}});
+  log::warning("audit", "cannot flush the remaining audit records: the output is blocked", {{"left", left}});
   thread_.detach();
 }
 

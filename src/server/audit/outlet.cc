@@ -144,7 +144,7 @@ Result<std::unique_ptr<Outlet>> open_journal_outlet(const std::string& socket) {
   const os::Fd probe(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   os::Fd fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!fd || !probe || ::connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0) {
-    return fail(ErrorKind::io, fmt::format("cannot reach the journal of the system for the audit log: {}: {}", socket,
+    return fail(ErrorKind::io, fmt::format("cannot connect to the systemd journal for the audit log: {}: {}", socket,
                                            std::strerror(errno)));
   }
   return std::make_unique<JournalOutlet>(std::move(fd), address);

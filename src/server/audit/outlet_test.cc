@@ -109,7 +109,7 @@ TEST_F(OutletTest, TheJournalOfTheSystemGetsAnEntryALine) {
   const auto refused = open_journal_outlet(path);
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().message,
-            "cannot reach the journal of the system for the audit log: " + path + ": No such file or directory");
+            "cannot connect to the systemd journal for the audit log: " + path + ": No such file or directory");
   auto journal = std::make_unique<Journal>(path);
   auto outlet = open_journal_outlet(path);
   ASSERT_TRUE(outlet.has_value());

@@ -28,7 +28,7 @@ std::vector<PartFigures> AuditPart::figures() const {
   if (log_ == nullptr) return {};
   const AuditFigures figures = log_->figures();
   return {{.kind = PartFigures::Kind::counter,
-           .help = "Records of the audit log, since the start",
+           .help = "Audit records written or dropped since the server started",
            .figures = {{"audit_written", figures.written}, {"audit_dropped", figures.dropped}},
            .in_mntr = false}};
 }

@@ -62,7 +62,7 @@ class Check {
           break;
       }
     }
-    if (!may(file_, R_OK)) wrong("the server", fmt::format("{} may not read {}", own_name(), file_));
+    if (!may(file_, R_OK)) wrong("the server", fmt::format("{} has no permission to read {}", own_name(), file_));
   }
 
  private:
@@ -78,7 +78,7 @@ class Check {
   }
   // Without root, the check may be for a server that runs as another user.
   void forbidden(std::string_view setting, const fs::path& path) {
-    const std::string reason = fmt::format("{} may not write to {}", own_name(), path.string());
+    const std::string reason = fmt::format("{} has no permission to write to {}", own_name(), path.string());
     if (::getuid() == 0) return wrong(setting, reason);
     problems_.warn({file_, 0}, fmt::format("{}: {}", setting, reason));
   }
@@ -88,7 +88,7 @@ class Check {
     std::error_code error;
     fs::path there = fs::absolute(path, error).lexically_normal();
     while (!fs::exists(there, error) && there.has_relative_path()) there = there.parent_path();
-    if (!fs::is_directory(there, error)) return wrong(setting, fmt::format("{} is no directory", there.string()));
+    if (!fs::is_directory(there, error)) return wrong(setting, fmt::format("{} is not a directory", there.string()));
     if (!may(there, W_OK | X_OK)) forbidden(setting, there);
   }
 
@@ -97,7 +97,7 @@ class Check {
     const fs::path directory = fs::absolute(path, error).parent_path();
     if (fs::is_directory(path, error)) return wrong(setting, path + " is a directory");
     if (!fs::is_directory(directory, error)) {
-      return wrong(setting, fmt::format("{} cannot be made: there is no directory {}", path, directory.string()));
+      return wrong(setting, fmt::format("{} cannot be created: there is no directory {}", path, directory.string()));
     }
     const bool there = fs::exists(path, error);
     if (there ? !may(path, W_OK) : !may(directory, W_OK | X_OK)) forbidden(setting, there ? fs::path(path) : directory);
@@ -125,9 +125,9 @@ class Check {
     } else if (!listening.error().message.contains(std::strerror(EADDRINUSE))) {
       problems_.error({file_, 0}, reason);
     } else if (other != taken_.end()) {
-      problems_.error({file_, 0}, fmt::format("{}: port {} is that of {}, too", setting, address.port, other->setting));
+      problems_.error({file_, 0}, fmt::format("{}: port {} is also used by {}", setting, address.port, other->setting));
     } else {
-      problems_.warn({file_, 0}, reason + "; the program that has it must stop before the server starts");
+      problems_.warn({file_, 0}, reason + "; the program that uses the port must stop before the server starts");
     }
   }
 

@@ -79,13 +79,13 @@ TEST_F(CheckTest, WhatIsGoodHasNoFaultAndLeavesNothing) {
 
 TEST_F(CheckTest, FoldersAndFiles) {
   EXPECT_THAT(check("[audit]\nenabled = true\nfile = \"" + at("none/audit.log") + "\"\n"),
-              ElementsAre("error: audit.file: " + at("none/audit.log") + " cannot be made: there is no directory " +
+              ElementsAre("error: audit.file: " + at("none/audit.log") + " cannot be created: there is no directory " +
                           at("none")));
   EXPECT_THAT(check("[log]\nfile = \"" + at("none/c.log") + "\"\n"), ElementsAre(StartsWith("error: log.file: ")));
   EXPECT_THAT(check("[log]\nfile = \"" + directory_.path() + "\"\n"), ElementsAre(HasSubstr("is a directory")));
   data_ = "file/data";
   write("file", "");
-  EXPECT_THAT(check(""), ElementsAre("error: replica.data_directory: " + at("file") + " is no directory"));
+  EXPECT_THAT(check(""), ElementsAre("error: replica.data_directory: " + at("file") + " is not a directory"));
 }
 
 TEST_F(CheckTest, AddressesAndPorts) {
@@ -102,19 +102,20 @@ TEST_F(CheckTest, AddressesAndPorts) {
 
 TEST_F(CheckTest, WhatClientsWillNotAccept) {
   EXPECT_THAT(check(tls(tls::make_certificate({.hosts = "DNS:other.example"}, &authority_))),
-              ElementsAre("warning: tls.certificate: the certificate is for other.example: clients that come to "
+              ElementsAre("warning: tls.certificate: the certificate is for other.example: clients that connect to "
                           "127.0.0.1 will refuse it"));
   EXPECT_THAT(check(tls(tls::make_certificate({.hosts = "IP:127.0.0.1", .from_s = kNow + 9}, &authority_))),
               ElementsAre(HasSubstr("is not valid before 2025-06-15")));
   const tls::Made between = tls::make_certificate({.subject = "branch", .hosts = "", .authority = true}, &authority_);
   EXPECT_THAT(check(tls(tls::make_certificate({.hosts = "IP:127.0.0.1"}, &between))),
-              ElementsAre(HasSubstr("is signed by CN=branch, whose own certificate is not with it")));
+              ElementsAre(HasSubstr("is signed by CN=branch, whose certificate is not in the file")));
   const tls::Made made = tls::make_certificate({.hosts = "IP:127.0.0.1"}, &authority_);
   const std::string settings = tls(made);
   write("own.pem", tls::pem_of(made.certificate.get()));
   ::chmod(at("own.pem").c_str(), 0644);
   ::chmod(directory_.path().c_str(), 0755);  // in a private directory a secret may have any mode
-  EXPECT_THAT(check(settings), ElementsAre(HasSubstr("own.pem has no private key, and no other file is named")));
+  EXPECT_THAT(check(settings),
+              ElementsAre(HasSubstr("own.pem has no private key, and no separate key file is configured")));
 }
 
 TEST_F(CheckTest, UsersWhoCannotLogInAndWhoAreNobody) {
@@ -122,7 +123,7 @@ TEST_F(CheckTest, UsersWhoCannotLogInAndWhoAreNobody) {
   EXPECT_THAT(check("[login]\nusers = \"" + users + "\"\nsuper_users = [\"ann\", \"anne\"]\n"),
               ElementsAre("warning: login.users: " + users +
                               ": line 2 is not in UTF-8: the user in it cannot log in. Save the file as UTF-8",
-                          "warning: login.super_users: no file of users has anne"));
+                          "warning: login.super_users: no users file contains anne"));
 }
 
 TEST_F(CheckTest, ASubjectAsOpenSslPrintsItMatchesNoCertificate) {
@@ -137,12 +138,12 @@ TEST_F(CheckTest, DataOfAnotherIncarnationOrReplicaIsNamedByItsCause) {
               {.cell = CellId(cell), .replica = ReplicaId(replica), .disk = consensus::DiskId(7), .founders = {}}));
   };
   have(0x1234, 1);
-  EXPECT_THAT(check(""), ElementsAre(AllOf(HasSubstr("was restored or recovered, and cell.incarnation is not given"),
+  EXPECT_THAT(check(""), ElementsAre(AllOf(HasSubstr("was restored or recovered, but cell.incarnation is not set"),
                                            HasSubstr("set cell.incarnation = \"0000000000001234\""))));
   EXPECT_THAT(check("[cell]\nincarnation = \"0000000000001234\"\n"), IsEmpty());
   have(0x1234, 2);
   EXPECT_THAT(check("[cell]\nincarnation = \"0000000000001234\"\n"),
-              ElementsAre(HasSubstr("has the data of replica 2, and this is to be replica 1")));
+              ElementsAre(HasSubstr("has the data of replica 2, but this server is configured as replica 1")));
 }
 
 }  // namespace

@@ -49,7 +49,7 @@ std::vector<PartFigures> ClientsPart::figures() const {
            .help = "Connections that have not made their first request yet",
            .figures = {{"newcomers", newcomers.present}}},
           {.kind = PartFigures::Kind::counter,
-           .help = "Of them, those closed because others came",
+           .help = "Connections closed before their first request to make room for new ones",
            .figures = {{"newcomers_closed", newcomers.sent_away}}}};
 }
 

@@ -89,8 +89,8 @@ int run(const ServerArguments& arguments) {
     if (problems.has_errors()) {
       const size_t count = problems.error_count();
       const std::string rights =
-          fmt::format("; {} owns {}, and was to read and write", user, configuration.replica.data_directory);
-      fmt::print(stderr, "the configuration is refused: {} error{}{}\n", count, count == 1 ? "" : "s",
+          fmt::format("; permissions were checked for {}, the owner of {}", user, configuration.replica.data_directory);
+      fmt::print(stderr, "the configuration is invalid: {} error{}{}\n", count, count == 1 ? "" : "s",
                  user.empty() ? "" : rights);
       return static_cast<int>(server::ServerExit::configuration);
     }
@@ -99,7 +99,7 @@ int run(const ServerArguments& arguments) {
                           .number("members", configuration.cell.members.size())
                           .text("cell", configuration.cell.name)
                           .text("engine", consensus::to_string(configuration.replica.options.engine)));
-    print_note("the configuration is good: replica {} of {}, cell \"{}\", engine {}\n", configuration.replica.id,
+    print_note("the configuration is valid: replica {} of {}, cell \"{}\", engine {}\n", configuration.replica.id,
                configuration.cell.members.size(), configuration.cell.name,
                consensus::to_string(configuration.replica.options.engine));
     return 0;
@@ -125,18 +125,17 @@ void declare_server(CommandLine* command) {
   command->add_flag("--check", arguments->check, "check the configuration and the files that it names, and exit");
   command->add_flag("--settings", arguments->list_settings, "list every setting and exit");
   command->add_flag("--ignore-zookeeper-data", arguments->ignore_zookeeper_data,
-                    "start empty even if the directory has Apache ZooKeeper's data, which is not read");
-  command->add_option("--engine", arguments->engine, "consensus engine, instead of consensus.engine")
+                    "start empty even if the directory has Apache ZooKeeper data");
+  command->add_option("--engine", arguments->engine, "consensus engine; overrides consensus.engine")
       ->choices(consensus::engine_names(), Option::Case::ignored);
-  command->add_option("--log-level", arguments->log_level, "lowest level to log, instead of log.level")
+  command->add_option("--log-level", arguments->log_level, "lowest level to log; overrides log.level")
       ->choices({"debug", "info", "warning", "error"}, Option::Case::ignored);
-  command->add_option("--log-file", arguments->log_file, "file to log to, instead of log.file")->value_name("FILE");
+  command->add_option("--log-file", arguments->log_file, "log file; overrides log.file")->value_name("FILE");
   add_json_option(command);
   command->footer =
-      "--json goes with --settings and --check. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 the "
-      "configuration "
-      "is refused; 3 the disk failed and the replica stopped; 4 its state was wrong, and a start rebuilds it; 5 "
-      "its data is superseded, outdated or of another cell. SIGHUP reopens the log file.";
+      "--json applies to --settings and --check. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 "
+      "invalid configuration; 3 disk failure; 4 corrupt state in memory, which a restart rebuilds; 5 the data is "
+      "superseded, outdated or from another cell. SIGHUP reopens the log file.";
   command->example = "--config /etc/conclave/conclave.toml";
   command->run = [=] { return run(*arguments); };
 }

@@ -32,7 +32,7 @@ Result<> EtcdPart::start() {
     root_reset_ = std::make_unique<RootReset>(data_directory_, env.executor, *password_worker_, *server_);
   }
   for (const env::Address& address : server_->addresses()) {
-    log::info("etcd", "offers the etcd v3 API",
+    log::info("etcd", "serving the etcd v3 API",
               {{"at", env::to_string(address)}, {"url", settings_.options.url}, {"tls", settings_.tls ? "yes" : "no"}});
   }
   return {};
@@ -43,20 +43,20 @@ std::vector<PartFigures> EtcdPart::figures() const {
   const keys::Keyspace& keyspace = replica_.replica().state().keyspace();
   if (settings_.port == 0 && !keyspace.is_open()) return {};
   const frontend::etcd::ServerFigures figures = server_->figures();
-  return {{.help = "Of the keyspace of the etcd v3 API",
+  return {{.help = "Size and revisions of the etcd keyspace",
            .figures = {{"etcd_keys", keyspace.key_count()},
                        {"etcd_leases", keyspace.leases().size()},
                        {"etcd_revision", static_cast<uint64_t>(keyspace.revision())},
                        {"etcd_compacted_revision", static_cast<uint64_t>(std::max<int64_t>(keyspace.compacted(), 0))},
                        {"etcd_bytes", keyspace.memory_bytes()},
                        {"etcd_history_bytes", keyspace.history_bytes()}}},
-          {.help = "Of the etcd v3 API at this replica",
+          {.help = "Current use of the etcd v3 API on this replica",
            .figures = {{"etcd_connections", figures.connections},
                        {"etcd_outstanding_requests", figures.under_way},
                        {"etcd_watches", figures.watches},
                        {"etcd_watches_behind", figures.watches_behind}}},
           {.kind = PartFigures::Kind::counter,
-           .help = "Requests of the etcd v3 API to this replica",
+           .help = "etcd v3 API requests received by this replica",
            .figures = {{"etcd_requests", figures.requests}}}};
 }
 

@@ -32,7 +32,8 @@ TEST(EtcdSettingsTest, WhatWouldNotDoWhatItSaysIsNamed) {
   }
   EXPECT_THAT(with("conclave.etcd.url=http://a:1\n").warnings,
               ::testing::Contains(HasSubstr("no effect without etcd.port")));
-  EXPECT_THAT(with("conclave.etcd.history_ms=5000\n").warnings, ::testing::Contains(HasSubstr("stay for 60000 ms")));
+  EXPECT_THAT(with("conclave.etcd.history_ms=5000\n").warnings,
+              ::testing::Contains(HasSubstr("are kept for 60000 ms")));
 }
 
 }  // namespace etcd_settings_test

@@ -31,7 +31,7 @@ std::vector<PartFigures> LocksPart::figures() const {
   if (server_ == nullptr) return {};
   const frontend::chubby::ServerFigures figures = server_->figures();
   return {{.kind = PartFigures::Kind::gauge,
-           .help = "Of the lock service, at the master",
+           .help = "Current state of the lock service, reported by the master",
            .figures = {{"lock_connections", figures.connections},
                        {"lock_plain_connections", figures.plain_connections},
                        {"lock_sessions", figures.master.sessions},

@@ -42,7 +42,7 @@ Result<> AccountsFile::load() {
   auto accounts = files_.read();
   if (!accounts) return std::unexpected(accounts.error());
   accounts_ = *std::move(accounts);
-  log::info("server", "users of the lock service may log in", {{"file", path_}, {"users", accounts_->size()}});
+  log::info("server", "loaded the users of the lock service", {{"file", path_}, {"users", accounts_->size()}});
   warn();
   files_.watch([this](std::optional<Result<AccountsPtr>> read) {
     if (read) renew(*std::move(read));
@@ -52,12 +52,12 @@ Result<> AccountsFile::load() {
 
 void AccountsFile::renew(Result<AccountsPtr> read) {
   if (!read) {
-    log::error("server", "the file of the lock service's users cannot be used: they are those from before",
+    log::error("server", "cannot load the lock service's users file; keeping the previous users",
                {{"reason", read.error().message}});
     return;
   }
   accounts_ = *std::move(read);
-  log::info("server", "the users of the lock service have changed: new logins go by them",
+  log::info("server", "reloaded the users of the lock service: the change applies to new logins",
             {{"file", path_}, {"users", accounts_->size()}});
   warn();
 }

@@ -57,7 +57,7 @@ TEST_F(AccountsFileTest, IsForItsOwnerAloneAndNamedInErrors) {
   const auto latin = login::Accounts::read("j\xFCrgen:" + std::string(kHash) + "\n");
   EXPECT_EQ(fault_of_names(*latin), "the name j\\xfcrgen is not in UTF-8: save the file as UTF-8");
   write("bob:secret\n");
-  EXPECT_THAT(error(), StartsWith(path_ + ": line 1: there is no hash"));
+  EXPECT_THAT(error(), StartsWith(path_ + ": line 1: expected a password hash"));
   write("", 0644);
   EXPECT_THAT(error(), HasSubstr("holds a secret, and others may read or change it (mode 0644)"));
 }

@@ -101,7 +101,7 @@ class Reader final : public sasl::TicketReader {
     Buffer out;
     OM_uint32 minor = 0;
     const OM_uint32 major = gss_wrap(&minor, context_, 0, GSS_C_QOP_DEFAULT, &in, nullptr, &out.buffer);
-    if (major != GSS_S_COMPLETE) return refused("cannot seal a message", major, minor);
+    if (major != GSS_S_COMPLETE) return refused("cannot wrap a GSSAPI message", major, minor);
     return Bytes(out.view());
   }
 
@@ -126,7 +126,7 @@ class Reader final : public sasl::TicketReader {
         gss_inquire_context(&minor, context_, &client.name, &service.name, nullptr, nullptr, nullptr, nullptr, nullptr);
     if (major == GSS_S_COMPLETE) major = gss_display_name(&minor, client.name, &client_text.buffer, nullptr);
     if (major == GSS_S_COMPLETE) major = gss_display_name(&minor, service.name, &service_text.buffer, nullptr);
-    if (major != GSS_S_COMPLETE) return refused("the client's ticket has no names", major, minor);
+    if (major != GSS_S_COMPLETE) return refused("cannot read the principal names in the client's ticket", major, minor);
     return sasl::Ticket{.client = std::string(client_text.view()), .service = std::string(service_text.view())};
   }
 
@@ -160,7 +160,7 @@ Result<std::shared_ptr<const Kerberos>> Kerberos::open(const sasl::ServiceKeys& 
 
 Result<std::unique_ptr<sasl::TicketReader>> Kerberos::begin() const {
   if (Reader::alive >= kLoginsMax) {
-    return fail(ErrorKind::limit, fmt::format("{} other logins by Kerberos are under way", kLoginsMax));
+    return fail(ErrorKind::limit, fmt::format("too many Kerberos logins are in progress (limit {})", kLoginsMax));
   }
   return std::make_unique<Reader>(credential_);
 }

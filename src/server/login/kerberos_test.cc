@@ -98,7 +98,7 @@ TEST_F(KerberosTest, LoginsUnderWayAreBounded) {
   ASSERT_TRUE(kerberos) << kerberos.error().message;
   std::vector<std::unique_ptr<sasl::TicketReader>> readers(Kerberos::kLoginsMax);
   for (auto& reader : readers) reader = *(*kerberos)->begin();
-  EXPECT_THAT((*kerberos)->begin().error().message, HasSubstr("10000 other logins"));
+  EXPECT_THAT((*kerberos)->begin().error().message, HasSubstr("logins are in progress (limit 10000)"));
   readers.pop_back();
   EXPECT_TRUE((*kerberos)->begin());
 }

@@ -81,7 +81,7 @@ Result<Logins> read_logins(const LoginSettings& settings, const std::string& rep
     if (!settings.principal.empty()) keys.principal = settings.principal;
     if (keys.keytab.empty()) {
       return fail(ErrorKind::invalid_argument,
-                  settings.users + ": its module for Kerberos names no keytab, as keyTab=\"PATH\" does");
+                  settings.users + ": its Kerberos module has no keytab: add keyTab=\"PATH\"");
     }
     auto kerberos = Kerberos::open(keys, replays);
     if (!kerberos) return std::unexpected(kerberos.error());
@@ -101,7 +101,7 @@ Result<> UsersFile::load() {
   if (!logins) return std::unexpected(logins.error());
   logins_ = *std::move(logins);
   log::info(
-      "server", "clients may log in by SASL",
+      "server", "SASL authentication is enabled for clients",
       {{"file", path_}, {"users", logins_.users->size()}, {"kerberos", logins_.kerberos == nullptr ? "no" : "yes"}});
   warn();
   files_.watch([this](std::optional<Result<Logins>> read) {
@@ -112,12 +112,12 @@ Result<> UsersFile::load() {
 
 void UsersFile::renew(Result<Logins> read) {
   if (!read) {
-    log::error("server", "the file of the users has changed and cannot be used: the users are those from before",
+    log::error("server", "cannot load the changed users file; keeping the previous users",
                {{"reason", read.error().message}});
     return;
   }
   logins_ = *std::move(read);
-  log::info("server", "the file of the users has changed: new logins go by it",
+  log::info("server", "reloaded the users file: the change applies to new logins",
             {{"file", path_}, {"users", logins_.users->size()}});
   warn();
 }

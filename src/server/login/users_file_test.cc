@@ -36,7 +36,7 @@ TEST_F(UsersFileTest, IsForItsOwnerAlone) {
 
 TEST_F(UsersFileTest, ErrorsNameTheFileAndTheLine) {
   EXPECT_EQ(error("Server {\n  M required\n  user_bob;\n};\n"),
-            path_ + ": line 3: NAME=\"VALUE\", or ; behind the last option, is expected");
+            path_ + ": line 3: NAME=\"VALUE\", or ; after the last option, is expected");
   EXPECT_EQ(error(""), path_ + ": it has no section Server");
 }
 
@@ -47,7 +47,7 @@ TEST_F(UsersFileTest, NamesTheServersKeysForKerberos) {
   const std::string why = " cannot be read";
 #endif
   EXPECT_EQ(error("Server { Krb5LoginModule required; };"),
-            path_ + ": its module for Kerberos names no keytab, as keyTab=\"PATH\" does");
+            path_ + ": its Kerberos module has no keytab: add keyTab=\"PATH\"");
   EXPECT_THAT(error("Server { Krb5LoginModule required keyTab=\"/none.keytab\"; };"), HasSubstr("/none.keytab" + why));
   const auto settings = read_logins({.users = {}, .keytab = "/other.keytab"}, path_ + ".replays");
   ASSERT_FALSE(settings);

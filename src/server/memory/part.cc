@@ -37,7 +37,7 @@ MemoryPart::MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLim
 
 Result<> MemoryPart::start() {
   if (settings_.tree_bytes_max == 0) {
-    log::warning("memory", "the tree has no limit: the memory of this process is not known",
+    log::warning("memory", "the tree has no memory limit, because the available memory could not be determined",
                  {{"help", "set memory.bytes"}});
   }
   return {};
@@ -57,7 +57,8 @@ void MemoryPart::look() {
   if (warned_ == (used >= (warned_ ? warning / 10 * 9 : warning))) return;
   warned_ = !warned_;
   log::write(warned_ ? log::Level::warning : log::Level::info, "memory",
-             warned_ ? "the tree is near its limit, above which writes are refused" : "the tree has room again",
+             warned_ ? "the tree is near its memory limit, above which writes are refused"
+                     : "the tree is no longer near its memory limit",
              {{"bytes", used}, {"limit", limit}, {"memory", limit_->bytes()}});
 }
 
@@ -106,27 +107,27 @@ void MemoryPart::give_back() {
 std::vector<PartFigures> MemoryPart::figures() const {
   const uint64_t used = replica_.replica().state().memory_bytes(), limit = limit_->tree_bytes_max();
   std::vector<PartFigures> all{
-      {.help = "Memory that the tree takes, its limit, and the memory of the server; 0: not known",
+      {.help = "Memory used by the tree, its limit, and the memory available to the server; 0 if unknown",
        .figures = {{"tree_bytes", used}, {"tree_bytes_max", limit}, {"memory_bytes", limit_->bytes()}}},
-      {.help = "1 if the tree has been over a tenth above this replica's limit since the replica started",
+      {.help = "1 if the tree has been more than 10% above this replica's limit ever since the replica started",
        .figures = {{"tree_never_fitted",
                     !has_fitted_ && limit != 0 && !fits(replica_.replica().state(), limit) ? 1 : 0}},
        .in_mntr = false},
       {.kind = PartFigures::Kind::counter,
-       .help = "Writes that this replica refused as the master, since the tree had reached its limit",
+       .help = "Writes that this replica refused as master because the tree had reached its memory limit",
        .figures = {{"tree_full_refusals", refusals_->count("")}}},
       {.kind = PartFigures::Kind::counter,
-       .help = "Passes that moved the state to new allocations, to undo fragmentation",
+       .help = "Memory defragmentation passes over the state",
        .figures = {{"memory_defragmentations", defragmentations_}},
        .in_mntr = false}};
   const env::Memory& account = world_.loop().memory();
   all.push_back(
-      {.help = "Resident size without mapped files, and what all uses but the state may take now; 0: not known",
+      {.help = "Resident memory excluding mapped files, and the current memory limit for buffers; 0 if unknown",
        .figures = {{"memory_resident_bytes", Allocator::resident_bytes()},
                    {"memory_buffers_bytes_max", account.limits().total == 0 ? 0 : account.buffers_max()}},
        .in_mntr = false});
   for (size_t use = 0; use < env::kUseNames.size(); ++use) {
-    all.push_back({.help = "The memory account of the server",
+    all.push_back({.help = "Memory used by the server, by purpose",
                    .figures = {{"memory_used_bytes", account.used(static_cast<env::Use>(use))}},
                    .in_mntr = false,
                    .labels = fmt::format("use=\"{}\"", env::kUseNames[use])});

@@ -12,10 +12,10 @@ void WriteRefusals::note(std::string_view tenant) {
   if (count.logged && now - *count.logged < kLogEvery) return;
   count.logged = now;
   if (tenant.empty()) {
-    log::error("memory", "refused a write: the tree has reached its limit",
+    log::error("memory", "refused a write: the tree has reached its memory limit",
                {{"refused", count.refused}, {"help", "delete nodes, or give every replica more memory"}});
   } else {
-    log::warning("tenants", "refused a write: the tenant has reached its limit of bytes",
+    log::warning("tenants", "refused a write: the tenant has reached its storage limit (bytes)",
                  {{"tenant", tenant}, {"refused", count.refused}});
   }
 }

@@ -118,10 +118,11 @@ http::Response show(const http::Request& request, const Answering& from, std::st
     std::string text = columns_text(cells);
     if (from.agent.alone()) {
       const bool knew_others = from.agent.roster().members(from.clock.now()).size() > 1;
-      text += fmt::format("\n{} hears nobody else{}\n", from.agent.name(),
-                          knew_others ? ": this is what it last knew of the others" : "");
+      text += fmt::format("\n{} is not in contact with any other member{}\n", from.agent.name(),
+                          knew_others ? ": this is their last known state" : "");
       const uint64_t refused = from.agent.figures().refused;
-      if (refused > 0) text += fmt::format("{} datagrams were refused: have all the same keys and group?\n", refused);
+      if (refused > 0)
+        text += fmt::format("{} datagrams were refused: check that all members use the same keys and group\n", refused);
     }
     return {.body = printable_lines(text)};  // others have said what is in it
   }
@@ -154,7 +155,7 @@ std::optional<std::string> between(std::string_view path, std::string_view befor
 
 http::Response renew(const Answering& from, const std::string& service, const Result<>& health) {
   if (from.renew(service, health)) return {.type = kJson, .body = "{}\n"};
-  return {.status = 404, .body = "this machine has no such service with a check by time to live (ttl_ms)\n"};
+  return {.status = 404, .body = "this machine has no such service with a TTL check (ttl_ms)\n"};
 }
 
 http::Response forget(const Answering& from, const std::string& member) {
@@ -169,7 +170,8 @@ http::Response put(const Answering& from, const http::Request& request) {
   if (const auto service = between(request.path, "/v1/services/", "/fail")) {
     const auto reason = request.query.find("reason");
     return renew(from, *service,
-                 fail(ErrorKind::unavailable, reason == request.query.end() ? "says so itself" : reason->second));
+                 fail(ErrorKind::unavailable,
+                      reason == request.query.end() ? "the service reported a failure" : reason->second));
   }
   if (const auto member = between(request.path, "/v1/members/", "/forget")) return forget(from, *member);
   return {.status = 404, .body = kPaths};
@@ -222,7 +224,7 @@ http::Response answer_now(const Answering& from, const http::Request& request) {
   if (path == "/v1/events") {
     const auto after = heard_until(from, request);
     if (!after || !query_number(request, "wait_ms"))
-      return {.status = 400, .body = "after= or wait_ms= is no number\n"};
+      return {.status = 400, .body = "after= and wait_ms= must be numbers\n"};
     return show(request, from, "events", roster.events(now, *after));
   }
   if (path == "/v1/agent") return about_the_agent(from);

@@ -64,7 +64,7 @@ TEST_F(AnswersTest, MembersWithTheirAges) {
                     HasSubstr(R"("heard_ms":0}]})")));
   EXPECT_THAT(ask("/v1/members", {{"text", ""}}).body,
               AllOf(HasSubstr("MEMBER  STATE  ADDRESS"), HasSubstr("m1      alive  10.0.0.1:7946  3 s"),
-                    HasSubstr("m1 hears nobody else")));
+                    HasSubstr("m1 is not in contact with any other member")));
 }
 
 TEST_F(AnswersTest, Services) {
@@ -124,7 +124,7 @@ TEST_F(AnswersTest, AServiceSaysThatItIsWell) {
   EXPECT_EQ(ask("/v1/services/web/pass", {}, "PUT").status, 200U);
   EXPECT_EQ(renewed_, "web passes");
   EXPECT_EQ(ask("/v1/services/web/fail", {}, "PUT").status, 200U);
-  EXPECT_EQ(renewed_, "web: says so itself");
+  EXPECT_EQ(renewed_, "web: the service reported a failure");
   ask("/v1/services/web/fail", {{"reason", "disk full"}}, "PUT");
   EXPECT_EQ(renewed_, "web: disk full");
   EXPECT_EQ(ask("/v1/services/other/pass", {}, "PUT").status, 404U);

@@ -90,7 +90,8 @@ Result<registry::AgentOptions> RegistryPart::options() const {
   if (!addresses) return std::unexpected(addresses.error());
   options->listen = addresses->front();
   if (options->keys.empty() && !http::is_loopback(options->listen.host)) {
-    return fail(ErrorKind::invalid_argument, "registry.keys is needed where other machines reach the address");
+    return fail(ErrorKind::invalid_argument,
+                "registry.keys is required unless the registry listens on a loopback address");
   }
   if (world_.peers() != nullptr) options->tags.emplace_back(kPeersTag, std::to_string(world_.peers()->local().port));
   return options;
@@ -99,7 +100,7 @@ Result<registry::AgentOptions> RegistryPart::options() const {
 void RegistryPart::begin() {
   if (!settings_.enabled) return;
   if (const auto joined = join(); !joined) {
-    log::error("server", "is no member of the registry", {{"reason", joined.error().message}});
+    log::error("server", "cannot join the registry", {{"reason", joined.error().message}});
   }
 }
 
@@ -126,7 +127,7 @@ Result<> RegistryPart::join() {
   if (http) {
     http_ = *std::move(http);
   } else {
-    log::error("registry", "programs cannot query this member", {{"reason", http.error().message}});
+    log::error("registry", "cannot start the HTTP API of the registry", {{"reason", http.error().message}});
   }
   return {};
 }
@@ -134,7 +135,9 @@ Result<> RegistryPart::join() {
 void RegistryPart::reload() {
   if (agent_ == nullptr) return;
   auto keys = load_keys(settings_.keys);
-  if (!keys) return log::error("registry", "goes on with the keys of before", {{"reason", keys.error().message}});
+  if (!keys)
+    return log::error("registry", "cannot load the new registry keys; keeping the old ones",
+                      {{"reason", keys.error().message}});
   agent_->use_keys(*std::move(keys));
 }
 
@@ -151,7 +154,7 @@ void RegistryPart::look() {
 
 void RegistryPart::announce() {
   registry::Service service{.name = {}, .port = 0, .tags = {}, .passing = replica_.replica().serving(), .reason = {}};
-  if (!service.passing) service.reason = "does not serve";
+  if (!service.passing) service.reason = "the replica is not serving";
   if (registry::check_tag(shown_.cell)) service.tags = {shown_.cell};
   for (const auto& [name, port] : shown_.services) {
     service.name = name;

@@ -28,7 +28,7 @@ class ServicesFile {
   std::vector<ServiceSpec> read(std::string_view text) {
     const auto parsed = settings::parse_toml(text);
     if (!parsed) {
-      problems_.error({path_, parsed.error().line}, fmt::format("not TOML: {}", parsed.error().description));
+      problems_.error({path_, parsed.error().line}, fmt::format("invalid TOML: {}", parsed.error().description));
       return {};
     }
     for (const auto& [key, node] : *parsed) {
@@ -36,7 +36,7 @@ class ServicesFile {
         for_tables("service", node, [this](const toml::table& table) { take_service(table); });
       } else {
         constexpr std::string_view kNames[] = {"service"};
-        wrong(node, fmt::format("there is no {}{}", key.str(), settings::hint_on_name(key.str(), kNames)));
+        wrong(node, fmt::format("unknown key {}{}", key.str(), settings::hint_on_name(key.str(), kNames)));
       }
     }
     if (services_.size() > registry::kServicesMax) {
@@ -54,7 +54,7 @@ class ServicesFile {
   void for_tables(std::string_view name, const toml::node& node, const Function& function) {
     const toml::array* array = node.as_array();
     if (array == nullptr || (!array->empty() && !array->is_homogeneous(toml::node_type::table))) {
-      return wrong(node, fmt::format("{} is a list of tables: write [[{}]]", name, name));
+      return wrong(node, fmt::format("{} must be a list of tables: write [[{}]]", name, name));
     }
     for (const toml::node& item : *array) function(*item.as_table());
   }
@@ -62,12 +62,12 @@ class ServicesFile {
   // Nothing: it is wrong, and that has been said.
   std::optional<std::string> text(std::string_view key, const toml::node& node) {
     if (const auto* value = node.as_string()) return value->get();
-    wrong(node, fmt::format("{} must be a text: write it in quotes", key));
+    wrong(node, fmt::format("{} must be a string: write it in quotes", key));
     return std::nullopt;
   }
   std::optional<std::vector<std::string>> texts(std::string_view key, const toml::node& node) {
     auto strings = settings::toml_strings(node);
-    if (!strings) wrong(node, fmt::format("{} must be a list of texts: [\"...\", \"...\"]", key));
+    if (!strings) wrong(node, fmt::format("{} must be a list of strings: [\"...\", \"...\"]", key));
     return strings;
   }
   std::optional<int64_t> number(std::string_view key, const toml::node& node, int64_t min, int64_t max) {
@@ -100,17 +100,17 @@ class ServicesFile {
       } else if (key == "check") {
         for_tables("service.check", node, [&](const toml::table& check) { take_check(check, &service); });
       } else {
-        wrong(node, fmt::format("a service has no {}{}", key, settings::hint_on_name(key, kServiceKeys)));
+        wrong(node, fmt::format("unknown service key {}{}", key, settings::hint_on_name(key, kServiceKeys)));
       }
     }
     if (!table.contains("name")) return wrong(table, "the name of the service is missing");
     const std::string name = service.service().key();
     if (!service.id.empty() && name.size() > registry::kServiceKeyMax) {
       wrong(table,
-            fmt::format("{}: name and id are longer than {} letters together", name, registry::kServiceKeyMax - 1));
+            fmt::format("{}: name and id are longer than {} characters together", name, registry::kServiceKeyMax - 1));
     }
     if (std::ranges::any_of(services_, [&](const ServiceSpec& other) { return other.service().key() == name; })) {
-      return wrong(table, fmt::format("there are two services {}: give each an id of its own", name));
+      return wrong(table, fmt::format("two services are named {}: give each a unique id", name));
     }
     services_.push_back(std::move(service));
   }
@@ -138,10 +138,10 @@ class ServicesFile {
       } else if (key == "failures") {
         check.failures = static_cast<uint32_t>(number(key, node, 1, kFailuresMax).value_or(1));
       } else {
-        wrong(node, fmt::format("a check has no {}{}", key, settings::hint_on_name(key, kCheckKeys)));
+        wrong(node, fmt::format("unknown check key {}{}", key, settings::hint_on_name(key, kCheckKeys)));
       }
     }
-    if (kinds != 1) wrong(table, "a check has one of tcp, http, command and ttl_ms");
+    if (kinds != 1) wrong(table, "a check needs exactly one of tcp, http, command and ttl_ms");
     service->checks.push_back(std::move(check));
   }
 
@@ -167,14 +167,14 @@ class ServicesFile {
   void take_http(std::string_view value, const toml::node& node, CheckSpec* check) {
     constexpr std::string_view kBegin = "http://";
     if (value.starts_with("https://")) {
-      return wrong(node, "http: TLS is not spoken here; command = [\"curl\", \"-fsS\", \"https://...\"] does");
+      return wrong(node, "http: HTTPS is not supported; use command = [\"curl\", \"-fsS\", \"https://...\"]");
     }
     if (!value.starts_with(kBegin)) return wrong(node, "http: must begin with http://");
     value.remove_prefix(kBegin.size());
     const std::string authority(value.substr(0, value.find_first_of("/?#")));
     value.remove_prefix(authority.size());
     const bool plain = std::ranges::all_of(value, [](char c) { return c > ' ' && c <= '~'; });
-    if (!plain) return wrong(node, "http: spaces and letters beyond ASCII are written as %XX");
+    if (!plain) return wrong(node, "http: spaces and non-ASCII characters must be encoded as %XX");
     const bool has_port = authority.rfind(':') != std::string::npos && !authority.ends_with(']');
     const auto address = settings::parse_address(has_port ? authority : fmt::format("{}:{}", authority, kHttpPort));
     if (!address) return wrong(node, fmt::format("http: {}", address.error().message));

@@ -48,22 +48,25 @@ std::string cause_of_foreign_data(const CellSettings& cell, const ReplicaSetting
   const std::string wanted = fmt::format("cell.incarnation = \"{:016x}\"", found->cell.value);
   if (found->cell == cell.id()) {
     if (found->replica == replica_id_of(replica.id)) return {};
-    return fmt::format("{} has the data of replica {}, and this is to be replica {}: is replica.id right (myid)?",
-                       journal, number_of(found->replica), replica.id);
+    return fmt::format(
+        "{} has the data of replica {}, but this server is configured as replica {}: check replica.id (myid)", journal,
+        number_of(found->replica), replica.id);
   }
   if (cell.incarnation.empty()) {
     return fmt::format(
-        "{} has the data of a cell that was restored or recovered, and cell.incarnation is not given: "
-        "set {}, as the command printed. If it was not, it is the data of a cell with another cell.name",
+        "{} has the data of a cell that was restored or recovered, but cell.incarnation is not set: set {}, as that "
+        "command printed. If the cell was never restored, check cell.name",
         journal, wanted);
   }
   if (found->cell == first.id()) {
     return fmt::format(
-        "{} has the data of the cell as it was before it was restored or recovered: cell.incarnation "
-        "says that it was. This replica needs an empty directory, or that which the command made",
+        "{} has data from before the cell was restored or recovered, according to cell.incarnation. Use an empty "
+        "directory, or the directory that the restore or recovery created",
         journal);
   }
-  return fmt::format("{} has the data of another incarnation of the cell: is it {}?", journal, wanted);
+  return fmt::format(
+      "{} has the data of another incarnation of the cell: check whether the configuration should have {}", journal,
+      wanted);
 }
 
 }  // namespace conclave::server

@@ -35,7 +35,7 @@ ReplicaPart::~ReplicaPart() {
 }
 
 Result<> ReplicaPart::start() {
-  manager_.status("reads its journal");
+  manager_.status("reading the journal");
   auto opened = replica::Replica::open(world_.env(), std::move(options_));
   if (!opened) {
     const std::string cause = cause_of_foreign_data(cell_, settings_);

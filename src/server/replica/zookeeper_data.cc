@@ -36,15 +36,14 @@ void check_zookeeper_data(const ReplicaSettings& replica, bool zoo_names, settin
     const fs::path theirs = directory / "version-2";
     if (!holds_zookeeper_data(theirs)) continue;
     if (replica.ignore_zookeeper_data) {
-      problems->warn({theirs, 0}, "the data of Apache ZooKeeper is not read: this replica begins empty beside it");
+      problems->warn({theirs, 0}, "ignoring the Apache ZooKeeper data in this directory: this replica starts empty");
     } else {
       problems->error(
           {theirs, 0},
           fmt::format(
-              "Apache ZooKeeper has its data here. It is not read: this replica would begin empty, and "
-              "refuse ZooKeeper's clients until they are started anew. Give it a directory of its own and copy "
-              "the nodes over (docs/operate/configuration.md, \"Coming from ZooKeeper\"), or have it begin empty here "
-              "with --ignore-zookeeper-data or {}",
+              "this directory contains Apache ZooKeeper data, which the server does not read: the replica would start "
+              "empty and refuse existing ZooKeeper clients until they restart. Use a separate directory and copy the "
+              "nodes (docs/migrate/from-zookeeper.md), or start empty here with --ignore-zookeeper-data or {}",
               zoo_names ? "conclave.replica.ignore_zookeeper_data=true" : "replica.ignore_zookeeper_data = true"));
     }
     return;

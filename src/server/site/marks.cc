@@ -32,9 +32,9 @@ bool is_there(const std::string& path) {
 
 std::string superseded_by(CellId successor) {
   return fmt::format(
-      "the cell has gone on without this data directory, as the incarnation {0:016x} (conclave site recover). Keep "
-      "the directory: it may have writes that the cell has lost. To join the cell, set cell.incarnation to {0:016x}, "
-      "start with an empty data directory, and run conclave member add",
+      "the cell was recovered without this data directory, as incarnation {0:016x} (conclave site recover). Keep the "
+      "directory: it may have writes that the cell has lost. To join the cell, set cell.incarnation to {0:016x}, start "
+      "with an empty data directory, and run conclave member add",
       successor.value);
 }
 
@@ -47,7 +47,7 @@ std::optional<std::string> why_superseded(const std::string& data_directory) {
   if (!is_there(path)) return std::nullopt;
   const std::string text = os::read_whole_file(path).value_or("");  // a full disk leaves it empty
   const std::string line = text.substr(0, text.find_first_of("\r\n"));
-  return fmt::format("{}: {}", path, line.empty() ? "the cell has gone on without this data directory" : line);
+  return fmt::format("{}: {}", path, line.empty() ? "the cell was recovered without this data directory" : line);
 }
 
 Result<> write_former_replicas(const std::string& data_directory, const std::vector<env::Address>& addresses) {

@@ -24,7 +24,7 @@ TEST_F(SiteMarks, ASupersededDirectoryNamesItsSuccessor) {
   ASSERT_TRUE(mark_superseded(directory_, CellId(0xabc)).has_value());
   EXPECT_THAT(why_superseded(directory_).value_or(""), ::testing::HasSubstr("incarnation 0000000000000abc"));
   put("SUPERSEDED", "");
-  EXPECT_THAT(why_superseded(directory_).value_or(""), ::testing::HasSubstr("has gone on without"));
+  EXPECT_THAT(why_superseded(directory_).value_or(""), ::testing::HasSubstr("was recovered without"));
 }
 
 TEST_F(SiteMarks, FormerReplicasAreReadAsWrittenAndAsEditorsSaveThem) {

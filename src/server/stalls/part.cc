@@ -11,7 +11,7 @@ namespace {
 
 PartFigures longest_turn(std::string_view window, const LongestTurn::Turn& turn) {
   return {.kind = PartFigures::Kind::gauge,
-          .help = "CPU time of the longest turn of the event loop within the window, in microseconds",
+          .help = "CPU time of the longest event loop iteration within the window, in microseconds",
           .figures = {{"loop_longest_turn_cpu_us", static_cast<uint64_t>(turn.cpu.us)}},
           .in_mntr = false,
           .labels = fmt::format(R"(window="{}",job_name="{}")", window, turn.job)};
@@ -38,11 +38,11 @@ void StallsPart::report(const Stall& stall) {
 std::vector<PartFigures> StallsPart::figures() const {
   const TurnMeter::Totals totals = meter_ ? meter_->totals() : TurnMeter::Totals();
   std::vector<PartFigures> all{{.kind = PartFigures::Kind::counter,
-                                .help = "Turns of the event loop that took more than 25 ms",
+                                .help = "Event loop iterations that took more than 25 ms",
                                 .figures = {{"loop_stalls", totals.stalls}}}};
   const auto add = [&](std::string_view name, uint64_t value, std::string labels) {
     all.push_back({.kind = PartFigures::Kind::histogram,
-                   .help = "Duration of the turns of the event loop, in ms",
+                   .help = "Duration of event loop iterations, in ms",
                    .figures = {{name, value}},
                    .in_mntr = false,
                    .labels = std::move(labels)});

@@ -56,11 +56,11 @@ std::string_view fault_of_user(std::string_view scheme, std::string_view id) {
   if (scheme == "digest") {
     constexpr size_t kHashLetters = 28;  // SHA-1 in base64
     const bool hashed = colons == 1 && id.size() - id.find(':') - 1 == kHashLetters && id.ends_with('=');
-    return hashed ? "" : "a digest user is digest:NAME:HASH, as `conclave shell` shows it in a list of rights";
+    return hashed ? "" : "a digest user must be digest:NAME:HASH, as `conclave shell` shows it in an ACL";
   }
   const bool known = scheme == "sasl" || scheme == "x509" || scheme == "ip";
   if (known && !id.empty() && state::valid_acl_id(scheme, id)) return {};
-  return "a user is sasl:NAME, x509:SUBJECT, digest:NAME:HASH, ip:ADDRESS or ip:ADDRESS/BITS";
+  return "a user must be sasl:NAME, x509:SUBJECT, digest:NAME:HASH, ip:ADDRESS or ip:ADDRESS/BITS";
 }
 
 class TenantsFile {
@@ -70,7 +70,7 @@ class TenantsFile {
   std::vector<Definition> read(std::string_view text) {
     const auto parsed = settings::parse_toml(text);
     if (!parsed) {
-      problems_.error({path_, parsed.error().line}, fmt::format("not TOML: {}", parsed.error().description));
+      problems_.error({path_, parsed.error().line}, fmt::format("invalid TOML: {}", parsed.error().description));
       return {};
     }
     if (parsed->size() > kTenantsMax) {
@@ -83,9 +83,9 @@ class TenantsFile {
     std::vector<Definition> definitions;
     for (const auto& [name, node] : tables) {
       if (!node->is_table()) {
-        wrong(*node, fmt::format("{} belongs to no tenant: each begins with a line [NAME]", printable(name)));
+        wrong(*node, fmt::format("{} is outside any tenant: begin each tenant with a line [NAME]", printable(name)));
       } else if (!valid_name(name)) {
-        wrong(*node, fmt::format("the name of a tenant has up to {} letters, digits, - and _", kNameBytesMax));
+        wrong(*node, fmt::format("a tenant name must consist of up to {} letters, digits, - and _", kNameBytesMax));
       } else {
         definitions.push_back(take_tenant(name, *node->as_table()));
       }
@@ -111,14 +111,14 @@ class TenantsFile {
       } else if (key == "users" || key == "subtrees") {
         take_list(key, node, &tenant);
       } else {
-        wrong(node, fmt::format("a tenant has no {}{}", printable(key), settings::hint_on_name(key, kKeys)));
+        wrong(node, fmt::format("unknown tenant key {}{}", printable(key), settings::hint_on_name(key, kKeys)));
       }
     }
     if (problems_.error_count() > errors_before) return tenant;
     if (tenant.users.empty() && tenant.subtrees.empty()) {
       wrong(table, fmt::format("{} has neither users nor subtrees", name));
     } else if (tenant.limits.bytes != 0 && tenant.subtrees.empty()) {
-      wrong(*table.get("bytes"), "bytes needs subtrees: a node does not record which user wrote it");
+      wrong(*table.get("bytes"), "a bytes limit requires subtrees, because a node does not record which user wrote it");
     }
     return tenant;
   }
@@ -139,7 +139,7 @@ class TenantsFile {
   void take_list(std::string_view key, const toml::node& node, Definition* tenant) {
     const toml::array* const list = node.as_array();
     if (list == nullptr || (!list->empty() && !list->is_homogeneous(toml::node_type::string))) {
-      return wrong(node, fmt::format("{} must be a list of texts: [\"...\", \"...\"]", key));
+      return wrong(node, fmt::format("{} must be a list of strings: [\"...\", \"...\"]", key));
     }
     for (const toml::node& item : *list) {
       const std::string& text = item.as_string()->get();
@@ -185,12 +185,11 @@ class TenantsFile {
 
   void take_subtree(const std::string& path, const toml::node& item, Definition* tenant) {
     if (!state::valid_path(path)) {
-      return wrong(item,
-                   fmt::format("'{}' is no path: it begins with a slash, and does not end with one", printable(path)));
+      return wrong(item, fmt::format("'{}' is not a valid path: it must begin with a slash and must not end with one",
+                                     printable(path)));
     }
     if (path == "/ls" || path.starts_with("/ls/")) {
-      problems_.warn(line_of(item),
-                     fmt::format("{}: paths in the tree lack the /ls/CELL of the lock service's names", path));
+      problems_.warn(line_of(item), fmt::format("{}: write the path without the lock service's /ls/CELL prefix", path));
     }
     if (const std::string_view doubt = doubt_about_subtree(path); !doubt.empty()) {
       problems_.warn(line_of(item), fmt::format("'{}' probably matches no node; {}", printable(path), doubt));
@@ -220,7 +219,7 @@ std::vector<Definition> read_tenants(const std::string& path, settings::Problems
   const auto text = settings::read_text(os::read_whole_file, path);
   if (is_blank != nullptr) *is_blank = text && trimmed(*text, " \t\r\n").empty();
   if (text) return parse_tenants(*text, path, problems);
-  problems->error({path, 0}, "the file of tenants " + text.error().message);
+  problems->error({path, 0}, "the tenants file " + text.error().message);
   return {};
 }
 

@@ -53,7 +53,7 @@ void TenantsPart::renew(Result<Content> read) {
                 settings_.file + " is empty; to remove all limits, leave only a comment in it");
   }
   if (read) return use(std::move(read->definitions));
-  log::error("tenants", "the file of tenants cannot be used: the limits stay as they were",
+  log::error("tenants", "cannot load the tenants file; keeping the previous limits",
              {{"reason", read.error().message}});
 }
 
@@ -61,8 +61,7 @@ void TenantsPart::use(std::vector<tenants::Definition> definitions) {
   if (definitions.empty()) {
     log::warning("tenants", "no tenants are defined, so no limits apply", {{"file", settings_.file}});
   } else {
-    log::info("tenants", "the limits of tenants are in force",
-              {{"file", settings_.file}, {"tenants", definitions.size()}});
+    log::info("tenants", "loaded the tenant limits", {{"file", settings_.file}, {"tenants", definitions.size()}});
   }
   tenants_->define(std::move(definitions));
   replica_.replica().limit_subtrees(tenants_->subtree_limits());
@@ -84,14 +83,17 @@ std::vector<PartFigures> TenantsPart::figures() const {
   using tenants::Tenant;
   add(gauge, "tenant_sessions", "Sessions of the tenant at this replica",
       [](const Tenant& t) { return t.usage.sessions; });
-  add(gauge, "tenant_watches", "Its watches and handles here", [](const Tenant& t) { return t.usage.watches; });
-  add(gauge, "tenant_bytes", "Bytes stored in its subtrees",
+  add(gauge, "tenant_watches", "Watches and handles of the tenant at this replica",
+      [](const Tenant& t) { return t.usage.watches; });
+  add(gauge, "tenant_bytes", "Bytes stored in the tenant's subtrees",
       [this](const Tenant& t) { return replica_.replica().state().subtree_bytes(t.definition.name); });
-  add(counter, "tenant_operations", "Its operations here", [](const Tenant& t) { return t.usage.operations; });
-  add(counter, "tenant_traffic_bytes", "Bytes of its requests and answers",
+  add(counter, "tenant_operations", "Operations of the tenant at this replica",
+      [](const Tenant& t) { return t.usage.operations; });
+  add(counter, "tenant_traffic_bytes", "Bytes of the tenant's requests and responses",
       [](const Tenant& t) { return t.usage.traffic_bytes; });
-  add(counter, "tenant_delayed", "Its requests that had to wait", [](const Tenant& t) { return t.usage.delayed; });
-  add(counter, "tenant_refused", "Its requests that were refused for a limit of sessions, watches or bytes",
+  add(counter, "tenant_delayed", "Requests of the tenant that were delayed by a rate limit",
+      [](const Tenant& t) { return t.usage.delayed; });
+  add(counter, "tenant_refused", "Requests of the tenant that were refused by a limit on sessions, watches or bytes",
       [this](const Tenant& t) { return t.usage.refused + refusals_->count(t.definition.name); });
   return all;
 }

@@ -14,7 +14,7 @@ struct TenantsSettings {
 
 inline std::vector<settings::Setting> tenants_section(TenantsSettings& s) {
   return {{"tenants.file", "", &s.file, "path",
-           "File of the tenants and their limits, read again when it changes. Empty: there are none."}};
+           "File that defines tenants and their limits; reloaded when it changes. Empty: no tenants."}};
 }
 
 }  // namespace conclave::server

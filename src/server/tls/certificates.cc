@@ -55,7 +55,7 @@ Result<std::shared_ptr<const tls::Context>> make_context(const TlsSettings& sett
   auto context = tls::Context::make(*credentials);
   if (!context) return context;
   for (const std::string& reason : what_clients_refuse(**context, hosts, now_s)) {
-    log::warning("tls", "clients will not accept what they are shown", {{"reason", reason}});
+    log::warning("tls", "clients will reject this server's certificate or TLS settings", {{"reason", reason}});
   }
   return context;
 }
@@ -92,7 +92,7 @@ Result<tls::Credentials> read_credentials(const TlsSettings& settings) {
   if (!certificate) return std::unexpected(certificate.error());
   if (settings.key.empty() && !tls::may_hold_key(certificate->content)) {
     return wrong(settings.certificate,
-                 "has no private key, and no other file is named that has it (tls.key, tls.peer_key, --tls-key)");
+                 "has no private key, and no separate key file is configured (tls.key, tls.peer_key, --tls-key)");
   }
   const std::string& with_key = settings.key.empty() ? settings.certificate : settings.key;
   if (auto safe = os::check_secret(with_key); !safe) return std::unexpected(safe.error());

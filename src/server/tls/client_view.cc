@@ -53,9 +53,9 @@ class Trial {
       const int outcome = SSL_get_error(side, done);
       if (done == 1 || outcome == SSL_ERROR_WANT_READ || outcome == SSL_ERROR_WANT_WRITE) continue;
       const unsigned long error = ERR_peek_error();
-      add(fmt::format("clients of {} get no connection: {}", name,
+      add(fmt::format("{} clients cannot connect: {}", name,
                       ERR_GET_REASON(error) == SSL_R_NO_SHARED_CIPHER
-                          ? "none of the ciphers that are allowed goes with the key of the certificate"
+                          ? "none of the allowed ciphers is compatible with the certificate's key"
                           : tls::why_failed(error)));
       break;
     }
@@ -85,9 +85,8 @@ class Trial {
       case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
       case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
         return add(
-            fmt::format("the certificate of {} is signed by {}, whose own certificate is not with it: clients "
-                        "that trust an authority above that will refuse it. Put the certificates in between "
-                        "into the same file",
+            fmt::format("the certificate of {} is signed by {}, whose certificate is not in the file: clients that "
+                        "trust only the root CA will refuse it. Add the intermediate certificates to the same file",
                         tls::subject_of(certificate), tls::issuer_of(certificate)));
       default:
         break;
@@ -119,7 +118,7 @@ std::vector<std::string> what_clients_refuse(const tls::Context& server, const s
   }
   for (const std::string& host : hosts) {
     if (tls::is_for(certificate, host)) continue;
-    reasons.push_back(fmt::format("the certificate is for {}: clients that come to {} will refuse it",
+    reasons.push_back(fmt::format("the certificate is for {}: clients that connect to {} will refuse it",
                                   tls::hosts_of(certificate), host));
   }
   return reasons;

@@ -48,9 +48,10 @@ TEST_F(ClientViewTest, AGoodOneHasNoFault) {
 }
 
 TEST_F(ClientViewTest, ItMustBeForTheHostAndInDate) {
-  EXPECT_THAT(refused(showing(make_certificate({}, &authority_)), {"10.0.0.1", "zoo1.example"}),
-              ElementsAre("the certificate is for replica.example, 10.0.0.1: clients that come to zoo1.example will "
-                          "refuse it"));
+  EXPECT_THAT(
+      refused(showing(make_certificate({}, &authority_)), {"10.0.0.1", "zoo1.example"}),
+      ElementsAre(
+          "the certificate is for replica.example, 10.0.0.1: clients that connect to zoo1.example will refuse it"));
   EXPECT_THAT(refused(showing(make_certificate({.from_s = 1'800'000'000}, &authority_))),
               ElementsAre(HasSubstr("CN=replica 1 is not valid before 2027-01-15")));
 }
@@ -58,8 +59,9 @@ TEST_F(ClientViewTest, ItMustBeForTheHostAndInDate) {
 TEST_F(ClientViewTest, ThoseInBetweenMustBeShown) {
   const Made between = make_certificate({.subject = "branch", .hosts = "", .authority = true}, &authority_);
   Credentials credentials = showing(make_certificate({}, &between));
-  EXPECT_THAT(refused(credentials), ElementsAre(HasSubstr("the certificate of CN=replica 1 is signed by CN=branch, "
-                                                          "whose own certificate is not with it")));
+  EXPECT_THAT(refused(credentials),
+              ElementsAre(HasSubstr(
+                  "the certificate of CN=replica 1 is signed by CN=branch, whose certificate is not in the file")));
   credentials.certificate->content += pem_of(between.certificate.get());
   EXPECT_THAT(refused(credentials), IsEmpty());
   const Made old =
@@ -72,8 +74,10 @@ TEST_F(ClientViewTest, ThoseInBetweenMustBeShown) {
 TEST_F(ClientViewTest, ACipherMustGoWithTheKey) {
   Credentials credentials = showing(make_certificate({}, &authority_));  // not of RSA
   credentials.ciphers = {"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"};
-  EXPECT_THAT(refused(credentials), ElementsAre("clients of TLS 1.2 get no connection: none of the ciphers that are "
-                                                "allowed goes with the key of the certificate"));
+  EXPECT_THAT(
+      refused(credentials),
+      ElementsAre(
+          "TLS 1.2 clients cannot connect: none of the allowed ciphers is compatible with the certificate's key"));
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ Result<std::shared_ptr<const tls::Context>> make_replica_context(const TlsSettin
   auto context = tls::make_replica_context(*credentials, check);
   if (!context) return context;
   for (const std::string& reason : what_clients_refuse(**context, {}, now_s)) {
-    log::warning("tls", "other replicas will not accept what they are shown", {{"reason", reason}});
+    log::warning("tls", "other replicas will reject this replica's certificate or TLS settings", {{"reason", reason}});
   }
   return context;
 }
@@ -86,7 +86,7 @@ PeerTls::PeerTls(const PeerTlsSettings& settings, const TlsSettings& files, Peer
 Result<> PeerTls::load() {
   auto context = files_.read();
   if (!context) return fail(context.error().kind, "TLS between replicas: " + context.error().message);
-  take(*std::move(context), "replicas are shown a certificate");
+  take(*std::move(context), "loaded the certificate for connections between replicas");
   files_.watch([this](std::optional<Result<Context>> read) {
     if (read) renew(*std::move(read));
     expiry_.look(*context_, world_.clock.wall_ms() / 1'000);
@@ -122,16 +122,17 @@ void PeerTls::take(Context context, std::string_view what) {
   log::info("tls", what,
             {{"subject", context_->subject()},
              {"expires", context_->expires()},
-             {"connects", settings_.connect ? "within TLS" : "without TLS"},
-             {"takes", settings_.plain_too ? "connections with and without TLS" : "connections within TLS alone"}});
+             {"connects", settings_.connect ? "with TLS" : "without TLS"},
+             {"takes", settings_.plain_too ? "connections with and without TLS" : "only connections with TLS"}});
   if (is_good_for(hosts_.own, settings_, *context_)) return;
   log::warning("tls", kNotForUs,
                {{"subject", context_->subject()}, {"host", fmt::format("{}", fmt::join(hosts_.own, " "))}});
 }
 
 void PeerTls::renew(Result<Context> read) {
-  if (read) return take(*std::move(read), "files have changed: new connections between replicas go by them");
-  log::error("tls", "files have changed and cannot be used: replicas are shown the certificate from before",
+  if (read)
+    return take(*std::move(read), "the certificate files have changed: new connections between replicas use them");
+  log::error("tls", "cannot load the new certificate files for connections between replicas; keeping the old ones",
              {{"reason", read.error().message}});
 }
 

@@ -61,7 +61,7 @@ TlsSettings peer_files(const PeerTlsSettings& peers, const TlsSettings& clients)
 // Whether the others will take the certificate of `context` for that of this replica; what is said if not.
 bool is_for_this_replica(const PeerTlsSettings& settings, const PeerHosts& hosts, const tls::Context& context);
 inline constexpr std::string_view kNotForUs =
-    "other replicas will refuse this certificate: it must be made for servers and for clients, and for the host at "
-    "which they find this replica";
+    "other replicas will refuse this certificate: it must be valid for server and client authentication, and for the "
+    "host in this replica's peer address";
 
 }  // namespace conclave::server

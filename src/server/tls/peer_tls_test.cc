@@ -149,12 +149,12 @@ TEST_F(PeerTlsTest, ACellMovesToTlsStepByStep) {
 TEST_F(PeerTlsTest, AnotherCertificateDoesNotOpenThePort) {
   const tls::Made other = tls::make_authority("another authority");
   const std::pair<std::string, const char*> cases[] = {
-      {certificate("stranger", "IP:127.0.0.1", other),
-       "the certificate of CN=stranger is not signed by an authority of"},
+      {certificate("stranger", "IP:127.0.0.1", other), "the certificate of CN=stranger is not signed by a CA in"},
       {certificate("web server", "DNS:web.example", authority_),
        "the certificate is for web.example, not for a replica of this cell"},
       {certificate("neighbour", "IP:127.0.0.1", authority_, "clientAuth"),
-       "the certificate of CN=neighbour is not made for this: its extended key usage lacks clients or servers"}};
+       "the certificate of CN=neighbour cannot be used for this purpose: its extended key usage lacks clientAuth or "
+       "serverAuth"}};
   for (const auto& [file, words] : cases) {
     auto one = make(1, settings(true, false));
     PeerTlsSettings wrong = settings(true, false);
@@ -201,7 +201,7 @@ TEST_F(PeerTlsTest, WithoutACertificateNobodyIsLetIn) {
     EXPECT_TRUE(wait_for([&] { return end.closed; }));
     EXPECT_EQ(end.text, "");
   }
-  EXPECT_TRUE(wait_line("the client shows no certificate, and one is needed"));
+  EXPECT_TRUE(wait_line("the client sent no certificate, but one is required"));
 }
 
 TEST_F(PeerTlsTest, ACertificateThatOthersWillRefuseIsNamedAtTheStart) {

@@ -66,7 +66,7 @@ TEST(ZooTls, WhatIsMissingIsNamedByZooKeepersKey) {
   EXPECT_THAT(load_text("dataDir=/d\nsecureClientPortAddress=a\n").errors,
               ElementsAre("zoo.cfg:2: error: secureClientPortAddress: secureClientPort is not given"));
   EXPECT_THAT(load_text(kSecure + "clientPort=2281\n").errors,
-              ElementsAre("zoo.cfg:2: error: secureClientPort: 2281 is the port for clients without TLS, too"));
+              ElementsAre("zoo.cfg:2: error: secureClientPort: 2281 is already the port for clients without TLS"));
   EXPECT_THAT(load_text("dataDir=/d\nssl.keyStore.location=/k\n").warnings,
               ElementsAre("zoo.cfg:2: warning: ssl.keyStore.location: has no effect without a port for TLS: "
                           "secureClientPort"));

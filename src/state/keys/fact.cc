@@ -45,7 +45,7 @@ struct FactWords {
     return fmt::format("import {} keys of revision {}", import.kvs.size(), import.revision);
   }
   std::string operator()(const RestoreRequest& restore) const {
-    return fmt::format("go on from revision {}", restore.revision);
+    return fmt::format("continue from revision {}", restore.revision);
   }
 };
 
@@ -58,7 +58,7 @@ void encode_fact(const Fact& fact, Bytes* out) {
 }
 
 Result<Fact> decode_fact(BytesView in) {
-  return codec::decoded<Fact>(in, "malformed fact of the keyspace");
+  return codec::decoded<Fact>(in, "malformed change record of the etcd keyspace");
 }
 
 std::string fact_text(BytesView encoded) {

@@ -17,8 +17,8 @@ Result<Request> decode_request(BytesView in) {
 }
 
 Result<Verdict> decode_verdict(BytesView in) {
-  auto verdict = codec::decoded<Verdict>(in, "malformed verdict of the keyspace");
-  if (verdict && verdict->code > kLastCode) return fail(ErrorKind::corrupt, "unknown verdict of the keyspace");
+  auto verdict = codec::decoded<Verdict>(in, "malformed result of an etcd request");
+  if (verdict && verdict->code > kLastCode) return fail(ErrorKind::corrupt, "unknown result code of an etcd request");
   return verdict;
 }
 

@@ -104,7 +104,7 @@ Result<Lock> decode_lock(BytesView in) {
     lock.places_.push_back(place);
   }
   if (!decoder.done() || !lock.well_formed()) {
-    return fail(ErrorKind::corrupt, fmt::format("lock: {} bytes are not one whole lock", in.size()));
+    return fail(ErrorKind::corrupt, fmt::format("lock: malformed record of {} bytes", in.size()));
   }
   return lock;
 }

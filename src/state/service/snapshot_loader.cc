@@ -122,7 +122,7 @@ Result<> SnapshotLoader::take(Record type, BytesView body) {
 }
 
 Result<> SnapshotLoader::take_header(Decoder& in) {
-  if (header_seen_) return reject("a second header");
+  if (header_seen_) return reject("duplicate header");
   header_seen_ = true;
   zxid_ = Zxid(in.fixed<uint64_t>());
   time_ms_ = in.zigzag();
@@ -148,7 +148,7 @@ Result<> SnapshotLoader::take_acl(Decoder& in) {
   }
   if (!in.done() || id == 0 || id > AclTable::kIdMax) return reject(fmt::format("malformed ACL {}", id));
   const auto here = static_cast<uint32_t>(id);
-  if (!state_->acls.restore(here, acl)) return reject(fmt::format("ACL {} twice", id));
+  if (!state_->acls.restore(here, acl)) return reject(fmt::format("ACL {} appears twice", id));
   acls_held_.push_back(here);
   return {};
 }
@@ -162,7 +162,7 @@ Result<> SnapshotLoader::take_session(Decoder& in) {
   const bool caching = in.ok() && !in.rest().empty();
   if (caching && in.u8() != 1) in.fault();
   if (!in.done()) return reject(fmt::format("malformed session {:#x}", id.value));
-  if (state_->sessions.find(id) != nullptr) return reject(fmt::format("session {:#x} twice", id.value));
+  if (state_->sessions.find(id) != nullptr) return reject(fmt::format("session {:#x} appears twice", id.value));
   state_->sessions.open(id, timeout_ms, password, owner, caching);
   return {};
 }
@@ -175,7 +175,7 @@ Result<> SnapshotLoader::take_node(Decoder& in) {
   const bool is_child = last_node_ != nullptr && shared == path_.size() && suffix.rfind('/') == 0;
   path_.resize(shared);
   path_.append(suffix);
-  if (!path_.starts_with('/') || path_.starts_with("//")) return reject(fmt::format("'{}' is no path", path_));
+  if (!path_.starts_with('/') || path_.starts_with("//")) return reject(fmt::format("'{}' is not a valid path", path_));
   if (!changing_ && (path_ == kRootPath) != (nodes_seen_ == 0))
     return reject(fmt::format("node {}: the root must come first and once", path_));
   if (is_child)
@@ -247,7 +247,7 @@ Result<Node*> SnapshotLoader::make_node(BytesView data, bool data_is_null) {
   }
   Node* taken_over = changing_ ? state_->tree.find(path_) : nullptr;
   if (taken_over != nullptr) {
-    if (taken_over->snapshot_mark > state_->changes.whole()) return reject(fmt::format("node {} twice", path_));
+    if (taken_over->snapshot_mark > state_->changes.whole()) return reject(fmt::format("node {} appears twice", path_));
     withdraw(*taken_over, path_);
     state_->tree.set_data(taken_over, data, data_is_null);
     return taken_over;
@@ -263,7 +263,7 @@ Result<Node*> SnapshotLoader::make_node(BytesView data, bool data_is_null) {
     state_->leave_children(*parent_, open_parent_hash_);
   }
   Node* node = state_->tree.insert(parent_, name, data, data_is_null);
-  if (node == nullptr) return reject(fmt::format("node {} twice", path_));
+  if (node == nullptr) return reject(fmt::format("node {} appears twice", path_));
   if (changing_) enter_parent();
   return node;
 }
@@ -274,7 +274,8 @@ void SnapshotLoader::enter_parent() {
 
 Result<> SnapshotLoader::take_changes(Decoder& in) {
   const Zxid since(in.fixed<uint64_t>());
-  if (!in.done() || !continues_ || changing_ || nodes_seen_ == 0) return reject("misplaced changes");
+  if (!in.done() || !continues_ || changing_ || nodes_seen_ == 0)
+    return reject("the section of incremental changes is misplaced");
   changing_ = true;
   enter_parent();
   state_->changes.begin_whole(state_->tree, since);
@@ -286,7 +287,7 @@ Result<> SnapshotLoader::take_changes(Decoder& in) {
 
 Result<> SnapshotLoader::take_erased(BytesView path) {
   Node* node = state_->tree.find(path);
-  if (!changing_ || !path_.empty()) return reject(fmt::format("{} is erased out of its turn", path));
+  if (!changing_ || !path_.empty()) return reject(fmt::format("the deletion of {} is out of order", path));
   if (node == nullptr || node->parent == nullptr || node->child_count() != 0)
     return reject(fmt::format("{} cannot be erased", path));
   withdraw(*node, std::string(path));
@@ -309,10 +310,10 @@ Result<> SnapshotLoader::take_lock(Decoder& in) {
   const std::string path = in.string();
   if (!in.ok()) return reject("malformed lock");
   auto lock = decode_lock(in.rest());
-  if (!lock) return reject(fmt::format("of {}: {}", path, lock.error().message));
+  if (!lock) return reject(fmt::format("node {}: {}", path, lock.error().message));
   if (state_->tree.find(path) == nullptr || path.empty())
-    return reject(fmt::format("lock of {}, which is no node", path));
-  if (state_->locks.find(path) != nullptr) return reject(fmt::format("lock of {} twice", path));
+    return reject(fmt::format("there is a lock on {}, but no such node", path));
+  if (state_->locks.find(path) != nullptr) return reject(fmt::format("the lock of {} appears twice", path));
   for (const LockPlace& place : lock->places()) {
     if (!place.lost && state_->sessions.find(place.holder.session) == nullptr)
       return reject(
@@ -331,8 +332,9 @@ Result<> SnapshotLoader::take_calls(Decoder& in) {
   const auto malformed = [&] { return reject(fmt::format("the calls of session {:#x} are malformed", id.value)); };
   if (!in.ok() || marks.highest == 0 || marks.answered_below > marks.highest) return malformed();
   if (state_->sessions.find(id) == nullptr)
-    return reject(fmt::format("calls of session {:#x}, which is not open", id.value));
-  if (state_->calls.find(id) != nullptr) return reject(fmt::format("calls of session {:#x} twice", id.value));
+    return reject(fmt::format("it has calls of session {:#x}, which is not open", id.value));
+  if (state_->calls.find(id) != nullptr)
+    return reject(fmt::format("the calls of session {:#x} appear twice", id.value));
   state_->calls.restore(id, marks);
   uint64_t least = std::max<uint64_t>(1, marks.answered_below);  // of the numbers that may come next
   for (size_t i = 0; i < count; ++i) {
@@ -349,30 +351,30 @@ Result<> SnapshotLoader::take_calls(Decoder& in) {
 }
 
 Result<> SnapshotLoader::take_secret(Decoder& in) {
-  if (!state_->secret.empty()) return reject("a second secret");
+  if (!state_->secret.empty()) return reject("duplicate cell secret");
   state_->secret = in.string();
   if (!in.done() || state_->secret.size() != kCellSecretBytes) return reject("malformed secret");
   return {};
 }
 
 Result<> SnapshotLoader::take_membership(Decoder& in) {
-  if (!state_->membership.empty()) return reject("a second membership");
+  if (!state_->membership.empty()) return reject("duplicate membership");
   state_->membership = in.string();
   if (!in.done() || state_->membership.empty()) return reject("malformed membership");
   return {};
 }
 
 Result<> SnapshotLoader::take_end(Decoder& in) {
-  if (continues_ != changing_) return reject("what changed is missing");
+  if (continues_ != changing_) return reject("the section of incremental changes is missing");
   if (!outdated_.empty()) return reject(outdated_.begin()->second);
   const uint64_t nodes = in.varint();
   const uint64_t here = nodes_seen_ == 0 ? 0 : state_->tree.node_count();
   if (!in.done() || nodes != here || nodes != nodes_expected_)
-    return reject(fmt::format("{} nodes of {}", here, nodes_expected_));
+    return reject(fmt::format("found {} nodes, expected {}", here, nodes_expected_));
   if (state_->sessions.size() != sessions_expected_)
-    return reject(fmt::format("{} sessions of {}", state_->sessions.size(), sessions_expected_));
+    return reject(fmt::format("found {} sessions, expected {}", state_->sessions.size(), sessions_expected_));
   if (acls_held_.size() != acls_expected_)
-    return reject(fmt::format("{} ACLs of {}", acls_held_.size(), acls_expected_));
+    return reject(fmt::format("found {} ACLs, expected {}", acls_held_.size(), acls_expected_));
   ended_ = true;
   return {};
 }
@@ -395,7 +397,7 @@ bool SnapshotLoader::settle(Budget& budget) {
 Result<> SnapshotLoader::finish() {
   if (!failure_.empty()) return fail(ErrorKind::corrupt, failure_);
   CONCLAVE_ASSERT(!finished_);
-  if (!ended_) return reject(fmt::format("it stops after {} nodes, before its end", nodes_seen_));
+  if (!ended_) return reject(fmt::format("it is truncated after {} nodes", nodes_seen_));
   if (auto keys = keys_.finish(); !keys) return reject(keys.error().message);
   enter_parent();
   if (!changing_) state_->changes.begin_whole(state_->tree, zxid_);
@@ -405,7 +407,8 @@ Result<> SnapshotLoader::finish() {
   state_->last_zxid = zxid_;
   state_->last_time_ms = state_->turned_back_ms = time_ms_;
   if (state_->digest() != digest_expected_)
-    return reject(fmt::format("its digest is {:016x}, its contents give {:016x}", digest_expected_, state_->digest()));
+    return reject(
+        fmt::format("its digest is {:016x}, but its contents give {:016x}", digest_expected_, state_->digest()));
   state_->meter.count_again(state_->tree);
   finished_ = true;
   return {};

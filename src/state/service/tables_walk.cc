@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::array<const char*, TablesWalk::kTables> kDamage = {
     "an ACL does not match its digest", "the sessions do not match their digest", "the locks do not match their digest",
-    "the kept replies do not match their digest"};
+    "the cached replies do not match their digest"};
 
 void put_acl(uint32_t id, const Acl& acl, Bytes* body) {
   Encoder out(body);

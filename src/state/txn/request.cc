@@ -414,8 +414,7 @@ Result<Request> decode_request(BytesView in) {
     resume->timeout_ms = codec::get_timeout(decoder, request.identities.back().id);
     request.identities.pop_back();
   }
-  if (!decoder.done())
-    return fail(ErrorKind::corrupt, fmt::format("request: {} bytes are not one whole request", in.size()));
+  if (!decoder.done()) return fail(ErrorKind::corrupt, fmt::format("request: malformed record of {} bytes", in.size()));
   return request;
 }
 

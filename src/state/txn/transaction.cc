@@ -288,7 +288,7 @@ Result<Transaction> decode_transaction(BytesView in) {
   for (size_t i = 0; i < n && decoder.ok(); ++i) get_fact(decoder, &txn.facts.emplace_back());
   take_timeout(decoder, &txn);
   if (!decoder.done())
-    return fail(ErrorKind::corrupt, fmt::format("transaction: {} bytes are not one whole transaction", in.size()));
+    return fail(ErrorKind::corrupt, fmt::format("transaction: malformed record of {} bytes", in.size()));
   return txn;
 }
 

@@ -348,8 +348,8 @@ Result<> check_owner(const RecoveredJournal& recovered, const std::string& direc
     }
     if (header.engine != options.engine) {
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("{}: written by {}, and this replica is to run {}: a cell keeps the engine "
-                              "(consensus.engine) that it began with",
+                  fmt::format("{}: written by {}, but this replica is configured for {}: a cell cannot change its "
+                              "engine (consensus.engine)",
                               file, options.engine_title(header.engine), options.engine_title(options.engine)));
     }
   }

@@ -30,11 +30,11 @@ struct JournalMistake : Mistake {
 };
 
 constexpr JournalMistake kMistakes[] = {
-    {{"NoSync", Call::sync, "", ""}, "the first batch of the segment is not whole although it had been durable"},
+    {{"NoSync", Call::sync, "", ""}, "the first batch of the segment is incomplete although it had been synced"},
     {{"NoSyncOfABatch", Call::sync, "journal/segment", "segment-0000000000000001 4608+"},
      "not the state after any of the persists"},
     {{"NoSyncOfAFirstBatch", Call::sync, "journal/segment", "segment-0000000000000002 4096+"},
-     "the first batch of the segment is not whole although it had been durable"},
+     "the first batch of the segment is incomplete although it had been synced"},
     {{"NoSyncOfASegmentHeader", Call::sync, "journal/segment", "segment-0000000000000002 0+"},
      "both copies of the segment header are damaged"},
     {{"NoSyncOfDirectories", Call::sync_directory, "", ""}, "not the state after any of the persists"},  // B30
@@ -72,7 +72,7 @@ TEST(JournalMistakes, OfARestartAreFound) {
   JournalRun run(votes);  // never gets to a second segment itself
   const CrashReport report = explore_crashes(run, "", {.judged_one_in = 1}, omitting(kMistake));
   ASSERT_EQ(report.violations.size(), 1u);
-  EXPECT_THAT(report.violations[0], ::testing::HasSubstr("the first batch of the segment is not whole"));
+  EXPECT_THAT(report.violations[0], ::testing::HasSubstr("the first batch of the segment is incomplete"));
 }
 
 }  // namespace

@@ -412,13 +412,13 @@ TEST(JournalDamage, RefusesWhenTheEndOfTheLogCannotBeKnown) {
   Bytes& content = j.files->content(path);
   content[batch + 20] ^= 1;
   content[tail + 20] ^= 1;
-  refused("batch 2 was written here and neither of its marks is whole");
+  refused("batch 2 was written here, but its head and tail marks are both damaged");
   content[batch + kBatchMarkSize + 20] ^= 1;                      // the record header
   content[tail - 1] ^= 1;                                         // padding: harmless
   content[content.find("CREC", batch + kSectorBytes) + 20] ^= 1;  // its copy in the directory
-  refused("the last durable batch is damaged and nothing tells which positions it held");
+  refused("the last durable batch is damaged, and it is unknown which log entries it held");
   content.replace(kSegmentHeaderBytes, 8 * kSectorBytes, 8 * kSectorBytes, '\0');
-  refused("the first batch of the segment is not whole although it had been durable");
+  refused("the first batch of the segment is incomplete although it had been synced");
 }
 
 TEST(InspectJournal, GoesOnAfterFatalDamage) {

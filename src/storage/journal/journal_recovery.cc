@@ -75,7 +75,7 @@ class Gather final : public JournalScanVisitor {
 
   void on_torn(const TornTail& torn) override {
     CONCLAVE_PROBE("journal.torn-tail");
-    log::info("journal", "dropped the last write, which a crash had cut short",
+    log::info("journal", "discarded the last write, which a crash had left incomplete",
               {{"file", torn.path}, {"offset", torn.offset}, {"batch", torn.sequence}});
   }
 
@@ -110,10 +110,10 @@ class Gather final : public JournalScanVisitor {
     if (gone_through_ <= known) return {};
     const uint64_t positions = gone_through_ - known;
     if (positions > kLostPositionsMax) {
-      return fail(ErrorKind::corrupt,
-                  fmt::format("{}: offset 0: the segment before this one is missing and may have held any of {} "
-                              "positions",
-                              oldest_, positions));
+      return fail(
+          ErrorKind::corrupt,
+          fmt::format("{}: offset 0: the segment before this one is missing and may have held any of {} log entries",
+                      oldest_, positions));
     }
     for (Index i = known.next(); i <= gone_through_; i = i.next()) positions_.add_damaged(i);
     // The next start has to know it too: what tells of it stays as long.

@@ -237,9 +237,9 @@ class Scan {
       }
       if (!durable) return true;
       const uint64_t at = mark.start + image->sectors.first_foreign * kSectorBytes;
-      if (auto ok =
-              problem(reader.path(), at,
-                      fmt::format("{} sectors of batch {} hold something else", image->sectors.foreign, mark.sequence));
+      if (auto ok = problem(
+              reader.path(), at,
+              fmt::format("{} sectors of batch {} contain unrelated data", image->sectors.foreign, mark.sequence));
           !ok) {
         return std::unexpected(ok.error());
       }
@@ -298,8 +298,9 @@ class Scan {
     }
     const uint64_t positions = next.recent.positions_above(covered_);
     if (positions > kLostPositionsMax) {
-      return fatal(was.path, was.offset,
-                   fmt::format("{} batches are not readable and may have held any of {} positions", count, positions));
+      return fatal(
+          was.path, was.offset,
+          fmt::format("{} batches are not readable and may have held any of {} log entries", count, positions));
     }
     visitor_.on_lost({was.sequence, count, next.recent});
     return {};
@@ -312,7 +313,7 @@ class Scan {
     if (!written) return std::unexpected(written.error());
     if (*written) {
       return fatal(reader.path(), offset,
-                   fmt::format("batch {} was written here and neither of its marks is whole", sequence));
+                   fmt::format("batch {} was written here, but its head and tail marks are both damaged", sequence));
     }
     if (lost_ || sequence == first_sequence) return end_of_journal(reader.path(), offset, sequence, first_sequence);
     return {};
@@ -320,11 +321,11 @@ class Scan {
 
   Result<> end_of_journal(const std::string& path, uint64_t offset, uint64_t sequence, uint64_t first_sequence) {
     if (sequence == first_sequence) {
-      return fatal(path, offset, "the first batch of the segment is not whole although it had been durable");
+      return fatal(path, offset, "the first batch of the segment is incomplete although it had been synced");
     }
     if (lost_) {
       return fatal(lost_->path, lost_->offset,
-                   "the last durable batch is damaged and nothing tells which positions it held");
+                   "the last durable batch is damaged, and it is unknown which log entries it held");
     }
     visitor_.on_torn({path, offset, sequence});
     return {};

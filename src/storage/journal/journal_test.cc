@@ -432,8 +432,9 @@ TEST(Journal, RefusesWhatAnotherEngineWroteAndChangesNothing) {
   const auto refused = j.open();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, ErrorKind::invalid_argument);
-  EXPECT_THAT(refused.error().message,
-              HasSubstr("journal/segment-0000000000000001: written by engine 2, and this replica is to run engine 1"));
+  EXPECT_THAT(
+      refused.error().message,
+      HasSubstr("journal/segment-0000000000000001: written by engine 2, but this replica is configured for engine 1"));
   EXPECT_EQ(j.files->names("journal"), names);
   for (const char* change : {"create", "write", "resize", "rename", "remove"}) {
     EXPECT_EQ(j.count_operations(change, before), 0u) << change;

@@ -46,7 +46,7 @@ class Reader {
       return std::nullopt;
     }
     if (chunk->ordinal != chunks_) {
-      return corrupt(offset_, fmt::format("chunk {} where chunk {} belongs", chunk->ordinal, chunks_));
+      return corrupt(offset_, fmt::format("found chunk {}, expected chunk {}", chunk->ordinal, chunks_));
     }
     digest_ = extend_digest(digest_, bytes->substr(0, kChunkHeaderSize));
     return chunk;

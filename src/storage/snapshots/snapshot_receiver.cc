@@ -40,7 +40,8 @@ class SnapshotInput {
     const std::string name = snapshot_name(meta_);
     auto ok = guarded([&]() -> Result<> {
       if (have_ != size_) {
-        return fail(ErrorKind::invalid_argument, fmt::format("{}: {} of {} bytes are here", partial_, have_, size_));
+        return fail(ErrorKind::invalid_argument,
+                    fmt::format("{}: received only {} of {} bytes", partial_, have_, size_));
       }
       if (auto opened = open(); !opened) return opened;
       if (auto synced = file_->sync(); !synced) return synced;
@@ -110,8 +111,8 @@ class SnapshotReceiverImpl final : public SnapshotReceiver {
     auto result = std::make_shared<Result<>>();
     const uint64_t end = offset + bytes.size();
     if (offset != queued_ || bytes.size() > size_ - queued_) {
-      *result = fail(ErrorKind::invalid_argument,
-                     fmt::format("{}: bytes {} to {} where {} of {} are here", name_, offset, end, queued_, size_));
+      *result = fail(ErrorKind::invalid_argument, fmt::format("{}: unexpected bytes {} to {} after receiving {} of {}",
+                                                              name_, offset, end, queued_, size_));
     } else {
       queued_ = end;
     }

@@ -57,7 +57,7 @@ Result<> purge_files(const SnapshotState& state, const std::vector<SnapshotFile>
       out->verified.push_back(file.name);
       ++whole;
     } else if (ok.error().kind == ErrorKind::corrupt) {
-      log::error("snapshot", "put aside a corrupt snapshot: " + ok.error().message);
+      log::error("snapshot", "quarantined a corrupt snapshot: " + ok.error().message);
       if (auto renamed = put_aside(state, file.name); !renamed) return renamed;
       out->missing.push_back(file.name);
     } else {
@@ -121,8 +121,8 @@ class SnapshotStoreImpl final : public SnapshotStore {
     const auto room = state_->files.free_bytes();
     if (!room) return std::unexpected(room.error());
     if (*room < size - *have) {
-      return fail(ErrorKind::no_space,
-                  fmt::format("{}: {} bytes to come, {} free", state_->path(name), size - *have, *room));
+      return fail(ErrorKind::no_space, fmt::format("{}: {} more bytes are needed, but only {} are free",
+                                                   state_->path(name), size - *have, *room));
     }
     auto receiver = make_snapshot_receiver(state_, meta, size, *have);
     remove_deserted_receptions();

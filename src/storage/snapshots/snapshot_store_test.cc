@@ -69,7 +69,7 @@ TEST(SnapshotStore, TakesOverWhatLasts) {
   const auto nothing = s.write(5, {"y"}, ChunkLife::once, *once);
   ASSERT_FALSE(nothing);
   EXPECT_EQ(nothing.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(nothing.error().message, HasSubstr("no chunk of it can be taken over"));
+  EXPECT_THAT(nothing.error().message, HasSubstr("none of its chunks can be reused"));
 
   s.content(*third)[s.content(*third).size() / 2] ^= 1;
   const auto spoilt = s.write(6, {"z"}, ChunkLife::once, *third);

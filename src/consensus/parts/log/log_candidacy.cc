@@ -13,7 +13,8 @@ void LogCandidacy::ask_pre_votes() {
 bool LogCandidacy::take_ballot() {
   const LogWords& words = server_.words;
   if (!is_round_left()) {
-    log::error(server_.name, "cannot stand for the lead: none is left", {{words.round, server_.promised.round}});
+    log::error(server_.name, "cannot start an election: the term or epoch numbers are exhausted",
+               {{words.round, server_.promised.round}});
     return false;
   }
   standing_ = true;

@@ -70,7 +70,8 @@ class LogEngine : public EngineBase {
 
   void step_down(const char* reason) final {
     if (leadership_) {
-      log::info(state_.name, "gives up the lead", {{state_.words.round, leadership_->ballot().round}, {"why", reason}});
+      log::info(state_.name, "stepping down as master",
+                {{state_.words.round, leadership_->ballot().round}, {"why", reason}});
       end_lead(reason);
     } else if (election_.standing()) {
       state_.reason = reason;

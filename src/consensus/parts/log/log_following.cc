@@ -10,7 +10,7 @@ namespace conclave::consensus {
 
 bool LogFollowing::take(Index prev_index, Ballot prev_ballot, std::vector<Entry> entries) {
   if (server_.contradicts(matched_, prev_index, prev_ballot, entries)) {
-    server_.log_drop(master(), "contradicts what is committed or was sent before");
+    server_.log_drop(master(), "its entries conflict with committed or previously received entries");
     return false;
   }
   const Index upto = prev_index + entries.size();
@@ -27,7 +27,7 @@ void LogFollowing::told_committed(Index committed) {
 void LogFollowing::caught_up(Index last) {
   if (server_.owed == Index() || matched_ < last) return;
   CONCLAVE_PROBE("log.caught-up-after-a-loss");
-  log::info(server_.name, "holds again what was lost, and votes", {{"index", to_string(matched_)}});
+  log::info(server_.name, "recovered the lost log entries; this replica votes again", {{"index", to_string(matched_)}});
   server_.owed = Index();
 }
 

@@ -14,7 +14,7 @@ namespace conclave::consensus {
 // The words of the engine's paper, for log lines and for reasons of a change of role.
 struct LogWords {
   const char* round;       // "term"
-  const char* stands;      // "stands for the lead"
+  const char* stands;      // "starting an election"
   const char* elected;     // "a majority voted for it"
   const char* split;       // "the vote is split"
   const char* unanswered;  // "no majority voted in time"

@@ -59,11 +59,11 @@ const char* fault(const auto&) {
   return "";
 }
 const char* fault(const PreVoteReply& m) {
-  return !m.promised || can_exist(m.promised) ? "" : "promised ballot cannot exist";
+  return !m.promised || can_exist(m.promised) ? "" : "invalid promised ballot";
 }
 const char* fault(const Prepare& m) {
   if (m.from_index == Index(0)) return "from_index is 0";
-  return !m.proof || can_exist(m.proof) ? "" : "proof ballot cannot exist";
+  return !m.proof || can_exist(m.proof) ? "" : "invalid proof ballot";
 }
 const char* fault(const Promise& m) {
   if (m.covers_from == Index(0) || m.covers_to < m.covers_from) return "covers no slots";
@@ -74,9 +74,9 @@ const char* fault(const Promise& m) {
 }
 const char* fault(const Accept& m) {
   if (m.entries.empty()) return "no entries";
-  if (!increasing(m.entries, 1)) return "entries do not follow each other";
+  if (!increasing(m.entries, 1)) return "entries are not consecutive";
   for (const Entry& entry : m.entries) {
-    if (entry.ballot != m.ballot) return "an entry of another ballot";
+    if (entry.ballot != m.ballot) return "an entry has a different ballot";
   }
   return "";
 }
@@ -84,16 +84,16 @@ const char* fault(const Accepted& m) {
   return m.first == Index(0) || m.last < m.first || m.last == kEnd ? "bad range" : "";
 }
 const char* fault(const Nack& m) {
-  return !m.promised || can_exist(m.promised) ? "" : "promised ballot cannot exist";
+  return !m.promised || can_exist(m.promised) ? "" : "invalid promised ballot";
 }
 const char* fault(const HeartbeatAck& m) {
-  return m.durable > m.received ? "durable beyond received" : "";
+  return m.durable > m.received ? "the durable index is above the received index" : "";
 }
 const char* fault(const Learn& m) {
   return m.from == Index(0) ? "from is 0" : "";
 }
 const char* fault(const Learned& m) {
-  if (!increasing(m.entries, 1)) return "entries do not follow each other";
+  if (!increasing(m.entries, 1)) return "entries are not consecutive";
   return !m.entries.empty() && m.entries.back().index > m.committed ? "entries above the committed index" : "";
 }
 

@@ -18,14 +18,14 @@ constexpr uint32_t kEvents =
 
 // What is wrong with it, if anything.
 std::string_view fault_of(const wire::Open& open) {
-  if (open.handle() == 0) return "a handle needs a number";
-  if (open.path().size() > wire::kPathBytesMax) return "a name has at most 65536 bytes";
+  if (open.handle() == 0) return "the handle number must not be 0";
+  if (open.path().size() > wire::kPathBytesMax) return "the name is longer than 65536 bytes";
   if (!state::valid_path(open.path())) return "malformed name";
   if (open.mode() == 0 || (open.mode() & ~kModes) != 0) return "unknown mode";
   if ((open.events() & ~kEvents) != 0) return "unknown events";
-  if (open.lock_delay_ms() > wire::kLockDelayMsMax) return "a lock-delay is at most a minute";
+  if (open.lock_delay_ms() > wire::kLockDelayMsMax) return "the lock-delay must not exceed one minute";
   if (open.directory() && !open.contents().empty()) return "a directory has no contents";
-  if (!wire::Open::Creation_IsValid(open.creation())) return "unknown way of creation";
+  if (!wire::Open::Creation_IsValid(open.creation())) return "unknown creation mode";
   return {};
 }
 
@@ -45,12 +45,12 @@ void OpenCalls::open(const AskedPtr& asked) {
   if (const Handle* const before = handles_.find(asked->session, open.handle())) {
     // Sent again: the first answer was lost.
     if (before->path != open.path() || before->mode != open.mode()) {
-      return replies_.answer(*asked, wire::BAD_ARGUMENT, "the number is that of another handle");
+      return replies_.answer(*asked, wire::BAD_ARGUMENT, "the handle number is already in use");
     }
   } else if (const size_t count = handles_.count(asked->session); count >= settings_.limits.handles_max) {
     return replies_.answer(
         *asked, wire::BAD_ARGUMENT,
-        fmt::format("the session has {} handles open, as many as chubby.handles_per_session_max allows", count));
+        fmt::format("the session has {} handles open, which is the limit (chubby.handles_per_session_max)", count));
   } else if (!has_room_for_handle(executor_.memory(), count) && requests_.done_before(*asked) == nullptr) {
     return replies_.answer(*asked, wire::BAD_ARGUMENT, no_room_for_handles(count));
   }

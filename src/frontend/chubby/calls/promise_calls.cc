@@ -34,7 +34,7 @@ std::string_view explained(state::Code code) {
     case state::Code::lock_held:
       return "another transaction holds it";
     case state::Code::bad_arguments:
-      return "no transaction can hold it: it may go by itself, or is the cell's own";
+      return "ephemeral, sequential, container, TTL and system nodes cannot be part of a transaction";
     case state::Code::quota_exceeded:
       return kNoRoom;
     default:
@@ -61,9 +61,10 @@ void PromiseCalls::prepare(const AskedPtr& asked) {
   const wire::Prepare& prepare = asked->call.prepare();
   if (requests_.done_before(*asked) != nullptr) return replies_.answer(*asked, wire::OK);
   if (prepare.name().empty() || prepare.name().contains('/') || !state::valid_path("/" + prepare.name())) {
-    return replies_.answer(*asked, wire::BAD_ARGUMENT, "a promise needs a name that a file could have");
+    return replies_.answer(*asked, wire::BAD_ARGUMENT, "the name of a prepared transaction must be a valid file name");
   }
-  if (prepare.changes().empty()) return replies_.answer(*asked, wire::BAD_ARGUMENT, "there is nothing to promise");
+  if (prepare.changes().empty())
+    return replies_.answer(*asked, wire::BAD_ARGUMENT, "the transaction has no changes to prepare");
   state::PrepareRequest request{.name = prepare.name(), .changes = {}, .contents = {}};
   for (const wire::Change& change : prepare.changes()) {
     if (const wire::Code fault = fault_of(change); fault != wire::OK) {
@@ -80,17 +81,18 @@ void PromiseCalls::prepare(const AskedPtr& asked) {
 
 void PromiseCalls::refuse(const Asked& asked, const state::Outcome& outcome) {
   if (outcome.code == state::Code::unimplemented) {
-    return replies_.answer(asked, wire::BAD_ARGUMENT,
-                           "for its first transaction a cell needs all replicas, of a release that knows transactions");
+    return replies_.answer(
+        asked, wire::BAD_ARGUMENT,
+        "before a cell's first transaction, all replicas must be up and run a release that supports transactions");
   }
   if (outcome.code == state::Code::too_large) {
-    return replies_.answer(asked, wire::TOO_LARGE, "more than one transaction of the cell can hold");
+    return replies_.answer(asked, wire::TOO_LARGE, "the changes are too large for one transaction");
   }
   const auto culprit = std::ranges::find(outcome.ops, outcome.code, &state::OpOutcome::code);
   if (culprit == outcome.ops.end() || culprit->kind == state::OpKind::none) {  // it is not about a change
     const bool taken = outcome.code == state::Code::node_exists;
     if (!taken) return replies_.answer(asked, outcome.code);
-    return replies_.answer(asked, wire::NODE_EXISTS, "something is promised under this name already");
+    return replies_.answer(asked, wire::NODE_EXISTS, "a prepared transaction with this name already exists");
   }
   const wire::Change& change = asked.call.prepare().changes(static_cast<int>(culprit - outcome.ops.begin()));
   const std::string_view why = explained(outcome.code);
@@ -100,13 +102,14 @@ void PromiseCalls::refuse(const Asked& asked, const state::Outcome& outcome) {
 // Not numbered in the state: it may overtake what waits for it. Done again it finds nothing.
 void PromiseCalls::decide(const AskedPtr& asked) {
   const wire::Decide& decide = asked->call.decide();
-  requests_.propose_unnumbered(asked, state::DecideRequest{.name = decide.name(), .commit = decide.commit()},
-                               [this, asked](const state::Outcome& outcome) {
-                                 const bool broken = outcome.code == state::Code::runtime_inconsistency;
-                                 if (!broken) return replies_.answer(*asked, outcome.code);
-                                 replies_.answer(*asked, wire::BAD_ARGUMENT,
-                                                 "others have changed what was promised: see the master's log");
-                               });
+  requests_.propose_unnumbered(
+      asked, state::DecideRequest{.name = decide.name(), .commit = decide.commit()},
+      [this, asked](const state::Outcome& outcome) {
+        const bool broken = outcome.code == state::Code::runtime_inconsistency;
+        if (!broken) return replies_.answer(*asked, outcome.code);
+        replies_.answer(*asked, wire::BAD_ARGUMENT,
+                        "the nodes of the prepared transaction were changed by another client: see the master's log");
+      });
 }
 
 void PromiseCalls::list(const AskedPtr& asked) {

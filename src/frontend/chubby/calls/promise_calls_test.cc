@@ -121,7 +121,7 @@ TEST_F(PromiseCallsTest, ARefusalSaysWhatIsInTheWay) {
   EXPECT_EQ(refused(change(wire::Change::DELETE, "/none")), "NO_NODE /none");
   EXPECT_EQ(refused(change(wire::Change::SET_CONTENTS, "/d", "x")), "NOT_A_FILE /d");
   EXPECT_EQ(refused(change(wire::Change::SET_CONTENTS, "/a", std::string((256 << 10) + 1, 'x'))), "TOO_LARGE /a");
-  EXPECT_THAT(refused(change(wire::Change::SET_CONTENTS, "/zookeeper/config", "x")), HasSubstr("the cell's own"));
+  EXPECT_THAT(refused(change(wire::Change::SET_CONTENTS, "/zookeeper/config", "x")), HasSubstr("system nodes"));
   wire::Change stale = change(wire::Change::CHECK, "/a");
   stale.set_generation(generation + 1);
   EXPECT_EQ(refused(stale), "GENERATION_MISMATCH /a");
@@ -130,7 +130,7 @@ TEST_F(PromiseCallsTest, ARefusalSaysWhatIsInTheWay) {
   EXPECT_EQ(one.call(prepare_call("u", {change(wire::Change::DELETE, "/a")})).message(),
             "/a: another transaction holds it");
   EXPECT_EQ(one.call(prepare_call("t", {change(wire::Change::DELETE, "/a")})).message(),
-            "something is promised under this name already");
+            "a prepared transaction with this name already exists");
   EXPECT_EQ(one.call(prepare_call("", {change(wire::Change::DELETE, "/d")})).code(), wire::BAD_ARGUMENT);
   EXPECT_EQ(one.call(prepare_call("a/b", {change(wire::Change::DELETE, "/d")})).code(), wire::BAD_ARGUMENT);
   EXPECT_EQ(one.call(prepare_call("u", {})).code(), wire::BAD_ARGUMENT);

@@ -81,7 +81,7 @@ void Gate::begin() {
       if (++named > kSessionsNamedMax) break;
       sessions += (sessions.empty() ? "" : ", ") + to_string(id);
     }
-    log::warning("chubby", "changes wait for clients of the former master, at most until their leases end",
+    log::warning("chubby", "writes are delayed until clients of the previous master reconnect or their leases expire",
                  {{"clients", unaware_.size()}, {"sessions", sessions}, {"changes", cache_.held()}});
   }));
 }
@@ -89,7 +89,8 @@ void Gate::begin() {
 void Gate::open() {
   open_ = true;
   steps_.reach(FailOverStep::open);
-  if (!sessions_.empty()) log::info("chubby", "every session knows of the fail-over", {{"sessions", sessions_.size()}});
+  if (!sessions_.empty())
+    log::info("chubby", "all sessions have acknowledged the failover", {{"sessions", sessions_.size()}});
   cache_.open();
   job_.wake();
 }

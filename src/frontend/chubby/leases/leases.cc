@@ -95,11 +95,11 @@ std::optional<ActedOn> Leases::acknowledge(SessionId id, const wire::KeepAlive& 
     lease.notices.renumber(lease.told);
   }
   if ((direct && keep_alive.acknowledged() < lease.told) || keep_alive.acknowledged() > lease.notices.last()) {
-    link.fail("a KeepAlive does not acknowledge what was told");
+    link.fail("protocol error: a KeepAlive has an invalid acknowledgement number");
     return std::nullopt;
   }
   if (lease.keep_alive) {
-    link.fail("two KeepAlives at once");
+    link.fail("protocol error: two KeepAlives are in flight at once");
     return std::nullopt;
   }
   const size_t event_bytes = lease.notices.event_bytes();

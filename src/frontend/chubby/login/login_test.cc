@@ -229,7 +229,7 @@ TEST_F(LoginTest, AnAddressHasSoManyGuessesAMinute) {
   EXPECT_FALSE(hash());
   const auto elsewhere = next.elsewhere();
   ASSERT_TRUE(elsewhere) << "a client that is not wrong keeps its session, and comes again";
-  EXPECT_THAT(elsewhere->reason(), HasSubstr("too many passwords"));
+  EXPECT_THAT(elsewhere->reason(), HasSubstr("too many password attempts"));
   TestClient neighbour = come("alice:secret", nullptr, "10.0.0.2");
   ASSERT_TRUE(hash());
   EXPECT_TRUE(neighbour.welcomed());

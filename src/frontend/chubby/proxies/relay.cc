@@ -92,7 +92,8 @@ Result<> Relay::take(BytesView message) {
 }
 
 Result<> Relay::accept(const wire::Accepted& accepted) {
-  if (accepted.client() <= last_client_) return fail(ErrorKind::invalid_argument, "a proxy used a number twice");
+  if (accepted.client() <= last_client_)
+    return fail(ErrorKind::invalid_argument, "protocol error: the proxy reused a client number");
   last_client_ = accepted.client();
   auto stream = std::make_unique<Stream>(this, accepted);
   streams_.emplace(last_client_, stream.get());

@@ -85,8 +85,8 @@ void Replies::answer(SessionId session, uint64_t call, std::span<Bytes> frame) {
     wire::Reply refusal;
     refusal.set_number(call);
     refusal.set_code(wire::TOO_LARGE);
-    refusal.set_message(
-        fmt::format("the answer has {} bytes, and this client takes no more than {}", bytes, link->frame_bytes_max()));
+    refusal.set_message(fmt::format("the response has {} bytes, which exceeds this client's limit of {}", bytes,
+                                    link->frame_bytes_max()));
     return answer(session, std::move(refusal));
   }
   Expected& expected = expected_.at(session);

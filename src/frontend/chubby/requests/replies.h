@@ -23,7 +23,7 @@ namespace conclave::frontend::chubby {
 
 // The message for state::Code::quota_exceeded.
 inline constexpr std::string_view kNoRoom =
-    "no room: a quota, or the limit of a tenant or of the tree's memory is reached";
+    "no room: a quota, a tenant's limit or the tree's memory limit has been reached";
 
 class Replies {
  public:

@@ -13,7 +13,9 @@ namespace {
 using Kind = keys::UsersChange::Kind;
 
 api::Status no_hashes() {
-  return {api::StatusCode::unimplemented, "conclave: passwords are hashed here, by scrypt: send the password itself"};
+  return {
+      api::StatusCode::unimplemented,
+      "conclave: hashed passwords are not supported: send the password itself, and the server hashes it with scrypt"};
 }
 
 api::Status nobody_could_log_in() {

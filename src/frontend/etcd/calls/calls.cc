@@ -64,7 +64,7 @@ void Calls::on_ended(const Call& call) {
 
 void Calls::note_grpc_client(const std::string& address) {
   if (std::exchange(told_of_grpc_, true)) return;
-  log::warning("etcd", "a client speaks gRPC to the port of the JSON: `conclave etcd grpc` takes that",
+  log::warning("etcd", "a client sent gRPC to the JSON port: run `conclave etcd grpc` to serve gRPC clients",
                {{"client", address}});
 }
 

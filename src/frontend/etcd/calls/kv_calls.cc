@@ -66,7 +66,7 @@ size_t keys_searched_by(const keys::TxnRequest& txn, const keys::Keyspace& keysp
 }
 
 std::string note_of_changes(const keys::Verdict& verdict) {
-  return verdict.changed ? fmt::format("; the changes are made, in revision {}", verdict.revision) : "";
+  return verdict.changed ? fmt::format("; the changes were committed in revision {}", verdict.revision) : "";
 }
 
 }  // namespace

@@ -128,7 +128,7 @@ TEST_F(LongAnswersTest, AWriteIsRefusedBeforeItIsMadeOrNotAtAll) {
 TEST_F(LongAnswersTest, AnOldRelayKeepsItsLimitAndLearnsThatAWriteWasMade) {
   Client old(world, /*accepts_parts=*/false);
   const std::string status = old.status(old.call(Method::delete_range, keys::DeleteRequest{"0", "a", true}));
-  EXPECT_THAT(status, ::testing::AllOf(HasSubstr("etcd.answer_bytes_max"), HasSubstr("the changes are made")));
+  EXPECT_THAT(status, ::testing::AllOf(HasSubstr("etcd.answer_bytes_max"), HasSubstr("the changes were committed")));
 }
 
 TEST_F(LongAnswersTest, LeasesAndTheirKeysAreListedWhileTheyEnd) {

@@ -57,7 +57,7 @@ void JsonOverHttp::on_head() {
   has_answer_ = false;
   splitter_ = {};
   // Any page that its user visits could make a browser send calls, whatever the content type.
-  if (head.has_origin) return refuse(403, "pages of the web cannot use this API");
+  if (head.has_origin) return refuse(403, "requests from web pages (with an Origin header) are not allowed");
   method_ = head.method == "POST" ? api::method_of_json(head.path) : std::nullopt;
   if (head.expects_continue) write(Bytes(http::kContinue));
   if (!method_ || !is_stream(*method_)) return;
@@ -121,7 +121,7 @@ void JsonOverHttp::answer_without_call() {
   } else if (gets && head.path == "/livez") {
     answer(200, "ok\n", kText);
   } else {
-    answer(404, head.path.starts_with("/v2") ? "only the v3 API is offered here\n" : "Not Found\n", kText);
+    answer(404, head.path.starts_with("/v2") ? "only the v3 API is supported\n" : "Not Found\n", kText);
   }
   on_answered();
 }

@@ -22,7 +22,7 @@ void Relayed::on_data(BytesView bytes) {
   });
   if (fed && !broken_) return;
   broken_ = true;
-  log::info("etcd", "a relay has broken the protocol", {{"from", address_}});
+  log::info("etcd", "protocol error on a connection from a gRPC relay", {{"from", address_}});
   stream_.close_after_writes();
 }
 

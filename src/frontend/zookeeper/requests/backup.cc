@@ -65,11 +65,11 @@ void Backup::begin() {
     if (number != number_) return;
     if (copy) {
       copy_ = std::move(*copy);
-      log::info("zookeeper", "a super user reads a backup", {{"bytes", copy_->size()}});
+      log::info("zookeeper", "a super user is downloading a backup", {{"bytes", copy_->size()}});
       return;
     }
     refused_ = copy.error().kind == ErrorKind::limit ? ErrorCode::throttled_op : ErrorCode::system_error;
-    log::warning("zookeeper", "no backup for a client", {{"reason", copy.error().message}});
+    log::warning("zookeeper", "cannot create a backup for a client", {{"reason", copy.error().message}});
   }));
 }
 

@@ -24,8 +24,8 @@ void Pipeline::authenticate_now(int32_t xid, wire::Reader* in) {
   }
   put_reply({.xid = xid, .zxid = Zxid(), .error = proved ? wire::ErrorCode::ok : wire::ErrorCode::auth_failed});
   if (proved) return record_login(wire::ErrorCode::ok);
-  end_refused_login(packet.scheme,
-                    room ? "unknown scheme or malformed packet" : "more identities than a connection may have");
+  end_refused_login(packet.scheme, room ? "unknown scheme or malformed packet"
+                                        : "the connection has too many authenticated identities");
 }
 
 // ZooKeeperServer.processSasl
@@ -36,7 +36,7 @@ void Pipeline::answer_sasl_now(int32_t xid, wire::Reader* in) {
     return host_->drop("sasl request without a token");
   }
   if (client_->identities.size() >= hub_->settings.limits.identities_max) {
-    return answer_sasl(xid, fail(ErrorKind::limit, "more identities than a connection may have"));
+    return answer_sasl(xid, fail(ErrorKind::limit, "the connection has too many authenticated identities"));
   }
   logging_in_ = true;
   sasl_.step(*request.token, hub_->settings.login, hub_->entropy,
@@ -69,7 +69,7 @@ void Pipeline::refuse_stranger(int32_t xid) {
   put_reply({.xid = xid, .zxid = Zxid(), .error = wire::ErrorCode::session_closed_require_sasl_auth});
   std::string schemes;
   for (const std::string& scheme : hub_->settings.login.schemes) schemes += (schemes.empty() ? "" : " or ") + scheme;
-  end_refused_login(schemes, "the client asks for something and has not proved who it is");
+  end_refused_login(schemes, "the client sent a request without authenticating");
 }
 
 // Nothing more is read of this client: it must come again.

@@ -32,7 +32,7 @@ OpcodeRow row_in(const wire::Release& release, OpCode op) {
 std::string_view refusal_of_opcode(OpCode op) {
   const bool of_keeper = static_cast<int32_t>(op) / 100 == 5;
   return of_keeper ? "refused an opcode of ClickHouse Keeper: delete /keeper/feature_flags and /keeper/api_version"
-                   : "refused an opcode that is not served";
+                   : "refused an unsupported opcode";
 }
 
 void avoid_quota_error(state::Outcome* outcome) {
@@ -46,9 +46,9 @@ void avoid_quota_error(state::Outcome* outcome) {
 std::string_view no_room_for_watch(WatchLimit limit) {
   switch (limit) {
     case WatchLimit::bytes:
-      return "no room for a watch: all together have reached clients.watch_bytes_max";
+      return "no room for a watch: the total size of watches has reached clients.watch_bytes_max";
     case WatchLimit::memory:
-      return "no room for a watch: all together have reached their share of memory.bytes";
+      return "no room for a watch: watches have used their share of memory.bytes";
     case WatchLimit::tenant:
       return "no room for a watch: the client's tenant has reached its limit of watches";
     case WatchLimit::watches_per_watcher:
@@ -94,7 +94,7 @@ void Pipeline::on_request(BytesView message, Instant received, ErrorCode refused
   const auto header = in.get<wire::RequestHeader>();
   if (!in.ok()) {
     closed_ = true;
-    return host_->drop("request header cut short");
+    return host_->drop("the request header is truncated");
   }
   // It began when the cell had more members, and would not outlive a restart of this last one.
   if (client_->local && !client_->read_only && hub_->replica.alone()) upgrade_session();
@@ -213,7 +213,7 @@ void Pipeline::upgrade_session() {
                          Pipeline* self = link.pipeline();
                          if (self == nullptr || self->closed_ || reply.outcome.code == state::Code::ok) return;
                          self->closed_ = true;
-                         self->host_->drop("the local session could not be made a global one");
+                         self->host_->drop("the local session could not be upgraded to a global session");
                        });
   hub_->local_sessions.remove(client_->session);
   client_->local = false;
@@ -321,7 +321,7 @@ void Pipeline::answer(const PendingRequest& pending) {
       return send_header(pending, pending.refused);
     put_reply({.xid = pending.xid, .zxid = wire::kNotificationZxid, .error = pending.refused});
     closed_ = true;
-    return host_->finish("an opcode that is not served");
+    return host_->finish("unsupported opcode");
   }
   switch (row_of(pending.op).handling) {
     case Handling::ping:
@@ -372,7 +372,7 @@ void Pipeline::reply_to_read(const PendingRequest& pending, BytesView body, std:
   if (frame.message_bytes() + tail.bytes > hub_->settings.limits.answer_bytes_max) {
     code = ErrorCode::marshalling_error;
     if (const auto left_out = hub_->refusals.admit(Refusal::too_long, hub_->clock.now())) {
-      log::info("zookeeper", "an answer is longer than the protocol can say",
+      log::info("zookeeper", "a response exceeds the maximum size of the protocol",
                 {{"operation", to_string(pending.op)}, {"left_out", *left_out}});
     }
   }
@@ -394,7 +394,7 @@ bool Pipeline::drop_if_unknown(const PendingRequest& pending) {
   if (code != state::Code::connection_loss && code != state::Code::session_moved) return false;
   closed_ = true;
   host_->drop(code == state::Code::session_moved ? "the session moved to another replica"
-                                                 : "the cell was lost with requests unanswered");
+                                                 : "lost contact with the master while requests were in flight");
   return true;
 }
 

@@ -21,7 +21,7 @@ void Pipeline::start_reconfig(const wire::RequestHeader& header, BytesView body,
   auto request = read_reconfig(&in);
   if (!request && request.error().code == ErrorCode::bad_arguments) {
     if (const auto left_out = hub_->refusals.admit(Refusal::reconfig, received)) {
-      log::info("zookeeper", "refused a change of the members",
+      log::info("zookeeper", "refused a membership change",
                 {{"reason", request.error().reason}, {"left_out", *left_out}});
     }
   }

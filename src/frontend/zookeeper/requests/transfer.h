@@ -18,7 +18,7 @@ inline wire::ErrorCode transfer_mastership(const Hub& hub, const state::Identiti
   if (!in.done()) return wire::ErrorCode::marshalling_error;
   if (request.to < 0 || !hub.settings.hand_over) return wire::ErrorCode::bad_arguments;
   const Result<> begun = hub.settings.hand_over(replica_id_of(request.to));
-  log::info("zookeeper", "a client asks to transfer the mastership",
+  log::info("zookeeper", "a client requested a leadership transfer",
             {{"to", request.to}, {"result", begun ? "begun" : begun.error().message}});
   if (begun) return wire::ErrorCode::ok;
   return begun.error().kind == ErrorKind::unavailable ? wire::ErrorCode::new_config_no_quorum

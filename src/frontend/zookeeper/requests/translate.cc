@@ -230,7 +230,7 @@ void write_multi(const std::vector<OpCode>& ops, const state::Outcome& outcome, 
 
 std::expected<state::ReconfigRequest, BadReconfig> read_reconfig(wire::Reader* in) {
   const auto asked = in->get<wire::ReconfigRequest>();
-  if (!in->ok()) return std::unexpected(BadReconfig{ErrorCode::marshalling_error, "the request cannot be read"});
+  if (!in->ok()) return std::unexpected(BadReconfig{ErrorCode::marshalling_error, "the request is malformed"});
   const auto bad = [](std::string reason) {
     return std::unexpected(BadReconfig{ErrorCode::bad_arguments, std::move(reason)});
   };
@@ -240,7 +240,8 @@ std::expected<state::ReconfigRequest, BadReconfig> read_reconfig(wire::Reader* i
                                  .leaving = {},
                                  .version = asked.current_config_id,
                                  .config = {}};
-  if (request.whole && !(joining.empty() && leaving.empty())) return bad("both a whole list and changes of it");
+  if (request.whole && !(joining.empty() && leaving.empty()))
+    return bad("a full member list cannot be combined with incremental changes");
   const auto servers = wire::parse_server_lines(request.whole ? *asked.new_members : joining);
   if (!servers) return bad(servers.error().message);
   const auto gone = wire::parse_server_ids(leaving);
@@ -249,7 +250,8 @@ std::expected<state::ReconfigRequest, BadReconfig> read_reconfig(wire::Reader* i
     state::ReconfigRequest::Joining& member = request.joining.emplace_back();
     member.id = replica_id_of(server.id);
     if (std::ranges::count(request.joining, member.id, &state::ReconfigRequest::Joining::id) > 1) {
-      return bad(fmt::format("the number {} differs from that of another one by a multiple of 255", server.id));
+      return bad(
+          fmt::format("server id {} conflicts with another id: ids must not differ by a multiple of 255", server.id));
     }
     member.voter = !server.observer;
     member.witness = server.witness;

@@ -28,7 +28,7 @@ Bytes encode_promise(MultiRequest changes) {
 Result<Request> decode_promise(BytesView data) {
   auto request = decode_request(data);
   if (request && !std::holds_alternative<MultiRequest>(request->body))
-    return fail(ErrorKind::corrupt, "it promises something else than changes");
+    return fail(ErrorKind::corrupt, "it does not contain a list of changes");
   return request;
 }
 
@@ -82,7 +82,7 @@ void HeldNodes::begin(const std::string& node, const Acl& acl, BytesView data) {
   if (!is_promise(acl)) return;  // anybody's
   const auto request = decode_promise(data);
   if (!request) {
-    return log::error("state", "a promise cannot be read, and holds nothing",
+    return log::error("state", "cannot decode a prepared transaction, so its nodes are not locked",
                       {{"node", node}, {"reason", request.error().message}});
   }
   const auto promise = promises_.try_emplace(node).first;

@@ -361,7 +361,7 @@ Code Planner::check_quota(std::string_view path, int64_t bytes, int64_t nodes) c
       judge_quota(*subtree, QuotaFigures(*limit->data), QuotaFigures(*stat->data), bytes, nodes);
   if (verdict.refused) return Code::quota_exceeded;
   if (!verdict.explanation.empty())
-    log::warning("state", "a quota is passed", {{"subtree", *subtree}, {"why", verdict.explanation}});
+    log::warning("state", "a quota is exceeded", {{"subtree", *subtree}, {"why", verdict.explanation}});
   return Code::ok;
 }
 

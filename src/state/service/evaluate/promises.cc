@@ -115,7 +115,7 @@ Promises::Facts Promises::decide(const DecideRequest& decide, Planner& planner) 
       if (fact) facts.push_back(*std::move(fact));
     }
     if (code != Code::ok) {  // a master of an older release, or a super user, did not mind it
-      log::error("state", "promised changes cannot be made any more",
+      log::error("state", "a prepared transaction can no longer be committed",
                  {{"node", at}, {"code", std::to_underlying(code)}});
       return std::unexpected(Code::runtime_inconsistency);
     }

@@ -52,7 +52,7 @@ Result<> ForeignState::add(const ForeignNode& from) {
     if (name.empty()) return refuse("it has no name");
     if (name.size() > Tree::kNameBytesMax) return refuse(fmt::format("its name has {} bytes", name.size()));
     node = state_->tree.insert(parent, name, from.data, from.data_is_null);
-    if (node == nullptr) return refuse("it is there twice");
+    if (node == nullptr) return refuse("it appears twice");
   }
   node->czxid = from.czxid;
   node->mzxid = from.mzxid;
