@@ -119,7 +119,7 @@ std::vector<std::string> warnings_of(const ReplicaReport& replica) {
 
 // The reason itself, of an error that says in front of it what came to nothing.
 std::string_view reason_of(std::string_view message) {
-  for (const std::string_view before : {"closed without an answer: ", "TLS handshake: ", "TLS: "}) {
+  for (const std::string_view before : {"the connection was closed without an answer: ", "TLS handshake: ", "TLS: "}) {
     if (message.starts_with(before)) message.remove_prefix(before.size());
   }
   return message;

@@ -85,7 +85,7 @@ TEST(Status, EveryReasonNotToServe) {
   EXPECT_THAT(read_report(kA, "mntr is not executed because it is not in the whitelist.\n").problem,
               HasSubstr("does not answer mntr"));
   EXPECT_THAT(read_report(kA, "HTTP/1.1 400 Bad Request\r\n").problem, HasSubstr("port of the lock service"));
-  const ReplicaReport closed = read_report(kA, fail(ErrorKind::closed, "closed without an answer"));
+  const ReplicaReport closed = read_report(kA, fail(ErrorKind::closed, "the connection was closed without an answer"));
   EXPECT_TRUE(closed.foreign);
   EXPECT_THAT(closed.problem, HasSubstr("port of the lock service"));
   EXPECT_THAT(read_report(kA, "").problem, HasSubstr("port of the lock service, or one for TLS (--tls-ca)?"));
@@ -93,8 +93,8 @@ TEST(Status, EveryReasonNotToServe) {
 
 TEST(Status, EveryReasonNotToAnswerWithinTls) {
   const auto problem = [](std::string_view why) {
-    const ReplicaReport report =
-        read_report(kA, fail(ErrorKind::closed, "closed without an answer: " + std::string(why)), true);
+    const ReplicaReport report = read_report(
+        kA, fail(ErrorKind::closed, "the connection was closed without an answer: " + std::string(why)), true);
     EXPECT_TRUE(report.foreign);
     return report.problem;
   };
