@@ -243,7 +243,7 @@ class Tables(unittest.TestCase):
                 "half": [{"conclave": run_of(p50=9) | {"p99_over_p50": 5.0}}] * 3}
         self.assertEqual(self.report(good).verdict(), (0, []))
         self.assertEqual(self.report(good).targets(),
-                         [["1 KiB creates, 64 x 16", "at least 5 x ZooKeeper 3.8", "5 x ZooKeeper 3.8", "yes"],
+                         [["1 KiB creates, 64 x 16", "at least 5 x ZooKeeper 3.9", "5 x ZooKeeper 3.9", "yes"],
                           ["write p99 at half of the peak load: p99 / p50", "at most 5", "5", "yes"]])
         for name, bad in (("create", {"conclave": run_of(49), "zookeeper": run_of(10)}),
                           ("half", {"conclave": run_of() | {"p99_over_p50": 5.1}})):
@@ -266,7 +266,7 @@ class Tables(unittest.TestCase):
         rounds = [{"conclave": run_of(10), "roofline": run_of(10)}] * 3
         report = self.report({"create": rounds}, systems=["conclave", "roofline"])
         self.assertEqual(report.verdict(), (0, []))
-        self.assertEqual(report.targets(), [["1 KiB creates, 64 x 16", "at least 5 x ZooKeeper 3.8", "-", "not measured"]])
+        self.assertEqual(report.targets(), [["1 KiB creates, 64 x 16", "at least 5 x ZooKeeper 3.9", "-", "not measured"]])
 
     def test_markdown_has_every_column_in_every_row(self):
         rounds = [{"conclave": run_of(10), "etcd": run_of(10)}] * 3

@@ -20,9 +20,9 @@ LOGGER = JARS / "slf4j-simple.jar"
 MORE_JARS = [LOGGER.name, "netty-codec.jar", "netty-resolver.jar", "netty-transport-native-unix-common.jar"]
 
 
-def release():
+def release(jars=JARS):
     """Such as (3, 9, 3)."""
-    with zipfile.ZipFile(JAR) as jar:
+    with zipfile.ZipFile(jars / JAR.name) as jar:
         properties = jar.read("META-INF/maven/org.apache.zookeeper/zookeeper/pom.properties").decode()
     return tuple(int(number) for number in re.search(r"version=(\d+)\.(\d+)\.(\d+)", properties).groups())
 
@@ -33,21 +33,22 @@ def need_sound_leader() -> None:
         raise Skipped("ZooKeeper 3.9.3 leaves out transactions when it leads (ZOOKEEPER-4925)")
 
 
-def class_path():
-    """The manifest names libraries in /usr/share/java, so those of JARS must come before it."""
-    with zipfile.ZipFile(JAR) as jar:
+def class_path(jars):
+    """The manifest names libraries in /usr/share/java, so those in `jars` must come before it."""
+    with zipfile.ZipFile(jars / JAR.name) as jar:
         manifest = re.sub(r"\r?\n ", "", jar.read("META-INF/MANIFEST.MF").decode())
     names = re.findall(r"/usr/share/java/(\S+)", manifest) + MORE_JARS + [JAR.name]
-    return ":".join(str(JARS / name) for name in names if (JARS / name).is_file())
+    return ":".join(str(jars / name) for name in names if (jars / name).is_file())
 
 
 class ZooKeeperEnsemble(Ensemble):
     name = "zookeeper"
     start_deadline_s = 60
 
-    def __init__(self, *args, java_options=(), **kwargs):
+    def __init__(self, *args, java_options=(), jars=JARS, **kwargs):
+        self.jars = jars
         self.java = shutil.which("java")
-        if not self.java or not JAR.is_file():
+        if not self.java or not (jars / JAR.name).is_file():
             raise EnsembleError("Apache ZooKeeper is not installed (Debian packages zookeeper and default-jre-headless)")
         self.java_options = list(java_options)
         super().__init__(*args, **kwargs)
@@ -63,7 +64,7 @@ class ZooKeeperEnsemble(Ensemble):
             "-Dzookeeper.jmx.log4j.disable=true",
             *self.java_options,
             "-cp",
-            class_path(),
+            class_path(self.jars),
             "org.apache.zookeeper.server.quorum.QuorumPeerMain",
             str(replica.config),
         ]

@@ -28,7 +28,7 @@ from typing import Any
 
 from etcd_cost import cost
 from etcd_sides import Figures, Sizes, Side, ask, median_of, note, print_table
-from systems import EtcdEnsemble, InvalidRun, resident_kib
+from systems import EtcdEnsemble, InvalidRun, etcd_program, resident_kib
 
 from cell import EnsembleError, wait_for  # systems.py has put tests/system on the path
 from relayed_cell import RelayedCell
@@ -154,7 +154,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev bench etcd", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--parts", default=",".join(PARTS), help="which to run (all)")
-    parser.add_argument("--etcd", default="etcd", metavar="PROGRAM", help="the etcd to compare with (that in PATH)")
+    parser.add_argument("--etcd", metavar="PROGRAM", help="the etcd to compare with (default: 3.5, from Debian 13)")
     parser.add_argument("--quick", action="store_true", help="small sizes, to see that it works")
     for name, what in (("rounds", "runs of each load"), ("seconds", "of a run"), ("watchers", "at a time"),
                        ("keys", "for memory and cost"), ("history_mib", "for cost"), ("kills", "of each leader"),
@@ -170,7 +170,7 @@ def main() -> int:
         parser.error(f"there is no part '{unknown[0]}', only {', '.join(PARTS)}")
     if not all(value > 0 for value in sizes[1:]) or sizes.watchers < 64:
         parser.error("sizes must be above 0, and --watchers at least 64")
-    if not (program := shutil.which(sizes.etcd)):
+    if not (program := shutil.which(given["etcd"] or etcd_program())):
         parser.error(f"there is no program {sizes.etcd}")
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))

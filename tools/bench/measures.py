@@ -24,7 +24,7 @@ P50 = Detail("p50", "p50_us", " us")
 P99 = Detail("p99", "p99_us", " us")
 TAIL = Detail("p99 / p50", "p99_over_p50", "", 1)
 
-EVERY = ("conclave", "zookeeper", "etcd", "roofline", "raft", "zab")
+EVERY = ("conclave", "zookeeper", "keys", "etcd", "roofline", "raft", "zab")
 ZOOKEEPERS = ("conclave", "zookeeper")
 
 
@@ -96,7 +96,7 @@ MEASURES = {
                     details=(Detail("of it in the servers", "kib_per_session", " KiB", 1),
                              Detail("CPU of all servers for their pings, of one core", "sessions_core_percent", " %", 1))),
     "tree": Measure("memory, {nodes:,} nodes of 100 B", figure="resident_kib", unit=" MiB", scale=1024, smaller_is_better=True,
-                    systems=("conclave", "zookeeper", "etcd"), rounds=1, fresh=probes.large_tree,
+                    systems=("conclave", "zookeeper", "keys", "etcd"), rounds=1, fresh=probes.large_tree,
                     details=(Detail("bytes a node beyond path and data", "bytes_beyond", " B"),
                              Detail("until a server that was killed serves again", "restart_one_s", " s", 2),
                              Detail("until all three, killed together, serve again", "restart_all_s", " s", 2))),

@@ -1,7 +1,7 @@
 """How each system is started, which program drives load at it, and what its processes use.
 
 A system has three server processes on loopback, its defaults, and syncs to disk before it acknowledges. Beside Conclave stand
-Apache ZooKeeper and etcd as Debian packages them, and the roofline, a null log (src/measure/roofline).
+Apache ZooKeeper and etcd as Debian 13 packages them, and the roofline, a null log (src/measure/roofline).
 """
 import contextlib
 import json
@@ -20,13 +20,27 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "system"))
 from cell import HOST, Ensemble, EnsembleError, conclave_binary, ensemble, wait_for  # noqa: E402
 from children import child  # noqa: E402
+from debian_packages import unpack  # noqa: E402
+from relayed_cell import RelayedCell  # noqa: E402
+from zookeeper_39 import fetch  # noqa: E402
 
+PEER_SUITE = "trixie"  # Debian 13 has ZooKeeper 3.9 and etcd 3.5
 LOAD_TIMEOUT_S = 900  # a generator that counts operations takes as long as the servers do
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
 
 
 class InvalidRun(Exception):
     """The load generator rejected a reply, or a server broke."""
+
+
+def zookeeper_jars() -> pathlib.Path:
+    """Downloads the ZooKeeper of the benchmarks on first use."""
+    return fetch(PEER_SUITE)
+
+
+def etcd_program() -> str:
+    """Downloads the etcd of the benchmarks on first use."""
+    return str(unpack("etcd", PEER_SUITE, ["etcd-server"], "etcd-server_*") / "usr/bin/etcd")
 
 
 def cpu_seconds(pids):
@@ -140,11 +154,11 @@ class ConclaveOnZab(Conclave):
 
 
 class ZooKeeper(EnsembleSystem):
-    title = "ZooKeeper 3.8"
+    title = "ZooKeeper 3.9"
     jvm = True
 
     def __init__(self):
-        super().__init__(ensemble("zookeeper"))
+        super().__init__(ensemble("zookeeper", jars=zookeeper_jars()))
 
     count_nodes = Conclave.count_nodes
 
@@ -186,11 +200,11 @@ class EtcdEnsemble(Ensemble):
 
 
 class Etcd(EnsembleSystem):
-    title = "etcd"
+    title = "etcd 3.5"
     protocol = "etcd"
 
     def __init__(self):
-        super().__init__(EtcdEnsemble())
+        super().__init__(EtcdEnsemble(etcd_program()))
 
     def load_command(self, arguments: tuple[str, ...], seconds: float, warmup: float) -> list[str]:
         program = conclave_binary().parent / "conclave_keys_load"
@@ -200,6 +214,31 @@ class Etcd(EnsembleSystem):
         return [str(program), "--servers", self.hosts(), "--pids", ",".join(map(str, self.pids())), "--size", "1024",
                 "--measured-ms", str(int(seconds * 1000)), "--warmup-ms", str(int(warmup * 1000)),
                 *(workloads.get(word, word) for word in arguments if word != "--serializable")]
+
+
+class ConclaveKeys(Etcd):
+    """Conclave's etcd v3 API under the same load as etcd. Each relay counts as part of its replica."""
+
+    title = "Conclave, etcd API"
+
+    def __init__(self) -> None:
+        EnsembleSystem.__init__(self, RelayedCell())
+
+    def start(self) -> None:
+        self.servers.begin()
+
+    def wait_serving(self) -> None:
+        self.servers.wait_healthy()
+
+    def pids(self) -> list[int]:
+        return [*self.servers.pids(), *(relay.process.pid for relay in self.servers.relays.values())]
+
+    def hosts(self) -> str:
+        return self.servers.endpoints()
+
+    def memory_kib(self) -> float:
+        return statistics.median(resident_kib(self.servers.replicas[number].pid) + resident_kib(relay.process.pid)
+                                 for number, relay in self.servers.relays.items())
 
 
 class Roofline(System):
@@ -242,7 +281,7 @@ class Roofline(System):
 
 
 SYSTEMS = {"conclave": Conclave, "zookeeper": ZooKeeper, "etcd": Etcd, "roofline": Roofline, "raft": ConclaveOnRaft,
-           "zab": ConclaveOnZab}
+           "zab": ConclaveOnZab, "keys": ConclaveKeys}
 
 
 def running(names, kinds=None):

@@ -23,7 +23,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tools" / "bench"), str(ROOT / "tests" / "system")]
 from cell import HOST, Cell, Ensemble, EnsembleError, Replica, conclave_binary, free_ports
 from hosts import end_with_parent
-from zk_ensemble import ZooKeeperEnsemble
+from systems import ZooKeeper
 
 MODEST = ("--base", "/modest", "--workload", "mixed", "--rate", 1000, "--connections", 4, "--keys", 100)
 GREEDY = ("--base", "/greedy", "--connections", 64, "--keys", 64)
@@ -102,7 +102,7 @@ def main() -> int:
              CellWithMetrics(settings={"conclave.tenants.file": file.name}), arguments)
     show("Conclave, no limit", CellWithMetrics(), arguments)
     if not arguments.without_zookeeper:
-        show("ZooKeeper 3.8", ZooKeeperEnsemble(), arguments, warm_up_s=10)
+        show(ZooKeeper.title, ZooKeeper().servers, arguments, warm_up_s=10)
     return 0
 
 

@@ -8,12 +8,11 @@ import pathlib
 import subprocess
 
 from cell import HOST, Cell, Ensemble, EnsembleError, Replica, free_ports
-from systems import Conclave, EnsembleSystem, ZooKeeper
+from systems import Conclave, EnsembleSystem, ZooKeeper, zookeeper_jars
 from zk_ensemble import ZooKeeperEnsemble
 
-# ZooKeeper speaks TLS by Netty alone, and its jar does not name all that Netty needs.
+# ZooKeeper speaks TLS by Netty alone.
 CONNECTIONS = "-Dzookeeper.serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory"
-NETTY = "/usr/share/java/netty-codec.jar"
 
 
 def make_certificate(path: pathlib.Path) -> None:
@@ -59,10 +58,12 @@ class SecureCell(Secure, Cell):
 
 
 class SecureZooKeeperEnsemble(Secure, ZooKeeperEnsemble):
+    def __init__(self, among_servers: bool) -> None:
+        super().__init__(among_servers)
+        self.jars = zookeeper_jars()
+
     def command(self, replica: Replica) -> list[str]:
         program, *options = super().command(replica)
-        class_path = options.index("-cp") + 1
-        options[class_path] += f":{NETTY}"
         return [program, CONNECTIONS, *options]
 
 

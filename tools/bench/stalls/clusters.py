@@ -10,12 +10,10 @@ from bulk import etcd, zookeeper
 from bulk.protobuf import fields, message
 from cases import expect
 from cell import HOST, Replica, four_letter_word, free_ports, wait_for
-from debian_packages import unpack
 from relayed_cell import RelayedCell
-from systems import EtcdEnsemble
-from zookeeper_39 import fetch
+from systems import EtcdEnsemble, etcd_program, zookeeper_jars
+from zk_ensemble import JARS, ZooKeeperEnsemble, release
 
-SUITE = "trixie"  # Debian 13
 WAIT_S = 120
 MIB = 1 << 20
 # The bulk clients send no pings, and a check for expired nodes should not take a minute to come.
@@ -131,12 +129,10 @@ class ZooKeeper(Cluster):
     title = "ZooKeeper 3.9"
 
     def __init__(self) -> None:
-        if "ZOOKEEPER_JARS" not in os.environ:
-            os.environ["ZOOKEEPER_JARS"] = str(fetch(SUITE))
-        import zk_ensemble  # It reads that variable when it is imported.
-        self.title = "ZooKeeper " + ".".join(map(str, zk_ensemble.release()))
+        jars = JARS if "ZOOKEEPER_JARS" in os.environ else zookeeper_jars()
+        self.title = "ZooKeeper " + ".".join(map(str, release(jars)))
         # With the default jute.maxbuffer, followers reject the transaction that ends a session with many nodes.
-        self.servers = zk_ensemble.ZooKeeperEnsemble(settings=SESSION_TIMEOUT, java_options=[
+        self.servers = ZooKeeperEnsemble(jars=jars, settings=SESSION_TIMEOUT, java_options=[
             f"-Djute.maxbuffer={256 * MIB}", f"-Dznode.container.checkIntervalMs={REAPER_INTERVAL_MS}",
             "-Dznode.container.maxPerMinute=600000"])
 
@@ -150,7 +146,7 @@ class Etcd(Cluster):
     SNAPSHOT_COUNT, CATCH_UP_ENTRIES = 2000, 5000
 
     def __init__(self) -> None:
-        program = os.environ.get("ETCD") or unpack("etcd", SUITE, ["etcd-server"], "etcd-server_*") / "usr/bin/etcd"
+        program = os.environ.get("ETCD") or etcd_program()
         self.servers = EtcdEnsemble(str(program), ["--snapshot-count", str(self.SNAPSHOT_COUNT),
                                                    "--experimental-watch-progress-notify-interval", "5s"])
 
