@@ -1,10 +1,11 @@
 # What is compiled for a module, and in which groups.
 option(CONCLAVE_UNITE "Compile the sources of a module in groups" ON)
 # Sources of one group. It is also what is compiled again when one of them changes; tests change more often.
-set(CONCLAVE_UNITED_MAX 10)
+set(CONCLAVE_UNITED_MAX 34)
 set(CONCLAVE_UNITED_TESTS_MAX 6)
 if(CONCLAVE_UNITE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage)  # sources of a group look like headers to it
+  add_compile_options(--param=ggc-min-heapsize=524288)  # KiB; fewer garbage collections in the compiler
 endif()
 
 # conclave_unite(OUT NAME SOURCES <sources> [APART <sources>]): OUT is what to compile for SOURCES: sources of the build

@@ -16,7 +16,7 @@ namespace {
 
 namespace wire = conclave::wire::zookeeper;
 namespace zookeeper = frontend::zookeeper;
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 using zookeeper::ServerMode;
 
 struct Asked {
@@ -34,11 +34,11 @@ struct Asked {
   }
 };
 
-Json sizes(const replica::MessageSizes& sizes) {
+OrderedJson sizes(const replica::MessageSizes& sizes) {
   return {{"last_buffer_size", sizes.last}, {"min_buffer_size", sizes.min}, {"max_buffer_size", sizes.max}};
 }
 
-void configuration(const Asked& asked, Json& out) {
+void configuration(const Asked& asked, OrderedJson& out) {
   const zookeeper::Settings& settings = asked.settings;
   out["client_port"] = settings.listen.empty() ? -1 : settings.listen.front().port;
   out["data_dir"] = settings.data_directory;
@@ -51,12 +51,12 @@ void configuration(const Asked& asked, Json& out) {
   out["client_port_listen_backlog"] = -1;
 }
 
-void dirs(const Asked& asked, Json& out) {
+void dirs(const Asked& asked, OrderedJson& out) {
   out["datadir_size"] = asked.process.files.snapshot_bytes;
   out["logdir_size"] = asked.process.files.journal_bytes;
 }
 
-void environment(const Asked& asked, Json& out) {
+void environment(const Asked& asked, OrderedJson& out) {
   out["zookeeper.version"] = asked.settings.version;
   if (!asked.settings.environment_lines) return;
   for (const std::string& line : asked.settings.environment_lines()) {
@@ -65,11 +65,11 @@ void environment(const Asked& asked, Json& out) {
   }
 }
 
-void is_read_only(const Asked& asked, Json& out) {
+void is_read_only(const Asked& asked, OrderedJson& out) {
   out["read_only"] = asked.figures.mode == ServerMode::read_only;
 }
 
-void leader(const Asked& asked, Json& out) {
+void leader(const Asked& asked, OrderedJson& out) {
   const replica::Status& replica = asked.figures.replica;
   if (!in_ensemble(asked.figures.mode)) {
     out["error"] = "server is not initialized";
@@ -81,7 +81,7 @@ void leader(const Asked& asked, Json& out) {
   out["leader_ip"] = master == replica.peers.end() ? "" : master->peer_address.host;
 }
 
-void monitor(const Asked& asked, Json& out) {
+void monitor(const Asked& asked, OrderedJson& out) {
   out["version"] = asked.settings.version;
   const ServerMode mode = asked.figures.mode;
   out["server_state"] = name_of(mode);
@@ -100,7 +100,7 @@ void monitor(const Asked& asked, Json& out) {
   }
 }
 
-void server_stats(const Asked& asked, Json& out) {
+void server_stats(const Asked& asked, OrderedJson& out) {
   const zookeeper::ServerStatistics& s = asked.figures.clients;
   out["version"] = asked.settings.version;
   out["read_only"] = asked.figures.mode == ServerMode::read_only;
@@ -129,12 +129,12 @@ std::vector<wire::ServerLine> servers_of(const Figures& figures) {
   return wire::parse_server_lines(figures.members).value_or(std::vector<wire::ServerLine>());
 }
 
-void voting_view(const Asked& asked, Json& out) {
-  Json& config = out["current_config"] = Json::object();
+void voting_view(const Asked& asked, OrderedJson& out) {
+  OrderedJson& config = out["current_config"] = OrderedJson::object();
   if (!in_ensemble(asked.figures.mode)) return;
   for (const wire::ServerLine& server : servers_of(asked.figures)) {
     if (server.observer) continue;
-    Json peers = Json::array(), elections = Json::array();
+    OrderedJson peers = OrderedJson::array(), elections = OrderedJson::array();
     for (const wire::HostPort& peer : server.peers) {
       peers.push_back(wire::format_host_port(peer));
       elections.push_back(
@@ -148,7 +148,7 @@ void voting_view(const Asked& asked, Json& out) {
   }
 }
 
-void zabstate(const Asked& asked, Json& out) {
+void zabstate(const Asked& asked, OrderedJson& out) {
   const replica::Status& replica = asked.figures.replica;
   const auto self = std::ranges::find(replica.peers, replica.self, &replica::PeerStatus::id);
   const bool member = in_ensemble(asked.figures.mode);
@@ -165,44 +165,44 @@ void zabstate(const Asked& asked, Json& out) {
   out["zabstate"] = !member ? "" : replica.standing == replica::Standing::seeking ? "election" : "broadcast";
 }
 
-void connections(const Asked& asked, Json&) {
+void connections(const Asked& asked, OrderedJson&) {
   asked.listings.add_connections(/*brief=*/false, asked.begin_lists());
 }
 
-void stats(const Asked& asked, Json& out) {
+void stats(const Asked& asked, OrderedJson& out) {
   server_stats(asked, out);
   if (!zookeeper::word_allowed("stat", asked.settings)) return;
   asked.listings.add_connections(/*brief=*/true, asked.begin_lists());
 }
 
 // Only the master knows when a session expires, and that is put off all the time.
-void dump(const Asked& asked, Json& out) {
-  out["expiry_time_to_session_ids"] = Json::object();
+void dump(const Asked& asked, OrderedJson& out) {
+  out["expiry_time_to_session_ids"] = OrderedJson::object();
   asked.listings.add_sessions(asked.begin_lists());
 }
 
-void hash(const Asked& asked, Json& out) {
+void hash(const Asked& asked, OrderedJson& out) {
   out["digests"] = {{{"zxid", asked.figures.replica.zxid.value}, {"digest", asked.figures.digest}}};
 }
 
-void last_snapshot(const Asked& asked, Json& out) {
+void last_snapshot(const Asked& asked, OrderedJson& out) {
   const replica::Status& replica = asked.figures.replica;
   const bool taken = replica.snapshot_taken_ms > 0;
   out["zxid"] = fmt::format("{:x}", taken ? replica.snapshot_zxid.value : ~uint64_t{0});
   out["timestamp"] = taken ? replica.snapshot_taken_ms / 1000 : -1;
 }
 
-void watch_summary(const Asked& asked, Json& out) {
+void watch_summary(const Asked& asked, OrderedJson& out) {
   out["num_connections"] = asked.figures.watching_connections;
   out["num_paths"] = asked.figures.watched_paths;
   out["num_total_watches"] = asked.figures.watches;
 }
 
-void watches(const Asked& asked, Json&) {
+void watches(const Asked& asked, OrderedJson&) {
   asked.listings.add_watches(/*by_path=*/false, asked.begin_lists());
 }
 
-void watches_by_path(const Asked& asked, Json&) {
+void watches_by_path(const Asked& asked, OrderedJson&) {
   asked.listings.add_watches(/*by_path=*/true, asked.begin_lists());
 }
 
@@ -215,7 +215,7 @@ struct Command {
   std::string_view name;
   std::string_view short_name;
   bool when_serving;  // else it is refused
-  void (*run)(const Asked& asked, Json& out);
+  void (*run)(const Asked& asked, OrderedJson& out);
   Who who = Who::anybody;
 };
 constexpr Command kCommands[] = {
@@ -229,7 +229,7 @@ constexpr Command kCommands[] = {
     {"last_snapshot", "lsnp", true, last_snapshot},
     {"leader", "lead", true, leader},
     {"monitor", "mntr", false, monitor},
-    {"ruok", "ruok", true, [](const Asked&, Json&) {}},
+    {"ruok", "ruok", true, [](const Asked&, OrderedJson&) {}},
     {"server_stats", "srvr", true, server_stats},
     {"stats", "stat", true, stats},
     {"voting_view", "voting_view", true, voting_view},
@@ -254,7 +254,7 @@ std::vector<std::string_view> command_names() {
 
 HttpAnswer answer_command(std::string_view name, const Figures& figures, const ProcessUsage& process,
                           const zookeeper::Settings& settings, Listings& listings) {
-  Json out = Json::object();
+  OrderedJson out = OrderedJson::object();
   std::string_view full_name = name;
   std::string error;
   std::shared_ptr<Listings::Listing> lists;
@@ -272,8 +272,10 @@ HttpAnswer answer_command(std::string_view name, const Figures& figures, const P
     command->run({figures, process, settings, listings, lists}, out);
   }
   out["command"] = full_name;
-  if (!out.contains("error")) out["error"] = error.empty() ? Json() : Json(error);
-  const auto text = [&out] { return out.dump(2, ' ', /*ensure_ascii=*/false, Json::error_handler_t::replace) + "\n"; };
+  if (!out.contains("error")) out["error"] = error.empty() ? OrderedJson() : OrderedJson(error);
+  const auto text = [&out] {
+    return out.dump(2, ' ', /*ensure_ascii=*/false, OrderedJson::error_handler_t::replace) + "\n";
+  };
   HttpAnswer answer{.type = "application/json", .body = text()};
   if (lists == nullptr) return answer;
   lists->add_text(answer.body.substr(1));

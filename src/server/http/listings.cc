@@ -8,12 +8,12 @@ namespace conclave::server {
 namespace {
 
 namespace zookeeper = frontend::zookeeper;
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 
 constexpr size_t kPieceBytes = 64 << 10;
 
-std::string text_of(const Json& json) {
-  return json.dump(-1, ' ', /*ensure_ascii=*/false, Json::error_handler_t::replace);
+std::string text_of(const OrderedJson& json) {
+  return json.dump(-1, ' ', /*ensure_ascii=*/false, OrderedJson::error_handler_t::replace);
 }
 
 std::string key_of(SessionId session) {
@@ -57,13 +57,13 @@ void add_member(std::string_view name, std::string_view brackets, Listings::List
   to->add_text(fmt::format("\n  {},", brackets.back()));
 }
 
-Json connection_json(const zookeeper::Connection& connection, bool brief) {
+OrderedJson connection_json(const zookeeper::Connection& connection, bool brief) {
   const zookeeper::ConnectionStatistics& s = connection.statistics();
-  Json row{{"remote_socket_address", env::to_string(connection.peer())},
-           {"interest_ops", 1},
-           {"outstanding_requests", connection.outstanding()},
-           {"packets_received", s.received},
-           {"packets_sent", s.sent}};
+  OrderedJson row{{"remote_socket_address", env::to_string(connection.peer())},
+                  {"interest_ops", 1},
+                  {"outstanding_requests", connection.outstanding()},
+                  {"packets_received", s.received},
+                  {"packets_sent", s.sent}};
   if (brief) return row;
   row["session_id"] = connection.session().value;
   row["last_operation"] = s.last_operation;
