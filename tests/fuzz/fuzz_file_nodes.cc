@@ -10,7 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto nodes = cli::read_nodes(bytes);
   if (!nodes) {
     const std::string& why = nodes.error().message;
-    require(why.starts_with("line ") || why.starts_with("is no text"), "an error names its line");
+    require(why.starts_with("line ") || why.starts_with("is not a text file"), "an error names its line");
     return 0;
   }
   std::string text;

@@ -135,7 +135,7 @@ def recover(engine: str) -> None:
     with Losing(engine) as cell:
         cell.write()
         used = cell.conclave("recover", "--from", cell.replicas[1].data_dir, "--data", cell.directory / "new", code=1)
-        expect("a replica runs on it" in used, used)
+        expect("a replica is using this directory" in used, used)
         cell.kill()
         acknowledged = {w.base: w.acknowledged for w in cell.writers}
 
@@ -197,7 +197,7 @@ def restore(engine: str) -> None:
 
         said = cell.conclave("backup", "save", cell.directory / "then", "--from", archive, "--until", hex(moment))
         expect(f"transaction {moment:#x} " in said, f"not the state at {moment:#x}: {said}")
-        expect("is whole" in cell.conclave("backup", "verify", backup), "it is not whole")
+        expect("is intact" in cell.conclave("backup", "verify", backup), "it is not whole")
         expect("one.backup" in cell.conclave("backup", "list", backup.parent), "it is not listed")
         made = cell.directory / "new"
         printed = cell.conclave("backup", "restore", backup, "--data", made, "--replicas", "1,2,3", "--engine", engine)
@@ -335,7 +335,7 @@ def network(engine: str) -> None:
         cell.kill()
         for replica in cell.replicas.values():
             shutil.rmtree(replica.data_dir)
-        expect("is whole" in cell.conclave("backup", "verify", backup), "it is not whole")
+        expect("is intact" in cell.conclave("backup", "verify", backup), "it is not whole")
         made = cell.directory / "new"
         printed = cell.conclave("backup", "restore", backup, "--data", made)
         cell.begin_again(cell.replicas[1], incarnation_in(printed), made)
@@ -392,7 +392,7 @@ def refuse(engine: str) -> None:
         expect(not (cell.directory / "made").exists(), "something was made of a bad file")
         cell.conclave("backup", "save", whole, "--from", cell.replicas[1].data_dir, code=1)
         said = cell.conclave("backup", "save", cell.directory, "--from", cell.replicas[1].data_dir, code=1)
-        expect("name a file in it" in said, f"a backup has the name of a directory: {said}")
+        expect("give a file name" in said, f"a backup has the name of a directory: {said}")
         expect(whole.read_bytes() == content, "a backup was replaced")
         cell.conclave("backup", "restore", whole, "--data", cell.replicas[1].data_dir, code=1)
         cell.conclave("backup", "save", cell.directory / "new", "--from", cell.directory / "absent", code=1)

@@ -149,8 +149,8 @@ def within_tls(_):
         (cell.directory / "open.key").chmod(0o644)
         cell.directory.chmod(0o755)  # in a private directory a secret may have any mode
         for arguments, code, words in (
-                (trusting, 1, "the server needs a certificate of its clients"),
-                ((*known, "--tls-ca", certificate), 1, "is not signed by an authority of"),
+                (trusting, 1, "the server requires a client certificate"),
+                ((*known, "--tls-ca", certificate), 1, "is not signed by a CA in"),
                 ((*known, "--tls-ca", ""), 1, "is this a port for TLS (--tls-ca)?"),
                 ((cell.hosts(), *known[1:]), 1, "is this its port for TLS?"),
                 ((*known, "--tls-key", cell.directory / "open.key"), 2, "holds a secret, and others may read"),

@@ -198,7 +198,7 @@ def backup(machines: Machines) -> str:
     command = ("cells", "backup", str(saved), "--config", f"{machines.directory}/3")
     report = json.loads(machines.conclave(*command, "--json"))
     finish(program)
-    expect("something already" in machines.conclave(*command, code=1), "a backup was replaced")
+    expect("already exists" in machines.conclave(*command, code=1), "a backup was replaced")
     expect(sorted(os.listdir(saved)) == [f"{cell}.backup" for cell in CELLS], lambda: str(os.listdir(saved)))
     for offset, cell in enumerate(CELLS):
         said = machines.conclave("backup", "restore", f"{saved}/{cell}.backup", "--data", f"{saved}/{cell}")

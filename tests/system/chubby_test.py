@@ -181,7 +181,7 @@ def locks(cell, c):
         expect(holder.line() == "/lock", "CONCLAVE_LOCK")
         c.refused(123, "held", "lock", "/lock", "--try", "--", "true")
         c.refused(123, "held", "lock", "/lock", "--try", "--shared", "--", "true")
-        c.refused(123, "not got within 300 ms", "lock", "/lock", "--timeout", "300", "--", "true")
+        c.refused(123, "not acquired within 300 ms", "lock", "/lock", "--timeout", "300", "--", "true")
         with c.start("lock", "/lock", "--", "echo", "mine now") as waiter:
             def listed():
                 found = [x for x in json.loads(c.good("locks", "--json"))["locks"] if x["path"] == "/lock"]
@@ -313,7 +313,7 @@ def deadlock(cell, c):
         expect("DEADLOCK of 2 sessions" in c.run("locks")[1], "its text")
         two.say("give-way /dead-1/locked")
         gave_way = two.until("FAILED")[-1]
-        expect("gave way to a deadlock" in gave_way and "waits for /dead-2/locked behind" in gave_way, gave_way)
+        expect("to break a deadlock" in gave_way and "waits for /dead-2/locked behind" in gave_way, gave_way)
         two.finish()
         expect("locked /dead-2/locked" in one.until("^(locked|FAILED)"), "the other one goes on when one gives up")
         one.finish()
@@ -329,7 +329,7 @@ def several(cell, c):
         expect(lines[:2] == ["/ls/local/several/a", "/several/b"], f"names {lines}")
         expect([line.split(" ")[3] for line in lines[2:]] == ["/several/a", "/several/b"], f"sequencers {lines}")
         c.refused(123, "/several/b: .*held", "lock", "/several/b", "/several/0", "--try", "--", "true")
-        c.refused(123, "not got within 300 ms", "lock", "/several/b", "/several/0", "--timeout", "300", "--", "true")
+        c.refused(123, "not acquired within 300 ms", "lock", "/several/b", "/several/0", "--timeout", "300", "--", "true")
         c.good("lock", "/several/0", "--try", "--", "true")
         holder.finish()
         expect(holder.code() == 0, "the end of the holder")

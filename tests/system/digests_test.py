@@ -120,8 +120,8 @@ def flip_and_wait(cell: Cell, number: int, path: str, stat: tuple[int, ...]) -> 
 
     log = replica.log.read_text()
     expect("the state of this replica is wrong" in log and "its memory is damaged" in log, log)
-    expect(re.search(rf"nodes that were wrong.*count=1 .*{path}", log), log)
-    expect(f"{replica.address}: healed once since its start; last reason: its memory is damaged" in status(cell),
+    expect(re.search(rf"found nodes that differed from the correct state.*count=1 .*{path}", log), log)
+    expect(f"{replica.address}: healed once since it started; last reason: its memory is damaged" in status(cell),
            lambda: status(cell))
     with open(replica.data_dir / figures(cell, number)["wrong_state_file"], encoding="utf-8") as file:
         kept = next(node for node in map(json.loads, file) if node.get("path") == path)
@@ -187,7 +187,7 @@ def one_replica(settings: dict[str, object]) -> None:
         wait_for(lambda: cell.mode(1), DEADLINE_S, "it serves")
         flip(replica.pid, "/small", asyncio.run(populate(cell, 0))["/small"])
         expect(replica.process.wait(DEADLINE_S) == 4, replica.log_tail)
-        expect("A start rebuilds the state from the disk" in replica.log_tail(), replica.log_tail)
+        expect("Restart the server to rebuild the state from disk" in replica.log_tail(), replica.log_tail)
         expect(list(replica.data_dir.glob("wrong-states/*.jsonl")), "the wrong state is not kept")
         cell.start()
         expect(asyncio.run(read(cell)) == NODES["/small"], "the damage has survived a start")

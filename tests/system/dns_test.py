@@ -30,7 +30,7 @@ class NameServer:
         self.port = free_ports(1)[0]
         self.program = Program([commands.cell.binary, "dns", "--listen", f"{HOST}:{self.port}", "--zone", f"{ZONE}=/dns",
                                 "--patience", PATIENCE_MS, *arguments], commands.environment)
-        wait_for(lambda: any("answers on" in line for line in self.program.errors), DEADLINE_S, "conclave dns listening")
+        wait_for(lambda: any("UDP and TCP" in line for line in self.program.errors), DEADLINE_S, "conclave dns listening")
 
     def dig(self, *arguments):
         """(status, the records of the answer section as "name ttl type data")"""
@@ -139,7 +139,7 @@ def members(c, server):
 def bad_lines(c, server):
     c.good("put", "-p", "/dns/bad", "A 10.0.0.1\nA 10.0.0.256\nMX 10 mail\n")
     server.expect(f"bad.{ZONE} A", "NOERROR", [f"bad.{ZONE}. 0 IN A 10.0.0.1"])
-    for line, why in ((2, "is no IPv4 address"), (3, "is not one of A, AAAA, SRV and TXT")):
+    for line, why in ((2, "is not an IPv4 address"), (3, "is not a supported record type: use A, AAAA, SRV or TXT")):
         wait_for(lambda: any("path=/dns/bad" in x and f"line={line}" in x and why in x for x in server.program.errors), DEADLINE_S,
                  f"line {line} in the log")
 
@@ -207,7 +207,7 @@ def ends(c, server):
     expect(code == 1 and str(server.port) in errors, f"an address that is taken: {code} {errors}")
     server.program.process.send_signal(signal.SIGTERM)
     expect(server.program.code() == 0, "SIGTERM")
-    expect(re.search(r"figures since the start .*answered=[1-9]", server.program.error_text()), "figures at the end")
+    expect(re.search(r"statistics since startup .*answered=[1-9]", server.program.error_text()), "figures at the end")
 
 
 CASES = {"records": records, "large": large, "fresh": fresh, "members": members, "bad_lines": bad_lines, "hostile": hostile,

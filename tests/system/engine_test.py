@@ -56,7 +56,7 @@ def refuses_its_journal(cell, number, own, other):
     said = replica.log.read_text()[log_bytes:]
     expect(code == 1, f"replica {number} ended with {code}: {said}")
     expect("cannot start" in said and "journal/segment-" in said and f"written by {NAMES[other]}" in said
-           and f"is to run {NAMES[own]}" in said, f"replica {number} says: {said}")
+           and f"is configured for {NAMES[own]}" in said, f"replica {number} says: {said}")
     changed = {path for path, _ in before.items() ^ content(replica.data_dir).items()}
     expect(not changed, f"replica {number} changed its files: {sorted(map(str, changed))}")
 
@@ -119,8 +119,8 @@ def peers(cell, engine, other):
         for n in rest:
             accepts, connects = min(n, number), max(n, number)
             names = {number: NAMES[other], n: NAMES[engine]}
-            reason = f"replica {connects} runs {names[connects]}, replica {accepts} of this cell {names[accepts]}"
-            wait_for(lambda: "refused by a peer" in said(connects) and reason in said(connects), DEADLINE_S,
+            reason = f"replica {connects} runs {names[connects]}, replica {accepts} of this cell runs {names[accepts]}"
+            wait_for(lambda: "a peer refused the connection" in said(connects) and reason in said(connects), DEADLINE_S,
                      lambda: f"\"{reason}\" at replica {connects}: {said(connects)}")
             expect("refused a peer" in said(accepts), f"replica {accepts} does not say that it refused: {said(accepts)}")
         cell.wait_serving(*rest)

@@ -38,7 +38,7 @@ def both(replicas: int = 1, *options: str) -> Iterator[tuple[Api, KeysCell]]:
         yield source, cell
 
 
-def imported(source: str, cell: KeysCell, *options: object, says: str = "and checked them", code: int = 0) -> str:
+def imported(source: str, cell: KeysCell, *options: object, says: str = "and verified them", code: int = 0) -> str:
     said = cell.conclave("etcd", "import", "--from", source, "--to", cell.api().url, *options, code=code)
     expect(says in said, f"not `{says}`: {said}")
     return said
@@ -133,13 +133,13 @@ def changes() -> None:
         expect(copy.keys() == before, "a refused import has written")
         during(lambda: source.call("kv/deleterange", key=b"/many/0000"), "the source has changed", 4)
         during(lambda: source.call("kv/compaction", revision=source.put(b"/new")), "has compacted revision", 4)
-        during(lambda: copy.put(b"/stray"), "a client writes to it", 1)
+        during(lambda: copy.put(b"/stray"), "a client is writing to the cell", 1)
 
         for lease in (1, 2, 3):
             source.call("lease/grant", ID=lease, TTL=600)
         for key, lease in ((b"/a", 1), (b"/z", 2), (b"/zz", 3)):
             source.put(key, lease=lease)
-        during(lambda: [source.call("lease/revoke", ID=lease) for lease in (1, 2)], "2 keys have ended", 0)
+        during(lambda: [source.call("lease/revoke", ID=lease) for lease in (1, 2)], "2 keys were deleted from the cell", 0)
         expect_equal(source, copy)
 
         reached, go_on = threading.Event(), threading.Event()
@@ -156,7 +156,7 @@ def changes() -> None:
                 said = process.communicate(timeout=DEADLINE_S)[0]
             go_on.set()
         expect(process.returncode == 130 and "again with --replace" in said, f"{process.returncode}: {said}")
-        imported(source.url, cell, "--replace", says="have to list again")
+        imported(source.url, cell, "--replace", says="have to list the keys again")
         expect_equal(source, copy)
 
         copy.call("kv/deleterange", **EVERYTHING)
@@ -225,9 +225,9 @@ def mistakes() -> None:
         imported(closed.url, cell, says="refused", code=3)
         imported(f"{source.url},{copy.url}", cell, says="both an etcd and a cell", code=2)
         imported(source.url, cell, "--prefix", "/key", says="no key begins with", code=2)
-        said = imported(source.url, cell, "--from-user", "root:secret", says="a name alone", code=2)
+        said = imported(source.url, cell, "--from-user", "root:secret", says="only a user name", code=2)
         expect("secret" not in said and copy.revision() == 1, said)
-        imported(f"{closed.url},{HOST}:{source.port}", cell, says="left out")
+        imported(f"{closed.url},{HOST}:{source.port}", cell, says="skipping a server")
         expect_equal(source, copy)
         source.put(b"too large", bytes(2_000_000))
         imported(source.url, cell, "--replace", "--dry-run", says="key too large has", code=1)

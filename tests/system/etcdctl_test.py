@@ -272,7 +272,7 @@ def case_tls(cell: RelayedCell) -> None:
         for new, old in zip(authority.sign("renewed"), (certificate, key)):
             shutil.copy(new, old)
         relay.process.send_signal(signal.SIGHUP)
-        relay.wait_until_logged("read the certificate", times=2)
+        relay.wait_until_logged("loaded the certificate", times=2)
         expect("renewed" in str(shake_hands("h2")[1]), "SIGHUP reads the certificate again")
 
 

@@ -76,12 +76,12 @@ def people(cell: Cell) -> None:
             fails(flow.start("split"), "in use by another process")
             fails(copy.start("split"), "with another directory")
         flow.run()
-        expect("nobody else goes back" in commands.good("flow", "line", "words"), "the line of a flow by log")
+        expect("no other process rolls back" in commands.good("flow", "line", "words"), "the line of a flow by log")
         split = flow.folder / "split"
         said = commands.good("flow", "replay", split, "--until", "4")
         expect("message 3 from outside" in said and "six" in said and "gdb" in said, said)
         with flow.start("split", {"CONCLAVE_FLOW_REPLAY": f"{split}:4"}) as again:
-            expect(again.code() == 0 and "the same again from input 1 to 4" in again.error_text(), again.error_text())
+            expect(again.code() == 0 and "replayed inputs 1 to 4" in again.error_text(), again.error_text())
         loop = pathlib.Path(folder, "loop")
         loop.symlink_to(loop)
         refused = commands.run("flow", "replay", loop)
@@ -89,7 +89,7 @@ def people(cell: Cell) -> None:
 
         lines = Flow(cell, pathlib.Path(folder, "lines"), "line")
         lines.run()
-        expect("all go back to the line" in commands.good("flow", "line", "lines"), "the line")
+        expect("all roll back to the recovery line" in commands.good("flow", "line", "lines"), "the line")
 
 
 def two_machines() -> None:

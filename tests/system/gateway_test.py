@@ -476,7 +476,7 @@ def program(cell, gateway):
     for code, text, given in (
             (2, "did you mean --servers?", ("--sever", "a")),
             (2, "reached from other machines", ("--servers", "a", "--listen", "0.0.0.0:1")),
-            (2, "go together", ("--servers", "a", "--tls-key", binary)),
+            (2, "must be given together", ("--servers", "a", "--tls-key", binary)),
             (2, "--listen", ("--servers", "a", "--listen", "nowhere")),
             (2, "without a port", ("--servers", "a", "--groups", "10.0.0.7:7400")),
             (2, "one address of this machine", ("--servers", "a", "--groups", "0.0.0.0")),
@@ -720,7 +720,7 @@ def groups_without_cell(cell, gateway):
             for pid in replicas:
                 os.kill(pid, signal.SIGSTOP)
             wait_for(lambda: all(it.session.state == conclave.State.EXPIRED for it in watched), DEADLINE_S, "the expiry")
-            while "session let go" not in own.until(""):
+            while "session dropped" not in own.until(""):
                 pass
             for member in members:
                 member.multicast(b"a", timeout_s=DEADLINE_S)

@@ -203,9 +203,9 @@ def secrets() -> None:
                  if any(shape in text for shape in shapes)]
         expect(not found, f"{found}")
         expect(b"alice" in told["audit log"] and b"refused a login" in told["log"], "nothing was looked at")
-        cell.wait_line("accepts connections without TLS")
-        line = next(line for line in cell.replicas[1].log.read_text().splitlines() if "accepts connections" in line)
-        expect(f"clients {cell.replicas[1].address}" in line and "without an access list" in line, line)
+        cell.wait_line("accepting connections without TLS")
+        line = next(line for line in cell.replicas[1].log.read_text().splitlines() if "accepting connections" in line)
+        expect(f"clients {cell.replicas[1].address}" in line and "that no ACL protects" in line, line)
         leaves_no_core(cell)
 
 
@@ -245,7 +245,7 @@ def revoked() -> None:
             end(client)
         signer.openssl("ca", *by, "-revoke", "bad.pem")
         signer.openssl("ca", *by, "-gencrl", "-out", "revoked.pem")
-        cell.wait_line("files have changed: new connections go by them")
+        cell.wait_line("the certificate files have changed: new connections use them")
         client = cell.client(bad)
         try:
             client.start(timeout=2)

@@ -164,7 +164,7 @@ def backups() -> None:
 
         says(", 100 keys and", "backup", "verify", folder / "sent")
         expect(json.loads(cell.conclave("backup", "verify", "--json", folder / "sent"))["keys"] == 100, "verify --json")
-        says("100 keys of the etcd v3 API are left out", "migrate", "export", folder / "sent",
+        says("100 keys of the etcd v3 API are not exported", "migrate", "export", folder / "sent",
              "--zookeeper-data", folder / "zk")
         says(", 100 keys.", "site", "recover", "--zoo-cfg", replica.config, "--lost", "2,3", "--dry-run")
         cell.conclave("backup", "save", folder / "then", "--from", folder / "archive", "--until", moment)
@@ -231,10 +231,10 @@ def upgrade() -> None:
         lose_disk(cell, 3)
         start(3, old)
         for number in (1, 2):
-            wait_line(cell, "a peer runs a release without the keyspace", number)
+            wait_line(cell, "a peer runs a release without the etcd keyspace", number)
         said = cell.conclave("member", "add", "--servers", cell.hosts(1, 2), member_spec(cell, 3), code=1)
         expect("release" in said, said)
-        wait_line(cell, "refuses a member whose release", 1, 2)
+        wait_line(cell, "refused a member whose release", 1, 2)
         expect(len(cell.api().call("cluster/member/list")["members"]) == 2, "it has become a member")
         cell.api().put(b"goes on")
 

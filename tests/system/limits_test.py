@@ -114,8 +114,8 @@ def memory() -> str:
         used, limit = figure(cell, master, "tree_bytes"), figure(cell, master, "tree_bytes_max")
         expect(limit == 40 * MIB and 0.95 * limit < used < 1.05 * limit, f"{used} of {limit} bytes")
         logs = "".join(replica.log.read_text() for replica in cell.replicas.values())
-        expect("the tree has reached its limit" in logs, "no refusal is logged")
-        wait_for(lambda: "near its limit" in cell.replicas[away].log.read_text(), DEADLINE_S, "the warning")
+        expect("the tree has reached its memory limit" in logs, "no refusal is logged")
+        wait_for(lambda: "is near its memory limit" in cell.replicas[away].log.read_text(), DEADLINE_S, "the warning")
         put = run("put", "--servers", cell.chubby_hosts(), "/file", "x" * 10_000)
         expect(put.returncode != 0 and "no room" in put.stderr, str(put))
 
@@ -162,8 +162,8 @@ def page() -> None:
         client = Flood(cell.replicas[1].client_port)
         expect(client.ask(CREATE, ["/kafka", "/kafka/a"], bytes(1000)) == [OK, OK], "the tenant cannot write")
         wait_for(lambda: 'conclave_tenant_bytes{tenant="kafka"} 2214\n' in metrics(), DEADLINE_S, metrics)
-        becomes('[kafka]\nsubtrees = ["/kafka"]\nbytes = 3000\n', "the limits of tenants are in force")
-        becomes('[kafka]\nsubtrees = ["/kafka"]\nbyte = 9000\n', "the limits stay as they were")
+        becomes('[kafka]\nsubtrees = ["/kafka"]\nbytes = 3000\n', "loaded the tenant limits")
+        becomes('[kafka]\nsubtrees = ["/kafka"]\nbyte = 9000\n', "keeping the previous limits")
         becomes("", "is empty; to remove all limits")
         expect(client.ask(CREATE, ["/kafka/b", "/other"], bytes(1000)) == [QUOTA_EXCEEDED, OK], "the limit of bytes")
         wait_for(lambda: 'conclave_tenant_refused{tenant="kafka"} 1\n' in metrics(), DEADLINE_S, metrics)
@@ -173,7 +173,7 @@ def page() -> None:
         file.write_text('[kafka]\nsubtrees = ["/kafka"]\nbyte = 9000\n')
         for more in (("--check",), ()):
             started = run("server", "--zoo-cfg", cell.replicas[1].config, *more)
-            expect(started.returncode != 0 and "tenants.toml:3: error: a tenant has no byte" in started.stderr,
+            expect(started.returncode != 0 and "tenants.toml:3: error: unknown tenant key byte" in started.stderr,
                    str(started))
 
 

@@ -117,7 +117,7 @@ def moves() -> None:
             cell.change("only", encrypted)
             with cell.contender("/moved", 1) as plain:
                 said = plain.until("FAILED")[-1]
-                expect("does it do without TLS?" in said, said)
+                expect("connections without TLS?" in said, said)
             goes_on(encrypted)
         expect("the other side does not speak TLS here" in cell.logs(), "the log does not say who was refused")
 
@@ -131,13 +131,13 @@ def refuses() -> None:
         cell.wait_serving()
         with cell.contender("/f", 1, files[0], *stranger.sign("unknown")) as unknown:
             # Before the others connect, since a replica logs only one refusal a second.
-            wait_for(lambda: "the certificate of CN=unknown is not signed by an authority of" in cell.logs(), 10,
+            wait_for(lambda: "the certificate of CN=unknown is not signed by a CA in" in cell.logs(), 10,
                      "the refusal in the log")
             with cell.contender("/f", 1, files[0], "", "") as nobody, \
                     cell.contender("/f", 1, str(cell.directory / "stranger.pem"), *files[1:]) as wary:
-                for program, why in ((nobody, "TLS: the server needs a certificate of its clients, and none was shown"),
+                for program, why in ((nobody, "TLS: the server requires a client certificate, but none was sent"),
                                      (unknown, "TLS: "),
-                                     (wary, "is not signed by an authority of .*/stranger.pem")):
+                                     (wary, "is not signed by a CA in .*/stranger.pem")):
                     said = program.until("FAILED")[-1]
                     expect(re.search(why, said), f"{why}: {said}")
 
@@ -168,7 +168,7 @@ def commands() -> None:
         cell.expect_of(["put", *options, "/file", "here"], 0, "")
         cell.expect_of(["lock", *options, "/lock", "--", str(cell.binary), "cat", "/file"], 0, "here")
         plain = ["ls", "--servers", cell.chubby_hosts(), "--timeout", "2000", "/"]
-        cell.expect_of(plain, 3, "does it do without TLS?")
+        cell.expect_of(plain, 3, "connections without TLS?")
         cell.expect_of([*plain, "--tls-ca", "none.pem"], 2, "none.pem cannot be read")
 
 
@@ -179,7 +179,7 @@ def users() -> None:
         password.write_text("a long one\n")
         password.chmod(0o600)
         known = {"CONCLAVE_PASSWORD_FILE": str(password)}
-        cell.expect_of(["user", "add", "alice", "--file", str(file)], 0, "is a user now", "a long one\n")
+        cell.expect_of(["user", "add", "alice", "--file", str(file)], 0, "has been added", "a long one\n")
         cell.expect_of(["user", "list", "--file", str(file)], 0, "alice\n")
         options, friend = cell.options("operator"), cell.options("friend")
         cell.start()
@@ -203,7 +203,7 @@ def users() -> None:
             expect(holder.code() == 0, f"the lock was lost: {holder.error_text()}")
 
         cell.expect_of(["user", "remove", "alice", "--file", str(file)], 0, "has been removed")
-        changed = "the users of the lock service have changed"
+        changed = "reloaded the users of the lock service"
         wait_for(lambda: all(changed in replica.log.read_text(errors="replace") for replica in cell.replicas.values()
                              if replica.running()), DEADLINE_S, "the file is not read again")
         cell.expect_of(["cat", *alice, "/private"], 3, "wrong user or password", **known)

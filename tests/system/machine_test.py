@@ -84,7 +84,7 @@ def more_clients_than_files_ever() -> None:
         expect(3 * 100 < got < 3 * 225, f"{got} clients were admitted")
         for replica in cell.replicas.values():
             log = replica.log.read_text()
-            expect(re.search(r"fewer clients can connect .* LimitNOFILE=\d+", log), f"no advice in {log[:2000]}")
+            expect(re.search(r"the open file limit is too low .* LimitNOFILE=\d+", log), f"no advice in {log[:2000]}")
             expect(re.search(r"refused a client.* open_files_max=300", log), f"no reason in {log[-2000:]}")
 
 

@@ -212,21 +212,21 @@ def refusals(cell, c):
     """Every refusal is one line that says what to do, and changes nothing."""
     before = c.good("list", "--json", auth=None)
     spec = cell.spec(NEW)
-    c.refused("needs the super user or write permission on /zookeeper/config: --auth", "remove", 3, auth=None)
-    c.refused("needs the super user or write permission on /zookeeper/config: --auth", "remove", 3, auth="digest:super:wrong")
+    c.refused("needs the super user or write permission on /zookeeper/config: use --auth", "remove", 3, auth=None)
+    c.refused("needs the super user or write permission on /zookeeper/config: use --auth", "remove", 3, auth="digest:super:wrong")
     c.refused("9 is not a member; the members are 1, 2, 3", "remove", 9)
     c.refused("no voter would be left", "remove", 1, 2, 3)
-    c.refused("is a member already, with other values", "add", cell.spec(3, at=NEW))
-    c.refused("is a voter already: remove it, then add it", "add", cell.spec(3), "--observer")
+    c.refused("is a member already, with different addresses or a different role", "add", cell.spec(3, at=NEW))
+    c.refused("is a voter already: to change its role, remove it and add it again", "add", cell.spec(3), "--observer")
     c.refused("9 is not a member", "promote", 9)
     c.refused("there is nothing to replace", "replace", 9, spec)
     c.refused("2 is a member already", "replace", 3, cell.spec(2, at=NEW))
-    c.refused("the client's address is missing", "add", spec.partition(";")[0], code=2)
-    c.refused("the id \"x\" is not a number", "remove", "x", code=2)
+    c.refused("the client address is missing", "add", spec.partition(";")[0], code=2)
+    c.refused("the id \"x\" is not a non-negative integer", "remove", "x", code=2)
     c.refused("--auth is not of the form scheme:credentials", "remove", 3, auth="nonsense", code=2)
     c.refused("refused\n.*no server could be reached", "list", "--timeout", 3, lines=2,
               servers=f"{HOST}:{free_ports(1)[0]}")
-    expect("is a member already, with these values" in c.good("add", cell.spec(3)), "add of a member")
+    expect("is a member already, with the same addresses and role" in c.good("add", cell.spec(3)), "add of a member")
     expect("1 is a voter already" in c.good("promote", 1), "promote of a voter")
     after = c.good("list", "--json", auth=None)
     expect(json.loads(before)["version"] == json.loads(after)["version"], f"something changed: {before}{after}")
@@ -267,8 +267,8 @@ def observer(cell, c):
     c.wait_for_data(NEW)
     expect(c.members()[NEW]["role"] == "observer", "the role")
     wait_for(lambda: cell.mode(NEW) == "observer", DEADLINE_S, "it observes")
-    c.refused(f"{NEW} is an observer already: promote {NEW}", "add", cell.spec(NEW))
-    expect(f"{NEW} votes now; version " in c.good("promote", NEW), "promote")
+    c.refused(f"{NEW} is an observer already: to make it a voter, run conclave member promote {NEW}", "add", cell.spec(NEW))
+    expect(f"{NEW} is a voter now; version " in c.good("promote", NEW), "promote")
     expect(c.members()[NEW]["role"] == "voter", "the role after it")
     wait_for(lambda: cell.mode(NEW) in ("follower", "leader"), DEADLINE_S, "it takes part")
 
@@ -297,7 +297,7 @@ def lost_disk(cell, c):
     expect(c.shell("set", "/member", "while it was away")[0] == 0, "a write without 3")
     cell.start(3)
     said = c.good("replace", 3, cell.spec(3))
-    expect("3 keeps its number: it is removed, then added, in two changes" in said and "3 is a member now, as voter" in said
+    expect("3 keeps its ID, so it is removed and then added again, in two changes" in said and "3 is a member now, as voter" in said
            and said.count("version ") == 2, said)
     expect(sorted(c.members()) == [*FOUNDERS], "the members after it")
     c.wait_for_data(3, "while it was away")
@@ -310,7 +310,7 @@ def meanwhile(cell, c):
     cell.start(NEW)
     c.good("add", cell.spec(NEW), "--observer")
     code, _, errors = c.shell("reconfig", "-v", version, "-remove", "3")
-    expect(code == 1 and "the members changed meanwhile" in errors, f"reconfig -v {version}: {code} {errors}")
+    expect(code == 1 and "the member list was changed concurrently" in errors, f"reconfig -v {version}: {code} {errors}")
     expect(sorted(c.members()) == [*FOUNDERS, NEW], "nothing was removed")
 
 
@@ -320,7 +320,7 @@ def lost_answer(cell, c):
     with Proxy(cell.replicas[1].client_port, lose=True) as proxy:
         code, out, errors = c.run("add", cell.spec(NEW), servers=proxy.address)
         expect(proxy.met, "no reconfig came through the proxy")
-    expect(code == 0 and "the change may have happened or not" in errors and f"{NEW} is a member now" in out, f"{code} {out}{errors}")
+    expect(code == 0 and "the outcome of the change is unknown" in errors and f"{NEW} is a member now" in out, f"{code} {out}{errors}")
     expect(NEW in c.members(), "the list after it")
     c.wait_for_data(NEW)
 
@@ -355,7 +355,7 @@ def late_answer(cell, c):
         text = c.good("list", auth=None, servers=proxy.address)
         expect(text.endswith(f"\nchange: adding {NEW}: 1200 of 5000 entries\n"), f"list: {text}")
     with Proxy(port, hold_s=2 * DEADLINE_S) as proxy:
-        c.refused("no answer in time: the change may yet happen", "remove", NEW, "--timeout", 3, servers=proxy.address)
+        c.refused("timed out: the change may still be applied", "remove", NEW, "--timeout", 3, servers=proxy.address)
     expect(NEW in c.members(), "nothing was removed")
 
 

@@ -119,7 +119,7 @@ def there_and_back(scratch: pathlib.Path) -> None:
         files = {p: p.read_bytes() for p in source.rglob("*") if p.is_file()}
         said = conclave("migrate", "import", "--zookeeper-data", source)
         expect(f"last transaction  {last:#x} " in said, f"not the last transaction, {last:#x}: {said}")
-        expect("had not the tree" not in said, f"its tree is not that of ZooKeeper: {said}")
+        expect("tree differed" not in said, f"its tree is not that of ZooKeeper: {said}")
         there = json.loads(conclave("migrate", "import", "--zookeeper-data", source, "--json"))
         expect(there["transaction"] == hex(last) and not there["running"] and not there["strayed"], f"JSON: {there}")
         made = scratch / "cell"
@@ -174,7 +174,7 @@ def refuse(scratch: pathlib.Path) -> None:
     damaged.mkdir(parents=True)
     (damaged / "snapshot.0").write_bytes(b"ZKSN" + bytes(100))
     said = conclave("migrate", "import", "--zookeeper-data", damaged.parent, "--data", scratch / "made", code=1)
-    expect("snapshot.0: the snapshot has format version 0" in said, f"it does not say what is wrong: {said}")
+    expect("snapshot.0: the snapshot has unsupported format version 0" in said, f"no reason is given: {said}")
     said = conclave("migrate", "export", damaged / "snapshot.0", "--zookeeper-data", scratch / "made", code=1)
     expect("not a backup" in said, f"it does not say that it is no backup: {said}")
     said = conclave("migrate", "export", damaged, "--zookeeper-data", scratch / "made", code=1)

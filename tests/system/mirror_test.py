@@ -301,7 +301,7 @@ def secrets() -> None:
             target.await_state("following")
             expect(sorted(target.tree()) == ["", "/n0"], f"{target.tree()}")
         said = conclave("mirror", "--from", source.hosts, "--path", "/global", "--servers", target.hosts, code=2)
-        expect("--auth has to give the identity" in said, said)
+        expect("use --auth with the identity" in said, said)
         with mirror(source, target, "--from-auth", "digest:ann:secret", "--auth", "digest:own:password"):
             target.await_state("held", "create 1")
             conclave("mirror", "accept", "/global", "--servers", target.hosts, "--auth", "digest:own:password")
@@ -317,7 +317,7 @@ def mistakes() -> None:
 
         source.fill(1)
         expect("has no mirror" in conclave("mirror", "status", "--servers", target.hosts, code=1), "status")
-        refused("no path of a node", source, "global", target)
+        refused("not a valid node path", source, "global", target)
         refused("below the root", source, "/", target)
         refused("below /global", source, "/global", target, "--except", "/n0")
         refused("is /global at the target", source, "/global", source, "--into", "/global/below")
@@ -365,7 +365,7 @@ def groups() -> None:
 
         text = conclave("export", "/global", "--servers", source.hosts, "--auth", "digest:ann:secret", "-o",
                         file := source.servers.directory / "export")
-        expect("not in it: the group /acl/payroll" in text, text)
+        expect("not exported: the group /acl/payroll" in text, text)
         load = ("import", file, "--servers", target.hosts, "--under")
         expect("its members in this cell" in conclave(*load, "/one"), "an import does not name the group")
         target.zk.delete("/acl/payroll")
@@ -424,7 +424,7 @@ def lock_service_nodes() -> None:
                 source.zk.create("/global/last")
                 wait_for(lambda: target.zk.exists("/global/last"), DEADLINE_S, "the copy")
                 expect(not target.zk.exists("/global/ephemeral"), "an ephemeral file was copied")
-                expect("without 1 ephemeral" in conclave(*export), "an ephemeral file was exported")
+                expect("skipping 1 ephemeral" in conclave(*export), "an ephemeral file was exported")
                 conclave("import", file, "--delete", "--servers", source.hosts)
                 expect(source.zk.exists("/global/ephemeral"), "an import has deleted an ephemeral file")
                 stat = source.zk.exists("/global/ephemeral")
@@ -437,7 +437,7 @@ def lock_service_nodes() -> None:
         for path in ("/global", "/global/jobs/1"):
             expect("/.spread/0123456789abcdef" in conclave("export", path, "--servers", source.hosts, code=1), path)
         expect("that are in other cells" in conclave("export", "/", "--servers", source.hosts), "a whole cell")
-        expect("not in it: the spread directory" in conclave(*export, "--without-spread"), "--without-spread")
+        expect("not exported: the spread directory" in conclave(*export, "--without-spread"), "--without-spread")
         expect("unreachable" in conclave("import", file, "--delete", "--servers", source.hosts, code=1), "--delete")
         file.write_text(json.dumps({"path": "/jobs", "data": marker.decode()}))
         expect("does not contain its children" in conclave("import", file, "--servers", target.hosts, code=1), "marker")

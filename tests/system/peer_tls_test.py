@@ -183,13 +183,13 @@ def refuses() -> None:
         signer = cell.signer()
         signer.make("here", "/CN=here", "-x509", "-days", "365", "-CA", "authority.pem", "-CAkey", "authority.key",
                     "-addext", "basicConstraints=CA:FALSE", "-addext", HOSTS, "-addext", "extendedKeyUsage=clientAuth")
-        cases = [(None, "the client shows no certificate, and one is needed"),
+        cases = [(None, "the client sent no certificate, but one is required"),
                  (Authority(cell.directory, "stranger").sign("unknown"),
-                  f"the certificate of CN=unknown is not signed by an authority of {cell.directory}"),
+                  f"the certificate of CN=unknown is not signed by a CA in {cell.directory}"),
                  (signer.sign("client", "subjectAltName=DNS:web.example"),
                   "the certificate is for web.example, not for a replica of this cell"),
                  (signer.files("here"),
-                  "the certificate of CN=here is not made for this: its extended key usage lacks clients or servers")]
+                  "the certificate of CN=here cannot be used for this purpose: its extended key usage lacks clientAuth or serverAuth")]
         for files, line in cases:
             cell.wait_line(1, line, lambda: cell.shake_hands(1, files))
         cell.wait_line(1, f"refused a connection to the peer port address={HOST}:")
@@ -213,10 +213,10 @@ def renews() -> None:
         lost = "lost the connection to a peer"
         before = cell.log(1).count(lost)
         cell.certify(cell.replicas[1], "successor")
-        cell.wait_line(1, "files have changed: new connections between replicas go by them")
+        cell.wait_line(1, "the certificate files have changed: new connections between replicas use them")
         expect("successor" in cell.shake_hands(1, cell.signer().files("replica-2"))[2], "not the new certificate")
         cell.file(cell.replicas[1]).write_text("half a file")
-        cell.wait_line(1, "files have changed and cannot be used")
+        cell.wait_line(1, "cannot load the new certificate files")
         expect("successor" in cell.shake_hands(1, cell.signer().files("replica-2"))[2], "the good certificate is gone")
         expect(cell.log(1).count(lost) == before, "a connection was lost")
 

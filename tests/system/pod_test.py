@@ -162,7 +162,7 @@ def members() -> str:
         pods.stop(0)
         pods.lose_volumes(0)
         pods.running[2].terminate()
-        pods.wait_logged(2, "are no majority")
+        pods.wait_logged(2, "not form a majority")
         pods.start(0)
         pods.wait_logged(0, "pod: ready")  # by the vote of pod 2
         expect(pods.running[2].wait(DEADLINE_S) == 0 and "without waiting" not in pods.log(2), "pod 2 has ended badly")
@@ -192,7 +192,7 @@ def no_second_cell() -> None:
         pods.wait_logged(0, "restore a backup")
         pods.api.replicas = 3
         pods.start(1, 2)
-        wait_for(lambda: all("other members than this one" in subprocess.getoutput(
+        wait_for(lambda: all("a different member list than this replica" in subprocess.getoutput(
             f"curl -s --noproxy '*' {HOSTS.format(n)}:8080/ready") for n in range(3)), DEADLINE_S, "they disagree", 0.1)
         expect(not any(pods.is_ready(n) for n in range(3)), "an empty pod is ready")
 

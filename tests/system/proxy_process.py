@@ -7,7 +7,7 @@ from cell import HOST, Cell, EnsembleError, conclave_binary, free_ports, wait_fo
 from children import child
 
 TRUSTED = {"conclave.chubby.proxies": f"ip:{HOST}"}  # settings of a cell for proxies on this machine
-RELAYS = "relays to the master"
+RELAYS = "connected to the master"
 
 
 class Proxy:

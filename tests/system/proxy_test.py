@@ -95,7 +95,7 @@ def releases() -> None:
             with Cell(binary=old) as cell, Proxy(cell) as proxy:
                 cell.start()
                 # Later releases know proxies, but this cell does not name ours yet.
-                proxy.wait_until_logged("of an earlier release" if release.name == "c20c01e" else "does not name ip:")
+                proxy.wait_until_logged("runs an earlier release" if release.name == "c20c01e" else "does not name ip:")
                 good(proxy.address, "put", "/file", "one")
                 cell.stop()
                 cell.binary = conclave_binary()
@@ -139,7 +139,7 @@ def certificates() -> None:
             expect(good(proxy.address, "cat", "/secret", *jane) == "for jane", "the client's certificate counts")
             refused(1, "permission", "cat", "/secret", "--servers", proxy.address, *joe)
             proxy.process.send_signal(signal.SIGHUP)
-            proxy.wait_until_logged("read the certificate again")
+            proxy.wait_until_logged("reloaded the certificate")
 
 
 def mistakes() -> None:
@@ -147,16 +147,16 @@ def mistakes() -> None:
         cell.start()
         replica = cell.replicas[1]
         wait_for(lambda: not replica.running(), 20, "a server that refuses its configuration")
-        expect("'proxy1.example' is none of" in replica.log_tail(), replica.log_tail())
+        expect("'proxy1.example' must be x509:SUBJECT" in replica.log_tail(), replica.log_tail())
         servers = ("proxy", "--servers", cell.chubby_hosts())
         refused(2, "--listen is required", *servers)
-        refused(2, "--listen: 2191 is a port alone", *servers, "--listen", "2191")
-        refused(2, "is in --listen and in --servers", *servers, "--listen", cell.chubby_hosts())
+        refused(2, "--listen: 2191 is a port without a host", *servers, "--listen", "2191")
+        refused(2, "is in both --listen and --servers", *servers, "--listen", cell.chubby_hosts())
         with Proxy(cell) as proxy:
             proxy.wait_until_logged("listens")
             again = (*servers, "--listen", proxy.address)
             refused(1, "cannot listen", *again)
-            refused(2, "in the clear", *again, "--cell-ca", f"{cell.directory}/none.pem")
+            refused(2, "unencrypted", *again, "--cell-ca", f"{cell.directory}/none.pem")
             refused(1, "TLS for clients: .*none.pem", *again, "--tls-cert", f"{cell.directory}/none.pem")
 
 

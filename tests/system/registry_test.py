@@ -78,7 +78,7 @@ class Agent:
     def read_files_again(self) -> None:
         before = len(self.said())
         self.process.send_signal(signal.SIGHUP)
-        wait_for(lambda: "has read its files again" in self.said()[before:], DEADLINE_S, f"{self.name} reads its files")
+        wait_for(lambda: "reloaded the keys" in self.said()[before:], DEADLINE_S, f"{self.name} reads its files")
 
     def refused(self) -> int:
         """Datagrams."""
@@ -147,7 +147,7 @@ def killed() -> None:
         expect(others == {"d"}, f"suspected: {others}")
         forget = [run("registry", "forget", name, "--agent", f"{HOST}:{group[1].http_port}") for name in "adx"]
         expect([done.returncode for done in forget] == [1, 0, 1], str(forget))
-        expect("a is there" in forget[0].stderr and "nobody is called x" in forget[2].stderr, str(forget))
+        expect("a is still alive" in forget[0].stderr and "no member is named x" in forget[2].stderr, str(forget))
         wait_for(lambda: all(set(agent.members()) == set("abc") for agent in group[:3]), DEADLINE_S, "d is forgotten")
 
 
@@ -195,10 +195,10 @@ check = [{{ ttl_ms = 2000 }}]\r
         ready.unlink()
         healthy(web=True, worker=False, batch=False)
         reasons = {str(row["service"]): str(row["reason"]) for row in second.rows("services")}
-        expect(reasons["worker"] == "exit code 1" and "has not said" in reasons["batch"], str(reasons))
+        expect(reasons["worker"] == "exit code 1" and "has sent no heartbeat" in reasons["batch"], str(reasons))
 
         stranger = run("registry", "members", "--agent", f"{HOST}:{port}")
-        expect(stranger.returncode == 3 and "no agent" in stranger.stderr, str(stranger))
+        expect(stranger.returncode == 3 and "not a registry agent" in stranger.stderr, str(stranger))
 
         dns_port = free_ports(1)[0]
         with subprocess.Popen([conclave_binary(), "dns", "--listen", f"{HOST}:{dns_port}", "--registry",
@@ -256,7 +256,7 @@ def keys() -> None:
             for agent in group:
                 expect(agent.members() == {"a": "alive", "b": "alive", "c": "alive"}, str(agent.members()))
             expect(stranger.members() == {"x": "alive"}, str(stranger.members()))
-            expect("sealed with another key, or not at all" in group[0].said(), group[0].said())
+            expect("with another key, or is not encrypted" in group[0].said(), group[0].said())
             stranger.stop(signal.SIGKILL)
 
 
@@ -305,7 +305,7 @@ def told_at_once() -> None:
         command = [conclave_binary(), "agent", "--listen", f"{HOST}:{port}", "--http", f"{HOST}:{http_port}"]
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
             assert process.stderr
-            for wanted in ("gossips", "has read its files again"):
+            for wanted in ("gossips", "reloaded the keys"):
                 expect(any(wanted in line for line in process.stderr), f"it has ended before it {wanted}")
                 process.send_signal(signal.SIGHUP)
             process.kill()
@@ -382,18 +382,18 @@ def refused() -> None:
     here = ["--listen", f"{HOST}:{free_ports(1)[0]}"]
     cases: list[tuple[list[object], int, str]] = [
         (["agent", *here, "--http", f"{HOST}:{taken.getsockname()[1]}"], 1, "--http: listen"),
-        (["agent", *here, "--advertise", "here.example"], 2, "--advertise: here.example is a name"),
+        (["agent", *here, "--advertise", "here.example"], 2, "--advertise: here.example is a host name"),
         (["agent", *here, "--meet", "agents"], 2, "--meet"),
         (["agent", "--name", "A b"], 2, "--name"),
-        (["agent", "--http", "8080"], 2, "--http: 8080 is a port alone"),
+        (["agent", "--http", "8080"], 2, "--http: 8080 is a port without a host"),
         (["agent", "--listen", "0.0.0.0:0x"], 2, "--listen"),
         (["agent", "--listen", f"0.0.0.0:{free_ports(1)[0]}"], 1, "every address"),
         (["agent", "--services", "/does/not/exist"], 2, "/does/not/exist"),
         (["agent", "--tag", "role"], 2, "KEY=VALUE"),
         (["registry", "members", "--agent", f"{HOST}:{free_ports(1)[0]}"], 3, "refused"),
-        (["registry", "services", "A/B"], 2, "is no name"),
+        (["registry", "services", "A/B"], 2, "is not a valid name"),
         (["registry", "forget"], 2, "member"),
-        (["registry", "forget", "a.example.com"], 2, "is no name"),
+        (["registry", "forget", "a.example.com"], 2, "is not a valid name"),
     ]
     for arguments, code, reason in cases:
         done = run(*arguments)

@@ -303,7 +303,7 @@ def replay(refuser: Refuser) -> tuple[str, str | None]:
     def again() -> bool:
         error, _ = Overhearing(port).log_in(response)
         expect(error == AUTH_FAILED, f"the answer to another challenge counts: {error}")
-        return "user bob answers another challenge than this one" in refuser.said()
+        return "user bob responded to a different challenge" in refuser.said()
 
     wait_for(again, REFUSAL_S, refuser.said, interval_s=0.5)
     return "an answer that is repeated", None
@@ -326,8 +326,8 @@ def refuses(programs: dict[str, list[Any]], users_file: pathlib.Path) -> Iterato
         nobody = Proof(cell.directory, "authority")
         eve, guess = Proof(cell.directory, user="eve"), Proof(cell.directory, user="bob", password="guess")
         is_expired = "the certificate of CN=veteran expired on "
-        is_foreign = "the certificate of CN=unknown is not signed by an authority of "
-        is_none = "the client shows no certificate, and one is needed"
+        is_foreign = "the certificate of CN=unknown is not signed by a CA in "
+        is_none = "the client sent no certificate, but one is required"
         no_user, wrong = "there is no user eve", "the password of user bob is wrong"
         no_token = "the quorum member's saslToken is null"
         # The Java client of 3.9 speaks TLS 1.3, and leaves the check of host names to the JDK.

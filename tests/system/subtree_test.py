@@ -77,7 +77,7 @@ def case_round_trip(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     file = directory / "app.jsonl"
     code, output, errors = run(hosts, "export", "/app/", "--output", file)
     expect(code == 0 and not output, f"export: {code}\n{output}{errors}")
-    expect(re.search(r"exported 7 nodes of /app, without 1 ephemeral ones, as of transaction 0x", errors), errors)
+    expect(re.search(r"exported 7 nodes of /app, skipping 1 ephemeral nodes, as of transaction 0x", errors), errors)
     text = file.read_text()
     expect(text == good(hosts, "export", "/app"), "two exports of one tree differ")
     expect(file.stat().st_mode & 0o777 == 0o600, "others may read it")
@@ -118,7 +118,7 @@ def case_numbers(hosts: str, zk: Any, directory: pathlib.Path) -> None:
 
     zk.create("/zookeeper/quota/line/zookeeper_limits", b"count=9,bytes=9000", makepath=True)
     said = run(hosts, "export", "/line")[2]
-    expect("1 quota, which `conclave export /zookeeper/quota/line` has" in said, f"a quota: {said}")
+    expect("1 quota; use `conclave export /zookeeper/quota/line`" in said, f"a quota: {said}")
 
 
 def case_differences(hosts: str, zk: Any, directory: pathlib.Path) -> None:
@@ -216,24 +216,24 @@ def case_refusals(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     """Bad input is refused by name before anything is written."""
     bad = '{"path":"/bad","data":""}\n{"path":"/bad/x","dta":""}\n'
     cases: List[Tuple[List[Any], str, int, str]] = [
-        (["import"], bad, 2, 'standard input: line 2: a node has no field "dta": did you mean data'),
+        (["import"], bad, 2, 'standard input: line 2: unknown field "dta": did you mean data'),
         (["import", "/none/such"], "", 2, "/none/such: No such file"),
         (["import", directory], "", 2, "Is a directory"),
-        (["import"], "", 2, "there is no node in it"),
-        (["import", "--under", "x"], bad, 2, "x: no path of a node"),
+        (["import"], "", 2, "the input contains no nodes"),
+        (["import", "--under", "x"], bad, 2, "x: not a valid node path"),
         (["import"], '{"path":"/bad","data":"' + "x" * 1_100_000 + '"}', 1, "/bad needs a request of 11000"),
         (["export", "/none"], "", 1, "/none: there is no such node"),
-        (["export", "app"], "", 2, "app: no path of a node"),
+        (["export", "app"], "", 2, "app: not a valid node path"),
         (["export", "--output", "/none/such"], "", 1, "/none/such")]
     for arguments, text, code, why in cases:
         got, output, errors = run(hosts, *arguments, text=text)
         expect(got == code and why in errors and not output, f"{arguments}: {got}\n{output}{errors}")
     endless = subprocess.run(f"yes | {' '.join(command(hosts, 'import'))}", shell=True, capture_output=True, text=True,
                              timeout=DEADLINE_S, check=False)
-    expect(endless.returncode == 2 and 'line 1: a node begins with {' in endless.stderr, endless.stderr)
+    expect(endless.returncode == 2 and 'line 1: expected { to begin a node' in endless.stderr, endless.stderr)
     expect(not zk.exists("/bad"), "something was written")
     code, output, errors = run(hosts, "export", "/app", auth=None)
-    expect(code == 1 and "/app/b: no permission to read the secrets in its acl; give other credentials" in errors
+    expect(code == 1 and "/app/b: no permission to read the password hashes in its ACL; give other credentials" in errors
            and not output, errors)
 
 
@@ -261,7 +261,7 @@ def case_master_dies(cell: Cell, zk: Any) -> None:
         wait_for(lambda: zk.exists("/killed/000500"), DEADLINE_S, "the import has begun", 0.01)
         cell.kill(master)
         output, _ = begun.communicate(timeout=2 * DEADLINE_S)
-    expect(begun.returncode == 0 and f"made {NODES + 1} nodes" in output, f"{begun.returncode}: {output}")
+    expect(begun.returncode == 0 and f"created {NODES + 1} nodes" in output, f"{begun.returncode}: {output}")
     expect(good(cell.hosts(), "export", "/killed") == file.read_text(), "what is there")
 
 

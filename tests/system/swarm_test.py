@@ -136,9 +136,9 @@ def case_put_and_get(site: Site) -> None:
     expect(tree(site.directory / "copy") == tree(top), f"it has {sorted(tree(site.directory / 'copy'))}")
     expect(not list(site.directory.glob(".*")), "get has left something behind")
 
-    site.get("1", site.directory).ends(1, "is not replaced")
+    site.get("1", site.directory).ends(1, "not be overwritten")
     site.get("2", site.directory / "other").ends(1, "no such node")
-    site.put(site.file("other", 10), "1").ends(1, "describes another content")
+    site.put(site.file("other", 10), "1").ends(1, "with different content")
     site.put(top, "current").ends(2, "reserved")
     site.put(top, "2", "--upload-limit", "10M").ends(2, "unit")
     (top / "link").symlink_to("bin")
@@ -313,11 +313,11 @@ def case_rollout(site: Site) -> str:
     site.rollout("4712", *watched, "--stages", "0", "--hold", "100ms").ends(0, "stays at 0 %")
     for follower in followers.values():
         expect("4712 is complete" in follower.said() and "to 4712" not in follower.said(), follower.said())
-    site.rollout("4710", *watched).ends(1, "stands at 0 %")
+    site.rollout("4710", *watched).ends(1, "is still at 0 %")
 
     waiting = site.rollout("4712", *watched, "--hold", "1h")
     waiting.says("resuming")
-    site.rollout("4712", *watched).ends(1, "another roll-out is at work")
+    site.rollout("4712", *watched).ends(1, "another roll-out is running")
     site.rollout("--back").ends(0, "4711 for all")
     waiting.ends(1, "another program has changed")
 

@@ -139,7 +139,7 @@ def renews() -> None:
         expect("sid=" not in plain and cell.sessions_within_tls() == 1, f"cons tells those of the other port: {plain}")
         archive = cell.directory / "server.p12"
         archive.write_bytes(b"half a file")
-        cell.wait_line("files have changed and cannot be used")
+        cell.wait_line("cannot load the new certificate files")
         expect("server" in cell.shown(), "the first certificate is gone")
         certificate, key = cell.signer().sign("successor")
         cell.signer().pack(certificate, key, "new.p12")
@@ -214,7 +214,7 @@ def commands() -> None:
         expect_of(["status"], known, 0, f"{secure} is master")
         expect_of(["member", "list"], known, 0, "1   voter")
         expect_of(["export", "/app", "--output", text], known, 0, "exported 1 nodes")
-        expect_of(["import", text, "--under", "/copy"], known, 0, "made 2 nodes")
+        expect_of(["import", text, "--under", "/copy"], known, 0, "created 2 nodes")
         expect_of(["backup", "save", backup, "--auth", f"digest:{SUPER}"], known, 0, backup)
         from_options = [f"--from-{word[2:]}" if word.startswith("--tls") else word for word in options[2:]]
         mirror = ["mirror", "--from", secure, *from_options, "--path", "/app", "--into", "/mirrored", "--auth", "x509:"]
@@ -227,10 +227,10 @@ def commands() -> None:
                 running.terminate()
 
         stranger = Authority(directory, "stranger").files("stranger")[0]
-        unknown = f"the certificate of CN=server is not signed by an authority of {stranger}"
+        unknown = f"the certificate of CN=server is not signed by a CA in {stranger}"
         expect_of(["status", secure], {}, 1, "or one for TLS (--tls-ca)?")
-        expect_of(["status", plain], known, 1, "reachable, but does not answer within TLS: ")
-        expect_of(["status"], trusting, 1, "the server needs a certificate of its clients, and none was shown")
+        expect_of(["status", plain], known, 1, "reachable, but does not answer over TLS: ")
+        expect_of(["status"], trusting, 1, "the server requires a client certificate, but none was sent")
         expect_of(["status"], known | {"CONCLAVE_TLS_CA": stranger}, 1, unknown)
         expect_of(["shell", "ls", "/"], known | {"CONCLAVE_TLS_CA": stranger}, 3, unknown)
         expect_of(["status", "--tls-ca", "none.pem"], {}, 2, "none.pem cannot be opened: No such file")
@@ -238,7 +238,7 @@ def commands() -> None:
 
         signer.pack(*signer.sign("elsewhere", "subjectAltName=DNS:other.example"), "new.p12")
         shutil.move(directory / "new.p12", directory / "server.p12")
-        cell.wait_line("files have changed: new connections go by them")
+        cell.wait_line("the certificate files have changed: new connections use them")
         expect_of(["status"], known, 1, f"the certificate is for other.example, not for {HOST}")
 
 

@@ -117,7 +117,7 @@ class Sites:
                     expect(f"replica {second} " in said.splitlines()[-1] and not new.exists(), said)
                     continue
                 print(said)
-                code, _ = self.recover(first, "--data", f"{new}-2", "--yes", until="has gone on without")
+                code, _ = self.recover(first, "--data", f"{new}-2", "--yes", until="was recovered without")
                 expect(code == 1, "a second incarnation was made of the same directory")
                 cluster.settings["cell.incarnation"] = re.findall(r'incarnation = ("\w+")', said)[0]
                 cluster.settings["replica.data_directory"] = f'"{new}"'
@@ -239,7 +239,7 @@ def equal_sites(network: Network) -> str:
                 cut.enter_context(sites.cut_off([*SOUTH, SOUTH_CLIENT]))
             sites.recover(3, "--dry-run", until="stop this replica and run|has the longest log")
             code, _ = sites.recover(3, "--data", str(cluster.disk(3) / "no"), "--yes",
-                                    until="stop it, and only it|has the longest log")
+                                    until="stop it first, and leave|has the longest log")
             expect(code == 1 and not (cluster.disk(3) / "no").exists(), "the directory of a running replica is used")
             sites.go_on()
             after, lost = missing(sites, writer)

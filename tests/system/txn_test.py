@@ -191,17 +191,19 @@ def told(commands: Commands, servers: list[DatabaseServer]) -> None:
     code, out, _ = commands.run("txn", "recover", "--wait", "0", *options_of(servers))
     left = f"{name} committed at postgres 2/b: not ended yet"
     expect(code == 1 and left in out, f"a database that is not given: {code} {out}")
-    commands.refused(1, "has no part in", "txn", "forget", name[:20], "postgres 3/b")
+    commands.refused(1, "is not a participant of", "txn", "forget", name[:20], "postgres 3/b")
     commands.good("txn", "forget", name[:20], "postgres 2/b")  # it is gone for good
     commands.good("txn", "recover")
     commands.good("put", f"/txn/{name}", record.replace("committed", "open"))
     commands.refused(1, "is not committed", "txn", "forget", name, "postgres 2/b")
-    commands.refused(1, f"not over yet: {name}", "txn", "recover", "--wait", "0")
+    commands.refused(1, f"not finished yet: {name}", "txn", "recover", "--wait", "0")
     commands.good("put", f"/txn/{name}", "what is this?")
     code, out, errors = commands.run("txn", "list")
-    expect(code == 1 and "TRANSACTION" in out and f"/txn/{name}: line 1 is none" in errors, f"{code} {out}{errors}")
+    expect(code == 1 and "TRANSACTION" in out and f"/txn/{name}: line 1 of the transaction" in errors,
+           f"{code} {out}{errors}")
     commands.good("rm", f"/txn/{name}")
-    commands.refused(2, "--mariadb: \"hots\" is not one of the words host=", "txn", "recover", "--mariadb", "hots=a")
+    commands.refused(2, "--mariadb: unknown connection parameter \"hots\": expected one of host=",
+                     "txn", "recover", "--mariadb", "hots=a")
 
 
 def main() -> int:

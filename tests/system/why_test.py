@@ -58,25 +58,26 @@ def incidents() -> None:
         master = cell.wait_serving()
         follower = next(number for number in cell.replicas if number != master)
         client, session = silent_client(cell.replicas[follower].client_port)
-        expect("It is open" in why(cell, "session", session)[1], "a session that is open")
+        expect("The session is open" in why(cell, "session", session)[1], "a session that is open")
         environment = dict(os.environ) | {"CONCLAVE_SERVERS": cell.chubby_hosts()}
         with subprocess.Popen([cell.binary, "lock", "/nightly", "--lock-delay", "300", "--", "sleep", "60"],
                               env=environment) as holder:
-            told(cell, "Session 0x[0-9a-f]+ holds it", "lock", "/nightly")
+            told(cell, "Session 0x[0-9a-f]+ holds the lock", "lock", "/nightly")
             holder.send_signal(signal.SIGKILL)
 
-        text = told(cell, "It expired", "session", session)
+        text = told(cell, "The session expired", "session", session)
         expect(f"to replica {follower} was still open" in text, text)
-        expect(re.search(rf"It expired: for 500 ms.*connected to replica {follower}", text), text)
-        text = told(cell, "lock-delay was over", "lock", "/nightly")
-        expect(re.search(r"acquired it\.\n.* lost it, because the session expired\..* 300 ms\.\n", text), text)
-        expect("It is free." in text, text)
+        expect(re.search(rf"The session expired: no heartbeat for 500 ms.*connected to replica {follower}", text), text)
+        text = told(cell, "lock-delay ended", "lock", "/nightly")
+        expect(re.search(r"acquired the lock\.\n.* lost the lock because the session expired\..* 300 ms\.\n", text),
+               text)
+        expect("The lock is free." in text, text)
         client.close()
 
         cell.kill(master)
         others = [number for number in cell.replicas if number != master]
         following = cell.wait_serving(*others)
-        text = told(cell, f"Replica {following} became the master.*nothing could be written", "master")
+        text = told(cell, f"Replica {following} became the master.*Writes were unavailable", "master")
         expect(re.search(rf"heard nothing from replica {master} for \d+ ms", text), text)
         expect(re.search(rf"{cell.replicas[master].address}: not reachable", text), text)
 

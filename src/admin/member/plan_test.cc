@@ -60,7 +60,7 @@ TEST(MemberSpec, EveryError) {
       {"5", "\"5\": the = after the ID is missing; expected the form ID=HOST:PEER[:ELECTION];[HOST:]CLIENT"},
       {"=h:1;2", "exactly one ID must come before the ="},
       {"5,6=h:1;2", "exactly one ID must come before the ="},
-      {"-1=h:1;2", "the id \"-1\" is not a number from 0 on"},
+      {"-1=h:1;2", "the id \"-1\" is not a non-negative integer"},
       {"5=h:1", "the client address is missing"},
       {"5=h:1:2", "the client address is missing"},
       {"5=h;2", "does not have the form host:peer:election[:role]"},

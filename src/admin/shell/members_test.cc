@@ -92,7 +92,7 @@ TEST_F(ShellMembers, WhatIsWrongIsSaidBeforeTheCellIsAsked) {
       {"reconfig -v 1x -remove 4", "reconfig: -v: \"1x\" is not a hexadecimal number"},
       {"reconfig -v 1 -v 2 -remove 4", "reconfig: -v: \"1,2\" is not a hexadecimal number"},
       {"reconfig -add nonsense", "reconfig: \"nonsense\": it does not have the form server.N=host:peer:election"},
-      {"reconfig -remove x", "reconfig: the id \"x\" is not a number from 0 on"},
+      {"reconfig -remove x", "reconfig: the id \"x\" is not a non-negative integer"},
       {"reconfig -members 1=a:1:2;3,1=b:1:2;3", "reconfig: \"1=b:1:2;3\": server 1 is named twice"},
   };
   for (const auto& [line, error] : cases) {

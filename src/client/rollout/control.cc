@@ -288,7 +288,9 @@ class RolloutCommand final : public Control {
         decision.confirmed == 0 || std::ranges::count(decision.stragglers, Standing::silent, &Straggler::standing) > 0;
     const bool lacks_manifest = former_manifest_->is_missing();
     if (decision.verdict == Verdict::gone_back && !(lacks_manifest && has_silent)) {
-      return tell_last("gone_back", fmt::format("gone back to {}: {}; {}", former, cause_, confirmation_text(decision)),
+      return tell_last("gone_back",
+                       fmt::format("rollback: the roll-out has gone back to {}: {}; {}", former, cause_,
+                                   confirmation_text(decision)),
                        options_.back ? Ending::done : Ending::failed);
     }
     const std::string cure = fmt::format(". Publish {} again with `conclave-swarm put`", former_manifest_->name());

@@ -55,7 +55,7 @@ TEST_F(FourLetter, ConnectedTooLate) {
 TEST_F(FourLetter, ClosedAtOnce) {
   network.close(*network.accept(), "end of stream");
   loop.run();
-  EXPECT_EQ(answer->error().message, "closed without an answer: end of stream");
+  EXPECT_EQ(answer->error().message, "the connection was closed without an answer: end of stream");
 }
 
 TEST_F(FourLetter, EndlessAnswerIsCutOff) {

@@ -1,5 +1,5 @@
 // What the agent answers by HTTP: to programs in JSON, to people (`conclave registry`) as tables, to the name server as
-// records (registry/zone.h). docs/addons/registry.md has the paths. Pure but for what it is given.
+// records (registry/zone.h). docs/internals/design/registry.md has the paths. Pure but for what it is given.
 #pragma once
 
 #include <functional>

@@ -75,7 +75,7 @@ TEST_F(AnswersTest, Services) {
               AllOf(HasSubstr(" 10.0.0.1:80 "), HasSubstr(" 10.0.0.1 "), HasSubstr("failing")));
   EXPECT_THAT(ask("/v1/services/none").body, HasSubstr(R"("services":[])"));
   EXPECT_EQ(ask("/v1/services/web/pass").status, 404U) << "nothing is done by GET";
-  EXPECT_THAT(ask("/v1/services/Web").body, HasSubstr("small letters"));
+  EXPECT_THAT(ask("/v1/services/Web").body, HasSubstr("lowercase letters"));
 }
 
 TEST_F(AnswersTest, Events) {

@@ -4,7 +4,8 @@
     compare_test.py [--only NAME] [--seed N] [--requests N]
 
 Not compared are the values of what names a server or its time: IDs and terms, tokens, sizes, hashes, seconds left.
-Where the answers differ on purpose (docs/develop/etcd.md), the case `differences` shows both. Prints `N passed, M failed`.
+Where the answers differ on purpose (docs/migrate/compatibility.md), the case `differences` shows both.
+Prints `N passed, M failed`.
 """
 import json
 import pathlib

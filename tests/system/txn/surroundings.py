@@ -88,7 +88,7 @@ def standby(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> No
             restart(follower, {"max_prepared_transactions": 60})
             follower.sql("SELECT pg_promote()")
         both = command([primary, follower], "--cell", cell.chubby_hosts())
-        outcome(commands, both, "aborted", f"called {identity}, since one is a copy of the other")
+        outcome(commands, both, "aborted", f"called {identity}, because one is a copy of the other")
         commands.good("put", f"/txn/{name}", record("committed", identity))
         left(commands, "one is a copy of the other", *options_of([primary, follower]))
     commands.good("txn", "recover", *options_of([primary]))
@@ -124,9 +124,9 @@ def replica(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> No
             program.say(f"DO GET_LOCK('{branch}-1', 0); XA START {xid}; INSERT INTO transfers VALUES ('replica', 0); "
                         f"XA END {xid}; XA PREPARE {xid};")
             wait_for(follower.prepared, DEADLINE_S, follower.log_tail)
-            left(commands, "follows another server", *options_of([follower]))
+            left(commands, "is a replica, and", *options_of([follower]))
             follower.sql("STOP SLAVE")
-            left(commands, "grant the right SLAVE MONITOR", "--mariadb", follower.connection("clerk").split(":", 1)[1])
+            left(commands, "grant the SLAVE MONITOR", "--mariadb", follower.connection("clerk").split(":", 1)[1])
             follower.sql("START SLAVE")
             program.say(f"XA COMMIT {xid};")
             wait_for(lambda: follower.sql("SELECT amount FROM transfers WHERE name = 'replica'") == "0", DEADLINE_S,

@@ -180,7 +180,7 @@ TEST_F(MigrateTest, NewestWholeSnapshotIsTaken) {
   ASSERT_EQ(state->passed.size(), 3u);
   EXPECT_EQ(state->passed[0], "snapshot.10000000e.gz: the compressed data is truncated");
   EXPECT_EQ(state->passed[1], "snapshot.10000000d.snappy: the compressed data is truncated");
-  EXPECT_TRUE(state->passed[2].ends_with("of the snapshot: it ends too early")) << state->passed[2];
+  EXPECT_TRUE(state->passed[2].ends_with("of the snapshot: the data is truncated")) << state->passed[2];
 }
 
 TEST_F(MigrateTest, MissingTransactionsAreNoticed) {

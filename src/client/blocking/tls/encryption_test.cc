@@ -151,7 +151,7 @@ TEST_F(EncryptionTest, NewConnectionsGoByTheFilesOfThen) {
   write("authority.pem", tls::pem_of(stranger.certificate.get()), 0644);
   begin();
   settle(Duration::seconds(3));
-  EXPECT_THAT(client->last_failure(), HasSubstr("is not signed by an authority of " + tls_.authorities));
+  EXPECT_THAT(client->last_failure(), HasSubstr("is not signed by a CA in " + tls_.authorities));
   write("authority.pem", good.substr(0, good.size() / 2), 0644);
   settle(Duration::seconds(2));
   write("authority.pem", good, 0644);

@@ -135,7 +135,7 @@ TEST_F(EncryptionTest, HearsEverythingHoweverItIsCut) {
 
 TEST_F(EncryptionTest, SaysWhyAServerIsNotTrusted) {
   connect("127.0.0.1", make_certificate("stranger", "", nullptr));
-  EXPECT_THAT(shake_hands(), testing::HasSubstr("is not signed by an authority of authorities.pem"));
+  EXPECT_THAT(shake_hands(), testing::HasSubstr("is not signed by a CA in authorities.pem"));
   connect("127.0.0.2", authority_);
   EXPECT_THAT(shake_hands(), testing::HasSubstr("not for 127.0.0.2"));
   connect("other.example", authority_);

@@ -1,7 +1,8 @@
 // The gateway: clients' sessions, each with its own session at the cell (CH-95). gRPC and its threads are elsewhere:
 // the program brings calls and streams to the loop. Loop thread only, on env/ alone.
 //
-// Invariants, which guarantee that a client holds the locks that it believes to hold (docs/develop/gateway.md has the
+// Invariants, which guarantee that a client holds the locks that it believes to hold
+// (docs/internals/design/gateway.md has the
 // proof):
 //   G1  A client's lease ends before the cell's lease of its session does (S1 of session.h), and counts from when the
 //       client asked.

@@ -63,7 +63,7 @@ std::string doubt_of(const Comparison& c, const Effects& effects) {
     return effects.loses_data ? fmt::format("the target has data of its own in {}", c.options.into) : "";
   }
   if (!c.shown.origins.empty() && c.shown.origins.front() != c.found.origins.front()) {
-    return "the source's subtree is not the one that was copied: it was made anew, or is in another cell";
+    return "the source's subtree is not the one that was copied: it was recreated, or is in another cell";
   }
   if (!CONCLAVE_PLANT(mirror_follows_a_restore)) {
     if (c.shown.cell != CellId() && c.found.cell != CellId() && c.shown.cell != c.found.cell) {

@@ -132,7 +132,7 @@ TEST_F(MirrorBrake, DifferencesThatNoChangeExplains) {
 TEST_F(MirrorBrake, AnotherSubtreeAtTheSamePath) {
   remove_at_source(1);
   found.origins.front().created_ms = 1;
-  EXPECT_THAT(reason(), HasSubstr("made anew, or is in another cell"));
+  EXPECT_THAT(reason(), HasSubstr("recreated, or is in another cell"));
 }
 
 TEST_F(MirrorBrake, TheFirstCopyOverwritesNoDataOfTheTarget) {

@@ -115,7 +115,7 @@ void Mirror::compare() {
   copier_.emplace(Copier{.options = options_, .writers = target_.writers(), .groups = &source_->groups()});
   if (!subtree::is_lasting(source_->nodes(), options_.path)) {
     target_.take_acceptance();
-    trouble_ = Trouble::waiting(fmt::format("the source has no lasting node {}", options_.path));
+    trouble_ = Trouble::waiting(fmt::format("the source has no persistent node {}", options_.path));
     if (!CONCLAVE_PLANT(mirror_trusts_an_empty_read)) return;
     room_ = options_.request_bytes_max;
     Changes nothing_left;

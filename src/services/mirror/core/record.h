@@ -1,5 +1,6 @@
 // The record of a mirror: a node of the target, which says what the copy shows. Every transaction of the mirror sets it
-// at the version that this process knows, which is the fence of M3. The format is in docs/addons/mirrors.md. Pure.
+// at the version that this process knows, which is the fence of M3. Pure.
+// The format is in docs/internals/design/mirrors.md.
 //
 //   /mirrors/NAME            the record
 //   /mirrors/NAME/writer     ephemeral: the lock of the process that writes

@@ -173,7 +173,7 @@ void Source::tick() {
     trouble_ = Trouble::waiting("cannot reach the source: " + why);
   } else if (by_watch_ && connection.reader != nullptr && connection.reader->nodes_waiting() == 0 &&
              now - std::max(exact_at_, *connection.since) > subtree::Reader::kPatience) {
-    trouble_ = Trouble::waiting("the subtree does not rest for one round trip, and the source has only watches");
+    trouble_ = Trouble::waiting("the subtree changes too often to copy from a source that offers only watches");
   }
 }
 
