@@ -20,16 +20,14 @@
 # sources that have a reason to be compiled alone. The presets debug and coverage compile every source alone: each
 # includes what it uses.
 #
-# Headers of the standard library, fmt, Abseil and GoogleTest are compiled once for each set of options (conclave_pch,
+# Headers of the standard library, fmt and GoogleTest are compiled once for each set of options (conclave_pch,
 # conclave_cold_pch, conclave_test_pch). A source still includes what it uses: -DCONCLAVE_PCH=OFF builds without them,
 # and the preset debug does. So does the preset clang:
 # its precompiled headers contain the checkout's path, which keeps two clones from sharing the cache.
 option(CONCLAVE_PCH "Share precompiled headers" ON)
 set(CONCLAVE_PCH_HEADERS
     <algorithm> <array> <cstdint> <cstring> <deque> <expected> <functional> <map> <memory> <optional> <ranges> <set>
-    <span> <string> <string_view> <unordered_map> <utility> <variant> <vector> <fmt/format.h>
-    <absl/container/btree_map.h> <absl/container/btree_set.h> <absl/container/flat_hash_map.h>
-    <absl/container/flat_hash_set.h>)
+    <span> <string> <string_view> <unordered_map> <utility> <variant> <vector> <fmt/format.h>)
 
 include(cmake/sources.cmake)
 
@@ -52,7 +50,6 @@ function(conclave_precompiled target)
   if(CONCLAVE_PCH)
     string(JOIN _ headers conclave ${ARGN} pch)
     target_precompile_headers(${target} REUSE_FROM ${headers})
-    target_include_directories(${target} SYSTEM PRIVATE $<TARGET_PROPERTY:absl::btree,INTERFACE_INCLUDE_DIRECTORIES>)
   endif()
 endfunction()
 
@@ -63,11 +60,10 @@ function(conclave_make_precompiled)
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/empty.cc CONTENT "")
   foreach(headers conclave_pch conclave_cold_pch conclave_test_pch)
     add_library(${headers} STATIC ${CMAKE_BINARY_DIR}/pch/empty.cc)
-    target_link_libraries(${headers} PRIVATE fmt::fmt absl::btree)
+    target_link_libraries(${headers} PRIVATE fmt::fmt)
     target_precompile_headers(${headers} PRIVATE ${CONCLAVE_PCH_HEADERS})
   endforeach()
   target_compile_options(conclave_cold_pch PRIVATE ${CONCLAVE_COLD_OPTIONS})
-  target_precompile_headers(conclave_cold_pch PRIVATE <filesystem> <nlohmann/json.hpp>)
   target_compile_options(conclave_test_pch PRIVATE ${CONCLAVE_COLD_OPTIONS})
   target_link_libraries(conclave_test_pch PRIVATE GTest::gmock)
   target_precompile_headers(conclave_test_pch PRIVATE <gmock/gmock.h> <gtest/gtest.h>)

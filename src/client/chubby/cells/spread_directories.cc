@@ -105,10 +105,10 @@ void NameSpace::spread(const TurnPtr& turn, const Place& name, Layout layout,
       });
     });
   };
-  using Done = Completion<std::vector<std::string>>;
-  const auto make = [=, this](Done made) {
+  using Listed = Completion<std::vector<std::string>>;
+  const auto make = [=, this](Listed made) {
     make_marker(turn, *wanted, place_in(*wanted, name).cell, std::nullopt,
-                then(std::move(made), [=, this](Done all) { make_parts(turn, *wanted, std::move(all)); }));
+                then(std::move(made), [=, this](Listed all) { make_parts(turn, *wanted, std::move(all)); }));
   };
   each(wanted->layout, look, then(std::move(done), make));
 }

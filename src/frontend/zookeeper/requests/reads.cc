@@ -67,11 +67,11 @@ ErrorCode exists(const NodeRead& request, const ReadContext& reader, wire::Write
 
 ErrorCode get_data(const NodeRead& request, const ReadContext& reader, wire::Writer* out, ReplyTail* tail) {
   constexpr size_t kTinyBytes = 256;  // less than a frozen node takes
-  constexpr size_t kShortBytes = 8 << 10;
+  constexpr size_t kSmallDataBytes = 8 << 10;
   const auto node = reader.state.get(request.path, reader.who);
   if (!node) return to_wire(node.error());
   const wire::Stat stat = reader.marks_ephemerals ? stat_to_wire(node->stat, node->kind) : to_wire(node->stat);
-  if (node->data.size() <= std::clamp(reader.room, kTinyBytes, kShortBytes)) {
+  if (node->data.size() <= std::clamp(reader.room, kTinyBytes, kSmallDataBytes)) {
     out->put(node->data_is_null ? std::nullopt : std::optional(node->data));
     out->put(stat);
   } else {

@@ -59,8 +59,8 @@ void ProtocolStage::carry_out(const std::string& what, const Action& action) {
 Result<> ProtocolStage::at(Duration time, const std::string& command) {
   const Instant when = world_.recording().begun().value_or(Instant()) + time;
   if (when < now()) {
-    return wrong(
-        fmt::format("at {}: it is {} already, so this belongs further up", to_text(time), to_text(now() - Instant())));
+    return wrong(fmt::format("at {}: it is {} already, so this belongs further up", sim::to_text(time),
+                             sim::to_text(now() - Instant())));
   }
   Command later(command);
   const auto act = action(later);
@@ -160,7 +160,7 @@ Result<> ProtocolStage::until(Command& command) {
   const auto reached = condition(command);
   if (!reached) return std::unexpected(reached.error());
   if (world_.run_until(*reached, *limit)) return {};
-  world_.tell(fmt::format("{}{} within {}", kNot, what, to_text(*limit)));
+  world_.tell(fmt::format("{}{} within {}", kNot, what, sim::to_text(*limit)));
   return {};
 }
 
