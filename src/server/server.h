@@ -6,7 +6,7 @@
 
 namespace conclave::server {
 
-// What `conclave server` exits with; docs/reference/command-line.md.
+// What `conclave server` exits with; docs/reference/commands.md.
 enum class ServerExit : int {
   stopped = 0,         // by a signal
   cannot_start = 1,    // a port, the data directory, or what is in it

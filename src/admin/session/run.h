@@ -10,7 +10,7 @@
 
 namespace conclave::cli {
 
-// Exit codes of all commands of the lock service; docs/reference/command-line.md.
+// Exit codes of all commands of the lock service; docs/reference/commands.md.
 inline constexpr int kCellDone = 0;
 inline constexpr int kCellRefused = 1;
 inline constexpr int kCellMisused = 2;

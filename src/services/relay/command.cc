@@ -1,4 +1,4 @@
-// `conclave etcd grpc`. docs/reference/command-line.md is the manual.
+// `conclave etcd grpc`. docs/develop/etcd.md is the manual.
 
 #include <algorithm>
 #include <fmt/format.h>

@@ -39,7 +39,7 @@ struct SimOptions {
   std::string label;                                // of the program, in the ledger
 };
 
-// What the command exits with; docs/reference/command-line.md. The worst kind of failure decides.
+// What the command exits with; docs/internals/commands.md. The worst kind of failure decides.
 enum class SimExit : int {
   passed = 0,
   unsafe = 1,

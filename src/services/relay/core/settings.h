@@ -1,4 +1,4 @@
-// Settings and limits of a relay. docs/reference/command-line.md explains them to users.
+// Settings and limits of a relay. docs/internals/design/etcd.md explains them.
 #pragma once
 
 #include <cstddef>
