@@ -197,7 +197,7 @@ def restore(engine: str) -> None:
 
         said = cell.conclave("backup", "save", cell.directory / "then", "--from", archive, "--until", hex(moment))
         expect(f"transaction {moment:#x} " in said, f"not the state at {moment:#x}: {said}")
-        expect("is intact" in cell.conclave("backup", "verify", backup), "it is not whole")
+        expect("is whole" in cell.conclave("backup", "verify", backup), "it is not whole")
         expect("one.backup" in cell.conclave("backup", "list", backup.parent), "it is not listed")
         made = cell.directory / "new"
         printed = cell.conclave("backup", "restore", backup, "--data", made, "--replicas", "1,2,3", "--engine", engine)
@@ -335,7 +335,7 @@ def network(engine: str) -> None:
         cell.kill()
         for replica in cell.replicas.values():
             shutil.rmtree(replica.data_dir)
-        expect("is intact" in cell.conclave("backup", "verify", backup), "it is not whole")
+        expect("is whole" in cell.conclave("backup", "verify", backup), "it is not whole")
         made = cell.directory / "new"
         printed = cell.conclave("backup", "restore", backup, "--data", made)
         cell.begin_again(cell.replicas[1], incarnation_in(printed), made)

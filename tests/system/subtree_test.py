@@ -261,7 +261,7 @@ def case_master_dies(cell: Cell, zk: Any) -> None:
         wait_for(lambda: zk.exists("/killed/000500"), DEADLINE_S, "the import has begun", 0.01)
         cell.kill(master)
         output, _ = begun.communicate(timeout=2 * DEADLINE_S)
-    expect(begun.returncode == 0 and f"created {NODES + 1} nodes" in output, f"{begun.returncode}: {output}")
+    expect(begun.returncode == 0 and f"made {NODES + 1} nodes" in output, f"{begun.returncode}: {output}")
     expect(good(cell.hosts(), "export", "/killed") == file.read_text(), "what is there")
 
 

@@ -214,7 +214,7 @@ def commands() -> None:
         expect_of(["status"], known, 0, f"{secure} is master")
         expect_of(["member", "list"], known, 0, "1   voter")
         expect_of(["export", "/app", "--output", text], known, 0, "exported 1 nodes")
-        expect_of(["import", text, "--under", "/copy"], known, 0, "created 2 nodes")
+        expect_of(["import", text, "--under", "/copy"], known, 0, "made 2 nodes")
         expect_of(["backup", "save", backup, "--auth", f"digest:{SUPER}"], known, 0, backup)
         from_options = [f"--from-{word[2:]}" if word.startswith("--tls") else word for word in options[2:]]
         mirror = ["mirror", "--from", secure, *from_options, "--path", "/app", "--into", "/mirrored", "--auth", "x509:"]

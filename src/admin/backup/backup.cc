@@ -172,7 +172,7 @@ Result<> verify(const std::string& file, bool json) {
                keyspace.is_open() ? fmt::format(",\"keys\":{}", keyspace.key_count()) : "", cell);
     return {};
   }
-  fmt::print("{} is intact: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(service),
+  fmt::print("{} is whole: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(service),
              service.session_count(), meta->zxid.value, os::format_utc(service.last_time_ms()),
              os::format_utc(meta->taken_ms));
   fmt::print("cell identity: {}\n", cell);

@@ -78,7 +78,7 @@ Result<> verify_history(const std::string& directory, bool json) {
   if (json) {
     print_history_json(directory, *history, problems, cell);
   } else if (problems.empty()) {
-    fmt::print("{} is intact, with {} at its end (cell identity: {}). It can restore:\n{}\n", directory, contents,
+    fmt::print("{} is whole, with {} at its end (cell identity: {}). It can restore:\n{}\n", directory, contents,
                uid_text(cell), spans_text(*history));
   } else {
     fmt::print("{} is damaged or incomplete. It can restore:\n{}\n", directory, spans_text(*history));

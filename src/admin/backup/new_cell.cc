@@ -26,7 +26,7 @@ Result<> write_myid(env::Files& files, int64_t number) {
 
 void print_next_steps(const WantedCell& wanted, CellId cell) {
   const bool alone = wanted.founders.size() == 1;
-  print_note("created {}, a new incarnation of the cell\n\n", wanted.directory);
+  print_note("made {}, a new incarnation of the cell\n\n", wanted.directory);
   print_note("In the configuration of every replica:    [cell] incarnation = \"{:016x}\"\n", cell.value);
   print_note("                            in zoo.cfg:    conclave.cell.incarnation={:016x}\n", cell.value);
   for (const int64_t number : wanted.founders) {

@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 constexpr uint64_t kDataBytesMax = 1'048'575;
 
 void print_result(const ApacheExportOptions& options, const migrate::WrittenState& written, Zxid zxid) {
-  print_note("created {}: {} nodes at transaction {:#x}\n", options.data, written.nodes, zxid.value);
+  print_note("made {}: {} nodes at transaction {:#x}\n", options.data, written.nodes, zxid.value);
   if (written.left_out > 0) print_note("skipped {} ephemeral nodes\n", written.left_out);
   if (written.lock_service_acls > 0) {
     print_note(

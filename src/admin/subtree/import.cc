@@ -203,7 +203,7 @@ class Import {
       return kDone;
     }
     print_text(stdout, fmt::format("{}", fmt::join(shown, "")));
-    fmt::print("would create {} nodes, change {} and delete {}; {} are equal\n", total_.created, total_.changed,
+    fmt::print("would make {} nodes, change {} and delete {}; {} are equal\n", total_.created, total_.changed,
                total_.removed, total_.equal);
     return kDone;
   }
@@ -213,7 +213,7 @@ class Import {
       fmt::print("{{{}}}\n", counts());
       return kDone;
     }
-    fmt::print("created {} nodes, changed {} and deleted {}; {} were equal\n", total_.created, total_.changed,
+    fmt::print("made {} nodes, changed {} and deleted {}; {} were equal\n", total_.created, total_.changed,
                total_.removed, total_.equal);
     if (total_.ephemerals_kept > 0) {
       fmt::print("{} ephemeral nodes that are not in the file are kept until their sessions end\n",

@@ -120,9 +120,7 @@ void declare_dns(CommandLine* command) {
   command->add_option("--output", *command->make<std::string>(), "")->choices({"text", "json"})->hidden();
   command->footer =
       "docs/addons/dns.md explains how names map to files. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not "
-      "start; 2 "
-      "bad "
-      "arguments. SIGHUP reopens the log file.";
+      "start; 2 bad arguments. SIGHUP reopens the log file.";
   command->example = "--listen 127.0.0.1:5353 --zone example.test.=/dns";
   command->run = [=] { return run(*arguments, *cell); };
 }

@@ -47,7 +47,7 @@ spec:
               incarnation=$(echo "$said" | sed -n 's/.*conclave.cell.incarnation=//p')
               mv restored "${incarnation:?}"
               sync
-              echo "$said" | sed '/ restored, a new incarnation/,$d' >&2
+              echo "$said" | sed '/^made restored/,$d' >&2
               echo "incarnation=$incarnation"
           resources: {{- toYaml $.Values.resources | nindent 12 }}
           volumeMounts:
