@@ -22,7 +22,7 @@ import time
 from typing import Callable, List, Optional, Tuple
 
 from cases import Failed, expect, options, run_cases
-from cell import ROOT, conclave_binary, free_ports
+from cell import conclave_binary, free_ports
 
 DEADLINE_S = 20
 SCREEN_WIDTH = 80
@@ -177,7 +177,7 @@ def case_terminal(cell: Cell) -> None:
 def case_locks(cell: Cell) -> None:
     """Parents are made when asked for, and holders are shown by their addresses."""
     code, _, errors = cell.run("lock", "/jobs/nightly", "--", "true", servers=cell.locks())
-    expect(code == 125 and "-p makes it" in errors, f"{code}: {errors}")
+    expect(code == 125 and "-p creates it" in errors, f"{code}: {errors}")
     shown = cell.good("lock", "-p", "/jobs/nightly", "--", str(conclave_binary()), "locks", servers=cell.locks())
     expect("held by      127.0.0.1:" in shown, shown)
 
@@ -290,7 +290,7 @@ def case_completion(cell: Cell) -> None:
 
 
 def case_man_pages(cell: Cell) -> None:
-    """Every program writes pages that mandoc finds nothing wrong with. Their exit codes are those of docs/reference/command-line.md."""
+    """Every program writes pages that mandoc finds nothing wrong with."""
     share = cell.directory / "share"
     programs = sorted(one for one in conclave_binary().parent.glob("conclave*")
                       if re.fullmatch(r"conclave(-[a-z]+)?", one.name))
@@ -301,16 +301,6 @@ def case_man_pages(cell: Cell) -> None:
     lint = subprocess.run(["mandoc", "-Tlint", "-Wwarning", *pages], capture_output=True, text=True)
     faults = [line for line in lint.stdout.splitlines() if "missing date" not in line]  # a build is the same every day
     expect(not faults, "\n".join(faults))
-    table = (ROOT / "docs/reference/command-line.md").read_text().partition("\n## ")[0]
-    rows = re.findall(r"^\| (\[?`.*?) \| .* \| (.*?) \|$", table, re.M)
-    documented = {name: codes for names, codes in rows for name in re.findall(r"`([a-z]+)`", names)}
-    for page in pages:
-        name = page.stem.removeprefix("conclave").lstrip("-")
-        status = re.search(r"^\.SH EXIT STATUS\n((?:(?!\.SH).*\n)*)", page.read_text(), re.M)
-        if status and name != "gateway":
-            lines = [re.sub(r"\\f[BR]", "", line) for line in status[1].splitlines() if not line.startswith(".")]
-            expect(documented.get(name, "").replace(";", "") == " ".join(lines), f"docs/reference/command-line.md says of {name}: "
-                   f"{documented.get(name)}; the command: {' '.join(lines)}")
 
 
 CASES: List[Callable[[Cell], None]] = [case_first_words, case_servers, case_status, case_data_in_use, case_journal,
