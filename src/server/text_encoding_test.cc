@@ -47,7 +47,8 @@ TEST(TextEncoding, EveryOneThatAnEditorOffers) {
             "a, b\xC3\xA0");
   EXPECT_EQ(settings::decode_text("").value(), "");
   EXPECT_EQ(settings::decode_text("path=\xE9").value(), "path=\xE9");
-  EXPECT_EQ(settings::decode_text(std::string("ab\0c", 4)).error().message, "is no text: there is a zero byte in it");
+  EXPECT_EQ(settings::decode_text(std::string("ab\0c", 4)).error().message,
+            "is not a text file: it contains a zero byte");
 }
 
 TEST(TextEncoding, AZooCfgInAnyOfThemIsRead) {
@@ -73,24 +74,28 @@ TEST(TextEncoding, TheLineThatIsWrongKeepsItsNumber) {
 TEST(TextEncoding, QuotesAndCommentsAreExplainedWhereverTheyStand) {
   EXPECT_THAT(
       load_text("dataDir=\"/d\"\n").warnings,
-      testing::ElementsAre("zoo.cfg:1: warning: dataDir: \"\"/d\"\" is taken as it stands: write it without quotes"));
+      testing::ElementsAre("zoo.cfg:1: warning: dataDir: \"\"/d\"\" is used literally: write it without quotes"));
   EXPECT_THAT(load_text("dataDir=/d\nserver.1=a:1:2 # the first\n").errors,
               testing::ElementsAre(testing::EndsWith(": a comment needs a line of its own")));
-  EXPECT_THAT(load({{"zoo.cfg", "dataDir=/d\ndynamicConfigFile=/dyn\n"}, {"/dyn", "\n"}}).warnings,
-              testing::ElementsAre("/dyn: warning: names no server.N: this replica is a cell by itself"));
+  EXPECT_THAT(
+      load({{"zoo.cfg", "dataDir=/d\ndynamicConfigFile=/dyn\n"}, {"/dyn", "\n"}}).warnings,
+      testing::ElementsAre("/dyn: warning: has no server.N line, so this replica runs as a single-replica cell"));
 }
 
 TEST(TextEncoding, BytesOfAnotherEncodingAreTakenWithAWarning) {
   const Loaded loaded = load_text("# caf\xE9\ndataDir=/d\ndataLogDir=/caf\xE9\n");
-  EXPECT_THAT(loaded.warnings, testing::ElementsAre("zoo.cfg:3: warning: dataLogDir: the value is not UTF-8 and taken "
-                                                    "byte by byte: save the file as UTF-8"));
+  EXPECT_THAT(
+      loaded.warnings,
+      testing::ElementsAre(
+          "zoo.cfg:3: warning: dataLogDir: the value is not UTF-8 and is used as raw bytes: save the file as UTF-8"));
 }
 
 TEST(TextEncoding, NamesInOtherCapitalsAreExplained) {
   EXPECT_THAT(load_text("dataDir=/d\nTICKTIME=2000\nServer.1=a:1:2\n").warnings,
-              testing::ElementsAre(
-                  "zoo.cfg:2: warning: TICKTIME is ignored: no setting of this name is known; it is written tickTime",
-                  "zoo.cfg:3: warning: Server.1 is ignored: no setting of this name is known; it is written server.N"));
+              testing::ElementsAre("zoo.cfg:2: warning: TICKTIME is ignored: no setting of this name is known; the "
+                                   "closest known name is tickTime",
+                                   "zoo.cfg:3: warning: Server.1 is ignored: no setting of this name is known; the "
+                                   "closest known name is server.N"));
 }
 
 }  // namespace

@@ -63,9 +63,9 @@ TEST(Toml, ClientsWithinTlsComeWhereTheOthersDo) {
 
 TEST(Toml, SectionsAsPagesShowThem) {
   EXPECT_THAT(load("[tls]\nport = 2281\n[tls]\nonly = true\n").errors,
-              ElementsAre(testing::EndsWith(": a section stands in a file once, with all its settings below it")));
+              ElementsAre(testing::EndsWith(": a section may appear only once, with all its settings below it")));
   EXPECT_THAT(load("[replica]\ndata_directory = \"/d\"\n[tls]\ntls.only = true\n").errors,
-              ElementsAre("conclave.toml:4: error: below [tls] settings stand without \"tls.\" in front"));
+              ElementsAre("conclave.toml:4: error: in section [tls], write settings without the prefix \"tls.\""));
 }
 
 TEST(Toml, ACellOfThreeAndAnObserver) {
@@ -110,17 +110,18 @@ TEST(Toml, EveryErrorWithItsLine) {
       {"[replica", "conclave.toml:1: error: not TOML: "},
       {"[sesions]\ntick_ms = 1", "conclave.toml:1: error: there is no section [sesions]: did you mean sessions?"},
       {"replica = 1", "conclave.toml:1: error: replica is a section: write [replica]"},
-      {"[log]\nlevl = \"info\"", "conclave.toml:2: error: there is no setting log.levl; it is written log.level"},
+      {"[log]\nlevl = \"info\"",
+       "conclave.toml:2: error: there is no setting log.levl; the closest known name is log.level"},
       {"[log]\nlevel = \"loud\"",
        "conclave.toml:2: error: log.level: \"loud\" is not one of debug, info, warning, error"},
-      {"[log]\nlevel = 1", "conclave.toml:2: error: log.level: must be a text"},
+      {"[log]\nlevel = 1", "conclave.toml:2: error: log.level: must be a string"},
       {"[clients]\nport = \"2181\"", "conclave.toml:2: error: clients.port: must be an integer"},
       {"[clients]\nport = 0", "conclave.toml:2: error: clients.port: 0 is out of range, 1 to 65535 are allowed"},
       {"[clients]\nread_only_mode = 1", "conclave.toml:2: error: clients.read_only_mode: must be a boolean"},
       {"[clients]\nfour_letter_words = \"*\"",
-       "conclave.toml:2: error: clients.four_letter_words: must be a list of texts"},
+       "conclave.toml:2: error: clients.four_letter_words: must be a list of strings"},
       {"[clients]\nfour_letter_words = [1]",
-       "conclave.toml:2: error: clients.four_letter_words: must be a list of texts"},
+       "conclave.toml:2: error: clients.four_letter_words: must be a list of strings"},
       {"[cell]\nmembers = 3", "conclave.toml:2: error: cell.members is a list of tables: write [[cell.members]]"},
       {"[cell]\nmembers = [3]",
        "conclave.toml:2: error: a member is a table with id, peer, client, chubby, voter and witness"},
@@ -132,21 +133,21 @@ TEST(Toml, EveryErrorWithItsLine) {
       {"[[cell.members]]\nid = 1\npeer = \"a\"",
        "conclave.toml:3: error: cell.members: peer: \"a\" does not have the form host:port; an IPv6 address needs "
        "brackets"},
-      {"[[cell.members]]\nid = 1\npeer = [1]", "conclave.toml:3: error: cell.members: peer: must be a text"},
+      {"[[cell.members]]\nid = 1\npeer = [1]", "conclave.toml:3: error: cell.members: peer: must be a string"},
       {"[[cell.members]]\nid = 1\npeer = \"a:1\"\nclient = \"b:0\"",
        "conclave.toml:4: error: cell.members: client: the port \"0\" is not a number from 1 to 65535"},
       {"[[cell.members]]\nid = 1\npeer = \"a:1\"\n[[cell.members]]\nid = 1\npeer = \"b:1\"",
-       "conclave.toml:4: error: replica 1 is named a second time"},
+       "conclave.toml:4: error: replica 1 is listed twice"},
       {"[[cell.members]]\nid = 1\npeer = \"a:1\"\n[[cell.members]]\nid = 2\npeer = \"b:1\"",
-       "conclave.toml: error: replica.id: is required: which of the 2 members this replica is"},
+       "conclave.toml: error: replica.id: is required, to say which of the 2 members this replica is"},
       {"[replica]\nid = 2\n[[cell.members]]\nid = 1\npeer = \"a:1\"",
        "conclave.toml:2: error: replica.id: 2 is not among the members"},
       {"[sessions]\ntick_ms = 1",
        "conclave.toml:2: warning: sessions.tick_ms: session timeouts of 2 ms are shorter than a change of master may "
        "take (600 ms)"},
       {"[clients]\nconnections_max = 5",
-       "conclave.toml:2: warning: clients.connections_max: 60 connections from one address are more than the 5 allowed "
-       "in all"},
+       "conclave.toml:2: warning: clients.connections_max: the limit of 60 connections per address exceeds the total "
+       "limit of 5"},
       {"[clients]\nframe_bytes_max = 200000000\n[storage]\nsegment_bytes = 1073741824\n[replica]\nid = 1\n"
        "[[cell.members]]\nid = 1\npeer = \"a:1\"",
        "conclave.toml:2: warning: clients.frame_bytes_max: 200000000 exceeds the size limit for messages between "
@@ -184,7 +185,7 @@ TEST(Toml, WitnessesVoteAndAreNoMajority) {
   EXPECT_THAT(good.errors, IsEmpty());
   EXPECT_TRUE(good.configuration.self().witness);
   EXPECT_THAT(cell("witness = true", "witness = true").errors, ElementsAre(testing::HasSubstr("are a majority")));
-  EXPECT_THAT(cell("", "witness = true\nvoter = false").errors, ElementsAre(testing::HasSubstr("without a vote")));
+  EXPECT_THAT(cell("", "witness = true\nvoter = false").errors, ElementsAre(testing::HasSubstr("must be a voter")));
   EXPECT_THAT(cell("", "witness = \"true\"").errors, ElementsAre(testing::HasSubstr("without quotes")));
 }
 

@@ -129,8 +129,8 @@ TEST(ZooCfg, ValuesWithAMeaningAndAWarning) {
       load_text("dataDir=/d\nconclave.consensus.engine=raft\nconclave.consensus.learning=everyone\n").warnings,
       ElementsAre("zoo.cfg:3: warning: conclave.consensus.learning: has no effect with Raft, whose leader tells "
                   "the others what is committed"));
-  EXPECT_THAT(load_text("dataDir=/d\n4lw.commands.whitelist=ruok,nope\n").warnings,
-              ElementsAre("zoo.cfg:2: warning: 4lw.commands.whitelist: there is no word \"nope\""));
+  EXPECT_THAT(load_text("dataDir=/d\n4lw.commands.whitelist=ruok,past,nope\n").warnings,
+              ElementsAre("zoo.cfg:2: warning: 4lw.commands.whitelist: unknown four-letter word \"nope\""));
 }
 
 TEST(ZooCfg, AKeyWithoutMeaningIsNamedInAWarningWithItsLine) {
@@ -165,11 +165,10 @@ TEST(ZooCfg, AKeyWithoutMeaningIsNamedInAWarningWithItsLine) {
 }
 
 TEST(ZooCfg, AnUnknownKeyIsNamedToo) {
-  EXPECT_THAT(
-      load_text("dataDir=/d\nmaxClientCnxn=5\nconclave.nope=1\n").warnings,
-      ElementsAre("zoo.cfg:2: warning: maxClientCnxn is ignored: no setting of this name is known; it is written "
-                  "maxClientCnxns",
-                  "zoo.cfg:3: warning: conclave.nope is ignored: no setting of this name is known"));
+  EXPECT_THAT(load_text("dataDir=/d\nmaxClientCnxn=5\nconclave.nope=1\n").warnings,
+              ElementsAre("zoo.cfg:2: warning: maxClientCnxn is ignored: no setting of this name is known; the closest "
+                          "known name is maxClientCnxns",
+                          "zoo.cfg:3: warning: conclave.nope is ignored: no setting of this name is known"));
 }
 
 TEST(ZooCfg, AProtectionThatIsNotOfferedIsRefused) {
@@ -187,8 +186,8 @@ TEST(ZooCfg, EveryErrorWithItsLine) {
       {"initLimit=ten", "initLimit: \"ten\" is not a whole number"},
       {"clientPort=65536", "clientPort: 65536 is out of range, 1 to 65535 are allowed"},
       {"minSessionTimeout=70000",
-       "minSessionTimeout: the shortest session time-out, 70000 ms, is above the longest, 60000 ms"},
-      {"maxSessionTimeout=1", "maxSessionTimeout: the shortest session time-out, 6000 ms, is above the longest, 1 ms"},
+       "minSessionTimeout: the minimum session timeout, 70000 ms, is above the maximum, 60000 ms"},
+      {"maxSessionTimeout=1", "maxSessionTimeout: the minimum session timeout, 6000 ms, is above the maximum, 1 ms"},
       {"localSessionsEnabled=on", "localSessionsEnabled: \"on\" is neither true nor false"},
       {"peerType=leader", "peerType: \"leader\" is neither observer nor participant"},
       {"server.x=a:1:2", "server.x: the id of the server is not a number"},
@@ -202,19 +201,18 @@ TEST(ZooCfg, EveryErrorWithItsLine) {
       {"server.1=a:1:2:observer", "all members are observers: a cell needs a voter"},
       {"conclave.consensus.engine=chain", "conclave.consensus.engine: \"chain\" is not one of paxos, raft, zab"},
       {"conclave.consensus.heartbeat_ms=150",
-       "conclave.consensus.heartbeat_ms: a heartbeat of 150 ms is more than half of the shortest election time-out, "
-       "150 ms: one lost "
-       "message would cost the master its lead"},
+       "conclave.consensus.heartbeat_ms: a heartbeat of 150 ms is more than half of the minimum election timeout, 150 "
+       "ms: one lost message would cause an election"},
       {"conclave.consensus.tick_ms=50",
        "conclave.consensus.tick_ms: a tick of 50 ms is longer than a heartbeat, 30 ms"},
       {"conclave.consensus.election_timeout_min_ms=500",
-       "conclave.consensus.election_timeout_min_ms: the shortest election time-out, 500 ms, is above the longest, 300 "
+       "conclave.consensus.election_timeout_min_ms: the minimum election timeout, 500 ms, is above the maximum, 300 "
        "ms"},
       {"conclave.consensus.election_timeout_max_ms=100",
-       "conclave.consensus.election_timeout_max_ms: the shortest election time-out, 150 ms, is above the longest, 100 "
+       "conclave.consensus.election_timeout_max_ms: the minimum election timeout, 150 ms, is above the maximum, 100 "
        "ms"},
       {"conclave.consensus.message_bytes_max=134217728",
-       "conclave.consensus.message_bytes_max: messages of 134217728 bytes are longer than all that may be in flight, "
+       "conclave.consensus.message_bytes_max: the message size of 134217728 bytes exceeds the in-flight limit of "
        "67108864 bytes"},
       {"conclave.cell.name=", "conclave.cell.name: must not be empty"},
       {"conclave.cell.incarnation=4f2a", "conclave.cell.incarnation: must be the 16 hexadecimal digits"},
@@ -280,23 +278,26 @@ TEST(ZooCfg, RepeatedKeysAndAddresses) {
   const Loaded loaded = load_text("dataDir=/d\nclientPort=1\nclientPort=2\nserver.1=a:1:2\nserver.1=b:1:2\n");
   EXPECT_EQ(loaded.configuration.clients.port, 2);
   EXPECT_THAT(loaded.configuration.cell.members.front().peer_addresses, ElementsAre(env::Address{"b", 1}));
-  EXPECT_THAT(loaded.warnings,
-              ElementsAre("zoo.cfg:3: warning: clientPort is given a second time (first on line 2): this one holds",
-                          "zoo.cfg:5: warning: server.1 is given a second time (first on line 4): this one holds"));
+  EXPECT_THAT(
+      loaded.warnings,
+      ElementsAre("zoo.cfg:3: warning: clientPort is given a second time (first on line 2): the last value is used",
+                  "zoo.cfg:5: warning: server.1 is given a second time (first on line 4): the last value is used"));
   EXPECT_THAT(load_text("dataDir=/d\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=a:1:3\n").errors,
               ElementsAre("zoo.cfg:4: error: the peer address a:1 is given a second time"));
 }
 
 TEST(ZooCfg, AnEvenNumberOfVotersIsPointedOut) {
-  EXPECT_THAT(load_text("dataDir=/d\nserver.1=a:1:2\nserver.2=b:1:2\n").warnings,
-              ElementsAre("zoo.cfg:2: warning: 2 voters survive the loss of 0 replicas, no more than 1 voters do"));
+  EXPECT_THAT(
+      load_text("dataDir=/d\nserver.1=a:1:2\nserver.2=b:1:2\n").warnings,
+      ElementsAre(
+          "zoo.cfg:2: warning: 2 voters tolerate the loss of 0 replicas, the same as 1 voters: use an odd number"));
 }
 
 TEST(ZooCfg, MoreVotersThanAnEngineCountsAreRefused) {
   std::string text = "dataDir=/d\n";
   for (int id = 1; id <= 65; ++id) text += fmt::format("server.{0}=h{0}:1:2\n", id);
   EXPECT_THAT(load_text(text).errors,
-              ElementsAre("zoo.cfg:2: error: 65 voters: a cell has at most 64, and three to seven serve best"));
+              ElementsAre("zoo.cfg:2: error: 65 voters: a cell has at most 64, and three to seven are recommended"));
 }
 
 TEST(ZooCfg, TheServerListHoldsWherePeerTypeContradictsIt) {
@@ -306,7 +307,7 @@ TEST(ZooCfg, TheServerListHoldsWherePeerTypeContradictsIt) {
   const Loaded other = load_text(observer + "participant\n");
   EXPECT_THAT(other.errors, IsEmpty());
   EXPECT_THAT(other.warnings,
-              Contains("zoo.cfg:4: warning: peerType: participant contradicts server.1, which holds: observer"));
+              Contains("zoo.cfg:4: warning: peerType: participant contradicts server.1, whose role is used: observer"));
 }
 
 TEST(ZooCfg, DynamicFile) {
@@ -316,13 +317,13 @@ TEST(ZooCfg, DynamicFile) {
             {"/dyn", "server.1=a:1:2;2181\nserver.2=b:1:2;2181\nserver.3=c:1:2;2181\nversion=0\nx=1\n"}});
   EXPECT_THAT(loaded.errors, IsEmpty());
   EXPECT_THAT(loaded.warnings,
-              ElementsAre("/dyn:5: warning: x is ignored in a dynamic file: only server.N stands there"));
+              ElementsAre("/dyn:5: warning: x is ignored in a dynamic file: only server.N lines are read from it"));
   EXPECT_EQ(loaded.configuration.cell.members.size(), 3u);
   EXPECT_EQ(loaded.configuration.self().peer_addresses.front().host, "b");
   const Loaded twice = load({{"zoo.cfg", "dataDir=/d\nserver.1=a:1:2\ndynamicConfigFile=/dyn\n"},
                              {"/d/myid", "1"},
                              {"/dyn", "server.1=z:1:2;2181\n"}});
-  EXPECT_THAT(twice.errors, ElementsAre(HasSubstr("replica 1 is named a second time")));
+  EXPECT_THAT(twice.errors, ElementsAre(HasSubstr("replica 1 is listed twice")));
 }
 
 TEST(ZooCfg, CellIdentityDependsOnNameAndIncarnationAlone) {

@@ -52,33 +52,32 @@ TEST(ZooValues, IntegersThatZooKeeperServesWithMeanTheSame) {
   constexpr auto kHttpPort = [](const Configuration& c) { return static_cast<int64_t>(c.http.port); };
   constexpr auto kExporterPort = [](const Configuration& c) { return static_cast<int64_t>(c.http.exporter_port); };
   const ValueCase cases[] = {
-      {"autopurge.snapRetainCount=0", 3, kSnapshots, "0 counts as 3"},
-      {"autopurge.snapRetainCount=-7", 3, kSnapshots, "-7 counts as 3"},
-      {"autopurge.snapRetainCount=2", 3, kSnapshots, "2 counts as 3"},
+      {"autopurge.snapRetainCount=0", 3, kSnapshots, "0 is treated as 3"},
+      {"autopurge.snapRetainCount=-7", 3, kSnapshots, "-7 is treated as 3"},
+      {"autopurge.snapRetainCount=2", 3, kSnapshots, "2 is treated as 3"},
       {"autopurge.snapRetainCount=5000", 5'000, kSnapshots},
-      {"snapCount=1", 2, kSnapCount, "1 counts as 2"},
-      {"snapCount=-9", 2, kSnapCount, "-9 counts as 2"},
+      {"snapCount=1", 2, kSnapCount, "1 is treated as 2"},
+      {"snapCount=-9", 2, kSnapCount, "-9 is treated as 2"},
       {"snapCount=0x1F4", 500, kSnapCount},
       {"snapCount=0764", 500, kSnapCount},
-      {"snapCount=many", 100'000, kSnapCount, "\"many\" is not a whole number, so it counts as not given"},
-      {"snapCount=500\nsnapCount=3000000000", 100'000, kSnapCount,
-       "\"3000000000\" is too large, so it counts as not given"},
+      {"snapCount=many", 100'000, kSnapCount, "\"many\" is not a whole number, so it is ignored"},
+      {"snapCount=500\nsnapCount=3000000000", 100'000, kSnapCount, "\"3000000000\" is too large, so it is ignored"},
       {"snapSizeLimitInKb=-1", int64_t{1} << 50, kSnapBytes},
       {"snapSizeLimitInKb=0", int64_t{1} << 50, kSnapBytes},
-      {"snapSizeLimitInKb=12", 1 << 20, kSnapBytes, "12 counts as 1024"},
+      {"snapSizeLimitInKb=12", 1 << 20, kSnapBytes, "12 is treated as 1024"},
       {"preAllocSize=20000", 20'000 << 10, kSegment},
-      {"preAllocSize=0", 4 << 20, kSegment, "0 counts as 1024"},
-      {"preAllocSize=99999999999", int64_t{4} << 30, kSegment, "99999999999 counts as 4194304"},
-      {"commitLogCount=10", 500, kEntries, "10 counts as 500"},
+      {"preAllocSize=0", 4 << 20, kSegment, "0 is treated as 1024"},
+      {"preAllocSize=99999999999", int64_t{4} << 30, kSegment, "99999999999 is treated as 4194304"},
+      {"commitLogCount=10", 500, kEntries, "10 is treated as 500"},
       {"commitLogCount=+700", 700, kEntries},
       {"maxClientCnxns=-1", 0, kPerAddress},
       {"maxClientCnxns=+9", 9, kPerAddress},
       {"maxCnxns=-5", 0, kConnections},
-      {"jute.maxbuffer=10", 1'024, kFrame, "10 counts as 1024"},
-      {"syncLimit=0", 2'000, kPatience, "0 counts as not given"},
-      {"syncLimit=2147483647", 86'400'000, kPatience, "2147483647 counts as 28800"},
-      {"clientPort=0", 2'181, kPort, "0 counts as not given"},
-      {"admin.serverPort=-1", 8'080, kHttpPort, "-1 counts as not given"},
+      {"jute.maxbuffer=10", 1'024, kFrame, "10 is treated as 1024"},
+      {"syncLimit=0", 2'000, kPatience, "the value 0 is ignored"},
+      {"syncLimit=2147483647", 86'400'000, kPatience, "2147483647 is treated as 28800"},
+      {"clientPort=0", 2'181, kPort, "the value 0 is ignored"},
+      {"admin.serverPort=-1", 8'080, kHttpPort, "the value -1 is ignored"},
       {"metricsProvider.httpPort=7001", 7'001, kExporterPort},
   };
   for (const ValueCase& c : cases) {
@@ -102,16 +101,18 @@ TEST(ZooValues, HttpIsAsZooKeepersAdminServerAndItsProviderForPrometheus) {
   EXPECT_FALSE(load("").configuration.http.exporter);
   EXPECT_FALSE(load("admin.enableServer=false").configuration.http.enabled);
   EXPECT_TRUE(load("admin.enableServer=no").configuration.http.enabled);
-  EXPECT_THAT(load("admin.enableServer=no").warnings, ElementsAre(HasSubstr("\"no\" counts as true")));
+  EXPECT_THAT(load("admin.enableServer=no").warnings, ElementsAre(HasSubstr("\"no\" is treated as true")));
   EXPECT_TRUE(load(provider + "\nmetricsProvider.httpHost=0.0.0.0").configuration.http.exporter);
   EXPECT_THAT(load(provider + "\nmetricsProvider.httpHost=0.0.0.0").warnings, IsEmpty());
   EXPECT_THAT(load(provider).warnings,
-              ElementsAre(HasSubstr("only this machine is served: metricsProvider.httpHost opens it to others")));
-  EXPECT_THAT(load("admin.serverPort=9090").warnings, ElementsAre(HasSubstr("admin.serverAddress opens it to others")));
+              ElementsAre(HasSubstr(
+                  "listens on loopback only: set metricsProvider.httpHost to allow access from other machines")));
+  EXPECT_THAT(load("admin.serverPort=9090").warnings,
+              ElementsAre(HasSubstr("admin.serverAddress to allow access from other machines")));
   EXPECT_THAT(load("metricsProvider.className=org.apache.zookeeper.metrics.impl.DefaultMetricsProvider").warnings,
               IsEmpty());
   EXPECT_THAT(load("metricsProvider.className=org.example.Mine").warnings, ElementsAre(HasSubstr("a Java class")));
-  EXPECT_THAT(load("admin.forceHttps=true").errors, ElementsAre(HasSubstr("this protection is not offered")));
+  EXPECT_THAT(load("admin.forceHttps=true").errors, ElementsAre(HasSubstr("this security feature is not supported")));
 }
 
 TEST(ZooValues, SessionLimitsAreCountedInTicksForMinusOneOnly) {
@@ -122,7 +123,7 @@ TEST(ZooValues, SessionLimitsAreCountedInTicksForMinusOneOnly) {
   EXPECT_EQ(sessions("minSessionTimeout=0\n").session_timeout_min_ms, 1);
   EXPECT_EQ(sessions("maxSessionTimeout=-1\n").session_timeout_max_ms, 20'000);
   EXPECT_THAT(load_text("dataDir=/d\nmaxSessionTimeout=0\n").errors,
-              ElementsAre(HasSubstr("zoo.cfg:2: error: maxSessionTimeout: the shortest session time-out")));
+              ElementsAre(HasSubstr("zoo.cfg:2: error: maxSessionTimeout: the minimum session timeout")));
 }
 
 TEST(ZooValues, WhatZooKeeperTakesForNoIsNoHere) {
@@ -130,7 +131,7 @@ TEST(ZooValues, WhatZooKeeperTakesForNoIsNoHere) {
     const Loaded loaded = load_text(std::string("dataDir=/d\nskipACL=") + value + "\n");
     EXPECT_FALSE(loaded.configuration.replica.options.evaluator.skip_acl) << value;
     EXPECT_THAT(loaded.errors, IsEmpty()) << value;
-    EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("counts as no, since it is not yes"))) << value;
+    EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("is treated as no, since it is not yes"))) << value;
   }
   EXPECT_TRUE(load_text("dataDir=/d\nskipACL=yes\n").configuration.replica.options.evaluator.skip_acl);
   EXPECT_TRUE(load_text("dataDir=/d\nconclave.tree.skip_acl=true\n").configuration.replica.options.evaluator.skip_acl);
@@ -140,7 +141,7 @@ TEST(ZooValues, WhatZooKeeperTakesForNoIsNoHere) {
   EXPECT_FALSE(quota.configuration.replica.options.evaluator.enforce_quota);
   EXPECT_TRUE(quota.configuration.replica.options.evaluator.extended_types);
   EXPECT_THAT(quota.warnings,
-              ElementsAre("zoo.cfg:2: warning: enforceQuota: \"yes\" counts as false, since it is not true"));
+              ElementsAre("zoo.cfg:2: warning: enforceQuota: \"yes\" is treated as false, since it is not true"));
 }
 
 // The longest request is given, or the size of journal files, or both, or none.
@@ -164,8 +165,8 @@ TEST(ZooValues, AMessageNamesTheKeyThatStandsInTheFile) {
                           "master may take (600 ms)"));
   EXPECT_THAT(
       load_text("dataDir=/d\nmaxCnxns=50\n").warnings,
-      ElementsAre("zoo.cfg:2: warning: maxCnxns: 60 connections from one address are more than the 50 allowed in "
-                  "all"));
+      ElementsAre(
+          "zoo.cfg:2: warning: maxCnxns: the limit of 60 connections per address exceeds the total limit of 50"));
 }
 
 TEST(ZooValues, AListeningAddressMayBeNamedInTwoWays) {
@@ -182,7 +183,7 @@ TEST(ZooValues, AListeningAddressMayBeNamedInTwoWays) {
 TEST(ZooValues, ASuperDigestOfAnotherFormMakesNobodySuper) {
   const Loaded loaded = load_text("dataDir=/d\nDigestAuthenticationProvider.superDigest=super:secret\n");
   EXPECT_THAT(loaded.errors, IsEmpty());
-  EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("nobody is the super user")));
+  EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("the super user is disabled")));
 }
 
 TEST(ZooValues, NoSecurePortIsNothingToRefuse) {

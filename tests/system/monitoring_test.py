@@ -203,7 +203,7 @@ def a_taken_port_is_told_and_does_without() -> None:
         taken.listen()
         cell.start()
         wait_for(lambda: cell.mode(1), SOON_S, cell.describe)
-        expect("not offered: the server runs without it" in replica.log.read_text(), cell.describe())
+        expect("cannot open the HTTP port" in replica.log.read_text(), cell.describe())
 
 
 def commands_have_the_fields_of_zookeepers() -> None:

@@ -27,6 +27,7 @@ NEEDS = {
     "txn_python": f"{DATABASES} {GATEWAY} psycopg2.py pymysql.py",
     "client": DATABASES,
     "outside": f"{DATABASES} {GATEWAY} git pip.py",
+    "reference": "SWARM GATEWAY DATABASES",
     "services": "SWARM GATEWAY DATABASES",
     "swarm": "SWARM ip aria2c transmission-cli",
     "manners": f"{GATEWAY} zsh fish mandoc",

@@ -72,6 +72,7 @@ RUNS = {
     "permissions": [Run(TOGETHER, 120)],
     "pod": [Run(TOGETHER, 200)],
     "proxy": [Run(TOGETHER, 150)],
+    "reference": [Run(TOGETHER, 150)],
     "registry": [Run(TOGETHER, 200)],
     "releases": [Run(TOGETHER, 150)],
     "replace": [Run(ALONE, 100),

@@ -28,8 +28,12 @@ std::vector<PartFigures> AuditPart::figures() const {
   if (log_ == nullptr) return {};
   const AuditFigures figures = log_->figures();
   return {{.kind = PartFigures::Kind::counter,
-           .help = "Audit records written or dropped since the server started",
-           .figures = {{"audit_written", figures.written}, {"audit_dropped", figures.dropped}},
+           .help = "Audit records written",
+           .figures = {{"audit_written", figures.written}},
+           .in_mntr = false},
+          {.kind = PartFigures::Kind::counter,
+           .help = "Audit records dropped",
+           .figures = {{"audit_dropped", figures.dropped}},
            .in_mntr = false}};
 }
 

@@ -19,7 +19,7 @@ TEST(AuditSettings, ZooKeepersKeySwitchesItOn) {
   EXPECT_FALSE(load_text("dataDir=/d\n").configuration.audit.enabled);
   EXPECT_FALSE(load_text("dataDir=/d\nzookeeper.audit.enable=false\n").configuration.audit.enabled);
   EXPECT_THAT(load_text("dataDir=/d\naudit.enable=yes\n").warnings,
-              ElementsAre(HasSubstr("\"yes\" counts as false, since it is not true")));
+              ElementsAre(HasSubstr("\"yes\" is treated as false, since it is not true")));
   EXPECT_THAT(load_text("dataDir=/d\naudit.enable=true\naudit.impl.class=a.B\n").warnings,
               ElementsAre(HasSubstr("audit.impl.class has no meaning here and is ignored: it names a Java class")));
 }
@@ -38,7 +38,8 @@ TEST(AuditSettings, WhatIsToBeRecordedIsSpelledRight) {
 
 TEST(AuditSettings, OnePlaceOnly) {
   EXPECT_THAT(load_text("dataDir=/d\naudit.enable=true\nconclave.audit.file=/a\nconclave.audit.journal=true\n").errors,
-              ElementsAre(HasSubstr("conclave.audit.file: it goes to the journal of the system or to a file")));
+              ElementsAre(HasSubstr(
+                  "conclave.audit.file: the audit log can go to the systemd journal or to a file, but not to both")));
   EXPECT_THAT(load_text("dataDir=/d\nconclave.audit.file=/a\n").warnings,
               ElementsAre(HasSubstr("conclave.audit.file: has no effect: audit.enable is not true")));
 }

@@ -115,7 +115,7 @@ void check(ClientsSettings& clients, settings::Report& report) {
   }
   static constexpr std::string_view kWords[] = {"*",    "ruok", "stat", "srvr", "mntr", "conf", "cons",
                                                 "dump", "wchs", "wchc", "wchp", "dirs", "envi", "isro",
-                                                "crst", "srst", "hash", "gtmk", "stmk", "cell"};
+                                                "crst", "srst", "hash", "gtmk", "stmk", "cell", "past"};
   for (const std::string& word : clients.options.four_letter_words) {
     if (std::ranges::find(kWords, word) == std::end(kWords)) {
       report.warn("clients.four_letter_words", fmt::format("unknown four-letter word \"{}\"", word));

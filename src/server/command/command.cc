@@ -38,9 +38,11 @@ void print_settings_json() {
   std::string_view before = "[";
   server::Configuration defaults;
   for (const settings::Setting& setting : table_of(defaults)) {
-    fmt::print(R"({}{{"name":{},"type":{},"default":{},"zoo_cfg":{},"meaning":{}}})", before, json_string(setting.name),
-               json_string(settings::type_of(setting)), json_string(settings::value_text(setting)),
-               setting.zoo_name.empty() ? "null" : json_string(setting.zoo_name), json_string(setting.meaning));
+    fmt::print(R"({}{{"name":{},"type":{},"default":{},"zoo_cfg":{},"meaning":{},"choices":{}}})", before,
+               json_string(setting.name), json_string(settings::type_of(setting)),
+               json_string(settings::value_text(setting)),
+               setting.zoo_name.empty() ? "null" : json_string(setting.zoo_name), json_string(setting.meaning),
+               json_strings(std::vector<std::string>(setting.choices.begin(), setting.choices.end())));
     before = ",\n ";
   }
   fmt::print("]\n");

@@ -43,21 +43,21 @@ std::vector<PartFigures> EtcdPart::figures() const {
   const keys::Keyspace& keyspace = replica_.replica().state().keyspace();
   if (settings_.port == 0 && !keyspace.is_open()) return {};
   const frontend::etcd::ServerFigures figures = server_->figures();
-  return {{.help = "Size and revisions of the etcd keyspace",
-           .figures = {{"etcd_keys", keyspace.key_count()},
-                       {"etcd_leases", keyspace.leases().size()},
-                       {"etcd_revision", static_cast<uint64_t>(keyspace.revision())},
-                       {"etcd_compacted_revision", static_cast<uint64_t>(std::max<int64_t>(keyspace.compacted(), 0))},
-                       {"etcd_bytes", keyspace.memory_bytes()},
-                       {"etcd_history_bytes", keyspace.history_bytes()}}},
-          {.help = "Current use of the etcd v3 API on this replica",
-           .figures = {{"etcd_connections", figures.connections},
-                       {"etcd_outstanding_requests", figures.under_way},
-                       {"etcd_watches", figures.watches},
-                       {"etcd_watches_behind", figures.watches_behind}}},
-          {.kind = PartFigures::Kind::counter,
-           .help = "etcd v3 API requests received by this replica",
-           .figures = {{"etcd_requests", figures.requests}}}};
+  return {
+      {.help = "Keys stored", .figures = {{"etcd_keys", keyspace.key_count()}}},
+      {.help = "Active leases", .figures = {{"etcd_leases", keyspace.leases().size()}}},
+      {.help = "Current revision", .figures = {{"etcd_revision", static_cast<uint64_t>(keyspace.revision())}}},
+      {.help = "Revision of the last compaction",
+       .figures = {{"etcd_compacted_revision", static_cast<uint64_t>(std::max<int64_t>(keyspace.compacted(), 0))}}},
+      {.help = "Memory used by the keyspace", .figures = {{"etcd_bytes", keyspace.memory_bytes()}}},
+      {.help = "Memory used by old versions of keys", .figures = {{"etcd_history_bytes", keyspace.history_bytes()}}},
+      {.help = "Open client connections", .figures = {{"etcd_connections", figures.connections}}},
+      {.help = "Requests in progress", .figures = {{"etcd_outstanding_requests", figures.under_way}}},
+      {.help = "Open watches on this replica", .figures = {{"etcd_watches", figures.watches}}},
+      {.help = "Watches that have fallen behind", .figures = {{"etcd_watches_behind", figures.watches_behind}}},
+      {.kind = PartFigures::Kind::counter,
+       .help = "etcd v3 API requests received by this replica",
+       .figures = {{"etcd_requests", figures.requests}}}};
 }
 
 }  // namespace conclave::server

@@ -28,7 +28,7 @@ TEST(EtcdSettingsTest, TheUrlIsWhereClientsReachThePort) {
 TEST(EtcdSettingsTest, WhatWouldNotDoWhatItSaysIsNamed) {
   for (const std::string url : {"a:2379", "http://a", "http://a:2379/v3", "http://a:1,http://b:1", "http://\u00e9:1"}) {
     EXPECT_THAT(with("conclave.etcd.port=2378\nconclave.etcd.url=" + url + "\n").errors,
-                ElementsAre(HasSubstr("is not like")));
+                ElementsAre(HasSubstr("is not a URL of the form")));
   }
   EXPECT_THAT(with("conclave.etcd.url=http://a:1\n").warnings,
               ::testing::Contains(HasSubstr("no effect without etcd.port")));

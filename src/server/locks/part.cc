@@ -30,20 +30,24 @@ Result<> LocksPart::start() {
 std::vector<PartFigures> LocksPart::figures() const {
   if (server_ == nullptr) return {};
   const frontend::chubby::ServerFigures figures = server_->figures();
-  return {{.kind = PartFigures::Kind::gauge,
-           .help = "Current state of the lock service, reported by the master",
-           .figures = {{"lock_connections", figures.connections},
-                       {"lock_plain_connections", figures.plain_connections},
-                       {"lock_sessions", figures.master.sessions},
-                       {"lock_proxies", figures.master.proxies},
-                       {"lock_relayed_sessions", figures.master.relayed},
-                       {"lock_handles", figures.master.handles},
-                       {"lock_cached_names", figures.master.cached_names},
-                       {"lock_held_changes", figures.master.held_changes},
-                       {"lock_waiters", figures.master.lock_waiters},
-                       {"lock_notices", figures.master.notices},
-                       {"lock_fail_overs_pending", figures.master.fail_overs_pending},
-                       {"lock_fail_over_step", static_cast<uint64_t>(figures.master.step)}}}};
+  return {
+      {.help = "Open connections to the lock service", .figures = {{"lock_connections", figures.connections}}},
+      {.help = "Lock service connections without TLS",
+       .figures = {{"lock_plain_connections", figures.plain_connections}}},
+      {.help = "Lock service sessions", .figures = {{"lock_sessions", figures.master.sessions}}},
+      {.help = "Connected proxies", .figures = {{"lock_proxies", figures.master.proxies}}},
+      {.help = "Sessions connected through a proxy", .figures = {{"lock_relayed_sessions", figures.master.relayed}}},
+      {.help = "Open handles", .figures = {{"lock_handles", figures.master.handles}}},
+      {.help = "Paths that clients may have cached", .figures = {{"lock_cached_names", figures.master.cached_names}}},
+      {.help = "Writes waiting for cache invalidation",
+       .figures = {{"lock_held_changes", figures.master.held_changes}}},
+      {.help = "Requests waiting for a lock", .figures = {{"lock_waiters", figures.master.lock_waiters}}},
+      {.help = "Notifications that clients have not acknowledged",
+       .figures = {{"lock_notices", figures.master.notices}}},
+      {.help = "Sessions that have not acknowledged the last failover",
+       .figures = {{"lock_fail_overs_pending", figures.master.fail_overs_pending}}},
+      {.help = "Last of the nine failover steps that the master has reached",
+       .figures = {{"lock_fail_over_step", static_cast<uint64_t>(figures.master.step)}}}};
 }
 
 }  // namespace conclave::server

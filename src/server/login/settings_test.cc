@@ -53,7 +53,7 @@ TEST(ZooLogin, NamesOfKerberos) {
   EXPECT_THAT(other.errors, IsEmpty());
   EXPECT_THAT(other.warnings,
               ElementsAre(HasSubstr("principal: has no effect without"), HasSubstr("removeHostFromPrincipal"),
-                          HasSubstr("access lists have the names of Kerberos")));
+                          HasSubstr("Kerberos names cannot be rewritten")));
   EXPECT_FALSE(other.configuration.login.principal_names.without_host);
 }
 
@@ -63,7 +63,7 @@ TEST(ZooLogin, WhatWouldKeepEverybodyOutIsRefused) {
        "zoo.cfg:2: error: sessionRequireClientSASLAuth: \"maybe\" is neither true nor false"},
       {"enforce.auth.enabled=true", "zoo.cfg:2: error: enforce.auth.enabled: enforce.auth.schemes is not given"},
       {"enforce.auth.schemes=x509\nenforce.auth.enabled=true",
-       "zoo.cfg:2: error: enforce.auth.schemes: x509 needs TLS, and certificates of clients"},
+       "zoo.cfg:2: error: enforce.auth.schemes: x509 needs TLS with client certificates"},
       {"enforce.auth.schemes=kerberos\nenforce.auth.enabled=true",
        "zoo.cfg:2: error: enforce.auth.schemes: there is no scheme \"kerberos\": sasl, x509, digest and ip are known"},
   };
@@ -82,8 +82,8 @@ TEST(ZooLogin, SaslIsRequiredWithoutUsers) {
     EXPECT_THAT(
         loaded.warnings,
         ElementsAre(HasSubstr("zoo.cfg:2: warning: " + key +
-                              ": sasl needs users: conclave.login.users names the file that ZooKeeper was given "
-                              "as -Djava.security.auth.login.config. Until then every client is refused")));
+                              ": sasl needs users: set conclave.login.users to the file that ZooKeeper was given as "
+                              "-Djava.security.auth.login.config. Until then every client is refused")));
     EXPECT_TRUE(loaded.configuration.login.required);
     EXPECT_THAT(loaded.configuration.login.schemes, ElementsAre("sasl"));
   }

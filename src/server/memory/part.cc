@@ -107,8 +107,9 @@ void MemoryPart::give_back() {
 std::vector<PartFigures> MemoryPart::figures() const {
   const uint64_t used = replica_.replica().state().memory_bytes(), limit = limit_->tree_bytes_max();
   std::vector<PartFigures> all{
-      {.help = "Memory used by the tree, its limit, and the memory available to the server; 0 if unknown",
-       .figures = {{"tree_bytes", used}, {"tree_bytes_max", limit}, {"memory_bytes", limit_->bytes()}}},
+      {.help = "Memory used by the tree", .figures = {{"tree_bytes", used}}},
+      {.help = "Memory limit of the tree, or 0 if unknown", .figures = {{"tree_bytes_max", limit}}},
+      {.help = "Memory available to the server, or 0 if unknown", .figures = {{"memory_bytes", limit_->bytes()}}},
       {.help = "1 if the tree has been more than 10% above this replica's limit ever since the replica started",
        .figures = {{"tree_never_fitted",
                     !has_fitted_ && limit != 0 && !fits(replica_.replica().state(), limit) ? 1 : 0}},
@@ -121,11 +122,12 @@ std::vector<PartFigures> MemoryPart::figures() const {
        .figures = {{"memory_defragmentations", defragmentations_}},
        .in_mntr = false}};
   const env::Memory& account = world_.loop().memory();
-  all.push_back(
-      {.help = "Resident memory excluding mapped files, and the current memory limit for buffers; 0 if unknown",
-       .figures = {{"memory_resident_bytes", Allocator::resident_bytes()},
-                   {"memory_buffers_bytes_max", account.limits().total == 0 ? 0 : account.buffers_max()}},
-       .in_mntr = false});
+  all.push_back({.help = "Resident memory, excluding mapped files",
+                 .figures = {{"memory_resident_bytes", Allocator::resident_bytes()}},
+                 .in_mntr = false});
+  all.push_back({.help = "Current memory limit for everything except the state, or 0 if unknown",
+                 .figures = {{"memory_buffers_bytes_max", account.limits().total == 0 ? 0 : account.buffers_max()}},
+                 .in_mntr = false});
   for (size_t use = 0; use < env::kUseNames.size(); ++use) {
     all.push_back({.help = "Memory used by the server, by purpose",
                    .figures = {{"memory_used_bytes", account.used(static_cast<env::Use>(use))}},

@@ -53,16 +53,16 @@ TEST(ZooTls, OneProtocolIsThatAlone) {
               ElementsAre("TLSv1.3"));
   const Loaded old = load_text(kSecure + "ssl.enabledProtocols=TLSv1.1,TLSv1.2\n");
   EXPECT_THAT(old.errors, IsEmpty());
-  EXPECT_THAT(old.warnings, ElementsAre("zoo.cfg:5: warning: ssl.enabledProtocols: \"TLSv1.1\" is not offered"));
+  EXPECT_THAT(old.warnings, ElementsAre("zoo.cfg:5: warning: ssl.enabledProtocols: \"TLSv1.1\" is not supported"));
   EXPECT_THAT(load_text(kSecure + "ssl.protocol=TLSv1.1\n").errors,
-              ElementsAre("zoo.cfg:5: error: ssl.protocol: none is left: TLSv1.2 and TLSv1.3 are offered"));
+              ElementsAre("zoo.cfg:5: error: ssl.protocol: no supported version is listed: use TLSv1.2 or TLSv1.3"));
 }
 
 TEST(ZooTls, WhatIsMissingIsNamedByZooKeepersKey) {
   EXPECT_THAT(load_text("dataDir=/d\nsecureClientPort=2281\n").errors,
               ElementsAre(HasSubstr("ssl.keyStore.location: is required for TLS"),
-                          HasSubstr("ssl.trustStore.location: is required, to know which certificates of clients are "
-                                    "good; ssl.clientAuth=none lets in whoever has none")));
+                          HasSubstr("ssl.trustStore.location: is required to verify client certificates; set "
+                                    "ssl.clientAuth=none to accept clients without a certificate")));
   EXPECT_THAT(load_text("dataDir=/d\nsecureClientPortAddress=a\n").errors,
               ElementsAre("zoo.cfg:2: error: secureClientPortAddress: secureClientPort is not given"));
   EXPECT_THAT(load_text(kSecure + "clientPort=2281\n").errors,
@@ -73,13 +73,12 @@ TEST(ZooTls, WhatIsMissingIsNamedByZooKeepersKey) {
 }
 
 TEST(ZooTls, AProtectionThatIsNotThereIsRefused) {
-  EXPECT_THAT(
-      load_text(kSecure + "ssl.crl=true\n").errors,
-      ElementsAre(HasSubstr("zoo.cfg:5: error: ssl.crl: whether a certificate was revoked is looked up in files "
-                            "alone: name them as conclave.tls.revocation")));
+  EXPECT_THAT(load_text(kSecure + "ssl.crl=true\n").errors,
+              ElementsAre(HasSubstr("zoo.cfg:5: error: ssl.crl: certificate revocation is checked only against local "
+                                    "CRL files: set conclave.tls.revocation")));
   const std::string listed = kSecure + "conclave.tls.revocation=/revoked.pem\n";
   EXPECT_THAT(load_text(listed + "ssl.crl=true\n").errors, IsEmpty());
-  EXPECT_THAT(load_text(listed + "ssl.ocsp=true\n").errors, ElementsAre(HasSubstr("ssl.ocsp: whether")));
+  EXPECT_THAT(load_text(listed + "ssl.ocsp=true\n").errors, ElementsAre(HasSubstr("ssl.ocsp: certificate revocation")));
   EXPECT_THAT(load_text("dataDir=/d\nssl.crl=true\n").errors, IsEmpty()) << "nothing is protected there";
 }
 
@@ -133,10 +132,10 @@ TEST(ZooTls, WhatReplicasLackForTlsIsNamed) {
   EXPECT_THAT(load_text(same).errors, IsEmpty()) << "the files for clients count";
   EXPECT_THAT(load_text(same).warnings, IsEmpty());
   EXPECT_THAT(load_text(same + "ssl.quorum.crl=true\n").errors,
-              ElementsAre(HasSubstr("zoo.cfg:8: error: ssl.quorum.crl: whether a certificate was revoked")));
+              ElementsAre(HasSubstr("zoo.cfg:8: error: ssl.quorum.crl: certificate revocation")));
   EXPECT_THAT(load_text(same + "ssl.quorum.crl=true\nconclave.tls.revocation=/r\n").errors, IsEmpty());
   EXPECT_THAT(load_text(same + "secureClientPort=2281\nssl.quorum.hostnameVerification=false\n").warnings,
-              ElementsAre(HasSubstr("every client whose certificate is good is taken for a replica")));
+              ElementsAre(HasSubstr("any client with a valid certificate can connect as a replica")));
 }
 
 TEST(ZooTls, APasswordIsNotRepeated) {

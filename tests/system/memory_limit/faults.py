@@ -41,7 +41,7 @@ def restart_all(cell: ContainedCell) -> bool:
 
 
 def replace(cell: ContainedCell) -> bool:
-    """A replica loses its disk, and is removed and added again (docs/operate/membership.md#a-lost-disk)."""
+    """A replica loses its disk, and is removed and added again (docs/operate/membership.md#replace-a-disk)."""
     replica = cell.replicas[any_follower(cell)]
     number = replica.number
     cell.take_down(number)
