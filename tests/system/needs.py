@@ -34,6 +34,7 @@ NEEDS = {
     "consistency": f"root {GATEWAY} ip nft /usr/lib/*/faketime",
     "two_sites": f"root {GATEWAY} ip nft",
     "page": "chromedriver",
+    "site": "chromedriver mkdocs",
     "views": "chromedriver ip",
     "pod": "root ip curl",
     "cells": "root ip",

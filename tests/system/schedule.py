@@ -80,6 +80,7 @@ RUNS = {
     "sasl": [Run(TOGETHER, 100)],
     "secure_clients": [Run(TOGETHER, 200)],
     "services": [Run(TOGETHER, 200)],
+    "site": [Run(TOGETHER, 150)],
     "steady": [Run(ALONE, 120, "--engines paxos,raft")],
     "strangers": [Run(ALONE, 120)],
     "subtree": [Run(TOGETHER, 150)],

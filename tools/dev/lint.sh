@@ -16,7 +16,7 @@ check_layers() { "$PYTHON" "$ROOT/tools/check_layers.py" "$ROOT"; }
 
 check_plants() { "$PYTHON" "$ROOT/tools/plants.py" check "$ROOT"; }
 
-check_docs() { "$PYTHON" "$ROOT/tools/check_docs.py" "$ROOT"; }
+check_docs() { "$PYTHON" "$ROOT/tools/check_docs.py" "$ROOT" && "$PYTHON" -B "$ROOT/tools/manual/check_links.py" "$ROOT"; }
 
 check_traceability() { "$PYTHON" "$ROOT/tools/traceability.py" --check "$ROOT"; }
 

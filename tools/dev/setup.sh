@@ -1,7 +1,7 @@
 # ./dev setup: installs the packages of packages.txt that are missing, and only those. Without apt it installs nothing, and
 # the build reports what is missing.
 
-USUAL_GROUPS=(build package test fuzz lint bench)
+USUAL_GROUPS=(build package test fuzz lint docs bench)
 ALL_GROUPS=("${USUAL_GROUPS[@]}" release image roots arm64 containers patroni)  # the last two bring services
 
 # The lines of one group, without comments.

@@ -217,7 +217,7 @@ cmd_test() {
 
   local preset="${presets[0]}"
   start_results "$preset"
-  setup_groups build package test $([[ $fuzz$traces == *yes* ]] && echo fuzz) $([[ $unit == yes ]] && echo lint) || return 1
+  setup_groups build package test docs $([[ $fuzz$traces == *yes* ]] && echo fuzz) $([[ $unit == yes ]] && echo lint) || return 1
 
   if [[ $unit == yes && -z $filter ]]; then
     check "layer check" check_layers

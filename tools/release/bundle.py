@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Makes the release archive from the programs of a build with the preset `archive`. `./dev release` calls it.
 
-docs/start/install.md describes its contents.
+docs/internals/design/building.md describes its contents.
 """
 import argparse
 import datetime
