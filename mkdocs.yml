@@ -7,7 +7,7 @@ theme:
   name: material
   font: false  # the theme would load its fonts from another host
   features: [navigation.tabs, navigation.top]
-  palette: {primary: blue grey}
+extra_css: [site.css]
 extra:
   generator: false
 markdown_extensions:

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""docs/operate/containers.md, typed as it stands at Podman and at a Kubernetes of one node, while a client writes; and what the
-page promises besides. Needs root and build/image/conclave.tar: `./dev image --test [--only NAME]` runs it.
+"""docs/operate/containers.md, typed as it stands at Podman and at a Kubernetes of one node, while a client writes; and
+what the page promises besides. Needs root and build/image/conclave.tar:
+`./dev image --test [--only NAME]` runs it.
 
 Prints the cases and `N passed, M failed`.
 """

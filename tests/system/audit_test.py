@@ -247,7 +247,8 @@ def nobody_waits() -> None:
 
         lost = wait_for(dropped, SOON_S, "nothing is dropped")
         expect(lost < writes, f"{lost} of {writes} dropped")
-        wait_for(lambda: "audit: audit records were dropped" in cell.replicas[1].log.read_text(), SOON_S, "the log says nothing")
+        wait_for(lambda: "audit: audit records were dropped" in cell.replicas[1].log.read_text(), SOON_S,
+                 "the log says nothing")
         text = b""
 
         def said() -> bool:

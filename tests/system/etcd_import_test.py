@@ -139,7 +139,8 @@ def changes() -> None:
             source.call("lease/grant", ID=lease, TTL=600)
         for key, lease in ((b"/a", 1), (b"/z", 2), (b"/zz", 3)):
             source.put(key, lease=lease)
-        during(lambda: [source.call("lease/revoke", ID=lease) for lease in (1, 2)], "2 keys were deleted from the cell", 0)
+        during(lambda: [source.call("lease/revoke", ID=lease) for lease in (1, 2)],
+               "2 keys were deleted from the cell", 0)
         expect_equal(source, copy)
 
         reached, go_on = threading.Event(), threading.Event()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Three replicas, each in a control group with a memory limit, survive whatever their clients do (docs/operate/limits.md).
+"""Three replicas, each in a cgroup with a memory limit, survive whatever their clients do (docs/operate/limits.md).
 
 Clients of all three front ends work in rounds: they fill the memory with values of one size, overwrite them, stop
 reading, verify everything, delete nine items in ten, and leak sessions, watches, leases, handles and connections, which

@@ -189,7 +189,8 @@ def refuses() -> None:
                  (signer.sign("client", "subjectAltName=DNS:web.example"),
                   "the certificate is for web.example, not for a replica of this cell"),
                  (signer.files("here"),
-                  "the certificate of CN=here cannot be used for this purpose: its extended key usage lacks clientAuth or serverAuth")]
+                  "the certificate of CN=here cannot be used for this purpose: "
+                  "its extended key usage lacks clientAuth or serverAuth")]
         for files, line in cases:
             cell.wait_line(1, line, lambda: cell.shake_hands(1, files))
         cell.wait_line(1, f"refused a connection to the peer port address={HOST}:")

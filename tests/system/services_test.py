@@ -89,7 +89,8 @@ def without_a_cell(cell):
             expect(not service.is_private(), f"{name} ignores --core-files")
             expect((service.get("/health")[0], service.get("/ready")[0]) == (200, 503), f"{name} claims to be ready")
             if name == "txn":
-                wait_for(lambda: "a run of the periodic task failed" in service.log.read_text(), 20, "the error is in the log file")
+                wait_for(lambda: "a run of the periodic task failed" in service.log.read_text(), 20,
+                         "the error is in the log file")
 
 
 def renewed_certificate(cell, name):
@@ -101,7 +102,8 @@ def renewed_certificate(cell, name):
 
         first = shown()
         pathlib.Path(certificate).write_text("half a file")
-        wait_for(lambda: "cannot load the new certificate files" in service.log.read_text(), 20, "the damaged file is reported")
+        wait_for(lambda: "cannot load the new certificate files" in service.log.read_text(), 20,
+                 "the damaged file is reported")
         expect(shown() == first, "the previous certificate is gone")
         for new, old in zip(authority.sign("second"), (certificate, key)):
             shutil.copy(new, old)

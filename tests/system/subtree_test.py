@@ -233,8 +233,8 @@ def case_refusals(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     expect(endless.returncode == 2 and 'line 1: expected { to begin a node' in endless.stderr, endless.stderr)
     expect(not zk.exists("/bad"), "something was written")
     code, output, errors = run(hosts, "export", "/app", auth=None)
-    expect(code == 1 and "/app/b: no permission to read the password hashes in its ACL; give other credentials" in errors
-           and not output, errors)
+    expect(code == 1 and "/app/b: no permission to read the password hashes in its ACL; "
+           "give other credentials" in errors and not output, errors)
 
 
 def case_from_keeper(hosts: str, zk: Any, directory: pathlib.Path) -> None:

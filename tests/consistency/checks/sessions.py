@@ -7,7 +7,7 @@ from history import OK, UNKNOWN, ZOOKEEPER, Op, Violation, grouped
 
 def check(ops: list[Op]) -> Iterator[Violation]:
     sessions = grouped((op for op in ops if op.session), lambda op: op.session)
-    # Released programs are known to do a write in doubt after its session has gone on: see docs/internals/consistency.md.
+    # Released programs are known to do a write in doubt after its session has gone on (docs/internals/consistency.md).
     judged_from: float = 0
     for op in ops:
         if op.kind == "release":

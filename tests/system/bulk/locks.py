@@ -1,4 +1,4 @@
-"""The lock service (docs/internals/protocols/chubby.md). The field numbers are those of src/wire/chubby/chubby.proto."""
+"""The lock service (docs/internals/protocols/chubby.md). The field numbers are from src/wire/chubby/chubby.proto."""
 import contextlib
 import itertools
 import queue

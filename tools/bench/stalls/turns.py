@@ -1,4 +1,4 @@
-"""Follows the longest turn of the event loop at all replicas of a cell (docs/operate/monitoring.md#event-loop-stalls)."""
+"""Follows the longest turn of the event loop at all replicas (docs/operate/monitoring.md#event-loop-stalls)."""
 import http.client
 import re
 import threading
