@@ -110,9 +110,17 @@ def renewed_certificate(cell, name):
         wait_for(lambda: shown() != first, 20, "the new certificate is shown without a signal", 0.2)
 
 
+def gateway_without_client_ca(cell):
+    certificate, key = Authority(cell.replicas[1].directory).sign("gateway")
+    with Service(cell, "gateway", "--listen-cert", certificate, "--listen-key", key) as service:
+        shown = ssl.get_server_certificate((HOST, service.port), timeout=20)
+        expect(shown in pathlib.Path(certificate).read_text(), "the gateway shows another certificate")
+
+
 def main():
     cases = {name: functools.partial(life_cycle, name=name) for name in COMMANDS} | {"no_cell": without_a_cell}
     cases |= {f"{name}_renews": functools.partial(renewed_certificate, name=name) for name in ("proxy", "relay")}
+    cases["no_client_ca"] = gateway_without_client_ca
     arguments = options(cases, __doc__).parse_args()
     with Cell() as cell:
         cell.start()

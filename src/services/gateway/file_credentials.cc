@@ -76,8 +76,9 @@ grpc_ssl_certificate_config_reload_status FileCredentials::fetch(void* self,
   }
   if (!first) log::info("gateway", "reloaded the certificates; new connections use them");
   const grpc_ssl_pem_key_cert_pair pair{.private_key = texts->key.c_str(), .cert_chain = texts->certificate.c_str()};
-  *config = grpc_ssl_server_certificate_config_create(texts->client_ca.empty() ? nullptr : texts->client_ca.c_str(),
-                                                      &pair, 1);
+  // gRPC aborts without root certificates, even if it does not ask clients for a certificate.
+  const std::string& roots = listening.client_ca.empty() ? texts->certificate : texts->client_ca;
+  *config = grpc_ssl_server_certificate_config_create(roots.c_str(), &pair, 1);
   return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
 }
 
