@@ -11,6 +11,7 @@ from kazoo.security import make_digest_acl_credential
 
 from cases import expect, run_chosen
 from cell import HOST, Cell, conclave_binary, free_ports, wait_for
+from witness_cell import WitnessCell
 
 SUPER = ("--auth", "digest:super:secret")
 
@@ -59,6 +60,15 @@ def status():
         wait_for(lambda: not cell.mode(asked), 20, "the last replica stops serving")
         expect(run("status", by_name, code=1).stdout.count("not reachable") == 2, "no list without a quorum")
         expect(result("status", by_name, code=1)["voters_up"] == 0, "voters are up without a master")
+
+
+def witness():
+    with WitnessCell() as cell:
+        cell.start()
+        cell.wait_in_step(1, 2, 3)
+        for asked in (1, 3):
+            listed = [replica["address"] for replica in result("status", cell.hosts(asked))["replicas"]]
+            expect(sorted(listed) == sorted(cell.hosts().split(",")), f"replica {asked} lists {listed}")
 
 
 def transfer(engine):
@@ -112,7 +122,7 @@ def mistakes():
         expect(errors.count("refused") == 2, f"the refused connection is not reported before the timeout: {errors}")
 
 
-CASES = {case.__name__: case for case in (status, json_results, files, mistakes)}
+CASES = {case.__name__: case for case in (status, witness, json_results, files, mistakes)}
 CASES |= {f"transfer_{engine}": functools.partial(transfer, engine) for engine in ("paxos", "raft", "zab")}
 
 if __name__ == "__main__":

@@ -39,6 +39,10 @@ int run(const StatusArguments& arguments) {
   find_members(*tls, timeout, &*cell);
   print_text(stdout, arguments.json ? json_text(*cell) : table_text(*cell, arguments.wide));
   if (!arguments.json) print_text(stdout, builds_text(*cell));
+  if (const ReplicaReport& named = cell->replicas.front();
+      servers->size() == 1 && named.works() && named.text("members").empty()) {
+    print_text(stderr, "note: this server does not list the other members; name all of them to check the whole cell\n");
+  }
   return cell->healthy() ? 0 : 1;
 }
 

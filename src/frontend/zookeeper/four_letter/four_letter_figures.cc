@@ -8,9 +8,26 @@
 #include "base/server_number.h"
 #include "frontend/zookeeper/server_mode.h"
 #include "state/tree/path.h"
+#include "wire/zookeeper/server_line.h"
 
 namespace conclave::frontend::zookeeper {
 namespace {
+
+// Returns the members in the format of /zookeeper/config, or nothing if the replica knows no cell yet.
+std::string member_list(const ServerView& view, const replica::Status& status) {
+  const auto node = view.hub.replica.state().get(state::kConfigPath, state::super_identities());
+  if (node && !node->data.empty() && !view.hub.replica.healing()) return std::string(node->data);
+  if (status.member_version == 0 || status.peers.empty()) return {};
+  conclave::wire::zookeeper::MemberConfig config{.version = status.member_version};  // a witness has no tree
+  for (const replica::PeerStatus& peer : status.peers) {
+    auto& server = config.servers.emplace_back();
+    server.id = number_of(peer.id);
+    server.peers.push_back({peer.peer_address.host, peer.peer_address.port});
+    server.observer = !peer.voter;
+    if (peer.client_address.port != 0) server.client = {peer.client_address.host, peer.client_address.port};
+  }
+  return format_member_config(config);
+}
 
 class Rows {
  public:
@@ -167,9 +184,7 @@ void write_cell(const ServerView& view, Bytes* out) {
   }
   if (!lock_service.empty()) row("lock_service", lock_service);
   // With these, `conclave status` finds the other replicas without a session, which would need a quorum and a login.
-  const auto config = view.hub.replica.state().get(state::kConfigPath, state::super_identities());
-  if (config && !config->data.empty() && !view.hub.replica.healing()) {
-    std::string list(config->data);
+  if (std::string list = member_list(view, status); !list.empty()) {
     std::ranges::replace(list, '\n', ' ');
     row("id", name_of(view.hub.replica.id()));
     row("members", list);
