@@ -38,7 +38,7 @@ def both(replicas: int = 1, *options: str) -> Iterator[tuple[Api, KeysCell]]:
         yield source, cell
 
 
-def imported(source: str, cell: KeysCell, *options: object, says: str = "and verified them", code: int = 0) -> str:
+def imported(source: str, cell: KeysCell, *options: object, says: str = "and checked them", code: int = 0) -> str:
     said = cell.conclave("etcd", "import", "--from", source, "--to", cell.api().url, *options, code=code)
     expect(says in said, f"not `{says}`: {said}")
     return said

@@ -30,7 +30,7 @@ void print_next_steps(const WantedCell& wanted, CellId cell) {
   print_note("In the configuration of every replica:    [cell] incarnation = \"{:016x}\"\n", cell.value);
   print_note("                            in zoo.cfg:    conclave.cell.incarnation={:016x}\n", cell.value);
   for (const int64_t number : wanted.founders) {
-    print_note("Start replica {} with the data directory {}{}\n", number, wanted.directory,
+    print_note("Replica {} begins with the data directory {}{}\n", number, wanted.directory,
                alone ? "" : fmt::format("/{}", number));
   }
   print_note(

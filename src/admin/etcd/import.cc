@@ -357,7 +357,7 @@ void Import::report() const {
     if (of_cell_.keys > 0) say("would delete the cell's {} keys", of_cell_.keys);
     return say("would import {}; nothing was changed", all);
   }
-  say("imported {}, and verified them; watches can resume from revision {}", all, revision_ + 1);
+  say("imported {}, and checked them; watches go on from revision {}", all, revision_ + 1);
   if (revision_ != of_source_.revision) {
     say("the cell had already reached the source's revision, so resumed watches get the error `compacted`, and their "
         "clients have to list the keys again");

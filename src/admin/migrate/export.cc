@@ -40,7 +40,7 @@ void print_result(const ApacheExportOptions& options, const migrate::WrittenStat
   }
   print_note("\n");
   for (const int64_t server : options.servers) {
-    print_note("Start server {} with dataDir={}{}\n", server, options.data,
+    print_note("Server {} begins with dataDir={}{}\n", server, options.data,
                options.servers.size() == 1 ? "" : fmt::format("/{}", server));
   }
 }

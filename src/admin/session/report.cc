@@ -161,7 +161,8 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
     return report;
   }
   if (mntr->find("is not in the whitelist") != std::string::npos) {
-    report.problem = "reachable, does not answer mntr: add it to clients.four_letter_words";
+    report.problem =
+        "reachable, does not answer mntr: add it to clients.four_letter_words (zoo.cfg: 4lw.commands.whitelist)";
     return report;
   }
   add_figures(*mntr, &report);

@@ -56,7 +56,7 @@ void print_members(const std::vector<SiteMember>& members) {
 
 void print_losses(const backup::HeldState& held, bool lost_had_quorum) {
   const state::Service& service = *held.service;
-  print_note("\nThe cell continues from transaction {:#x} of {}, with {}.\n\nWhat may be lost:\n", held.at.zxid.value,
+  print_note("\nThe cell goes on from transaction {:#x} of {}, with {}.\n\nWhat may be lost:\n", held.at.zxid.value,
              os::format_utc(service.last_time_ms()), contents_text(service));
   print_note("  - Every write with a later transaction than {:#x}.\n", held.at.zxid.value);
   print_note(

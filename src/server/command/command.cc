@@ -101,7 +101,7 @@ int run(const ServerArguments& arguments) {
                           .number("members", configuration.cell.members.size())
                           .text("cell", configuration.cell.name)
                           .text("engine", consensus::to_string(configuration.replica.options.engine)));
-    print_note("the configuration is valid: replica {} of {}, cell \"{}\", engine {}\n", configuration.replica.id,
+    print_note("the configuration is good: replica {} of {}, cell \"{}\", engine {}\n", configuration.replica.id,
                configuration.cell.members.size(), configuration.cell.name,
                consensus::to_string(configuration.replica.options.engine));
     return 0;

@@ -33,7 +33,8 @@ std::string warning_of_lone_cell(const CellSettings& cell, const ReplicaSettings
     return {};
   return fmt::format(
       "{} was bootstrapped as a cell of one replica and has no record of other members, but the configuration lists "
-      "{}. The members in the data count, not those in this file. To join an existing cell or to bootstrap a new one, "
+      "{}. The members in the data count, not those in this file. Ignore this warning if conclave member list already "
+      "shows them. To join an existing cell or to bootstrap a new one, "
       "move the directory away first. To keep its data, add the other replicas with conclave member add",
       replica.data_directory, cell.members.size());
 }
