@@ -87,7 +87,7 @@ file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/alone)
 add_test(NAME conclave_misses_its_programs
   COMMAND sh -c "ln -f $<TARGET_FILE:conclave> alone/conclave && alone/conclave sim --seed 1"
   WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
-set_tests_properties(conclave_misses_its_programs PROPERTIES PASS_REGULAR_EXPRESSION "conclave-sim, which is not here")
+set_tests_properties(conclave_misses_its_programs PROPERTIES PASS_REGULAR_EXPRESSION "conclave-sim, which was not found")
 
 # The allocator tells its options when a program begins.
 if(HAS_MIMALLOC)

@@ -31,7 +31,7 @@ TEST(EtcdImportUrls, MistakesAreNamed) {
   EXPECT_THAT(refusal_of("2379"), HasSubstr("no host"));
   EXPECT_THAT(refusal_of("http://:2379"), HasSubstr("no host"));
   EXPECT_THAT(refusal_of("unix://socket"), HasSubstr("neither"));
-  EXPECT_THAT(refusal_of("http://one,https://two"), HasSubstr("beside"));
+  EXPECT_THAT(refusal_of("http://one,https://two"), HasSubstr("cannot be mixed"));
   EXPECT_THAT(refusal_of("http://one:2379/registry"), HasSubstr("--prefix"));
   EXPECT_THAT(refusal_of("http://root:secret@one"), AllOf(HasSubstr("password"), Not(HasSubstr("secret"))));
 }

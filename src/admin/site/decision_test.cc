@@ -109,7 +109,8 @@ TEST(SiteDecision, AReplicaThatServesReachesAQuorumThatThisMachineDoesNot) {
 
 TEST(SiteDecision, TheLostAreExactlyThoseThatDoNotAnswer) {
   EXPECT_THAT(refusal(cell_of(5, 3), {3, 4}), HasSubstr("replica 5 (h5:2181) does not answer: timed out"));
-  EXPECT_THAT(refusal(cell_of(5, 3), {2, 3, 4, 5}), HasSubstr("replica 2 (h2:2181) answers"));
+  EXPECT_THAT(refusal(cell_of(5, 3), {2, 3, 4, 5}),
+              HasSubstr("replica 2 (h2:2181) is listed in --lost, but still answers"));
   EXPECT_THAT(refusal(cell_of(3, 2), {2, 7}), HasSubstr("the members of the cell are 1, 2, 3"));
   EXPECT_THAT(refusal(cell_of(3, 2), {1, 2}), HasSubstr("that is this replica"));
 }

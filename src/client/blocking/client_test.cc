@@ -93,7 +93,7 @@ TEST_F(ClientTest, CH_51_The_message_says_what_is_wrong_with_which_node) {
   const Handle file = open(*a, "/f");
   EXPECT_EQ(message(a->open("/f", {.creation = Creation::must})), "/f: the node exists");
   EXPECT_EQ(message(a->open("/")->open("jobs", {})), "/jobs is missing");
-  EXPECT_EQ(message(a->open("/f")->set_contents("x")), "/f: the handle was not opened for this");
+  EXPECT_EQ(message(a->open("/f")->set_contents("x")), "/f: the handle was not opened for this operation");
   EXPECT_EQ(message(file.get_sequencer()), "/f: the lock is not held");
   EXPECT_EQ(message(file.acquire(LockMode::exclusive)), "ok");
   EXPECT_EQ(message(open(*b, "/f").try_acquire(LockMode::exclusive)), "/f: held by another session");

@@ -116,9 +116,10 @@ TEST_F(ClientTest, WhatAHandleWasNotOpenedForIsRefusedHere) {
   client->set_contents(file, Bytes(wire::kFileBytesMax + 1, 'x'), {}, record<Stat>("large"));  // CH-97
   client->get_stat(HandleId(99), record<Stat>("none"));
   EXPECT_TRUE(no_call());
-  EXPECT_THAT(log, testing::UnorderedElementsAre(
-                       "set: the handle was not opened for this", "acquire: the handle was not opened for this",
-                       "acl: the handle was not opened for this", "large: too large", "none: the handle is not open"));
+  EXPECT_THAT(log, testing::UnorderedElementsAre("set: the handle was not opened for this operation",
+                                                 "acquire: the handle was not opened for this operation",
+                                                 "acl: the handle was not opened for this operation",
+                                                 "large: too large", "none: the handle is not open"));
 }
 
 // What has no answer goes again on the next connection, under its number and in its order (RP-02).
