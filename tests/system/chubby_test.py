@@ -288,7 +288,7 @@ def rights(cell, c):
     c.refused(1, "permission denied", "cat", "/private")
     c.refused(1, "permission denied", "cat", "--user", "jane:wrong", "/private")
     c.refused(125, "permission denied", "lock", "--user", "joe:x", "/private", "--", "true")
-    c.refused(2, "password is missing: CONCLAVE_PASSWORD_FILE", "cat", "--user", "jane", "/private")
+    c.refused(2, "password is missing for --user: set CONCLAVE_PASSWORD_FILE", "cat", "--user", "jane", "/private")
 
 
 def holder_program(cell):
