@@ -54,7 +54,6 @@ def main() -> int:
     tell(alice, bob)
     with conclave.Session(sys.argv[1]) as session:
         for amount in 100, 5_000:
-            # [commit]
             try:
                 transfer(session, alice, bob, amount)
                 print(f"{amount} moved")
@@ -62,7 +61,6 @@ def main() -> int:
                 print(f"{amount} not moved: {error.diag.message_primary}")
             except txn.NotCommitted as error:    # aborted; or undecided: session.settle(error.name) tells
                 print(f"{amount} not moved: {error}")
-            # [end]
             tell(alice, bob)
     return 0
 

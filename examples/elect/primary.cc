@@ -76,7 +76,6 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "usage: primary HOST:PORT,... NAME ID RESOURCE_PORT\n");
     return 2;
   }
-  // [main]
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
@@ -94,6 +93,5 @@ int main(int argc, char** argv) {
 
   int signal = 0;
   sigwait(&signals, &signal);
-  // [end]
   return 0;  // stops the worker, then ends the session
 }

@@ -49,7 +49,6 @@ std::vector<std::string> words_of(BytesView line) {
 
 // --- the processes. An empty message says that there is no more
 
-// [split]
 // Has no state: what it does follows from the message alone.
 struct Split : flow::Process {
   void receive(const flow::Message& message, flow::Context& context) override {
@@ -61,7 +60,6 @@ struct Split : flow::Process {
   Bytes save() override { return {}; }
   void load(BytesView /*state*/) override {}
 };
-// [end]
 
 // [count]
 struct Count : flow::Process {

@@ -9,7 +9,6 @@ using conclave::blocking::Handle;
 constexpr const char* kAnn = "digest:ann:7RJfAeIvrl4zdj6sS2fXrQHDvHM=";
 constexpr const char* kJane = "digest:jane:nxgmDUAAM+8W5WPPo/wH+kjumVM=";
 
-// [close]
 // Once in a cell, before anything else, by one of `principals`: only they may see and change groups from then on.
 Outcome<Stat> close_groups(Client& client, const std::string& principals) {
   const AclNames admins{.read = "admins", .write = "admins", .change_acl = "admins"};
@@ -20,9 +19,7 @@ Outcome<Stat> close_groups(Client& client, const std::string& principals) {
   if (!file) return std::unexpected(file.error());
   return directory->set_acl(admins);  // new groups inherit these names
 }
-// [end]
 
-// [group]
 // Creates or replaces a group.
 Outcome<Stat> set_group(Client& client, const std::string& name, const std::string& principals) {
   const auto file =
@@ -30,7 +27,6 @@ Outcome<Stat> set_group(Client& client, const std::string& name, const std::stri
   if (!file) return std::unexpected(file.error());
   return file->set_contents(principals);
 }
-// [end]
 
 int main(int argc, char** argv) {
   const auto client = client_of(argc, argv);

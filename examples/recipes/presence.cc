@@ -18,7 +18,6 @@ Outcome<void> join(const OnLoop<Presence>& presence, const std::string& name, co
 }
 // [end]
 
-// [watch]
 // The current members, for the threads of a program.
 class Members {
  public:
@@ -37,7 +36,6 @@ class Members {
   std::condition_variable changed_;
   std::vector<std::string> names_;
 };
-// [end]
 
 // [look-up]
 // The address of one member. Do not keep the handle open: that would keep the file after the member has left.
