@@ -21,7 +21,8 @@ import textwrap
 import tomllib
 from pathlib import Path
 
-LINK = re.compile(r"\[[^\]]*\]\(([^)#\s]+)(?:#[^)]*)?\)")
+from manual.outline import LINK
+
 FAMILIES = "PX|RF|ZK|CH|RP|TP|GO|FD|RM|AM|CK|ML|DP|CA|BT|AP"
 CITED = re.compile(rf"\b(?:{FAMILIES})-\d\d\b|(?<![\w#x-])B\d\d(?![\w-])")
 DEFINED = re.compile(rf"^\| ((?:{FAMILIES})-\d\d|B\d\d) \|", re.MULTILINE)
@@ -126,7 +127,7 @@ def check(root):
         name = path.relative_to(root).as_posix()
         text = path.read_text(encoding="utf-8")
         for number, line in enumerate(text.splitlines(), 1):
-            for target in LINK.findall(line):
+            for _, target, _ in LINK.findall(line):
                 if "://" not in target and not (path.parent / target).exists():
                     errors.append(f"{name}:{number}: link to {target}, which does not exist")
         errors += check_snippets(root, name, text.splitlines())
