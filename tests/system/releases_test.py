@@ -111,6 +111,10 @@ def takes_over(program: pathlib.Path, release: pathlib.Path, engine: str) -> lis
         cell.wait_serving()
         client = cell.client()
         client.create("/taken-over")
+        status = subprocess.run([program, "status", cell.hosts(1)], capture_output=True, text=True, timeout=30, check=False)
+        shows_all = all(host(number) in status.stdout for number in (1, 2, 3))
+        if shows_all == ("does not list the other members" in status.stderr):
+            return [f"status must either show all members or say that it cannot: {status}"]
         cell.binary = program
         written = 0
         for number in (1, 2, 3):
