@@ -49,7 +49,7 @@ Result<std::unique_ptr<os::Files>> open_archive(const ArchiveOptions& options) {
   std::error_code ignored;
   if (backup::is_data_directory(**files) || std::filesystem::equivalent(options.to, options.from, ignored)) {
     return fail(ErrorKind::invalid_argument,
-                options.to + ": this is a data directory or the source itself. The archive needs its own directory");
+                options.to + ": the archive needs its own directory, but this is a data directory or the source");
   }
   if (auto locked = (*files)->lock(); !locked) return std::unexpected(locked.error());
   return files;
@@ -105,7 +105,7 @@ class Archiver {
       print_json_result(JsonObject().number("bytes", update->bytes).number("gaps", update->gaps.size()));
     // Not permanent: `member replace` removes a replica and adds it again.
     if (update->source_removed) {
-      return fail(ErrorKind::unavailable, removed_replica_text(*source) + ". Continue the archive from a member");
+      return fail(ErrorKind::unavailable, removed_replica_text(*source) + ". Archive from a current member instead");
     }
     warn_once(why_maybe_stale(*source));
     return {};

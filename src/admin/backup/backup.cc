@@ -60,7 +60,7 @@ Result<storage::SnapshotMeta> load(const std::string& file, state::Service& serv
   if (const auto meta = storage::read_snapshot_meta(*place->files, place->name); !meta) {
     const bool is_other = meta.error().kind == ErrorKind::corrupt;
     return fail(meta.error().kind,
-                file + ": " + (is_other ? "not a backup, or its beginning is damaged" : meta.error().message));
+                file + ": " + (is_other ? "the file is not a backup, or its header is damaged" : meta.error().message));
   }
   auto meta = backup::load_state(*place->files, place->name, service);
   if (!meta) return fail(meta.error().kind, file + ": damaged: " + meta.error().message);
@@ -115,18 +115,17 @@ Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& o
   if (!held->whole) {
     return fail(
         ErrorKind::corrupt,
-        fmt::format(
-            "{}: the log has no index {}: that entry is damaged or was already discarded. Save from another replica",
-            options.from, held->at.index.next().value));
+        fmt::format("{}: log entry {} is damaged or was already discarded. Take the backup from another replica",
+                    options.from, held->at.index.next().value));
   }
   std::error_code ignored;
   auto why = why_stale(source, *held, fs::absolute(options.file, ignored).parent_path().string());
   if (why && !options.force) {
     return fail(
         ErrorKind::unavailable,
-        *why + ". Nothing was saved. Back up a current member of the cell, or give --force to save this old state");
+        *why + ". Nothing was saved. Back up a current member of the cell, or use --force to save this old state");
   }
-  if (held->at.index == Index()) return fail(ErrorKind::not_found, options.from + ": this replica has no state yet");
+  if (held->at.index == Index()) return fail(ErrorKind::not_found, options.from + ": this replica has no data yet");
   if (!why) why = why_maybe_stale(source);
   if (why) print_error("conclave backup save: warning: {}\n", *why);
   return held;
@@ -248,7 +247,7 @@ Result<backup::Extent> parse_moment(const std::string& text) {
   const int64_t seconds = timegm(&time);  // it turns 31 February into a day of March
   if (ms && time.tm_mday == day && time.tm_sec == second) return backup::Extent{.time_ms_max = seconds * 1000 + *ms};
   return fail(ErrorKind::invalid_argument,
-              text + ": neither a transaction (0x3000012a7) nor a time in UTC (2026-12-21T04:05:06Z)");
+              text + ": expected a transaction ID (such as 0x3000012a7) or a UTC time (such as 2026-12-21T04:05:06Z)");
 }
 
 int run_backup_save(const SaveOptions& options) {

@@ -65,7 +65,7 @@ void add_archive(CommandLine* backup) {
   command->add_option("archive", options->to, "archive directory, created if missing")->required();
   command->add_option("--from", options->from, "data directory of a replica")->required();
   command->add_option("--journal", options->journal, kJournalHelp);
-  command->add_option("--every", options->every, "keep running, and copy new entries at this interval")
+  command->add_option("--every", options->every, "keep running, and copy new log entries at this interval")
       ->unit(settings::kSeconds)
       ->range(1, 3600);
   add_process_options(command, &options->process);
@@ -104,7 +104,7 @@ void declare_recover(CommandLine* command) {
   command->add_option("--from", options->from, "data directory of the surviving replica; it is only read")->required();
   command->add_option("--journal", options->journal, kJournalHelp);
   command->add_option("--data", options->data, kDataHelp)->required();
-  command->add_option("--replica-ids", options->founders, "IDs of the new cell's replicas (default: only the survivor)")
+  command->add_option("--replica-ids", options->founders, "IDs of the new cell's replicas (default: the survivor's ID)")
       ->alias("--replicas")
       ->value_name("N,N,...")
       ->comma_separated();

@@ -125,7 +125,7 @@ Result<storage::SnapshotTotals> download_from(const env::Address& server, const 
   for (const std::string& identity : cell.auth) {
     const size_t colon = identity.find(':');
     if (!(*access)->add_auth(identity.substr(0, colon), identity.substr(colon + 1))) {
-      return refuse(server, "refused the credentials of --auth");
+      return refuse(server, "the server refused the credentials of --auth");
     }
   }
   auto file = files.open(name, env::Files::Open::create_or_truncate);

@@ -21,9 +21,9 @@ std::string span_text(const backup::Span& span) {
     times.push_back(fmt::format("from {} to {}", os::format_utc(range.first_ms), os::format_utc(range.last_ms)));
   }
   if (times.empty()) times.emplace_back("no times");
-  return fmt::format("  transactions {:#x} to {:#x}, {}{}", span.first.value, span.last.value,
-                     fmt::join(times, " and "),
-                     span.times.size() == 1 ? "" : " (the clock was set back, so other times are ambiguous)");
+  return fmt::format(
+      "  transactions {:#x} to {:#x}, {}{}", span.first.value, span.last.value, fmt::join(times, " and "),
+      span.times.size() == 1 ? "" : " (the clock was set back, so other timestamps do not identify one transaction)");
 }
 
 std::string span_json(const backup::Span& span) {
@@ -65,7 +65,7 @@ Result<> verify_history(const std::string& directory, bool json) {
   const auto history = source->history(backup::CheckSnapshots::all);
   if (!history) return std::unexpected(history.error());
   std::vector<std::string> problems = history->damage;
-  if (!history->complete) problems.emplace_back("the log ends with entries that cannot be restored, after a gap");
+  if (!history->complete) problems.emplace_back("the log has a gap, and the entries after it cannot be restored");
   if (history->spans.empty()) problems.emplace_back("there is no transaction that can be restored");
   std::string contents;
   CellUid cell;

@@ -31,8 +31,8 @@ void print_findings(const Source& source, const backup::HeldState& held, bool co
       "  - Writes that a majority acknowledged without this replica, which may have been lagging.\n"
       "    If another replica has a later transaction, recover from that replica instead.\n");
   if (!held.whole) {
-    print_note("  - Everything from index {} on, which is damaged or missing{}.\n", held.at.index.next().value,
-               held.left_out == 0 ? "" : fmt::format("; {} later entries cannot be applied without it", held.left_out));
+    print_note("  - The log from index {} on, which is damaged or missing{}.\n", held.at.index.next().value,
+               held.left_out == 0 ? "" : fmt::format("; {} later log entries cannot be applied", held.left_out));
   }
   if (committed_only) {
     print_note("  - All entries after index {}: this replica did not know whether they were committed.\n",
@@ -69,7 +69,7 @@ Result<> recover(const RecoverOptions& options) {
   if (held->at.index == Index()) {
     return fail(ErrorKind::not_found,
                 options.from +
-                    (held->whole ? ": this replica never had any state"
+                    (held->whole ? ": this replica has no data to recover"
                                  : ": there is no readable snapshot, and the log cannot be read from its beginning"));
   }
   print_findings(*source, *held, options.committed_only);

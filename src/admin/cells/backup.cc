@@ -93,8 +93,8 @@ Result<std::string> save_cell(const LocalCell& cell, const Source& source, const
   const auto settled = backup::settle(cut, &*held);
   if (!settled) return std::unexpected(settled.error());
   for (const std::string& promise : settled->left) {
-    print_text(stderr, fmt::format("conclave cells backup: cell {}: the prepared transaction {} stays undecided in the "
-                                   "backup: none of these cells has its transaction record\n",
+    print_text(stderr, fmt::format("conclave cells backup: cell {}: the cross-cell transaction {} is neither committed "
+                                   "nor aborted in the backup: none of these cells has its transaction record\n",
                                    cell.name, promise));
   }
   held->at.taken_ms = os::Clock().wall_ms();
@@ -127,9 +127,10 @@ Result<std::vector<std::string>> save_cells(const std::vector<LocalCell>& cells,
     auto source = Source::open(cell.data_directory, cell.journal_directory);
     if (!source) return of_cell(cell, source.error());
     if (!source->in_use()) {
-      return of_cell(cell, {ErrorKind::unavailable, fmt::format("no replica runs on {}, or this user may not read it. "
-                                                                "Use a machine on which all cells are running",
-                                                                cell.data_directory)});
+      return of_cell(cell, {ErrorKind::unavailable,
+                            fmt::format("no replica is using the data directory {}, or you lack permission to read it. "
+                                        "Use a machine on which all cells are running",
+                                        cell.data_directory)});
     }
     sources.push_back(*std::move(source));
   }

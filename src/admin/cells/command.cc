@@ -43,7 +43,7 @@ int with_local_cells(LocalArguments arguments,
 }
 
 void add_cells_status(CommandLine* cells) {
-  CommandLine* command = cells->add_subcommand("status", "show each cell of this machine, and where the masters are");
+  CommandLine* command = cells->add_subcommand("status", "show the status and master of each cell on this machine");
   auto* timeout_ms = command->make<int64_t>(2'000);
   command->add_option("--timeout", *timeout_ms, "time to wait for each answer (default 2s)")
       ->unit(settings::kMilliseconds)
@@ -88,7 +88,7 @@ void add_name_command(CommandLine* command, void (*run)(CellRun&, const std::str
   command->run = [=] {
     return chubby::is_cell_list(cell->servers)
                ? run_with(*cell, [&](CellRun& started) { run(started, *name); })
-               : refuse("give the list of cells, in quotes: --servers 'a=HOST:PORT,...;b=...'");
+               : refuse("a list of cells is required, in quotes: --servers 'a=HOST:PORT,...;b=...'");
   };
 }
 
@@ -100,9 +100,9 @@ void declare_cells(CommandLine* cells) {
       "3 a cell did not answer.";
   add_cells_status(cells);
   add_cells_backup(cells);
-  add_name_command(cells->add_subcommand("spread", "create a directory whose children are spread over the cells"),
+  add_name_command(cells->add_subcommand("spread", "create a directory whose children are sharded across the cells"),
                    run_spread);
-  add_name_command(cells->add_subcommand("where", "show the cell and the path that a name resolves to"), run_where);
+  add_name_command(cells->add_subcommand("where", "show which cell stores a node, and at which path"), run_where);
 }
 
 }  // namespace conclave::cli

@@ -20,8 +20,9 @@ Result<std::vector<std::string>> configuration_files(const std::string& place) {
     if (at->path().extension() == ".toml") files.push_back(at->path().string());
   }
   if (!error && !files.empty()) return files;
-  return fail(ErrorKind::not_found, fmt::format("{}: {}; --config names the configuration files of the cells", place,
-                                                error ? error.message() : "the directory has no file NAME.toml"));
+  return fail(ErrorKind::not_found,
+              fmt::format("cannot read the cells' configuration files from {}: {}; check --config", place,
+                          error ? error.message() : "the directory contains no .toml file"));
 }
 
 Result<LocalCell> read_local_cell(const std::string& file, bool tls) {
@@ -33,7 +34,7 @@ Result<LocalCell> read_local_cell(const std::string& file, bool tls) {
     return fail(ErrorKind::invalid_argument, text);
   }
   const std::vector<env::Address> secure = server::secure_addresses(configuration);
-  if (tls && secure.empty()) return fail(ErrorKind::invalid_argument, file + ": this cell has no port for TLS");
+  if (tls && secure.empty()) return fail(ErrorKind::invalid_argument, file + ": the cell has no TLS port configured");
   LocalCell cell{.name = configuration.cell.name,
                  .id = configuration.cell.id(),
                  .replicas = {},

@@ -11,7 +11,7 @@ namespace conclave::cli {
 void run_spread(CellRun& run, const std::string& name) {
   if (run.options().cells.size() == 1) {
     run.complain(
-        "the list has only one cell, and the cells of a spread directory cannot be changed later. Is the list in "
+        "cannot spread a directory over only one cell, as cells cannot be added later. Is the --servers list in "
         "quotes?");
     return run.finish(kCellMisused);
   }

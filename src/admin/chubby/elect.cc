@@ -28,7 +28,7 @@ ElectCommand::ElectCommand(CellRun& run, const HoldOptions& options, const std::
           [this](const Election::Primary& primary) {
             run_.reached();
             if (primary.self) return holder_.got({holder_.names()}, {primary.sequencer});
-            if (holder_.holds()) return holder_.lost(holder_.names(), "its file was removed");
+            if (holder_.holds()) return holder_.lost(holder_.names(), "the election file was removed");
             if (!primary.identity.empty()) run_.complain(fmt::format("{} is primary", primary.identity));
           },
           static_cast<uint32_t>(options.lock_delay_ms)) {
@@ -89,7 +89,7 @@ void PrimaryCommand::judge(const std::string& place, const std::string& id, cons
     } else if (!primary.empty()) {
       run_.print(primary + "\n");
     } else {
-      run_.complain(name_ + ": there is no primary");
+      run_.complain(name_ + ": there is no primary in this election");
     }
   }
   if (!follow_) run_.finish(primary.empty() ? kCellRefused : kCellDone);

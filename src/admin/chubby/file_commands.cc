@@ -81,7 +81,7 @@ void declare_put(CommandLine* command) {
   Option* fresh = command->add_flag("--new", arguments->put.fresh, "fail if the node exists");
   Option* generation = command
                            ->add_option("--generation", arguments->generation,
-                                        "write only if the contents have this generation (see stat)")
+                                        "write only if the content generation (version) matches; see stat")
                            ->value_name("GENERATION");
   generation->excludes(fresh);
   auto* cell = add_file_arguments(command);
@@ -104,7 +104,7 @@ void declare_put(CommandLine* command) {
       if (!text) return refuse(fmt::format("{}: {}", arguments->file, text.error().message));
       put.contents = *std::move(text);
     } else if (!contents->given && !put.directory) {
-      return refuse("give the contents, or - to read them from standard input");
+      return refuse("the file's contents are required: give them as an argument, or - for standard input");
     } else if (arguments->contents == "-") {
       put.contents.assign(std::istreambuf_iterator<char>(std::cin), {});
     } else {
@@ -149,7 +149,7 @@ void declare_acl(CommandLine* command) {
     if (change->given) wanted.change_acl = arguments->change;
     const bool any = wanted.read || wanted.write || wanted.change_acl;
     if (any != (arguments->action == "set"))
-      return refuse("set needs --read, --write or --change-acl, and get takes none");
+      return refuse("wrong options: set requires --read, --write or --change-acl; get accepts none of them");
     return run_with(*cell, [&](CellRun& run) {
       for (const chubby::CellReplicas& listed : run.options().cells) wanted.cells.push_back(listed.name);
       if (any) return run_acl_set(run, arguments->name, wanted);

@@ -97,12 +97,12 @@ void Holder::on_session(SessionEvent event) {
     case SessionEvent::jeopardy:
       if (options_.in_jeopardy == InJeopardy::stop)
         return lost(names(), "the session is in jeopardy (no master answers)");
-      run_.complain("jeopardy: no master answers, the lock may be lost");
+      run_.complain("session in jeopardy: no master answers, so the lock may be lost");
       paused_ = options_.in_jeopardy == InJeopardy::pause && !lost_;
       if (paused_) command_->signal(SIGSTOP);
       return;
     case SessionEvent::safe:
-      run_.complain("safe again: the lock was kept");
+      run_.complain("the session is safe again: a master answered, and the lock was kept");
       if (std::exchange(paused_, false)) command_->signal(SIGCONT);
       return;
     case SessionEvent::expired:
@@ -159,7 +159,7 @@ void LockCommand::open_next() {
                       .lock_delay_ms = static_cast<uint32_t>(options_.hold.lock_delay_ms),
                       .creation = chubby::Creation::if_missing,
                       .on_event = [this, &lock](const Event& event) {
-                        if (event.kind == EventKind::handle_invalid) holder_.lost(lock.name, "its file was removed");
+                        if (event.kind == EventKind::handle_invalid) holder_.lost(lock.name, "the file was removed");
                       }};
   run_.service().open(lock.name, std::move(options), [this, &lock](const Outcome<Opened>& opened) {
     run_.reached();

@@ -22,12 +22,12 @@ void add_hold_options(CommandLine* command, HoldOptions* hold, std::string* jeop
   command->add_flag("--parents,-p", hold->parents, "create missing parent directories");
   command
       ->add_option("--lock-delay", hold->lock_delay_ms,
-                   "how long the lock stays unavailable if its holder is lost (default 0)")
+                   "how long the lock stays unavailable if its holder fails (default 0)")
       ->unit(settings::kMilliseconds)
       ->range(0, 60'000);
   command
       ->add_option("--jeopardy", *jeopardy,
-                   "action on the command while no master answers: go (keep running, default), pause, stop")
+                   "what the command does while no master answers: go (keep running, default), pause, stop")
       ->choices({"go", "pause", "stop"}, Option::Case::ignored);
   command->add_option("--kill-after", hold->kill_after, "time between TERM and KILL")
       ->unit(settings::kMilliseconds)
@@ -66,7 +66,7 @@ void declare_lock(CommandLine* command) {
   command->run = [=] {
     LockOptions options = arguments->lock;
     options.hold.in_jeopardy = jeopardy_of(arguments->jeopardy);
-    if (options.hold.command.empty()) return refuse("give the command to run after --");
+    if (options.hold.command.empty()) return refuse("the command to run is missing: give it after --");
     CellOptions at;
     if (const int code = cell_options(*cell, &at); code != 0) return code;
     at.unreachable = kLockFailed;
@@ -93,10 +93,10 @@ void declare_elect(CommandLine* command) {
   command->add_option("--id", arguments->id, "identity that this candidate publishes, such as its address")
       ->value_name("ID");
   command->add_flag("--follow", arguments->follow, "without a command: keep printing each new primary");
-  command->footer = std::string(
-                        "Without a command: prints the primary; exits with 1 if there is none, 3 if the cell did "
-                        "not answer.\n") +
-                    kHeldCodes;
+  command->footer =
+      std::string(
+          "Without a command: prints the primary; exits with 1 if there is none, 3 if the cell did not answer.\n") +
+      kHeldCodes;
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;
   command->example = "-p /app/primary --id web1:8000 -- ./serve";

@@ -121,8 +121,8 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
   void refuse(const std::string& why) {
     if (change_.force) return look_at_next();
     run_.complain(
-        fmt::format("{}, so no one would have the permission: write the list first, one principal per line (such as "
-                    "sasl:alice), or use --force",
+        fmt::format("{}, so no one would have the permission: write the access list first, one principal per line "
+                    "(such as sasl:alice), or use --force",
                     why));
     run_.finish(kCellRefused);
   }

@@ -100,8 +100,9 @@ Outcome<> Import::connect() {
     if (auto known = store->identify(); !known) return known;
   }
   if (!cell_.is_cell()) {
-    return end_with(Exit::refused, fmt::format("{} is etcd {}, not a cell{}", cell_.name(), cell_.version(),
-                                               source_.is_cell() ? ": --from and --to are swapped" : ""));
+    return end_with(Exit::refused,
+                    fmt::format("the destination {} is etcd {}, not a Conclave cell{}", cell_.name(), cell_.version(),
+                                source_.is_cell() ? ": --from and --to are swapped" : ""));
   }
   for (Store* const store : {&source_, &cell_}) {
     if (auto opened = store->open(); !opened) return opened;
@@ -123,7 +124,7 @@ Outcome<> Import::look_at_source() {
   auto users = read_users(source_);
   if (!users && users.error().status.code == api::StatusCode::permission_denied) {
     return end_with(Exit::refused, users.error().message +
-                                       ": reading users and roles needs the role root; give --no-users to skip them");
+                                       ": reading users and roles needs the root role; give --no-users to skip them");
   }
   if (!users) return std::unexpected(users.error());
   users_ = *std::move(users);
@@ -134,7 +135,7 @@ Outcome<> Import::look_at_cell() {
   // Only the role root may list users, or import. No key is deleted for a user without it.
   if (const auto names = cell_.ask<api::UsersResponse>(api::Method::user_list, api::Empty()); !names) {
     if (names.error().status.code != api::StatusCode::permission_denied) return std::unexpected(names.error());
-    return end_with(Exit::refused, names.error().message + ": an import needs the role root");
+    return end_with(Exit::refused, names.error().message + ": an import needs the root role");
   }
   const auto all = count_keys(cell_, range_of({}));
   if (!all) return std::unexpected(all.error());
@@ -246,7 +247,7 @@ Outcome<> Import::write(std::vector<keys::KeyValue> kvs) {
     failure.message =
         "the cell's keys have changed during the import: a client is writing to the cell, or a lease has expired";
   } else if (failure.status == api::status_of(keys::Code::no_space)) {
-    failure.message += ": raise memory.bytes or memory.tree_bytes_max of the replicas";
+    failure.message += ": raise memory.bytes or memory.tree_bytes_max on the replicas";
   }
   return std::unexpected(std::move(failure));
 }

@@ -94,7 +94,7 @@ Outcome<> Store::identify() {
       continue;
     }
     if (!answering.empty() && is_cell_ != was_cell) {
-      return end_with(Exit::refused, options_.option + " names both an etcd and a cell");
+      return end_with(Exit::refused, options_.option + " lists both etcd servers and Conclave servers");
     }
     answering.push_back(options_.servers[turn_]);
   }
@@ -251,8 +251,8 @@ Outcome<Bytes> Store::body_of(Result<http::Response> response) const {
   if (response->status == kNotFound && !(status && status->text.starts_with("etcdserver:"))) {
     return end_with(
         Exit::refused,
-        fmt::format("{} is etcd {}, but has no JSON API below /v3. It is a port for peers, or etcd is older "
-                    "than 3.4, or its gateway is off: start one member with --enable-grpc-gateway=true",
+        fmt::format("{} is etcd {}, but has no JSON API below /v3. Either this is a peer port, or etcd is older than "
+                    "3.4, or its gateway is off: start one member with --enable-grpc-gateway=true",
                     name(), version_));
   }
   if (status) return std::unexpected(failure_of(*status));

@@ -17,7 +17,7 @@ std::unexpected<Error> wrong(std::string why) {
 
 Result<Urls> parse_urls(const std::string& text) {
   constexpr std::string_view kBehindScheme = "://";
-  if (text.contains('@')) return wrong("a user and password do not belong in the URL: see --help");
+  if (text.contains('@')) return wrong("the URL must not contain a user or password: see --help for the login options");
   Urls urls;
   for (const std::string& url : settings::parse_list(text)) {
     std::string place = url;

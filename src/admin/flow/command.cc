@@ -24,10 +24,10 @@ void declare_flow(CommandLine* flow) {
     ReplayRange range;
     bool json = false;
   };
-  CommandLine* replay = flow->add_subcommand("replay", "show the inputs of a process, and how to replay them");
+  CommandLine* replay = flow->add_subcommand("replay", "show a process's recorded inputs, and how to replay them");
   auto* arguments = replay->make<Arguments>();
-  replay->add_option("directory", arguments->directory, "data directory of the process")->required()->value_name("DIR");
-  replay->add_option("--until", arguments->range.until, "input to stop at (default: the last)")->value_name("N");
+  replay->add_option("directory", arguments->directory, "flow process's data directory")->required()->value_name("DIR");
+  replay->add_option("--until", arguments->range.until, "last input to replay (default: all)")->value_name("N");
   replay->add_option("--last", arguments->range.shown, "number of inputs to show (default 10)")->value_name("N");
   add_json_option(replay, &arguments->json);
   replay->example = "/var/lib/orders/worker-1 --last 20";

@@ -186,7 +186,7 @@ void run_group_forget(Run& run, const ListedGroup& read, const Bytes& key) {
               if (written.error().code != CallCode::generation_mismatch) return run.fail(name, written.error());
               run.complain(
                   name +
-                  ": the group has just installed a new view, so a member is still running. Nothing was changed");
+                  ": the group's membership has just changed, so a member is still running. Nothing was changed");
               run.finish(kCellRefused);
             });
       });

@@ -118,7 +118,7 @@ TEST_F(GroupCommands, WhoseViewChangesMeanwhileIsNotForgotten) {
   const auto before = read("prices");
   put("/groups/prices", to_text(view(8)));
   EXPECT_EQ(forget(*before), kCellRefused);
-  EXPECT_THAT(errors, HasSubstr("new view, so a member is still running"));
+  EXPECT_THAT(errors, HasSubstr("membership has just changed, so a member is still running"));
   EXPECT_EQ(cell.contents("/groups/prices"), to_text(view(8)));
 }
 

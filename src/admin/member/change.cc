@@ -74,8 +74,8 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
   const bool adds_witness = std::ranges::any_of(step.joining, &ServerLine::witness);
   if (adds_witness && answer.error() == ErrorCode::unimplemented) {
     return unavailable(
-        "cannot add a witness: a member runs a release without witnesses, or has not been reached since this server "
-        "started");
+        "cannot add a witness: a member runs a release without witness support, or has not been reached since this "
+        "server started");
   }
   // The leader knows best why it gave up, such as that a newcomer is a witness and was not added as one.
   const bool may_know = answer.error() == ErrorCode::bad_arguments && !step.joining.empty();

@@ -151,7 +151,7 @@ void declare_member(CommandLine* command) {
   const auto [add, add_arguments] = add_part(command, "add", "add a replica that has been started");
   add->add_option("member", add_arguments->spec, kSpecHelp)->required()->value_name("MEMBER");
   add->add_flag("--observer", add_arguments->observer, "add the replica as a non-voting observer");
-  add->add_flag("--witness", add_arguments->witness, "add the replica as a witness, which votes but stores no tree")
+  add->add_flag("--witness", add_arguments->witness, "add a witness, which votes but stores only recent log entries")
       ->excludes(add->find("--observer"));
   add->example = "'4=10.0.0.4:2888;2181' --auth digest:super:PASSWORD";
   add_change(add, add_arguments, add_plan);
@@ -173,7 +173,7 @@ void declare_member(CommandLine* command) {
   replace->add_flag("--observer", replace_arguments->observer, "add the replica as a non-voting observer");
   replace
       ->add_flag("--witness", replace_arguments->witness,
-                 "add the replica as a witness, which votes but stores no tree")
+                 "add a witness, which votes but stores only recent log entries")
       ->excludes(replace->find("--observer"));
   replace->example = "3 '4=10.0.0.4:2888;2181' --auth digest:super:PASSWORD";
   add_change(replace, replace_arguments, replace_plan);

@@ -98,13 +98,13 @@ Result<MemberSpec> parse_member_spec(std::string_view text) {
     return refuse(fmt::format("\"{}\": {}; expected the form ID=HOST:PEER[:ELECTION];[HOST:]CLIENT", text, why));
   };
   const size_t equals = text.find('=');
-  if (equals == std::string_view::npos) return wrong("the = after the ID is missing");
+  if (equals == std::string_view::npos) return wrong("the \"=\" after the member ID is missing");
   std::string_view key = settings::trim(text.substr(0, equals));
   constexpr std::string_view kPrefix = "server.";
   if (key.starts_with(kPrefix)) key.remove_prefix(kPrefix.size());
   const auto ids = parse_server_ids(key);
   if (!ids) return wrong(ids.error().message);
-  if (ids->size() != 1) return wrong("exactly one ID must come before the =");
+  if (ids->size() != 1) return wrong("exactly one member ID must come before the \"=\"");
 
   const std::string_view value = text.substr(equals + 1);
   const size_t semicolon = std::min(value.find(';'), value.size());

@@ -57,9 +57,9 @@ TEST(MemberSpec, EveryForm) {
 
 TEST(MemberSpec, EveryError) {
   const std::pair<const char*, const char*> cases[] = {
-      {"5", "\"5\": the = after the ID is missing; expected the form ID=HOST:PEER[:ELECTION];[HOST:]CLIENT"},
-      {"=h:1;2", "exactly one ID must come before the ="},
-      {"5,6=h:1;2", "exactly one ID must come before the ="},
+      {"5", "\"5\": the \"=\" after the member ID is missing; expected the form ID=HOST:PEER[:ELECTION];[HOST:]CLIENT"},
+      {"=h:1;2", "exactly one member ID must come before the \"=\""},
+      {"5,6=h:1;2", "exactly one member ID must come before the \"=\""},
       {"-1=h:1;2", "the id \"-1\" is not a non-negative integer"},
       {"5=h:1", "the client address is missing"},
       {"5=h:1:2", "the client address is missing"},

@@ -21,7 +21,7 @@ Result<> check_successor(const MemberConfig& config, int64_t id) {
   if (member == config.servers.end()) return fail(ErrorKind::not_found, fmt::format("{} is not a member", id));
   if (!member->observer && !member->witness) return {};
   return fail(ErrorKind::invalid_argument,
-              fmt::format("{} is {} and cannot be master", id, member->witness ? "a witness" : "an observer"));
+              fmt::format("replica {} is {} and cannot be master", id, member->witness ? "a witness" : "an observer"));
 }
 
 Result<> ask_master(MemberOptions options, const env::Address& master, int64_t id) {
@@ -38,10 +38,10 @@ Result<> ask_master(MemberOptions options, const env::Address& master, int64_t i
           ErrorKind::invalid_argument,
           "transferring the mastership needs the super user or write permission on /zookeeper/config: give --auth");
     case client::ErrorCode::unimplemented:
-      return fail(ErrorKind::unsupported, "the master runs a release without this command");
+      return fail(ErrorKind::unsupported, "the master's release does not support transferring the mastership");
     case client::ErrorCode::new_config_no_quorum:
       return fail(ErrorKind::unavailable,
-                  fmt::format("{} is not connected to the master, or the master has just changed", id));
+                  fmt::format("replica {} is not connected to the master, or the master has just changed", id));
     default:
       return fail(ErrorKind::unavailable, fmt::format("the master refused: {}", to_string(asked.error())));
   }
@@ -79,9 +79,9 @@ Result<> transfer_mastership(const MemberOptions& options, int64_t id) {
     }
     std::this_thread::sleep_for(kTransferPoll);
   } while (std::chrono::steady_clock::now() < deadline);
-  return fail(ErrorKind::unavailable, asked
-                                          ? fmt::format("{} has not become master in time; see conclave why master", id)
-                                          : "the master does not answer; add its address to --servers");
+  return fail(ErrorKind::unavailable,
+              asked ? fmt::format("replica {} has not become master before the timeout; run `conclave why master`", id)
+                    : "the master does not answer; add its address to --servers");
 }
 
 }  // namespace conclave::cli

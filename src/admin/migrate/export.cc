@@ -61,7 +61,7 @@ Result<> export_backup(const ApacheExportOptions& options) {
   state::Service service;
   const std::string name = backup.filename().string();
   if (const auto head = storage::read_snapshot_meta(**from, name); !head && head.error().kind == ErrorKind::corrupt) {
-    return fail(ErrorKind::corrupt, options.backup + ": not a backup, or its beginning is damaged");
+    return fail(ErrorKind::corrupt, options.backup + ": the file is not a backup, or its header is damaged");
   }
   const auto meta = backup::load_state(**from, name, service);
   if (!meta) return fail(meta.error().kind, options.backup + ": " + meta.error().message);

@@ -77,16 +77,16 @@ void declare_rollout(CommandLine* command) {
   const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
     return command->add_option(name, value, help)->value_name(type)->show_default()->needs(version);
   };
-  add("--stages", arguments->stages, "PERCENT,...", "percentage of machines switched at each stage; 0 only downloads");
-  add("--hold", arguments->hold, "DURATION", "how long each stage has to be healthy")->range(1, kMonthMs);
+  add("--stages", arguments->stages, "PERCENT,...", "percentage of machines upgraded at each stage; 0 only downloads");
+  add("--hold", arguments->hold, "DURATION", "how long each stage must pass health checks")->range(1, kMonthMs);
   Option* const service =
       add("--service", options.service, "NAME", "registry service whose health checks decide on rollback");
-  command->add_flag("--unwatched", options.unwatched, "advance by time alone, without the health checks of --service")
+  command->add_flag("--unwatched", options.unwatched, "advance the roll-out on a timer, without health checks")
       ->needs(version)
       ->excludes(service);
   command
       ->add_option("--failure-timeout", arguments->patience,
-                   "how long failed switches or health checks are tolerated before rollback")
+                   "how long failed upgrades or health checks are tolerated before rollback")
       ->alias("--patience")
       ->range(1, kMonthMs)
       ->show_default();
@@ -101,8 +101,7 @@ void declare_rollout(CommandLine* command) {
   auto* cell = add_cell_arguments(command);
   command->footer =
       "Exit codes: 0 done; 1 rolled back, not confirmed by the machines, refused or interrupted; 2 bad arguments; 3 "
-      "the cell or the agent did not "
-      "answer.";
+      "the cell or the agent did not answer.";
   command->example = "/releases/web 4711 --service web --hold 5m";
   command->run = [=] { return run_rollout(*command, *arguments, *cell); };
 }

@@ -55,7 +55,7 @@ Result<> read_servers(const CellArguments& arguments, CellOptions* options) {
   }
   if (!arguments.over_cells) {
     return fail(ErrorKind::invalid_argument,
-                "this command works on one cell: choose one from the list with --cell NAME");
+                "several cells are listed, but this command works on one cell: choose it with --cell NAME");
   }
   options->servers = options->cells.front().replicas;
   return {};
@@ -97,7 +97,7 @@ int cell_options(const CellArguments& arguments, CellOptions* options) {
       options->users.push_back(user);
       continue;
     }
-    if (!options->user.empty()) return refuse("--user names two users of the cell, but only one can log in");
+    if (!options->user.empty()) return refuse("--user was given for two logins, but only one user can log in");
     auto password = password_of(user);
     if (!password) return refuse(password.error());
     options->user = user;

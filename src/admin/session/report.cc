@@ -91,7 +91,7 @@ void add_figures(std::string_view text, ReplicaReport* report) {
 std::string state_note(const ReplicaReport& replica) {
   const std::string_view state = replica.text("state"), reason = replica.text("state_reason");
   if (state == "healing") {
-    return fmt::format("not serving because its state is wrong: {}; waiting for {}", reason,
+    return fmt::format("not serving because the replica's state has diverged: {}; waiting for {}", reason,
                        replica.text("healing_waits_for"));
   }
   if (state == "wrong") return fmt::format("serves a wrong state, since digests.heal is off: {}", reason);
@@ -99,7 +99,7 @@ std::string state_note(const ReplicaReport& replica) {
   const int64_t heals = replica.number("heals").value_or(0);
   if (heals == 0) return {};
   const std::string_view file = replica.text("wrong_state_file");
-  return fmt::format("healed {} since it started; last reason: {}{}{}",
+  return fmt::format("the replica has healed (replaced its corrupt state) {} since it started; last reason: {}{}{}",
                      heals == 1 ? "once" : fmt::format("{} times", heals), reason, file.empty() ? "" : "; see ", file);
 }
 
@@ -111,7 +111,7 @@ std::vector<std::string> warnings_of(const ReplicaReport& replica) {
                                     tree_limit_warning(count("tree_bytes"), count("tree_bytes_max"))};
   if (replica.text("waits_for") != "nothing") warnings.emplace_back(replica.text("waits_for"));
   if (count("damaged") > 0) {
-    warnings.push_back(fmt::format("its journal is damaged; entries not repaired yet: {}", count("damaged")));
+    warnings.push_back(fmt::format("the replica's journal is damaged; entries not repaired yet: {}", count("damaged")));
   }
   std::erase(warnings, "");
   return warnings;
@@ -148,7 +148,8 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
   if (!mntr && mntr.error().kind == ErrorKind::closed) {
     if (!tls) return foreign();
     report.foreign = true;
-    report.problem = fmt::format("reachable, but does not answer over TLS: {}", reason_of(mntr.error().message));
+    report.problem = fmt::format("reachable, but does not answer over TLS: {}; check the TLS port and the certificates",
+                                 reason_of(mntr.error().message));
     return report;
   }
   if (!mntr) {

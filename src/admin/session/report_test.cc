@@ -73,7 +73,7 @@ TEST(Status, NamesWhatIsWrongWithAReplicaThatServes) {
   EXPECT_THAT(json_text(above), HasSubstr(R"("warnings": ["the tree takes 45.0 MiB)"));
   EXPECT_THAT(table_text(with("tree_bytes\t99\ntree_bytes_max\t100\n"), false), HasSubstr("close to"));
   EXPECT_THAT(table_text(with("waits_for\tit has no vote\n"), false), HasSubstr("b:2: it has no vote\n"));
-  EXPECT_THAT(table_text(with("damaged\t2\n"), false), HasSubstr("b:2: its journal is damaged"));
+  EXPECT_THAT(table_text(with("damaged\t2\n"), false), HasSubstr("b:2: the replica's journal is damaged"));
   EXPECT_THAT(table_text(with("tree_bytes\t90\ntree_bytes_max\t100\nwaits_for\tnothing\ndamaged\t0\n"), false),
               testing::Not(HasSubstr("b:2: ")));
 }
@@ -99,10 +99,13 @@ TEST(Status, EveryReasonNotToAnswerWithinTls) {
     return report.problem;
   };
   EXPECT_EQ(problem("TLS handshake: the certificate is for b, not for a"),
-            "reachable, but does not answer over TLS: the certificate is for b, not for a");
-  EXPECT_EQ(problem("TLS: no certificate was shown"),
-            "reachable, but does not answer over TLS: no certificate was shown");
-  EXPECT_EQ(problem("connection reset"), "reachable, but does not answer over TLS: connection reset");
+            "reachable, but does not answer over TLS: the certificate is for b, not for a; check the TLS port and the "
+            "certificates");
+  EXPECT_EQ(
+      problem("TLS: no certificate was shown"),
+      "reachable, but does not answer over TLS: no certificate was shown; check the TLS port and the certificates");
+  EXPECT_EQ(problem("connection reset"),
+            "reachable, but does not answer over TLS: connection reset; check the TLS port and the certificates");
   EXPECT_THAT(read_report(kA, "HTTP/1.1 400 Bad Request\r\n", true).problem, EndsWith("port of the lock service?"));
 }
 
@@ -217,9 +220,12 @@ TEST(StatusOfStates, SaysWhichAreWrongDisputedOrHealed) {
        with_cell(kB, "conclave_state\tdisputed\n"),
        with_cell(kC, "conclave_state\tsound\nconclave_heals\t2\nconclave_wrong_state_file\tF\n")}};
   const std::string text = table_text(cell, /*wide=*/false);
-  EXPECT_THAT(text, HasSubstr("a:1: not serving because its state is wrong: R; waiting for W\n"));
+  EXPECT_THAT(text, HasSubstr("a:1: not serving because the replica's state has diverged: R; waiting for W\n"));
   EXPECT_THAT(text, HasSubstr(": its state is disputed: R\n"));
-  EXPECT_THAT(text, HasSubstr(": healed 2 times since it started; last reason: R; see F\n"));
+  EXPECT_THAT(
+      text,
+      HasSubstr(
+          ": the replica has healed (replaced its corrupt state) 2 times since it started; last reason: R; see F\n"));
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ constexpr CommandSpec kCommands[] = {
      "s", "", 0, 0, false, "v file members add remove"},
     {"count", "path", "count a node's descendants", "", "", 1, 1, true},
     {"ephemerals", "[path]", "list this session's ephemeral nodes, optionally below a path", "", "", 0, 1, true},
-    {"whoami", "", "list the identities of this connection", "", "", 0, 0, false},
+    {"whoami", "", "list the authenticated identities of this connection", "", "", 0, 0, false},
     {"session", "", "print the session's ID, timeout and server", "", "", 0, 0, false},
     {"help", "[command]", "list the commands, or describe one", "", "", 0, 1, false},
     {"quit", "", "close the session and exit", "", "", 0, 0, false},
@@ -151,7 +151,7 @@ Result<Command> parse_command(std::span<const std::string> words) {
   }
   if (command.arguments.size() < spec.arguments_min) return usage_fault(spec, "an argument is missing");
   if (command.arguments.size() > spec.arguments_max) {
-    return usage_fault(spec, fmt::format("\"{}\" is one argument too many", command.arguments[spec.arguments_max]));
+    return usage_fault(spec, fmt::format("unexpected extra argument \"{}\"", command.arguments[spec.arguments_max]));
   }
   if (spec.path_first && !command.arguments.empty()) {
     if (const std::string fault = path_fault(command.arguments.front()); !fault.empty())

@@ -53,7 +53,7 @@ Result<client::MemberChange> read_change(const Command& command) {
   change.leaving = command.text("remove");
   const bool some = change.joining || change.leaving;
   if (int{file.has_value()} + int{members.has_value()} + int{some} != 1) {
-    return fail(ErrorKind::invalid_argument, "give -file, or -members, or -add and -remove");
+    return fail(ErrorKind::invalid_argument, "exactly one of -file, -members or -add/-remove is required");
   }
   if (const auto version = command.text("v")) {
     const auto number = parse_version(*version);

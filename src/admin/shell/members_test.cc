@@ -85,10 +85,10 @@ TEST_F(ShellMembers, ShowsTheNewList) {
 
 TEST_F(ShellMembers, WhatIsWrongIsSaidBeforeTheCellIsAsked) {
   const std::pair<const char*, const char*> cases[] = {
-      {"reconfig", "reconfig: give -file, or -members, or -add and -remove"},
-      {"reconfig -v 1", "reconfig: give -file, or -members, or -add and -remove"},
-      {"reconfig -members 1=a:1:2;3 -remove 4", "reconfig: give -file, or -members, or -add and -remove"},
-      {"reconfig -members 1=a:1:2;3 -file x", "reconfig: give -file, or -members, or -add and -remove"},
+      {"reconfig", "reconfig: exactly one of -file, -members or -add/-remove is required"},
+      {"reconfig -v 1", "reconfig: exactly one of -file, -members or -add/-remove is required"},
+      {"reconfig -members 1=a:1:2;3 -remove 4", "reconfig: exactly one of -file, -members or -add/-remove is required"},
+      {"reconfig -members 1=a:1:2;3 -file x", "reconfig: exactly one of -file, -members or -add/-remove is required"},
       {"reconfig -v 1x -remove 4", "reconfig: -v: \"1x\" is not a hexadecimal number"},
       {"reconfig -v 1 -v 2 -remove 4", "reconfig: -v: \"1,2\" is not a hexadecimal number"},
       {"reconfig -add nonsense", "reconfig: \"nonsense\": it does not have the form server.N=host:peer:election"},
@@ -101,7 +101,7 @@ TEST_F(ShellMembers, WhatIsWrongIsSaidBeforeTheCellIsAsked) {
     EXPECT_EQ(access.last_change.joining, std::nullopt) << line;
   }
   EXPECT_THAT(parse("reconfig -add").error().message, StartsWith("reconfig: -add needs a value; usage: reconfig [-s]"));
-  EXPECT_THAT(parse("reconfig 4").error().message, StartsWith("reconfig: \"4\" is one argument too many"));
+  EXPECT_THAT(parse("reconfig 4").error().message, StartsWith("reconfig: unexpected extra argument \"4\""));
   EXPECT_THAT(parse("reconfig -x 4").error().message, StartsWith("reconfig: there is no option -x"));
 }
 

@@ -58,14 +58,14 @@ TEST(ShellCommandLine, EveryErrorNamesTheUsage) {
       {"lsx /", "there is no command \"lsx\": did you mean ls?"},
       {"frobnicate /", "there is no command \"frobnicate\"; try help"},
       {"ls", "ls: an argument is missing; usage: ls [-s] [-R] [-w] path"},
-      {"ls / /", "ls: \"/\" is one argument too many; usage: "},
+      {"ls / /", "ls: unexpected extra argument \"/\"; usage: "},
       {"ls -x /", "ls: there is no option -x; usage: "},
       {"ls a", "ls: the path \"a\" does not begin with a slash; usage: "},
       {"ls /a/", "ls: the path \"/a/\" ends in a slash; usage: "},
       {"ls /a//b", "ls: the path \"/a//b\" has an empty component; usage: "},
       {"set -v x /a b", "set: -v: \"x\" is not a whole number; usage: "},
       {"delete /a -v", "delete: -v needs a number; usage: "},
-      {"whoami me", "whoami: \"me\" is one argument too many; usage: whoami"},
+      {"whoami me", "whoami: unexpected extra argument \"me\"; usage: whoami"},
   };
   for (const auto& [line, message] : cases) EXPECT_THAT(parse(line).error().message, testing::StartsWith(message));
 }

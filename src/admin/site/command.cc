@@ -18,7 +18,7 @@ struct SiteArguments {
 int run_site(SiteArguments arguments) {
   SiteRecoverOptions& options = arguments.options;
   if (options.config.empty() == options.zoo_cfg.empty()) return refuse("give either --config or --zoo-cfg");
-  if (options.data.empty() && !options.dry_run) return refuse("give --data, the directory to create, or --dry-run");
+  if (options.data.empty() && !options.dry_run) return refuse("--data is required unless --dry-run is given");
   const auto tls = read_tls(arguments.tls);
   if (!tls) return refuse(tls.error());
   options.tls = *tls;
@@ -45,7 +45,7 @@ void declare_site(CommandLine* site) {
       ->required()
       ->comma_separated();
   command->add_option("--data", options.data, "the data directory to create")->value_name("DIR");
-  command->add_flag("--dry-run", options.dry_run, "only show what may be lost; works on a running replica");
+  command->add_flag("--dry-run", options.dry_run, "only show which data may be lost; works on a running replica");
   command->add_flag("--yes", options.yes, "do not ask for confirmation");
   command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 3s)")
       ->unit(settings::kMilliseconds)

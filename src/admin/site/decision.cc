@@ -59,12 +59,12 @@ Result<> check_lost_numbers(const std::vector<SiteMember>& members, const std::v
   for (const int64_t number : lost) {
     const auto member = std::ranges::find(members, number, &SiteMember::number);
     if (member == members.end()) {
-      return fail(ErrorKind::invalid_argument,
-                  fmt::format("--lost {}: the members of the cell are {}", number, fmt::join(numbers, ", ")));
+      return fail(ErrorKind::invalid_argument, fmt::format("--lost {}: no such member; the members of the cell are {}",
+                                                           number, fmt::join(numbers, ", ")));
     }
     if (member->local) {
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("--lost {}: that is this replica; run the command at the surviving site", number));
+                  fmt::format("--lost {}: that is this replica's ID; run the command at the surviving site", number));
     }
   }
   return {};
@@ -104,7 +104,7 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
   }
   if (const auto serving = std::ranges::find_if(members, &SiteMember::serves); serving != members.end()) {
     return refuse(name_and_address(*serving) +
-                  " serves clients: the cell has a quorum. To remove a member, use conclave member remove");
+                  " serves clients, so the cell has a quorum. To remove a member, use conclave member remove");
   }
   if (can_elect(members)) {
     return refuse(
@@ -118,10 +118,9 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
     if (is_named(lost, member)) {
       if (member.silence.empty()) return refuse(name_and_address(member) + " is listed in --lost, but still answers");
     } else if (!member.silence.empty()) {
-      return refuse(
-          fmt::format("{} does not answer: {}. Start it, since it may have the longest log; or add it to "
-                      "--lost, if it is lost",
-                      name_and_address(member), member.silence));
+      return refuse(fmt::format(
+          "{} does not answer: {}. Start it, since it may have the longest log; or add it to --lost, if it is lost",
+          name_and_address(member), member.silence));
     } else if (!member.witness && !member.end) {
       return refuse(name_and_address(member) +
                     " does not report the length of its log: upgrade it to this release, and allow mntr in "
@@ -131,7 +130,8 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
     }
   }
   if (longest->local) return {};
-  return refuse(name_and_address(*longest) + " has the longest log: run the command there, while this replica runs");
+  return refuse(name_and_address(*longest) +
+                " has the longest log: run the command on that replica instead, while this one is running");
 }
 
 bool lost_could_decide(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost) {

@@ -30,7 +30,7 @@ void set_addresses(const state::MemberAddress& address, uint16_t local_port, Sit
 Result<std::vector<SiteMember>> members_of(const server::Configuration& configuration, const backup::HeldState& held,
                                            const Result<storage::Identity>& identity, bool tls) {
   const std::vector<env::Address> secure = server::secure_addresses(configuration);
-  if (tls && secure.empty()) return fail(ErrorKind::invalid_argument, "--tls-ca: this cell has no port for TLS");
+  if (tls && secure.empty()) return fail(ErrorKind::invalid_argument, "--tls-ca: the cell has no TLS port configured");
   if (!tls && configuration.tls.only) {
     return fail(ErrorKind::invalid_argument, "this cell accepts only TLS connections: give --tls-ca");
   }

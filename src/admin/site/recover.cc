@@ -49,7 +49,7 @@ void print_members(const std::vector<SiteMember>& members) {
     const char* role = member.witness ? "witness" : member.voter || member.outgoing ? "voter" : "observer";
     print_note("replica {:<3} {:<8} {:<21} {}{}\n", member.number, role, env::to_string(member.client), state,
                member.local ? " (this one)" : "");
-    if (member.log_start != 0) print_note("  it has discarded the log up to index {}\n", member.log_start);
+    if (member.log_start != 0) print_note("  this replica has discarded its log up to index {}\n", member.log_start);
     if (!member.waits_for.empty()) print_note("  it reports: {}\n", member.waits_for);
   }
 }
@@ -96,7 +96,7 @@ Result<> make_successor(const SiteRecoverOptions& options, const server::Configu
                  .add_files = [&](const std::string& into) { return server::write_former_replicas(into, former); }},
                 *held.service, held.at, held.promised);
   if (!made) return made;
-  print_note("Former replicas stop as soon as this one reaches them, and cannot be restarted with their old data.\n");
+  print_note("The lost replicas shut down when this replica contacts them, and cannot restart with their old data.\n");
   if (const auto marked = server::mark_superseded(configuration.replica.data_directory, successor); !marked) {
     fmt::print(stderr,
                "conclave site recover: warning: never start a replica on {} again; the directory could not be marked "

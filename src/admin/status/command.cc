@@ -26,7 +26,7 @@ struct StatusArguments {
 
 int run(const StatusArguments& arguments) {
   if (arguments.wide && std::ranges::count(arguments.named, "json") > 0) {  // a habit from etcdctl
-    return refuse("-w means --wide: use --json for JSON, or json:2181 for a host with that name");
+    return refuse("-w means --wide, not an output format: use --json for JSON (or json:2181 if json is a host name)");
   }
   const auto servers = arguments.named.empty() ? zookeeper_servers(arguments.servers, arguments.tls)
                                                : parse_servers(fmt::format("{}", fmt::join(arguments.named, ",")));
@@ -51,7 +51,7 @@ int run(const StatusArguments& arguments) {
 void declare_status(CommandLine* command) {
   auto* arguments = command->make<StatusArguments>();
   add_servers_option(command, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
-  command->add_option("replicas", arguments->named, "alternative to --servers, separated by spaces or commas")
+  command->add_option("replicas", arguments->named, "server addresses, as an alternative to --servers")
       ->value_name("HOST[:PORT] ...");
   command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 2s)")
       ->unit(settings::kMilliseconds)

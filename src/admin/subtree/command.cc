@@ -28,7 +28,7 @@ int start_import(const SubtreeArguments& arguments, ImportOptions* options) {
   if (!servers) return refuse(servers.error());
   if (auto good = check_path(&options->under); !good) return refuse(good.error());
   if (options->file.empty() && isatty(STDIN_FILENO) != 0)
-    return refuse("give the file to import, or - for standard input");
+    return refuse("the file to import is required (- for standard input)");
   if (options->file.empty()) options->file = "-";
   options->servers = *std::move(servers);
   return run_import(*options);
@@ -44,7 +44,7 @@ void declare_export(CommandLine* out) {
   out->add_flag("--without-numbers", export_options->without_numbers,
                 "omit each node's counter for sequential children");
   out->add_flag("--without-spread", export_options->without_spread,
-                "omit spread directories, whose children are in several cells");
+                "omit spread directories, which are sharded across cells");
   out->add_flag("--json", *out->make<bool>(), "has no effect, because the output is always JSON");
   add_subtree_arguments(out, arguments);
   out->footer = kSubtreeFooter;
@@ -60,7 +60,7 @@ void declare_import(CommandLine* in) {
   in->add_flag("--delete", import_options->remove, "delete nodes that are not in the file");
   in->add_flag("--dry-run", import_options->dry_run, "only show the differences");
   in->add_flag("--yes", import_options->yes,
-               "proceed despite many deletions, missing ACL groups or affected spread directories");
+               "import despite warnings about deletions, ACL groups or spread directories");
   in->add_option("--request-bytes", import_options->request_bytes,
                  "largest request that the servers accept (default 1048575)")
       ->unit(settings::kBytes)

@@ -97,8 +97,8 @@ Result<std::string> check_spread(const ExportOptions& options, TreeNodes* nodes)
     } else {
       return fail(
           ErrorKind::unsupported,
-          fmt::format("{} is a spread directory, whose children are in {} of each of its cells. Export that "
-                      "path from each cell, or leave the directory out of a larger export with --without-spread",
+          fmt::format("{} is a spread (sharded) directory: its children are under {} in each cell. Export that path "
+                      "from each cell, or leave the directory out of a larger export with --without-spread",
                       path, printable(part)));
     }
   }

@@ -72,9 +72,9 @@ class Import {
     wanted_ = moved_under(*std::move(nodes), options_.under);
     for (const char* const path : {"/keeper/api_version", "/keeper/feature_flags"}) {
       if (wanted_.erase(path) == 0) continue;
-      say(fmt::format("{} is not imported: it would make ClickHouse send requests that only its Keeper serves", path));
+      say(fmt::format("{} is not imported: ClickHouse would send requests that only ClickHouse Keeper supports", path));
     }
-    if (wanted_.empty()) return refuse(name, Error{.message = "the input contains no other nodes to import"});
+    if (wanted_.empty()) return refuse(name, Error{.message = "nothing to import: all input nodes were skipped"});
     for (int attempt = 1;; ++attempt) {
       const auto code = try_once(attempt == kAttemptsMax);
       if (code) return *code;
@@ -148,9 +148,9 @@ class Import {
       for (const std::string& path : groups) {
         const std::string named = "access lists in the file refer to the group " + printable(path);
         if (files->nodes.contains(path)) {
-          say(named + ": its members in this cell get these permissions");
+          say(named + ": the group's members in this cell will get access to the imported nodes");
         } else {
-          dangers.push_back(named + ", which this cell does not have: a client that creates it gets these permissions");
+          dangers.push_back(named + ", which this cell does not have: a client could create the group and gain access");
         }
       }
     }

@@ -38,11 +38,11 @@ std::vector<std::string> broken_spread_directories(const ImportPlan& plan, const
   for (const ImportStep& step : plan.steps) {
     if (step.kind == ImportStep::Kind::pass_numbers) continue;
     if (const auto old = there.find(step.path); old != there.end() && old->second.is_marker) {
-      out.push_back(fmt::format("{} is a spread directory in this cell, whose children would become unreachable",
+      out.push_back(fmt::format("{} is a spread (sharded) directory: the import would make its children unreachable",
                                 printable(step.path)));
     } else if (step.node != nullptr && chubby::is_marker(step.node->data) &&
                !wanted.contains(part_of(step.node->data))) {
-      out.push_back(fmt::format("{} is a spread directory, and the file does not contain its children ({})",
+      out.push_back(fmt::format("{} is a spread (sharded) directory, but the file does not contain its children ({})",
                                 printable(step.path), printable(part_of(step.node->data))));
     }
   }

@@ -26,7 +26,7 @@ Result<SubtreeServers> read_servers(const SubtreeArguments& arguments) {
 Result<> check_path(std::string* path) {
   while (path->size() > 1 && path->ends_with('/')) path->pop_back();
   if (state::valid_path(*path)) return {};
-  return fail(ErrorKind::invalid_argument, fmt::format("{}: not a valid node path, such as /app/config", *path));
+  return fail(ErrorKind::invalid_argument, fmt::format("{}: not a valid node path (example: /app/config)", *path));
 }
 
 }  // namespace conclave::cli

@@ -56,7 +56,7 @@ int run_lock(WhyArguments arguments) {
     const size_t path = arguments.name.find('/', 4);
     if (path != std::string::npos) arguments.name.erase(0, path);
   }
-  if (!arguments.name.starts_with('/')) return refuse("give the path of the lock's node, such as /nightly");
+  if (!arguments.name.starts_with('/')) return refuse("the lock's path must begin with a slash, such as /nightly");
   return explain(arguments, "the lock " + arguments.name);
 }
 

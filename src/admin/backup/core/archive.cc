@@ -98,7 +98,7 @@ Result<> Archive::extend(const Directory& source) {
   if (!offered) return fail(offered.error().kind, "cannot read the replica's data: " + offered.error().message);
   const LogEnd& log = offered->log;
   if (log.committed == Index() && offered->snapshots.empty()) {
-    return fail(ErrorKind::unavailable, "the replica has no state yet");
+    return fail(ErrorKind::unavailable, "the replica has no data to archive yet");
   }
   source_header_ = log.header;
   promised_ = std::max(log.last_batch.hard_state.promised, archived_->log.last_batch.hard_state.promised);
@@ -130,10 +130,9 @@ Result<> Archive::extend(const Directory& source) {
     const auto continued = continue_from(source, best_first(*snapshots, *resumes));
     if (!continued) return std::unexpected(continued.error());
     if (!*continued) {
-      return fail(ErrorKind::unavailable,
-                  fmt::format("the replica's log lacks index {}, and it has no intact snapshot after that. Archive "
-                              "from another replica",
-                              missing.value));
+      return fail(ErrorKind::unavailable, fmt::format("the replica's log lacks index {}, and it has no intact snapshot "
+                                                      "after that. Archive from another replica",
+                                                      missing.value));
     }
     update_.gaps.push_back({.first = missing, .last = end_});
   }

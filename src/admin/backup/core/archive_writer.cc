@@ -125,7 +125,7 @@ Result<> copy_snapshot(env::Files& source, const storage::SnapshotFile& file, Ce
   }
   (void)archive.remove(temporary);
   if (!copied) return std::unexpected(copied.error());
-  return fail(ErrorKind::corrupt, snapshot_path(file) + ": the file does not belong to this journal");
+  return fail(ErrorKind::corrupt, snapshot_path(file) + ": the snapshot has the wrong cell identity or log index");
 }
 
 }  // namespace conclave::backup

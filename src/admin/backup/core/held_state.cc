@@ -120,7 +120,7 @@ Result<> refuse_witness(env::Files& journal) {
   const auto identity = read_identity(journal);
   if (!identity || !identity->witness) return {};
   return fail(ErrorKind::unsupported,
-              "this is the data of a witness, which stores no tree: use the data directory of a full replica");
+              "this is the data of a witness, which stores only recent log entries: use a full replica's data");
 }
 
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service) {

@@ -69,7 +69,7 @@ class HistoryReader {
       const storage::SnapshotFile& file = snapshots_[passed_];
       const bool reached = file.meta.index <= at_;
       if (reached && file.meta.zxid != last_) {
-        history_.damage.push_back(snapshot_path(file) + ": the log has a different transaction at this index");
+        history_.damage.push_back(snapshot_path(file) + ": the snapshot's zxid does not match the log");
       }
       if (reached && check_ == CheckSnapshots::needed) continue;
       state::Service service;
@@ -106,14 +106,14 @@ Result<HeldState> read_state_at_time(env::Files& files, env::Files& journal, con
     auto held = read_held_state(files, journal, moment);
     if (!held || (held->whole && held->at.zxid >= span.first) || held->at.zxid == span.last) return held;
   }
-  return fail(ErrorKind::limit, "the log does not cover that time");
+  return fail(ErrorKind::limit, "the log does not cover the requested time");
 }
 
 Result<HeldState> read_state_at_transaction(env::Files& files, env::Files& journal, const Extent& moment) {
   auto held = read_held_state(files, journal, moment);
   if (!held || (held->at.zxid == moment.zxid_max && held->at.zxid != Zxid())) return held;
   if (CONCLAVE_PLANT(earlier_state_restored)) return held;
-  return fail(ErrorKind::limit, "the log does not have that transaction");
+  return fail(ErrorKind::limit, "the log does not contain the requested transaction");
 }
 
 }  // namespace

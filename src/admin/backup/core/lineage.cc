@@ -16,7 +16,7 @@ namespace {
 
 std::unexpected<Error> foreign(std::string_view why) {
   return fail(ErrorKind::invalid_argument,
-              fmt::format("the replica does not continue this archive: {}. The archive is unchanged; keep it, and "
+              fmt::format("cannot append this replica's log to the archive: {}. The archive is unchanged; keep it, and "
                           "start a new one in another directory",
                           why));
 }
@@ -96,12 +96,12 @@ Result<> check_continues(const Directory& archive, const Survey& archived, const
   const storage::SegmentHeader& ours = archived.log.header;
   const storage::SegmentHeader& theirs = offered.log.header;
   if (ours.cell != theirs.cell) {
-    return foreign(fmt::format("it belongs to another cell or incarnation ({:016x}; the archive has {:016x})",
+    return foreign(fmt::format("the replica belongs to another cell or incarnation ({:016x}; archive: {:016x})",
                                theirs.cell.value, ours.cell.value));
   }
   if (ours.engine != theirs.engine) {
-    return foreign(fmt::format("it runs {}, and the archived cell ran {}", consensus::title_of(theirs.engine),
-                               consensus::title_of(ours.engine)));
+    return foreign(fmt::format("the replica uses the consensus engine {}, but the archived cell used {}",
+                               consensus::title_of(theirs.engine), consensus::title_of(ours.engine)));
   }
 
   const auto match = compare_logs(archive, archived, source, offered);
@@ -109,7 +109,8 @@ Result<> check_continues(const Directory& archive, const Survey& archived, const
   if (*match == Fingerprints::Match::same) return {};
   if (*match == Fingerprints::Match::different) {
     return foreign(
-        "its log has different entries at the same indexes, so the cell was bootstrapped again or rolled back");
+        "the replica's log and the archive have different entries at the same indexes, so the cell was bootstrapped "
+        "again or rolled back");
   }
 
   // The logs do not overlap. The name of a snapshot has its transaction and the time at which it was taken.
@@ -122,8 +123,8 @@ Result<> check_continues(const Directory& archive, const Survey& archived, const
   const auto our_secret = secret_of(archive, archived);
   if (!our_secret) return std::unexpected(our_secret.error());
   if (our_secret->empty() || *our_secret == *their_secret) return {};
-  if (their_secret->empty()) return fail(ErrorKind::unavailable, "the replica has no state yet");
-  return foreign("it belongs to another cell with the same name");
+  if (their_secret->empty()) return fail(ErrorKind::unavailable, "the replica has no data to archive yet");
+  return foreign("the replica belongs to another cell with the same name");
 }
 
 }  // namespace conclave::backup

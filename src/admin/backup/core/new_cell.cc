@@ -59,7 +59,7 @@ Result<NewCell> begin_incarnation(state::Service& service, const storage::Snapsh
   CONCLAVE_ASSERT(!founders.empty());
   const uint64_t round = std::max({promised.round, at.ballot.round, uint64_t{service.last_zxid().epoch().value}});
   if (round + kRoundsAhead > kRoundMax) {
-    return fail(ErrorKind::limit, "this cell was restored so often that it has no epochs left");
+    return fail(ErrorKind::limit, "cannot restore the cell again: its epoch number would exceed the maximum");
   }
   const uint64_t ahead = CONCLAVE_PLANT(epochs_not_ahead) ? 0 : kRoundsAhead;
   const consensus::Ballot ballot = paxos::next_ballot(founders.front(), round + ahead);  // the other engines take any

@@ -186,13 +186,13 @@ class Adviser {
     if (exists_needs_read(release)) changes.emplace_back("`exists` needs no permission");
     if (multi_has_create2(release)) changes.emplace_back("create2 in a multi returns no stat");
     if (watch_kinds_are_exact(release)) changes.emplace_back("removing a one-shot watch removes a persistent one too");
-    if (check_needs_multi(release)) changes.emplace_back("`check` is served outside a multi");
-    if (release >= Release{3, 9, 6}) changes.emplace_back("setWatches reports changes of unreadable nodes");
+    if (check_needs_multi(release)) changes.emplace_back("`check` requests are accepted outside a multi");
+    if (release >= Release{3, 9, 6}) changes.emplace_back("setWatches does not check read permission");
     if (changes.empty()) return;
     advice_.different.push_back(
-        fmt::format("By default a cell behaves like 3.8.0: {}. Set clients.zookeeper_release to {} (in zoo.cfg: "
-                    "conclave.clients.zookeeper_release). `migrate join` sets it automatically if it reaches another "
-                    "server's client port",
+        fmt::format("By default a cell behaves like ZooKeeper 3.8.0: {}. Set clients.zookeeper_release to {} (in "
+                    "zoo.cfg: conclave.clients.zookeeper_release). `migrate join` sets it automatically if it reaches "
+                    "another server's client port",
                     fmt::join(changes, "; "), to_string(release)));
   }
 

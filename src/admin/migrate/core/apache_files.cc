@@ -64,8 +64,8 @@ class StateReader {
     }
     if (compared_from_ && state_.last_zxid < compared_from_->zxid) {
       return fail(ErrorKind::corrupt,
-                  fmt::format("{} has effects of transactions up to 0x{:x}, and the logs end at 0x{:x}: the "
-                              "transactions in between are missing. Use the files of another server",
+                  fmt::format("{} includes transactions up to 0x{:x}, but the logs end at 0x{:x}: the transactions in "
+                              "between are missing. Use the files of another server",
                               state_.snapshot, compared_from_->zxid.value, state_.last_zxid.value));
     }
     return std::move(state_);
@@ -94,8 +94,7 @@ class StateReader {
     }
     std::ranges::sort(log_names_);
     if (snapshots_.empty() && log_names_.empty()) {
-      return fail(ErrorKind::not_found,
-                  "there is no snapshot of Apache ZooKeeper: neither version-2/snapshot.* nor snapshot.*");
+      return fail(ErrorKind::not_found, "no ZooKeeper snapshot was found (version-2/snapshot.* or snapshot.*)");
     }
     return {};
   }

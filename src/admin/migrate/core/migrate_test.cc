@@ -233,7 +233,7 @@ TEST_F(MigrateTest, SnapshotWithMoreThanTheLogsIsRefused) {
   const auto state = read();
   ASSERT_FALSE(state);
   EXPECT_EQ(state.error().message,
-            "snapshot.100000004 has effects of transactions up to 0x100000009, and the logs end at 0x100000004: the "
+            "snapshot.100000004 includes transactions up to 0x100000009, but the logs end at 0x100000004: the "
             "transactions in between are missing. Use the files of another server");
 }
 

@@ -172,7 +172,7 @@ Result<> read_object(std::string_view text, std::string* path, FileNode* node) {
   }
   const auto wrong = [](std::string why) { return fail(ErrorKind::invalid_argument, std::move(why)); };
   if (fields.size() != names) return wrong("a field appears twice");
-  if (path->empty()) return wrong("the node has no path");
+  if (path->empty()) return wrong("the node has no \"path\" field");
   if (fields.contains("data") == fields.contains("database64")) {
     return wrong(printable(*path) + (fields.contains("data") ? " has both data and data_base64"
                                                              : " has no data: for an empty node, write \"data\":\"\""));

@@ -112,7 +112,7 @@ TEST(FileNodes, WhatIsWrongIsNamedWithItsLine) {
       {"\n{\"path\":\"/a\",\"data\":1}", "line 2: data must be a string in quotes"},
       {R"({"path":"/a"})", "line 1: /a has no data: for an empty node, write \"data\":\"\""},
       {R"({"path":"/a","data":"","data_base64":""})", "line 1: /a has both data and data_base64"},
-      {R"({"data":""})", "line 1: the node has no path"},
+      {R"({"data":""})", "line 1: the node has no \"path\" field"},
       {R"({"path":"a","data":""})", "line 1: \"a\": a path must begin with a slash"},
       {R"({"path":"/a/","data":""})", "line 1: \"/a/\": a path must not end with a slash"},
       {R"({"path":"/a/../b","data":""})", "line 1: \"/a/../b\": this is not a valid node path"},
