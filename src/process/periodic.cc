@@ -53,7 +53,7 @@ class Rounds {
   const Duration interval_;
   const std::function<Round()>& work_;
   Round current_;  // belongs to the worker while working_ is true
-  Round last_{.problem = "the first run has not finished yet"};
+  Round last_{.problem = "the periodic task has not finished its first run"};
   uint64_t rounds_ = 0, failed_ = 0, last_success_s_ = 0;
   bool working_ = false, stopping_ = false;
 };

@@ -106,11 +106,11 @@ http::Response Process::answer(const http::Request& request) const {
   const std::string problem = stopping_ ? "the process is stopping" : problem_ ? problem_() : "";
   if (request.path == "/ready" && problem.empty()) return {.body = "ready\n"};
   if (request.path == "/ready") return {.status = 503, .body = fmt::format("not ready: {}\n", problem)};
-  if (request.path != "/metrics") return {.status = 404, .body = "the paths are /health, /ready and /metrics\n"};
+  if (request.path != "/metrics") return {.status = 404, .body = "not found; use /health, /ready or /metrics\n"};
 
   std::vector<Metric> common = usage_metrics(read_usage(), file_descriptors_open(), os::open_files_max());
   common.push_back(gauge("ready", problem.empty() ? 1 : 0, "1 if /ready succeeds"));
-  common.push_back(gauge("build_info", 1, "Build of the running program, given in the labels"));
+  common.push_back(gauge("build_info", 1, "Always 1; the labels identify the build"));
   common.back().labels = fmt::format(R"(build="{}",service="{}")", build_name(), name_);
   return {.type = "text/plain; version=0.0.4; charset=utf-8",
           .body = prometheus_text(common) + (metrics_ ? prometheus_text(metrics_()) : "")};

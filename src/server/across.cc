@@ -32,7 +32,7 @@ void make_room_in_journal(size_t request_bytes_max, size_t* segment_bytes, setti
   if (*segment_bytes >= needed) return;
   if (report.given("storage.segment_bytes")) {
     report.warn("storage.segment_bytes",
-                fmt::format("journal files of {} MiB hold less than four requests of {} bytes: {} MiB are used",
+                fmt::format("journal files of {} MiB cannot hold four requests of {} bytes; using {} MiB",
                             *segment_bytes / kMiB, request_bytes_max, needed / kMiB));
   }
   *segment_bytes = needed;
@@ -44,16 +44,17 @@ void compare_with_elections(const Configuration& c, settings::Report& report) {
   const int64_t timeout_ms = c.clients.options.session_timeout_min_ms, lease_ms = c.locks.options.lease.ms();
   if (timeout_ms < 2 * election_ms) {
     report.warn(report.given_of({"sessions.timeout_min_ms", "sessions.tick_ms", "consensus.election_timeout_max_ms"}),
-                fmt::format("session timeouts of {} ms are shorter than a change of master may take ({} ms)",
-                            timeout_ms, 2 * election_ms));
+                fmt::format("a session timeout of {} ms may expire during a master failover ({} ms)", timeout_ms,
+                            2 * election_ms));
   }
   const bool has_lock_service =
       std::ranges::any_of(c.cell.members, [](const auto& member) { return member.chubby_address.has_value(); });
   if (has_lock_service && lease_ms < 4 * election_ms) {
-    report.warn(report.given_of({"chubby.lease_ms", "consensus.election_timeout_max_ms"}),
-                fmt::format("a lease of {} ms is so short that every change of master puts all sessions at risk of "
-                            "expiry (use at least {} ms)",
-                            lease_ms, 4 * election_ms));
+    report.warn(
+        report.given_of({"chubby.lease_ms", "consensus.election_timeout_max_ms"}),
+        fmt::format(
+            "a session lease of {} ms is too short: sessions may expire during a master failover (use at least {} ms)",
+            lease_ms, 4 * election_ms));
   }
 }
 

@@ -41,7 +41,7 @@ void place_lock_service_addresses(std::vector<settings::MemberSetting>& members,
   for (const auto& [id, address] : given) {
     const auto member = std::ranges::find(members, id, &settings::MemberSetting::id);
     if (member == members.end() || member->peer_addresses.empty()) {
-      report.error(address.second, fmt::format("{}{}: there is no server.{}", kPrefix, id, id));
+      report.error(address.second, fmt::format("{}{}: the configuration has no server.{} line", kPrefix, id, id));
     } else {
       member->chubby_address = address.first;
       member->chubby_where = address.second;
@@ -55,8 +55,8 @@ void check_own_lock_service_address(const Configuration& configuration, settings
   if (self == members.end() || !self->chubby_address || !configuration.locks.enabled) return;
   const int64_t port = self->chubby_address->port;
   if (configuration.locks.port != 0 && port != configuration.locks.port) {
-    report.error("chubby.port", fmt::format("{} differs from the Chubby port {} of member {}", configuration.locks.port,
-                                            port, self->id));
+    report.error("chubby.port", fmt::format("{} differs from the lock service port {} of member {}",
+                                            configuration.locks.port, port, self->id));
   }
   const settings::SourceLine where =
       self->chubby_where.file.empty() ? report.line_of("chubby.port") : self->chubby_where;
@@ -65,10 +65,10 @@ void check_own_lock_service_address(const Configuration& configuration, settings
     return other.port == port && (other.host == listen.host || other.host.empty() || listen.host.empty());
   };
   if (collides({configuration.clients.address, static_cast<uint16_t>(configuration.clients.port)})) {
-    report.error(where, fmt::format("the Chubby port {} is already the port for ZooKeeper clients", port));
+    report.error(where, fmt::format("the lock service port {} is already the port for ZooKeeper clients", port));
   }
   if (!self->peer_addresses.empty() && collides(self->peer_addresses.front())) {
-    report.error(where, fmt::format("the Chubby port {} is already the port for peers", port));
+    report.error(where, fmt::format("the lock service port {} is already the port for peers", port));
   }
 }
 
@@ -122,14 +122,14 @@ void check_lock_service_addresses(Configuration& configuration, settings::Report
     }
     if (!member.chubby_address) {
       if (!member.voter || member.witness) continue;
-      report.error(where, fmt::format("replica {} has no Chubby address, but other replicas do: the lock service would "
-                                      "be unreachable while it is the master",
+      report.error(where, fmt::format("replica {} has no lock service address (chubby), but other replicas do: the "
+                                      "service would be unreachable while it is the master",
                                       member.id));
       continue;
     }
     const auto [other, fresh] = taken.emplace(*member.chubby_address, member.id);
     if (!fresh) {
-      report.error(where, fmt::format("the Chubby address {} of replica {} is also used by replica {}",
+      report.error(where, fmt::format("the lock service address {} of replica {} is also used by replica {}",
                                       env::to_string(*member.chubby_address), member.id, other->second));
     }
   }

@@ -88,7 +88,7 @@ TEST(ChubbyAddresses, InZooCfg) {
               Contains("zoo.cfg:5: error: conclave.chubby.server.1: \"y\" does not have the form host:port; an IPv6 "
                        "address needs brackets"));
   EXPECT_THAT(zoo(three + "conclave.chubby.server.4=y:7\n").problems,
-              Contains("zoo.cfg:5: error: conclave.chubby.server.4: there is no server.4"));
+              Contains("zoo.cfg:5: error: conclave.chubby.server.4: the configuration has no server.4 line"));
   EXPECT_THAT(zoo(three + "conclave.chubby.lease_ms=1\n").problems,
               ElementsAre("zoo.cfg:5: error: conclave.chubby.lease_ms: 1 is out of range, 1000 to 600000 are allowed"));
 }
@@ -97,21 +97,21 @@ TEST(ChubbyAddresses, WhatCannotBe) {
   const std::string a = member(1, "chubby = \"a:7001\"");
   const std::pair<std::string, const char*> cases[] = {
       {kReplica + a + member(2) + member(3, "chubby = \"c:1\""),
-       "c.toml:8: error: replica 2 has no Chubby address, but other replicas do: the lock service would be unreachable "
-       "while it is the master"},
+       "c.toml:8: error: replica 2 has no lock service address (chubby), but other replicas do: the service would be "
+       "unreachable while it is the master"},
       {kReplica + a + member(2, "chubby = \"a:7001\"") + member(3, "chubby = \"c:1\""),
-       "c.toml:11: error: the Chubby address a:7001 of replica 2 is also used by replica 1"},
+       "c.toml:11: error: the lock service address a:7001 of replica 2 is also used by replica 1"},
       {kReplica + a + "[chubby]\nport = 7002\n",
-       "c.toml:9: error: chubby.port: 7002 differs from the Chubby port 7001 of member 1"},
+       "c.toml:9: error: chubby.port: 7002 differs from the lock service port 7001 of member 1"},
       {kReplica + a + "[clients]\nport = 7001\n",
-       "c.toml:7: error: the Chubby port 7001 is already the port for ZooKeeper clients"},
+       "c.toml:7: error: the lock service port 7001 is already the port for ZooKeeper clients"},
       {kReplica + member(1, "chubby = \"h1:2888\""),
-       "c.toml:7: error: the Chubby port 2888 is already the port for peers"},
+       "c.toml:7: error: the lock service port 2888 is already the port for peers"},
       {std::string(kReplica) + "[chubby]\nport = 2181\n",
-       "c.toml:5: error: the Chubby port 2181 is already the port for ZooKeeper clients"},
+       "c.toml:5: error: the lock service port 2181 is already the port for ZooKeeper clients"},
       {kReplica + a + "[chubby]\nlease_ms = 1000\n",
-       "c.toml:9: warning: chubby.lease_ms: a lease of 1000 ms is so short that every change of master puts all "
-       "sessions at risk of expiry (use at least 1200 ms)"},
+       "c.toml:9: warning: chubby.lease_ms: a session lease of 1000 ms is too short: sessions may expire during a "
+       "master failover (use at least 1200 ms)"},
       {kReplica + member(1, "chubby = 1"), "c.toml:7: error: cell.members: chubby has the wrong type"},
       {kReplica + member(1, "chubby = \"a\""),
        "c.toml:7: error: cell.members: chubby: \"a\" does not have the form host:port; an IPv6 address needs brackets"},

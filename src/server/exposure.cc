@@ -22,9 +22,9 @@ std::string to_string(const OpenPorts& ports) {
 }
 
 std::string_view rights_of_anybody(const Configuration& configuration) {
-  if (configuration.replica.options.evaluator.skip_acl) return "read and change all nodes (tree.skip_acl)";
-  if (configuration.login.required) return "access no nodes without logging in (login.required)";
-  return "read and change all nodes that no ACL protects";
+  if (configuration.replica.options.evaluator.skip_acl) return "read and write all nodes (tree.skip_acl)";
+  if (configuration.login.required) return "not access any node until authenticated (login.required is set)";
+  return "read and write nodes without authenticating, unless an ACL forbids it";
 }
 
 std::string file_for_others(const std::string& directory) {

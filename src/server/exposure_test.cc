@@ -28,11 +28,11 @@ TEST(Exposure, PortsWithoutTls) {
 
 TEST(Exposure, RightsOfAnybody) {
   Configuration configuration;
-  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("that no ACL protects"));
+  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("unless an ACL forbids it"));
   configuration.login.required = true;
-  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("without logging in"));
+  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("until authenticated"));
   configuration.replica.options.evaluator.skip_acl = true;
-  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("read and change all nodes (tree.skip_acl)"));
+  EXPECT_THAT(std::string(rights_of_anybody(configuration)), HasSubstr("read and write all nodes (tree.skip_acl)"));
 }
 
 class FilesTest : public testing::Test {
@@ -89,10 +89,8 @@ TEST_F(FilesTest, WhatIsWrongWithNamedFilesIsSaidBeforeTheStart) {
   configuration.tls.certificate = write("own.pem", tls::file_of(own).content, 0600);
   configuration.tls.authorities = write("authority.pem", tls::pem_of(authority.certificate.get()), 0644);
   configuration.peer_tls.connect = true;
-  configuration.login.users = write("users",
-                                    "Server { org.apache.zookeeper.server.auth.DigestLoginModule required "
-                                    "user_a=\"b\"; };",
-                                    0600);
+  configuration.login.users =
+      write("users", "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a=\"b\"; };", 0600);
   EXPECT_THAT(problems(configuration),
               ElementsAre(HasSubstr("warning: tls.certificate: expires on 2030-03-17"),
                           HasSubstr("warning: tls.peers: the certificate for replicas expires on 2030-03-17")));

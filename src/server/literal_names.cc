@@ -19,28 +19,27 @@ bool has_stray_space(std::string_view text) {
 
 std::string_view doubt_about_subtree(std::string_view path) {
   if (contains_one_of(path, {",/", ", ", ";/", "; ", " /", ":/", "|/"}) || path.ends_with(',') || path.ends_with(';')) {
-    return "it is read as one path: write each path as a list item of its own";
+    return "the value is read as one path: write each path as a separate list item";
   }
   if (path.find_first_of("*?[{") != std::string_view::npos || path.contains("/$")) {
-    return "wildcards and variables are not expanded: name the top node, which includes everything below it";
+    return "wildcards and variables are not expanded: give the root path of the subtree";
   }
-  if (has_stray_space(path) || path.contains("/ ")) return "its white space counts as part of the path: remove it";
+  if (has_stray_space(path) || path.contains("/ ")) return "the path contains stray whitespace: remove it";
   return {};
 }
 
 std::string_view doubt_about_user(std::string_view scheme, std::string_view id) {
-  if (has_stray_space(id)) return "its white space counts as part of the name: remove it";
+  if (has_stray_space(id)) return "the user name contains stray whitespace: remove it";
   if (scheme == "x509") {  // CN=*.example.com is a real subject
     if (id.ends_with("=*")) return "wildcards are not expanded: list each user";
     for (size_t at = id.find(", "); at != std::string_view::npos; at = id.find(", ", at + 1)) {
-      if (at == 0 || id[at - 1] != '\\') return "subjects are compared without spaces after commas: CN=app,O=example";
+      if (at == 0 || id[at - 1] != '\\') return "remove spaces after commas in the subject: CN=app,O=example";
     }
-    return contains_one_of(id, {"x509:", "sasl:"}) ? "it is read as one user: write each as a list item of its own"
-                                                   : "";
+    return contains_one_of(id, {"x509:", "sasl:"}) ? "the value is read as one user: list each user separately" : "";
   }
   if (id.find_first_of("*?") != std::string_view::npos) return "wildcards are not expanded: list each user";
   if (id.find_first_of(",;") != std::string_view::npos || contains_one_of(id, {" sasl:", " ip:"})) {
-    return "it is read as one user: write each as a list item of its own";
+    return "the value is read as one user: list each user separately";
   }
   return {};
 }

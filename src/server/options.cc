@@ -172,7 +172,7 @@ Places ports_of(const Configuration& c) {
   for (const env::Address& address : front_end_settings(c).listen) add("clients.port", address);
   for (const env::Address& address : secure_addresses(c)) add("tls.port", address);
   if (const auto address = c.locks_listen()) add("the lock service", *address);
-  if (const auto peers = world_options(c).peers) add("the port for replicas", peers->listen);
+  if (const auto peers = world_options(c).peers) add("the peer port", peers->listen);
   return places;
 }
 

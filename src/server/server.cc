@@ -71,10 +71,10 @@ class Server {
       return end_at_once(ServerExit::superseded, error.message);
     }
     const bool state_wrong = error.kind == ErrorKind::corrupt;
-    log::error("server", state_wrong ? "the state is wrong: stopping" : "storage failed: stopping",
+    log::error("server", state_wrong ? "replica state is corrupt: stopping" : "storage failed: stopping",
                {{"kind", to_string(error.kind)}, {"reason", error.message}});
     end_at_once(state_wrong ? ServerExit::state_wrong : ServerExit::storage_failed,
-                (state_wrong ? "the state is wrong: " : "the disk failed: ") + error.message);
+                (state_wrong ? "replica state is corrupt: " : "the disk failed: ") + error.message);
   }
 
   void end_at_once(ServerExit exit, const std::string& why) {
@@ -103,10 +103,11 @@ class Server {
 }  // namespace
 
 ServerExit run_server(const Configuration& configuration, process::Process& process) {
-  os::make_room_for_clients("server", connections_max(configuration),
-                            configuration.etcd.port == 0
-                                ? "clients.connections_max (maxCnxns) and chubby.connections_max"
-                                : "connections_max of clients (maxCnxns), chubby and etcd");
+  os::make_room_for_clients(
+      "server", connections_max(configuration),
+      configuration.etcd.port == 0
+          ? "clients.connections_max (maxCnxns) and chubby.connections_max"
+          : "clients.connections_max (maxCnxns), chubby.connections_max and etcd.connections_max");
   for (const settings::MemberSetting& member : configuration.cell.members) note_number(member.id);
   ServiceManager manager(process::notify_socket());
   const auto cannot_start = [&manager](const Error& error) {

@@ -122,14 +122,13 @@ TEST(Toml, EveryErrorWithItsLine) {
        "conclave.toml:2: error: clients.four_letter_words: must be a list of strings"},
       {"[clients]\nfour_letter_words = [1]",
        "conclave.toml:2: error: clients.four_letter_words: must be a list of strings"},
-      {"[cell]\nmembers = 3", "conclave.toml:2: error: cell.members is a list of tables: write [[cell.members]]"},
+      {"[cell]\nmembers = 3", "conclave.toml:2: error: cell.members must be a list of tables: write [[cell.members]]"},
       {"[cell]\nmembers = [3]",
-       "conclave.toml:2: error: a member is a table with id, peer, client, chubby, voter and witness"},
+       "conclave.toml:2: error: each member must be a table (keys: id, peer, client, chubby, voter, witness)"},
       {"[[cell.members]]\npeer = \"a:1\"", "conclave.toml:1: error: cell.members: id is missing"},
       {"[[cell.members]]\nid = 1", "conclave.toml:1: error: cell.members: peer is missing"},
       {"[[cell.members]]\nid = \"1\"\npeer = \"a:1\"", "conclave.toml:2: error: cell.members: id has the wrong type"},
-      {"[[cell.members]]\nid = 1\npeer = \"a:1\"\nrole = 1",
-       "conclave.toml:4: error: cell.members: there is no key role"},
+      {"[[cell.members]]\nid = 1\npeer = \"a:1\"\nrole = 1", "conclave.toml:4: error: cell.members: unknown key role"},
       {"[[cell.members]]\nid = 1\npeer = \"a\"",
        "conclave.toml:3: error: cell.members: peer: \"a\" does not have the form host:port; an IPv6 address needs "
        "brackets"},
@@ -139,12 +138,12 @@ TEST(Toml, EveryErrorWithItsLine) {
       {"[[cell.members]]\nid = 1\npeer = \"a:1\"\n[[cell.members]]\nid = 1\npeer = \"b:1\"",
        "conclave.toml:4: error: replica 1 is listed twice"},
       {"[[cell.members]]\nid = 1\npeer = \"a:1\"\n[[cell.members]]\nid = 2\npeer = \"b:1\"",
-       "conclave.toml: error: replica.id: is required, to say which of the 2 members this replica is"},
+       "conclave.toml: error: replica.id: is required when the configuration lists 2 members"},
       {"[replica]\nid = 2\n[[cell.members]]\nid = 1\npeer = \"a:1\"",
-       "conclave.toml:2: error: replica.id: 2 is not among the members"},
+       "conclave.toml:2: error: replica.id: 2 is not the ID of any configured member"},
       {"[sessions]\ntick_ms = 1",
-       "conclave.toml:2: warning: sessions.tick_ms: session timeouts of 2 ms are shorter than a change of master may "
-       "take (600 ms)"},
+       "conclave.toml:2: warning: sessions.tick_ms: a session timeout of 2 ms may expire during a master failover (600 "
+       "ms)"},
       {"[clients]\nconnections_max = 5",
        "conclave.toml:2: warning: clients.connections_max: the limit of 60 connections per address exceeds the total "
        "limit of 5"},
@@ -184,7 +183,8 @@ TEST(Toml, WitnessesVoteAndAreNoMajority) {
   const Loaded good = cell("", "witness = true");
   EXPECT_THAT(good.errors, IsEmpty());
   EXPECT_TRUE(good.configuration.self().witness);
-  EXPECT_THAT(cell("witness = true", "witness = true").errors, ElementsAre(testing::HasSubstr("are a majority")));
+  EXPECT_THAT(cell("witness = true", "witness = true").errors,
+              ElementsAre(testing::HasSubstr("would form a majority")));
   EXPECT_THAT(cell("", "witness = true\nvoter = false").errors, ElementsAre(testing::HasSubstr("must be a voter")));
   EXPECT_THAT(cell("", "witness = \"true\"").errors, ElementsAre(testing::HasSubstr("without quotes")));
 }

@@ -125,10 +125,9 @@ TEST(ZooCfg, ValuesWithAMeaningAndAWarning) {
   const Loaded skip = load_text("dataDir=/d\nskipACL=yes\n");
   EXPECT_TRUE(skip.configuration.replica.options.evaluator.skip_acl);
   EXPECT_THAT(skip.warnings, ElementsAre("zoo.cfg:2: warning: skipACL: access control lists are not enforced"));
-  EXPECT_THAT(
-      load_text("dataDir=/d\nconclave.consensus.engine=raft\nconclave.consensus.learning=everyone\n").warnings,
-      ElementsAre("zoo.cfg:3: warning: conclave.consensus.learning: has no effect with Raft, whose leader tells "
-                  "the others what is committed"));
+  EXPECT_THAT(load_text("dataDir=/d\nconclave.consensus.engine=raft\nconclave.consensus.learning=everyone\n").warnings,
+              ElementsAre("zoo.cfg:3: warning: conclave.consensus.learning: has no effect with Raft: this setting "
+                          "applies only to Multi-Paxos"));
   EXPECT_THAT(load_text("dataDir=/d\n4lw.commands.whitelist=ruok,past,nope\n").warnings,
               ElementsAre("zoo.cfg:2: warning: 4lw.commands.whitelist: unknown four-letter word \"nope\""));
 }
@@ -193,18 +192,16 @@ TEST(ZooCfg, EveryErrorWithItsLine) {
       {"server.x=a:1:2", "server.x: the id of the server is not a number"},
       {"server.-3=a:1:2", "the replica id -3 is negative"},
       {"server.256=b:1:2\nserver.1=a:1:2",
-       "replicas 1 and 256 cannot be in one cell, since their numbers differ by a multiple of 255: give one of them "
-       "another number"},
+       "replica IDs 1 and 256 conflict, because they differ by a multiple of 255: change one of the IDs"},
       {"server.1=a:1",
-       "server.1: \"a:1\" does not have the form host:peer:election[:role]; an IPv6 address needs "
-       "brackets"},
+       "server.1: \"a:1\" does not have the form host:peer:election[:role]; an IPv6 address needs brackets"},
       {"server.1=a:1:2:observer", "all members are observers: a cell needs a voter"},
       {"conclave.consensus.engine=chain", "conclave.consensus.engine: \"chain\" is not one of paxos, raft, zab"},
       {"conclave.consensus.heartbeat_ms=150",
        "conclave.consensus.heartbeat_ms: a heartbeat of 150 ms is more than half of the minimum election timeout, 150 "
        "ms: one lost message would cause an election"},
       {"conclave.consensus.tick_ms=50",
-       "conclave.consensus.tick_ms: a tick of 50 ms is longer than a heartbeat, 30 ms"},
+       "conclave.consensus.tick_ms: the tick of 50 ms exceeds the heartbeat interval of 30 ms"},
       {"conclave.consensus.election_timeout_min_ms=500",
        "conclave.consensus.election_timeout_min_ms: the minimum election timeout, 500 ms, is above the maximum, 300 "
        "ms"},
@@ -245,11 +242,12 @@ TEST(ZooCfg, MissingFile) {
 
 TEST(ZooCfg, MyidMustBeThereSoundAndAmongTheServers) {
   EXPECT_THAT(load({{"zoo.cfg", kThree}}).errors,
-              ElementsAre("/d/myid: error: cannot be opened: No such file or directory; it must hold the N of this "
-                          "replica's server.N line"));
-  EXPECT_THAT(load_text(kThree, "one").errors, ElementsAre("/d/myid:1: error: \"one\" is not the number of a replica"));
-  EXPECT_THAT(load_text(kThree, "-1").errors, ElementsAre("/d/myid:1: error: \"-1\" is not the number of a replica"));
-  EXPECT_THAT(load_text(kThree, "4").errors, ElementsAre("/d/myid:1: error: myid: 4 is not among the members"));
+              ElementsAre("/d/myid: error: cannot be opened: No such file or directory; myid must contain this "
+                          "replica's ID (the N of server.N)"));
+  EXPECT_THAT(load_text(kThree, "one").errors, ElementsAre("/d/myid:1: error: \"one\" is not a valid replica ID"));
+  EXPECT_THAT(load_text(kThree, "-1").errors, ElementsAre("/d/myid:1: error: \"-1\" is not a valid replica ID"));
+  EXPECT_THAT(load_text(kThree, "4").errors,
+              ElementsAre("/d/myid:1: error: myid: 4 is not the ID of any configured member"));
 }
 
 TEST(ZooCfg, AServerAloneNeedsNoMyid) {
@@ -296,8 +294,9 @@ TEST(ZooCfg, AnEvenNumberOfVotersIsPointedOut) {
 TEST(ZooCfg, MoreVotersThanAnEngineCountsAreRefused) {
   std::string text = "dataDir=/d\n";
   for (int id = 1; id <= 65; ++id) text += fmt::format("server.{0}=h{0}:1:2\n", id);
-  EXPECT_THAT(load_text(text).errors,
-              ElementsAre("zoo.cfg:2: error: 65 voters: a cell has at most 64, and three to seven are recommended"));
+  EXPECT_THAT(
+      load_text(text).errors,
+      ElementsAre("zoo.cfg:2: error: 65 voters are too many: the maximum is 64, and three to seven are recommended"));
 }
 
 TEST(ZooCfg, TheServerListHoldsWherePeerTypeContradictsIt) {
@@ -306,8 +305,9 @@ TEST(ZooCfg, TheServerListHoldsWherePeerTypeContradictsIt) {
   EXPECT_THAT(load_text(observer + "Observer\n").warnings, load_text(observer + "observer\n").warnings);
   const Loaded other = load_text(observer + "participant\n");
   EXPECT_THAT(other.errors, IsEmpty());
-  EXPECT_THAT(other.warnings,
-              Contains("zoo.cfg:4: warning: peerType: participant contradicts server.1, whose role is used: observer"));
+  EXPECT_THAT(
+      other.warnings,
+      Contains("zoo.cfg:4: warning: peerType: participant is ignored, because server.1 sets the role observer"));
 }
 
 TEST(ZooCfg, DynamicFile) {
@@ -317,7 +317,7 @@ TEST(ZooCfg, DynamicFile) {
             {"/dyn", "server.1=a:1:2;2181\nserver.2=b:1:2;2181\nserver.3=c:1:2;2181\nversion=0\nx=1\n"}});
   EXPECT_THAT(loaded.errors, IsEmpty());
   EXPECT_THAT(loaded.warnings,
-              ElementsAre("/dyn:5: warning: x is ignored in a dynamic file: only server.N lines are read from it"));
+              ElementsAre("/dyn:5: warning: x is ignored in dynamicConfigFile: only server.N lines are allowed"));
   EXPECT_EQ(loaded.configuration.cell.members.size(), 3u);
   EXPECT_EQ(loaded.configuration.self().peer_addresses.front().host, "b");
   const Loaded twice = load({{"zoo.cfg", "dataDir=/d\nserver.1=a:1:2\ndynamicConfigFile=/dyn\n"},

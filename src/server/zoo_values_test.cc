@@ -111,7 +111,8 @@ TEST(ZooValues, HttpIsAsZooKeepersAdminServerAndItsProviderForPrometheus) {
               ElementsAre(HasSubstr("admin.serverAddress to allow access from other machines")));
   EXPECT_THAT(load("metricsProvider.className=org.apache.zookeeper.metrics.impl.DefaultMetricsProvider").warnings,
               IsEmpty());
-  EXPECT_THAT(load("metricsProvider.className=org.example.Mine").warnings, ElementsAre(HasSubstr("a Java class")));
+  EXPECT_THAT(load("metricsProvider.className=org.example.Mine").warnings,
+              ElementsAre(HasSubstr("it is a Java class")));
   EXPECT_THAT(load("admin.forceHttps=true").errors, ElementsAre(HasSubstr("this security feature is not supported")));
 }
 
@@ -148,9 +149,8 @@ TEST(ZooValues, WhatZooKeeperTakesForNoIsNoHere) {
 TEST(ZooValues, JournalFilesHoldTheLongestRequestsWhateverTheirSizeIsSaidToBe) {
   const Loaded small = load_text("dataDir=/d\npreAllocSize=1024\n");
   EXPECT_THAT(small.errors, IsEmpty());
-  EXPECT_THAT(small.warnings,
-              ElementsAre("zoo.cfg:2: warning: preAllocSize: journal files of 1 MiB hold less than four "
-                          "requests of 1048575 bytes: 4 MiB are used"));
+  EXPECT_THAT(small.warnings, ElementsAre("zoo.cfg:2: warning: preAllocSize: journal files of 1 MiB cannot hold four "
+                                          "requests of 1048575 bytes; using 4 MiB"));
   EXPECT_EQ(small.configuration.replica.options.journal_segment_bytes, 4 << 20);
 
   const Loaded large = load_text("dataDir=/d\njute.maxbuffer=33554432\n");
@@ -160,9 +160,10 @@ TEST(ZooValues, JournalFilesHoldTheLongestRequestsWhateverTheirSizeIsSaidToBe) {
 }
 
 TEST(ZooValues, AMessageNamesTheKeyThatStandsInTheFile) {
-  EXPECT_THAT(load_text("dataDir=/d\ntickTime=100\n").warnings,
-              ElementsAre("zoo.cfg:2: warning: tickTime: session timeouts of 200 ms are shorter than a change of "
-                          "master may take (600 ms)"));
+  EXPECT_THAT(
+      load_text("dataDir=/d\ntickTime=100\n").warnings,
+      ElementsAre(
+          "zoo.cfg:2: warning: tickTime: a session timeout of 200 ms may expire during a master failover (600 ms)"));
   EXPECT_THAT(
       load_text("dataDir=/d\nmaxCnxns=50\n").warnings,
       ElementsAre(

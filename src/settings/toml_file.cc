@@ -117,13 +117,13 @@ class TomlFile {
   void take_members(const toml::node& node) {
     const toml::array* array = node.as_array();
     if (array == nullptr) {
-      report_.error(line_of(node), "cell.members is a list of tables: write [[cell.members]]");
+      report_.error(line_of(node), "cell.members must be a list of tables: write [[cell.members]]");
       return;
     }
     for (const toml::node& item : *array) {
       const toml::table* table = item.as_table();
       if (table == nullptr) {
-        report_.error(line_of(item), "a member is a table with id, peer, client, chubby, voter and witness");
+        report_.error(line_of(item), "each member must be a table (keys: id, peer, client, chubby, voter, witness)");
       } else {
         take_member(*table);
       }
@@ -161,8 +161,7 @@ class TomlFile {
                                          node.is_string() ? ": write it without quotes" : ""));
       } else {
         constexpr std::string_view kKeys[] = {"id", "peer", "client", "chubby", "voter", "witness"};
-        report_.error(where,
-                      fmt::format("cell.members: there is no key {}{}", key.str(), hint_on_name(key.str(), kKeys)));
+        report_.error(where, fmt::format("cell.members: unknown key {}{}", key.str(), hint_on_name(key.str(), kKeys)));
       }
     }
     if (!table.contains("id")) report_.error(member.where, "cell.members: id is missing");

@@ -69,7 +69,7 @@ std::expected<void, TomlError> move_back(toml::table& root) {
     for (const toml::key& key : changed) {
       if (table->contains(moved_back(key.str()))) {
         return std::unexpected(TomlError{.line = static_cast<int>(key.source().begin.line),
-                                         .description = "this key is written both with and without escape sequences"});
+                                         .description = "duplicate key, written with and without escape sequences"});
       }
       table->get(key)->visit([&](auto& value) {
         table->insert(toml::key(moved_back(key.str()), key.source()), std::move(value),
@@ -94,7 +94,7 @@ std::expected<toml::table, TomlError> parse_toml(std::string_view text) {
   if (safe == text) return std::move(parsed).table();
   if (const size_t at = find_unused_plane(text); at != std::string_view::npos) {
     return std::unexpected(TomlError{.line = 1 + static_cast<int>(std::ranges::count(text.substr(0, at), '\n')),
-                                     .description = "Unicode assigns no characters from U+D0000 to U+DFFFF"});
+                                     .description = "invalid Unicode character (U+D0000 to U+DFFFF)"});
   }
   if (const auto restored = move_back(parsed.table()); !restored) return std::unexpected(restored.error());
   return std::move(parsed).table();

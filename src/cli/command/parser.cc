@@ -124,7 +124,7 @@ std::string hint_on_options(const CommandLine& command, const Words& unknown) {
   if (mistyped == unknown.end()) return {};
   std::vector<std::string_view> names = {"--help"};
   for (const Option& option : command.options) {
-    if (option.name() == *mistyped) return ": it must come after the name of the command";
+    if (option.name() == *mistyped) return ": this option must come after the name of the command";
     if (!option.is_positional()) names.push_back(option.name());
   }
   return settings::hint_on_name(*mistyped, names);

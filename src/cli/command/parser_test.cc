@@ -36,7 +36,7 @@ TEST(Parser, ABareNumberKeepsTheUnitOfItsOption) {
   EXPECT_EQ(Program({"member", "add", "--timeout", "5"}).timeout, Duration::seconds(5));
   EXPECT_EQ(Program({"member", "add", "--cache", "5"}).cache_mib, 5U);
   EXPECT_EQ(Program({"member", "add", "--minutes", "0.25"}).minutes, 0.25);
-  EXPECT_THAT(Program({"member", "add", "--hold", "5"}).parsed.error, HasSubstr("with its unit"));
+  EXPECT_THAT(Program({"member", "add", "--hold", "5"}).parsed.error, HasSubstr("with a unit"));
 }
 
 TEST(Parser, ValuesTakeUnits) {

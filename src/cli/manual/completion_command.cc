@@ -8,7 +8,9 @@ namespace conclave::cli {
 
 void declare_completion(CommandLine* command) {
   auto* shell = command->make<std::string>();
-  command->add_option("shell", *shell, "shell to print the script for")->required()->choices({"bash", "zsh", "fish"});
+  command->add_option("shell", *shell, "shell to generate completions for")
+      ->required()
+      ->choices({"bash", "zsh", "fish"});
   command->footer =
       "Run one of these, or add it to the shell's start-up file:\n  bash  source <(conclave completion bash)\n  zsh   "
       "source <(conclave completion zsh)    after compinit\n  fish  conclave completion fish | source\nExit codes: 0 "

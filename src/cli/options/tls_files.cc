@@ -63,7 +63,7 @@ void add_tls_options(CommandLine* command, TlsFiles* files, const std::string& a
 Result<std::shared_ptr<const tls::Context>> read_tls(const TlsFiles& files) {
   if (files.authorities.empty()) return nullptr;
   return read_context({files.authorities, files.certificate, files.certificate.empty() ? "" : files.key},
-                      "its key file too");
+                      "the private key file as well as the certificate");
 }
 
 void add_listen_tls_options(CommandLine* command, TlsFiles* files, bool* insecure) {
@@ -75,7 +75,7 @@ void add_listen_tls_options(CommandLine* command, TlsFiles* files, bool* insecur
   command->add_option("--tls-client-ca", files->authorities, "require client certificates signed by these CAs")
       ->value_name("FILE")
       ->needs(certificate);
-  command->add_flag("--insecure", *insecure, "serve clients without TLS although the cell is reached over TLS")
+  command->add_flag("--insecure", *insecure, "allow unencrypted clients even when using TLS to the cell")
       ->excludes(certificate);
 }
 

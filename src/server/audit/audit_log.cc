@@ -108,7 +108,7 @@ void AuditLog::Shared::complain(bool now) {
   log::warning("audit", "audit records were dropped",
                {{"count", lost - complained_of},
                 {"since_start", lost},
-                {"reason", fault.empty() ? "records arrive faster than they can be written" : fault}});
+                {"reason", fault.empty() ? "audit records arrive faster than they can be written" : fault}});
   complained = steady_clock::now();
   complained_of = lost;
   fault.clear();

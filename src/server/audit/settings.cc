@@ -16,12 +16,11 @@ std::vector<settings::Setting> audit_section(AuditSettings& s) {
       {"audit.enabled", "audit.enable", &s.enabled, "", "Write an audit log."},
       {"audit.file", "", &s.file, "path", "File to append the audit log to. Empty: standard output."},
       {"audit.journal", "", &s.journal, "", "Send the audit log to the systemd journal instead, as `conclave-audit`."},
-      {"audit.format", "", &s.format, "", "ZooKeeper's format, or JSON with more details.", 0, 0, {"text", "json"}},
-      {"audit.operations", "", &s.operations, "operations", "Operations to record. Empty: all except reads; `*`: all."},
-      {"audit.subtrees", "", &s.subtrees, "paths",
-       "Record only operations on these nodes and below them. Empty: the whole tree."},
+      {"audit.format", "", &s.format, "", "Audit log format; JSON has more details.", 0, 0, {"text", "json"}},
+      {"audit.operations", "", &s.operations, "operations", "Operations to audit. Empty: all except reads; `*`: all."},
+      {"audit.subtrees", "", &s.subtrees, "paths", "Subtrees to audit. Empty: the whole tree."},
       {"audit.queue_bytes_max", "", &s.queue_bytes_max, "bytes",
-       "Maximum size of the queue of unwritten records. Further records are dropped and counted.", kMiB, 4'096 * kMiB},
+       "Maximum size of the audit record queue. Further records are dropped and counted.", kMiB, 4'096 * kMiB},
   };
 }
 

@@ -21,7 +21,8 @@ TEST(AuditSettings, ZooKeepersKeySwitchesItOn) {
   EXPECT_THAT(load_text("dataDir=/d\naudit.enable=yes\n").warnings,
               ElementsAre(HasSubstr("\"yes\" is treated as false, since it is not true")));
   EXPECT_THAT(load_text("dataDir=/d\naudit.enable=true\naudit.impl.class=a.B\n").warnings,
-              ElementsAre(HasSubstr("audit.impl.class has no meaning here and is ignored: it names a Java class")));
+              ElementsAre(HasSubstr(
+                  "audit.impl.class has no meaning here and is ignored: Java audit loggers are not supported")));
 }
 
 TEST(AuditSettings, WhatIsToBeRecordedIsSpelledRight) {

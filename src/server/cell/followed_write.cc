@@ -187,7 +187,7 @@ WriteMarks read_write_marks(const OrderedJson& json) {
 std::string recording_of(const FollowedWrite& followed) {
   const PickedWrite& write = followed.write;
   Recording out;
-  out.set_title(fmt::format("{}, by a client of replica {}", write.text, name_of(write.origin)),
+  out.set_title(fmt::format("{}, requested by a client of replica {}", write.text, name_of(write.origin)),
                 "The path of one write through this cell. Because clocks differ, a follower's times are estimated from "
                 "the master's round trip to it, assuming the same network delay in both directions.");
   Events events;
@@ -198,7 +198,7 @@ std::string recording_of(const FollowedWrite& followed) {
                    .title = "Replica " + name_of(id),
                    .note = leads  ? "master"
                            : told ? ""
-                                  : "no data: unreachable, or runs an older build"});
+                                  : "no data: the replica is unreachable or runs an older build"});
   }
   add_master(events, followed);
   for (const auto& [id, told] : followed.followers) add_follower(events, followed, id, told);

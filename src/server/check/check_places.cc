@@ -103,7 +103,7 @@ class Check {
     if (there ? !may(path, W_OK) : !may(directory, W_OK | X_OK)) forbidden(setting, there ? fs::path(path) : directory);
   }
 
-  void do_without(const std::string& reason) { problems_.warn({file_, 0}, reason + "; the server runs without it"); }
+  void do_without(const std::string& reason) { problems_.warn({file_, 0}, reason + "; this feature will be off"); }
 
   void datagrams(const Place& place) {
     if (!place.fault.empty()) return do_without(fmt::format("{}: {}", place.setting, place.fault));

@@ -92,7 +92,7 @@ TEST_F(CheckTest, AddressesAndPorts) {
   const auto taken = os::listen_on({.host = "127.0.0.1", .port = 0});
   const std::string number = std::to_string(os::local_address(taken->get()).port);
   EXPECT_THAT(check("[http]\nport = " + number + "\n"),
-              ElementsAre(AllOf(StartsWith("warning: http.port: "), HasSubstr("in use; the server runs without it"))));
+              ElementsAre(AllOf(StartsWith("warning: http.port: "), HasSubstr("in use; this feature will be off"))));
   const tls::Made made = tls::make_certificate({.hosts = "IP:127.0.0.1"}, &authority_);
   EXPECT_THAT(check(tls(made, "address = \"192.0.2.1\"\n")),
               Contains(AllOf(StartsWith("error: tls.port: listen 192.0.2.1:"), HasSubstr("Cannot assign"))));
@@ -102,8 +102,8 @@ TEST_F(CheckTest, AddressesAndPorts) {
 
 TEST_F(CheckTest, WhatClientsWillNotAccept) {
   EXPECT_THAT(check(tls(tls::make_certificate({.hosts = "DNS:other.example"}, &authority_))),
-              ElementsAre("warning: tls.certificate: the certificate is for other.example: clients that connect to "
-                          "127.0.0.1 will refuse it"));
+              ElementsAre("warning: tls.certificate: the certificate is valid only for other.example: clients that "
+                          "connect to 127.0.0.1 will refuse it"));
   EXPECT_THAT(check(tls(tls::make_certificate({.hosts = "IP:127.0.0.1", .from_s = kNow + 9}, &authority_))),
               ElementsAre(HasSubstr("is not valid before 2025-06-15")));
   const tls::Made between = tls::make_certificate({.subject = "branch", .hosts = "", .authority = true}, &authority_);

@@ -27,7 +27,8 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "arrive, the oldest is closed.",
        1, kMany},
       {"clients.newcomers_per_address_max", "", &s.newcomers.per_address, "connections",
-       "Like `newcomers_max`, but for one address or one IPv6 /64 network.", 1, kMany},
+       "Maximum number of connections from one address or IPv6 /64 network that have not sent a request yet.", 1,
+       kMany},
       {"clients.frame_bytes_max", "jute.maxbuffer", &limits.frame_bytes_max, "bytes",
        "Maximum size of a request, which also limits the data of a node.", 1'024, 256 * kMiB},
       {"clients.outstanding_max", "globalOutstandingLimit", &limits.outstanding_requests_max, "requests",
@@ -78,8 +79,8 @@ std::vector<settings::Setting> sessions_section(ClientsSettings& s, Duration& to
       {"sessions.timeout_max_ms", "maxSessionTimeout", &s.options.session_timeout_max_ms, "ms",
        "Maximum session timeout. 0 (-1 in zoo.cfg) means twenty ticks.", 0, kMany},
       {"sessions.local", "localSessionsEnabled", &s.options.local_sessions_enabled, "",
-       "Keep new sessions on their replica only until they need to be global. A cell of one replica has no local "
-       "sessions."},
+       "Create sessions as local sessions, which are not replicated until upgraded. Has no effect in a single-replica "
+       "cell."},
       {"sessions.local_upgrade", "localSessionsUpgradingEnabled", &s.options.local_sessions_upgrading_enabled, "",
        "A local session becomes global when it creates its first ephemeral node."},
       {"sessions.touch_interval_ms", "", &touch_interval, "ms",
@@ -128,7 +129,7 @@ void check(ClientsSettings& clients, settings::Report& report) {
     const auto base64 = [](unsigned char c) { return std::isalnum(c) != 0 || c == '+' || c == '/' || c == '='; };
     const bool good = colon != std::string_view::npos && colon > 0 && digest.size() - colon - 1 == 28 &&
                       std::ranges::all_of(digest.substr(colon + 1), base64);
-    constexpr std::string_view kForm = "is not of the form user:hash, with 28 characters of base64 as the hash";
+    constexpr std::string_view kForm = "must have the form user:hash, where hash is 28 base64 characters";
     if (!good && report.is_zoo_cfg()) {  // ZooKeeper starts, and knows nobody by it
       report.warn("clients.super_digest", fmt::format("{}: the super user is disabled", kForm));
     } else if (!good) {

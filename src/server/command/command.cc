@@ -63,7 +63,8 @@ int run(const ServerArguments& arguments) {
     invocation().json ? print_settings_json() : print_settings();
     return 0;
   }
-  if (arguments.config.empty() == arguments.zoo_cfg.empty()) return refuse("give either --config or --zoo-cfg");
+  if (arguments.config.empty() == arguments.zoo_cfg.empty())
+    return refuse("exactly one of --config and --zoo-cfg is required");
   settings::Problems problems;
   server::Configuration configuration = arguments.config.empty()
                                             ? server::load_zoo_cfg(arguments.zoo_cfg, os::read_whole_file, &problems)

@@ -25,7 +25,9 @@ Result<std::string> take_root_hash(const std::string& path, const std::string& d
   }
   if (hash != decided) return hash;
   std::filesystem::remove(path, error);
-  if (error) return fail(ErrorKind::io, "cannot delete " + path + ", so a restart uses it again: " + error.message());
+  if (error)
+    return fail(ErrorKind::io,
+                "cannot delete " + path + ", so a restart resets root's password again: " + error.message());
   return std::string();
 }
 
@@ -50,9 +52,9 @@ void RootReset::submit(const std::string& hash) {
   server_.reset_root_password(hash, [this, hash](const Result<>& done) {
     if (!done && done.error().kind == ErrorKind::unavailable) return retry(done.error().message);
     if (done) {
-      log::warning("etcd", "the password of root was reset", {{"file", path_}});
+      log::warning("etcd", "the etcd root password was reset", {{"file", path_}});
     } else {
-      log::error("etcd", "the password of root was not reset", {{"file", path_}, {"reason", done.error().message}});
+      log::error("etcd", "the etcd root password was not reset", {{"file", path_}, {"reason", done.error().message}});
     }
     decided_ = hash;
     look();
@@ -61,7 +63,7 @@ void RootReset::submit(const std::string& hash) {
 
 void RootReset::retry(const std::string& problem) {
   if (std::exchange(problem_, problem) != problem && !problem.empty()) {
-    log::error("etcd", "cannot complete the reset of root's password; retrying", {{"reason", problem}});
+    log::error("etcd", "cannot reset the etcd root password; retrying", {{"reason", problem}});
   }
   timer_ = executor_.schedule(process::kLookEvery, [this] { look(); });
 }

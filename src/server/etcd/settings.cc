@@ -41,12 +41,12 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
       {"etcd.history_ms", "", &history.age_max, "ms",
        "Age at which the master compacts old versions of keys. With 0, it compacts by size only.", 0, 3650 * kDay},
       {"etcd.history_bytes", "", &history.bytes_max, "bytes",
-       "The master compacts sooner when old versions use more memory than this. The default is capped at 1/16 of "
+       "Memory use of old key versions that triggers early compaction. The default is capped at 1/16 of "
        "`memory.bytes`.",
        0, kBytesMax},
       {"etcd.history_min_ms", "", &history.age_min, "ms",
-       "Versions younger than this are not compacted automatically. If they use half of `memory.tree_bytes_max`, puts "
-       "are refused.",
+       "Minimum age of key versions before automatic compaction. If newer versions use half of "
+       "`memory.tree_bytes_max`, puts are refused.",
        1'000, kDay},
       {"etcd.progress_ms", "", &s.options.progress_interval, "ms",
        "Interval between progress notifications to idle watches that request them.", 100, kDay},
@@ -91,8 +91,8 @@ void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Re
   const bool is_everywhere = s.address.empty() || s.address == "0.0.0.0" || s.address == "::";
   url = fmt::format("{}://{}", s.tls ? "https" : "http", env::to_string({is_everywhere ? host : s.address, port}));
   if (http::is_loopback(s.address) && !http::is_loopback(host)) {
-    report.warn("etcd.port", fmt::format("the member list sends clients to {}, which only this machine reaches: set "
-                                         "etcd.address, or etcd.url for `conclave etcd grpc`",
+    report.warn("etcd.port", fmt::format("the advertised etcd client URL {} is unreachable from other machines: set "
+                                         "etcd.address, or etcd.url if you run `conclave etcd grpc`",
                                          url));
   }
 }

@@ -22,7 +22,8 @@ TEST(EtcdSettingsTest, TheUrlIsWhereClientsReachThePort) {
             "http://zoo1:2379");
   EXPECT_EQ(with("conclave.etcd.port=2378\nconclave.etcd.url=https://a:2379/\n").configuration.etcd.options.url,
             "https://a:2379");
-  EXPECT_THAT(with("conclave.etcd.port=2379\n").warnings, ::testing::Contains(HasSubstr("only this machine reaches")));
+  EXPECT_THAT(with("conclave.etcd.port=2379\n").warnings,
+              ::testing::Contains(HasSubstr("is unreachable from other machines")));
 }
 
 TEST(EtcdSettingsTest, WhatWouldNotDoWhatItSaysIsNamed) {

@@ -129,7 +129,7 @@ std::optional<std::string> Listings::next_piece(const std::shared_ptr<Listing>& 
   Bytes piece;
   for (bool has_more = true; has_more && piece.size() < kPieceBytes;) {
     const auto slice = asking_.ask<std::pair<Bytes, bool>>([&loop = loop_, listing](const auto& answer) {
-      const env::Activity activity(loop, "listing for an HTTP command");
+      const env::Activity activity(loop, "building the response to an HTTP admin command");
       Bytes text;
       Budget budget(env::Jobs::kSlice.us * 1000);
       const bool is_unfinished = listing->write(kPieceBytes, budget, &text) == Listing::Left::some;

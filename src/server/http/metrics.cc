@@ -69,9 +69,9 @@ void add_clients(const Figures& figures, List& list) {
   list.gauge("num_alive_connections", figures.connections, "Open connections of ZooKeeper clients");
   list.gauge("outstanding_requests", s.outstanding, "Requests in progress");
   list.gauge("auth_failed_count", s.auth_failed, "Failed authentication attempts");
-  list.gauge("last_client_response_size", s.responses.last, "Bytes in the last response, or -1");
-  list.gauge("min_client_response_size", s.responses.min, "Bytes in the smallest response, or -1");
-  list.gauge("max_client_response_size", s.responses.max, "Bytes in the largest response, or -1");
+  list.gauge("last_client_response_size", s.responses.last, "Bytes in the last response; -1 if none");
+  list.gauge("min_client_response_size", s.responses.min, "Bytes in the smallest response; -1 if none");
+  list.gauge("max_client_response_size", s.responses.max, "Bytes in the largest response; -1 if none");
   list.counter("bytes_received_count", s.received_bytes, "Bytes received from clients");
   list.counter("response_bytes", s.sent_bytes, "Bytes sent to clients");
   list.counter("connection_request_count", s.connect_requests, "Requests to create or resume a session");
@@ -105,9 +105,9 @@ void add_leader(const replica::Status& replica, List& list) {
   list.gauge("synced_non_voting_followers", 0, "Always 0, because non-voting members count as observers");
   list.gauge("pending_syncs", replica.syncs_waiting, "Pending sync requests and linearizable reads");
   list.gauge("leader_uptime", replica.leading.ms(), "Time since this replica became master, in ms");
-  list.gauge("last_proposal_size", replica.proposals.last, "Bytes in the last proposed transaction, or -1");
-  list.gauge("min_proposal_size", replica.proposals.min, "Bytes in the smallest proposed transaction, or -1");
-  list.gauge("max_proposal_size", replica.proposals.max, "Bytes in the largest proposed transaction, or -1");
+  list.gauge("last_proposal_size", replica.proposals.last, "Bytes in the last proposal; -1 if none");
+  list.gauge("min_proposal_size", replica.proposals.min, "Bytes in the smallest proposal; -1 if none");
+  list.gauge("max_proposal_size", replica.proposals.max, "Bytes in the largest proposal; -1 if none");
 }
 
 void add_cell(const Figures& figures, List& list) {
@@ -149,10 +149,10 @@ void add_digests(const replica::DigestStatus& digests, List& list) {
              "1 if state digests differ and no majority shows which is right");
   list.gauge("conclave_digest_confirmed", digests.confirmed.value,
              "Last log position at which a majority confirmed this replica's digest");
-  list.counter("conclave_digest_comparisons", digests.comparisons, "Digests compared with those of other replicas");
+  list.counter("conclave_digest_comparisons", digests.comparisons, "State checksums compared with other replicas");
   list.counter("digest_mismatches_count", digests.differences, "Times this replica's state was found corrupt");
   list.counter("conclave_heals", digests.heals, "Times a corrupt state was replaced from another replica");
-  list.counter("conclave_scrubs", digests.scrubs, "Completed checks of the whole state against its digest");
+  list.counter("conclave_scrubs", digests.scrubs, "Completed checksum verifications of the whole state");
 }
 
 void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
@@ -167,7 +167,7 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
   list.gauge("conclave_applied", replica.applied.value, "Last log position applied");
   list.gauge("conclave_last", replica.last.value, "Last position in this replica's log");
   list.gauge("conclave_snapshot", replica.snapshot.value, "Log position of the newest snapshot");
-  list.gauge("conclave_damaged", replica.damaged, "Log positions that are being repaired from peers");
+  list.gauge("conclave_damaged", replica.damaged, "Log entries being repaired from peers");
   list.gauge("conclave_lease_valid", replica.lease_valid, "1 if this replica holds the master's read lease");
   list.gauge("conclave_member_version", replica.member_version, "Version of the list of members");
   list.gauge("conclave_journal_bytes", process.files.journal_bytes, "Bytes of the journal on disk");

@@ -30,7 +30,7 @@ HttpAnswer readiness(const Figures& figures) {
   if (frontend::zookeeper::works_as_witness(figures.replica)) return {.body = "ready: a witness\n"};
   if (const replica::DigestStatus& digests = figures.replica.digests;
       digests.verdict == replica::DigestStatus::Verdict::healing) {
-    return {.status = kUnavailable, .body = fmt::format("not ready: its state is wrong: {}\n", digests.why)};
+    return {.status = kUnavailable, .body = fmt::format("not ready: replica state is corrupt: {}\n", digests.why)};
   }
   if (figures.serving && waits_for.empty()) {
     // A rolling upgrade has to stop at a replica that starts with too little memory. But a cell whose tree fills up

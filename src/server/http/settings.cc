@@ -22,9 +22,9 @@ std::vector<settings::Setting> http_section(HttpSettings& s) {
        "Also serve `/metrics` on a separate port. In zoo.cfg, naming ZooKeeper's PrometheusMetricsProvider enables "
        "it."},
       {"http.exporter_address", "metricsProvider.httpHost", &s.exporter_address, "host",
-       "Address to listen on for the exporter. Empty: every interface."},
-      {"http.exporter_port", "metricsProvider.httpPort", &s.exporter_port, "port",
-       "Port to listen on for the exporter.", 1, 65'535},
+       "Listen address of the Prometheus exporter. Empty: every interface."},
+      {"http.exporter_port", "metricsProvider.httpPort", &s.exporter_port, "port", "Port of the Prometheus exporter.",
+       1, 65'535},
   };
 }
 

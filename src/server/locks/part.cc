@@ -46,7 +46,7 @@ std::vector<PartFigures> LocksPart::figures() const {
        .figures = {{"lock_notices", figures.master.notices}}},
       {.help = "Sessions that have not acknowledged the last failover",
        .figures = {{"lock_fail_overs_pending", figures.master.fail_overs_pending}}},
-      {.help = "Last of the nine failover steps that the master has reached",
+      {.help = "Progress of lock service failover, in steps out of nine",
        .figures = {{"lock_fail_over_step", static_cast<uint64_t>(figures.master.step)}}}};
 }
 

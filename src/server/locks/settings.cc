@@ -25,7 +25,7 @@ std::vector<settings::Setting> chubby_section(LocksSettings& s) {
        "Maximum lease when there are more than `lease_sessions` sessions. A lease is never shorter than `lease_ms`.",
        1'000, 600'000},
       {"chubby.lease_sessions", "", &s.options.lease_sessions, "sessions",
-       "Above this number of sessions, new sessions get proportionally longer leases, which they keep.", 1, kMany},
+       "Session count above which new sessions get proportionally longer leases for their lifetime.", 1, kMany},
       {"chubby.offer_ms", "", &s.options.offer, "ms",
        "How long a waiting client has to take a free lock before it is offered to the next client.", 100, 600'000},
       {"chubby.unopened_grace_ms", "", &s.options.unopened_grace, "ms",

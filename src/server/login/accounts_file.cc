@@ -64,7 +64,7 @@ void AccountsFile::renew(Result<AccountsPtr> read) {
 
 void AccountsFile::warn() const {
   const std::string fault = fault_of_names(*accounts_);
-  if (!fault.empty()) log::warning("server", "not all users can log in", {{"file", path_}, {"reason", fault}});
+  if (!fault.empty()) log::warning("server", "invalid user in the users file", {{"file", path_}, {"reason", fault}});
 }
 
 }  // namespace conclave::server

@@ -87,7 +87,7 @@ class Reader final : public sasl::TicketReader {
     const OM_uint32 major =
         gss_accept_sec_context(&minor, &context_, credential_->handle, &in, GSS_C_NO_CHANNEL_BINDINGS, nullptr, nullptr,
                                &out.buffer, nullptr, nullptr, nullptr);
-    if (GSS_ERROR(major) != 0) return refused("the client's ticket is refused", major, minor);
+    if (GSS_ERROR(major) != 0) return refused("the client's Kerberos ticket was rejected", major, minor);
     Step step{.answer = Bytes(out.view()), .ticket = std::nullopt};
     if ((major & GSS_S_CONTINUE_NEEDED) != 0) return step;
     auto ticket = read_ticket();
@@ -111,7 +111,7 @@ class Reader final : public sasl::TicketReader {
     Buffer out;
     OM_uint32 minor = 0;
     const OM_uint32 major = gss_unwrap(&minor, context_, &in, &out.buffer, nullptr, nullptr);
-    if (major != GSS_S_COMPLETE) return refused("the client does not have the key of its ticket", major, minor);
+    if (major != GSS_S_COMPLETE) return refused("cannot unwrap the client's GSSAPI message", major, minor);
     return Bytes(out.view());
   }
 
@@ -139,7 +139,7 @@ class Reader final : public sasl::TicketReader {
 Result<std::shared_ptr<const Kerberos>> Kerberos::open(const sasl::ServiceKeys& keys, const std::string& replays) {
   if (auto safe = os::check_secret(keys.keytab); !safe) return std::unexpected(safe.error());
   const std::string unusable =
-      fmt::format("{} cannot be used for {}", keys.keytab, keys.principal.empty() ? "Kerberos" : keys.principal);
+      fmt::format("keytab {} cannot be used for {}", keys.keytab, keys.principal.empty() ? "Kerberos" : keys.principal);
   OM_uint32 minor = 0;
   Name principal;
   if (!keys.principal.empty()) {

@@ -63,18 +63,19 @@ class KerberosTest : public testing::Test {
 TEST_F(KerberosTest, TheKeytabHasTheKeyOfThePrincipal) {
   EXPECT_EQ(error(), "none");
   EXPECT_EQ(error("zookeeper/zoo1@REALM"), "none");
-  EXPECT_THAT(error("a@b@c"), HasSubstr(path_ + " cannot be used for a@b@c: "));
+  EXPECT_THAT(error("a@b@c"), HasSubstr("keytab " + path_ + " cannot be used for a@b@c: "));
 #ifdef __SANITIZE_ADDRESS__
   const __lsan::ScopedDisabler known;  // MIT Kerberos 1.20 leaks its copy of a principal that the keytab lacks
 #endif
-  EXPECT_THAT(error("zookeeper/zoo2@REALM"), HasSubstr(path_ + " cannot be used for zookeeper/zoo2@REALM: "));
+  EXPECT_THAT(error("zookeeper/zoo2@REALM"),
+              HasSubstr("keytab " + path_ + " cannot be used for zookeeper/zoo2@REALM: "));
 }
 
 TEST_F(KerberosTest, AKeytabIsASecret) {
   write(keytab(), 0644);
   EXPECT_THAT(error(), HasSubstr("holds a secret, and others may read or change it"));
   write("no keytab");
-  EXPECT_THAT(error(), HasSubstr(path_ + " cannot be used for Kerberos: "));
+  EXPECT_THAT(error(), HasSubstr("keytab " + path_ + " cannot be used for Kerberos: "));
 }
 
 TEST_F(KerberosTest, WhatIsNoTicketIsRefused) {
@@ -87,7 +88,7 @@ TEST_F(KerberosTest, WhatIsNoTicketIsRefused) {
     ASSERT_TRUE(reader);
     const auto step = (*reader)->accept(token);
     ASSERT_FALSE(step);
-    EXPECT_THAT(step.error().message, HasSubstr("the client's ticket is refused: "));
+    EXPECT_THAT(step.error().message, HasSubstr("the client's Kerberos ticket was rejected: "));
     EXPECT_FALSE((*reader)->seal("x")) << "there is no key";
     EXPECT_FALSE((*reader)->unseal("x"));
   }

@@ -66,18 +66,18 @@ void check(LoginSettings& login, bool certificates, settings::Report& report) {
   for (const std::string& scheme : login.schemes) {
     if (scheme == "sasl" && !login.sasl_offered() && login.lock_users.empty()) {
       const std::string reason = fmt::format(
-          "sasl needs users: set {} to the file that ZooKeeper was given as -Djava.security.auth.login.config",
+          "no SASL users are configured: set {} to the JAAS file (ZooKeeper's -Djava.security.auth.login.config)",
           report.name("login.users"));
       if (!report.name("login.schemes").ends_with("login.schemes")) {  // ZooKeeper's keys, with which it serves
-        report.warn("login.schemes", reason + ". Until then every client is refused");
+        report.warn("login.schemes", reason + ". Without SASL users every client is refused");
       } else {
         report.error("login.schemes", reason);
       }
     } else if (scheme == "x509" && !certificates) {
-      report.error("login.schemes", "x509 needs TLS with client certificates");
+      report.error("login.schemes", "x509 authentication requires TLS with client certificates");
     } else if (scheme != "sasl" && scheme != "x509" && scheme != "digest" && scheme != "ip") {
       report.error("login.schemes",
-                   fmt::format("there is no scheme \"{}\": sasl, x509, digest and ip are known", scheme));
+                   fmt::format("unknown authentication scheme \"{}\": use sasl, x509, digest or ip", scheme));
     }
   }
 }

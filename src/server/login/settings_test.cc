@@ -63,9 +63,10 @@ TEST(ZooLogin, WhatWouldKeepEverybodyOutIsRefused) {
        "zoo.cfg:2: error: sessionRequireClientSASLAuth: \"maybe\" is neither true nor false"},
       {"enforce.auth.enabled=true", "zoo.cfg:2: error: enforce.auth.enabled: enforce.auth.schemes is not given"},
       {"enforce.auth.schemes=x509\nenforce.auth.enabled=true",
-       "zoo.cfg:2: error: enforce.auth.schemes: x509 needs TLS with client certificates"},
+       "zoo.cfg:2: error: enforce.auth.schemes: x509 authentication requires TLS with client certificates"},
       {"enforce.auth.schemes=kerberos\nenforce.auth.enabled=true",
-       "zoo.cfg:2: error: enforce.auth.schemes: there is no scheme \"kerberos\": sasl, x509, digest and ip are known"},
+       "zoo.cfg:2: error: enforce.auth.schemes: unknown authentication scheme \"kerberos\": use sasl, x509, digest or "
+       "ip"},
   };
   for (const auto& [lines, error] : cases) {
     EXPECT_THAT(load_text(std::string("dataDir=/d\n") + lines + "\n").errors, ElementsAre(HasSubstr(error)));
@@ -82,8 +83,8 @@ TEST(ZooLogin, SaslIsRequiredWithoutUsers) {
     EXPECT_THAT(
         loaded.warnings,
         ElementsAre(HasSubstr("zoo.cfg:2: warning: " + key +
-                              ": sasl needs users: set conclave.login.users to the file that ZooKeeper was given as "
-                              "-Djava.security.auth.login.config. Until then every client is refused")));
+                              ": no SASL users are configured: set conclave.login.users to the JAAS file (ZooKeeper's "
+                              "-Djava.security.auth.login.config). Without SASL users every client is refused")));
     EXPECT_TRUE(loaded.configuration.login.required);
     EXPECT_THAT(loaded.configuration.login.schemes, ElementsAre("sasl"));
   }

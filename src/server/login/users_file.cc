@@ -81,7 +81,7 @@ Result<Logins> read_logins(const LoginSettings& settings, const std::string& rep
     if (!settings.principal.empty()) keys.principal = settings.principal;
     if (keys.keytab.empty()) {
       return fail(ErrorKind::invalid_argument,
-                  settings.users + ": its Kerberos module has no keytab: add keyTab=\"PATH\"");
+                  settings.users + ": the JAAS Kerberos login module has no keytab: add keyTab=\"PATH\"");
     }
     auto kerberos = Kerberos::open(keys, replays);
     if (!kerberos) return std::unexpected(kerberos.error());
@@ -123,7 +123,7 @@ void UsersFile::renew(Result<Logins> read) {
 }
 
 void UsersFile::warn() const {
-  if (!logins_.fault.empty()) log::warning("server", "not all users can log in", {{"reason", logins_.fault}});
+  if (!logins_.fault.empty()) log::warning("server", "invalid user in the users file", {{"reason", logins_.fault}});
 }
 
 }  // namespace conclave::server

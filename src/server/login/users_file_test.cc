@@ -47,7 +47,7 @@ TEST_F(UsersFileTest, NamesTheServersKeysForKerberos) {
   const std::string why = " cannot be read";
 #endif
   EXPECT_EQ(error("Server { Krb5LoginModule required; };"),
-            path_ + ": its Kerberos module has no keytab: add keyTab=\"PATH\"");
+            path_ + ": the JAAS Kerberos login module has no keytab: add keyTab=\"PATH\"");
   EXPECT_THAT(error("Server { Krb5LoginModule required keyTab=\"/none.keytab\"; };"), HasSubstr("/none.keytab" + why));
   const auto settings = read_logins({.users = {}, .keytab = "/other.keytab"}, path_ + ".replays");
   ASSERT_FALSE(settings);

@@ -91,8 +91,9 @@ TEST(MemorySettings, DefaultsFollowTheMemoryAndGivenValuesStay) {
 
 TEST(MemorySettings, SizesThatCannotBeMeantAreNamed) {
   for (const auto& [text, expected] : std::map<std::string, std::string>{
-           {"memory.bytes = 512", "c.toml:2: error: memory.bytes: 512 bytes are too few"},
-           {"memory.tree_bytes_max = 48", "c.toml:2: error: memory.tree_bytes_max: 48 bytes are too few"},
+           {"memory.bytes = 512", "c.toml:2: error: memory.bytes: a memory limit of 512 bytes is below the minimum"},
+           {"memory.tree_bytes_max = 48",
+            "c.toml:2: error: memory.tree_bytes_max: a limit of 48 bytes is below the minimum"},
            {"memory.bytes = 1073741824", "warning: memory.bytes: 1024 MiB exceeds the 128 MiB"},
            {"memory.tree_bytes_max = 100000000", "warning: memory.tree_bytes_max: with a tree of more than 40 MiB"}}) {
     std::string said;

@@ -85,8 +85,7 @@ void MemoryPart::govern() {
   if (decision_.tree_bytes_max == sample.tree_bytes_max || sample.state < decision_.tree_bytes_max / 10 * 9) return;
   if (sample.at < quiet_until_) return;
   quiet_until_ = sample.at + Duration::seconds(60);
-  log::warning("memory",
-               "the tree's limit is lowered while the resident size is high, usually because of fragmentation",
+  log::warning("memory", "lowered the tree's memory limit because resident memory is high, usually from fragmentation",
                {{"resident", sample.resident}, {"accounted", account.total()}, {"limit", decision_.tree_bytes_max}});
 }
 
@@ -110,7 +109,7 @@ std::vector<PartFigures> MemoryPart::figures() const {
       {.help = "Memory used by the tree", .figures = {{"tree_bytes", used}}},
       {.help = "Memory limit of the tree, or 0 if unknown", .figures = {{"tree_bytes_max", limit}}},
       {.help = "Memory available to the server, or 0 if unknown", .figures = {{"memory_bytes", limit_->bytes()}}},
-      {.help = "1 if the tree has been more than 10% above this replica's limit ever since the replica started",
+      {.help = "1 if the tree has exceeded its memory limit by over 10% continuously since start-up",
        .figures = {{"tree_never_fitted",
                     !has_fitted_ && limit != 0 && !fits(replica_.replica().state(), limit) ? 1 : 0}},
        .in_mntr = false},
@@ -118,14 +117,14 @@ std::vector<PartFigures> MemoryPart::figures() const {
        .help = "Writes that this replica refused as master because the tree had reached its memory limit",
        .figures = {{"tree_full_refusals", refusals_->count("")}}},
       {.kind = PartFigures::Kind::counter,
-       .help = "Memory defragmentation passes over the state",
+       .help = "Memory defragmentation passes over stored data",
        .figures = {{"memory_defragmentations", defragmentations_}},
        .in_mntr = false}};
   const env::Memory& account = world_.loop().memory();
   all.push_back({.help = "Resident memory, excluding mapped files",
                  .figures = {{"memory_resident_bytes", Allocator::resident_bytes()}},
                  .in_mntr = false});
-  all.push_back({.help = "Current memory limit for everything except the state, or 0 if unknown",
+  all.push_back({.help = "Current memory limit for buffers (all but stored data); 0 if unknown",
                  .figures = {{"memory_buffers_bytes_max", account.limits().total == 0 ? 0 : account.buffers_max()}},
                  .in_mntr = false});
   for (size_t use = 0; use < env::kUseNames.size(); ++use) {

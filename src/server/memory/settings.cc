@@ -38,15 +38,15 @@ std::vector<settings::Setting> memory_section(MemorySettings& s) {
        "24 MiB.",
        0, kBytesMax},
       {"memory.warning_percent", "", &s.warning_percent, "%",
-       "Log a warning when the tree takes this much of its limit.", 1, 100},
+       "Log a warning when the tree reaches this percentage of its memory limit.", 1, 100},
   };
 }
 
 void check(MemorySettings& memory, const settings::FileReader& read, settings::Report& report) {
   const uint64_t available = available_memory(read);
   if (memory.bytes != 0 && memory.bytes < kServerBytesMin) {
-    report.error("memory.bytes",
-                 fmt::format("{} bytes are too few: a server needs {} (64 MiB)", memory.bytes, kServerBytesMin));
+    report.error("memory.bytes", fmt::format("a memory limit of {} bytes is below the minimum of {} (64 MiB)",
+                                             memory.bytes, kServerBytesMin));
   } else if (available != 0 && memory.bytes > available) {
     report.warn("memory.bytes", fmt::format("{} MiB exceeds the {} MiB available to this process", memory.bytes >> 20,
                                             available >> 20));
@@ -57,8 +57,8 @@ void check(MemorySettings& memory, const settings::FileReader& read, settings::R
   if (memory.tree_bytes_max == 0) {
     memory.tree_bytes_max = tree_share_of(memory.bytes);
   } else if (memory.tree_bytes_max < kTreeBytesMin) {
-    report.error("memory.tree_bytes_max",
-                 fmt::format("{} bytes are too few: at least {} (64 KiB)", memory.tree_bytes_max, kTreeBytesMin));
+    report.error("memory.tree_bytes_max", fmt::format("a limit of {} bytes is below the minimum of {} (64 KiB)",
+                                                      memory.tree_bytes_max, kTreeBytesMin));
   } else if (memory.bytes != 0 && memory.tree_bytes_max > tree_share_of(memory.bytes)) {
     report.warn("memory.tree_bytes_max",
                 fmt::format("with a tree of more than {} MiB, a server with {} MiB may run out of memory and be killed",

@@ -65,12 +65,12 @@ HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, cons
   }
   std::string_view token = request.header("Authorization");
   if (!token.empty() && !token.starts_with(kBearer)) {
-    return refusal(401, "the header Authorization has to be \"Bearer TOKEN\", with the token that /v1/login gives");
+    return refusal(401, "invalid Authorization header: expected \"Bearer TOKEN\", with a token from /v1/login");
   }
   if (!token.empty()) token.remove_prefix(kBearer.size());
   Question question{.http = request, .token = from_here ? token : "", .from_here = from_here};
   if (found->access == Access::user && token.empty()) return refusal(401, "log in to make changes");
-  std::expected<Viewer, HttpAnswer> viewer = std::unexpected(refusal(403, "this server has no users"));
+  std::expected<Viewer, HttpAnswer> viewer = std::unexpected(refusal(403, "authentication is not configured"));
   if (from_here && identify && found->access != Access::local) viewer = identify(token, request.from);
   if (viewer) {
     question.viewer = *std::move(viewer);

@@ -21,7 +21,7 @@ HttpAnswer machines(PageClient& page, const env::Clock& clock, const std::functi
     answer(Heard{.members = member->roster().members(now), .services = member->roster().services(now)});
   });
   if (!heard) return heard.error();
-  if (!*heard) return refusal(404, "the registry is disabled on this replica: set registry.enabled to turn it on");
+  if (!*heard) return refusal(404, "the service registry is disabled on this replica: set registry.enabled");
   Json listed = Json::array();
   for (const registry::MemberRow& member : (*heard)->members) {
     Json services = Json::array();

@@ -28,7 +28,7 @@ std::string state_text(const commit::Record& record) {
     case commit::Decision::aborted:
       return "aborted";
     case commit::Decision::committed:
-      return waits.empty() ? "committed everywhere" : "committed; still pending in: " + waits;
+      return waits.empty() ? "committed everywhere" : "committed; waiting for participants: " + waits;
   }
   return {};
 }

@@ -163,7 +163,7 @@ TEST_F(PageTest, EachHasTheRightsThatItProves) {
   EXPECT_EQ(get("/v1/node?path=/hers", log_in("bob", "secret"))["data"], nullptr) << "anybody may choose a digest";
   EXPECT_EQ(get("/v1/node?path=/hers", log_in("super", "secret"))["data"], base64_encode("secret"));
   EXPECT_EQ(get("/v1/node?path=/hers", log_in("root", "secret"))["data"], base64_encode("secret"));
-  EXPECT_THAT(get("/v1/node?path=/hers", "guessed"), HasSubstr("401 this login has ended"));
+  EXPECT_THAT(get("/v1/node?path=/hers", "guessed"), HasSubstr("401 your console session has ended"));
   post("/v1/logout", Json::object(), token);
   EXPECT_THAT(get("/v1/node?path=/hers", token), HasSubstr("401 "));
 }
@@ -194,7 +194,7 @@ TEST_F(PageTest, LoginsAreFewButDoNotKeepVerifiedUsersOut) {
   for (size_t i = 1; i < PageSessions::kLoginsMax; ++i) EXPECT_NE(log_in(fmt::format("guest{}", i), "any"), "");
   EXPECT_THAT(post("/v1/login", {{"user", "bob"}, {"password", "any"}}), HasSubstr("429 too many console logins"));
   for (size_t i = 0; i < 2 * PageSessions::kLoginsMax; ++i) EXPECT_NE(log_in("alice", "secret"), "") << "reloads";
-  EXPECT_THAT(get("/v1/nodes", first), HasSubstr("401 this login has ended"));
+  EXPECT_THAT(get("/v1/nodes", first), HasSubstr("401 your console session has ended"));
 }
 
 TEST_F(PageTest, NamesAreVisibleOnlyBelowDirectoriesThatOneMayList) {

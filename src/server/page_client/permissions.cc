@@ -22,10 +22,10 @@ std::string Permissions::write_text(std::string text, const std::optional<Subjec
   if (is_super_) return text;
   if (!subjects) return "a write";
   if (subjects->keyspace && (!keys_open_ || !is_serving_ || state_.keyspace().users().enabled())) {
-    return "a change of etcd keys, leases or users that you may not read";
+    return "a write to etcd keys, leases or users (hidden: no read permission)";
   }
   if (std::ranges::all_of(subjects->paths, [this](const std::string& one) { return may_see(one); })) return text;
-  return "a change of nodes that you may not list";
+  return "a write to nodes (hidden: no permission to list them)";
 }
 
 // The ACL of a deleted directory is not known, so paths below it are hidden. So are very deep ones, since each level

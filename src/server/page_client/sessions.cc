@@ -64,7 +64,7 @@ std::expected<Viewer, HttpAnswer> PageSessions::identify(std::string_view token,
   Viewer viewer;
   if (!token.empty()) {
     const auto found = place_of(token);
-    if (found == sessions_.end()) return std::unexpected(refusal(401, "this login has ended: log in again"));
+    if (found == sessions_.end()) return std::unexpected(refusal(401, "your console session has ended: log in again"));
     viewer = {.user = (*found)->user, .who = (*found)->who};
   }
   if (!logins_.lets_in(viewer.who)) {

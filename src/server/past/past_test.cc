@@ -86,8 +86,8 @@ TEST_F(PastTest, TheEndOfASessionWithManyLocksIsReportedOnceWithItsReason) {
     while (replica.state().session(session)) replica.apply(state::CloseSessionRequest{.expired = true}, session);
     const std::vector<std::string> events = told(expired ? "0x102" : "0x101");
     ASSERT_EQ(events.size(), 1U);
-    EXPECT_TRUE(events[0].starts_with(expired ? "The session expired after its timeout of 4 s"
-                                              : "The client closed the session."))
+    EXPECT_TRUE(
+        events[0].starts_with(expired ? "The session either expired (timeout 4 s)" : "The client closed the session."))
         << events[0];
     EXPECT_EQ(told("/l1").front().contains("lost the lock"), expired) << told("/l1").front();
   }

@@ -28,8 +28,8 @@ std::string sentence(const SessionEnding& ending) {
   const std::string timeout = time_text(Duration::millis(ending.was.timeout_ms));
   if (ending.was.owner == ReplicaId()) {
     return fmt::format(
-        "The session expired after its timeout of {}, or the master changed while its client was closing it. It had so "
-        "many nodes or locks that it ended in several transactions.",
+        "The session either expired (timeout {}) or was being closed by its client during a master failover. Releasing "
+        "its many nodes or locks took several transactions.",
         timeout);
   }
   return fmt::format(

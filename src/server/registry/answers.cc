@@ -119,7 +119,7 @@ http::Response show(const http::Request& request, const Answering& from, std::st
     if (from.agent.alone()) {
       const bool knew_others = from.agent.roster().members(from.clock.now()).size() > 1;
       text += fmt::format("\n{} is not in contact with any other member{}\n", from.agent.name(),
-                          knew_others ? ": this is their last known state" : "");
+                          knew_others ? ": showing the members' last known state" : "");
       const uint64_t refused = from.agent.figures().refused;
       if (refused > 0)
         text += fmt::format("{} datagrams were refused: check that all members use the same keys and group\n", refused);

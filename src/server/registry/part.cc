@@ -100,7 +100,7 @@ Result<registry::AgentOptions> RegistryPart::options() const {
 void RegistryPart::begin() {
   if (!settings_.enabled) return;
   if (const auto joined = join(); !joined) {
-    log::error("server", "cannot join the registry", {{"reason", joined.error().message}});
+    log::error("server", "cannot join the service registry", {{"reason", joined.error().message}});
   }
 }
 

@@ -141,7 +141,7 @@ class ServicesFile {
         wrong(node, fmt::format("unknown check key {}{}", key, settings::hint_on_name(key, kCheckKeys)));
       }
     }
-    if (kinds != 1) wrong(table, "a check needs exactly one of tcp, http, command and ttl_ms");
+    if (kinds != 1) wrong(table, "a health check needs exactly one of tcp, http, command and ttl_ms");
     service->checks.push_back(std::move(check));
   }
 
@@ -151,7 +151,7 @@ class ServicesFile {
       check->every = Duration::millis(number(key, node, kPauseMsMin, kPauseMsMax).value_or(kPauseMsMin));
     } else if (key == "command") {
       registry::CommandCheck command{.arguments = texts(key, node).value_or(std::vector<std::string>{"?"})};
-      if (command.arguments.empty()) wrong(node, "command: the program is missing");
+      if (command.arguments.empty()) wrong(node, "command: no program is specified");
       check->what = std::move(command);
     } else if (const auto value = text(key, node)) {
       key == "tcp" ? take_tcp(*value, node, check) : take_http(*value, node, check);

@@ -78,13 +78,13 @@ TEST(ServicesFile, SaysWhatIsWrongAndWhere) {
       {"[[service]]\nname = '" + std::string(50, 'a') + "'\nid = '123456'\n", "longer than 55 characters together"},
       {"[[service]]\nname = 'a'\nport = '80'\n", "from 1 to 65535, without quotes"},
       {"[[service]]\nname = 'a'\nprot = 80\n", "unknown service key prot: did you mean port?"},
-      {"[[service]]\nname = 'a'\ncheck = [{}]\n", "a check needs exactly one of tcp, http, command and ttl_ms"},
-      {"[[service]]\nname = 'a'\ncheck = [{tcp = 'a:1', ttl_ms = 1000}]\n", "a check needs exactly one of"},
+      {"[[service]]\nname = 'a'\ncheck = [{}]\n", "a health check needs exactly one of tcp, http, command and ttl_ms"},
+      {"[[service]]\nname = 'a'\ncheck = [{tcp = 'a:1', ttl_ms = 1000}]\n", "a health check needs exactly one of"},
       {"[[service]]\nname = 'a'\ncheck = [{tcp = 'a'}]\n", "tcp: "},
       {"[[service]]\nname = 'a'\ncheck = [{http = 'https://a'}]\n", "HTTPS is not supported"},
       {"[[service]]\nname = 'a'\ncheck = [{http = 'http://a/b c'}]\n", "%XX"},
       {"[[service]]\nname = 'a'\ncheck = [{command = 'test -e /x'}]\n", "command must be a list of strings"},
-      {"[[service]]\nname = 'a'\ncheck = [{command = []}]\n", "the program is missing"},
+      {"[[service]]\nname = 'a'\ncheck = [{command = []}]\n", "no program is specified"},
       {"[[service]]\nname = 'a'\ncheck = [{ttl_ms = 1}]\n", "from 100 to"},
   };
   for (const auto& [text, reason] : cases) EXPECT_THAT(problem(text), testing::HasSubstr(reason)) << text;

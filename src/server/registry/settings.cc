@@ -11,12 +11,12 @@ std::vector<settings::Setting> registry_section(RegistrySettings& s) {
        "Make this replica a member of the registry. If that fails, the server logs the error and keeps running."},
       {"registry.address", "", &s.address, "host",
        "UDP address at which other members reach this one. Empty: the host of this replica's peer address."},
-      {"registry.port", "", &s.port, "port", "UDP port for other members.", 1, 65'535},
-      {"registry.join", "", &s.join, "addresses", "Addresses or DNS names of the members to contact first."},
-      {"registry.group", "", &s.group, "", "Name of the group. Members of other groups are ignored."},
+      {"registry.port", "", &s.port, "port", "UDP port for registry gossip.", 1, 65'535},
+      {"registry.join", "", &s.join, "addresses", "Addresses or DNS names of registry members to join through."},
+      {"registry.group", "", &s.group, "", "Registry group name. Members of other groups are ignored."},
       {"registry.keys", "", &s.keys, "path",
-       "File with the keys that all members share, reloaded on SIGHUP. Required if other machines can reach the "
-       "address."},
+       "File with the registry's shared secret keys, reloaded on SIGHUP. Required unless the registry listens on "
+       "loopback."},
       {"registry.http_port", "", &s.http_port, "port",
        "Port on 127.0.0.1 for programs that query the registry. 0: none.", 0, 65'535},
   };

@@ -32,10 +32,10 @@ std::string warning_of_lone_cell(const CellSettings& cell, const ReplicaSettings
   if (std::filesystem::exists(fmt::format("{}/{}", replica.data_directory, storage::kPeerProgressFile), error))
     return {};
   return fmt::format(
-      "{} was bootstrapped as a cell of one replica and has no record of other members, but the configuration lists "
-      "{}. The members in the data count, not those in this file. Ignore this warning if conclave member list already "
-      "shows them. To join an existing cell or to bootstrap a new one, "
-      "move the directory away first. To keep its data, add the other replicas with conclave member add",
+      "{} was bootstrapped as a cell of one replica, but the configuration lists {} members. The membership stored in "
+      "the data directory takes precedence. Ignore this warning if conclave member list already shows all members. To "
+      "join an existing cell or to bootstrap a new one, move the directory away first. To keep its data, add the other "
+      "replicas with conclave member add",
       replica.data_directory, cell.members.size());
 }
 
@@ -66,8 +66,8 @@ std::string cause_of_foreign_data(const CellSettings& cell, const ReplicaSetting
         journal);
   }
   return fmt::format(
-      "{} has the data of another incarnation of the cell: check whether the configuration should have {}", journal,
-      wanted);
+      "{} has data from a different restore or recovery of the cell: check whether the configuration should have {}",
+      journal, wanted);
 }
 
 }  // namespace conclave::server

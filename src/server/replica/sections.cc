@@ -11,7 +11,7 @@ std::vector<settings::Setting> cell_section(CellSettings& s) {
   return {
       {"cell.name", "", &s.name, "", "Name of the cell. Replicas refuse peers of a cell with another name."},
       {"cell.incarnation", "", &s.incarnation, "",
-       "The 16 hexadecimal digits that a restore or recovery of the cell printed. Empty: the cell was never restored."},
+       "ID printed by the cell's last restore or recovery (16 hexadecimal digits). Empty: never restored."},
       {"cell.reconfig", "reconfigEnabled", &s.reconfig, "", "Allow clients to change the membership."},
   };
 }
@@ -150,16 +150,18 @@ std::vector<settings::Setting> digests_section(ReplicaSettings& s) {
       {"digests.heal", "", &options.heal, "",
        "A replica with a corrupt state stops serving and fetches another replica's state. If false, it only reports "
        "the corruption."},
-      {"digests.interval_ms", "", &options.interval, "ms", "How often a replica sends its digests to the others.", 10,
+      {"digests.interval_ms", "", &options.interval, "ms", "How often replicas exchange state digests (checksums).", 10,
        60'000},
       {"digests.scrub_period_ms", "", &options.scrub_period, "ms",
-       "Target duration of one scrub of the whole state, subject to `scrub_bytes_per_second`.", 10, kDay},
+       "Target duration of one background verification of the whole state, subject to `scrub_bytes_per_second`.", 10,
+       kDay},
       {"digests.scrub_bytes_per_second", "", &options.scrub_bytes_per_second, "bytes",
-       "Maximum scrub rate. Each node counts as its path and data plus 128 bytes.", 64 << 10, 4'096 * kMiB},
+       "Maximum rate of background state verification. Each node counts as its path and data plus 128 bytes.", 64 << 10,
+       4'096 * kMiB},
       {"digests.patience_ms", "", &options.patience, "ms",
-       "A replica with damaged memory stops if no other one sends it the state within this time.", 100, kDay},
+       "How long a replica with corrupt state waits for a peer's copy before exiting.", 100, kDay},
       {"digests.heals_max", "", &options.heals_max, "times",
-       "Maximum number of times per hour that a replica replaces its state. After that it waits without serving.", 1,
+       "Maximum number of repairs of corrupt state per hour. Beyond that, the replica waits without serving.", 1,
        1'000},
   };
 }
@@ -187,17 +189,17 @@ std::vector<settings::Setting> consensus_section(ReplicaSettings& s) {
        0,
        {"distinguished", "everyone", "distinguished_set"}},
       {"consensus.distinguished_learners", "", &config.distinguished_learners, "replicas",
-       "Number of learners when `learning` is `distinguished_set`.", 1, 255},
+       "Number of Paxos learners when `learning` is `distinguished_set`.", 1, 255},
       {"consensus.leases", "", &config.leases, "",
        "Let the master answer reads under its lease. If false, every linearizable read takes a round trip to a "
        "quorum."},
       {"consensus.clock_drift_ppm", "", &config.clock_drift_ppm, "parts per million",
        "Largest difference of clock rates between replicas. Leases rely on it.", 0, 100'000},
-      {"consensus.tick_ms", "", &config.tick, "ms", "How often the engine checks its timers.", 1, 1'000},
+      {"consensus.tick_ms", "", &config.tick, "ms", "How often the consensus engine checks its timers.", 1, 1'000},
       {"consensus.heartbeat_ms", "", &config.heartbeat, "ms",
-       "Interval between the master's heartbeats. After each one, a replica supports no other candidate for three "
-       "heartbeats plus a tick, or for the minimum election timeout if that is shorter. Values may differ between "
-       "replicas. Before restarting a replica with shorter times, keep it down for that period.",
+       "Interval between the master's heartbeats; it may differ between replicas. Each heartbeat grants the master a "
+       "lease of three intervals plus a tick, capped at the minimum election timeout. Before restarting a replica with "
+       "shorter times, keep it down until that lease expires.",
        1, 60'000},
       {"consensus.election_timeout_min_ms", "", &config.election_timeout_min, "ms",
        "Minimum time without a heartbeat before a replica starts an election. Both election timeouts grow by the "

@@ -33,9 +33,10 @@ void check_witnesses(const std::vector<settings::MemberSetting>& members, int64_
     if (!member.voter) {
       report.error(member.where, fmt::format("replica {} is a witness, so it must be a voter", member.id));
     } else if (++witnesses == voters / 2 + 1) {
-      report.error(member.where, fmt::format("with replica {} the witnesses are a majority of the {} voters: every "
-                                             "majority needs a full replica",
-                                             member.id, voters));
+      report.error(
+          member.where,
+          fmt::format("too many witnesses: with replica {}, witnesses alone would form a majority of the {} voters",
+                      member.id, voters));
     }
   }
 }
@@ -56,9 +57,10 @@ void check_members(std::vector<settings::MemberSetting>& members, Report& report
     if (!fresh && other->second == member.id) {
       report.error(member.where, fmt::format("replica {} is listed twice", member.id));
     } else if (!fresh) {
-      report.error(member.where, fmt::format("replicas {} and {} cannot be in one cell, since their numbers differ "
-                                             "by a multiple of 255: give one of them another number",
-                                             other->second, member.id));
+      report.error(
+          member.where,
+          fmt::format("replica IDs {} and {} conflict, because they differ by a multiple of 255: change one of the IDs",
+                      other->second, member.id));
     }
     if (member.peer_addresses.size() > 1) {
       report.warn(member.where, fmt::format("replica {} has several peer addresses: only the first, {}, is used",
@@ -78,8 +80,8 @@ void check_members(std::vector<settings::MemberSetting>& members, Report& report
   if (voters == 0) {
     report.error(first, "all members are observers: a cell needs a voter");
   } else if (voters > kVotersMax) {
-    report.error(
-        first, fmt::format("{} voters: a cell has at most {}, and three to seven are recommended", voters, kVotersMax));
+    report.error(first, fmt::format("{} voters are too many: the maximum is {}, and three to seven are recommended",
+                                    voters, kVotersMax));
   } else if (voters % 2 == 0) {
     report.warn(first,
                 fmt::format("{} voters tolerate the loss of {} replicas, the same as {} voters: use an odd number",
@@ -100,13 +102,12 @@ void find_self(std::vector<settings::MemberSetting>& members, ReplicaSettings& r
     if (members.size() == 1) {
       replica.id = members.front().id;
     } else {
-      report.error("replica.id",
-                   fmt::format("is required, to say which of the {} members this replica is", members.size()));
+      report.error("replica.id", fmt::format("is required when the configuration lists {} members", members.size()));
     }
     return;
   }
   if (std::ranges::find(members, replica.id, &settings::MemberSetting::id) == members.end()) {
-    report.error("replica.id", fmt::format("{} is not among the members", replica.id));
+    report.error("replica.id", fmt::format("{} is not the ID of any configured member", replica.id));
   }
 }
 
@@ -123,7 +124,7 @@ void check_peer_type(const std::vector<settings::MemberSetting>& members, int64_
     const auto self = std::ranges::find(members, self_id, &settings::MemberSetting::id);
     const bool known = members.size() == 1 || report.given("replica.id");
     if (!known || self == members.end() || self->voter != (role == "observer")) continue;
-    report.warn(where, fmt::format("peerType: {} contradicts server.{}, whose role is used: {}", role, self->id,
+    report.warn(where, fmt::format("peerType: {} is ignored, because server.{} sets the role {}", role, self->id,
                                    self->voter ? "participant" : "observer"));
   }
 }
@@ -142,14 +143,13 @@ void check_consensus(const replica::Options& options, Report& report) {
                              config.heartbeat.ms(), config.election_timeout_min.ms()));
   }
   if (copies_a_log(options.engine) && config.learning != consensus::Learning::distinguished) {
-    report.warn("consensus.learning",
-                fmt::format("has no effect with {}, whose leader tells the others what is committed",
-                            row_of(options.engine).title));
+    report.warn("consensus.learning", fmt::format("has no effect with {}: this setting applies only to Multi-Paxos",
+                                                  row_of(options.engine).title));
   }
   if (config.tick.ms() > config.heartbeat.ms()) {
-    report.error(
-        report.given_of({"consensus.tick_ms", "consensus.heartbeat_ms"}),
-        fmt::format("a tick of {} ms is longer than a heartbeat, {} ms", config.tick.ms(), config.heartbeat.ms()));
+    report.error(report.given_of({"consensus.tick_ms", "consensus.heartbeat_ms"}),
+                 fmt::format("the tick of {} ms exceeds the heartbeat interval of {} ms", config.tick.ms(),
+                             config.heartbeat.ms()));
   }
   if (config.message_bytes_max > config.bytes_in_flight_max) {
     report.error(report.given_of({"consensus.message_bytes_max", "consensus.bytes_in_flight_max"}),

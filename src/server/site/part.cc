@@ -22,9 +22,9 @@ Result<> SitePart::start() {
 void SitePart::on_successor(CellId successor) {
   if (!superseded_) return;
   const std::string why = superseded_by(successor);
-  log::error("server", "this replica's data is superseded: stopping", {{"reason", why}});
+  log::error("server", "this replica's data is superseded by a disaster recovery: stopping", {{"reason", why}});
   if (const auto marked = mark_superseded(data_directory_, successor); !marked) {
-    log::error("server", "cannot mark the data directory as superseded", {{"reason", marked.error().message}});
+    log::error("server", "cannot mark the data directory as obsolete", {{"reason", marked.error().message}});
   }
   std::exchange(superseded_, nullptr)(why);
 }

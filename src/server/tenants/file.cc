@@ -116,9 +116,10 @@ class TenantsFile {
     }
     if (problems_.error_count() > errors_before) return tenant;
     if (tenant.users.empty() && tenant.subtrees.empty()) {
-      wrong(table, fmt::format("{} has neither users nor subtrees", name));
+      wrong(table, fmt::format("tenant {} has neither users nor subtrees", name));
     } else if (tenant.limits.bytes != 0 && tenant.subtrees.empty()) {
-      wrong(*table.get("bytes"), "a bytes limit requires subtrees, because a node does not record which user wrote it");
+      wrong(*table.get("bytes"),
+            "the tenant has a bytes limit but no subtrees: storage is counted by subtree, not by user");
     }
     return tenant;
   }
@@ -130,7 +131,7 @@ class TenantsFile {
       return static_cast<uint64_t>(*value);
     }
     wrong(node, fmt::format("{} must be a whole number from 1 to {}{}", key, tenants::Pace::kPerSecondMax,
-                            !node.is_string() ? "; leave it out for no limit"
+                            !node.is_string() ? "; omit the setting for no limit"
                             : is_size         ? ", without quotes, or a size such as \"64MiB\""
                                               : ", without quotes or units"));
     return 0;
@@ -156,7 +157,8 @@ class TenantsFile {
     if (!fault.empty()) return wrong(item, std::string(fault));
     state::Identity user{std::string(scheme), ipv6.empty() ? std::string(id) : login::ip_id(ipv6)};
     if (const std::string_view doubt = doubt_about_user(scheme, id); !doubt.empty()) {
-      problems_.warn(line_of(item), fmt::format("this user of {} probably matches no client; {}", tenant->name, doubt));
+      problems_.warn(line_of(item),
+                     fmt::format("a user of tenant {} probably matches no client; {}", tenant->name, doubt));
     }
     if (scheme == "ip") note_network(user.id, item, *tenant);
     if (is_first(user.scheme + ':' + user.id, item, *tenant)) tenant->users.push_back(std::move(user));
@@ -175,8 +177,8 @@ class TenantsFile {
     for (int length = 0; length <= bits; ++length) {
       const auto earlier = networks_.find(prefix(length));
       if (earlier == networks_.end() || earlier->second == tenant.name) continue;
-      problems_.warn(line_of(item), fmt::format("ip:{} matches no client, because {} comes first and includes it: move "
-                                                "{} before that tenant",
+      problems_.warn(line_of(item), fmt::format("ip:{} matches no client, because the earlier tenant {} covers those "
+                                                "addresses: move {} before that tenant",
                                                 id, earlier->second, tenant.name));
       break;
     }

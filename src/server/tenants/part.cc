@@ -50,7 +50,7 @@ Result<> TenantsPart::start() {
 void TenantsPart::renew(Result<Content> read) {
   if (read && read->is_blank && !tenants_->defined().empty()) {
     read = fail(ErrorKind::invalid_argument,
-                settings_.file + " is empty; to remove all limits, leave only a comment in it");
+                settings_.file + " is empty; to remove all tenant limits, leave only a comment in the file");
   }
   if (read) return use(std::move(read->definitions));
   log::error("tenants", "cannot load the tenants file; keeping the previous limits",

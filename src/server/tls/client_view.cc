@@ -118,7 +118,7 @@ std::vector<std::string> what_clients_refuse(const tls::Context& server, const s
   }
   for (const std::string& host : hosts) {
     if (tls::is_for(certificate, host)) continue;
-    reasons.push_back(fmt::format("the certificate is for {}: clients that connect to {} will refuse it",
+    reasons.push_back(fmt::format("the certificate is valid only for {}: clients that connect to {} will refuse it",
                                   tls::hosts_of(certificate), host));
   }
   return reasons;

@@ -48,10 +48,9 @@ TEST_F(ClientViewTest, AGoodOneHasNoFault) {
 }
 
 TEST_F(ClientViewTest, ItMustBeForTheHostAndInDate) {
-  EXPECT_THAT(
-      refused(showing(make_certificate({}, &authority_)), {"10.0.0.1", "zoo1.example"}),
-      ElementsAre(
-          "the certificate is for replica.example, 10.0.0.1: clients that connect to zoo1.example will refuse it"));
+  EXPECT_THAT(refused(showing(make_certificate({}, &authority_)), {"10.0.0.1", "zoo1.example"}),
+              ElementsAre("the certificate is valid only for replica.example, 10.0.0.1: clients that connect to "
+                          "zoo1.example will refuse it"));
   EXPECT_THAT(refused(showing(make_certificate({.from_s = 1'800'000'000}, &authority_))),
               ElementsAre(HasSubstr("CN=replica 1 is not valid before 2027-01-15")));
 }

@@ -103,7 +103,7 @@ void check_revocation(std::string_view key, const settings::Property& property, 
   if (key.ends_with(".crl") && !lists.empty()) return;
   report.error(report.line_of(property),
                fmt::format("{}: certificate revocation is checked only against local CRL files: set conclave.{}{}",
-                           property.key, setting, key.ends_with(".crl") ? "" : ", and set this to false"));
+                           property.key, setting, key.ends_with(".crl") ? "" : ", and disable OCSP"));
 }
 
 // What several keys of zoo.cfg say together, or one by being left out.
@@ -146,7 +146,7 @@ void check(TlsSettings& tls, const PeerTlsSettings& peers, const settings::Membe
   if (tls.port == 0 && tls.only) report.error("tls.only", no_port);
   if (!tls.offered()) {
     if (!tls.certificate.empty() && !peers.offered()) {
-      report.warn("tls.certificate", "has no effect without a port for TLS: " + report.name("tls.port"));
+      report.warn("tls.certificate", "has no effect without a TLS port: set " + report.name("tls.port"));
     }
     return;
   }
@@ -161,8 +161,8 @@ void check(TlsSettings& tls, const PeerTlsSettings& peers, const settings::Membe
     report.warn("tls.revocation", "has no effect, because client certificates are not requested");
   }
   if (tls.client_certificates == "none" && tls.client_hosts) {
-    report.error("tls.client_hosts", fmt::format("clients are not asked for a certificate: {} is none",
-                                                 report.name("tls.client_certificates")));
+    report.error("tls.client_hosts",
+                 fmt::format("requires client certificates, but {} is none", report.name("tls.client_certificates")));
   }
   std::vector<std::string> known;
   for (const std::string& version : tls.versions) {
@@ -172,7 +172,7 @@ void check(TlsSettings& tls, const PeerTlsSettings& peers, const settings::Membe
       report.warn("tls.versions", fmt::format("\"{}\" is not supported", version));
     }
   }
-  if (known.empty()) report.error("tls.versions", "no supported version is listed: use TLSv1.2 or TLSv1.3");
+  if (known.empty()) report.error("tls.versions", "no supported TLS version is listed: use TLSv1.2 or TLSv1.3");
   tls.versions = std::move(known);
 }
 

@@ -54,8 +54,9 @@ TEST(ZooTls, OneProtocolIsThatAlone) {
   const Loaded old = load_text(kSecure + "ssl.enabledProtocols=TLSv1.1,TLSv1.2\n");
   EXPECT_THAT(old.errors, IsEmpty());
   EXPECT_THAT(old.warnings, ElementsAre("zoo.cfg:5: warning: ssl.enabledProtocols: \"TLSv1.1\" is not supported"));
-  EXPECT_THAT(load_text(kSecure + "ssl.protocol=TLSv1.1\n").errors,
-              ElementsAre("zoo.cfg:5: error: ssl.protocol: no supported version is listed: use TLSv1.2 or TLSv1.3"));
+  EXPECT_THAT(
+      load_text(kSecure + "ssl.protocol=TLSv1.1\n").errors,
+      ElementsAre("zoo.cfg:5: error: ssl.protocol: no supported TLS version is listed: use TLSv1.2 or TLSv1.3"));
 }
 
 TEST(ZooTls, WhatIsMissingIsNamedByZooKeepersKey) {
@@ -67,9 +68,9 @@ TEST(ZooTls, WhatIsMissingIsNamedByZooKeepersKey) {
               ElementsAre("zoo.cfg:2: error: secureClientPortAddress: secureClientPort is not given"));
   EXPECT_THAT(load_text(kSecure + "clientPort=2281\n").errors,
               ElementsAre("zoo.cfg:2: error: secureClientPort: 2281 is already the port for clients without TLS"));
-  EXPECT_THAT(load_text("dataDir=/d\nssl.keyStore.location=/k\n").warnings,
-              ElementsAre("zoo.cfg:2: warning: ssl.keyStore.location: has no effect without a port for TLS: "
-                          "secureClientPort"));
+  EXPECT_THAT(
+      load_text("dataDir=/d\nssl.keyStore.location=/k\n").warnings,
+      ElementsAre("zoo.cfg:2: warning: ssl.keyStore.location: has no effect without a TLS port: set secureClientPort"));
 }
 
 TEST(ZooTls, AProtectionThatIsNotThereIsRefused) {
@@ -91,7 +92,7 @@ TEST(ZooTls, HostsOfClientsAreCheckedIfThatIsAskedFor) {
   EXPECT_FALSE(off.configuration.tls.client_hosts) << "as ZooKeeper 3.9.4 has it";
   EXPECT_THAT(off.warnings, testing::Contains(HasSubstr("ssl.clientHostnameVerification is off too")));
   EXPECT_THAT(load_text(checked + "ssl.clientAuth=none\n").errors,
-              ElementsAre(HasSubstr("ssl.clientHostnameVerification: clients are not asked for a certificate")));
+              ElementsAre(HasSubstr("ssl.clientHostnameVerification: requires client certificates, but")));
 }
 
 const std::string kThree = "dataDir=/d\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n";

@@ -67,9 +67,8 @@ Result<int64_t> parse_quantity(std::string_view text, Unit unit) {
   do {
     const auto term = take_term(unit.dimension, &rest);
     if (!term) {
-      return invalid(unit.dimension == Dimension::time
-                         ? "is not a duration with its unit, such as 500ms, 30s, 10m or 2h"
-                         : "is not a size with its unit, such as 512KiB, 64MiB or 1GB");
+      return invalid(unit.dimension == Dimension::time ? "is not a duration with a unit, such as 500ms, 30s, 10m or 2h"
+                                                       : "is not a size with a unit, such as 512KiB, 64MiB or 1GB");
     }
     sum += *term;
     if (sum / kMillion > INT64_MAX) return invalid("is too large");

@@ -158,8 +158,8 @@ class ZooCfg {
       const std::string_view key = without_prefix(property.key);
       if (key == "version" || take_server(key, property.value, where)) continue;
       const ZooKeyAnswer answer = answer_zoo_key(key, property.value);
-      report_.warn(where, fmt::format("{} is ignored in a dynamic file: {}", property.key,
-                                      answer.verdict == ZooKeyVerdict::unknown ? "only server.N lines are read from it"
+      report_.warn(where, fmt::format("{} is ignored in dynamicConfigFile: {}", property.key,
+                                      answer.verdict == ZooKeyVerdict::unknown ? "only server.N lines are allowed"
                                                                                : answer.reason));
     }
     if (form_.members.empty()) {
@@ -177,9 +177,9 @@ class ZooCfg {
     if (!text) {
       if (form_.members.size() <= 1) return;
       report_.error({path, 0},
-                    fmt::format("{}; it must hold the N of this replica's server.N line", text.error().message));
+                    fmt::format("{}; myid must contain this replica's ID (the N of server.N)", text.error().message));
     } else if (const auto id = parse_integer(std::string_view(*text).substr(0, text->find('\n'))); !id || *id < 0) {
-      report_.error({path, 1}, fmt::format("\"{}\" is not the number of a replica", trim(*text)));
+      report_.error({path, 1}, fmt::format("\"{}\" is not a valid replica ID", trim(*text)));
     } else {
       own_id.set(*id);
       report_.note("replica.id", {path, 1}, "myid");

@@ -19,14 +19,14 @@ constexpr std::string_view kThreads = "the server uses one event loop and has no
 constexpr std::string_view kThrottle = "overload is handled by back-pressure on each connection";
 constexpr std::string_view kSnapshots = "snapshots are configured by storage.*";
 constexpr std::string_view kLearner = "replicas speak Conclave's own protocol to each other";
-constexpr std::string_view kJvm = "there is no Java virtual machine";
+constexpr std::string_view kJvm = "Conclave does not run on a JVM";
 constexpr std::string_view kAdmin = "this option of the HTTP server is not configurable";
 constexpr std::string_view kKeytab = "Kerberos keys are read from a keytab, which needs no renewal";
 constexpr std::string_view kPeersTrusted = "replicas do not authenticate to each other with SASL";
 constexpr std::string_view kTls = "Conclave has no such TLS setting (see tls.*)";
 constexpr std::string_view kPeerTls = "replicas always use TLS 1.3, with certificates on both sides";
 constexpr std::string_view kNoLookUp = "reverse DNS lookups are not supported";
-constexpr std::string_view kStoreFormat = "the file format is detected automatically";
+constexpr std::string_view kStoreFormat = "the key store or trust store format is detected automatically";
 constexpr std::string_view kVotes = "every voter has one vote: groups and weights do not change quorums";
 
 constexpr IgnoredKey kIgnored[] = {
@@ -40,18 +40,18 @@ constexpr IgnoredKey kIgnored[] = {
     {"follower.*", kLearner},
     {"observer.*", kLearner},
     {"observerMaster*", kLearner},
-    {"syncEnabled", "an observer always keeps a journal"},
-    {"leaderServes", "the master serves clients as every replica does"},
+    {"syncEnabled", "observers always write the transaction log to disk"},
+    {"leaderServes", "the master (leader) always serves clients"},
     {"leaderConnectDelayDuringRetryMs", kElection},
     {"connectToLearnerMasterLimit", kLearner},
-    {"multiAddress.*", "several addresses of a replica are always accepted"},
-    {"standaloneEnabled", "a single replica needs no standalone mode"},
+    {"multiAddress.*", "a server.N line may always list several addresses"},
+    {"standaloneEnabled", "Conclave has no separate standalone mode"},
     {"autopurge.purgeInterval", "old snapshots are removed after each new one"},
     {"snapshot.*", kSnapshots},
     {"snapshotSizeFactor", kSnapshots},
     {"forceSnapshotSync", kSnapshots},
-    {"db.autocreate", "a replica without data learns it from its peers"},
-    {"txnLogSizeLimitInKb", "a journal file has the size that preAllocSize gives"},
+    {"db.autocreate", "a replica with an empty data directory always syncs from its peers"},
+    {"txnLogSizeLimitInKb", "preAllocSize sets the size of transaction log files"},
     {"datadir.autocreate", "missing directories are always created"},
     {"forceSync", "every write is synced before it is acknowledged"},
     {"flushDelay", "the journal batches writes automatically"},
@@ -63,7 +63,7 @@ constexpr IgnoredKey kIgnored[] = {
     {"watcherClean*", kThreads},
     {"maxInProcessingDeadWatchers", kThreads},
     {"bitHashCacheSize", kThreads},
-    {"watchManagerName", "there is one watch table"},
+    {"watchManagerName", "the watch manager is not configurable"},
     {"maxResponseCacheSize", "replies are not cached"},
     {"maxGetChildrenResponseCacheSize", "replies are not cached"},
     {"intBufferStartingSizeBytes", "buffers grow as needed"},
@@ -73,7 +73,7 @@ constexpr IgnoredKey kIgnored[] = {
     {"largeRequest*", kThrottle},
     {"forward_learner_requests_to_commit_processor_disabled", kThreads},
     {"request.timeout", "use replica.patience_ms"},
-    {"clientPortListenBacklog", "the backlog is the system's maximum"},
+    {"clientPortListenBacklog", "the listen backlog is always the system maximum"},
     {"clientTcpKeepAlive", "dead clients are detected by session timeouts"},
     {"jute.maxbuffer.extrasize", "messages between replicas have separate size limits"},
     {"tcpKeepAlive", "dead peers are detected by heartbeats"},
@@ -83,18 +83,18 @@ constexpr IgnoredKey kIgnored[] = {
     {"jvm.*", kJvm},
     {"jmx.*", kJvm},
     {"fips-mode",
-     "DIGEST-MD5 is offered whenever users are configured, and OpenSSL's configuration decides on ciphers"},
+     "there is no FIPS mode: SASL DIGEST-MD5 stays available, and OpenSSL's configuration selects the ciphers"},
     {"serializeLastProcessedZxid.enabled", "a snapshot always records its last transaction"},
-    {"IPAuthenticationProvider.usexforwardedfor", "the address of a client is always that of its connection"},
+    {"IPAuthenticationProvider.usexforwardedfor", "the X-Forwarded-For header is not supported"},
     {"client.certReload", "changed certificate files are always reloaded"},
-    {"audit.*", "it names a Java class; conclave.audit.* says where the audit log goes"},
-    {"pathStats.*", "there are no statistics per path"},
+    {"audit.*", "Java audit loggers are not supported; configure the audit log with conclave.audit.*"},
+    {"pathStats.*", "per-path statistics are not supported"},
     {"messageTracker.*", kLearner},
-    {"digest.enabled", "a digest of the state is always computed"},
+    {"digest.enabled", "the data digest (checksum) is always computed"},
     {"closeSessionTxn.enabled", "closing a session is always one transaction"},
     {"emulate353TTLNodes", "the TTL node encoding of ZooKeeper 3.5.3 is not supported"},
     {"znode.container.maxNeverUsedIntervalMs", "a container that never had a child is not deleted"},
-    {"enableEagerACLCheck", "the master checks permissions, before anything is logged"},
+    {"enableEagerACLCheck", "the master always checks ACLs before it proposes a write"},
     {"kerberos.*", "host names are not looked up for Kerberos"},
     {"sasl.*", "the Server section of the JAAS file is always used"},
     {"security.*", "Kerberos names cannot be rewritten, except to remove the host and realm"},
@@ -108,16 +108,16 @@ constexpr IgnoredKey kIgnored[] = {
     {"quorum.cnxn.*", kThreads},
     {"ssl.quorum.keyStore.type", kStoreFormat},
     {"ssl.quorum.trustStore.type", kStoreFormat},
-    {"ssl.quorum.crl", "conclave.tls.peer_revocation names the revocation lists"},
-    {"ssl.quorum.clientHostnameVerification", "ssl.quorum.hostnameVerification applies to both sides"},
+    {"ssl.quorum.crl", "set conclave.tls.peer_revocation to a CRL file instead"},
+    {"ssl.quorum.clientHostnameVerification", "use ssl.quorum.hostnameVerification, which covers all peer connections"},
     {"ssl.quorum.allowReverseDnsLookup", kNoLookUp},
     {"ssl.quorum.*", kPeerTls},
     {"ssl.keyStore.type", kStoreFormat},
     {"ssl.trustStore.type", kStoreFormat},
     {"ssl.hostnameVerification",
-     "it is a client setting; use ssl.clientHostnameVerification to verify the hosts of clients"},
+     "this is a client-side setting; use ssl.clientHostnameVerification to verify client host names"},
     {"ssl.allowReverseDnsLookup", kNoLookUp},
-    {"ssl.crl", "conclave.tls.revocation names the revocation lists"},
+    {"ssl.crl", "set conclave.tls.revocation to a CRL file instead"},
     {"ssl.*", kTls},
     {"sslQuorumReloadCertFiles", "changed certificate files are always reloaded"},
     {"X509AuthenticationProvider.*", kTls},
@@ -125,14 +125,15 @@ constexpr IgnoredKey kIgnored[] = {
     {"ensembleAuthName", "the ensemble authentication scheme is not supported"},
     {"DigestAuthenticationProvider.digestAlg",
      "digests always use SHA-1, so ACL entries made with another algorithm never match"},
-    {"DigestAuthenticationProvider.enabled", "the scheme digest is always offered"},
-    {"authProvider.*", "providers are Java classes; world, auth, digest, ip, sasl, x509 and super are built in"},
+    {"DigestAuthenticationProvider.enabled", "digest authentication is always enabled"},
+    {"authProvider.*",
+     "Java auth providers are not supported; world, auth, digest, ip, sasl, x509 and super are built in"},
     {"group.*", kVotes},
     {"weight.*", kVotes},
     {"oraclePath", kVotes},
     {"version", "the membership version is stored in the log"},
-    {"peerType", "the role is read from the list of servers"},
-    {"testingonly.*", "it is for ZooKeeper's own tests"},
+    {"peerType", "a replica's role is read from its server.N line"},
+    {"testingonly.*", "this setting is only for ZooKeeper's own tests"},
 };
 
 // Keys whose value asks for a protection: ignoring them would leave a door open that the operator believes shut.
@@ -172,7 +173,7 @@ ZooKeyAnswer answer_zoo_key(std::string_view key, std::string_view value) {
   if (contains(kRefusedWhenTrue, key)) {
     if (on)
       return {ZooKeyVerdict::refused, "this security feature is not supported; set it to false to run without it"};
-    return {ZooKeyVerdict::ignored, "this feature is always off"};
+    return {ZooKeyVerdict::ignored, "Conclave does not support this feature"};
   }
   for (const IgnoredKey& ignored : kIgnored) {
     if (matches(ignored.key, key)) return {ZooKeyVerdict::ignored, ignored.reason};

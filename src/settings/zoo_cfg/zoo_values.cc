@@ -115,7 +115,7 @@ Result<std::string> set_boolean_property(bool* field, std::string_view text, std
 std::string set_provider(bool* exporter, std::string_view class_name) {
   constexpr std::string_view kPackage = "org.apache.zookeeper.metrics.";
   *exporter = class_name == "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
-  return class_name.starts_with(kPackage) ? "" : fmt::format("\"{}\" is a Java class: it is not used", class_name);
+  return class_name.starts_with(kPackage) ? "" : fmt::format("\"{}\" is ignored: it is a Java class", class_name);
 }
 
 }  // namespace
