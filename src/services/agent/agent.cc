@@ -79,9 +79,8 @@ Result<> AgentCommand::start(const std::vector<registry::ServiceSpec>& services)
              {"http", env::to_string(http_->address())},
              {"sealed", options_.agent.keys.empty() ? "no" : "yes"}});
   if (options_.agent.keys.empty() && !http::is_loopback(options_.agent.listen.host)) {
-    log::warning(
-        "registry",
-        "anyone who can reach this address can send false updates: use --keys to encrypt and authenticate them");
+    log::warning("registry",
+                 "gossip is not authenticated, so anyone who can reach this address can forge updates: set --keys");
   }
   if (!options_.cell_file.empty()) {
     meeting_ = std::make_unique<Meeting>(run_.service(), run_.executor(), *agent_, options_.cell_file);
@@ -115,7 +114,7 @@ void AgentCommand::keep_memory() {
   run_.world().env().snapshot_worker.submit(
       [files = files_, memory = std::move(memory)] {
         if (const auto written = registry::write_memory(*files, memory); !written) {
-          log::warning("registry", "cannot save this member's identity", {{"reason", written.error().message}});
+          log::warning("registry", "cannot save the agent's identity", {{"reason", written.error().message}});
         }
       },
       [] {});
@@ -126,8 +125,7 @@ void AgentCommand::on_service(const std::string& key, const registry::Service* s
   log::info("registry", service->passing ? "a service passes its health checks" : "a service fails its health checks",
             {{"service", key}, {"reason", service->reason}});
   if (!agent_->announce(*service)) {
-    log::error("registry", "cannot announce a service to the group: this member has too many services",
-               {{"service", key}});
+    log::error("registry", "cannot register a service: this agent has too many services", {{"service", key}});
   }
 }
 
@@ -136,10 +134,11 @@ void AgentCommand::reload() {
   auto keys = server::load_keys(options_.keys_file);
   auto services = server::load_services(options_.services_file);
   if (!keys || !services) {
-    return log::error("registry", "reload failed; keeping the previous keys and services",
+    return log::error("registry", "reload failed; keeping the previous gossip keys and service definitions",
                       {{"reason", keys ? services.error().message : keys.error().message}});
   }
-  log::info("registry", "reloaded the keys and services", {{"keys", keys->size()}, {"services", services->size()}});
+  log::info("registry", "reloaded the keys file and services file",
+            {{"keys", keys->size()}, {"services", services->size()}});
   agent_->use_keys(*std::move(keys));
   checks_->use(*services);
 }

@@ -74,7 +74,7 @@ Result<AgentCommandOptions> agent_options(const AgentArguments& arguments) {
   }
   for (const std::string& text : arguments.tags) {
     const size_t equals = text.find('=');
-    if (equals == std::string::npos) return misused(fmt::format("--tag {}: write KEY=VALUE", text));
+    if (equals == std::string::npos) return misused(fmt::format("--tag {}: expected KEY=VALUE", text));
     std::string key = text.substr(0, equals);
     std::string value = text.substr(equals + 1);
     for (const std::string& part : {key, value}) {
@@ -122,7 +122,7 @@ struct RegistryArguments {
 void add_agent_option(CommandLine* command, RegistryArguments* arguments) {
   command
       ->add_option("--agent", arguments->agent,
-                   fmt::format("the agent to ask (default {}:{})", kLocalAgent, server::kAgentPort))
+                   fmt::format("agent's HTTP address (default {}:{})", kLocalAgent, server::kAgentPort))
       ->value_name("HOST[:PORT]")
       ->environment("CONCLAVE_AGENT");
 }
@@ -166,21 +166,21 @@ void add_forget(CommandLine* registry) {
 void declare_agent(CommandLine* command) {
   auto* arguments = command->make<AgentArguments>();
   command->add_option("--name", arguments->name, "name of this machine in the group (default: its host name)");
-  command->add_option("--group", arguments->group, "name of the group to join (default \"default\")");
+  command->add_option("--group", arguments->group, "gossip group to join (default \"default\")");
   command
       ->add_option("--listen", arguments->listen,
-                   fmt::format("UDP address for other members (default {}:{})", kLocalAgent, server::kGossipPort))
+                   fmt::format("UDP listen address for gossip (default {}:{})", kLocalAgent, server::kGossipPort))
       ->value_name("ADDRESS[:PORT]");
-  command->add_option("--advertise", arguments->advertise, "address at which others reach this machine, if it differs")
+  command->add_option("--advertise", arguments->advertise, "address advertised to other agents (default: --listen)")
       ->value_name("ADDRESS[:PORT]");
-  command->add_option("--join", arguments->join, "addresses of members, or a DNS name for several; may be repeated")
+  command->add_option("--join", arguments->join, "addresses or DNS names of agents to join; may be repeated")
       ->value_name("HOST[:PORT],...")
       ->several_values();
   command
       ->add_option("--meet", arguments->meet,
-                   "discover members through this file in the cell (see --servers), e.g. /agents")
+                   "discover other agents through this node in the cell (see --servers), e.g. /agents")
       ->value_name("NODE");
-  command->add_option("--keys", arguments->keys, "file of the keys that all members share; the first one encrypts")
+  command->add_option("--keys", arguments->keys, "file of shared gossip encryption keys; the first is primary")
       ->value_name("FILE");
   command->add_option("--services", arguments->services, "file with this machine's services and their health checks")
       ->value_name("FILE");
@@ -188,7 +188,7 @@ void declare_agent(CommandLine* command) {
       ->add_option("--state", arguments->state,
                    "directory for the agent's identity (default: new identity at each start)")
       ->value_name("DIR");
-  command->add_option("--tag", arguments->tags, "tag of this machine that other members see; may be repeated")
+  command->add_option("--tag", arguments->tags, "metadata tag for this machine; may be repeated")
       ->value_name("KEY=VALUE")
       ->several_values();
   command
@@ -199,9 +199,7 @@ void declare_agent(CommandLine* command) {
   auto* cell = add_connection_arguments(command);
   command->footer =
       "docs/addons/registry.md explains how to set up a group. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not "
-      "start; "
-      "2 "
-      "bad arguments or files. SIGHUP reads keys and services again and reopens the log file.";
+      "start; 2 bad arguments or files. SIGHUP reads keys and services again and reopens the log file.";
   command->example = "--listen 10.0.1.5 --join 10.0.0.1 --keys gossip.keys";
   command->run = [=] { return run_agent(*arguments, *cell); };
 }
@@ -209,7 +207,7 @@ void declare_agent(CommandLine* command) {
 void declare_registry(CommandLine* registry) {
   add_question(registry, "members", "list the machines and their states");
   add_question(registry, "services", "list services, their instances and their health");
-  add_question(registry, "events", "list recent changes that the agent has seen");
+  add_question(registry, "events", "list recent member and service changes");
   add_forget(registry);
 }
 

@@ -37,7 +37,7 @@ class ProgramRuns::Run final : public registry::CheckRun {
  private:
   void begin() {
     if (const auto killed = runs_.killed_.find(arguments_); killed != runs_.killed_.end()) {
-      return fail_soon(fmt::format("process {} was killed and still hangs", killed->second));
+      return fail_soon(fmt::format("the previous health check (pid {}) was killed but has not exited", killed->second));
     }
     constexpr int kNull = os::SpawnOptions::kNull;
     const auto pid = os::spawn({.arguments = arguments_, .standard_fds = {kNull, kNull, kNull}});

@@ -51,7 +51,7 @@ Result<ServerOptions> server_options(const DnsArguments& arguments) {
     options.responder.registries.push_back(*std::move(registry));
   }
   if (options.responder.zones.empty() && options.responder.registries.empty()) {
-    return fail(ErrorKind::invalid_argument, "specify a zone with --zone or --registry");
+    return fail(ErrorKind::invalid_argument, "no DNS zone to serve: --zone or --registry is required");
   }
   options.responder.name_servers = arguments.name_servers;
   options.responder.ttl = static_cast<uint32_t>(arguments.ttl_s);
@@ -88,12 +88,12 @@ void declare_dns(CommandLine* command) {
       ->several_values();
   command
       ->add_option("--registry", arguments->registries,
-                   "serve an agent's healthy services as the zone NAME (default: the local agent); may be repeated")
+                   "serve the registry's healthy services as DNS zone NAME (default: local agent); may be repeated")
       ->value_name("NAME[=HOST:PORT]")
       ->several_values();
   command
       ->add_option("--ns", arguments->name_servers,
-                   "name of this server, relative to each zone unless it ends with a dot (default ns); may be repeated")
+                   "NS record name, zone-relative unless it ends with a dot (default ns); may be repeated")
       ->value_name("NAME")
       ->several_values();
   command

@@ -65,10 +65,10 @@ void DnsCommand::on_zone(const Zone& zone, const Outcome& opened) {
   if (opened) {
     run_.service().close(opened->handle, nullptr);
     if (opened->stat.directory) return log::info("dns", "serving a zone", {{"zone", name}, {"path", zone.path}});
-    return log::warning("dns", "the zone's node is not a directory, so the zone has no names below it",
+    return log::warning("dns", "the --zone path is not a directory, so the DNS zone has no subdomains",
                         {{"zone", name}, {"path", zone.path}});
   }
-  log::warning("dns", "cannot read the directory of a zone",
+  log::warning("dns", "cannot read a DNS zone's directory in the cell",
                {{"zone", name},
                 {"path", zone.path},
                 {"reason", Run::text_of("open", opened.error())},

@@ -16,8 +16,8 @@ struct Refused {
   std::string_view reason;
 };
 constexpr Refused kRefused[] = {
-    {"localSessionsEnabled", "this server supports only global sessions"},
-    {"client.portUnification", "TLS for clients is not supported in a ZooKeeper ensemble"},
+    {"localSessionsEnabled", "local sessions are not supported by this server"},
+    {"client.portUnification", "`conclave migrate join` does not support client TLS"},
 };
 
 std::string_view without_prefix(std::string_view key) {
@@ -89,8 +89,7 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
       problems->error({file, property.line}, "oraclePath: this server does not support a quorum oracle");
     }
     if (key == "secureClientPort") {
-      problems->error({file, property.line},
-                      "secureClientPort: TLS for clients is not supported in a ZooKeeper ensemble");
+      problems->error({file, property.line}, "secureClientPort: `conclave migrate join` does not support client TLS");
     }
     for (const Refused& refused : kRefused) {
       if (on && key == refused.key) {

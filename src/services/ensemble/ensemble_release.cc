@@ -56,15 +56,15 @@ wire::zookeeper::Release find_ensemble_release(const server::Configuration& conf
   const auto found = ask_for_release(client_addresses_of_others(configuration), stored);
   if (!found) {
     log::warning("server",
-                 "no other server reported its release, so this one behaves like ZooKeeper 3.8.0, where `exists` needs "
-                 "no permission: set conclave.clients.zookeeper_release in zoo.cfg");
+                 "cannot detect the ensemble's ZooKeeper version; emulating 3.8.0, where `exists` needs no permission: "
+                 "set conclave.clients.zookeeper_release in zoo.cfg");
     return wire::zookeeper::kDefaultRelease;
   }
   const std::string text = to_string(*found);
   log::info("server", "emulating the ensemble's ZooKeeper release", {{"release", text}});
   if (configuration.self().voter && found != stored) {
     const auto written = write_whole(file, [&](FILE* out) { fmt::print(out, "{}\n", text); });
-    if (!written) log::warning("server", "cannot store the ensemble's release", {{"reason", written.error().message}});
+    if (!written) log::warning("server", "cannot save the ZooKeeper version", {{"reason", written.error().message}});
   }
   return *found;
 }

@@ -62,7 +62,7 @@ class EnsembleServer {
     process_.on_stop([this] { stop(); });
     process_.on_readiness([this] { return member_->serving() ? "" : server::standing_line(member_->status(), false); });
     manager_.watch(env.clock, env.executor, *member_);
-    log::info("server", "started as a server of an ensemble of Apache ZooKeeper",
+    log::info("server", "started as a member of an Apache ZooKeeper ensemble",
               {{"number", configuration_.replica.id},
                {"votes", configuration_.self().voter},
                {"servers", configuration_.cell.members.size()},

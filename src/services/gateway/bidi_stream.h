@@ -50,7 +50,7 @@ class BidiStream : public grpc::ServerBidiReactor<Request, Reply> {
   }
   void cut_off() {
     drop_unsent();
-    lost({.code = gateway::api::BAD_STREAM, .message = "the client does not read its stream"});
+    lost({.code = gateway::api::BAD_STREAM, .message = "the client reads its gRPC stream too slowly"});
   }
   // Ends it when what is unsent is sent. Nothing: in order.
   void end(const gateway::Failure* why) {

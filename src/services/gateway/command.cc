@@ -45,8 +45,8 @@ int start_gateway(GatewayArguments arguments) {
 void declare_gateway(CommandLine* command) {
   auto* arguments = command->make<GatewayArguments>();
   GatewayProgram& program = arguments->program;
-  add_servers_option(command, &arguments->servers, "clients of the lock service", kServerPort);
-  command->add_option("--cell", program.cell, "expected cell name; other cells are refused")->value_name("NAME");
+  add_servers_option(command, &arguments->servers, "the lock service", kServerPort);
+  command->add_option("--cell", program.cell, "connect only to a cell with this name")->value_name("NAME");
   add_tls_options(command, &arguments->cell_tls, "cell");
   command
       ->add_option("--listen", arguments->listen,
@@ -68,17 +68,15 @@ void declare_gateway(CommandLine* command) {
       ->range(1, 100'000);
   command
       ->add_option("--client-timeout", program.settings.client_timeout,
-                   "how long a session is kept after its client was last heard from (default 12s)")
+                   "session timeout for clients that stop sending heartbeats (default 12s)")
       ->unit(settings::kMilliseconds)
       ->range(500, 600'000);
   command
       ->add_option("--grace", program.settings.grace,
-                   "grace period: how long clients in jeopardy wait before their session is lost (default 45s)")
+                   "how long clients wait for an unreachable cell before abandoning their session (default 45s)")
       ->unit(settings::kMilliseconds)
       ->range(500, 600'000);
-  command
-      ->add_option("--groups", program.groups_host,
-                   "local address for traffic between process group members (default 127.0.0.1)")
+  command->add_option("--groups", program.groups_host, "listen address for process group messaging (default 127.0.0.1)")
       ->value_name("HOST");
   add_process_options(command, &program.process);
   command->footer =

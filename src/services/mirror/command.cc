@@ -22,7 +22,7 @@ struct MirrorArguments {
 int start(const MirrorArguments& arguments) {
   mirror::Options options = arguments.options;
   if (arguments.source.servers.empty())
-    return refuse("--from is required: give the source's addresses; see conclave mirror --help");
+    return refuse("--from is required: give the source cell's addresses; see conclave mirror --help");
   if (options.path.empty()) return refuse("--path is required: give the subtree to copy, such as /global");
   if (options.into.empty()) options.into = options.path;
   for (std::string* path : {&options.path, &options.into}) {
@@ -46,7 +46,7 @@ int start(const MirrorArguments& arguments) {
 template <class Run>
 int ask_target(CommandLine* mirror, const MirrorArguments& arguments, Run run) {
   if (mirror->given("--from") || mirror->given("--path") || mirror->given("--into")) {
-    return refuse("status and accept contact only the target, and take no --from, --path or --into");
+    return refuse("--from, --path and --into cannot be used with `mirror status` or `mirror accept`");
   }
   std::string copy = arguments.copy;
   if (auto good = copy.empty() ? Result<>() : check_path(&copy); !good) return refuse(good.error());
@@ -55,15 +55,15 @@ int ask_target(CommandLine* mirror, const MirrorArguments& arguments, Run run) {
 }
 
 void add_source_options(CommandLine* command, SubtreeArguments* source) {
-  command->add_option("--from", source->servers, "addresses of the source's replicas (port 2181 if omitted)")
+  command->add_option("--from", source->servers, "source cell's replica addresses (port 2181 if omitted)")
       ->value_name("HOST[:PORT],...");
-  command->add_option("--from-auth", source->auth, "credentials for the source; may be repeated")
+  command->add_option("--from-auth", source->auth, "source cell credentials; may be repeated")
       ->value_name("SCHEME:CREDENTIALS")
       ->environment("CONCLAVE_FROM_AUTH");
   Option* authorities =
-      command->add_option("--from-tls-ca", source->tls.authorities, "use TLS to the source, trusting these CAs");
+      command->add_option("--from-tls-ca", source->tls.authorities, "CA certificates for the source cell; enables TLS");
   Option* certificate =
-      command->add_option("--from-tls-cert", source->tls.certificate, "client certificate for the source");
+      command->add_option("--from-tls-cert", source->tls.certificate, "client certificate for the source cell");
   authorities->value_name("FILE");
   certificate->value_name("FILE")->needs(authorities);
   command->add_option("--from-tls-key", source->tls.key, "private key for --from-tls-cert, if stored separately")
@@ -75,14 +75,14 @@ void add_source_options(CommandLine* command, SubtreeArguments* source) {
 
 void declare_mirror(CommandLine* command) {
   command->footer =
-      "--servers, --auth, --tls-ca and --client-* are for the target. See docs/addons/mirrors.md. Exit codes: 0 done, "
-      "or all mirrors are following; 1 a mirror is not following, or accept failed; 2 bad arguments, or a cell refuses "
-      "them; 3 the target did not answer.";
+      "--servers, --auth, --tls-ca and --client-* apply to the target cell. See docs/addons/mirrors.md. Exit codes: 0 "
+      "done, or all mirrors are following; 1 a mirror is not following, or accept failed; 2 bad arguments, or a cell "
+      "refuses them; 3 the target did not answer.";
   auto* arguments = command->make<MirrorArguments>();
   mirror::Options& options = arguments->options;
   add_source_options(command, &arguments->source);
   command->add_option("--path", options.path, "source subtree to copy")->value_name("PATH");
-  command->add_option("--into", options.into, "destination path (default: the same path)")->value_name("PATH");
+  command->add_option("--into", options.into, "destination path (default: same as --path)")->value_name("PATH");
   command->add_option("--except", options.left_out, "exclude this source subtree; may be repeated")->value_name("PATH");
   command
       ->add_option("--max-deleted", options.deleted_percent_max,
@@ -90,8 +90,7 @@ void declare_mirror(CommandLine* command) {
       ->value_name("PERCENT")
       ->range(0, 100);
   command
-      ->add_option("--request-bytes", options.request_bytes_max,
-                   "largest request that the target accepts (default 1048575)")
+      ->add_option("--request-bytes", options.request_bytes_max, "target cell's maximum request size (default 1048575)")
       ->unit(settings::kBytes)
       ->range(1024, 1 << 30);
   add_subtree_arguments(command, &arguments->target);
@@ -102,7 +101,7 @@ void declare_mirror(CommandLine* command) {
   status->add_option("path", arguments->copy, "destination path of one mirror (default: all)")->value_name("PATH");
   add_json_option(status, &arguments->json);
   add_subtree_arguments(status, &arguments->target);
-  CommandLine* accept = command->add_subcommand("accept", "let a paused (held) mirror overwrite its copy");
+  CommandLine* accept = command->add_subcommand("accept", "resume a paused mirror, overwriting the target's data");
   accept->add_option("path", arguments->copy, "destination path of the mirror")->required()->value_name("PATH");
   add_subtree_arguments(accept, &arguments->target);
 

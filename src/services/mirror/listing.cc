@@ -50,7 +50,7 @@ std::string mirrors_text(const std::vector<ListedMirror>& mirrors) {
     rows.push_back({one.path, std::string(one.state()), printable(record.source + original_of(record)),
                     has_copy ? fmt::format("{:#x}", record.zxid.value) : "-",
                     has_copy ? os::format_utc(record.written_ms) : "-", printable(one.writer.value_or("-"))});
-    if (record.partial && one.state() != "copying") notes += one.path + ": a change has been only partly copied\n";
+    if (record.partial && one.state() != "copying") notes += one.path + ": the mirrored copy is partly updated\n";
     if (!record.trouble.reason.empty()) notes += fmt::format("{}: {}\n", one.path, printable(record.trouble.reason));
     if (one.state() == "held")
       notes += fmt::format("  To apply these changes, run: conclave mirror accept {}\n", one.path);

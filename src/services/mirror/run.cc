@@ -50,7 +50,7 @@ int run_mirror(mirror::Options options, const TlsFiles& source_tls, const TlsFil
                   });
   process.on_stop([&] { end(kMirrorDone); }, [] {});
   process.on_readiness([&] {
-    return running->is_following() ? "" : "this process does not follow the source; see conclave mirror status";
+    return running->is_following() ? "" : "this process is not currently mirroring; see conclave mirror status";
   });
   process.run();
   return exit_code.value_or(kMirrorFailed);

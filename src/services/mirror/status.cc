@@ -75,9 +75,9 @@ int accept_mirror(SubtreeServers target, const std::string& path) {
   if (!mirrors) return refuse(mirrors.error().message, exit_code_of(mirrors.error()));
   const ListedMirror& held = mirrors->front();
   if (held.state() != "held") {
-    return refuse(fmt::format("the mirror into {} is not held, so there is nothing to accept; its state is {}", path,
-                              held.state()),
-                  kMirrorFailed);
+    return refuse(
+        fmt::format("the mirror into {} is not waiting for `mirror accept`: its state is {}", path, held.state()),
+        kMirrorFailed);
   }
   const auto session = SubtreeSession::open(target);
   if (!session) return refuse(session.error().message, exit_code_of(session.error()));
@@ -87,7 +87,7 @@ int accept_mirror(SubtreeServers target, const std::string& path) {
   });
   if (!made) {
     const bool is_refused = made.error() == client::ErrorCode::no_auth;
-    return refuse(is_refused ? "give the mirror's credentials with --auth" : to_string(made.error()), kMirrorFailed);
+    return refuse(is_refused ? "permission denied: use the mirror's --auth" : to_string(made.error()), kMirrorFailed);
   }
   if (!await_release(**session, path)) {
     return refuse("the mirror has not resumed; see its log, and conclave mirror status", kMirrorFailed);

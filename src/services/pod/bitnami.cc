@@ -59,7 +59,7 @@ Result<> check_bitnami(const Environment& environment) {
        {"ZOO_ENABLE_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_QUORUM_ENABLE"}) {
     if (!says_yes(variable_or(environment, name))) continue;
     return fail(ErrorKind::unsupported,
-                fmt::format("{} is on: an ensemble with authentication or TLS cannot be taken over pod by pod; roll "
+                fmt::format("{} is enabled: an ensemble with authentication or TLS cannot be migrated pod by pod; roll "
                             "back (kubectl rollout undo), and migrate by importing its data files",
                             name));
   }

@@ -63,8 +63,8 @@ Result<StatefulSet> find_stateful_set(const PodArguments& arguments) {
   const auto port = parse_number<uint16_t>(environment["KUBERNETES_SERVICE_PORT"]);
   if (!host.empty() && port) return StatefulSet(arguments.stateful_set, {host, *port}, arguments.account);
   return fail(ErrorKind::invalid_argument,
-              "--stateful-set needs KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT, as Kubernetes sets them; "
-              "elsewhere give --replicas");
+              "--stateful-set requires the environment variables KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT; "
+              "outside Kubernetes, use --replicas");
 }
 
 Result<PodRun> read_run(const PodArguments& arguments) {
@@ -132,7 +132,7 @@ void add_run(CommandLine* pod) {
       ->required();
   command->add_option("--stateful-set", a->stateful_set, "StatefulSet that determines the number of pods")
       ->value_name("NAME");
-  command->add_option("--replicas", a->run.replicas, "number of pods, without Kubernetes")->range(1, kPodsMax);
+  command->add_option("--replicas", a->run.replicas, "fixed pod count, instead of --stateful-set")->range(1, kPodsMax);
   command
       ->add_option("--voters", a->run.pod.voters, "number of voting pods; others are observers (default 0: all vote)")
       ->range(0, kPodsMax);
@@ -140,7 +140,7 @@ void add_run(CommandLine* pod) {
       ->value_name("NAME");
   command->add_option("--config,-c", a->run.settings.file, "TOML file with additional settings")->value_name("FILE");
   command->add_option("--cell", a->run.settings.cell, "name of the cell (default conclave)")->value_name("NAME");
-  command->add_option("--incarnation", a->run.settings.incarnation, "incarnation id of a restored cell")
+  command->add_option("--incarnation", a->run.settings.incarnation, "new cluster ID (incarnation) after a restore")
       ->value_name("HEX");
   command->add_option("--data", a->run.settings.data_directory, "data directory (default /var/lib/conclave/data)")
       ->value_name("DIR");

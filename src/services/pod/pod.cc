@@ -38,8 +38,8 @@ Result<int64_t> ordinal_in(std::string_view pod_name) {
   const auto ordinal = dash == name.npos ? std::nullopt : parse_number<int64_t>(name.substr(dash + 1), 0, kPodsMax - 1);
   if (ordinal) return *ordinal;
   return fail(ErrorKind::invalid_argument,
-              fmt::format("'{}' does not end in an ordinal from 0 to {}, as conclave-0 does: give --name", pod_name,
-                          kPodsMax - 1));
+              fmt::format("pod name '{}' does not end in an ordinal from 0 to {} (e.g. conclave-0): set --name",
+                          pod_name, kPodsMax - 1));
 }
 
 Result<> check_hosts(std::string_view hosts) {

@@ -105,17 +105,17 @@ TEST(PodSteps, NoMemberChangesWithoutASize) {
 
 TEST(PodSteps, APodStaysWhileTheCellNeedsIt) {
   EXPECT_EQ(reason_to_stay(pod(2), view(3, 3)), "");
-  EXPECT_THAT(reason_to_stay(pod(2), view(3, 1)), HasSubstr("still a member"));
+  EXPECT_THAT(reason_to_stay(pod(2), view(3, 1)), HasSubstr("not been removed from the cell"));
   EXPECT_EQ(reason_to_stay(pod(2), view(1, 1)), "");
   EXPECT_EQ(reason_to_stay(pod(1), view(2, 2)), "") << "two never have a vote to spare";
-  EXPECT_THAT(reason_to_stay(pod(1), view(2, 3)), HasSubstr("would not form a majority"))
+  EXPECT_THAT(reason_to_stay(pod(1), view(2, 3)), HasSubstr("cost the cell its quorum"))
       << "the third one is on its way";
   PodView seen = view(3, 3);
   seen.changing = true;
   EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("membership change is in progress"));
   seen.changing = false;
   seen.other_voters_up = 1;
-  EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("would not form a majority"));
+  EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("cost the cell its quorum"));
   seen.lost_disk = true;
   EXPECT_EQ(reason_to_stay(pod(2), seen), "");
 }
@@ -154,7 +154,8 @@ TEST(PodConfig, AddsToTheUsersSettings) {
 }
 
 TEST(PodConfig, RefusesWhatBelongsToThePod) {
-  EXPECT_THAT(configured("\n[replica]\nid = 7\n").error().message, AllOf(HasSubstr("own.toml:3"), HasSubstr("set by")));
+  EXPECT_THAT(configured("\n[replica]\nid = 7\n").error().message,
+              AllOf(HasSubstr("own.toml:3"), HasSubstr("set automatically by")));
   EXPECT_THAT(configured("[[cell.members]]\nid = 1\npeer = \"a:1\"\n").error().message, HasSubstr("cell.members"));
   EXPECT_THAT(configured("[clients]\nprot = 1\n").error().message, HasSubstr("own.toml:2"));
   EXPECT_THAT(configured("[tls]\nport = 1\nonly = true\n").error().message, HasSubstr("--tls-ca"));

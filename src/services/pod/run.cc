@@ -74,8 +74,8 @@ Result<Beginning> decide_beginning(const PodRun& run) {
   if (!founded) return std::unexpected(founded.error());
   if (!*founded && run.settings.incarnation.empty()) return Beginning{listed, true, true};
   if (listed > 1) return Beginning{.listed = listed};
-  return fail(ErrorKind::unavailable,
-              "the cell exists, and its only pod has no data in " + run.settings.data_directory + ": restore a backup");
+  return fail(ErrorKind::unavailable, "the cell was already bootstrapped, but its only pod has no data in " +
+                                          run.settings.data_directory + ": restore a backup");
 }
 
 class Supervisor {
@@ -96,7 +96,7 @@ class Supervisor {
         begin_to_stop();
       }
       if (!told && (may_stop_ || (deadline && now >= *deadline))) {
-        if (!may_stop_) log::warning("pod", "stopping without waiting any longer for a safe shutdown");
+        if (!may_stop_) log::warning("pod", "timed out waiting for a safe shutdown; stopping anyway");
         told = true;
         ::kill(server_, SIGTERM);
       }

@@ -99,7 +99,7 @@ struct PartialConfiguration {
 }  // namespace
 
 Result<PodConfig> configure_pod(const Pod& pod, const PodSettings& given) {
-  constexpr std::string_view kOwn = "is set by `conclave pod run`: remove it from the file";
+  constexpr std::string_view kOwn = "is set automatically by `conclave pod run`: remove it from the --config file";
   PartialConfiguration users(given.file, given.text);
   Values values = fixed_values(pod, given);
   for (const auto& [name, value] : values) {
@@ -114,12 +114,12 @@ Result<PodConfig> configure_pod(const Pod& pod, const PodSettings& given) {
   }
 
   std::string text = with_values(given.text, values);
-  const PartialConfiguration whole(given.file + " with the pod's settings", text);
+  const PartialConfiguration whole(given.file + " (plus generated settings)", text);
   if (auto good = whole.verdict(); !good) return std::unexpected(good.error());
   const server::Configuration& c = whole.values;
   const bool within_tls = c.tls.port != 0 && (c.tls.only || c.peer_tls.connect);
   if (within_tls && given.authorities.empty()) {
-    return fail(ErrorKind::invalid_argument, "with TLS the pod needs --tls-ca, --tls-cert and --tls-key");
+    return fail(ErrorKind::invalid_argument, "TLS is enabled, so --tls-ca, --tls-cert and --tls-key are required");
   }
   const bool everywhere = c.http.address.empty() || c.http.address == "0.0.0.0" || c.http.address == "::";
   return PodConfig{.text = std::move(text),

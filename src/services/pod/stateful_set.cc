@@ -19,7 +19,7 @@ constexpr Duration kApiPatience = Duration::seconds(3);
 Result<Json> object_in(std::string_view text, const char* kind) {
   Json object = Json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (object.is_object() && object["kind"] == kind) return object;
-  return fail(ErrorKind::corrupt, fmt::format("the Kubernetes API did not return a {}", kind));
+  return fail(ErrorKind::corrupt, fmt::format("the Kubernetes API response is not a {} object", kind));
 }
 
 // Null if it is not there: the API leaves out what is 0 or empty.

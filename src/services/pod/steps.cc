@@ -61,12 +61,12 @@ std::vector<int64_t> unlisted_pods(const Pod& pod, const MemberConfig& members, 
 
 PodStep next_step(const Pod& pod, const PodView& view) {
   if (is_surplus(pod.ordinal, view)) {
-    return {.change = removal_of_surplus(pod, view), .waits_for = "the StatefulSet was scaled down below this pod"};
+    return {.change = removal_of_surplus(pod, view), .waits_for = "a StatefulSet scale-down is removing this pod"};
   }
   const ServerLine* const self = listed_self(pod, view);
   if (self == nullptr) {
     if (view.replicas.value_or(0) == 0)
-      return wait_for("the pod is not a member, and the StatefulSet's size is unknown or 0");
+      return wait_for("the pod cannot join the cell: the StatefulSet's replica count is unknown or 0");
     return take_role(pod, /*observer=*/true, "this pod is an observer now", "the pod is being added to the cell");
   }
   if (pod.ordinal_of(*self) != pod.ordinal) {
@@ -92,14 +92,14 @@ PodStep next_step(const Pod& pod, const PodView& view) {
 std::string reason_to_stay(const Pod& pod, const PodView& view) {
   const ServerLine* const self = listed_self(pod, view);
   if (self == nullptr || view.replicas.value_or(0) == 0) return {};
-  if (is_surplus(pod.ordinal, view)) return "the pod is still a member of the cell";
+  if (is_surplus(pod.ordinal, view)) return "the pod has not been removed from the cell yet";
   if (self->observer || !view.serves || view.lost_disk) return {};
   const int64_t voters = std::ranges::count(view.members.servers, false, &ServerLine::observer);
   if (view.changing) return "a membership change is in progress";
   // A cell of three has two voters while one is being replaced.
   const int64_t voters_to_be = pod.voters == 0 ? *view.replicas : std::min(pod.voters, *view.replicas);
   const bool could_be_spared = std::max(voters, voters_to_be) > 2;
-  return could_be_spared && view.other_voters_up <= voters / 2 ? "the other running voters would not form a majority"
+  return could_be_spared && view.other_voters_up <= voters / 2 ? "stopping this pod would cost the cell its quorum"
                                                                : "";
 }
 

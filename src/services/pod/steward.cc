@@ -76,7 +76,7 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
   }
   if (way.servers.empty()) {
     return fail(ErrorKind::unavailable,
-                "no pod is serving; this pod's server: " + first->replicas[static_cast<size_t>(pod.ordinal)].problem);
+                "no pod is serving clients; local error: " + first->replicas[static_cast<size_t>(pod.ordinal)].problem);
   }
 
   // The members first: what the servers say afterwards is of this membership or a later one, and a change that is
@@ -150,7 +150,7 @@ void Steward::take(const MemberStep& step, const Sight& sight) {
 void Steward::record_founding() {
   if (!options_.set || recorded_) return;
   const auto done = options_.set->record_founded();
-  if (!done) warn_once("cannot record that the cell is bootstrapped", done.error().message);
+  if (!done) warn_once("cannot mark the cell as bootstrapped in Kubernetes", done.error().message);
   recorded_ = done.has_value();
 }
 
@@ -165,7 +165,7 @@ Steward::Next Steward::attend() {
   if (!sight) {
     const bool founding = options_.may_found && !goal_;
     if (founding && replicas.value_or(0) > options_.pod.ordinal && replicas != options_.listed) return Next::restart;
-    if (!was_ready_) state_.wait_for((founding ? "a new cell needs all its voters; " : "") + sight.error().message);
+    if (!was_ready_) state_.wait_for((founding ? "bootstrap needs all voting pods; " : "") + sight.error().message);
     return was_ready_ ? Next::later : Next::soon;
   }
   record_founding();
@@ -174,7 +174,7 @@ Steward::Next Steward::attend() {
   if (!options_.set) view.replicas = kPodsMax;
   PodStep step = next_step(options_.pod, view);
   if (step.waits_for.empty() && options_.set && options_.may_found && !recorded_) {
-    step.waits_for = "the cell is not yet recorded as bootstrapped";
+    step.waits_for = "waiting to mark the cell as bootstrapped in Kubernetes";
   }
   if (!was_ready_) state_.wait_for(step.waits_for);
   was_ready_ = was_ready_ || step.waits_for.empty();

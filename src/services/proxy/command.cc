@@ -47,12 +47,11 @@ int run(ProxyArguments arguments) {
 void declare_proxy(CommandLine* command) {
   auto* arguments = command->make<ProxyArguments>();
   ProxyProgram& program = arguments->program;
-  add_servers_option(command, &arguments->servers, "clients of the lock service", kLockServicePort);
+  add_servers_option(command, &arguments->servers, "the lock service", kLockServicePort);
   command->add_option("--listen", arguments->listen, "addresses for clients, TCP and UDP (port 2190 if omitted)")
       ->value_name("HOST[:PORT],...")
       ->required();
-  command->add_option("--cell", program.settings.cell, "expected cell name; other cells are refused")
-      ->value_name("NAME");
+  command->add_option("--cell", program.settings.cell, "connect only to a cell with this name")->value_name("NAME");
   add_tls_options(command, &program.cell_tls, "cell");
   add_listen_tls_options(command, &program.tls, &arguments->insecure);
   command
@@ -65,7 +64,7 @@ void declare_proxy(CommandLine* command) {
       ->range(0, 1 << 20);
   add_process_options(command, &program.process);
   command->footer =
-      "The replicas must name the proxy in chubby.proxies.\n"
+      "List the proxy's identity in the replicas' chubby.proxies setting.\n"
       "Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 bad arguments.";
   command->example = "--servers 10.0.0.1,10.0.0.2 --listen 10.0.1.1";
   command->run = [=] { return run(*arguments); };

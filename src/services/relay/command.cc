@@ -61,7 +61,7 @@ Result<RelayProgram> relay_program(GrpcArguments arguments) {
 void declare_etcd_grpc(CommandLine* command) {
   auto* arguments = command->make<GrpcArguments>();
   RelayProgram& program = arguments->program;
-  command->add_option("--server", arguments->server, "the replica's host and etcd.port")
+  command->add_option("--server", arguments->server, "replica address to forward to (its etcd.port)")
       ->value_name("HOST:PORT")
       ->required();
   command->add_option("--listen", arguments->listen, "addresses for clients (default 127.0.0.1:2379)")
@@ -76,13 +76,13 @@ void declare_etcd_grpc(CommandLine* command) {
       ->range(1, 1'000'000);
   command
       ->add_option("--buffer-size", arguments->buffers_mib,
-                   "total buffer memory; when exceeded, the client using most is disconnected (default 1GiB)")
+                   "buffer memory limit; exceeding it disconnects the largest consumer (default 1GiB)")
       ->alias("--buffers-mib")
       ->unit(settings::kMebibytes)
       ->range(8, 1 << 20);
   add_process_options(command, &program.process);
   command->footer =
-      "Run one beside each replica, and set the replica's etcd.url to where clients reach it.\n"
+      "Run this command beside each replica, and set the replica's etcd.url to this command's client URL.\n"
       "Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 bad arguments.";
   command->example = "--server 127.0.0.1:2378 --listen 127.0.0.1:2379";
   command->run = [=] {

@@ -62,17 +62,17 @@ std::optional<std::string> source_address_for(std::string_view url) {
 
 Result<> check_web_seed(std::string_view url, bool is_directory) {
   const auto refuse = [](std::string_view why) { return fail(ErrorKind::invalid_argument, std::string(why)); };
-  if (url.contains('#')) return refuse("followers would send the fragment (#...) to the server; write # as %23");
+  if (url.contains('#')) return refuse("URL fragments (#...) are not supported; encode a literal # as %23");
   if (!url.contains('?')) return {};
   if (is_directory || url.ends_with('/') || url.substr(0, url.find('?')).ends_with('/')) {
-    return refuse("a URL with a query (?...) has to name a single file; tar can pack a directory");
+    return refuse("a URL with a query string cannot be used for a directory; publish a tar archive instead");
   }
   const AddressList servers = look_up(url, AF_INET, 0);
   for (const addrinfo* server = servers.get(); server != nullptr; server = server->ai_next) {
     if (is_private(*reinterpret_cast<const sockaddr_in*>(server->ai_addr))) {
       return refuse(
-          fmt::format("{} has a private address, and followers send no query (?...) to such a server, as a "
-                      "protection against request forgery; use a URL without a query, or a seed",
+          fmt::format("{} has a private address, for which URLs with a query string are blocked to prevent request "
+                      "forgery (SSRF); remove the query string, or use a seed",
                       host_in(url)));
     }
   }

@@ -81,7 +81,7 @@ Result<> check_urls(const char* option, const std::vector<std::string>& urls) {
   for (const std::string& url : urls) {
     const bool is_plain = std::ranges::all_of(url, [](char c) { return c > ' ' && c < '\x7f'; });
     if (!is_plain || !(url.starts_with("http://") || url.starts_with("https://"))) {
-      return misused(option, "expected http://... or https://..., with spaces and the like percent-encoded");
+      return misused(option, "expected http://... or https://..., with special characters percent-encoded");
     }
   }
   return {};
@@ -141,12 +141,14 @@ void add_patience(CommandLine* command, Arguments* arguments) {
 
 void add_service_arguments(CommandLine* command, Arguments* arguments) {
   arguments->service = {.log_level = "error"};
-  command->add_option("directory", arguments->node, "release directory in the cell")->required()->value_name("NODE");
-  command->add_option("--into", arguments->path, "local directory for the contents")->required()->value_name("DIR");
+  command->add_option("directory", arguments->node, "cell path of the release manifests")
+      ->required()
+      ->value_name("NODE");
+  command->add_option("--into", arguments->path, "local download directory")->required()->value_name("DIR");
 }
 
 void add_put(CommandLine* swarm) {
-  CommandLine* command = swarm->add_subcommand("put", "publish a file or directory, and upload it to the seeds");
+  CommandLine* command = swarm->add_subcommand("put", "publish a file or directory to the BitTorrent seeds");
   auto* arguments = command->make<Arguments>();
   auto* options = command->make<SwarmPutOptions>();
   auto* urls = command->make<std::vector<std::string>>();
@@ -154,12 +156,13 @@ void add_put(CommandLine* swarm) {
   command->add_option("node", arguments->node, "manifest path, e.g. /releases/web/4711")
       ->required()
       ->value_name("NODE");
-  command->add_option("--url", *urls, "URL of a copy on a web server; may be repeated")->value_name("URL");
+  command->add_option("--url", *urls, "HTTP download URL (web seed); may be repeated")->value_name("URL");
   command
-      ->add_option("--tracker", options->trackers, "tracker for other BitTorrent clients (default: the current seeds)")
+      ->add_option("--tracker", options->trackers,
+                   "tracker URL for third-party BitTorrent clients (default: the seeds)")
       ->value_name("URL");
   auto* no_upload = command->make<bool>();
-  command->add_flag("--no-upload", *no_upload, "only write the manifest");
+  command->add_flag("--no-upload", *no_upload, "publish the manifest without uploading data");
   add_patience(command, arguments);
   command->example = "web.tar /releases/web/4711";
   finish_command(command, arguments, [=](const PeerOptions& peer) -> Result<Start> {
@@ -207,12 +210,11 @@ void add_get(CommandLine* swarm) {
 }
 
 void add_seed(CommandLine* swarm) {
-  CommandLine* command = swarm->add_subcommand("seed", "store and serve every version, and run a BitTorrent tracker");
+  CommandLine* command = swarm->add_subcommand("seed", "seed all published versions, and run a BitTorrent tracker");
   auto* arguments = command->make<Arguments>();
   auto* port = command->make<uint16_t>(uint16_t{6969});
   add_service_arguments(command, arguments);
-  command
-      ->add_option("--listen", arguments->listen, "address that other machines connect to (default port: a free one)")
+  command->add_option("--listen", arguments->listen, "listen address for BitTorrent peers (default port: a free one)")
       ->required()
       ->value_name("ADDRESS[:PORT]");
   command->add_option("--tracker-port", *port, "tracker port on the --listen address")
@@ -221,7 +223,7 @@ void add_seed(CommandLine* swarm) {
   command->example = "/releases/web --into /srv/seed --listen 10.0.1.1";
   finish_command(command, arguments, [=](const PeerOptions& peer) -> Result<Start> {
     if (env::is_every_address(peer.listen.host))
-      return misused("--listen", "a seed needs a specific address that other machines can reach");
+      return misused("--listen", "a seed cannot use a wildcard address: give one that other machines can reach");
     if (peer.listen.port == *port && *port != 0)
       return misused("--listen", "the port for peers must differ from --tracker-port");
     const SeedOptions options{
@@ -232,7 +234,7 @@ void add_seed(CommandLine* swarm) {
 
 void add_follow(CommandLine* swarm) {
   CommandLine* command = swarm->add_subcommand(
-      "follow", "keep DIR/current at the version assigned to this machine; run `-- COMMAND...` after each switch");
+      "follow", "download each version assigned to this machine, link DIR/current to it, and run `-- COMMAND...`");
   auto* arguments = command->make<Arguments>();
   auto* options = command->make<FollowOptions>();
   add_service_arguments(command, arguments);

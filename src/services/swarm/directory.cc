@@ -123,7 +123,7 @@ class PosixFiles final : public rollout::LocalFiles {
     const auto wanted = static_cast<off_t>(size);
     if (found.st_size > wanted && truncate(path.c_str(), wanted) != 0) return cannot("truncate", path);
     const mode_t mode = found.st_mode & 0777;
-    if (executable && fchmod(fd.get(), mode | (mode & 0444) >> 2) != 0) return cannot("change the mode of", path);
+    if (executable && fchmod(fd.get(), mode | (mode & 0444) >> 2) != 0) return cannot("chmod", path);
     if (fsync(fd.get()) == 0) return {};
     const int code = errno;
     posix_fadvise(fd.get(), 0, 0, POSIX_FADV_DONTNEED);

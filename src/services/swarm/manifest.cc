@@ -39,12 +39,12 @@ std::unexpected<Error> too_large(const fs::path& path) {
 // The regular files at or below `path`, in the order of their names.
 Result<std::vector<fs::path>> list_files(const fs::path& path) {
   if (fs::is_regular_file(path)) return std::vector{path};
-  if (!fs::is_directory(path)) return refuse(path, "it is neither a regular file nor a directory");
+  if (!fs::is_directory(path)) return refuse(path, "the path is neither a regular file nor a directory");
   std::vector<fs::path> files;
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(path)) {
     if (entry.is_symlink() || !(entry.is_regular_file() || entry.is_directory()) ||
         (entry.is_directory() && fs::is_empty(entry))) {
-      return refuse(entry, "a manifest cannot hold links, special files or empty directories; tar can pack them");
+      return refuse(entry, "cannot publish links, special files or empty directories; pack them with tar");
     }
     if (entry.is_regular_file()) files.push_back(entry);
     if (files.size() > kManifestBytesMax / kHashBytes) return too_large(path);
@@ -90,7 +90,7 @@ Result<Manifest> hash_files(const fs::path& path, const std::vector<std::string>
   if (!trial) return refuse(path, trial.error().message);
   for (size_t i = 0; i < files->size(); ++i) {
     if (i >= trial->files.size() || path.parent_path() / trial->files[i].path != (*files)[i]) {
-      return refuse((*files)[i], "BitTorrent would change this name: rename the file, or pack it with tar");
+      return refuse((*files)[i], "the file name is not valid in a torrent: rename the file, or pack it with tar");
     }
   }
 
@@ -109,10 +109,10 @@ Result<Manifest> hash_files(const fs::path& path, const std::vector<std::string>
 }  // namespace
 
 Result<Manifest> read_manifest(Bytes torrent) {
-  if (torrent.size() > kManifestBytesMax) return fail(ErrorKind::limit, "a manifest must not exceed 256 KiB");
+  if (torrent.size() > kManifestBytesMax) return fail(ErrorKind::limit, "the manifest exceeds the 256 KiB limit");
   lt::error_code error;
   const lt::torrent_info info(lt::span<const char>(torrent), error, lt::from_span);
-  if (error) return fail(ErrorKind::corrupt, "it is not a manifest (a .torrent file): " + error.message());
+  if (error) return fail(ErrorKind::corrupt, "invalid manifest (.torrent file): " + error.message());
 
   Manifest manifest;
   info.info_hashes().for_each([&](const lt::sha1_hash& hash, lt::protocol_version /*version*/) {
@@ -123,13 +123,14 @@ Result<Manifest> read_manifest(Bytes torrent) {
   for (const lt::file_index_t index : files.file_range()) {
     const lt::file_flags_t flags = files.file_flags(index);
     if (flags & lt::file_storage::flag_pad_file) continue;
-    if (flags & lt::file_storage::flag_symlink) return fail(ErrorKind::unsupported, "the manifest has symbolic links");
+    if (flags & lt::file_storage::flag_symlink)
+      return fail(ErrorKind::unsupported, "manifests cannot contain symlinks");
     const fs::path path = files.file_path(index);
     if (path.empty() || path.is_absolute() || std::ranges::count(path, "..") + std::ranges::count(path, ".") > 0) {
-      return fail(ErrorKind::corrupt, "the manifest has a path that leads out of its directory");
+      return fail(ErrorKind::corrupt, "the manifest contains a path outside the download directory");
     }
     if (manifest.files.empty()) manifest.name = path.begin()->string();
-    if (*path.begin() != manifest.name) return fail(ErrorKind::corrupt, "the manifest has no single top directory");
+    if (*path.begin() != manifest.name) return fail(ErrorKind::corrupt, "the manifest has multiple top-level paths");
     manifest.is_directory = manifest.is_directory || path != manifest.name;
     manifest.files.push_back({.path = path.string(),
                               .size = static_cast<uint64_t>(files.file_size(index)),

@@ -110,9 +110,10 @@ class PutCommand {
       if (std::exchange(verified_, verified) != verified) progressed_ = now();
       if (now() - progressed_ >= options_.patience) {
         const std::string why =
-            statuses.empty()  ? "no seed is registered any more"
-            : lacking->second ? fmt::format("the seed at {} is not fetching the version; see its log", lacking->first)
-                              : fmt::format("the seed at {}: {}", lacking->first, lacking->second.error().message);
+            statuses.empty() ? "no BitTorrent seed is registered any more"
+            : lacking->second
+                ? fmt::format("the seed at {} is not downloading this version; see its log", lacking->first)
+                : fmt::format("the seed at {}: {}", lacking->first, lacking->second.error().message);
         return give_up(run_,
                        fmt::format("no progress for {}: {}. The manifest is kept; run the same command again to resume",
                                    rollout::time_text(options_.patience), why));

@@ -38,7 +38,7 @@ class SeedCommand {
         manifests_(terminal_, options_.directory, read_manifest, [this] { update(); }) {}
 
   Result<> begin(process::Process& process) {
-    os::make_room_for_clients("swarm", kRequestsMax, "the number of machines for each seed");
+    os::make_room_for_clients("swarm", kRequestsMax, "the number of clients per seed server");
     auto parts = open_directory(run_, options_.into, options_.peer);
     if (!parts) return std::unexpected(std::move(parts.error()));
     auto holdings = rollout::Holdings::open(terminal_, *std::move(parts), [this] { update(); });

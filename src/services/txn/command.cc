@@ -54,7 +54,7 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
                 "MariaDB server: host, port, socket, user, password, defaults (an option file); may be repeated",
                 "\"host=... user=...\"");
   add_databases("--conclave", &arguments->recover.cells,
-                "replicas of another participating cell, with the same connection options; may be repeated",
+                "addresses of another cell in the transactions (same connection options); may be repeated",
                 "HOST:PORT,...");
   command->add_option("--every", arguments->every_ms, "run continuously, checking at this interval")
       ->unit(settings::kMilliseconds)
@@ -69,9 +69,9 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
       ->range(0, 31'536'000);
   add_process_options(command, &arguments->recover.process);
   command->footer =
-      "Transactions prepared by other software are only listed. Several recoveries may run at once. Exit codes: 0 all "
-      "transactions finished, or --every stopped by a signal; 1 some are unfinished; 2 bad arguments; 3 the cell did "
-      "not answer.";
+      "Transactions prepared by other software are listed but not resolved. Concurrent runs are safe. Exit codes: 0 "
+      "all transactions finished, or --every stopped by a signal; 1 some are unfinished; 2 bad arguments; 3 the cell "
+      "did not answer.";
   command->example = "--every 500ms --postgres 'host=db1 dbname=orders'";
 }
 
@@ -80,7 +80,7 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
 void declare_txn(CommandLine* txn) {
   auto* arguments = txn->make<TxnArguments>();
   constexpr char kCodes[] = "Exit codes: 0 done; 1 refused, or not found; 2 bad arguments; 3 the cell did not answer.";
-  add(txn, "list", "list the recorded transactions", arguments, [arguments](const CellOptions& cell) {
+  add(txn, "list", "list distributed transactions", arguments, [arguments](const CellOptions& cell) {
     return list_transactions(cell, arguments->recover.directory);
   })->footer = kCodes;
   CommandLine* show = add(txn, "show", "show one transaction", arguments, [arguments](const CellOptions& cell) {
@@ -89,7 +89,7 @@ void declare_txn(CommandLine* txn) {
   show->add_option("id", arguments->name, "transaction name, or a unique prefix")->required()->value_name("ID");
   show->footer = kCodes;
   CommandLine* forget =
-      add(txn, "forget", "stop a committed transaction from waiting for a lost or recreated database", arguments,
+      add(txn, "forget", "let a committed transaction finish without a lost or recreated database", arguments,
           [arguments](const CellOptions& cell) {
             return forget_database(cell, arguments->recover.directory, arguments->name, arguments->database);
           });

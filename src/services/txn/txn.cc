@@ -73,11 +73,12 @@ int find_transaction(const CellOptions& cell, const txn::Ledger& ledger, const s
   if (!transactions) return complain(transactions.error());
   if (!strange.empty()) return complain(strange.front());
   if (transactions->empty()) {
-    return refuse(fmt::format("{} has no record: the transaction was aborted, or has finished in all databases", name),
+    return refuse(fmt::format("transaction {} was not found: it was aborted, or has finished in all databases", name),
                   kCellRefused);
   }
   if (transactions->size() > 1) {
-    return refuse(fmt::format("{} transactions begin with {}", transactions->size(), name), kCellRefused);
+    return refuse(fmt::format("{} transactions match the ambiguous prefix {}", transactions->size(), name),
+                  kCellRefused);
   }
   *found = std::move(transactions->front());
   return kCellDone;
@@ -154,7 +155,7 @@ int forget_database(const CellOptions& cell, const std::string& directory, const
   auto entry = ledger.find(one.name, {.timeout = cell.patience});
   if (!entry) return complain(entry.error());
   if (!*entry || (*entry)->record.state != txn::Decision::committed) {
-    return refuse(fmt::format("{} is not committed: run `conclave txn recover` to finish it", one.name), kCellRefused);
+    return refuse(fmt::format("transaction {} is not committed: run `conclave txn recover`", one.name), kCellRefused);
   }
   bool has_part = false;
   for (txn::Member& member : (*entry)->record.members) {
@@ -163,7 +164,7 @@ int forget_database(const CellOptions& cell, const std::string& directory, const
   }
   if (!has_part) {
     return refuse(
-        fmt::format("{} is not a participant of {}: `conclave txn show` lists the participants", database, one.name),
+        fmt::format("database {} is not a participant of transaction {}: see `conclave txn show`", database, one.name),
         kCellRefused);
   }
   const auto written = ledger.write(**entry, {.timeout = cell.patience});
@@ -194,14 +195,14 @@ int recover_transactions(const CellOptions& cell, const TxnRecoverOptions& optio
       return {.problem = txn::words(report.error())};
     }
     print_text(stdout, text.lines(*report));
-    if (service) return {.problem = report->troubles.empty() ? "" : "the last round of recovery reported errors"};
+    if (service) return {.problem = report->troubles.empty() ? "" : "the last transaction recovery pass had errors"};
     const std::set<std::string> now = unfinished(*report);
     if (!waits) waits = now;
     std::erase_if(*waits, [&](const std::string& name) { return !now.contains(name); });
     if (waits->empty()) return {.exit_code = report->troubles.empty() ? kCellDone : kCellRefused};
     if ((*client)->core()->now() - begun < options.wait) return {};
     return {.exit_code =
-                refuse(fmt::format("recovery is not finished yet: {}", fmt::join(*waits, ", ")), kCellRefused)};
+                refuse(fmt::format("timed out recovering transactions: {}", fmt::join(*waits, ", ")), kCellRefused)};
   };
   return run_periodically(process, service ? options.every : kPause, round)
       .value_or(service ? kCellDone : kCellRefused);

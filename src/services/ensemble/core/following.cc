@@ -59,7 +59,7 @@ void Following::connect() {
   connect_to_any(world_.network, leader_, patience, alive_.guard([this](auto stream) {
     if (over_) return;
     if (stream) return on_connected(*std::move(stream));
-    if (attempts_ == kConnectAttempts) return end("the leader does not answer: " + stream.error().message);
+    if (attempts_ == kConnectAttempts) return end("cannot connect to the leader: " + stream.error().message);
     world_.executor.schedule(kConnectPause, alive_.guard([this] {
       if (!over_) connect();
     }));

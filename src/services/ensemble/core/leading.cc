@@ -169,7 +169,7 @@ void Leading::on_data(LinkId link, BytesView bytes) {
 }
 
 void Leading::settle() {
-  if (leader_.surpassed()) return end("another server has newer data than this one");
+  if (leader_.surpassed()) return end("giving up leadership: another server has newer data");
   if (auto steps = leader_.take_disk(); !steps.empty()) state_.write(std::move(steps));
   for (auto news = leader_.take_news(); !news.empty(); news = leader_.take_news()) {
     for (const LeaderNews& item : news) {
@@ -220,7 +220,8 @@ void Leading::watch() {
     if (evaluator_) {
       expire_sessions();
       if (now - reaped_ >= kReapEvery) reap();
-      if (evaluator_->epoch_nearly_exhausted()) return end("the epoch has run out of zxids");
+      if (evaluator_->epoch_nearly_exhausted())
+        return end("the zxid counter is about to overflow; forcing an election");
     }
     leader_.ping();
     settle();
@@ -241,9 +242,9 @@ void Leading::close_silent() {
     }
     const Duration allowed = leader_.is_in_step(link) ? patience : settings_.tick * settings_.init_limit;
     if (now - connection->heard > allowed) {
-      silent.emplace_back(link, "timed out waiting for a message from the server");
+      silent.emplace_back(link, "timed out waiting for a message from the follower or observer");
     } else if (now - connection->advanced > patience) {
-      silent.emplace_back(link, "timed out waiting for an acknowledgement from the server");
+      silent.emplace_back(link, "timed out waiting for an acknowledgement from the follower or observer");
     }
   }
   for (const auto& [link, why] : silent) close(link, why);
@@ -308,7 +309,7 @@ Result<> Leading::take(const Established& news) {
 Result<> Leading::take(const NeedsTree& news) {
   state_.read_tree(news.zxid, alive_.guard([this, link = news.link](Result<Disk::State> state) {
     if (over_ || !connections_.contains(link)) return;
-    if (!state) return close(link, "cannot read the snapshot to send to the server: " + state.error().message);
+    if (!state) return close(link, "cannot read the snapshot to send to a follower: " + state.error().message);
     const bool is_first = trees_.empty();
     trees_.try_emplace(link, *std::move(state));
     if (is_first) send_trees();

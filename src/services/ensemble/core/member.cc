@@ -95,12 +95,12 @@ void Member::load() {
     const bool is_later = servers && servers->members.version > settings_.servers.members.version;
     if (is_later && !settings_.takes_servers) {
       return state_.give_up({ErrorKind::invalid_argument,
-                             fmt::format("the list of servers was changed: save the following list as "
+                             fmt::format("the ensemble was reconfigured: save this server list as "
                                          "zoo.cfg.dynamic.{:x}, and set dynamicConfigFile in zoo.cfg to that file:\n{}",
                                          servers->members.version, known)});
     }
     if (is_later) {  // it was acknowledged; whether it is in force others know
-      log::info("ensemble", "the list of servers on disk is newer than the one in zoo.cfg", {{"servers", known}});
+      log::info("ensemble", "the stored ensemble membership is newer than that in zoo.cfg", {{"servers", known}});
       on_next_servers(known);
     }
     look();
@@ -198,7 +198,7 @@ void Member::on_servers(const std::string& config) {
   // Lists from files have no version, and each server goes by its own: they are changed in one after the other.
   if (!servers || servers->members.version <= settings_.servers.members.version) return;
   if (servers->members.servers != settings_.servers.members.servers) {
-    log::info("ensemble", "the list of servers was changed", {{"servers", config}});
+    log::info("ensemble", "the ensemble membership changed", {{"servers", config}});
   }
   keep(*servers, true);
   config_ = config;
@@ -224,7 +224,7 @@ void Member::keep(const apache::QuorumConfig& servers, bool in_force) const {
   if (!settings_.takes_servers || !settings_.keep_servers) return;
   const auto kept = settings_.keep_servers(servers, in_force);
   if (kept || !in_force) return;
-  log::warning("ensemble", "cannot write the new list of servers: write it into zoo.cfg",
+  log::warning("ensemble", "cannot save the new ensemble membership: update the server list in zoo.cfg manually",
                {{"reason", kept.error().message}, {"servers", format_quorum_config(servers)}});
 }
 
@@ -304,7 +304,7 @@ replica::Status Member::status() const {
   status.outstanding = role_ ? role_->outstanding() : 0;
   status.elections = elections_;
   status.catch_ups = catch_ups();
-  status.waits_for = serving_ ? "" : "a leader of the ensemble";
+  status.waits_for = serving_ ? "" : "waiting for a leader of the ZooKeeper ensemble";
   for (const auto& server : settings_.servers.members.servers) {
     replica::PeerStatus& peer = status.peers.emplace_back();
     peer.id = replica_id_of(server.id);

@@ -58,7 +58,7 @@ void OwnState::compare(const wire::apache::Transaction& transaction) {
   const auto& theirs = transaction.digest;
   if (!theirs || theirs->version != wire::apache::TreeDigest{}.version || theirs->sum == 0) return;
   if (differs_ || !sum_.get() || *sum_.get() == theirs->sum) return;
-  log::warning("ensemble", "the data tree's digest differs from the leader's: compare this server with another one",
+  log::warning("ensemble", "digest mismatch with the leader: compare this server's data with another server's",
                {{"since", fmt::format("0x{:x}", transaction.header.zxid.value)}});
   differs_ = true;  // told once
 }
@@ -115,7 +115,7 @@ void OwnState::load(const std::string& config, std::function<void(const std::str
     history.last_zxid.reset();
     history.open.clear();
     if (!stored->damage.empty()) {
-      log::error("ensemble", "the data is damaged; waiting for a snapshot from a leader", {{"reason", stored->damage}});
+      log::error("ensemble", "local data is corrupt; waiting for the leader's snapshot", {{"reason", stored->damage}});
     } else if (!stored->state) {
       log::warning("ensemble",
                    "there is no data on disk; waiting for the other servers to elect a leader and send a snapshot");
@@ -129,7 +129,7 @@ void OwnState::load(const std::string& config, std::function<void(const std::str
       history.recent = std::move(stored->recent);
       if (stored->state->strayed != Zxid()) {
         log::warning("ensemble",
-                     "the data tree on disk did not match the leader's digest: compare this server with another one",
+                     "digest mismatch on disk: this server's data may have diverged; compare it with another server's",
                      {{"since", fmt::format("0x{:x}", stored->state->strayed.value)}});
       }
     }

@@ -22,14 +22,14 @@ WaiterId CallTable::call(const CallOptions& options, Start start, Done done) {
   }
   if (options.number != 0) {
     if (options.number < acknowledged_below_) {
-      return refuse(api::BAD_NUMBER, fmt::format("call {} was acknowledged already", options.number));
+      return refuse(api::BAD_NUMBER, fmt::format("cannot reuse call number {}: already acknowledged", options.number));
     }
     const auto known = numbers_.find(options.number);
     if (known != numbers_.end()) {
       const Entry& entry = entries_.at(known->second);
       if (!entry.method.empty() && entry.method != options.method) {
         return refuse(api::BAD_NUMBER,
-                      fmt::format("call number {} was already used for {}", options.number, entry.method));
+                      fmt::format("call number {} is already in use by a {} request", options.number, entry.method));
       }
       if (!entry.answer) return wait(known->second, std::move(done));
       done(*entry.answer);
@@ -121,7 +121,7 @@ void CallTable::abandon(WaiterId waiter) {
 
 Answer CallTable::cancel(uint64_t number) {
   const Answer done = std::shared_ptr<const google::protobuf::Message>(std::make_shared<api::CancelReply>());
-  if (number == 0) return refusal(api::BAD_NUMBER, "0 is not a valid call number");
+  if (number == 0) return refusal(api::BAD_NUMBER, "cannot cancel call 0: call numbers start at 1");
   if (number < acknowledged_below_) return done;
   const auto known = numbers_.find(number);
   if (known == numbers_.end()) {

@@ -89,7 +89,7 @@ void Gateway::on_request(ClientStream& stream, const api::SessionRequest& reques
   if (stream.session == 0) {
     if (request.has_begin()) return on_begin(stream, request.begin());
     return close_stream(stream,
-                        {.code = api::BAD_STREAM, .message = "the first message of a session stream must be Begin"});
+                        {.code = api::BAD_STREAM, .message = "the session stream did not start with a Begin message"});
   }
   Session& session = *sessions_.at(stream.session);
   if (request.has_keep_alive()) return on_keep_alive(stream, session, request.keep_alive());
@@ -122,7 +122,7 @@ void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
   if (sessions_.size() + ending_.size() >= settings_.sessions_max) {
     log::warning("gateway", "too many sessions: the --sessions limit is reached", {{"max", settings_.sessions_max}});
     return close_stream(stream, {.code = api::TOO_MANY_SESSIONS,
-                                 .message = fmt::format("{} sessions are open, which is the gateway's --sessions limit",
+                                 .message = fmt::format("too many sessions: the gateway's --sessions limit is {}",
                                                         settings_.sessions_max)});
   }
   std::vector<chubby::Credential> credentials;
@@ -158,7 +158,7 @@ void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
 void Gateway::resume(ClientStream& stream, Session& session) {
   if (ClientStream* const former = session.stream()) {
     former->session = 0;
-    close_stream(*former, {.code = api::TAKEN_OVER, .message = "another stream has taken over the session"});
+    close_stream(*former, {.code = api::TAKEN_OVER, .message = "the session was resumed on another gRPC stream"});
   }
   stream.session = session.number();
   session.attach(&stream);
@@ -170,7 +170,7 @@ void Gateway::on_keep_alive(ClientStream& stream, Session& session, const api::K
   if (!session.opened) {
     on_stream_lost(stream);
     return close_stream(stream,
-                        {.code = api::BAD_STREAM, .message = "the client sent KeepAlive before it received Begun"});
+                        {.code = api::BAD_STREAM, .message = "the client sent KeepAlive before its session was open"});
   }
   const Instant now = clock_.now();
   session.heard(now);
@@ -228,7 +228,7 @@ void Gateway::offer_groups(env::Network& network, std::string host, uint64_t mac
 void Gateway::on_group_request(GroupStream& stream, const api::GroupRequest& request) {
   if (const auto at = groups_.find(&stream); at != groups_.end()) return at->second.client->on_request(request);
   if (request.has_join()) return join_group(stream, request.join());
-  const Failure failure{.code = api::BAD_STREAM, .message = "the first message of a group stream must be a join"};
+  const Failure failure{.code = api::BAD_STREAM, .message = "the group stream did not start with a join request"};
   stream.close(&failure);
 }
 
@@ -245,11 +245,11 @@ void Gateway::join_group(GroupStream& stream, const api::GroupJoin& join) {
   if (!group::is_record(path)) {
     return refuse(api::BAD_ARGUMENT, "a group name must have the form /groups/NAME or NAME: '" + path + "'");
   }
-  if (join.name().size() > group::kNameMax) return refuse(api::BAD_ARGUMENT, "the name is too long");
+  if (join.name().size() > group::kNameMax) return refuse(api::BAD_ARGUMENT, "the member name is too long");
   if (groups_.size() + leaving_.size() >= settings_.sessions_max) {
-    return refuse(api::TOO_MANY_SESSIONS,
-                  fmt::format("{} clients are in process groups, which is the gateway's --sessions limit",
-                              settings_.sessions_max));
+    return refuse(
+        api::TOO_MANY_SESSIONS,
+        fmt::format("too many process group clients: the gateway's --sessions limit is {}", settings_.sessions_max));
   }
   stream.session = session->number();
   std::unique_ptr<CellSession> cell = open_cell_(session->credentials);

@@ -96,7 +96,7 @@ void GroupClient::on_request(const api::GroupRequest& request) {
       leave();
       break;
     default:
-      return refuse("a group stream must have exactly one join, as its first message");
+      return refuse("received a second join request or an unknown request on a process group stream");
   }
   if (!is_full_) read_on();
 }
@@ -113,7 +113,7 @@ void GroupClient::multicast(const api::GroupMulticast& message) {
     send_waiting();
     participant_.turn();
   } else if (waiting_bytes_ > kWaitingBytesMax) {
-    log::warning("gateway", "dropped the messages of a client that is waiting to join its group",
+    log::warning("gateway", "send buffer full: dropped the messages of a client that is still joining its group",
                  {{"messages", waiting_.size()}});
     drop_sent();
   }

@@ -60,27 +60,30 @@ bool may_be_another_cell(const Record& shown, const Record& found) {
 
 std::string doubt_of(const Comparison& c, const Effects& effects) {
   if (c.shown.origins.empty() && !c.shown.partial) {
-    return effects.loses_data ? fmt::format("the target has data of its own in {}", c.options.into) : "";
+    return effects.loses_data ? fmt::format("the target cell already has data in {}", c.options.into) : "";
   }
   if (!c.shown.origins.empty() && c.shown.origins.front() != c.found.origins.front()) {
-    return "the source's subtree is not the one that was copied: it was recreated, or is in another cell";
+    return "the source subtree was recreated since it was mirrored, or --from now points to another cell";
   }
   if (!CONCLAVE_PLANT(mirror_follows_a_restore)) {
     if (c.shown.cell != CellId() && c.found.cell != CellId() && c.shown.cell != c.found.cell) {
-      return "the source was restored from a backup";
+      return "the source cell was restored from a backup";
     }
     if (are_different_cells(c.shown.cell_uid, c.found.cell_uid)) {
-      return "the source is another cell with the same name";
+      return "the source cell was replaced by another cell with the same name";
     }
-    if (c.found.zxid < c.shown.zxid) return "the source is older than the copy";
+    if (c.found.zxid < c.shown.zxid) return "the source cell's data is older than the mirrored copy";
     if (!c.shown.origins.empty() && !effects.unexplained.empty()) {
-      return fmt::format("the source was restored, or somebody has written to the copy: {} differs without a change",
-                         effects.unexplained);
+      return fmt::format(
+          "the source cell was restored, or a client wrote to the mirrored copy: {} differs unexpectedly",
+          effects.unexplained);
     }
   }
   const size_t gone = effects.deleted - effects.ephemeral;
   const bool are_many = gone > kFew && gone * 100 > effects.nodes * c.options.deleted_percent_max;
-  return are_many ? fmt::format("the source lacks more than {} % of the nodes", c.options.deleted_percent_max) : "";
+  return are_many
+             ? fmt::format("more than {} % of mirrored nodes are gone from the source", c.options.deleted_percent_max)
+             : "";
 }
 
 }  // namespace

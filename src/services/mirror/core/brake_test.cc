@@ -59,7 +59,8 @@ TEST_F(MirrorBrake, WhatTheSourceHasChangedSinceIsCopied) {
 TEST_F(MirrorBrake, MoreThanATenthOfTheNodesAreGone) {
   remove_at_source(11);
   EXPECT_EQ(reason(),
-            "would delete 11 of 100 nodes, overwrite 0 and create 0; the source lacks more than 10 % of the nodes");
+            "would delete 11 of 100 nodes, overwrite 0 and create 0; more than 10 % of mirrored nodes are gone from "
+            "the source");
   options.deleted_percent_max = 11;
   EXPECT_EQ(reason(), "");
 }
@@ -79,7 +80,7 @@ TEST_F(MirrorBrake, ASourceThatWasRestored) {
   found.cell = CellId();
   EXPECT_EQ(reason(), "");
   found.zxid = Zxid(9);
-  EXPECT_THAT(reason(), HasSubstr("older than the copy"));
+  EXPECT_THAT(reason(), HasSubstr("older than the mirrored copy"));
 }
 
 TEST_F(MirrorBrake, AnotherCellWithTheSameName) {
@@ -97,12 +98,12 @@ TEST_F(MirrorBrake, AnotherCellWithEqualData) {
   found.cell = CellId(8);
   EXPECT_EQ(reason(), "") << "a restore that has lost nothing";
   found.origins.front().created_ms = 1;
-  EXPECT_THAT(reason(), HasSubstr("is in another cell"));
+  EXPECT_THAT(reason(), HasSubstr("points to another cell"));
   found.cell = shown.cell;
   found.cell_uid = shown.cell_uid;
   EXPECT_EQ(reason(), "") << "the same cell has created the subtree again";
   found.cell_uid = shown.cell_uid = CellUid();
-  EXPECT_THAT(reason(), HasSubstr("is in another cell")) << "ZooKeeper has no identity";
+  EXPECT_THAT(reason(), HasSubstr("points to another cell")) << "ZooKeeper has no identity";
 }
 
 TEST_F(MirrorBrake, AnUpgradeOrRollbackOfTheSourceChangesWhichNodesAreEphemeral) {
@@ -115,24 +116,24 @@ TEST_F(MirrorBrake, AnUpgradeOrRollbackOfTheSourceChangesWhichNodesAreEphemeral)
   target.erase("/g/0");
   EXPECT_EQ(reason(), "");
   source["/g/60"].data = "older";
-  EXPECT_THAT(reason(), HasSubstr("/g/60 differs without a change"));
+  EXPECT_THAT(reason(), HasSubstr("/g/60 differs unexpectedly"));
 }
 
 TEST_F(MirrorBrake, DifferencesThatNoChangeExplains) {
   source["/g/1"].data = "older";
-  EXPECT_THAT(reason(), HasSubstr("/g/1 differs without a change"));
+  EXPECT_THAT(reason(), HasSubstr("/g/1 differs unexpectedly"));
   add("/g/1");
   source.erase("/g/2");
-  EXPECT_THAT(reason(), HasSubstr("/g/2 differs without a change"));
+  EXPECT_THAT(reason(), HasSubstr("/g/2 differs unexpectedly"));
   add("/g/2");
   target.erase("/g/3");
-  EXPECT_THAT(reason(), HasSubstr("/g/3 differs without a change"));
+  EXPECT_THAT(reason(), HasSubstr("/g/3 differs unexpectedly"));
 }
 
 TEST_F(MirrorBrake, AnotherSubtreeAtTheSamePath) {
   remove_at_source(1);
   found.origins.front().created_ms = 1;
-  EXPECT_THAT(reason(), HasSubstr("recreated, or is in another cell"));
+  EXPECT_THAT(reason(), HasSubstr("recreated since it was mirrored"));
 }
 
 TEST_F(MirrorBrake, TheFirstCopyOverwritesNoDataOfTheTarget) {
@@ -140,7 +141,7 @@ TEST_F(MirrorBrake, TheFirstCopyOverwritesNoDataOfTheTarget) {
   target = {{"/g", {}}};
   EXPECT_EQ(reason(), "");
   target["/g"].data = "its own";
-  EXPECT_THAT(reason(), HasSubstr("data of its own in /g"));
+  EXPECT_THAT(reason(), HasSubstr("already has data in /g"));
   shown.partial = true;  // written by a first copy that was interrupted
   EXPECT_EQ(reason(), "");
 }

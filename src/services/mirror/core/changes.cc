@@ -36,22 +36,23 @@ size_t request_bytes(std::string_view path, const std::optional<Copy>& copy) {
 
 Result<Copy> Copier::copy(std::string_view path, const subtree::TreeNode& original) {
   if (original.is_marker) {
-    return fail(ErrorKind::unsupported,
-                fmt::format("{} is a spread directory, whose children are in several cells and cannot be mirrored: "
-                            "leave it out with --except",
-                            path));
+    return fail(
+        ErrorKind::unsupported,
+        fmt::format(
+            "cannot mirror {}: it is a spread directory, sharded across several cells; exclude it with --except",
+            path));
   }
   Copy copy{.data = original.data, .acl = acl_of(original), .written = original.written};
   if (options.target.auth.empty() && !lets_read(*copy.acl, client::AclEntry())) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("not everybody may read {} at the source, and its copy would be open to the mirrors' "
-                            "common identity: give the mirror its own with --auth, or leave the node out with --except",
+                fmt::format("{} has a restricted ACL, but its copy would be readable with the well-known default "
+                            "mirror credentials: set your own with --auth, or exclude the node with --except",
                             path));
   }
   if (const size_t bytes = request_bytes(moved(path, options.path, options.into), copy); bytes > room) {
     return fail(ErrorKind::limit,
-                fmt::format("{} needs a request of {} bytes: raise clients.frame_bytes_max at the target and "
-                            "--request-bytes, or leave the node out with --except",
+                fmt::format("{} is too large to mirror (a request of {} bytes): raise clients.frame_bytes_max at the "
+                            "target and --request-bytes, or leave the node out with --except",
                             path, options.request_bytes_max - room + bytes));
   }
   return copy;
@@ -97,8 +98,9 @@ void Scan::check_copy(const std::string& path, const subtree::TreeNode& node) {
   const Options& options = copier_.options;
   if (!state::within(path, options.into)) return;
   if (node.hidden || node.ephemeral) {
-    result_ = fail(ErrorKind::unavailable, node.hidden ? fmt::format("the mirror may not read {} at the target", path)
-                                                       : fmt::format("{} at the target is an ephemeral node", path));
+    result_ =
+        fail(ErrorKind::unavailable, node.hidden ? fmt::format("no permission to read {} in the target cell", path)
+                                                 : fmt::format("cannot replace the target's ephemeral node {}", path));
   } else if (!subtree::is_lasting(source_, moved(path, options.into, options.path))) {
     result_->emplace(path, std::nullopt);
   }

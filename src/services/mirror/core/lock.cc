@@ -54,7 +54,7 @@ void Lock::on_directory(const client::NodeData& directory, const std::vector<std
     if (other == name || !overlap(into_of(other), options_.into)) continue;
     return finish(
         fail(ErrorKind::already_exists,
-             fmt::format("{} overlaps {}, the copy of another mirror; if that mirror is no longer used, delete {}/{}",
+             fmt::format("{} overlaps {}, the destination of another mirror; if that mirror is unused, delete {}/{}",
                          options_.into, into_of(other), kDirectory, other)));
   }
   if (std::ranges::find(names, name) != names.end()) return read_record();
@@ -87,7 +87,7 @@ void Lock::on_acl(const client::Acl& acl) {
 void Lock::take(bool is_ours) {
   // The status must not say `following` before this process has seen both sides.
   if (Record& record = taken_.record; !record.origins.empty() && record.trouble.kind == Trouble::Kind::none) {
-    record.trouble = Trouble::waiting("comparing the source and the copy");
+    record.trouble = Trouble::waiting("comparing the source with the mirrored copy");
   }
   std::vector<client::Operation> operations;
   if (!is_ours) {

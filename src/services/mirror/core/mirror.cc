@@ -40,8 +40,7 @@ Mirror::Mirror(const World& world, Options options, std::function<void(Error)> o
                      if (!stopped_) source_.reset();
                    },
                .on_failure = [this](Error error) { fail(std::move(error)); }}),
-      scanner_(world.executor, "comparing a mirror's source and copy",
-               [this](Budget& budget) { return scan(budget); }) {
+      scanner_(world.executor, "mirror comparison", [this](Budget& budget) { return scan(budget); }) {
   timer_ = world_.executor.schedule(kTick, [this] { tick(); });
 }
 
@@ -115,7 +114,7 @@ void Mirror::compare() {
   copier_.emplace(Copier{.options = options_, .writers = target_.writers(), .groups = &source_->groups()});
   if (!subtree::is_lasting(source_->nodes(), options_.path)) {
     target_.take_acceptance();
-    trouble_ = Trouble::waiting(fmt::format("the source has no persistent node {}", options_.path));
+    trouble_ = Trouble::waiting(fmt::format("the source node {} does not exist or is ephemeral", options_.path));
     if (!CONCLAVE_PLANT(mirror_trusts_an_empty_read)) return;
     room_ = options_.request_bytes_max;
     Changes nothing_left;
@@ -128,7 +127,7 @@ void Mirror::compare() {
   position_.source = source_name_;
   if (const Origin* origin = ring_through(position_.origins, options_.into, target_.nodes())) {
     return fail(
-        {.message = fmt::format("{} at the source {} {} at the target, which the mirror would overwrite", options_.path,
+        {.message = fmt::format("mirror cycle: source node {} {} target node {}, and would overwrite it", options_.path,
                                 origin == position_.origins.data() ? "is" : "is a copy of", origin->path)});
   }
   // Until the last transaction of a change, the record that is written is the former one.
@@ -184,8 +183,8 @@ void Mirror::on_compared() {
              {"zxid", fmt::format("{:#x}", position_.zxid.value)}});
   if (!scan_->hidden_reader().empty()) {
     log::warning("mirror",
-                 "`digest` readers cannot read the copy: the source shows their hashes only if --from-auth has the "
-                 "admin permission on the node",
+                 "cannot copy `digest` ACL entries, so those users cannot read the mirrored node: grant the "
+                 "--from-auth user admin permission on the source node",
                  {{"first_node", scan_->hidden_reader()}});
   }
   following_ = true;
@@ -212,7 +211,7 @@ void Mirror::note_trouble() {
   const Trouble& noted = target_.record().trouble;
   if (trouble == noted || (trouble.kind == Trouble::Kind::none && !following_)) return;
   if (trouble.kind == Trouble::Kind::waiting)
-    log::warning("mirror", "the mirror is waiting", {{"reason", trouble.reason}});
+    log::warning("mirror", "mirroring is blocked and will be retried", {{"reason", trouble.reason}});
   if (trouble.kind == Trouble::Kind::held && noted.kind != Trouble::Kind::held) {
     log::warning("mirror", "the mirror is paused until an operator runs `conclave mirror accept`",
                  {{"reason", trouble.reason}});

@@ -13,16 +13,16 @@ Result<> check_paths(const Options& options) {
   };
   for (const std::string& path : {options.path, options.into}) {
     if (!state::valid_path(path)) return wrong(path, "expected the path of a node, such as /global");
-    if (path == state::kRootPath) return wrong(path, "name a node below the root, such as /global");
+    if (path == state::kRootPath) return wrong(path, "cannot mirror from or into the root; use a path such as /global");
   }
   for (const std::string_view reserved : {state::kZooKeeperPath, kDirectory}) {
     if (state::within(options.into, reserved)) {
-      return wrong(options.into, fmt::format("a copy cannot be in {}; choose another path with --into", reserved));
+      return wrong(options.into, fmt::format("cannot mirror into the reserved path {}; change --into", reserved));
     }
   }
   for (const std::string& path : options.left_out) {
     if (!state::valid_path(path) || path == options.path || !state::within(path, options.path)) {
-      return wrong(path, fmt::format("an excluded path must be below {}", options.path));
+      return wrong(path, fmt::format("--except must be a path below {}", options.path));
     }
   }
   return {};

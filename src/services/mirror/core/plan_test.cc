@@ -121,7 +121,7 @@ TEST_F(MirrorCopier, ReadersStayAndEphemeralNodesAndWritersDoNot) {
 
 TEST_F(MirrorCopier, ASecretIsNotGivenToTheCommonIdentity) {
   source["/from/secret"] = {.acl = {kAnn}};
-  EXPECT_THAT(differences().error().message, HasSubstr("not everybody may read /from/secret"));
+  EXPECT_THAT(differences().error().message, HasSubstr("/from/secret has a restricted ACL"));
   options.target.auth = {"digest:mirror:own"};
   EXPECT_THAT(*differences()->at("/to/secret")->acl, ElementsAre(kAnn, kWriter));
 }
@@ -179,7 +179,7 @@ TEST_F(MirrorCopier, ASpreadDirectoryIsRefusedEvenIfItsMarkerWasCopiedBefore) {
 
 TEST_F(MirrorCopier, ANodeThatLeavesNoRoomForTheFenceIsNamed) {
   source["/from/large"] = {.data = Bytes(1000, 'x'), .acl = {client::AclEntry()}};
-  EXPECT_THAT(differences().error().message, HasSubstr("/from/large needs a request of 1286 bytes"));
+  EXPECT_THAT(differences().error().message, HasSubstr("/from/large is too large to mirror (a request of 1286 bytes"));
 }
 
 TEST(MirrorBacklog, StatesAreMergedOnlyAsFarAsOneTransactionHoldsThem) {

@@ -88,9 +88,9 @@ std::string padded_text(const Record& record) {
 
 Result<Record> parse_record(std::string_view text) {
   const std::string_view title = take_line(&text);
-  if (!title.starts_with(kTitle)) return fail(ErrorKind::corrupt, "the node is not a mirror record");
+  if (!title.starts_with(kTitle)) return fail(ErrorKind::corrupt, "the node does not contain valid mirror state");
   if (title.substr(kTitle.size()) != kFormat) {
-    return fail(ErrorKind::unsupported, "the mirror record was written by a later release of Conclave");
+    return fail(ErrorKind::unsupported, "the mirror's state node was written by a later release of Conclave");
   }
   Record record;
   for (int number = 2; !text.empty(); ++number) {

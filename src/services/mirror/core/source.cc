@@ -61,7 +61,7 @@ void Source::on_session(client::SessionState state) {
   }
   if (state != client::SessionState::connected) {
     by_watch_ = options_.by_watch;  // the next server may know `follow`
-    log::info("mirror", "lost the connection to the source", {{"reason", connection_->client->last_failure()}});
+    log::info("mirror", "disconnected from the source cell", {{"reason", connection_->client->last_failure()}});
     return reconnect(kReconnectPause);
   }
   connection_->since = world_.clock.now();
@@ -105,19 +105,17 @@ void Source::read() {
 void Source::on_read() {
   const subtree::Reader& reader = *connection_->reader;
   if (!reader.failure()) return on_exact();
-  on_refused(
-      *reader.failure(),
-      fmt::format("may not read {} at the source: give credentials with --from-auth, or leave it out with --except",
-                  reader.refused()));
+  on_refused(*reader.failure(),
+             fmt::format("no permission to read {} in the source cell: use --from-auth, or exclude it with --except",
+                         reader.refused()));
 }
 
 void Source::on_groups() {
   if (const auto failure = connection_->groups->failure()) {
-    return on_refused(
-        failure->error,
-        fmt::format("may not read the group {} at the source, whose members may read nodes of the subtree: "
-                    "give credentials with --from-auth, or leave those nodes out with --except",
-                    failure->path));
+    return on_refused(failure->error,
+                      fmt::format("no permission to read the ACL group {} in the source cell: give credentials with "
+                                  "--from-auth, or exclude the nodes that use it with --except",
+                                  failure->path));
   }
   if (connection_->reader->exact()) on_exact();
 }
@@ -138,13 +136,13 @@ void Source::on_refused(client::ErrorCode error, const std::string& if_denied) {
   using enum client::ErrorCode;
   if (subtree::is_lost(error)) return on_session(client::SessionState::connecting);
   if (error == unimplemented && !std::exchange(by_watch_, true)) {
-    log::info("mirror", "the source does not support the `follow` request; using a watch instead");
+    log::info("mirror", "the source does not support transaction streaming; falling back to a recursive watch");
     return reconnect(Duration());
   }
   trouble_ =
-      Trouble::waiting(error == unimplemented ? "the source has no recursive watches, which came with ZooKeeper 3.6"
+      Trouble::waiting(error == unimplemented ? "the source lacks recursive watches: ZooKeeper 3.6 or later is required"
                        : error == no_auth     ? if_denied
-                                              : fmt::format("the source answers: {}", to_string(error)));
+                                              : fmt::format("the source returned an error: {}", to_string(error)));
   reconnect(std::exchange(pause_, std::min(pause_ * 2, kRefusedPauseMax)));
 }
 
@@ -160,7 +158,7 @@ void Source::reconnect(Duration pause) {
 void Source::tick() {
   const Instant now = world_.clock.now();
   if (!exact() && now - exact_at_ > kStaleAfter && trouble_.kind == Trouble::Kind::none) {
-    trouble_ = Trouble::waiting(fmt::format("reading the source takes more than {} s", kStaleAfter.ms() / 1000));
+    trouble_ = Trouble::waiting(fmt::format("still reading the source subtree after {} s", kStaleAfter.ms() / 1000));
   }
   if (connection_ == nullptr) return;
   const Connection& connection = *connection_;
@@ -170,10 +168,10 @@ void Source::tick() {
   } else if (!connection.since) {
     const std::string& why = connection.client->last_failure();
     if (now - exact_at_ < kQuietOutage || why.empty() || trouble_.kind != Trouble::Kind::none) return;
-    trouble_ = Trouble::waiting("cannot reach the source: " + why);
+    trouble_ = Trouble::waiting("cannot reach the source cell: " + why);
   } else if (by_watch_ && connection.reader != nullptr && connection.reader->nodes_waiting() == 0 &&
              now - std::max(exact_at_, *connection.since) > subtree::Reader::kPatience) {
-    trouble_ = Trouble::waiting("the subtree changes too often to copy from a source that offers only watches");
+    trouble_ = Trouble::waiting("cannot get a consistent copy using watches: the source subtree changes too often");
   }
 }
 

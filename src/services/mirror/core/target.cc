@@ -74,7 +74,7 @@ void Target::on_session(client::SessionState state) {
     has_complained_ = false;
     return begin_again(writes_lost_ < kLossesByChance ? Duration() : kRefusedPause);
   }
-  if (!lost_at_) log::info("mirror", "lost the connection to the target", {{"reason", client_->last_failure()}});
+  if (!lost_at_) log::info("mirror", "disconnected from the target cell", {{"reason", client_->last_failure()}});
   lost_at_ = lost_at_.value_or(world_.clock.now());
   begin_again(kLostPause);
 }
@@ -87,7 +87,7 @@ void Target::tick() {
   if (!lost_at_) return;
   const Duration lost_for = world_.clock.now() - *lost_at_;
   if (lost_for > kQuietOutage && !client_->last_failure().empty() && !std::exchange(has_complained_, true)) {
-    log::warning("mirror", "cannot reach the target", {{"reason", client_->last_failure()}});
+    log::warning("mirror", "cannot reach the target cell", {{"reason", client_->last_failure()}});
   }
   if (client_->session() == SessionId() || lost_for < client_->session_timeout()) return;
   open_session();
@@ -115,7 +115,7 @@ void Target::begin() {
 void Target::take_lock() {
   const auto on_standby = [this](const std::string& writer) {
     if (std::exchange(other_writer_, writer) != writer) {
-      log::info("mirror", "on standby: another process writes this mirror", {{"writer", writer}});
+      log::info("mirror", "on standby: another mirror process holds the lock", {{"writer", writer}});
     }
     listener_.on_standby();
   };
@@ -167,7 +167,8 @@ void Target::on_changes(const client::Changes& changes) {
 }
 
 void Target::on_foreign_change(const std::string& path) {
-  log::warning("mirror", "another client has changed the copy; comparing it with the source", {{"path", path}});
+  log::warning("mirror", "another client has changed the mirrored copy; comparing it with the source",
+               {{"path", path}});
   begin_again(kLostPause);
 }
 
@@ -322,7 +323,7 @@ void Target::send(Transaction transaction) {
     // A refusal of the whole transaction, as by a full target, is reported for its first part too.
     if (failed == outcome->parts.begin() &&
         (failed->error == client::ErrorCode::bad_version || failed->error == client::ErrorCode::no_node)) {
-      log::warning("mirror", "the mirror record was changed by another process; acquiring the lock again");
+      log::warning("mirror", "the mirror's state node was changed by another process; reacquiring the lock");
       return begin_again(kLostPause);
     }
     if (failed != outcome->parts.end()) {
@@ -362,10 +363,10 @@ void Target::on_refused(client::ErrorCode error, std::string_view path) {
     noted.trouble = Trouble::waiting(kTargetIsFull);  // the record must not grow
   } else {
     noted.source = attempt_->next.source;
-    noted.trouble = Trouble::waiting(fmt::format("the target refuses a change of {}: {}", path, to_string(error)));
+    noted.trouble = Trouble::waiting(fmt::format("the target cell rejected a write to {}: {}", path, to_string(error)));
   }
   if (noted.trouble != record().trouble)
-    log::warning("mirror", "the mirror is waiting", {{"reason", noted.trouble.reason}});
+    log::warning("mirror", "mirroring is blocked and will be retried", {{"reason", noted.trouble.reason}});
   client_->set(record_path(options_.into), padded_text(noted), attempt_->taken.version,
                [](const client::Outcome<client::Stat>&) {});
   begin_again(kRefusedPause);

@@ -72,7 +72,7 @@ Proxy::Proxy(const Surroundings& around, Settings settings)
       unlinked_since_(around.clock.now()),
       timer_(around.executor),
       job_(
-          around.executor, "waiting clients of a proxy", [this](Budget& budget) { return answer_waiting(budget); },
+          around.executor, "proxy client handshakes", [this](Budget& budget) { return answer_waiting(budget); },
           env::Lane::events) {}
 
 Proxy::~Proxy() = default;
@@ -171,20 +171,20 @@ void Proxy::accept(std::unique_ptr<env::Stream> stream) {
   if (clients_.size() <= settings_.connections_max) return;
   ++figures_.turned_away;
   send_elsewhere(client,
-                 fmt::format("{} connections are open at this proxy, which is its limit", settings_.connections_max));
+                 fmt::format("limit reached: {} connections are open at this proxy", settings_.connections_max));
 }
 
 void Proxy::on_message(Client& client, BytesView bytes) {
   auto message = wire::decode_client_message(bytes);
   if (!message) return expel(client, message.error().message);
   if (message->has_hello() ? client.greeted : !client.welcomed) {
-    return expel(client, "a client must send Hello first, and wait for the reply before sending more");
+    return expel(client, "the client repeated the Hello handshake, or sent a request before it completed");
   }
   if (message->has_hello()) return on_hello(client, *std::move(message));
   if (client.id == 0) return;  // stranded
   if (message->has_keep_alive()) return on_keep_alive(client, message->keep_alive());
   if (uplink_.unsent_bytes() > settings_.unsent_bytes_max) {
-    return send_elsewhere(client, "this proxy receives calls faster than the master accepts them");
+    return send_elsewhere(client, "this proxy is overloaded: its send buffer to the master is full");
   }
   if (message->has_call()) return relaying_->calls.on_call(client.id, *std::move(message));
   relay(client.id, *message);
@@ -231,7 +231,7 @@ void Proxy::send_stranded_elsewhere(size_t most) {
   for (; most > 0 && !stranded_.empty(); stranded_.pop_front()) {
     const auto client = clients_.find(stranded_.front());
     if (client == clients_.end()) continue;
-    send_elsewhere(*client->second, "this proxy has lost the master");
+    send_elsewhere(*client->second, "this proxy has lost its connection to the master");
     --most;
   }
 }
@@ -346,7 +346,7 @@ Result<> Proxy::on_relayed(ClientId id, Bytes frame) {
   if (!message->has_welcome() || known == relaying_->clients.end()) return {};
   Client& client = *known->second;
   if (std::exchange(client.welcomed, true))
-    return fail(ErrorKind::invalid_argument, "the master sent a second Welcome message for a client");
+    return fail(ErrorKind::invalid_argument, "the master answered a client's handshake twice");
   client.lease_ms = message->welcome().lease_ms();
   ++figures_.sessions;
   send_stranded_elsewhere(1);

@@ -269,7 +269,7 @@ TEST_F(ProxyTest, ClientsAndCacheGoWithTheLinkAndNewClientsWaitForTheNextOne) {
   EXPECT_THAT(told(former), IsEmpty());
   const Peer waiting = greeting();
   link();
-  EXPECT_THAT(told(former), ElementsAre(HasSubstr("lost the master")));
+  EXPECT_THAT(told(former), ElementsAre(HasSubstr("lost its connection to the master")));
   EXPECT_THAT(heard(), ElementsAre("accepted 10.0.0.1", "1 hello"));
   EXPECT_EQ(proxy->cache_bytes(), 0u);
 }
@@ -293,10 +293,10 @@ TEST_F(ProxyTest, ASilentMasterIsGivenUpAndClientsAreToldWhy) {
   link();
   Peer peer = client();
   executor.advance(Duration::seconds(7));
-  EXPECT_THAT(told(peer), ElementsAre(HasSubstr("lost the master")));
+  EXPECT_THAT(told(peer), ElementsAre(HasSubstr("lost its connection to the master")));
   executor.advance(Duration::seconds(2));
   Peer next = greeting();
-  EXPECT_THAT(told(next), ElementsAre(HasSubstr("one:2190: no answer to Hello")));
+  EXPECT_THAT(told(next), ElementsAre(HasSubstr("one:2190: the handshake timed out")));
 }
 
 TEST_F(ProxyTest, ClientsAreSentToAMasterThatDoesNotRelay) {
@@ -334,7 +334,7 @@ TEST_F(ProxyTest, ConnectionsAreLimitedInNumberInSilenceAndInWhatTheyLeaveUnread
   Peer deaf = caching_client();
   const auto silent = network.connect({"10.0.0.2", 40'000});
   Peer third = greeting();
-  EXPECT_THAT(told(third), ElementsAre(HasSubstr("which is its limit")));
+  EXPECT_THAT(told(third), ElementsAre(HasSubstr("limit reached")));
   deaf.pipe->stuck = true;
   read(deaf);
   read(deaf);

@@ -92,12 +92,12 @@ void Uplink::say_hello(std::unique_ptr<env::Stream> stream) {
   mark.set_scheme(std::string(wire::kProxyScheme));
   mark.set_secret(std::string(wire::kRelayVersion));
   link_->write(wire::frame_of(message));
-  timer_.arm(kAttemptPatience, [this] { link_->fail("no answer to Hello"); });
+  timer_.arm(kAttemptPatience, [this] { link_->fail("the handshake timed out"); });
 }
 
 void Uplink::on_answer(BytesView bytes) {
   const auto message = wire::decode_server_message(bytes);
-  if (!message) return link_->fail(message.error().message + ": is this the port of the lock service?");
+  if (!message) return link_->fail(message.error().message + ": check that --servers uses the lock service port");
   if (message->has_session_over()) return on_refusal(message->session_over().reason());
   if (message->has_elsewhere()) {
     const wire::Elsewhere& elsewhere = message->elsewhere();
@@ -107,7 +107,7 @@ void Uplink::on_answer(BytesView bytes) {
     return link_->fail(elsewhere.reason());
   }
   const wire::Welcome& welcome = message->welcome();
-  if (welcome.epoch() == 0 || welcome.lease_ms() == 0) return link_->fail("Hello was not answered with a Welcome");
+  if (welcome.epoch() == 0 || welcome.lease_ms() == 0) return link_->fail("invalid handshake reply from the server");
   linked_ = true;
   refusing_master_.reset();
   locator_.succeeded();
@@ -145,7 +145,7 @@ void Uplink::watch_silence(Duration patience) {
   timer_.arm(patience / kLooks, [this, patience] {
     if (++silent_looks_ <= kLooks) return watch_silence(patience);
     CONCLAVE_PROBE("proxy.master-is-silent");
-    link_->fail(fmt::format("the master has been silent for {} ms", patience.ms()));
+    link_->fail(fmt::format("no response from the master for {} ms", patience.ms()));
   });
 }
 

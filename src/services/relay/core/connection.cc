@@ -53,7 +53,7 @@ void Connection::on_first_bytes() {
   if (first_bytes_.starts_with(kTlsHandshake)) return refuse("the client uses TLS, but --listen-cert is not set");
   // Otherwise a relay that is its own server would connect to itself without end.
   if (first_bytes_.starts_with(api::kProxyPreface))
-    return refuse("the connection comes from a proxy or another relay, not from a client");
+    return refuse("etcd relays cannot be chained: the connection comes from another relay or a proxy");
   state_ = State::connecting;
   client_->keep();
   set_paused(*client_, true, &client_side_.paused);
@@ -107,7 +107,9 @@ void Connection::on_server_closed(const Error& reason) {
   const bool is_usual = !session_ && (server_side_.has_spoken || client_side_.has_ended);
   if (!is_usual) {
     const char* const hint =
-        server_side_.has_spoken ? "" : "; check that --server is an etcd.port, and give --tls-ca if etcd.tls is on";
+        server_side_.has_spoken
+            ? ""
+            : "; check that --server uses the replica's etcd.port, and set --tls-ca if etcd.tls is on";
     around_.host.note_server_trouble({reason.kind, reason.message + hint});
   }
   if (session_) {

@@ -168,7 +168,7 @@ TEST_F(RelayTest, BadMessagesEndTheirCallAlone) {
   EXPECT_THAT(at_server(), testing::UnorderedElementsAre("begin 3 /etcdserverpb.KV/Put", "cancel 3",
                                                          "begin 5 /etcdserverpb.KV/Put", "cancel 5"));
   EXPECT_THAT(endings_[3], testing::StartsWith("12 conclave: compressed"));
-  EXPECT_EQ(endings_[5], "13 conclave: the call ended in the middle of a message");
+  EXPECT_EQ(endings_[5], "13 conclave: the gRPC request message is truncated");
   EXPECT_EQ(endings_[7], fmt::format("reset {}", int{NGHTTP2_HTTP_1_1_REQUIRED}));
   client_->call(kPut, Bytes(api::kRequestBytesMax, 'x'));
   EXPECT_THAT(at_server(), ElementsAre("begin 9 /etcdserverpb.KV/Put", "message 9 of 2097152", "end 9"));

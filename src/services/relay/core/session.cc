@@ -205,11 +205,11 @@ void Session::on_request(int32_t id, Call& call, BytesView message) {
 
 void Session::on_last_request(int32_t id, Call& call) {
   if (call.requests.pending_bytes() > 0) {
-    finish(id, call, {api::StatusCode::internal, "conclave: the call ended in the middle of a message"});
+    finish(id, call, {api::StatusCode::internal, "conclave: the gRPC request message is truncated"});
   } else if (call.at_server) {
     tell_server(FrameKind::end, id);
   } else if (!call.has_headers) {
-    finish(id, call, {api::StatusCode::invalid_argument, "conclave: the call has no request"});
+    finish(id, call, {api::StatusCode::invalid_argument, "conclave: the gRPC call has no request message"});
   }
 }
 

@@ -37,11 +37,11 @@ Result<Announce> read_announce(const std::map<std::string, std::string>& query, 
   };
   if (value("info_hash").size() != kInfoHashBytes) return malformed("info_hash must be 20 bytes long");
   const auto port = parse_number<uint16_t>(value("port"), 1);
-  if (!port) return malformed("port is not a number from 1 to 65535");
+  if (!port) return malformed("the announce parameter `port` is not a number from 1 to 65535");
   const auto left = parse_number<uint64_t>(value("left"));
-  if (!left) return malformed("left is not a number");
+  if (!left) return malformed("the announce parameter `left` is not a number");
   if (auto good = check_site(value("site")); !good) return std::unexpected(std::move(good.error()));
-  if (from.size() != kV4Bytes && from.size() != kV6Bytes) return malformed("the address of the peer is not known");
+  if (from.size() != kV4Bytes && from.size() != kV6Bytes) return malformed("cannot determine the peer's IP address");
   const Bytes address(from);
 
   Announce announce{.info_hash = Bytes(value("info_hash")),

@@ -27,7 +27,7 @@ void Tracker::allow(const std::set<Bytes>& info_hashes) {
 
 Result<Answer> Tracker::announce(Instant now, const Announce& announce) {
   const auto found = swarms_.find(announce.info_hash);
-  if (found == swarms_.end()) return fail(ErrorKind::not_found, "this tracker has no such release");
+  if (found == swarms_.end()) return fail(ErrorKind::not_found, "the torrent is not registered with this tracker");
   Swarm& swarm = found->second;
   swarm.erase(announce.endpoint);
   for (auto& [endpoint, peer] : swarm) {
@@ -35,7 +35,7 @@ Result<Answer> Tracker::announce(Instant now, const Announce& announce) {
   }
   Answer answer{.peers = {}, .counts = count_living(now, &swarm)};
   if (announce.stopped) return answer;
-  if (swarm.size() >= kSwarmMax) return fail(ErrorKind::limit, "the swarm is full");
+  if (swarm.size() >= kSwarmMax) return fail(ErrorKind::limit, "the tracker's peer limit for this torrent is reached");
 
   answer.peers = choose(swarm, announce);
   if (!announce.complete && swarm.size() < kPeersMax) answer.interval = kShortInterval;

@@ -53,9 +53,9 @@ class Maker {
       return stray(path, "cannot be created: the path is invalid");
     if (state::name_of(path).size() > state::Tree::kNameBytesMax)
       return stray(path, "cannot be created: the name is too long");
-    if (at(path).exists) return stray(path, "cannot be created: it already exists");
+    if (at(path).exists) return stray(path, "cannot be created: the node already exists");
     Place& parent = at(parent_at);
-    if (!parent.exists) return stray(path, "cannot be created: its parent is missing");
+    if (!parent.exists) return stray(path, "cannot be created: the parent node is missing");
     parent.creates =
         create.parent_cversion == -1 ? parent.creates + 1 : std::max<int64_t>(parent.creates, create.parent_cversion);
     ++parent.children;
@@ -73,7 +73,7 @@ class Maker {
       fact.ttl_ms = create.ttl_ms;
     }
     if (create.ephemeral) {
-      if (!state_.session(header_.session)) return stray(path, "cannot be created: its session is not open");
+      if (!state_.session(header_.session)) return stray(path, "cannot be created: its owner session is closed");
       fact.kind = state::NodeKind::ephemeral;
       fact.owner = header_.session;
     }
@@ -86,7 +86,7 @@ class Maker {
   }
   Result<state::FactBody> make(apache::OpCode, const apache::SetData& set) {
     const std::string_view path = canonical(set.path);
-    if (!at(path).exists) return stray(path, "cannot be changed: it does not exist");
+    if (!at(path).exists) return stray(path, "cannot be written: the node does not exist");
     return state::SetDataTxn{.path = std::string(path),
                              .data = set.data.value_or(BytesView()),
                              .version = set.version,
@@ -94,7 +94,7 @@ class Maker {
   }
   Result<state::FactBody> make(apache::OpCode, const apache::SetAcl& set) {
     const std::string_view path = canonical(set.path);
-    if (!at(path).exists) return stray(path, "cannot get a new ACL: it does not exist");
+    if (!at(path).exists) return stray(path, "cannot have its ACL set: the node does not exist");
     return state::SetAclTxn{.path = std::string(path), .acl = acl_of(set.acl), .aversion = set.version};
   }
   Result<state::FactBody> make(apache::OpCode, const apache::Check& check) {
@@ -140,8 +140,8 @@ class Maker {
   }
   Result<state::DeleteTxn> remove(std::string_view path) {
     Place& node = at(path);
-    if (!node.exists || path == state::kRootPath) return stray(path, "cannot be deleted: it does not exist");
-    if (node.children != 0) return stray(path, "cannot be deleted: it has children");
+    if (!node.exists || path == state::kRootPath) return stray(path, "cannot be deleted: no such node");
+    if (node.children != 0) return stray(path, "cannot be deleted: the node has children");
     node = {};
     Place& parent = at(state::parent_path(path));
     --parent.children;

@@ -91,12 +91,13 @@ Result<> Leader::on(LinkId id, Link& link, BytesView packet) {
   return std::visit(Overloaded{[&](const LearnerInfo& said) { return on_info(link, said); },
                                [&](const EpochProof& said) { return on_proof(link, said); },
                                [&](const Ack& said) -> Result<> {
-                                 if (link.phase < Phase::following) return refuse("an ACK came before NEWLEADER");
+                                 if (link.phase < Phase::following)
+                                   return refuse("a follower sent ACK before NEWLEADER");
                                  on_ack(link, said.zxid);
                                  return {};
                                },
                                [&](const ForwardedRequest&) -> Result<> {
-                                 if (!is_served) return refuse("a request came before UPTODATE");
+                                 if (!is_served) return refuse("a follower forwarded a request before it had synced");
                                  news_.emplace_back(Asked{.link = id, .packet = Bytes(packet)});
                                  return {};
                                },
@@ -105,7 +106,8 @@ Result<> Leader::on(LinkId id, Link& link, BytesView packet) {
                                  return {};
                                },
                                [&](const Revalidation& said) -> Result<> {
-                                 if (!is_served) return refuse("a session revalidation request came before UPTODATE");
+                                 if (!is_served)
+                                   return refuse("a follower asked to revalidate a session before it had synced");
                                  news_.emplace_back(AskedAboutSession{.link = id, .session = said.session});
                                  return {};
                                },
@@ -126,7 +128,7 @@ std::vector<std::pair<LinkId, Bytes>> Leader::take_bytes() {
 // --- discovery
 
 Result<> Leader::on_info(Link& link, const LearnerInfo& info) {
-  if (link.phase != Phase::connected) return refuse("a follower or observer identified itself twice");
+  if (link.phase != Phase::connected) return refuse("a follower or observer sent its handshake twice");
   if (info.protocol < kProtocolVersion) return refuse("the follower or observer uses a protocol older than Zab 1.0");
   if (info.config_version.value_or(0) > settings_.config_version) {
     return refuse("the follower or observer has a newer list of servers than the leader");
@@ -157,7 +159,7 @@ void Leader::choose_epoch() {
 }
 
 Result<> Leader::on_proof(Link& link, const EpochProof& proof) {
-  if (link.phase != Phase::asked) return refuse("ACKEPOCH arrived out of order");
+  if (link.phase != Phase::asked) return refuse("a follower or observer sent ACKEPOCH out of order");
   link.last = proof.last_zxid;
   link.phase = Phase::proven;
   link.votes = proof.current_epoch && proof.last_zxid;

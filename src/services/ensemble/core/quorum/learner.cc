@@ -79,7 +79,7 @@ Result<bool> Learner::take_tree(BytesView* in) {
 
 Result<> Learner::expect(Phase phase, std::string_view what) const {
   if (phase_ == phase) return {};
-  return broken(fmt::format("{} arrived out of order", what));
+  return broken(fmt::format("the leader sent the {} packet out of order", what));
 }
 
 Result<> Learner::on(const LeaderInfo& said) {
@@ -125,7 +125,7 @@ Result<> Learner::on(const Trunc& said) {
   }
   write(CutBehind{said.last_kept});
   if (said.last_kept < history_.recent.last()) {
-    return fail(ErrorKind::unavailable, fmt::format("the log is being truncated to 0x{:x}", said.last_kept.value));
+    return fail(ErrorKind::unavailable, fmt::format("truncating the log to zxid 0x{:x}", said.last_kept.value));
   }
   std::deque<Record>& open = history_.open;
   while (!open.empty() && open.back().zxid > said.last_kept) open.pop_back();
@@ -149,7 +149,7 @@ Result<> Learner::on(const Snap& said) {
 
 Result<> Learner::on(const NewLeader& said) {
   if (auto due = expect(Phase::history, "NEWLEADER"); !due) return due;
-  if (said.epoch != epoch_) return broken("NEWLEADER and LEADERINFO have different epochs");
+  if (said.epoch != epoch_) return broken("the leader sent different epochs in LEADERINFO and NEWLEADER");
   phase_ = Phase::acknowledged;
   config_ = said.config.value_or(BytesView());
   news_.emplace_back(NextServers{config_});
@@ -179,10 +179,10 @@ Result<> Learner::on(const UpToDate&) {
 // --- broadcast
 
 Result<> Learner::propose(Zxid zxid, BytesView transaction) {
-  if (phase_ < Phase::history) return broken("a transaction came before DIFF, TRUNC or SNAP");
+  if (phase_ < Phase::history) return broken("the leader sent a transaction before DIFF, TRUNC or SNAP");
   if (state_ && zxid <= *last_) return {};  // within the tree
   if (!follows(zxid, *last_)) {
-    return fail(ErrorKind::corrupt, fmt::format("transaction 0x{:x} came after 0x{:x}", zxid.value, last_->value));
+    return fail(ErrorKind::corrupt, fmt::format("unexpected zxid 0x{:x} after 0x{:x}", zxid.value, last_->value));
   }
   last_ = zxid;
   if (const auto servers = servers_of(transaction)) news_.emplace_back(NextServers{std::string(*servers)});
