@@ -61,8 +61,8 @@ Result<> Peers::compare(const Name& name, Connection& connection) {
   if (hello.received > link.sent || hello.forgotten > link.received) {
     return fail(ErrorKind::corrupt, "`" + name + "` has recorded more messages exchanged with `" +
                                         program_.state().name +
-                                        "` than the latter has on disk. Either data was lost there, or another " +
-                                        "process of this name was still running, in which case a restart is enough");
+                                        "` than the latter has on disk. Either that disk lost data, or a duplicate " +
+                                        "process was still running, in which case a restart is enough");
   }
   program_.forget(name, hello.acknowledged);
   connection.sent = hello.received;

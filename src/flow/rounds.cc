@@ -42,8 +42,7 @@ void Machine::take(const Chosen& event) {
     return end({ErrorKind::closed, "another process has taken the name `" + config_.name + "`"});
   }
   if (own != nullptr && own->place != 0 && own->place != config_.place) {
-    return end(
-        {ErrorKind::corrupt, "the process `" + config_.name + "` has run in another directory, which has its state"});
+    return end({ErrorKind::corrupt, "the process `" + config_.name + "` must use its original data directory"});
   }
   if (phase_ != Phase::joining && is_outdated(there)) {
     output_.propose = record_;

@@ -35,8 +35,8 @@ Result<std::unique_ptr<Client>> Client::create(std::string_view servers, Options
     const auto listed = parse_cell_list(servers);
     if (!listed) return std::unexpected(listed.error());
     if (!options.cell.empty() && options.cell != listed->front().name) {
-      return fail(ErrorKind::invalid_argument,
-                  "the list of cells begins with " + listed->front().name + ", not with " + options.cell);
+      return fail(ErrorKind::invalid_argument, "the cell option must name the first cell in the list, which is " +
+                                                   listed->front().name + ", not " + options.cell);
     }
     Several several{.cells = {}, .options = std::move(options)};
     for (const ListedCell& cell : *listed) {

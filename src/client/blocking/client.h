@@ -185,7 +185,7 @@ chubby::Outcome<T> wait_for_call(const std::shared_ptr<Core>& core, Start start,
   if (core == nullptr) return chubby::failed(chubby::CallCode::not_open, "the handle is closed, or was moved from");
   if (core->on_loop_thread()) {
     return chubby::failed(chubby::CallCode::would_deadlock,
-                          "a callback must not wait for the thread that it runs on: use post() or begin()");
+                          "a blocking call from a client callback would deadlock: use post() or begin()");
   }
   std::future<chubby::Outcome<T>> answer = start_call<T>(core, std::move(start), std::move(options));
   core->give_way([&] { return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });

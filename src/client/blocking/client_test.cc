@@ -26,7 +26,8 @@ TEST_F(ClientTest, Every_call_on_a_handle) {
   const Contents read = file.get_contents().value();
   EXPECT_EQ(read.contents, "one");
   EXPECT_EQ(code(file.set_contents("two", read.stat.content_generation)), "ok");
-  EXPECT_EQ(code(file.set_contents("three", read.stat.content_generation)), "the generation does not match");
+  EXPECT_EQ(code(file.set_contents("three", read.stat.content_generation)),
+            "the node's generation (version) is not the expected one");
   EXPECT_EQ(file.get_stat().value().length, 3u);
   EXPECT_EQ(directory.read_directory().value().at(0).name, "f");
   EXPECT_EQ(code(file.set_acl({.read = "all"})), "ok");
@@ -41,12 +42,12 @@ TEST_F(ClientTest, Every_call_on_a_handle) {
   EXPECT_FALSE(b->check_sequencer(acquired.sequencer).value());
   EXPECT_EQ(code(file.get_sequencer()), "the lock is not held");
   theirs.set_sequencer(acquired.sequencer);
-  EXPECT_EQ(code(theirs.get_contents()), "the sequencer is not valid any more");
+  EXPECT_EQ(code(theirs.get_contents()), "the sequencer (fencing token) is no longer valid");
   theirs.set_sequencer("");
   EXPECT_EQ(code(theirs.get_contents()), "ok");
 
   EXPECT_EQ(code(file.remove()), "ok");
-  EXPECT_EQ(code(theirs.get_contents()), "the handle's node is gone");
+  EXPECT_EQ(code(theirs.get_contents()), "the handle's node was deleted");
   EXPECT_EQ(code(a->open("/d/f")), "no such node");
   EXPECT_EQ(code(directory.close()), "ok");
   EXPECT_EQ(code(directory.get_stat()), "the handle is not open");
@@ -126,10 +127,11 @@ TEST_F(ClientTest, CH_46_Another_thread_poisons_a_handle) {
   const Handle mine = open(*a, "/f");
   const Handle theirs = open(*b, "/f");
   EXPECT_EQ(code(mine.acquire(LockMode::exclusive)), "ok");
-  std::thread waits([&] { EXPECT_EQ(code(theirs.acquire(LockMode::exclusive)), "the handle is poisoned"); });
+  std::thread waits(
+      [&] { EXPECT_EQ(code(theirs.acquire(LockMode::exclusive)), "the handle was disabled by poison()"); });
   theirs.poison();
   waits.join();
-  EXPECT_EQ(code(theirs.get_contents()), "the handle is poisoned");
+  EXPECT_EQ(code(theirs.get_contents()), "the handle was disabled by poison()");
   EXPECT_EQ(code(mine.get_contents()), "ok");
 }
 
@@ -280,8 +282,8 @@ TEST(ServersTest, People_put_blanks_between_them) {
 TEST(ServersTest, Says_what_is_wrong_and_where) {
   const auto error = [](std::string_view text) { return parse_servers(text).error().message; };
   EXPECT_EQ(error(""), "no server was given: expected HOST:PORT,HOST:PORT,...");
-  EXPECT_EQ(error("a,,b"), "server '': there is no host");
-  EXPECT_EQ(error("a,:7"), "server ':7': there is no host");
+  EXPECT_EQ(error("a,,b"), "server '': the address has no host name");
+  EXPECT_EQ(error("a,:7"), "server ':7': the address has no host name");
   EXPECT_EQ(error("a:0"), "server 'a:0': the port must be 1 to 65535");
   EXPECT_EQ(error("a:65536"), "server 'a:65536': the port must be 1 to 65535");
   EXPECT_EQ(error("a:7x"), "server 'a:7x': the port must be 1 to 65535");

@@ -199,7 +199,7 @@ TEST_F(OnLoopTest, A_configuration_of_several_files) {
     };
   };
   EXPECT_EQ(config.call<uint64_t>(publish(0)).value(), 1u);
-  EXPECT_EQ(code(config.call<uint64_t>(publish(0))), "the generation does not match");
+  EXPECT_EQ(code(config.call<uint64_t>(publish(0))), "the node's generation (version) is not the expected one");
   const auto read = config.call<ConfigSet::Version>([](auto& set, auto done) { set.read(std::move(done)); });
   EXPECT_EQ(read.value().files.at("routes"), "r");
 }

@@ -35,7 +35,7 @@ Result<env::Address> parse_server(std::string_view text) {
     port = text.substr(colon);
     has_port = true;
   }
-  if (host.empty()) return wrong("there is no host");
+  if (host.empty()) return wrong("the address has no host name");
   env::Address out{.host = std::string(host), .port = kDefaultPort};
   if (!has_port) return out;
   const auto number = parse_number<uint16_t>(port.substr(1), 1);

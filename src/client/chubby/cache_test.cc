@@ -232,7 +232,7 @@ TEST_F(CacheTest, AHandleDoesNotReadAnotherInstance) {  // CH-31
   reply(next_call(), wire::HANDLE_INVALID);
   client->open("/f", {}, record<Opened>("open"));  // behind the new one, not the old one
   EXPECT_TRUE(no_call());
-  EXPECT_THAT(log, ElementsAre("fresh: new", "old: the handle's node is gone", "old: the handle's node is gone",
+  EXPECT_THAT(log, ElementsAre("fresh: new", "old: the handle's node was deleted", "old: the handle's node was deleted",
                                "open: opened"));
 }
 

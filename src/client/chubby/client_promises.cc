@@ -52,9 +52,9 @@ CallId Client::prepare(std::string_view name, std::vector<Change> changes, Compl
   for (const Change& change : changes) {
     Outcome<Name> parsed = parse_name(change.name);
     if (parsed && !parsed->cell.empty() && !call.cell.empty() && parsed->cell != call.cell) {
-      parsed = failed(
-          CallCode::wrong_cell,
-          fmt::format("the files of one promise must be in one cell, but are in {} and {}", call.cell, parsed->cell));
+      parsed = failed(CallCode::wrong_cell,
+                      fmt::format("changes that are prepared together must be in one cell, but are in {} and {}",
+                                  call.cell, parsed->cell));
     }
     if (parsed && change.contents.size() > wire::kFileBytesMax) {
       parsed = failed(CallCode::too_large, fmt::format("{}: {} bytes", change.name, change.contents.size()));

@@ -32,7 +32,7 @@ TEST_F(FakeTest, FilesAndDirectories) {  // CH-21, CH-45 ... CH-49
   b.remove(file, record<void>("remove"));
   b.get_stat(file, record<Stat>("stat"));
   settle();
-  EXPECT_THAT(log, ElementsAre("remove: ok", "stat: the handle's node is gone"));  // CH-31
+  EXPECT_THAT(log, ElementsAre("remove: ok", "stat: the handle's node was deleted"));  // CH-31
 }
 
 TEST_F(FakeTest, Events) {  // CH-40
@@ -172,8 +172,8 @@ TEST_F(FakeTest, CancelPoisonAndClose) {  // CH-46, CH-98
   b.get_stat(theirs, record<Stat>("stat"));
   b.close(theirs, record<void>("close"));
   settle();
-  EXPECT_THAT(
-      log, ElementsAre("one: cancelled", "two: the handle is poisoned", "stat: the handle is poisoned", "close: ok"));
+  EXPECT_THAT(log, ElementsAre("one: cancelled", "two: the handle was disabled by poison()",
+                               "stat: the handle was disabled by poison()", "close: ok"));
 }
 
 }  // namespace

@@ -243,7 +243,7 @@ TEST_F(LocksTest, SetSequencer) {  // CH-50
   client->set_sequencer(file, "");
   client->get_stat(file, record<Stat>("stat"));
   reply(next_call());
-  EXPECT_THAT(log, ElementsAre("set: 0", "set: the sequencer is not valid any more", "stat: 0"));
+  EXPECT_THAT(log, ElementsAre("set: 0", "set: the sequencer (fencing token) is no longer valid", "stat: 0"));
 }
 
 // Seeds 63 and 71 of the simulator's profile `locks`: the handle was kept open for later use, and its lock with it.

@@ -63,7 +63,7 @@ Outcome<std::vector<LockName>> in_lock_order(const std::vector<LockName>& locks,
     if (!name) return std::unexpected(std::move(name.error()));
     if (home.empty() && !cell.empty() && !name->cell.empty() && name->cell != cell)
       return failed(CallCode::wrong_cell,
-                    fmt::format("all names must be in one cell, but are in {} and {}", cell, name->cell));
+                    fmt::format("all paths of one call must be in one cell, but are in {} and {}", cell, name->cell));
     if (!name->cell.empty()) cell = name->cell;
     const LockMode mode = lock.mode.value_or(otherwise);
     const std::string_view in_cell = home.empty() || name->cell.empty() ? home : name->cell;

@@ -116,7 +116,8 @@ TEST_F(FakePromisesTest, AreRefusedIfTheyCouldNotBeKept) {
   EXPECT_EQ(refused({{.kind = Kind::create, .name = "/d/f/x"}}), "not a directory");
   EXPECT_EQ(refused({{.kind = Kind::set_contents, .name = "/d"}}), "not a file");
   EXPECT_EQ(refused({{.name = "/d/f", .generation = stat.content_generation}}), "ok");
-  EXPECT_EQ(refused({{.name = "/d/f", .generation = stat.content_generation + 1}}), "the generation does not match");
+  EXPECT_EQ(refused({{.name = "/d/f", .generation = stat.content_generation + 1}}),
+            "the node's generation (version) is not the expected one");
   EXPECT_EQ(refused({}), "bad argument");
   const auto left = get([&](auto done) { b.list_promises(std::move(done)); }, std::vector<PromiseInfo>());
   EXPECT_THAT(*left, IsEmpty());

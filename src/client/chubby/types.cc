@@ -15,11 +15,11 @@ std::string_view to_string(CallCode code) {
     case CallCode::not_open:
       return "the handle is not open";
     case CallCode::handle_invalid:
-      return "the handle's node is gone";
+      return "the handle's node was deleted";
     case CallCode::wrong_mode:
       return "the handle was not opened for this operation";
     case CallCode::generation_mismatch:
-      return "the generation does not match";
+      return "the node's generation (version) is not the expected one";
     case CallCode::not_a_file:
       return "not a file";
     case CallCode::not_a_directory:
@@ -35,7 +35,7 @@ std::string_view to_string(CallCode code) {
     case CallCode::bad_argument:
       return "bad argument";
     case CallCode::refused_before:
-      return "refused by a former master";
+      return "the call was refused by a previous master";
     case CallCode::cancelled:
       return "cancelled";
     case CallCode::gave_way:
@@ -43,11 +43,11 @@ std::string_view to_string(CallCode code) {
     case CallCode::session_expired:
       return "session expired";
     case CallCode::poisoned:
-      return "the handle is poisoned";
+      return "the handle was disabled by poison()";
     case CallCode::sequencer_invalid:
-      return "the sequencer is not valid any more";
+      return "the sequencer (fencing token) is no longer valid";
     case CallCode::wrong_cell:
-      return "the name belongs to another cell";
+      return "the path belongs to another cell";
     case CallCode::deadline_exceeded:
       return "deadline exceeded";
     case CallCode::would_deadlock:

@@ -108,7 +108,7 @@ Result<> check_inputs(const std::optional<Checkpoint>& checkpoint, const std::ve
   for (const Input& input : inputs) {
     if (input.position != last.next()) {
       return fail(ErrorKind::corrupt,
-                  fmt::format("inputs {} to {} are missing in the journal", last.value + 1, input.position.value - 1));
+                  fmt::format("the flow's journal lacks inputs {} to {}", last.value + 1, input.position.value - 1));
     }
     last = input.position;
   }
@@ -135,7 +135,7 @@ Result<> check_until(const History& history, Index until) {
   const uint64_t behind = history.checkpoint ? history.checkpoint->state.position.value : 0;
   const uint64_t last = behind + history.inputs.size();
   if (until == Index() || (until.value > behind && until.value <= last)) return {};
-  if (history.inputs.empty()) return fail(ErrorKind::invalid_argument, "there are no inputs after the checkpoint");
+  if (history.inputs.empty()) return fail(ErrorKind::invalid_argument, "no inputs to replay after the checkpoint");
   return fail(ErrorKind::invalid_argument,
               fmt::format("the journal only has inputs {} to {}{}", behind + 1, last,
                           behind == 0 ? "" : ": earlier inputs were replaced by a checkpoint"));

@@ -29,7 +29,7 @@ void Lifecycle::on_taken(const Result<uint64_t>& life) {
   if (has_ended_ || ending_) return;
   if (!life && life.error().kind == ErrorKind::closed) return shut_down({.why = life.error().message});
   if (!life) return fail_with(life.error());
-  log::debug("flow", "acquired the lock on the process name", {{"life", *life}});
+  log::debug("flow", "registered this process's name in the flow", {{"life", *life}});
   settings_.config.life = *life;
   make_driver();
   if (parts_.outside != nullptr) parts_.outside->begin(parts_.wake);

@@ -21,7 +21,7 @@ std::string to_text(const Owner& owner) {
 
 Result<Owner> parse_owner(std::string_view text) {
   const auto corrupt = [] {
-    return fail(ErrorKind::corrupt, "the file that identifies the directory's process is malformed");
+    return fail(ErrorKind::corrupt, "the owner file of the flow's data directory is malformed");
   };
   if (take_line(&text) != kTitle) return corrupt();
   Owner owner;
@@ -39,7 +39,7 @@ Result<Owner> parse_owner(std::string_view text) {
 Result<Owner> read_owner(env::Files& files) {
   const auto there = files.exists(kFile);
   if (!there) return std::unexpected(there.error());
-  if (!*there) return fail(ErrorKind::not_found, "no process of a flow has run in this directory");
+  if (!*there) return fail(ErrorKind::not_found, "no flow process has used this data directory");
   const auto file = files.open(kFile, env::Files::Open::read_only);
   if (!file) return std::unexpected(file.error());
   const auto text = (*file)->read_at(0, kBytesMax);

@@ -90,8 +90,8 @@ TEST_F(DiskTest, InputsThatAreMissingAreNotPassedOver) {
     EXPECT_EQ(synced, 2);
   }
   again();
-  EXPECT_THAT(open("count").value()->recover().error().message, HasSubstr("inputs 3 to 3 are missing"));
-  EXPECT_THAT(read_history(world.host(1).env().files).error().message, HasSubstr("inputs 3 to 3 are missing"));
+  EXPECT_THAT(open("count").value()->recover().error().message, HasSubstr("lacks inputs 3 to 3"));
+  EXPECT_THAT(read_history(world.host(1).env().files).error().message, HasSubstr("lacks inputs 3 to 3"));
 }
 
 TEST_F(DiskTest, APartialCheckpointIsRemovedAtTheNextStart) {

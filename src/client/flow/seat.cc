@@ -45,7 +45,7 @@ void Seat::take() {
 
 void Seat::open() {
   if (++tries_ > kTriesMax) {
-    return told(fail(ErrorKind::unavailable, "cannot acquire the lock on the process name: its holder keeps changing"));
+    return told(fail(ErrorKind::unavailable, "cannot register the process name: other processes keep taking it"));
   }
   service_.open(lock_path(taker_.flow, taker_.name),
                 {.mode = {.read = true, .write = true},
@@ -99,7 +99,7 @@ void Seat::look_who_has_it() {
 
 void Seat::told(const CallError& error) {
   told(fail(error.code == CallCode::session_expired ? ErrorKind::closed : ErrorKind::unavailable,
-            "cannot acquire the lock on the process name: " +
+            "cannot register the process name in the flow: " +
                 (error.message.empty() ? std::string(to_string(error.code)) : error.message)));
 }
 

@@ -142,7 +142,7 @@ bool Streams::ask_in(SealedStream& stream, PeerMessage message) {
     const auto place = std::ranges::find(strangers_, &stream, &std::unique_ptr<SealedStream>::get);
     if (place == strangers_.end()) return;  // it has gone meanwhile
     if (!is_valid) {
-      log::info("flow", "refused a process that does not hold the lock on its name",
+      log::info("flow", "refused a connection from a process that is no longer registered under its name",
                 {{"name", std::get<Hello>(message).from}, {"address", env::to_string(stream.peer())}});
       return drop(stream);
     }

@@ -32,6 +32,6 @@ struct Context {
 };
 
 inline constexpr char kProgramIsBehind[] =
-    "the service of this process is too far behind, or hangs; delivery resumes when it has handled its backlog";
+    "this process is too far behind in handling group messages, or hangs; delivery resumes when it has caught up";
 
 }  // namespace conclave::group

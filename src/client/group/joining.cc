@@ -135,7 +135,7 @@ void Joining::look() {
     return ask_next();
   }
   if (is_late) {
-    context_.say(fmt::format("the only member, at {}, has not sent its state yet: its service is slow or hangs",
+    context_.say(fmt::format("the group's only member, at {}, has not sent its state yet: it is slow or hangs",
                              view_.members.front().who.address));
   } else if (view_.members.size() == kMembersMax) {
     context_.say(fmt::format("the group has {} members, which is the limit: one has to leave first", kMembersMax));

@@ -104,7 +104,7 @@ void Listening::check_parent(Instant now) {
   }
   if (!has_state() && now - part_at_ >= donors_.timeout()) {
     if (file_->members.size() == 1 && file_->place(parent_->id)) {
-      return context_.say("the only member has not sent its state yet: its service is slow or hangs");
+      return context_.say("the group's only member has not sent its state yet: it is slow or hangs");
     }
     donors_.timed_out(parent_->id);
     return replace_parent();

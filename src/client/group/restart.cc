@@ -39,8 +39,8 @@ void Joining::restart_group() {
   // The program's state lacks what the group confirmed later, and a service has no way to become empty again.
   if (past_ != Past::none && !CONCLAVE_PLANT(old_state_restarts_group)) {
     context_.report(
-        "the group has no member any more, and the state of this process is out of date, so it does not restart the "
-        "group. Start a new process, or join with a new service",
+        "the group has no members left, and this process cannot restart it because its state is out of date. Start a "
+        "new process, or join with a new Service object",
         past_ == Past::loaded);
     return read_after(kRestartPause);
   }

@@ -274,13 +274,13 @@ TEST_F(ConfigSetTest, OneOfTwoPublishersWins) {  // CH-48
   theirs.publish(0, {{"f", "theirs"}}, record<uint64_t>("publish"));
   settle();
   EXPECT_THAT(log, testing::UnorderedElementsAre(testing::AnyOf("publish: 1", "publish: 2"),
-                                                 "publish: the generation does not match"));
+                                                 "publish: the node's generation (version) is not the expected one"));
   const std::string winner = cell.contents("/config/current").value();
   EXPECT_TRUE(cell.contents("/config/" + winner + "/f"));
   EXPECT_FALSE(cell.contents(winner == "1" ? "/config/2/f" : "/config/1/f"));
   mine.publish(0, {}, record<uint64_t>("late"));
   settle();
-  EXPECT_EQ(log.back(), "late: the generation does not match");
+  EXPECT_EQ(log.back(), "late: the node's generation (version) is not the expected one");
 }
 
 // Each reader that starts while versions are replaced sees one of them, never parts of two.

@@ -39,7 +39,7 @@ Result<std::map<std::string, bool>> read_health(std::string_view text) {
     misses_others = misses_others || *state != "alive";
   }
   if (misses_others && *silence_ms > kCutOffMs)
-    return fail(ErrorKind::unavailable, "the agent has lost contact with all other machines");
+    return fail(ErrorKind::unavailable, "the registry agent cannot reach any other machine");
   return health;
 }
 

@@ -88,18 +88,18 @@ class RolloutCommand final : public Control {
 
   bool begin(const Target& found) {
     if (options_.back && !found.is_under_way()) {
-      end("no roll-out is in progress; to return to an earlier version, roll that out", Ending::failed);
+      end("no roll-out is in progress; to downgrade, roll out the earlier version", Ending::failed);
       return false;
     }
     if (options_.back) options_.plan.version = found.version;
     auto controller = Controller::begin(options_.plan, found);
     if (!controller) {
-      end(controller.error().message + ": finish it, or undo it with --back", Ending::failed);
+      end(controller.error().message + ": finish that roll-out, or undo it with --back", Ending::failed);
       return false;
     }
     has_stages_ = found.is_under_way() || (!found.version.empty() && found.version != version());
     if (has_stages_ && options_.service.empty() && !options_.unwatched && !options_.back) {
-      end("give --service to check a service's health at each stage, or --unwatched to advance by time alone",
+      end("--service (check its health at each stage) or --unwatched (skip health checks) is required",
           Ending::misused);
       return false;
     }
@@ -119,7 +119,7 @@ class RolloutCommand final : public Control {
     const std::string& name = former_manifest_->name();
     context_.problem(name, !former_manifest_->is_missing()
                                ? ""
-                               : name + " was deleted: only followers that have saved this manifest can roll back");
+                               : name + " was deleted: only machines with a saved copy of this manifest can roll back");
   }
 
   // Whether health and downloads matter. After the last write only the reports do.
@@ -200,18 +200,19 @@ class RolloutCommand final : public Control {
   void warn() {
     const Fleet& fleet = controller_->fleet();
     const std::vector<std::string> unmatched = fleet.unmatched();
-    context_.problem("names", unmatched.empty()
-                                  ? ""
-                                  : fmt::format("the registry does not list the followers {}. Give each follower its "
-                                                "agent's --name; until then any unhealthy machine without a report "
-                                                "counts as switched",
-                                                names_text(unmatched)));
+    context_.problem(
+        "names",
+        unmatched.empty()
+            ? ""
+            : fmt::format(
+                  "the registry does not list the machines {}. Use the same --name for each machine's follower and "
+                  "registry agent; until then, any unhealthy machine that sends no status counts as upgraded",
+                  names_text(unmatched)));
     const bool all_report = !fleet.members().empty() && std::ranges::all_of(fleet.members(), [](const auto& one) {
       return one.second.has_reported;
     });
     const bool cannot_tell = !all_report && seeds_.directory().was_read() && seeds_.addresses().empty();
-    context_.problem("seeds",
-                     cannot_tell ? "there is no seed to report whether the machines have fetched the version" : "");
+    context_.problem("seeds", cannot_tell ? "cannot check download progress: no seed server is registered" : "");
   }
 
   void tell(const Decision& decision) {
@@ -329,7 +330,7 @@ class RolloutCommand final : public Control {
 
   std::string where_it_stays() const {
     if (!controller_ || !controller_->target().is_under_way()) return "";
-    return ". The roll-out stays where it is: the same command resumes it, --back undoes it";
+    return ". The roll-out is paused: run the same command to resume it, or use --back to roll back";
   }
 
   void fail_at(const std::string& node, const chubby::CallError& error) {

@@ -94,8 +94,8 @@ void ReportFile::retry(const chubby::CallError& error) {
   const bool is_refused =
       !is_gone(error) && error.code != CallCode::session_expired && error.code != CallCode::not_open;
   if (is_refused) {
-    context_.problem(
-        path_, "cannot report to `conclave rollout`: " + context_.describe(node_in(releases_, kReportsName), error));
+    context_.problem(path_, "cannot write this machine's roll-out status: " +
+                                context_.describe(node_in(releases_, kReportsName), error));
   }
   reopen();  // an outdated report must not stay
   context_.executor().schedule(is_refused ? kRetryRefused : kRetrySoon, alive_.guard([this] {

@@ -14,9 +14,9 @@ constexpr size_t kStatusBytesMax = 16 << 10;
 
 Result<SeedStatus> status_of(const Result<http::Response>& response) {
   if (!response) return std::unexpected(response.error());
-  if (response->status == 404) return fail(ErrorKind::not_found, "the seed does not know this version");
+  if (response->status == 404) return fail(ErrorKind::not_found, "the seed server does not have this version");
   auto status = read_seed_status(response->body);
-  if (!status) return fail(ErrorKind::corrupt, "the server at this address is not a seed");
+  if (!status) return fail(ErrorKind::corrupt, "the server at this address is not a conclave-swarm seed");
   return *std::move(status);
 }
 

@@ -46,10 +46,10 @@ Result<> run(const blocking::Client& client, std::string_view flow, std::string_
     const auto end = Life(client, std::string(flow), Name(name), process, options).take_checkpoint();
     if (!end) return std::unexpected(end.error());
     // Not in the log, which is off by default: the variable may have been left set by mistake.
-    std::fputs(
-        fmt::format("flow: the checkpoint of `{}` is saved; the process does not run while {}=1\n", name, kCheckpoint)
-            .c_str(),
-        stderr);
+    std::fputs(fmt::format("flow: saved the checkpoint of `{}`; remove {}=1 from the environment to run the process\n",
+                           name, kCheckpoint)
+                   .c_str(),
+               stderr);
     return {};
   }
   const Bytes beginning = process.save();

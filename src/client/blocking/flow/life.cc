@@ -69,7 +69,7 @@ class Life::Session final : public blocking::Tenant {
   void on_end() override {
     if (seat_ == nullptr) return;
     seat_.reset();
-    tell([](Lifecycle& one) { one.fail_with({ErrorKind::closed, "the client of the cell was destroyed"}); });
+    tell([](Lifecycle& one) { one.fail_with({ErrorKind::closed, "the flow's Conclave client was destroyed"}); });
   }
 
   Life& life_;
@@ -164,7 +164,7 @@ Result<Life::End> Life::run() {
     core_->add(session_);
     session_->begin(*core_->service());
   });
-  if (!has_client) return fail(ErrorKind::closed, "the client of the cell was destroyed");
+  if (!has_client) return fail(ErrorKind::closed, "the flow's Conclave client was destroyed");
   world_->run();
   return *std::move(end_);
 }

@@ -49,7 +49,7 @@ Command this_command() {
 
 std::optional<Result<>> replay(const Replay& what, std::string_view flow, std::string_view name, Process& process) {
   if (std::error_code error; !std::filesystem::exists(what.directory, error) && !error) {
-    return fail(ErrorKind::not_found, "there is no directory " + what.directory);
+    return fail(ErrorKind::not_found, "cannot find the directory to replay: " + what.directory);
   }
   const auto files = os::Files::open_directory(what.directory);
   if (!files) return std::unexpected(files.error());
@@ -72,7 +72,7 @@ std::optional<Result<>> replay(const Replay& what, std::string_view flow, std::s
   for (const Input& input : history->inputs) {
     if (what.until != Index() && input.position > what.until) break;
     if (input.position == what.until && is_debugged()) {
-      say(fmt::format("flow: input {} of `{}` comes next: set a breakpoint in the program, and continue",
+      say(fmt::format("flow: paused before input {} of `{}`: set a breakpoint in the debugger and continue",
                       input.position.value, name));
       std::raise(SIGTRAP);
     }

@@ -42,7 +42,7 @@ Outcome<std::unique_ptr<Group>> Group::join(const blocking::Client& client, std:
   if (!options.multicast.empty() && !env::parse_address(options.multicast)) {
     return bad("the multicast address has to be HOST:PORT: '" + options.multicast + "'");
   }
-  if (options.name.size() > kNameMax || options.address.size() > kNameMax) return bad("the name is too long");
+  if (options.name.size() > kNameMax || options.address.size() > kNameMax) return bad("name or address is too long");
 
   auto attendance = std::make_shared<Attendance>(client.core(), std::move(options));
   std::unique_ptr<Group> group(new Group(attendance));

@@ -84,7 +84,7 @@ Result<ContextPtr> read_context(const TlsOptions& options) {
 
 Result<std::shared_ptr<const chubby::Encryption>> make_encryption(TlsOptions options) {
   if (options.certificate.empty() && !options.key.empty()) {
-    return fail(ErrorKind::invalid_argument, options.key + " is a key without a certificate");
+    return fail(ErrorKind::invalid_argument, options.key + " is a TLS key, but no certificate was given");
   }
   auto made = std::make_shared<FileEncryption>(std::move(options));
   if (auto loaded = made->load(); !loaded) return std::unexpected(loaded.error());

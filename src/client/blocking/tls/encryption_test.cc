@@ -165,7 +165,7 @@ TEST_F(EncryptionTest, WhatIsWrongWithAFileIsSaidAtOnce) {
   tls_.key = directory_ + "/nowhere.key";
   EXPECT_EQ(refusal(), tls_.key + " cannot be read: No such file or directory");
   tls_.certificate.clear();
-  EXPECT_EQ(refusal(), tls_.key + " is a key without a certificate");
+  EXPECT_EQ(refusal(), tls_.key + " is a TLS key, but no certificate was given");
   tls_.key.clear();
   EXPECT_EQ(refusal(), "none") << "who shows no certificate";
   tls_.authorities = directory_ + "/nowhere.pem";

@@ -84,7 +84,7 @@ chubby::Outcome<Ledger::Names> Ledger::names(const CallOptions& call) const {
   const auto read = file->get_contents(call);
   if (!read) return std::unexpected(read.error());
   auto names = parse_names(read->contents);
-  if (!names) return chubby::failed(CallCode::bad_argument, path(kCellFile) + " does not hold the name of a cell");
+  if (!names) return chubby::failed(CallCode::bad_argument, path(kCellFile) + " does not contain a valid cell name");
   names->generation = read->stat.content_generation;
   return *std::move(names);
 }

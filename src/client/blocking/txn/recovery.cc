@@ -142,15 +142,15 @@ chubby::Outcome<bool> Recovery::look_for_restore(const Ledger::Names& names, con
 
 std::string Recovery::doubt(const Record& record, const Member& member) const {
   constexpr std::string_view kCopy =
-      "one is a copy of the other, and the transaction could still be prepared in either";
+      "one is a copy of the other, and either database could hold the prepared transaction";
   if (places_.copied().contains(member.database)) {
     return fmt::format("two of the given databases have this name: {}", kCopy);
   }
-  if (!places_.find(member.database)) return "none of the given databases that answer has this name";
+  if (!places_.find(member.database)) return "no reachable database has the name recorded in the transaction";
   if (std::ranges::count(record.members, member.database, &Member::database) > 1) {
     return fmt::format("two databases of the transaction have this name: maybe {}", kCopy);
   }
-  return places_.all_known() ? "" : "a database that has not answered yet may have the same name";
+  return places_.all_known() ? "" : "another database, not reached yet, may have the same name as this one";
 }
 
 // What is prepared ends as decided, wherever it is and whatever the record says of it: a database may be back from a

@@ -42,7 +42,7 @@ Transaction::~Transaction() {
 }
 
 Result<> Transaction::enlist(std::unique_ptr<Participant> participant) {
-  if (over_) return fail(ErrorKind::closed, "the transaction has ended");
+  if (over_) return fail(ErrorKind::closed, "the transaction has already ended");
   if (parts_.size() == kBranchesMax) return fail(ErrorKind::limit, "too many databases in one transaction");
   if (cell_.empty()) {
     auto cell = ledger_.cell({.timeout = options_.timeout});
@@ -168,7 +168,7 @@ void Transaction::roll_back() {
 chubby::Outcome<Outcome> settle(const blocking::Client& client, std::string_view name, const Options& options,
                                 const blocking::CallOptions& call) {
   if (!is_transaction_name(name)) {
-    return chubby::failed(chubby::CallCode::bad_argument, fmt::format("\"{}\" is not the name of a transaction", name));
+    return chubby::failed(chubby::CallCode::bad_argument, fmt::format("\"{}\" is not a valid transaction name", name));
   }
   const Ledger ledger(client, options.directory);
   auto found = ledger.find(name, call);

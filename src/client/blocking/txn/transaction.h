@@ -63,7 +63,7 @@ class Transaction {
   // transaction; then what the connection had begun is rolled back.
   [[nodiscard]] Result<> enlist(std::unique_ptr<Participant> participant);
   // Once. Waits until the databases have answered, for at most twice the time-out.
-  [[nodiscard("the transaction may have been aborted")]] Ended commit();
+  [[nodiscard("check the result: the transaction may have been aborted")]] Ended commit();
   void roll_back();
 
  private:

@@ -20,7 +20,7 @@ Result<std::vector<ListedCell>> parse_cell_list(std::string_view text) {
   constexpr std::string_view kBlanks = " \t\r\n";
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   const auto wrong = [](const std::string& why) {
-    return fail(ErrorKind::invalid_argument, "the list of cells: " + why);
+    return fail(ErrorKind::invalid_argument, "invalid list of cells: " + why);
   };
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   std::vector<ListedCell> cells;
@@ -42,10 +42,10 @@ Result<std::vector<ListedCell>> parse_cell_list(std::string_view text) {
     if (std::ranges::find(cells, name, &ListedCell::name) != cells.end()) {
       return wrong(fmt::format("cell {} is named twice", name));
     }
-    if (cells.size() == kCellsMax) return wrong(fmt::format("it has more than {} cells", kCellsMax));
+    if (cells.size() == kCellsMax) return wrong(fmt::format("more than {} cells are listed", kCellsMax));
     cells.push_back({.name = std::string(name), .servers = std::string(servers)});
   }
-  if (cells.empty()) return wrong("it is empty");
+  if (cells.empty()) return wrong("no cell is listed");
   return cells;
 }
 

@@ -147,12 +147,12 @@ TEST_F(OverCells, AClientWithAnotherListIsRefusedAndMakesNothing) {
 TEST_F(OverCells, OnlyANewNameIsSpreadAndSpreadingAgainCompletesIt) {
   Cells& mine = client("ab");
   ASSERT_TRUE(make(mine, "/ls/b/taken"));
-  EXPECT_THAT(spread(mine, "/taken").error().message, HasSubstr("in cell b the path is an ordinary node"));
+  EXPECT_THAT(spread(mine, "/taken").error().message, HasSubstr("in cell b the node already exists, and only a new"));
   EXPECT_FALSE(cells['a'].contents("/taken"));
   EXPECT_EQ(spread(mine, "/").error().code, CallCode::bad_argument);
   ASSERT_TRUE(spread(mine, "/jobs"));
   EXPECT_THAT(spread(mine, "/jobs").value(), IsEmpty());
-  EXPECT_THAT(spread(mine, "/jobs/more").error().message, HasSubstr("below the spread directory /jobs"));
+  EXPECT_THAT(spread(mine, "/jobs/more").error().message, HasSubstr("already spread: /jobs"));
   Fake plain(cells['b'], executor);
   EXPECT_EQ(remove(plain, parse_marker(*cells['a'].contents("/jobs")).value()->part()), "remove: ok");
   EXPECT_THAT(spread(mine, "/jobs").value(), ElementsAre("b"));

@@ -46,7 +46,7 @@ Outcome<std::optional<Layout>> parse_marker(BytesView contents) {
   const bool whole = layout.id.size() == kIdDigits && parse_hex<uint64_t>(layout.id) && !layout.cells.empty() &&
                      std::ranges::all_of(layout.cells, is_cell_name) &&
                      std::ranges::adjacent_find(layout.cells, std::ranges::greater_equal()) == layout.cells.end();
-  if (!whole) return failed(CallCode::not_supported, "the marker of a spread directory is damaged");
+  if (!whole) return failed(CallCode::not_supported, "the metadata of a directory spread over cells is damaged");
   return layout;
 }
 

@@ -147,7 +147,7 @@ void NameSpace::on_unreadable(const TurnPtr& turn, const Place& place, Completio
   Completion<void> decide = [place, is_ordinary, done = std::move(done)](const Outcome<void>& looked) mutable {
     if (*is_ordinary) return done(Found());
     if (!looked && looked.error().code != CallCode::permission_denied) return done(std::unexpected(looked.error()));
-    done(failed(CallCode::permission_denied, place.path + " may be a spread directory, and cannot be read"));
+    done(failed(CallCode::permission_denied, place.path + " cannot be read to check if it is spread over cells"));
   };
   visit(turn, {.cell = place.cell, .path = std::string(kPartsDirectory)}, {}, nullptr,
         [=, this, decide = std::move(decide)](const Outcome<void>& parts) mutable {

@@ -84,13 +84,13 @@ void NameSpace::spread(const TurnPtr& turn, const Place& name, Layout layout,
     const auto exists = [&](const std::string& what) {
       return failed(CallCode::node_exists, fmt::format("in cell {} {}", name_of(cell), what));
     };
-    if (!found) return exists("the path is an ordinary node, and only a new directory can be spread");
+    if (!found) return exists("the node already exists, and only a new directory can be spread over cells");
     if (found->layout.cells != wanted->layout.cells) {
-      return exists(fmt::format("the directory is spread over {}, which cannot be changed",
+      return exists(fmt::format("the directory is already spread over the cells {}, and this list cannot be changed",
                                 fmt::join(found->layout.cells, ", ")));
     }
     if (std::exchange(*adopted, true) && found->layout != wanted->layout)
-      return exists("the path belongs to a different spread directory");
+      return exists("the path is already used by another directory that is spread over cells");
     wanted->layout = found->layout;
     return {};
   };
@@ -101,7 +101,7 @@ void NameSpace::spread(const TurnPtr& turn, const Place& name, Layout layout,
       if (found.error().code != CallCode::no_node) return looked(std::unexpected(found.error()));
       find_spread(turn, place, [looked = std::move(looked)](const Outcome<Found>& above) mutable {
         if (!above || !*above) return looked(without_value(above));
-        looked(failed(CallCode::bad_argument, "the path is below the spread directory " + (*above)->marker.path));
+        looked(failed(CallCode::bad_argument, "a parent directory is already spread: " + (*above)->marker.path));
       });
     });
   };

@@ -67,8 +67,9 @@ TEST_F(ClientTest, EveryCallOnTheWireAndBack) {  // CH-45, CH-47, CH-48, CH-49, 
   reply(sent[10], wire::OK, [](wire::Reply& r) { r.mutable_sequencer()->set_valid(true); });
   reply(sent[11], wire::OK, opened(sent[11]));
   reply(sent[12]);
-  EXPECT_THAT(log, ElementsAre("get: text", "stat: 20", "list: 1", "set: 20", "swap: the generation does not match",
-                               "acl: 20", "acl if: permission denied", "remove: the node has children",
+  EXPECT_THAT(log, ElementsAre("get: text", "stat: 20", "list: 1", "set: 20",
+                               "swap: the node's generation (version) is not the expected one", "acl: 20",
+                               "acl if: permission denied", "remove: the node has children",
                                "acquire: the lock is unavailable until its lock-delay ends",
                                "release: the lock is not held", "check: yes", "open: created", "close: ok"));
 }
@@ -89,7 +90,7 @@ TEST_F(ClientTest, Names) {  // CH-20
   EXPECT_EQ(below.open().path(), "/d");
   EXPECT_EQ(below.open().parent_instance(), 0u);
   EXPECT_TRUE(no_call());
-  EXPECT_THAT(log, testing::UnorderedElementsAre("other: the name belongs to another cell", "relative: bad argument",
+  EXPECT_THAT(log, testing::UnorderedElementsAre("other: the path belongs to another cell", "relative: bad argument",
                                                  "double: bad argument", "absolute below: bad argument"));
 }
 
@@ -145,7 +146,8 @@ TEST_F(ClientTest, CallsAreSentAgainUnderTheirNumbers) {
   reply(stat);
   client->get_stat(file, record<Stat>("last"));
   EXPECT_EQ(next_call().answered_below(), 6u);
-  EXPECT_THAT(log, ElementsAre("1: the generation does not match", "0: 0", "2: 0", "stat: 0"));
+  EXPECT_THAT(log,
+              ElementsAre("1: the node's generation (version) is not the expected one", "0: 0", "2: 0", "stat: 0"));
   EXPECT_EQ(client->figures().calls_sent_again, 2u);
   EXPECT_EQ(client->figures().violations, 0u);
 }
@@ -231,7 +233,7 @@ TEST_F(ClientTest, AHandleThatTheNewMasterRefusesIsInvalid) {  // CH-31
   reply(next_call(), wire::OK, [](wire::Reply& r) { r.mutable_reopened()->add_codes(wire::HANDLE_INVALID); });
   client->get_stat(file, record<Stat>("stat"));
   settle();
-  EXPECT_THAT(log, ElementsAre("f: handle invalid", "stat: the handle's node is gone"));
+  EXPECT_THAT(log, ElementsAre("f: handle invalid", "stat: the handle's node was deleted"));
 }
 
 TEST_F(ClientTest, ManyHandlesArePresentedInParts) {  // CH-77
@@ -352,8 +354,8 @@ TEST_F(ClientTest, Poison) {  // CH-46
   reply(unharmed, wire::OK, contents("text", false));
   client->close(file, record<void>("close"));
   reply(next_call());
-  EXPECT_THAT(log, ElementsAre("outstanding: the handle is poisoned", "later: the handle is poisoned", "other: text",
-                               "close: ok"));
+  EXPECT_THAT(log, ElementsAre("outstanding: the handle was disabled by poison()",
+                               "later: the handle was disabled by poison()", "other: text", "close: ok"));
 }
 
 }  // namespace

@@ -90,16 +90,16 @@ bool KeepAlives::on_answer(const wire::KeepAliveReply& answer) {
     return false;
   };
   if (answer.number() != number_) return refuse(fmt::format("unexpected reply to KeepAlive {}", answer.number()), true);
-  if (is_endless(answer)) return refuse("the server granted a lease that is too long", true);
+  if (is_endless(answer)) return refuse("the server granted a session lease that is too long", true);
   for (const wire::Notice& notice : answer.notices()) {
     if (notice.sequence() > acted_on_ + 1)
-      return refuse(fmt::format("notice {} arrived out of order, after {}", notice.sequence(), acted_on_), true);
+      return refuse(fmt::format("notification {} arrived out of order, after {}", notice.sequence(), acted_on_), true);
     if (notice.sequence() <= acted_on_) continue;
     user_.on_notice(notice);
     acted_on_ = notice.sequence();
     if (!running()) return false;
   }
-  if (answer.lease_us() == 0) return refuse("no lease was granted", false);
+  if (answer.lease_us() == 0) return refuse("the master did not renew the session lease", false);
   grant(sent_, micros(answer.held_us()), micros(answer.lease_us()));
   ask();
   return true;

@@ -127,7 +127,7 @@ void Session::on_lost(const std::string& reason, bool broken_protocol) {
   std::string why = reason;
   const bool in_tls = reason.starts_with("TLS");  // what is wrong with that explains itself
   if (!answered_ && !in_tls) {
-    why += ", in answer to Hello: is this the port of the lock service";
+    why += " during the handshake: is this the port of the lock service";
     why += options_.encryption == nullptr ? ", and does it accept connections without TLS?" : "?";
   }
   if (broken_protocol) return violated(why);
@@ -170,7 +170,8 @@ void Session::check_time() {
   if (state_ == SessionState::jeopardy && keep_alives_.lease().lost(now)) {
     CONCLAVE_PROBE("chubby-client.grace-ended");
     const auto state = ending_ ? SessionState::none : SessionState::expired;
-    finish(state, {.code = CallCode::session_expired, .message = "the grace period ended: " + last_failure()});
+    finish(state, {.code = CallCode::session_expired,
+                   .message = "could not reconnect within the grace period: " + last_failure()});
   }
 }
 

@@ -166,7 +166,7 @@ void Session::on_presented(const Call& call, const wire::Reply& reply) {
   const wire::Reopen& asked = call.message.reopen();
   const wire::Reopened& answered = reply.reopened();
   if (reply.code() == wire::OK && answered.codes_size() != asked.handles_size())
-    return violated("the Reopened reply does not list every handle");
+    return violated("the master did not reopen every handle of the session");
   for (int i = 0; i < asked.handles_size(); ++i) {
     user_.on_presented(asked.handles(i).number(), reply.code() == wire::OK ? answered.codes(i) : reply.code());
   }

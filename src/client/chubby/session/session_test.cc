@@ -442,8 +442,9 @@ TEST_F(ClientTest, MessagesThatMakeNoSenseEndTheConnection) {
   const std::pair<std::function<void()>, const char*> cases[] = {
       {[&] { replica.welcome(); }, "a second Welcome"},
       {[&] { replica.reply(99, wire::OK); }, "a reply to unknown call 99"},
-      {[&] { replica.grant({ScriptedReplica::invalidation(2, "/f")}); }, "notice 2 arrived out of order, after 0"},
-      {[&] { replica.grant({}, Duration::seconds(100'000)); }, "a lease that is too long"},
+      {[&] { replica.grant({ScriptedReplica::invalidation(2, "/f")}); },
+       "notification 2 arrived out of order, after 0"},
+      {[&] { replica.grant({}, Duration::seconds(100'000)); }, "a session lease that is too long"},
       {[&] {
          replica.keep_alives.back().set_number(7);
          replica.grant();

@@ -113,7 +113,7 @@ void Holdings::tell_progress(Held& held, const Progress& progress) {
   const std::string state =
       fmt::format("{} of {}", size_text(std::min(progress.done, held.manifest->size)), size_text(held.manifest->size));
   if (progress.stalled >= kStalled) {
-    const std::string why = progress.problem.empty() ? "no seed, peer or web server has the rest" : progress.problem;
+    const std::string why = progress.problem.empty() ? "no download source has the missing data" : progress.problem;
     return context_.problem(held.manifest->id, fmt::format("{} has stalled at {}: {}", held.version, state, why));
   }
   if (progress.done > 0) context_.problem(held.manifest->id, "");

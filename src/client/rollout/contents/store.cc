@@ -84,7 +84,7 @@ Result<> Store::add(const Manifest& manifest) const {
   if (files_->status(folder_name(manifest.id))) return {};
   if (const auto room = files_->free_bytes(); room && *room < manifest.size) {
     return fail(ErrorKind::no_space,
-                fmt::format("{} has no room for {}", files_->path_of(""), size_text(manifest.size)));
+                fmt::format("not enough disk space in {}: {} needed", files_->path_of(""), size_text(manifest.size)));
   }
   return files_->make_directories(folder_name(manifest.id));
 }
@@ -135,7 +135,7 @@ Result<Store::Stamp> Store::seal(const Manifest& manifest) const {
       done = files_->make_directories(parent_of(name));
       if (done) done = files_->write(name, "");
     } else if (status && status->size < file.size) {
-      done = fail(ErrorKind::corrupt, files_->path_of(name) + " was cut short after it was verified");
+      done = fail(ErrorKind::corrupt, files_->path_of(name) + " was truncated after it was verified");
     }
     // No hash covers what was appended, so that is cut off.
     if (done) done = files_->finish_file(name, file.size, file.executable);

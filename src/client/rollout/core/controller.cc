@@ -29,7 +29,7 @@ Result<std::vector<unsigned>> parse_stages(std::string_view text) {
     const auto percent = parse_number<unsigned>(word, 0, kEveryMachine);
     if (!percent || (!stages.empty() && *percent <= stages.back())) {
       return fail(ErrorKind::invalid_argument,
-                  "expected increasing whole percentages up to 100, such as 0,1,10,50,100");
+                  "the stages must be increasing whole percentages up to 100, such as 0,1,10,50,100");
     }
     stages.push_back(*percent);
   } while (!text.empty());

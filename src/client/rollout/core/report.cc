@@ -34,7 +34,7 @@ std::string to_string(const Report& report) {
 }
 
 Result<Report> parse_report(std::string_view text) {
-  const auto malformed = [] { return fail(ErrorKind::corrupt, "the report is malformed"); };
+  const auto malformed = [] { return fail(ErrorKind::corrupt, "a machine's status report is malformed"); };
   if (text.size() > kReportBytesMax) return malformed();
   Report report;
   while (!text.empty()) {

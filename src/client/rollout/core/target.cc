@@ -37,8 +37,9 @@ Result<> check_version(std::string_view version) {
   const auto fits = [](char c) { return is_letter_or_digit(c) || std::string_view("._+-").contains(c); };
   if (version.empty() || version.size() > kVersionBytesMax || !is_letter_or_digit(version.front()) ||
       !std::ranges::all_of(version, fits)) {
-    return refuse(fmt::format("a version has up to {} letters, digits and . _ + -, and begins with a letter or digit",
-                              kVersionBytesMax));
+    return refuse(
+        fmt::format("invalid version name: use up to {} letters, digits and . _ + -, starting with a letter or digit",
+                    kVersionBytesMax));
   }
   if (version == kTargetName || version == kSeedsName) {
     return refuse(fmt::format("`{}` is reserved, and cannot be the name of a version", version));
@@ -62,7 +63,7 @@ Result<Target> parse_target(std::string_view text) {
   if (words[1].ends_with('%')) words[1].remove_suffix(1);
   const auto percent = parse_number<unsigned>(words[1], 0, kEveryMachine);
   if (!percent) return refuse("the percentage is not a whole number from 0 to 100");
-  if (words[0] == words[2]) return refuse("the version and the former one are the same");
+  if (words[0] == words[2]) return refuse("the new version is the same as the previous version");
   return Target{.version = std::string(words[0]), .percent = *percent, .former = std::string(words[2])};
 }
 

@@ -66,7 +66,7 @@ TEST_F(CellTest, AFileThatHasChangedAbortsAll) {
   const Ended ended = transaction.commit();
   EXPECT_EQ(ended.outcome, Outcome::aborted);
   EXPECT_THAT(ended.why, StartsWith("cell "));
-  EXPECT_THAT(ended.why, HasSubstr("the generation does not match: /stock"));
+  EXPECT_THAT(ended.why, HasSubstr("the node's generation (version) is not the expected one: /stock"));
   EXPECT_EQ(alice.ended.begin()->second, Decision::aborted);
   EXPECT_THAT(promises(), IsEmpty());
 }

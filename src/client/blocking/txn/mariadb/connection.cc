@@ -163,7 +163,7 @@ Result<Connection> connect(const std::map<std::string, std::string>& words) {
     if (encrypted && verifies == 0 && mysql_errno(connection.get()) == CR_SSL_CONNECTION_ERROR) continue;
     return fail(ErrorKind::unavailable, mysql_error(connection.get()));
   }
-  return fail(ErrorKind::unavailable, "the server does not answer");
+  return fail(ErrorKind::unavailable, "the database server does not answer");
 }
 
 }  // namespace conclave::txn

@@ -85,7 +85,7 @@ std::expected<Answer, Failure> ask(PGconn* connection, const std::string& sql,
   std::optional<Failure> failure;
   for (;;) {
     if (at_most && !is_answered(connection, until)) {
-      return std::unexpected(Failure{.state = "", .message = "the server does not answer"});
+      return std::unexpected(Failure{.state = "", .message = "the database server does not answer"});
     }
     Answer next(PQgetResult(connection));
     if (next == nullptr) break;
