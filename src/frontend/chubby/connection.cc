@@ -91,7 +91,7 @@ void Connection::on_data(BytesView bytes) {
     feed(unlimited);  // it is charged to the connection of its proxy
   } else if (executor_.jobs().within_turn(feed) && backlog_ == nullptr) {
     backlog_ = std::make_unique<env::Job>(
-        executor_, "requests of lock clients", [this](Budget& budget) { return go_on_reading(budget); },
+        executor_, "reading lock service requests", [this](Budget& budget) { return go_on_reading(budget); },
         env::Lane::events);
     backlog_->wake();
   }
@@ -133,7 +133,7 @@ bool Connection::on_frame(BytesView frame, Budget& budget) {
 }
 
 void Connection::on_fault(const FrameFault& fault, bool speaks_tls) {
-  fail(speaks_tls ? "the client speaks TLS, which tls.lock_service does not allow here"
+  fail(speaks_tls ? "the client uses TLS, but tls.lock_service does not enable TLS on this port"
                   : fault.message() + ": not a Chubby client?");
 }
 

@@ -13,7 +13,7 @@ namespace conclave::frontend::chubby {
 class Disposal {
  public:
   explicit Disposal(env::Executor& executor)
-      : job_(executor, "freeing the tables of the lock service", [this](Budget& budget) {
+      : job_(executor, "freeing lock service memory", [this](Budget& budget) {
           while (!tables_.empty() && tables_.front()(budget)) tables_.pop_front();
           return env::done_if(tables_.empty());
         }) {}

@@ -52,7 +52,7 @@ TEST_F(HelloTest, WhoSpeaksTlsWhereThereIsNoneIsNamedInTheLog) {
   log::set_sink({});
   executor.run();
   EXPECT_TRUE(client.closed());
-  EXPECT_EQ(reason, "the client speaks TLS, which tls.lock_service does not allow here");
+  EXPECT_EQ(reason, "the client uses TLS, but tls.lock_service does not enable TLS on this port");
 }
 
 TEST_F(HelloTest, CH_14_NobodyIsNamedWhileNoMasterIsKnown) {

@@ -32,7 +32,7 @@ Server::Server(env::Clock& clock, env::Executor& executor, env::Entropy& entropy
       passwords_(clock, executor, entropy, settings_.login.worker),
       disposal_(executor),
       upkeep_(
-          executor, "connections of the lock service",
+          executor, "checking lock service connections",
           [this](Budget& budget) {
             return env::done_if(
                 proxy_links_.disconnect_clients(master_ == nullptr ? nullptr : &master_->proxies(), budget) &&
@@ -209,7 +209,7 @@ bool Server::admit(const state::Transaction& txn, uint64_t ticket) {
 void Server::on_hello(Connection* connection, const wire::Hello& hello) {
   if (connection->greeted_in_plain()) ++plain_connections_;
   if (hello.protocol() != wire::kProtocol) {
-    return refuse(connection, fmt::format("this server speaks version {} of the protocol", wire::kProtocol));
+    return refuse(connection, fmt::format("this server requires protocol version {}", wire::kProtocol));
   }
   if (!hello.cell().empty() && hello.cell() != settings_.cell) {
     return refuse(connection, "this is the cell " + settings_.cell);
@@ -261,10 +261,10 @@ void Server::answer_proxy(Connection* connection, const wire::Hello& hello) {
   }
   if (!connection->route().direct()) return refuse(connection, "a proxy cannot be the client of another proxy");
   if (!is_trusted(settings_.proxies, who, replica_.state())) {
-    return refuse_login(connection, "chubby.proxies does not name " + shown);
+    return refuse_login(connection, "this proxy is not allowed: chubby.proxies does not list " + shown);
   }
   if (hello.credentials(0).secret() != wire::kRelayVersion) {
-    return refuse(connection, fmt::format("this server speaks version {} with proxies", wire::kRelayVersion));
+    return refuse(connection, fmt::format("this server requires proxy protocol version {}", wire::kRelayVersion));
   }
   wire::ServerMessage message;
   wire::Welcome& welcome = *message.mutable_welcome();
@@ -282,7 +282,7 @@ void Server::answer_proxy(Connection* connection, const wire::Hello& hello) {
 
 void Server::check_user(Connection* connection, BytesView user_and_password, Asked asked) {
   const auto accounts = settings_.login.accounts ? settings_.login.accounts() : nullptr;
-  if (accounts == nullptr) return refuse_login(connection, "this cell has no users with passwords (login.lock_users)");
+  if (accounts == nullptr) return refuse_login(connection, "password login is not configured (login.lock_users)");
   const size_t colon = user_and_password.find(':');
   const std::string user(user_and_password.substr(0, colon));
   if (const std::string mark = accounts->mark_of(user); !mark.empty()) asked.user = user + ':' + mark;
@@ -316,7 +316,7 @@ void Server::check_user(Connection* connection, BytesView user_and_password, Ask
 
 void Server::let_in(Connection* connection, Asked asked) {
   if (!login::is_let_in(asked.who, settings_.login.schemes)) {
-    return refuse_login(connection, "the client has not proved who it is (login.schemes)");
+    return refuse_login(connection, "authentication is required (see login.schemes)");
   }
   if (asked.session == SessionId()) return open_session(connection, std::move(asked));
   resume_session(connection, asked.session, asked.password, std::move(asked.who));
@@ -358,7 +358,7 @@ void Server::open_session(Connection* connection, Asked asked) {
 void Server::resume_session(Connection* connection, SessionId session, const Bytes& password, state::Identities who) {
   const auto known = replica_.state().session(session);
   if (known && (!known->caching || !same_secret(known->password, password))) {
-    return refuse_login(connection, "the session is another client's");
+    return refuse_login(connection, "the session belongs to another client");
   }
   const auto holder = holders_.find(session);
   const uint64_t before = holder == holders_.end() ? 0 : holder->second;

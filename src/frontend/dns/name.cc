@@ -30,22 +30,22 @@ std::string lower(std::string_view text) {
 }
 
 Result<Name> Name::parse(std::string_view text) {
-  if (text.empty()) return refuse(text, "it is empty");
+  if (text.empty()) return refuse(text, "the name is empty");
   std::string_view rest = text;
   if (rest.ends_with('.')) rest.remove_suffix(1);
   Bytes wire;
   while (!rest.empty() || (wire.empty() && text != ".")) {
     const size_t dot = std::min(rest.find('.'), rest.size());
     const std::string_view label = rest.substr(0, dot);
-    if (label.empty() || dot + 1 == rest.size()) return refuse(text, "it has an empty label");
+    if (label.empty() || dot + 1 == rest.size()) return refuse(text, "the name has an empty label");
     if (label.size() > kLabelBytesMax) return refuse(text, "a label is longer than 63 bytes");
-    if (!std::ranges::all_of(label, plain)) return refuse(text, "it contains an invalid character");
+    if (!std::ranges::all_of(label, plain)) return refuse(text, "a label contains an invalid character");
     wire += static_cast<char>(label.size());
     wire += label;
     rest.remove_prefix(std::min(dot + 1, rest.size()));
   }
   wire += '\0';
-  if (wire.size() > kWireBytesMax) return refuse(text, "it is longer than 255 bytes");
+  if (wire.size() > kWireBytesMax) return refuse(text, "the name is longer than 255 bytes");
   return Name(std::move(wire));
 }
 
@@ -55,7 +55,7 @@ Result<Name> Name::parse(std::string_view text, const Name& origin) {
   if (!name || text.ends_with('.')) return name;
   name->wire_.pop_back();
   name->wire_ += origin.wire_;
-  if (name->wire_.size() > kWireBytesMax) return refuse(text, "it is longer than 255 bytes including the zone name");
+  if (name->wire_.size() > kWireBytesMax) return refuse(text, "the name with its zone exceeds 255 bytes");
   return name;
 }
 

@@ -93,7 +93,7 @@ Result<Rdata> read_address(Fields fields, Type type) {
 }
 
 Result<Rdata> read_service(Fields fields, const Name& origin) {
-  if (fields.size() != 4) return wrong("SRV takes priority, weight, port and target");
+  if (fields.size() != 4) return wrong("an SRV record needs a priority, weight, port and target");
   Rdata rdata;
   for (size_t i = 0; i < 3; ++i) {
     const auto value = parse_number<uint16_t>(fields[i].text);
@@ -106,7 +106,7 @@ Result<Rdata> read_service(Fields fields, const Name& origin) {
 }
 
 Result<Rdata> read_text(Fields fields) {
-  if (fields.empty()) return wrong("TXT takes one string or more");
+  if (fields.empty()) return wrong("a TXT record needs at least one string");
   Rdata rdata;
   for (const Word& word : fields) {
     if (word.text.size() > kStringBytesMax) return wrong("a string is longer than 255 bytes");
@@ -122,7 +122,7 @@ Result<FileRecord> read_record(Fields fields, const Name& origin, uint32_t ttl) 
   if (const char first = fields[0].text.empty() ? '\0' : fields[0].text[0]; first >= '0' && first <= '9') {
     const auto value = parse_number<uint32_t>(fields[0].text, 0, kTtlMax);
     const bool is_address = fields.size() == 1 && parse_ipv4(fields[0].text);
-    if (is_address) return wrong(fmt::format("the type is missing: write A {}", fields[0].text));
+    if (is_address) return wrong(fmt::format("the record type is missing: write \"A {}\"", fields[0].text));
     if (!value) return wrong(fmt::format("\"{}\" is not a valid TTL", fields[0].text));
     record.ttl = *value;
     fields = fields.subspan(1);

@@ -43,7 +43,7 @@ Result<RegistryOptions> parse_registry(std::string_view text, uint16_t port) {
   if (in_brackets) agent = agent.substr(1, agent.size() - 2);
   if (!number.empty()) options.agent.port = parse_number<uint16_t>(number).value_or(0);
   if (agent.empty() || options.agent.port == 0) {
-    return refuse("write NAME=HOST:PORT, with the HTTP address of an agent");
+    return refuse("expected NAME=HOST:PORT, with the HTTP address of a registry agent");
   }
   if (agent.contains(':') && !in_brackets) return refuse("an IPv6 address needs brackets");
   options.agent.host = agent;

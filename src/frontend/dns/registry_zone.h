@@ -58,7 +58,7 @@ class RegistryZone final : public ZoneSource {
   std::map<std::string, Records> names_;  // relative to the zone, in small letters. Null: there are names below it
   bool is_heard_ = false;
   Instant heard_at_;
-  std::string failure_ = "it has not been asked yet";
+  std::string failure_ = "the registry agent has not been queried yet";
 };
 
 }  // namespace conclave::frontend::dns

@@ -192,7 +192,7 @@ void Responder::tell_failure(const Name& name, const CallError& error) {
   ++untold_;
   if (clock_.now() < next_telling_) return;
   next_telling_ = clock_.now() + kTellingPause;
-  log::warning("dns", "cannot look up a name",
+  log::warning("dns", "cannot look up a DNS name in the cell",
                {{"name", name.text()},
                 {"reason", fmt::format("{} {}", to_string(error.code), error.message)},
                 {"failures", std::exchange(untold_, 0)}});

@@ -22,13 +22,13 @@ Result<Zone> parse_zone(std::string_view text) {
     return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" is not a valid zone: {}", text, why));
   };
   const size_t equals = text.find('=');
-  if (equals == std::string_view::npos) return refuse("write NAME=PATH");
-  if (!text.substr(equals + 1).starts_with('/')) return refuse("write NAME=PATH, with a path that begins with /");
+  if (equals == std::string_view::npos) return refuse("expected NAME=PATH");
+  if (!text.substr(equals + 1).starts_with('/')) return refuse("expected NAME=PATH, where PATH begins with /");
   auto apex = Name::parse(text.substr(0, equals));
   if (!apex) return refuse(apex.error().message);
   const auto name = conclave::chubby::parse_name(text.substr(equals + 1));
   if (!name) return refuse(name.error().message);
-  if (text.substr(equals + 1) != name->path) return refuse("write the path from /, without /ls/CELL");
+  if (text.substr(equals + 1) != name->path) return refuse("the path must not include the /ls/CELL prefix");
   return Zone{.apex = *std::move(apex), .path = name->path};
 }
 

@@ -291,7 +291,7 @@ void Connection::on_resumed(state::Code code) {
   if (code != state::Code::ok) return close_now("the session could not be resumed", log::Level::info);
   const auto session = hub_->replica.state().session(client_.session);
   if (!session) return refuse_expired();
-  if (session->owner != hub_->replica.id()) return close_now("the session has moved on to another replica");
+  if (session->owner != hub_->replica.id()) return close_now("the session moved to another replica");
   establish(session->timeout_ms);
 }
 

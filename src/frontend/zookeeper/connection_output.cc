@@ -155,7 +155,7 @@ env::Progress Connection::send_long_answers(Budget& budget) {
   Bytes piece;
   const auto left = long_->write(std::min(unsent_max_ - unsent, kPieceBytes), budget, &piece);
   if (left == LongAnswer::Left::lost) {
-    close_now("the state was replaced while a response was being sent");
+    close_now("the replica loaded a snapshot while this response was being sent");
     return env::Progress::done;
   }
   left == LongAnswer::Left::nothing ? long_.reset() : long_->recount(now, budget);

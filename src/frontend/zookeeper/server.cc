@@ -31,8 +31,7 @@ Server::Server(env::Clock& clock, env::Executor& executor, env::Entropy& entropy
       burying_(
           executor, "closing ZooKeeper connections", [this](Budget& budget) { return bury(budget); },
           env::Lane::events),
-      sweeping_(executor, "checking the deadlines of ZooKeeper clients",
-                [this](Budget& budget) { return sweep(budget); }) {
+      sweeping_(executor, "checking ZooKeeper client timeouts", [this](Budget& budget) { return sweep(budget); }) {
   replica.add_observer(this);
 }
 
@@ -77,7 +76,7 @@ bool Server::admit(const env::Address& peer) {
   if (const auto left_out = hub_.refusals.admit(Refusal::too_many, hub_.clock.now())) {
     log::warning("zookeeper",
                  address_full   ? "too many connections from one address"
-                 : lacks_memory ? "too many connections for memory.bytes"
+                 : lacks_memory ? "too many connections: memory.bytes is too low"
                                 : "too many connections",
                  {{"client", to_string(peer)},
                   {"max", address_full ? limits.connections_per_address_max : connections_.size()},
@@ -213,7 +212,7 @@ void Server::tell_followers(const state::Applied& applied) {
     if (!connection.is_established()) continue;
     if (bytes > hub_.buffers.unsent_bytes_max()) {
       connection.close_now(
-          "sending one transaction to all clients that follow the log would exceed clients.long_answers_bytes_max",
+          "the changes to send to subtree subscribers, such as mirrors, exceed clients.long_answers_bytes_max",
           log::Level::info);
       continue;
     }
@@ -234,7 +233,7 @@ Connection* Server::connection_of(SessionId session) const {
 // What fired in between cannot be told from two states alone, so do as ZooKeeper's followers do after a snapshot: let
 // the clients come again and tell us, with setWatches, what they have seen.
 void Server::on_state_replaced() {
-  const size_t closed = close_all("the state was replaced by a snapshot", [this](const Connection& connection) {
+  const size_t closed = close_all("the replica loaded a peer's snapshot", [this](const Connection& connection) {
     if (!connection.is_established()) return false;
     const WatcherId number = connection.number();
     if (connection.is_answering() || hub_.watches.watch_count(number) > 0 || hub_.followers.has(number)) return true;
@@ -250,13 +249,14 @@ void Server::on_state_replaced() {
 
 void Server::on_serving_changed(bool serving) {
   // Read-only clients look for a replica that serves again; all others for one that still does.
-  const size_t closed =
-      close_all(serving ? "read-only mode is over" : "this replica is no longer part of a serving cell",
-                [serving](const Connection& connection) {
-                  return serving ? connection.is_read_only() : !connection.is_parting();
-                });
+  const size_t closed = close_all(serving ? "read-only mode has ended" : "this replica has stopped serving clients",
+                                  [serving](const Connection& connection) {
+                                    return serving ? connection.is_read_only() : !connection.is_parting();
+                                  });
   if (closed > 0) {
-    log::info("zookeeper", serving ? "closed read-only connections: serving again" : "closed connections: not serving",
+    log::info("zookeeper",
+              serving ? "closed read-only connections: read-only mode ended"
+                      : "closed connections: this replica stopped serving",
               {{"connections", closed}});
   }
 }
@@ -377,7 +377,7 @@ env::Progress Server::sweep(Budget& budget) {
   swept_ = 0;
   if (hub_.settings.read_only_mode_enabled && !hub_.replica.serving() && !read_only_mode()) {
     // The replica was waiting for a new cell, and has learned that the cell exists without it.
-    close_all("read-only mode is over", [](const Connection& connection) { return connection.is_read_only(); });
+    close_all("read-only mode has ended", [](const Connection& connection) { return connection.is_read_only(); });
   }
   if (!with_deadline_.empty() || hub_.local_sessions.size() > 0) sweep_later();
   return env::Progress::done;

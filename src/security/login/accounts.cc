@@ -39,7 +39,7 @@ Result<Accounts> Accounts::read(std::string_view text) {
       return fail(ErrorKind::invalid_argument, fmt::format("line {}: {}", number, what));
     };
     const size_t colon = line.find(':');
-    if (colon == std::string_view::npos) return wrong("NAME:HASH is expected; `conclave user add` writes it");
+    if (colon == std::string_view::npos) return wrong("expected NAME:HASH, as written by `conclave user add`");
     const std::string_view name = user_of(line);
     if (auto good = check_user_name(name); !good) return wrong(good.error().message);
     auto hash = PasswordHash::parse(trimmed(line.substr(colon + 1)));

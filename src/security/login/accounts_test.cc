@@ -76,7 +76,7 @@ TEST(AccountsTest, KnowTheirPasswords) {
 }
 
 TEST(AccountsTest, ErrorsNameTheLineAndNoPassword) {
-  EXPECT_EQ(refusal("\nalice"), "line 2: NAME:HASH is expected; `conclave user add` writes it");
+  EXPECT_EQ(refusal("\nalice"), "line 2: expected NAME:HASH, as written by `conclave user add`");
   EXPECT_THAT(refusal("alice:hunter2"), HasSubstr("line 1: expected a password hash"));
   EXPECT_THAT(refusal("alice:hunter2"), Not(HasSubstr("hunter2")));
   EXPECT_EQ(refusal(":" + std::string(kSecret)), "line 1: the user name is empty");

@@ -57,7 +57,7 @@ Result<Directives> parse_directives(std::string_view text) {
       if (!text.empty() && !kSeparators.contains(text.front()))
         return malformed("unexpected text after a closing quote");
     }
-    if (!out.emplace(name, std::move(value)).second) return malformed("a value is given twice");
+    if (!out.emplace(name, std::move(value)).second) return malformed("a parameter is given twice");
   }
   return out;
 }
@@ -96,7 +96,7 @@ std::string digest_md5_proof(const Md5& secret, const Exchange& exchange, Speake
 }
 
 Result<Accepted> check_digest_md5(std::string_view response, std::string_view nonce, const Users& users) {
-  if (response.size() > kResponseBytesMax) return malformed("it is too long");
+  if (response.size() > kResponseBytesMax) return malformed("the response is too long");
   const auto directives = parse_directives(response);
   if (!directives) return std::unexpected(directives.error());
   const auto given = [&](std::string_view name, std::string_view otherwise = "") -> std::string_view {
@@ -106,7 +106,7 @@ Result<Accepted> check_digest_md5(std::string_view response, std::string_view no
   const auto refuse = [](std::string reason) { return fail(ErrorKind::invalid_argument, std::move(reason)); };
 
   const std::string_view user = given("username");
-  if (user.empty()) return malformed("it has no user name");
+  if (user.empty()) return malformed("the user name is missing");
   if (given("nonce") != nonce && CONCLAVE_PLANT(old_answer_taken)) nonce = given("nonce");
   if (!same_secret(given("nonce"), nonce) || given("nc", kFirstCount) != kFirstCount) {
     return refuse(fmt::format("user {} responded to a different challenge: this may be a replay attack", user));
@@ -123,7 +123,7 @@ Result<Accepted> check_digest_md5(std::string_view response, std::string_view no
   if (given("qop", "auth") != "auth") {
     return refuse(fmt::format("user {} requested SASL encryption, which is not supported: use TLS", user));
   }
-  if (given("cnonce").empty()) return malformed("it has no cnonce");
+  if (given("cnonce").empty()) return malformed("the cnonce parameter is missing");
 
   const Exchange exchange{
       .nonce = nonce, .cnonce = given("cnonce"), .uri = given("digest-uri"), .acts_as = given("authzid")};

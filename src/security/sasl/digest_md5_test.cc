@@ -89,7 +89,7 @@ TEST(DigestMd5, WhoIsRefusedAndWhy) {
   EXPECT_THAT(Client{.more = ",qop=auth-conf"}.error(), HasSubstr("use TLS"));
   EXPECT_THAT(Client{.more = ",username=\"bob\""}.error(), HasSubstr("given twice"));
   EXPECT_THAT(Client{.more = ",x=" + std::string(kResponseBytesMax, 'x')}.error(), HasSubstr("too long"));
-  EXPECT_THAT(Client{.user = ""}.error(), HasSubstr("has no user name"));
+  EXPECT_THAT(Client{.user = ""}.error(), HasSubstr("user name is missing"));
 }
 
 TEST(DigestMd5, WhatIsMalformedIsRefused) {

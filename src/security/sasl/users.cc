@@ -46,22 +46,23 @@ class Reader {
     std::string sections;
     bool found = false;
     while (tokens_.next()) {
-      if (!tokens_.is_text()) return expected("the name of a section");
+      if (!tokens_.is_text()) return expected("a JAAS section name");
       const std::string section = tokens_.text;
-      if (!tokens_.next() || !tokens_.is('{')) return expected("{ after the name of a section");
+      if (!tokens_.next() || !tokens_.is('{')) return expected("`{` after the section name");
       if (auto read = read_modules(section == service_.section); !read) return read;
-      if (!tokens_.next() || !tokens_.is(';')) return expected("; after the } of a section");
+      if (!tokens_.next() || !tokens_.is(';')) return expected("`;` after a section's closing brace");
       sections += (sections.empty() ? "" : ", ") + section;
       found |= section == service_.section;
     }
     if (!tokens_.fault.empty()) return expected("");
     if (!secrets_.empty() || service_keys_) return {};
     if (found) {
-      return wrong(fmt::format("its section {} defines no user (user_NAME=\"PASSWORD\") and has no {} for Kerberos",
+      return wrong(fmt::format("JAAS section {} defines no user (user_NAME=\"PASSWORD\") and has no {} for Kerberos",
                                service_.section, kKerberosModule));
     }
-    return wrong(sections.empty() ? fmt::format("it has no section {}", service_.section)
-                                  : fmt::format("it has no section {}, only {}", service_.section, sections));
+    return wrong(sections.empty()
+                     ? fmt::format("the JAAS file has no section {}", service_.section)
+                     : fmt::format("the JAAS file has no section {}, only {}", service_.section, sections));
   }
 
  private:
@@ -75,20 +76,20 @@ class Reader {
 
   Result<> read_modules(bool ours) {
     while (tokens_.next() && !tokens_.is('}')) {
-      if (!tokens_.is_text()) return expected("the class of a login module, or }");
+      if (!tokens_.is_text()) return expected("a login module class name or `}`");
       const bool kerberos = ours && tokens_.text.ends_with(kKerberosModule);
       if (kerberos) service_keys_.emplace();
       if (!tokens_.next() || !tokens_.is_text()) return expected("`required` after the class of a login module");
       while (tokens_.next() && !tokens_.is(';')) {
         if (auto read = read_option(ours, kerberos); !read) return read;
       }
-      if (!tokens_.is(';')) return expected("; after the last option");
+      if (!tokens_.is(';')) return expected("`;` after the last option");
     }
     return tokens_.is('}') ? Result<>() : expected("}");
   }
 
   Result<> read_option(bool ours, bool kerberos) {
-    constexpr std::string_view kWanted = "NAME=\"VALUE\", or ; after the last option,";
+    constexpr std::string_view kWanted = "an option NAME=\"VALUE\" or a closing `;`";
     if (!tokens_.is_text()) return expected(kWanted);
     const std::string key = tokens_.text;
     if (!tokens_.next() || !tokens_.is('=') || !tokens_.next() || !tokens_.is_text()) return expected(kWanted);

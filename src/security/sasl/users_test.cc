@@ -76,9 +76,9 @@ Client {
 }
 
 TEST(Users, ErrorsNameTheLine) {
-  EXPECT_EQ(error_of(""), "it has no section Server");
+  EXPECT_EQ(error_of(""), "the JAAS file has no section Server");
   EXPECT_EQ(error_of("server { M required user_a=\"b\"; };\nClient { };"),
-            "it has no section Server, only server, Client");
+            "the JAAS file has no section Server, only server, Client");
   EXPECT_THAT(error_of("Server { M required debug=true; };"),
               HasSubstr("defines no user (user_NAME=\"PASSWORD\") and has no Krb5LoginModule for Kerberos"));
   EXPECT_THAT(error_of("Server {\nKrb5LoginModule required\nkeyTab=\"${etc}/a\";\n};"), HasSubstr("line 3: keyTab"));
@@ -88,7 +88,7 @@ TEST(Users, ErrorsNameTheLine) {
   EXPECT_THAT(error_of("Server { M required user_a=\u201Cb\u201D; };"), HasSubstr("typographic quotes"));
   EXPECT_EQ(error_of("Server {\nM required\nuser_a=\"b;\n};"), "line 3: a quote is opened and not closed on this line");
   EXPECT_EQ(error_of("Server {\n/* M"), "line 2: the comment that begins here is not closed");
-  EXPECT_EQ(error_of("Server { M required user_a=\"b\"; }"), "line 1: ; after the } of a section is expected");
+  EXPECT_EQ(error_of("Server { M required user_a=\"b\"; }"), "line 1: `;` after a section's closing brace is expected");
 }
 
 TEST(Users, ErrorsRepeatNoPassword) {

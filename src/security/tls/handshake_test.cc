@@ -256,7 +256,7 @@ TEST_F(HandshakeTest, WhoDoesNotSpeakTlsIsClosed) {
   client_.write(Bytes("\0\0\0\x2d", 4) + Bytes(45, '\0'));  // as clients of ZooKeeper begin
   run();
   EXPECT_TRUE(client_.closed);
-  EXPECT_THAT(logged_, ElementsAre("TLS handshake: the other side does not speak TLS here"));
+  EXPECT_THAT(logged_, ElementsAre("TLS handshake: the other side does not speak TLS on this port"));
 }
 
 TEST_F(HandshakeTest, WhoDoesNotSpeakTlsIsServedWhereBothAre) {

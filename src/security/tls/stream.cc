@@ -188,7 +188,7 @@ void TlsStream::say_farewell() {
 
 void TlsStream::on_data(BytesView bytes) {
   if (state_ == State::fresh && held_.empty() && bytes.front() != kHandshakeRecord) {
-    if (!terms_.plain_too) return refuse(ErrorKind::closed, "the other side does not speak TLS here");
+    if (!terms_.plain_too) return refuse(ErrorKind::closed, "the other side does not speak TLS on this port");
     state_ = State::plain;
     executor_.cancel(std::exchange(timer_, 0));
     if (!waiting_.empty()) under_->write(std::exchange(waiting_, {}));

@@ -156,7 +156,7 @@ std::string why_failed(unsigned long error) {
     case SSL_R_BAD_PROTOCOL_VERSION_NUMBER:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
     case SSL_R_RECORD_LENGTH_MISMATCH:
-      return "the other side does not speak TLS here";
+      return "the other side does not speak TLS on this port";
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
     case SSL_R_VERSION_TOO_LOW:

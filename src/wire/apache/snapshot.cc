@@ -177,7 +177,7 @@ Result<SnapshotItem> SnapshotReader::read_end(BytesView* in, bool complete) {
   const size_t size_max = form_ == SnapshotForm::file ? kFileEndBytes : kStreamEndBytes;
   if (!complete && in->size() < size_max) return SnapshotWaits{};
   if (form_ == SnapshotForm::stream) {
-    if (Reader(take(in, kStreamEndBytes)).get<BytesView>() != kSignature) return refuse("its signature is missing");
+    if (Reader(take(in, kStreamEndBytes)).get<BytesView>() != kSignature) return refuse("the signature is missing");
     return SnapshotEnd{};
   }
 

@@ -144,7 +144,7 @@ Result<Transaction> decode_transaction(BytesView bytes) {
                                   static_cast<int32_t>(out.header.type), why));
   };
   if (!in.ok()) return fail(ErrorKind::corrupt, fmt::format("a transaction has only {} bytes", bytes.size()));
-  if (!read_body(out.header.type, in, &out)) return refuse(ErrorKind::unsupported, "has, or contains, an unknown type");
+  if (!read_body(out.header.type, in, &out)) return refuse(ErrorKind::unsupported, "has an unknown operation type");
   if (in.ok() && !in.rest().empty()) {
     out.digest = TreeDigest{.version = in.get<int32_t>(), .sum = static_cast<uint64_t>(in.get<int64_t>())};
   }

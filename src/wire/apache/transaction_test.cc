@@ -171,7 +171,7 @@ TEST(TransactionTest, WhatIsNoTransaction) {
   const auto unknown = decode_transaction(bytes);
   ASSERT_FALSE(unknown);
   EXPECT_EQ(unknown.error().kind, ErrorKind::unsupported);
-  EXPECT_EQ(unknown.error().message, "transaction 0x100000002 of type 99 has, or contains, an unknown type");
+  EXPECT_EQ(unknown.error().message, "transaction 0x100000002 of type 99 has an unknown operation type");
   EXPECT_FALSE(decode_transaction(transaction_of("p02-create") + "x"));
 
   Bytes multi = transaction_of("p10-multi-failed");

@@ -58,7 +58,8 @@ TEST(EtcdCodecTest, DepthAndLengthsAreLimited) {
   EXPECT_THAT(complaint<keys::TxnRequest>(Format::protobuf, protobuf), HasSubstr("nested too deeply"));
   const keys::TxnRequest wide{.compare = std::vector<keys::Compare>(60'000)};
   for (const Format format : {Format::json, Format::protobuf}) {
-    EXPECT_THAT(complaint<keys::TxnRequest>(format, encode(format, wide)), HasSubstr("lists are too long"));
+    EXPECT_THAT(complaint<keys::TxnRequest>(format, encode(format, wide)),
+                HasSubstr("lists in the message are too long"));
   }
 }
 

@@ -151,7 +151,7 @@ class JsonReader {
  private:
   template <class Message>
   void take_message(Message& message) {
-    if (++depth_ > schema::kDepthMax) in_.fail("it is nested too deeply");
+    if (++depth_ > schema::kDepthMax) in_.fail("the JSON is nested too deeply");
     in_.expect('{');
     for (bool more = !in_.take('}'); more; more = goes_on('}')) {
       const std::string_view given = in_.string();
@@ -172,7 +172,7 @@ class JsonReader {
   void take_list(const auto& take_item) {
     in_.expect('[');
     for (bool more = !in_.take(']'); more && in_.ok(); more = goes_on(']')) {
-      if (items_left_-- == 0) in_.fail("its lists are too long");
+      if (items_left_-- == 0) in_.fail("the lists in the message are too long");
       take_item();
     }
   }

@@ -112,7 +112,7 @@ std::string_view JsonScanner::word() {
 void JsonScanner::skip_value(int depth) {
   const char first = peek();
   if (first != '{' && first != '[') return static_cast<void>(first == '"' ? string() : word());
-  if (depth <= 0) return fail("it is nested too deeply");
+  if (depth <= 0) return fail("the JSON is nested too deeply");
   const char last = first == '{' ? '}' : ']';
   rest_.remove_prefix(1);
   if (take(last)) return;

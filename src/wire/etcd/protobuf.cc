@@ -119,7 +119,7 @@ class ProtobufReader {
 
   template <class Message>
   void read(BytesView bytes, Message* message) {
-    if (++depth_ > schema::kDepthMax) fault_ = "its messages are nested too deeply";
+    if (++depth_ > schema::kDepthMax) fault_ = "protobuf messages are nested too deeply";
     for (Decoder in(bytes); !in.rest().empty() && fault_ == nullptr;) {
       const RawField raw = take_field(in);
       if (!in.ok()) fault_ = "a field is truncated";
@@ -157,7 +157,7 @@ class ProtobufReader {
   template <class Item>
   void take_items(const RawField& raw, std::vector<Item>& items) {
     const auto add = [&](const RawField& item) {
-      if (items_left_-- == 0) fault_ = "its lists are too long";
+      if (items_left_-- == 0) fault_ = "the lists in the message are too long";
       take(item, items.emplace_back());
     };
     if (!kIsNumber<Item> || raw.type != kDelimited) return add(raw);

@@ -39,10 +39,9 @@ Status status_of(keys::Code code) {
     case Code::future_revision: return etcds(out_of_range, "mvcc: required revision is a future revision");
     case Code::no_space: return etcds(resource_exhausted, "mvcc: database space exceeded");
     case Code::too_much_work:
-      return ours(resource_exhausted, "the ranges of this request cover the same keys too often");
+      return ours(resource_exhausted, "the request is too expensive: too many of its key ranges overlap");
     case Code::answer_too_large:
-      return ours(resource_exhausted, "the response is larger than 2 GiB, or than etcd.answer_bytes_max behind a "
-                                      "relay of release 0.1.0: set a limit in the request");
+      return ours(resource_exhausted, "the response exceeds 2 GiB (etcd.answer_bytes_max with a gRPC relay of release 0.1.0): set a limit in the request");
     case Code::import_not_first:
       return ours(failed_precondition, "an import needs an empty keyspace that no other client writes to");
     case Code::import_invalid:

@@ -14,7 +14,7 @@ namespace conclave::http {
 Result<RequestReader::Piece> RequestReader::next(BytesView* in) {
   if (stage_ == Stage::head) return take_head(in);
   while (stage_ != Stage::body && stage_ != Stage::chunk) {
-    if (std::min(in->find('\n'), in->size()) > kHeadBytesMax) return fail(ErrorKind::limit, "a line is too long");
+    if (std::min(in->find('\n'), in->size()) > kHeadBytesMax) return fail(ErrorKind::limit, "an HTTP line is too long");
     if (!in->contains('\n')) return Piece{};
     if (auto taken = take_chunk_line(take_line(in)); !taken) return std::unexpected(std::move(taken.error()));
   }

@@ -121,7 +121,7 @@ std::string_view to_string(ErrorCode code) {
     case ErrorCode::bad_version:
       return "bad version";
     case ErrorCode::no_children_for_ephemerals:
-      return "ephemeral nodes have no children";
+      return "ephemeral nodes cannot have children";
     case ErrorCode::node_exists:
       return "node exists";
     case ErrorCode::not_empty:

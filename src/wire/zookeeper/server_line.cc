@@ -143,7 +143,7 @@ Result<ServerLine> parse_item(std::string_view item) {
   const auto refuse = [&](std::string_view why) {
     return fail(ErrorKind::invalid_argument, fmt::format("\"{}\": {}", item, why));
   };
-  if (equals == std::string_view::npos) return refuse("it does not have the form server.N=host:peer:election");
+  if (equals == std::string_view::npos) return refuse("expected the form server.N=host:peer:election");
   constexpr std::string_view kPrefix = "server.";
   std::string_view key = trim(item.substr(0, equals));
   if (key.starts_with(kPrefix)) key.remove_prefix(kPrefix.size());
@@ -204,7 +204,7 @@ std::string format_host_port(const HostPort& address) {
 
 Result<ServerLine> parse_server_value(std::string_view value) {
   const auto halves = split(trim(value), ';');
-  if (halves.size() > 2) return fail(ErrorKind::invalid_argument, "there is more than one semicolon");
+  if (halves.size() > 2) return fail(ErrorKind::invalid_argument, "the server line has more than one semicolon");
 
   ServerLine server;
   std::optional<Role> role;
@@ -283,13 +283,13 @@ Result<MemberConfig> parse_member_config(std::string_view text) {
   for (const std::string_view line : split(text, '\n')) {
     const auto digits = version_of(line);
     if (!digits) continue;
-    if (version) return fail(ErrorKind::invalid_argument, "the version is given twice");
+    if (version) return fail(ErrorKind::invalid_argument, "the member list has two version lines");
     version = parse_hex<uint64_t>(*digits);
     if (!version) {
       return fail(ErrorKind::invalid_argument, fmt::format("the version \"{}\" is not a hexadecimal number", *digits));
     }
   }
-  if (!version) return fail(ErrorKind::invalid_argument, "the version is missing");
+  if (!version) return fail(ErrorKind::invalid_argument, "the member list has no version line");
   return MemberConfig{.servers = *std::move(servers), .version = *version};
 }
 

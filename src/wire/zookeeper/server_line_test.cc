@@ -56,7 +56,7 @@ TEST(ServerLine, EveryError) {
       {"zoo1:2888:65536", "the election port \"65536\" is not a number from 1 to 65535"},
       {"zoo1:2888:3888:leader", "the role \"leader\" is not participant, observer or witness"},
       {"a:1:2:observer|b:1:2:participant", "the addresses of one server have different roles"},
-      {"zoo1:2888:3888;2181;2182", "there is more than one semicolon"},
+      {"zoo1:2888:3888;2181;2182", "the server line has more than one semicolon"},
       {"zoo1:2888:3888;a:b:2181", "does not have the form [clienthost:]clientport"},
       {"zoo1:2888:3888;:2181", "the host is missing"},
       {"zoo1:2888:3888;", "the client port \"\" is not a number from 1 to 65535"},
@@ -113,7 +113,7 @@ TEST(ServerLines, OneALineOrSeparatedByCommas) {
 
 TEST(ServerLines, EveryErrorNamesTheItem) {
   const std::pair<const char*, const char*> cases[] = {
-      {"server.1=a:1:2,nonsense", "\"nonsense\": it does not have the form server.N=host:peer:election"},
+      {"server.1=a:1:2,nonsense", "\"nonsense\": expected the form server.N=host:peer:election"},
       {"server.=a:1:2", "\"server.=a:1:2\": the id \"\" is not a non-negative integer"},
       {"server.-1=a:1:2", "the id \"-1\" is not a non-negative integer"},
       {"server.1x=a:1:2", "the id \"1x\" is not a non-negative integer"},
@@ -164,9 +164,9 @@ TEST(MemberConfigText, BothWays) {
 
 TEST(MemberConfigText, Errors) {
   const std::pair<const char*, const char*> cases[] = {
-      {"", "the version is missing"},
-      {"server.1=a:1:2", "the version is missing"},
-      {"version=1\nversion=1", "the version is given twice"},
+      {"", "the member list has no version line"},
+      {"server.1=a:1:2", "the member list has no version line"},
+      {"version=1\nversion=1", "the member list has two version lines"},
       {"version=", "the version \"\" is not a hexadecimal number"},
       {"version=0x1", "the version \"0x1\" is not a hexadecimal number"},
       {"version=-1", "the version \"-1\" is not a hexadecimal number"},

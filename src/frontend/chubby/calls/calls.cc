@@ -21,7 +21,7 @@ void Calls::take(SessionId session, wire::Call call) {
   if (!has_room) return replies_.answer(*asked, wire::BUSY);
   if (number == 0 || asked->call.answered_below() > number) {
     return replies_.answer(*asked, wire::BAD_ARGUMENT,
-                           "the call number must be at least 1 and not less than answered_below");
+                           "protocol error: the call number is 0 or was already acknowledged");
   }
   if (!admission_.admit(*asked, is_only_call, is_decision(*asked))) return replies_.answer(*asked, wire::BUSY);
   if (settings_.tenants != nullptr) return throttle_.take(asked);

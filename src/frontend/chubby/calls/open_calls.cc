@@ -19,12 +19,12 @@ constexpr uint32_t kEvents =
 // What is wrong with it, if anything.
 std::string_view fault_of(const wire::Open& open) {
   if (open.handle() == 0) return "the handle number must not be 0";
-  if (open.path().size() > wire::kPathBytesMax) return "the name is longer than 65536 bytes";
+  if (open.path().size() > wire::kPathBytesMax) return "the path is longer than 65536 bytes";
   if (!state::valid_path(open.path())) return "malformed name";
   if (open.mode() == 0 || (open.mode() & ~kModes) != 0) return "unknown mode";
   if ((open.events() & ~kEvents) != 0) return "unknown events";
   if (open.lock_delay_ms() > wire::kLockDelayMsMax) return "the lock-delay must not exceed one minute";
-  if (open.directory() && !open.contents().empty()) return "a directory has no contents";
+  if (open.directory() && !open.contents().empty()) return "cannot create a directory with file contents";
   if (!wire::Open::Creation_IsValid(open.creation())) return "unknown creation mode";
   return {};
 }

@@ -32,7 +32,7 @@ state::MultiRequest::Op op_of(const wire::Change& change) {
 std::string_view explained(state::Code code) {
   switch (code) {
     case state::Code::lock_held:
-      return "another transaction holds it";
+      return "the node is locked by another transaction";
     case state::Code::bad_arguments:
       return "ephemeral, sequential, container, TTL and system nodes cannot be part of a transaction";
     case state::Code::quota_exceeded:

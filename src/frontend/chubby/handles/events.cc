@@ -14,7 +14,7 @@ Events::Events(env::Executor& executor, ServedHandles& handles, Leases& leases, 
       leases_(leases),
       queued_max_(queued_max),
       job_(
-          executor, "events of the lock service", [this](Budget& budget) { return deliver(budget); },
+          executor, "delivering lock service events", [this](Budget& budget) { return deliver(budget); },
           env::Lane::events) {}
 
 void Events::changed(const state::NodeEvent& event) {

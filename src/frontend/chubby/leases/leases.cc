@@ -43,7 +43,7 @@ Leases::Leases(const env::Clock& clock, env::Executor& executor, replica::Replic
       account_(executor.memory()),
       event_memory_(executor.memory(), env::Use::responses),
       job_(
-          executor, "KeepAlives of the lock service", [this](Budget& budget) { return work(budget); },
+          executor, "answering session KeepAlives", [this](Budget& budget) { return work(budget); },
           env::Lane::leases) {}
 
 // --- sessions come and go

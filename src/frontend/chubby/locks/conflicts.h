@@ -31,7 +31,7 @@ class Conflicts : private Parts {
 
   std::map<std::string, Pass, std::less<>> passes_;  // by path; they take turns
   std::string last_path_;
-  env::Job job_{executor_, "notifying the holders of locks", [this](Budget& budget) { return work(budget); }};
+  env::Job job_{executor_, "notifying lock holders", [this](Budget& budget) { return work(budget); }};
 };
 
 }  // namespace conclave::frontend::chubby

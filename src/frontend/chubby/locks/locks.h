@@ -66,7 +66,7 @@ class Locks final : private LockDesk, private Parts {
   Instant next_look_{0};  // for deadlocks
   Conflicts conflicts_{*this};
   LockQueue queue_{*this, executor_.memory()};
-  env::Job job_{executor_, "removing waiters of locks", [this](Budget& budget) { return remove_waiters(budget); }};
+  env::Job job_{executor_, "removing lock waiters", [this](Budget& budget) { return remove_waiters(budget); }};
 };
 
 }  // namespace conclave::frontend::chubby

@@ -269,7 +269,7 @@ TEST_F(LoginTest, WhoMustProveWhoHeIs) {
   begin({"sasl", "x509"});
   TestClient nobody = connect();
   nobody.hello();
-  EXPECT_THAT(nobody.over().value_or(""), HasSubstr("has not proved who it is"));
+  EXPECT_THAT(nobody.over().value_or(""), HasSubstr("authentication is required"));
   TestClient alice = come("alice:secret");
   ASSERT_TRUE(hash());
   EXPECT_TRUE(alice.welcomed());

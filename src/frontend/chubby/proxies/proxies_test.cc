@@ -141,8 +141,9 @@ TEST_F(ProxiesTest, OnlyWhatTheSettingNamesIsAProxy) {
   };
   EXPECT_EQ(answer("10.1.7.7", ""), "taken");
   EXPECT_EQ(answer("10.2.0.1", "CN=proxy,O=home"), "taken");
-  EXPECT_EQ(answer("10.2.0.1", ""), "chubby.proxies does not name ip:10.2.0.1");
-  EXPECT_EQ(answer("10.2.0.1", "CN=admin"), "chubby.proxies does not name x509:CN=admin or ip:10.2.0.1");
+  EXPECT_EQ(answer("10.2.0.1", ""), "this proxy is not allowed: chubby.proxies does not list ip:10.2.0.1");
+  EXPECT_EQ(answer("10.2.0.1", "CN=admin"),
+            "this proxy is not allowed: chubby.proxies does not list x509:CN=admin or ip:10.2.0.1");
   EXPECT_THAT(answer("10.1.7.7", "", "2"), HasSubstr("version 1"));
   EXPECT_EQ(replica.state().session_count(), 0u);
 

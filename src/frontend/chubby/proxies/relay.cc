@@ -77,7 +77,7 @@ Result<> Relay::take(BytesView message) {
       }
       break;
     case wire::FromProxy::kDisconnected:
-      end(told->disconnected().client(), "its connection to the proxy has ended");
+      end(told->disconnected().client(), "the client disconnected from the proxy");
       break;
     case wire::FromProxy::kRenew:
       proxies_.renew(proxy_, told->renew().number(), {told->renew().clients().begin(), told->renew().clients().end()});
@@ -120,7 +120,7 @@ void Relay::end(uint64_t client, const char* reason) {
 
 bool Relay::close(Budget& budget) {
   for (; !streams_.empty() && !budget.is_spent(); budget.spend(5 * cost::kUpdate)) {
-    end(streams_.begin()->first, "the connection of its proxy has ended");
+    end(streams_.begin()->first, "the client's proxy has disconnected");
   }
   return streams_.empty();
 }

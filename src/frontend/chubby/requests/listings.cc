@@ -8,7 +8,7 @@ namespace conclave::frontend::chubby {
 
 Listings::Listings(env::Executor& executor, Replies& replies)
     : replies_(replies),
-      job_(executor, "listings of the lock service", [this](Budget& budget) { return work(budget); }) {}
+      job_(executor, "listing lock service directories", [this](Budget& budget) { return work(budget); }) {}
 
 void Listings::answer(const Asked& asked, Listing::Source source) {
   new_.push_back({.session = asked.session, .call = asked.call.number(), .source = std::move(source)});

@@ -55,7 +55,7 @@ void Calls::on_request(const CallPtr& call, BytesView request) {
 void Calls::on_last_request(const CallPtr& call) {
   if (std::exchange(call->has_all_requests, true) || call->method() == Method::watch) return;  // a watch goes on
   if (call->method() == Method::lease_keep_alive) return LeaseCalls::end_if_answered(*call);
-  call->finish({api::StatusCode::invalid_argument, "conclave: the call has no request"});
+  call->finish({api::StatusCode::invalid_argument, "conclave: the request message is missing"});
 }
 
 void Calls::on_ended(const Call& call) {

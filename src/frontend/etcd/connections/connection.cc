@@ -60,7 +60,7 @@ bool Connection::take_proxy_line(BytesView* in) {
 // SETTINGS without any, and GOAWAY with the code HTTP_1_1_REQUIRED and words that clients show (RFC 9113, 6.5, 6.8).
 void Connection::refuse_http2() {
   using namespace std::string_view_literals;
-  constexpr std::string_view kWords = "this port takes JSON; `conclave etcd grpc` takes gRPC";
+  constexpr std::string_view kWords = "this port serves only JSON; for gRPC, run `conclave etcd grpc`";
   Bytes frames("\0\0\0\4\0\0\0\0\0"sv);
   frames.append("\0\0"sv).append(1, static_cast<char>(8 + kWords.size())).append("\7\0\0\0\0\0"sv);
   frames.append("\0\0\0\0\0\0\0\x0d"sv).append(kWords);

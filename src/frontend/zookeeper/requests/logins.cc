@@ -24,7 +24,7 @@ void Pipeline::authenticate_now(int32_t xid, wire::Reader* in) {
   }
   put_reply({.xid = xid, .zxid = Zxid(), .error = proved ? wire::ErrorCode::ok : wire::ErrorCode::auth_failed});
   if (proved) return record_login(wire::ErrorCode::ok);
-  end_refused_login(packet.scheme, room ? "unknown scheme or malformed packet"
+  end_refused_login(packet.scheme, room ? "the addAuth request has an unknown scheme or invalid credentials"
                                         : "the connection has too many authenticated identities");
 }
 
