@@ -71,7 +71,7 @@ TEST_P(Digests, AFollowerHealsUnderLoad) {
   const ReplicaId victim = cell->follower();
   flip(victim);
   write_until(master, [&] { return of(victim).heals == 1; });
-  EXPECT_THAT(of(victim).why, HasSubstr("memory is damaged"));
+  EXPECT_THAT(of(victim).why, HasSubstr("memory is corrupt"));
   EXPECT_THAT(of(victim).kept, HasSubstr("wrong-states/"));
   expect_all_sound();
   EXPECT_EQ(cell->master(), master);
@@ -84,7 +84,7 @@ TEST_P(Digests, AMasterThatIsOutvotedHandsOverAndHeals) {
   found(3);
   misapply(master);
   write_until(cell->follower(), [&] { return of(master).heals == 1; });
-  EXPECT_THAT(of(master).why, HasSubstr("and that of replicas"));
+  EXPECT_THAT(of(master).why, HasSubstr(", but replicas"));
   expect_all_sound();
   EXPECT_NE(cell->master(), master);
 }
@@ -152,7 +152,7 @@ TEST_P(Digests, ASnapshotOfDamagedMemoryIsNotKept) {
   ASSERT_TRUE(until([&] { return cell->process(master).fatal.has_value(); }));
   EXPECT_EQ(copied, false);
   EXPECT_TRUE(cell->at(master).figures().snapshots.empty());
-  EXPECT_THAT(cell->process(master).fatal->message, HasSubstr("no other voter has the state"));
+  EXPECT_THAT(cell->process(master).fatal->message, HasSubstr("there is no other voter to copy the state from"));
   cell->world.host(master).crash(sim::Crash::kill);
   cell->world.host(master).restart();
   expect_all_sound();
@@ -165,7 +165,8 @@ TEST_P(Digests, AmongReplicasOfAnEarlierReleaseADamagedOneStops) {
   });
   flip(ReplicaId(1));
   ASSERT_TRUE(until([&] { return cell->process(ReplicaId(1)).fatal.has_value(); }));
-  EXPECT_THAT(cell->process(ReplicaId(1)).fatal->message, HasSubstr("waited 2 s for a replica with a verified state"));
+  EXPECT_THAT(cell->process(ReplicaId(1)).fatal->message,
+              HasSubstr("waited 2 s for a healthy replica to copy the state from"));
 }
 
 TEST_P(Digests, AReplicaThatKeepsGoingWrongPauses) {

@@ -166,7 +166,7 @@ void Reconfiguration::watch_progress(Instant now) {
   for (const ReplicaId id : newcomers) {
     const Member* member = members_.current().find(id);
     if (member == nullptr || !met_.has_other_role(*member)) continue;
-    return give_up(fmt::format("{} is {}: remove it, and add it again with the correct role", number_of(id),
+    return give_up(fmt::format("replica {} is {}: remove it, and add it again with the correct role", number_of(id),
                                member->witness ? "a full replica, not a witness" : "a witness, not a full replica"),
                    Code::bad_arguments);
   }

@@ -479,7 +479,7 @@ void Replica::on_snapshot_needed(const consensus::SnapshotNeeded& needed) {
 void Replica::copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) {
   if (witness_log_ == nullptr) return copies_.begin(std::move(done));
   world_.executor.post([done = std::move(done)]() mutable {
-    done(fail(ErrorKind::unsupported, "this replica is a witness and has no tree"));
+    done(fail(ErrorKind::unsupported, "this replica is a witness and stores no data to back up"));
   });
 }
 

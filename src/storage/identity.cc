@@ -113,7 +113,7 @@ Result<Identity> decode_identity(BytesView bytes) {
     if (!copy) return std::unexpected(copy.error());
     if (*copy) return *std::move(*copy);
   }
-  return fail(ErrorKind::corrupt, "both copies are damaged");
+  return fail(ErrorKind::corrupt, "both copies of the replica's identity record are damaged");
 }
 
 Result<Identity> open_identity(env::Files& files, const std::string& directory, CellId cell, ReplicaId replica,

@@ -78,20 +78,20 @@ Membership settled(const Membership& joint) {
 
 std::string_view why_not(const Membership& now, const Membership& next) {
   if (now.version == 0) return "";
-  if (next.version != now.version + 1) return "its version is not the next one";
+  if (next.version != now.version + 1) return "the membership version is out of sequence";
   const std::vector<ReplicaId> before = now.voters();
   const std::vector<ReplicaId> after = next.voters();
-  if (after.empty()) return "there would be no voters";
+  if (after.empty()) return "the change would leave no voters";
   if (after.size() + before.size() > Membership::kVotersMax) return "too many voters";
   if (now.joint()) return next == settled(now) ? "" : "a change of voters is in progress";
   if (next.outgoing != (before == after ? std::vector<ReplicaId>() : before))
-    return "its outgoing voters do not match the current voters";
-  if (next.leaving_witnesses != leaving_witnesses(now, next)) return "it does not name the witnesses that leave";
+    return "the change's list of old voters does not match the current voters";
+  if (next.leaving_witnesses != leaving_witnesses(now, next)) return "the list of departing witnesses is wrong";
   if (witnesses_decide_alone(next.members)) return "witnesses alone would be a majority";
   for (const Member& member : next.members) {
     const Member* known = now.find(member.id);
     if (!known && member.voter) return "a new voter must be an observer first";
-    if (known && known->disk != DiskId() && known->disk != member.disk) return "the disk of a member cannot change";
+    if (known && known->disk != DiskId() && known->disk != member.disk) return "a member's disk ID cannot change";
     if (known && known->witness != member.witness) {
       return "a member cannot change between witness and full replica";
     }

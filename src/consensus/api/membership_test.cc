@@ -39,15 +39,15 @@ TEST(Membership, AChangeOfVotersTakesTwo) {
 TEST(Membership, SaysWhyOneCannotFollow) {
   const Membership four = after(kThree, {{kA}, {kB}, {kC}, {kD, false, DiskId(7)}});
   const Membership joint = after(four, {{kB}, {kC}, {kD, true, DiskId(7)}});
-  EXPECT_EQ(why_not(kThree, kThree), "its version is not the next one");
-  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA, false}})), "there would be no voters");
+  EXPECT_EQ(why_not(kThree, kThree), "the membership version is out of sequence");
+  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA, false}})), "the change would leave no voters");
   EXPECT_EQ(why_not(kThree, changed(kThree, {{kA}, {kB}, {kD}})), "a new voter must be an observer first");
   EXPECT_EQ(why_not(kThree, {.version = 2, .members = {{kA}, {kB}}}),
-            "its outgoing voters do not match the current voters");
+            "the change's list of old voters does not match the current voters");
   EXPECT_EQ(why_not(four, {.version = 3, .members = four.members, .outgoing = {kA}}),
-            "its outgoing voters do not match the current voters");
+            "the change's list of old voters does not match the current voters");
   EXPECT_EQ(why_not(four, changed(four, {{kA}, {kB}, {kC}, {kD, false, DiskId(8)}})),
-            "the disk of a member cannot change");
+            "a member's disk ID cannot change");
   Membership other = settled(joint);
   other.members.pop_back();
   EXPECT_EQ(why_not(joint, other), "a change of voters is in progress");

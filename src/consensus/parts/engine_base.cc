@@ -18,7 +18,7 @@ Output EngineBase::step(const Event& event) {
   std::visit([this](const auto& body) { on(body); }, event.body);
   settle();
   if (lead() && lead()->removed()) {
-    step_down("is no longer a voter");
+    step_down("this replica is no longer a voter");
     following_->forget();
   }
   report_role();

@@ -131,7 +131,7 @@ void EngineBase::hear(ReplicaId from, Result<Body> said, On on) {
       [&]<class M>(M& message) {
         if constexpr ((std::is_same_v<M, Own> || ...)) {
           if (message.ballot.replica != from)
-            return engine_->log_drop(from, "the ballot does not belong to the sender");
+            return engine_->log_drop(from, "the sender used another replica's ballot");
         }
         on(std::move(message));
       },

@@ -62,7 +62,7 @@ class MessageCodec {
 
   // Error: invalid_argument, with the type and what was wrong.
   static Result<Body> decode(Message message) {
-    if (message.type < 1 || message.type > kKinds) return malformed(message.type, "type out of range");
+    if (message.type < 1 || message.type > kKinds) return malformed(message.type, "unknown message type");
     return decode_any(std::move(message), std::make_index_sequence<kKinds>());
   }
 
@@ -154,7 +154,7 @@ class MessageCodec {
     Reader reader{Decoder(message.header)};
     if (reader.in.u8() != Protocol::kVersion) return malformed(message.type, "unknown version");
     Protocol::fields(reader, m);
-    if (!reader.in.done()) return malformed(message.type, "header of the wrong length");
+    if (!reader.in.done()) return malformed(message.type, "the message header has the wrong length");
     if (!reader.times_fit) return malformed(message.type, "a time value is out of range");
     if constexpr (CarriesEntries<M>) {
       m.entries = std::move(message.entries);

@@ -60,7 +60,7 @@ void Campaign::timed_out() {
 }
 
 void Campaign::on(ReplicaId from, const Promise& promise) {
-  if (promises_ && !promises_->add(from, promise)) state_.log_drop(from, "Promise: slots too far ahead");
+  if (promises_ && !promises_->add(from, promise)) state_.log_drop(from, "the Promise's entries are too far ahead");
 }
 
 void Campaign::persisted(uint64_t persist) {

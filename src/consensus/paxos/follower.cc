@@ -51,7 +51,8 @@ void Follower::promise(ReplicaId to, Index from_index) {
 void Follower::accept(ReplicaId from, Accept message) {
   const Index first = message.entries.front().index;
   const Index last = message.entries.back().index;
-  if (last > state_.log.committed() + Tally::kWindowMax) return state_.log_drop(from, "Accept: slots too far ahead");
+  if (last > state_.log.committed() + Tally::kWindowMax)
+    return state_.log_drop(from, "the Accept's entries are too far ahead");
   bool stored = false;
   for (Entry& entry : message.entries) {
     if (entry.index <= state_.log.committed()) continue;  // chosen: nothing else can ever be proposed there

@@ -160,7 +160,7 @@ void Mastership::pump(ReplicaId to, Progress& peer) {
 void Mastership::on(ReplicaId from, const Promise& message) {
   if (!asked_.test(from.value)) return;  // late, and not needed any more
   const bool was_behind = behind();
-  if (!promises_.add(from, message)) return state_.log_drop(from, "Promise: slots too far ahead");
+  if (!promises_.add(from, message)) return state_.log_drop(from, "the Promise's entries are too far ahead");
   if (was_behind || !behind()) return;
   CONCLAVE_PROBE("paxos.learns-again");
   wait_to_learn();

@@ -14,8 +14,8 @@ namespace {
 constexpr Duration kSnapshotPause = Duration::seconds(1);  // between two snapshots asked for in answer to Learn
 
 constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the master",
-                                          .next_ballot = "moves to the next ballot",
-                                          .candidate = "asks for promises",
+                                          .next_ballot = "moving to the next ballot",
+                                          .candidate = "requesting Paxos promises",
                                           .master = "won the election",
                                           .follower = "heard from a master",
                                           .follower_of_nobody = "promised a higher ballot"};
@@ -246,7 +246,7 @@ void MultiPaxos::on(ReplicaId, Chosen&& message) {
 
 void MultiPaxos::settle() {
   if (std::optional<PromiseSet> promises = campaign_.take_won()) {
-    state_.reason = "a quorum voted for it";
+    state_.reason = "a quorum voted for this replica";
     mastership_ = std::make_unique<Mastership>(state_, learner_, std::move(*promises));
   }
   const bool moved = learner_.advance();

@@ -42,15 +42,16 @@ struct Protocol {
   static bool can_exist(const Ballot& ballot) { return consensus::is_ballot(ballot); }
 
   static const char* fault(const RequestVote& m) {
-    if (!consensus::is_position(m.last_index, m.last_ballot)) return "invalid position of the last entry";
+    if (!consensus::is_position(m.last_index, m.last_ballot)) return "the last log entry has an invalid position";
     return !m.proof || can_exist(m.proof) ? "" : "invalid proof ballot";
   }
   static const char* fault(const Vote& m) { return consensus::is_round(m.term) ? "" : "term out of range"; }
   static const char* fault(const Append& m) {
-    if (!consensus::is_position(m.prev_index, m.prev_ballot)) return "invalid position of the previous entry";
+    if (!consensus::is_position(m.prev_index, m.prev_ballot)) return "the previous log entry has an invalid position";
     const auto not_later = [&](Index, const Ballot& ballot) { return ballot.round <= m.ballot.round; };
     const char* const what = consensus::fault_of(m.entries, m.prev_index, m.prev_ballot, not_later);
-    return *what || m.last >= m.prev_index + m.entries.size() ? what : "entries extend past the last index";
+    return *what || m.last >= m.prev_index + m.entries.size() ? what
+                                                              : "log entries extend past the leader's last index";
   }
   static const char* fault(const Appended& m) {
     return m.durable > m.received ? "the durable index is above the received index" : "";

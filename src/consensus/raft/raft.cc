@@ -10,11 +10,11 @@ namespace conclave::raft {
 namespace {
 
 constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the leader",
-                                          .next_ballot = "moves to the next term",
-                                          .candidate = "asks for votes",
+                                          .next_ballot = "moving to the next term",
+                                          .candidate = "requesting votes",
                                           .master = "committed the first entry of its term",
                                           .follower = "heard from a leader",
-                                          .follower_of_nobody = "voted, or heard of a later term"};
+                                          .follower_of_nobody = "this replica voted or saw a later term"};
 
 }  // namespace
 

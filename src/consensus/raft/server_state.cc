@@ -9,7 +9,7 @@ namespace {
 
 constexpr consensus::LogWords kWords{.round = "term",
                                      .stands = "starting an election",
-                                     .elected = "a majority voted for it",
+                                     .elected = "a majority voted for this replica",
                                      .split = "the vote is split",
                                      .unanswered = "no majority voted in time"};
 

@@ -48,9 +48,10 @@ struct Protocol {
   static bool can_exist(const Ballot& ballot) { return consensus::is_ballot(ballot); }
 
   static const char* fault(const Age& history, const Ballot& ballot) {
-    if (!consensus::is_position(history.last_index, history.last_ballot)) return "invalid position of the last entry";
+    if (!consensus::is_position(history.last_index, history.last_ballot))
+      return "the last log entry has an invalid position";
     if (history.current < history.last_ballot.round || history.current >= ballot.round) {
-      return "the history has an invalid epoch";
+      return "the log history has an invalid epoch";
     }
     return "";
   }
@@ -68,11 +69,11 @@ struct Protocol {
       return index > m.history ? ballot == m.ballot : ballot.round < m.ballot.round;
     };
     if (!consensus::is_position(m.prev_index, m.prev_ballot) || !of_its_epoch(m.prev_index, m.prev_ballot)) {
-      return "invalid position of the previous entry";
+      return "the previous log entry has an invalid position";
     }
     const char* const what = consensus::fault_of(m.entries, m.prev_index, m.prev_ballot, of_its_epoch);
     const Index upto = std::max(m.prev_index + m.entries.size(), m.history);
-    return *what || m.last >= upto ? what : "entries extend past the last index";
+    return *what || m.last >= upto ? what : "log entries extend past the leader's last index";
   }
   static const char* fault(const Ack& m) {
     return m.durable > m.received ? "the durable index is above the received index" : "";

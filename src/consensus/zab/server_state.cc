@@ -9,9 +9,9 @@ namespace {
 
 constexpr consensus::LogWords kWords{.round = "epoch",
                                      .stands = "starting an election",
-                                     .elected = "a majority accepted its epoch",
+                                     .elected = "a majority accepted this replica's epoch",
                                      .split = "another replica proposed the same epoch",
-                                     .unanswered = "no majority accepted its epoch in time"};
+                                     .unanswered = "no majority accepted the proposed epoch in time"};
 
 }  // namespace
 

@@ -10,11 +10,11 @@ namespace conclave::zab {
 namespace {
 
 constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the leader",
-                                          .next_ballot = "moves to the next epoch",
-                                          .candidate = "proposes a new epoch",
-                                          .master = "a majority has caught up with its epoch",
+                                          .next_ballot = "moving to the next epoch",
+                                          .candidate = "proposing a new epoch",
+                                          .master = "a majority has synchronized with this leader",
                                           .follower = "heard from a leader",
-                                          .follower_of_nobody = "accepted an epoch, or heard of a later one"};
+                                          .follower_of_nobody = "this replica accepted or saw a later epoch"};
 
 }  // namespace
 

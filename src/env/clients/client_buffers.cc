@@ -14,7 +14,7 @@ ClientBuffers::ClientBuffers(const Clock& clock, Executor& executor, const Clien
       connections_(executor.memory(), Use::connections),
       responses_(executor.memory(), Use::responses),
       intake_(clock, executor, limits_),
-      recount_(executor, "counting the buffers of clients", [this](Budget& budget) { return recount(budget); }),
+      recount_(executor, "measuring client buffer memory", [this](Budget& budget) { return recount(budget); }),
       review_(executor, "disconnecting stalled clients", [this](Budget& budget) { return review(budget); }) {}
 
 // Half of the room, so that one front end cannot leave the others and the log without any.

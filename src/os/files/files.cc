@@ -155,7 +155,7 @@ Result<> check_name(std::string_view name) {
                         : component(name.substr(0, slash)) && component(name.substr(slash + 1));
   if (fine) return {};
   return fail(ErrorKind::invalid_argument,
-              "file name '" + std::string(name) + "': not one or two path components below the data directory");
+              "file name '" + std::string(name) + "': must be NAME or DIRECTORY/NAME inside the data directory");
 }
 
 }  // namespace

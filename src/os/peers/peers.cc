@@ -315,7 +315,7 @@ std::string Peers::objection(const Hello& hello, ReplicaId expected) const {
            name_of(options_.self) + " knows (members version " + std::to_string(members_) + ")";
   }
   if (expected == ReplicaId() && hello.from < options_.self) {
-    return "replica " + name_of(hello.from) + " has the lower id and must wait to be connected to";
+    return "replica " + name_of(hello.from) + " connected, but only the replica with the higher id may connect";
   }
   return {};
 }
@@ -340,7 +340,7 @@ void Peers::on_hello(PeerLink& link, const Hello& hello) {
     return dial_failed(id, Error{ErrorKind::unavailable, "refused: " + hello.reason});
   }
   const bool right_kind = hello.status == (answer ? Hello::Status::welcome : Hello::Status::hello);
-  std::string wrong = right_kind ? not_admitted : "handshake out of order";
+  std::string wrong = right_kind ? not_admitted : "unexpected handshake message";
   if (wrong.empty()) wrong = objection(hello, link.peer());
   if (wrong.empty()) {
     if (!answer) link.send_hello(hello_to(hello.from, Hello::Status::welcome));

@@ -344,7 +344,7 @@ TEST_F(PeersWireTest, StrangersAndSpoiltHandshakesAreClosed) {
             "peer protocol versions 2 to 0 of replica 2 are incompatible with versions 2 to 2 of replica 1");
   Hello welcome = hello_from(2);
   welcome.status = Hello::Status::welcome;
-  EXPECT_EQ(refusal(talk(*one, encode(welcome))), "handshake out of order");
+  EXPECT_EQ(refusal(talk(*one, encode(welcome))), "unexpected handshake message");
   EXPECT_EQ(one->receiver.ups, 0);
 }
 

@@ -11,7 +11,7 @@ PeerMarks::PeerMarks(const env::World& world) : world_(world), saved_at_(world.c
   if (read) {
     marks_ = *std::move(read);
   } else {
-    log::warning("replica", "cannot read the progress of the peers; the file will be rebuilt",
+    log::warning("replica", "cannot read the saved log positions of the peers; the file will be rebuilt",
                  {{"reason", read.error().message}});
   }
 }
@@ -42,7 +42,7 @@ void PeerMarks::save(Duration pause) {
         if (!*alive) return;
         saving_ = false;
         if (*saved) return;
-        log::warning("replica", "cannot save the progress of the peers", {{"reason", saved->error().message}});
+        log::warning("replica", "cannot save the peers' log positions", {{"reason", saved->error().message}});
       });
 }
 

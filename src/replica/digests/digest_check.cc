@@ -116,7 +116,7 @@ void DigestCheck::scrub(Duration elapsed) {
   if (scrub_credit_ >= 1) scrub_credit_ -= static_cast<double>(scrub_.read(static_cast<uint64_t>(scrub_credit_)));
   if (scrub_.damage().empty()) return;
   CONCLAVE_PROBE("replica.memory-damaged");
-  found_wrong(Healing::Cause::damaged, "its memory is damaged: " + scrub_.damage());
+  found_wrong(Healing::Cause::damaged, "the state in memory is corrupt: " + scrub_.damage());
 }
 
 void DigestCheck::judge(Instant now) {
@@ -129,7 +129,7 @@ void DigestCheck::judge(Instant now) {
     majority_ = majority.theirs;
     return found_wrong(
         Healing::Cause::outvoted,
-        fmt::format("at index {} its digest is {:016x}, and that of replicas {} is {:016x}",
+        fmt::format("at index {} this replica's digest is {:016x}, but replicas {} have {:016x}",
                     majority.theirs.index.value, majority.ours, names_of(majority.voters), majority.theirs.digest));
   }
   if (tally.majority) status_.confirmed = std::max(status_.confirmed, tally.majority->theirs.index);
@@ -154,7 +154,7 @@ void DigestCheck::note_dispute(const Tally& tally, Instant now) {
   if (!disputed_since_) disputed_since_ = now;
   if (disputed_ || now - *disputed_since_ < options_.interval * kIntervalsUntilDisputed) return;
   disputed_ = true;
-  status_.why = fmt::format("at index {} its digest differs from that of replica {}, and neither digest has a majority",
+  status_.why = fmt::format("at index {} the state digest differs from that of replica {}, and neither has a majority",
                             first.value, names_of(peers));
   log::error("replica",
              "the state of this replica is disputed (digest mismatch without a majority); it continues to serve",

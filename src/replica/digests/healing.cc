@@ -73,23 +73,23 @@ void Healing::on_tick(const std::vector<ReplicaId>& sources) {
   const bool only_voter = voters_with_tree(roster_.current()) == std::vector{options_.consensus.self};
   if (!kept_->finished() && (received_ || only_voter)) {
     moved_ = now;
-    wait_for("its wrong state to be written to a file");
+    wait_for("the corrupt state to be saved for diagnosis");
   } else if (only_voter) {
-    give_up("no other voter has the state");
+    give_up("there is no other voter to copy the state from");
   } else if (driver_.status().role == consensus::Role::master) {
     wait_for("another replica to become master");
   } else if (received_) {
     return replace(*std::exchange(received_, std::nullopt), now);
   } else if (transfer_.receiving()) {
     moved_ = now;
-    wait_for("the rest of a snapshot");
+    wait_for("the snapshot download to finish");
   } else if (must_rest(now)) {
     moved_ = now;
   } else {
     ask(sources, now);
   }
   if (!given_up_ && cause_ == Cause::damaged && now - moved_ > options_.digests.patience) {
-    give_up(fmt::format("it has waited {} s for {}", options_.digests.patience.ms() / 1000, waits_for_));
+    give_up(fmt::format("the repair waited {} s for {}", options_.digests.patience.ms() / 1000, waits_for_));
   }
 }
 
@@ -97,14 +97,14 @@ bool Healing::must_rest(Instant now) {
   const DigestOptions& options = options_.digests;
   while (!loads_.empty() && now - loads_.front() >= options.heals_window) loads_.pop_front();
   if (loads_.size() < options.heals_max) return false;
-  wait_for(fmt::format("the healing rate limit: its state was replaced {} times within {} s", loads_.size(),
+  wait_for(fmt::format("the repair rate limit: the state was already replaced {} times within {} s", loads_.size(),
                        options.heals_window.ms() / 1000));
   return true;
 }
 
 // One at a time, since it costs that replica a snapshot; and the master last.
 void Healing::ask(const std::vector<ReplicaId>& sources, Instant now) {
-  if (sources.empty()) return wait_for("a replica with a verified state");
+  if (sources.empty()) return wait_for("a healthy replica to copy the state from");
   const auto asked = std::ranges::find(sources, source_);
   if (asked == sources.end()) {
     const ReplicaId master = driver_.status().master;

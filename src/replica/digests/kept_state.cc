@@ -89,12 +89,12 @@ void KeptState::write(Bytes slice, bool last) {
                                   if (!*alive) return;
                                   finished_ = last || !writer_->result;
                                   if (!writer_->result) {
-                                    return log::warning("replica", "cannot save the wrong state for diagnosis",
+                                    return log::warning("replica", "cannot save the corrupt state for diagnosis",
                                                         {{"reason", writer_->result.error().message}});
                                   }
                                   if (last) {
                                     file_ = writer_->name;
-                                    return log::info("replica", "saved the wrong state for diagnosis",
+                                    return log::info("replica", "saved the corrupt state for diagnosis",
                                                      {{"file", file_}, {"bytes", writer_->size}});
                                   }
                                   Bytes next;

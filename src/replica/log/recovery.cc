@@ -36,7 +36,7 @@ Result<> note_missing_positions(consensus::Recovered& log, size_t missing_max) {
       return fail(ErrorKind::corrupt,
                   "the journal says that everything up to index " + to_string(log.hard_state.committed) +
                       " was committed, but neither it nor a usable snapshot holds index " + to_string(missing.front()) +
-                      " and what follows: files are missing. Put them back. " + kStartingEmpty);
+                      " or later: files are missing. Restore them. " + kStartingEmpty);
     }
   }
   log.damaged.insert(log.damaged.end(), missing.begin(), missing.end());
@@ -64,9 +64,9 @@ Result<> load_log_start(storage::SnapshotStore& starts, const storage::SnapshotF
   Decoder in(state);
   const BytesView membership = in.bytes();
   if (loaded && (!in.done() || (!membership.empty() && !decode_members(membership)))) {
-    loaded = fail(ErrorKind::corrupt, "it holds no membership");
+    loaded = fail(ErrorKind::corrupt, "the file has no valid member list");
   }
-  if (!loaded) return fail(loaded.error().kind, "start of the log " + file.name + ": " + loaded.error().message);
+  if (!loaded) return fail(loaded.error().kind, "log start file " + file.name + ": " + loaded.error().message);
   service.set_membership(membership);
   return {};
 }

@@ -81,9 +81,9 @@ bool MemberChange::fulfilled(const CellMembers& now, const WantedMembers& wanted
 Result<> MemberChange::want(const CellMembers& now, WantedMembers wanted) {
   if (under_way(now.membership)) return fail(ErrorKind::already_exists, "a membership change is already in progress");
   const auto voters = static_cast<size_t>(std::ranges::count_if(wanted.members, &Member::voter));
-  if (voters == 0) return fail(ErrorKind::invalid_argument, "there would be no voters");
+  if (voters == 0) return fail(ErrorKind::invalid_argument, "the change would leave no voters");
   if (voters + now.membership.voters().size() > Membership::kVotersMax) {
-    return fail(ErrorKind::invalid_argument, std::to_string(voters) + " voters are too many");
+    return fail(ErrorKind::invalid_argument, std::to_string(voters) + " voters exceed the limit");
   }
   if (std::string fault = fault_of_witnesses(now.membership, wanted.members); !fault.empty()) {
     return fail(ErrorKind::invalid_argument, std::move(fault));

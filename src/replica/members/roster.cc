@@ -174,9 +174,11 @@ void Roster::note_listed() {
 void Roster::note_cell(CellUid uid) {
   if (uid == CellUid() || uid == identity_.uid) return;
   if (identity_.uid != CellUid()) {
-    return on_failure_({ErrorKind::invalid_argument,
-                        "the state belongs to another cell than the disk (cell identity " + uid_text(uid) + ", not " +
-                            uid_text(identity_.uid) + "). Empty the data directory and run conclave member replace"});
+    return on_failure_(
+        {ErrorKind::invalid_argument,
+         "the data directory belongs to another cell than the replicated state (expected cell identity " +
+             uid_text(uid) + ", not " + uid_text(identity_.uid) +
+             "). Empty the data directory and run conclave member replace"});
   }
   identity_.uid = uid;
   save_identity([uid] { log::info("replica", "recorded the identity of the cell", {{"identity", uid_text(uid)}}); });

@@ -62,7 +62,7 @@ std::string_view to_string(Kind kind) {
                                                     "delete role",
                                                     "grant permission",
                                                     "revoke permission"};
-  return std::to_underlying(kind) < kWords.size() ? kWords[std::to_underlying(kind)] : "unknown change of users";
+  return std::to_underlying(kind) < kWords.size() ? kWords[std::to_underlying(kind)] : "unknown user or role operation";
 }
 
 uint64_t Users::User::mark() const {

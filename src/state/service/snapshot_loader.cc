@@ -49,12 +49,12 @@ Result<> SnapshotLoader::feed(BytesView chunk) {
 Result<> SnapshotLoader::consume(BytesView* in) {
   if (!magic_seen_) {
     if (in->size() < snapshot::kMagic.size()) return {};
-    if (!in->starts_with(snapshot::kMagic)) return reject("it does not begin with CVSTATE1");
+    if (!in->starts_with(snapshot::kMagic)) return reject("the magic number CVSTATE1 is missing");
     in->remove_prefix(snapshot::kMagic.size());
     magic_seen_ = true;
   }
   while (!in->empty()) {
-    if (ended_) return reject("bytes follow its end");
+    if (ended_) return reject("unexpected data after the end record");
     Decoder decoder(*in);
     const uint8_t type = decoder.u8();
     const uint64_t size = decoder.varint();
@@ -72,9 +72,10 @@ Result<> SnapshotLoader::consume(BytesView* in) {
 }
 
 Result<> SnapshotLoader::take(Record type, BytesView body) {
-  if (!header_seen_ && type != Record::header) return reject("it does not begin with a header");
+  if (!header_seen_ && type != Record::header) return reject("the header record is missing");
   if (place_of(type) < place_of(last_))
-    return reject(fmt::format("record type {} after type {}", static_cast<int>(type), static_cast<int>(last_)));
+    return reject(
+        fmt::format("record type {} must not follow type {}", static_cast<int>(type), static_cast<int>(last_)));
   last_ = type;
   Decoder in(body);
   Result<> result;
@@ -177,7 +178,7 @@ Result<> SnapshotLoader::take_node(Decoder& in) {
   path_.append(suffix);
   if (!path_.starts_with('/') || path_.starts_with("//")) return reject(fmt::format("'{}' is not a valid path", path_));
   if (!changing_ && (path_ == kRootPath) != (nodes_seen_ == 0))
-    return reject(fmt::format("node {}: the root must come first and once", path_));
+    return reject(fmt::format("node {}: the root node must come first and appear only once", path_));
   if (is_child)
     parent_ = last_node_;
   else if (!has_same_parent)
@@ -240,7 +241,7 @@ Result<> SnapshotLoader::take_node(Decoder& in) {
 
 Result<Node*> SnapshotLoader::make_node(BytesView data, bool data_is_null) {
   if (data_is_null && !data.empty())
-    return reject(fmt::format("node {} has null data of {} bytes", path_, data.size()));
+    return reject(fmt::format("node {} is marked null but has {} bytes", path_, data.size()));
   if (path_ == kRootPath && !changing_) {
     state_->tree.set_data(state_->tree.root(), data, data_is_null);
     return state_->tree.root();
@@ -255,7 +256,7 @@ Result<Node*> SnapshotLoader::make_node(BytesView data, bool data_is_null) {
   const std::string_view name = name_of(path_);
   if (parent_ == nullptr) return reject(fmt::format("node {} comes before its parent", path_));
   if (name.empty()) return reject(fmt::format("node {} has no name", path_));
-  if (name.size() > Tree::kNameBytesMax) return reject(fmt::format("a node has a name of {} bytes", name.size()));
+  if (name.size() > Tree::kNameBytesMax) return reject(fmt::format("a node name is too long: {} bytes", name.size()));
   if (parent_ != open_parent_) {
     enter_parent();
     open_parent_ = parent_;
@@ -329,12 +330,12 @@ Result<> SnapshotLoader::take_calls(Decoder& in) {
   marks.highest = in.varint();
   marks.answered_below = in.varint();
   const size_t count = in.count(11);
-  const auto malformed = [&] { return reject(fmt::format("the calls of session {:#x} are malformed", id.value)); };
+  const auto malformed = [&] { return reject(fmt::format("session {:#x} has malformed cached replies", id.value)); };
   if (!in.ok() || marks.highest == 0 || marks.answered_below > marks.highest) return malformed();
   if (state_->sessions.find(id) == nullptr)
-    return reject(fmt::format("it has calls of session {:#x}, which is not open", id.value));
+    return reject(fmt::format("there are cached replies for session {:#x}, which is not open", id.value));
   if (state_->calls.find(id) != nullptr)
-    return reject(fmt::format("the calls of session {:#x} appear twice", id.value));
+    return reject(fmt::format("the cached replies of session {:#x} appear twice", id.value));
   state_->calls.restore(id, marks);
   uint64_t least = std::max<uint64_t>(1, marks.answered_below);  // of the numbers that may come next
   for (size_t i = 0; i < count; ++i) {
@@ -397,7 +398,7 @@ bool SnapshotLoader::settle(Budget& budget) {
 Result<> SnapshotLoader::finish() {
   if (!failure_.empty()) return fail(ErrorKind::corrupt, failure_);
   CONCLAVE_ASSERT(!finished_);
-  if (!ended_) return reject(fmt::format("it is truncated after {} nodes", nodes_seen_));
+  if (!ended_) return reject(fmt::format("the data is truncated after {} nodes", nodes_seen_));
   if (auto keys = keys_.finish(); !keys) return reject(keys.error().message);
   enter_parent();
   if (!changing_) state_->changes.begin_whole(state_->tree, zxid_);
@@ -408,7 +409,7 @@ Result<> SnapshotLoader::finish() {
   state_->last_time_ms = state_->turned_back_ms = time_ms_;
   if (state_->digest() != digest_expected_)
     return reject(
-        fmt::format("its digest is {:016x}, but its contents give {:016x}", digest_expected_, state_->digest()));
+        fmt::format("digest mismatch: recorded {:016x}, computed {:016x}", digest_expected_, state_->digest()));
   state_->meter.count_again(state_->tree);
   finished_ = true;
   return {};

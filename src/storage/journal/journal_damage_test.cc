@@ -412,7 +412,7 @@ TEST(JournalDamage, RefusesWhenTheEndOfTheLogCannotBeKnown) {
   Bytes& content = j.files->content(path);
   content[batch + 20] ^= 1;
   content[tail + 20] ^= 1;
-  refused("batch 2 was written here, but its head and tail marks are both damaged");
+  refused("the start and end markers of journal batch 2 are both damaged");
   content[batch + kBatchMarkSize + 20] ^= 1;                      // the record header
   content[tail - 1] ^= 1;                                         // padding: harmless
   content[content.find("CREC", batch + kSectorBytes) + 20] ^= 1;  // its copy in the directory

@@ -97,7 +97,8 @@ class Scan {
       chain_.push_back(number);
       number = it->second.seen.header.previous;
       if (number >= it->first) {
-        if (auto ok = fatal(it->second.seen.path, 0, "the header names a predecessor that is not older"); !ok)
+        if (auto ok = fatal(it->second.seen.path, 0, "the segment header has an invalid link to the previous segment");
+            !ok)
           return ok;
         break;
       }
@@ -245,10 +246,11 @@ class Scan {
       }
     }
     if (auto ok = resolve_lost(reader.path(), mark); !ok) return std::unexpected(ok.error());
-    if (!image->head_ok) (void)problem(reader.path(), mark.start, "the head mark of the batch is damaged");
+    if (!image->head_ok) (void)problem(reader.path(), mark.start, "the journal batch's start marker is damaged");
     if (!image->tail_ok)
-      (void)problem(reader.path(), mark.end() - kSectorBytes, "the tail mark of the batch is damaged");
-    if (image->sectors.flipped > 0) (void)problem(reader.path(), mark.start, "a sector stamp of the batch is damaged");
+      (void)problem(reader.path(), mark.end() - kSectorBytes, "the journal batch's end marker is damaged");
+    if (image->sectors.flipped > 0)
+      (void)problem(reader.path(), mark.start, "a sector of the journal batch is damaged");
     const std::vector<RecordSeen> records = image->records();
     if (!std::ranges::all_of(records, &RecordSeen::payload_ok) && CONCLAVE_PLANT(damage_cuts_the_journal)) return true;
     bool identity_lost = false;
@@ -283,7 +285,7 @@ class Scan {
   // Remembers that batches from `sequence` on are lost; the next whole mark says what they may have held.
   Result<> lost(const std::string& path, uint64_t offset, uint64_t sequence) {
     if (!lost_) lost_ = Lost{path, offset, sequence};
-    return problem(path, offset, fmt::format("batch {} is not readable", sequence));
+    return problem(path, offset, fmt::format("journal batch {} is not readable", sequence));
   }
 
   Result<> resolve_lost(const std::string& path, const BatchMark& next) {
@@ -313,7 +315,7 @@ class Scan {
     if (!written) return std::unexpected(written.error());
     if (*written) {
       return fatal(reader.path(), offset,
-                   fmt::format("batch {} was written here, but its head and tail marks are both damaged", sequence));
+                   fmt::format("the start and end markers of journal batch {} are both damaged", sequence));
     }
     if (lost_ || sequence == first_sequence) return end_of_journal(reader.path(), offset, sequence, first_sequence);
     return {};

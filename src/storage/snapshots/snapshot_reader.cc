@@ -41,7 +41,7 @@ class Reader {
     const auto chunk = decode_chunk_header(*bytes, key_);
     if (!chunk) {
       const auto footer = decode_snapshot_footer(*bytes, key_);
-      if (!footer) return corrupt(offset_, "neither a valid chunk nor a valid footer");
+      if (!footer) return corrupt(offset_, "expected a snapshot chunk or footer, but found invalid data");
       if (auto ok = check(*footer); !ok) return std::unexpected(ok.error());
       return std::nullopt;
     }
@@ -66,10 +66,10 @@ class Reader {
     const uint64_t at = offset_;
     const uint64_t from = skip(chunk);
     if (chunk.stored_bytes > file_.size() - std::min(file_.size(), from))
-      return corrupt(at, "the file ends within this chunk");
+      return corrupt(at, "the snapshot file ends within a chunk");
     auto stored = file_.read(from, chunk.stored_bytes);
     if (!stored) return std::unexpected(stored.error());
-    if (xxh3_64(*stored, key_) != chunk.checksum) return corrupt(at, "the bytes of this chunk fail their checksum");
+    if (xxh3_64(*stored, key_) != chunk.checksum) return corrupt(at, "checksum mismatch in a snapshot chunk");
     return *stored;
   }
 
@@ -79,12 +79,12 @@ class Reader {
     const auto stored = this->stored(chunk);
     if (!stored) return std::unexpected(stored.error());
     if (chunk.encoding == ChunkEncoding::plain) {
-      if (chunk.stored_bytes != chunk.raw_bytes) return corrupt(at, "the lengths of this chunk contradict each other");
+      if (chunk.stored_bytes != chunk.raw_bytes) return corrupt(at, "a snapshot chunk has inconsistent length fields");
       return *stored;
     }
     raw_.resize(static_cast<size_t>(chunk.raw_bytes));
     const size_t got = ZSTD_decompress(raw_.data(), raw_.size(), stored->data(), stored->size());
-    if (ZSTD_isError(got) || got != raw_.size()) return corrupt(at, "this chunk cannot be decompressed");
+    if (ZSTD_isError(got) || got != raw_.size()) return corrupt(at, "a snapshot chunk cannot be decompressed");
     return BytesView(raw_);
   }
 
@@ -101,7 +101,7 @@ class Reader {
 
   Result<> check(const SnapshotFooter& footer) const {
     if (footer.chunks != chunks_ || footer.raw_bytes != raw_bytes_ || footer.digest != digest_) {
-      return corrupt(offset_, "the footer does not describe the chunks before it");
+      return corrupt(offset_, "the snapshot footer does not match the chunks");
     }
     if (footer.file_bytes != file_.size() || offset_ + kSnapshotFooterSize != file_.size()) {
       return corrupt(offset_,

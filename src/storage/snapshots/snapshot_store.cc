@@ -115,7 +115,7 @@ class SnapshotStoreImpl final : public SnapshotStore {
   Result<std::unique_ptr<SnapshotReceiver>> receive(const SnapshotMeta& meta, uint64_t size) override {
     if (auto ok = check_cell(meta); !ok) return std::unexpected(ok.error());
     const std::string name = receiving_name(meta, size);
-    if (state_->receiving.contains(name)) return fail(ErrorKind::already_exists, name + ": is being received already");
+    if (state_->receiving.contains(name)) return fail(ErrorKind::already_exists, name + ": download already running");
     const auto have = state_->deserted.contains(name) ? Result<uint64_t>(0) : bytes_here(state_->path(name), size);
     if (!have) return std::unexpected(have.error());
     const auto room = state_->files.free_bytes();
@@ -270,8 +270,8 @@ Result<> verify_snapshot(const SnapshotState& state, const std::string& path, co
                                                          found->cell.value, state.cell.value));
   }
   if (*found != meta) {
-    return fail(ErrorKind::corrupt,
-                fmt::format("{}: offset 0: holds {}, which is not what its name says", path, snapshot_name(*found)));
+    return fail(ErrorKind::corrupt, fmt::format("{}: offset 0: contains {}, which does not match the file name", path,
+                                                snapshot_name(*found)));
   }
   const auto totals =
       read_snapshot(state.files, path, AtBadChunk::stop,

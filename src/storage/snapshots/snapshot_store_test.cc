@@ -69,13 +69,13 @@ TEST(SnapshotStore, TakesOverWhatLasts) {
   const auto nothing = s.write(5, {"y"}, ChunkLife::once, *once);
   ASSERT_FALSE(nothing);
   EXPECT_EQ(nothing.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(nothing.error().message, HasSubstr("none of its chunks can be reused"));
+  EXPECT_THAT(nothing.error().message, HasSubstr("no snapshot chunk can be reused"));
 
   s.content(*third)[s.content(*third).size() / 2] ^= 1;
   const auto spoilt = s.write(6, {"z"}, ChunkLife::once, *third);
   ASSERT_FALSE(spoilt);
   EXPECT_EQ(spoilt.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(spoilt.error().message, HasSubstr("fail their checksum"));
+  EXPECT_THAT(spoilt.error().message, HasSubstr("checksum mismatch in a snapshot chunk"));
   EXPECT_THAT(s.indexes(), ElementsAre(4, 3, 2, 1));
 }
 
@@ -142,7 +142,7 @@ TEST(SnapshotStore, AFileUnderAnotherNameIsCorrupt) {
   const auto loaded = s.load(s.store->list().at(0));
   ASSERT_FALSE(loaded);
   EXPECT_EQ(loaded.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(loaded.error().message, HasSubstr("not what its name says"));
+  EXPECT_THAT(loaded.error().message, HasSubstr("does not match the file name"));
 }
 
 TEST(SnapshotStore, RefusesAnotherCell) {

@@ -90,7 +90,7 @@ class LogEngine : public EngineBase {
   void install(const SnapshotInstalled& snapshot) override {
     const bool kept = state_.install(snapshot);
     // A leader has all that is committed, so that this is none: a disk or a peer has lied.
-    if (!kept && leadership_) step_down("a snapshot contradicts its log");
+    if (!kept && leadership_) step_down("an installed snapshot conflicts with this replica's log");
     if (!leadership_) follower_.jumped();
   }
 

@@ -40,7 +40,7 @@ bool LogLead::copied(ReplicaId from, const Copied& answer) {
   Progress* const peer = heard(from, answer.stamp, answer.abstains);
   if (!peer) return false;
   if (answer.received > last()) {
-    server_.log_drop(from, "it acknowledges entries that this replica does not have");
+    server_.log_drop(from, "the follower acknowledged log entries that this replica does not have");
     return false;
   }
   const Index durable = answer.abstains ? Index() : answer.durable;

@@ -24,9 +24,9 @@ constexpr bool is_position(Index index, const Ballot& ballot) {
 const char* fault_of(const std::vector<Entry>& entries, Index prev, const Ballot& prev_ballot, auto may_have) {
   uint64_t round = prev_ballot.round;
   for (const Entry& entry : entries) {
-    if (entry.index != prev.next()) return "entries are not consecutive";
+    if (entry.index != prev.next()) return "log entries are not consecutive";
     if (!is_ballot(entry.ballot) || entry.ballot.round < round || !may_have(entry.index, entry.ballot)) {
-      return "an entry has an invalid ballot";
+      return "a log entry has an invalid ballot";
     }
     prev = entry.index;
     round = entry.ballot.round;
@@ -36,9 +36,9 @@ const char* fault_of(const std::vector<Entry>& entries, Index prev, const Ballot
 
 // The same of the answer that there is no such entry at `prev`, and of its hint.
 constexpr const char* fault_of_hint(Index prev, Index hint, uint64_t hint_round) {
-  if (prev == Index()) return "a conflict is reported before the first entry";
-  if (hint > prev) return "the conflict hint is after the conflicting index";
-  return is_round(hint_round) ? "" : "the round of the conflict hint is out of range";
+  if (prev == Index()) return "a log conflict is reported before the first log entry";
+  if (hint > prev) return "the suggested retry index is after the conflicting log entry";
+  return is_round(hint_round) ? "" : "a log conflict report has an invalid term or epoch";
 }
 
 }  // namespace conclave::consensus

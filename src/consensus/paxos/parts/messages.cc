@@ -67,16 +67,17 @@ const char* fault(const Prepare& m) {
 }
 const char* fault(const Promise& m) {
   if (m.covers_from == Index(0) || m.covers_to < m.covers_from) return "covers no slots";
-  if (!increasing(m.entries, UINT64_MAX)) return "entries out of order";
+  if (!increasing(m.entries, UINT64_MAX)) return "log entries are out of order";
   if (m.entries.empty()) return "";
-  return m.entries.front().index < m.covers_from || m.entries.back().index > m.covers_to ? "entries outside the range"
-                                                                                         : "";
+  return m.entries.front().index < m.covers_from || m.entries.back().index > m.covers_to
+             ? "log entries are outside the declared range"
+             : "";
 }
 const char* fault(const Accept& m) {
   if (m.entries.empty()) return "no entries";
-  if (!increasing(m.entries, 1)) return "entries are not consecutive";
+  if (!increasing(m.entries, 1)) return "log entries are not consecutive";
   for (const Entry& entry : m.entries) {
-    if (entry.ballot != m.ballot) return "an entry has a different ballot";
+    if (entry.ballot != m.ballot) return "a log entry's ballot differs from the message's ballot";
   }
   return "";
 }
@@ -93,8 +94,8 @@ const char* fault(const Learn& m) {
   return m.from == Index(0) ? "from is 0" : "";
 }
 const char* fault(const Learned& m) {
-  if (!increasing(m.entries, 1)) return "entries are not consecutive";
-  return !m.entries.empty() && m.entries.back().index > m.committed ? "entries above the committed index" : "";
+  if (!increasing(m.entries, 1)) return "log entries are not consecutive";
+  return !m.entries.empty() && m.entries.back().index > m.committed ? "the message has uncommitted entries" : "";
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ TEST(PaxosMessages, AreDescribedWithNamesAndValues) {
             "Promise ballot=257.1 committed=3 covers_from=4 covers_to=end [4: 258.2 transaction \"p\"] "
             "[9: 257.1 transaction \"p\"]");
   EXPECT_EQ(describe(encode(samples()[7])), "Heartbeat ballot=257.1 committed=3 stamp=-123456us,read_round=77");
-  EXPECT_EQ(describe({.type = 99}), "unknown (malformed: unknown: type out of range)");
+  EXPECT_EQ(describe({.type = 99}), "unknown (malformed: unknown: unknown message type)");
 }
 
 TEST(PaxosMessages, MeaninglessContentIsRefused) {

@@ -42,7 +42,7 @@ Result<> Loader::feed(BytesView records) {
       default:
         in.fault();
     }
-    if (!in.ok()) return fail(ErrorKind::corrupt, fmt::format("a record {} of the keyspace is malformed", record));
+    if (!in.ok()) return fail(ErrorKind::corrupt, fmt::format("a keyspace record of type {} is malformed", record));
   }
   return {};
 }

@@ -28,7 +28,7 @@ Bytes encode_promise(MultiRequest changes) {
 Result<Request> decode_promise(BytesView data) {
   auto request = decode_request(data);
   if (request && !std::holds_alternative<MultiRequest>(request->body))
-    return fail(ErrorKind::corrupt, "it does not contain a list of changes");
+    return fail(ErrorKind::corrupt, "the prepared transaction has no list of changes");
   return request;
 }
 

@@ -66,7 +66,7 @@ std::expected<const NodeState*, Code> Planner::need(std::string_view path, Permi
 
 bool Planner::path_allowed(std::string_view path) const {
   if (!valid_path(path)) return false;
-  const std::string_view limit = name_of(path).size() > Tree::kNameBytesMax    ? "65,535 bytes in one name"
+  const std::string_view limit = name_of(path).size() > Tree::kNameBytesMax    ? "65,535 bytes per path component"
                                  : for_cell_                                   ? ""
                                  : path.size() > settings_.path_bytes_max      ? "tree.path_bytes_max"
                                  : path_depth(path) > settings_.path_depth_max ? "tree.path_depth_max"
@@ -98,7 +98,7 @@ std::expected<FactBody, Code> Planner::plan(const CreateRequest& op) {
   std::string path = op.path;
   if (op.sequential) {
     if ((*parent)->creates > kSequenceMax) {
-      log::warning("state", "a parent has no sequence numbers left", {{"path", parent_at}});
+      log::warning("state", "cannot create a sequential node: the counter is exhausted", {{"path", parent_at}});
       return refuse(Code::system_error);
     }
     path += fmt::format("{:010}", (*parent)->creates);
