@@ -147,7 +147,7 @@ Result<> load_state(state::Service& service, BytesView bytes, size_t piece) {
 // The error of a state whose digest alone is wrong tells the right one: put it into the header, so that lies get past
 // it.
 bool repair_digest(const std::string& message, Bytes* state) {
-  constexpr std::string_view kBefore = "its contents give ";
+  constexpr std::string_view kBefore = ", computed ";
   const size_t at = message.find(kBefore);
   std::vector<StateRecord> records = records_of(*state);
   if (at == std::string::npos || records.empty() || records.front().body.size() < 8) return false;

@@ -152,7 +152,7 @@ class Cell:
         return 200, machines
 
     def transactions(self) -> list[dict[str, Any]]:
-        return [{"name": "7f3a91", "state": "committed; still pending in: bank2", "databases": ["bank", "bank2"],
+        return [{"name": "7f3a91", "state": "committed; waiting for participants: bank2", "databases": ["bank", "bank2"],
                  "since": self.now}, {"name": "c20be4", "state": "undecided for 0.4 s of 10 s",
                                       "databases": ["bank", "bank3"], "since": self.now}]
 

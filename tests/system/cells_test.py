@@ -138,7 +138,7 @@ def commands(machines: Machines) -> None:
             (("put", "/ls/e/x", "x"), cell_list(), 1, "has no cell e"),
             (("cat", "/ls/b/x"), f"a={servers('a')};b={servers('c')}", 3, "cell"),
             (("cells", "spread", "/app"), cell_list(), 1, "only a new directory"),
-            (("cells", "spread", "/more"), servers("a"), 2, "give the list of cells"),
+            (("cells", "spread", "/more"), servers("a"), 2, "a list of cells is required"),
             (("rm", "/app/files"), cell_list(), 1, "has children"),
             (("locks",), cell_list(), 2, "--cell NAME"),
             (("export", "/app"), cell_list(), 2, "works on one cell")):

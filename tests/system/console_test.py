@@ -183,7 +183,7 @@ def transactions_and_registry(cell: ShownCell) -> None:
     client.close()
     found = page.get("/v1/transactions")[0]
     expect((found["name"], found["databases"]) == (name, ["postgres a", "mariadb b"]), f"{found}")
-    expect(found["state"] == "committed; still pending in: mariadb b", f"{found}")
+    expect(found["state"] == "committed; waiting for participants: mariadb b", f"{found}")
     figures = page.get("/v1/cell")["figures"]
     expect((figures["transactions"], figures["machines"]) == (1, None), f"{figures}")
     expect(page.refused("/v1/registry") == 404, "a registry that nobody has set up")

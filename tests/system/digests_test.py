@@ -119,9 +119,10 @@ def flip_and_wait(cell: Cell, number: int, path: str, stat: tuple[int, ...]) -> 
     healed = time.monotonic()
 
     log = replica.log.read_text()
-    expect("the state of this replica is wrong" in log and "its memory is damaged" in log, log)
+    expect("the state of this replica is wrong" in log and "the state in memory is corrupt" in log, log)
     expect(re.search(rf"found nodes that differed from the correct state.*count=1 .*{path}", log), log)
-    expect(f"{replica.address}: healed once since it started; last reason: its memory is damaged" in status(cell),
+    expect(f"{replica.address}: the replica has healed (replaced its corrupt state) once since it started; "
+           "last reason: the state in memory is corrupt" in status(cell),
            lambda: status(cell))
     with open(replica.data_dir / figures(cell, number)["wrong_state_file"], encoding="utf-8") as file:
         kept = next(node for node in map(json.loads, file) if node.get("path") == path)

@@ -224,7 +224,7 @@ def mistakes() -> None:
         imported(copy.url, cell, "--replace", says="the same cell", code=2)
         imported(cell.hosts(), cell, says="ZooKeeper", code=3)
         imported(closed.url, cell, says="refused", code=3)
-        imported(f"{source.url},{copy.url}", cell, says="both an etcd and a cell", code=2)
+        imported(f"{source.url},{copy.url}", cell, says="both etcd servers and Conclave servers", code=2)
         imported(source.url, cell, "--prefix", "/key", says="no key begins with", code=2)
         said = imported(source.url, cell, "--from-user", "root:secret", says="only a user name", code=2)
         expect("secret" not in said and copy.revision() == 1, said)

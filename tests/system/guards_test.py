@@ -205,7 +205,7 @@ def secrets() -> None:
         expect(b"alice" in told["audit log"] and b"refused a login" in told["log"], "nothing was looked at")
         cell.wait_line("accepting connections without TLS")
         line = next(line for line in cell.replicas[1].log.read_text().splitlines() if "accepting connections" in line)
-        expect(f"clients {cell.replicas[1].address}" in line and "that no ACL protects" in line, line)
+        expect(f"clients {cell.replicas[1].address}" in line and "unless an ACL forbids it" in line, line)
         leaves_no_core(cell)
 
 

@@ -246,7 +246,7 @@ def refuses(kdc: Kdc) -> None:
         cell.wait_line(f"{SERVICE}@{OTHER_REALM}")
         time.sleep(max(0.0, expires + 1.1 - time.monotonic()))  # the KDC counts whole seconds
         expect(answer_to(cell, expired) == AUTH_FAILED, "a ticket that has expired is good")
-        cell.wait_line("the client's ticket is refused: Ticket expired")
+        cell.wait_line("the client's Kerberos ticket was rejected: Ticket expired")
 
 
 def replays(kdc: Kdc) -> None:
@@ -258,7 +258,7 @@ def replays(kdc: Kdc) -> None:
             token = first_token()
             expect(answer_to(cell, token) == 0, "a good ticket is refused")
             expect(answer_to(cell, token) == AUTH_FAILED, "a ticket is good twice")
-            cell.wait_line("the client's ticket is refused: Request is a replay")
+            cell.wait_line("the client's Kerberos ticket was rejected: Request is a replay")
             cell.kill()
             cell.begin()
             expect(answer_to(cell, token) == AUTH_FAILED, "a restart makes a ticket good again")

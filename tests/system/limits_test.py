@@ -164,7 +164,7 @@ def page() -> None:
         wait_for(lambda: 'conclave_tenant_bytes{tenant="kafka"} 2214\n' in metrics(), DEADLINE_S, metrics)
         becomes('[kafka]\nsubtrees = ["/kafka"]\nbytes = 3000\n', "loaded the tenant limits")
         becomes('[kafka]\nsubtrees = ["/kafka"]\nbyte = 9000\n', "keeping the previous limits")
-        becomes("", "is empty; to remove all limits")
+        becomes("", "is empty; to remove all tenant limits")
         expect(client.ask(CREATE, ["/kafka/b", "/other"], bytes(1000)) == [QUOTA_EXCEEDED, OK], "the limit of bytes")
         wait_for(lambda: 'conclave_tenant_refused{tenant="kafka"} 1\n' in metrics(), DEADLINE_S, metrics)
         becomes("# none\n", "no tenants are defined")

@@ -119,7 +119,7 @@ def moves() -> None:
                 said = plain.until("FAILED")[-1]
                 expect("connections without TLS?" in said, said)
             goes_on(encrypted)
-        expect("the other side does not speak TLS here" in cell.logs(), "the log does not say who was refused")
+        expect("the other side does not speak TLS on this port" in cell.logs(), "the log does not say who was refused")
 
 
 def refuses() -> None:

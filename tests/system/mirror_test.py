@@ -215,7 +215,7 @@ def empty_source() -> None:
         with mirror(source, target):
             await_equal(source, target)
         with mirror(empty, target):
-            target.await_state("waiting", "the source has no")
+            target.await_state("waiting", "does not exist or is ephemeral")
             empty.fill(1)
             target.await_state("held", "would delete 29 of 31 nodes")
         expect(target.tree() == source.tree(), "nodes are lost")
@@ -226,7 +226,7 @@ def empty_source() -> None:
             expect(len(target.tree()) == 31, "nodes are lost")
             expect("would delete 20" in conclave("mirror", "accept", "/global", "--servers", target.hosts), "accept")
             await_equal(source, target)
-            expect("not held" in conclave("mirror", "accept", "/global", "--servers", target.hosts, code=1), "again")
+            expect("is not waiting for" in conclave("mirror", "accept", "/global", "--servers", target.hosts, code=1), "again")
 
 
 def equal_source() -> None:
@@ -261,7 +261,7 @@ def restored_source() -> None:
             cell.start()
             source.connect()
             source.zk.create("/global/after the restore")
-            target.await_state("held", "create 1; the source was restored")
+            target.await_state("held", "create 1; the source cell was restored")
             expect(target.tree() == before, "the copy has gone back")
             conclave("mirror", "accept", "/global", "--servers", target.hosts)
             await_equal(source, target)
@@ -293,9 +293,9 @@ def secrets() -> None:
         source.fill(1)
         source.zk.create("/global/secret", b"for ann", acl=[make_digest_acl("ann", "secret", all=True)])
         with mirror(source, target):
-            target.await_state("waiting", "may not read /global/secret")
+            target.await_state("waiting", "no permission to read /global/secret")
         with mirror(source, target, "--from-auth", "digest:ann:secret"):
-            target.await_state("waiting", "not everybody may read /global/secret")
+            target.await_state("waiting", "/global/secret has a restricted ACL")
         expect(target.tree() == {} and not target.zk.get_children("/mirrors"), "a mirror that never began left nodes")
         with mirror(source, target, "--except", "/global/secret", "--auth", "digest:own:password"):
             target.await_state("following")
@@ -318,16 +318,16 @@ def mistakes() -> None:
         source.fill(1)
         expect("has no mirror" in conclave("mirror", "status", "--servers", target.hosts, code=1), "status")
         refused("not a valid node path", source, "global", target)
-        refused("below the root", source, "/", target)
+        refused("from or into the root", source, "/", target)
         refused("below /global", source, "/global", target, "--except", "/n0")
-        refused("is /global at the target", source, "/global", source, "--into", "/global/below")
+        refused("is target node /global,", source, "/global", source, "--into", "/global/below")
         target.zk.create("/global", b"its own")
         with mirror(source, target):
-            target.await_state("held", "data of its own")
+            target.await_state("held", "already has data")
             conclave("mirror", "accept", "/global/", "--servers", target.hosts)
             await_equal(source, target)
             refused("overlaps /global", source, "/global", target, "--into", "/global/n0")
-            refused("is a copy of /global at the target", target, "/global", source)
+            refused("is a copy of target node /global,", target, "/global", source)
         expect(not source.zk.get_children("/mirrors"), "a mirror that was refused has left its record")
 
 
@@ -361,13 +361,13 @@ def groups() -> None:
             await_readers("bob")
         source.zk.set_acls("/acl/payroll", [make_digest_acl("root", "secret", all=True)])
         with mirror(source, target, *credentials):
-            target.await_state("waiting", "may not read the group /acl/payroll")
+            target.await_state("waiting", "no permission to read the ACL group /acl/payroll")
 
         text = conclave("export", "/global", "--servers", source.hosts, "--auth", "digest:ann:secret", "-o",
                         file := source.servers.directory / "export")
         expect("not exported: the group /acl/payroll" in text, text)
         load = ("import", file, "--servers", target.hosts, "--under")
-        expect("its members in this cell" in conclave(*load, "/one"), "an import does not name the group")
+        expect("group's members in this cell" in conclave(*load, "/one"), "an import does not name the group")
         target.zk.delete("/acl/payroll")
         expect("this cell does not have" in conclave(*load, "/two", code=1), "a missing group")
         expect(not target.zk.exists("/two"), "a refused import has written")
@@ -387,7 +387,7 @@ def changed_copy() -> None:
             replace.delete("/global")
             replace.create("/global", b"forged")
             replace.commit()
-            target.await_state("held", "somebody has written to the copy")
+            target.await_state("held", "a client wrote to the mirrored copy")
             conclave("mirror", "accept", "/global", "--servers", target.hosts)
             await_equal(source, target)
 

@@ -200,7 +200,7 @@ def refuses() -> None:
                 plain.sendall(b"CNCLPEER")
                 expect(not plain.recv(100), "answered without TLS")
 
-        cell.wait_line(1, "the other side does not speak TLS here", speak_plainly)
+        cell.wait_line(1, "the other side does not speak TLS on this port", speak_plainly)
         cell.wait_synced()
 
 

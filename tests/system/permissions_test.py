@@ -172,7 +172,7 @@ def lost_root_password() -> None:
         subprocess.run([cell.binary, "user", "add", "--file", file, "root"], input=b"new\n", capture_output=True,
                        check=True)
         wait_for(lambda: not file.exists(), SOON_S, replica.log_tail)
-        expect("the password of root was reset" in replica.log.read_text(), replica.log_tail)
+        expect("the etcd root password was reset" in replica.log.read_text(), replica.log_tail)
         wait_for(lambda: r"reset\x20password\x20root" in replica.log.read_text(), SOON_S, "the audit record")
         api = cell.api(cell.wait_serving())
         expect("token" not in api.answer("auth/authenticate", name="root", password="lost"), "the old password works")

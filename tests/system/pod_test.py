@@ -98,7 +98,7 @@ class Pods:
             self.running[n].terminate()
         for n in ordinals:
             expect(self.running[n].wait(DEADLINE_S) == 0, f"pod {n} has ended badly")
-            expect("without waiting" not in self.log(n), f"pod {n} has waited in vain")
+            expect("stopping anyway" not in self.log(n), f"pod {n} has waited in vain")
             del self.running[n]
 
     def lose_volumes(self, *ordinals: int) -> None:
@@ -162,10 +162,10 @@ def members() -> str:
         pods.stop(0)
         pods.lose_volumes(0)
         pods.running[2].terminate()
-        pods.wait_logged(2, "not form a majority")
+        pods.wait_logged(2, "cost the cell its quorum")
         pods.start(0)
         pods.wait_logged(0, "pod: ready")  # by the vote of pod 2
-        expect(pods.running[2].wait(DEADLINE_S) == 0 and "without waiting" not in pods.log(2), "pod 2 has ended badly")
+        expect(pods.running[2].wait(DEADLINE_S) == 0 and "stopping anyway" not in pods.log(2), "pod 2 has ended badly")
         pods.api.down = True  # a pod with data does without
         pods.start(2)
         pods.expect_voters(3)

@@ -131,7 +131,7 @@ def certificates() -> None:
         jane, joe = cell.options("jane")[2:], cell.options("joe")[2:]
         with Proxy(cell, as_proxy("proxy")) as proxy, Proxy(cell, as_proxy("stranger")) as stranger:
             proxy.wait_until_logged()
-            stranger.wait_until_logged("chubby.proxies does not name x509:CN=stranger")
+            stranger.wait_until_logged("this proxy is not allowed: chubby.proxies does not list x509:CN=stranger")
             expect(figure(cell, "proxies") == 1, "only one is trusted")
             good(stranger.address, "put", "-p", "/acl/jane", "x509:CN=jane", *jane)
             good(proxy.address, "put", "/secret", "for jane", *jane)

@@ -142,7 +142,7 @@ def case_put_and_get(site: Site) -> None:
     site.put(top, "current").ends(2, "reserved")
     site.put(top, "2", "--upload-limit", "10M").ends(2, "unit")
     (top / "link").symlink_to("bin")
-    site.put(top, "2").ends(2, "cannot hold links")
+    site.put(top, "2").ends(2, "cannot publish links")
     site.conclave("rm", f"{site.releases}/1").ends(0)
     seed.says("removed")
     seed.process.terminate()
@@ -233,7 +233,7 @@ def case_killed_follower(site: Site) -> None:
     part = next(folder for folder in contents.iterdir() if not (folder / "old").exists()) / "new"
     part.write_bytes(b"damaged" + new.read_bytes()[7:] + b"appended")
     follower = site.follow("a", "--keep", 0, "--", "false")
-    follower.says("has ended with 1")
+    follower.says("failed with exit code 1")
     follower.kill()
     expect(site.uses("a", new), "the new content has other bytes")
     script = 'cmp "$CONCLAVE_CONTENT" "$0" && echo "is $CONCLAVE_RELEASE"'
@@ -352,7 +352,7 @@ def case_rollback_without_manifest(site: Site) -> None:
     follower = site.follow("web", *command)
     wait_for(lambda: "1 of 1 followers" in site.rollout().ends(0), DEADLINE_S, follower.said)
     said = site.rollout("2", "--unwatched", "--stages", "100", "--hold", "1m", "--patience", "3s").ends(1)
-    expect("gone back to 1" in said and "web (the command for 2 has ended with 1)" in said, said)
+    expect("gone back to 1" in said and "web (the activation command for version 2 failed with exit code 1)" in said, said)
     expect(site.uses("web", old), "the machine is still on the bad version")
 
     # Without the saved manifest it cannot roll back, and the command says so.
@@ -398,9 +398,9 @@ def case_full_disk(site: Site) -> None:
                           f"{conclave_binary()}-swarm", "follow", site.releases, "--into", small, "--name", "web",
                           "--listen", ADDRESS)
     wait_for(lambda: "web" in site.conclave("ls", f"{site.releases}/_reports").ends(None), DEADLINE_S, follower.said)
-    site.rollout("1", "--patience", "500ms").ends(1, "has no room for")
+    site.rollout("1", "--patience", "500ms").ends(1, "not enough disk space in")
     site.put(site.file("larger", 2 * MIB), "2").ends(0)
-    site.rollout("2", "--unwatched", "--hold", "100ms").says("has no room")
+    site.rollout("2", "--unwatched", "--hold", "100ms").says("not enough disk space")
     site.rollout().ends(0, "2 for 0 % of the machines")
 
 
@@ -414,7 +414,7 @@ def case_read_only_follower(site: Site) -> None:
     site.conclave("put", "-p", "/acl/publishers", f"digest:publisher:{digest}").ends(0)
     site.conclave("acl", site.releases, "set", "--write", "publishers").ends(0)
     follower = site.follow("a")
-    follower.says("cannot report")
+    follower.says("cannot write this machine's roll-out status")
     said = site.rollout("1", *owner).ends(0, "1 is the current version; confirmed by 0 machines")
     expect("no follower reports" in said, said)
     follower.says("switched")
@@ -437,7 +437,7 @@ def case_damaged_seed(site: Site) -> None:
     site.put(path, "1").ends(0, "every seed has 1")
     expect(copy.read_bytes() == path.read_bytes(), "the seed still has the damage")
     site.put(path, "2", "--url", f"http://{ADDRESS}/app?token=1").ends(2, "private address")
-    site.put(path.parent / "seed", "2", "--url", f"http://{ADDRESS}/seed?token=1").ends(2, "single file")
+    site.put(path.parent / "seed", "2", "--url", f"http://{ADDRESS}/seed?token=1").ends(2, "used for a directory")
 
 
 def case_copied_seeds(site: Site) -> None:

@@ -166,7 +166,7 @@ def ports() -> None:
         client.start(timeout=20)
         cell.wait_line(f" clients={HOST}:{cell.secure_port()} ")  # and no other
         expect(not four_letter_word(cell.secure_port(), "ruok"), "answered without TLS")
-        cell.wait_line("the other side does not speak TLS here")
+        cell.wait_line("the other side does not speak TLS on this port")
         client.stop()
         client.close()
         cell.stop()

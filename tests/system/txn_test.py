@@ -187,7 +187,7 @@ def told(commands: Commands, servers: list[DatabaseServer]) -> None:
     states = {one["transaction"]: one["state"] for one in listed}
     expect(states.get(name) == "committed", f"{listed}")
     expect("postgres 2/b" in commands.good("txn", "show", name[:20]), "a transaction by the beginning of its name")
-    commands.refused(1, "has no record", "txn", "show", "b" * 24)
+    commands.refused(1, "was not found", "txn", "show", "b" * 24)
     code, out, _ = commands.run("txn", "recover", "--wait", "0", *options_of(servers))
     left = f"{name} committed at postgres 2/b: not ended yet"
     expect(code == 1 and left in out, f"a database that is not given: {code} {out}")
@@ -196,7 +196,7 @@ def told(commands: Commands, servers: list[DatabaseServer]) -> None:
     commands.good("txn", "recover")
     commands.good("put", f"/txn/{name}", record.replace("committed", "open"))
     commands.refused(1, "is not committed", "txn", "forget", name, "postgres 2/b")
-    commands.refused(1, f"not finished yet: {name}", "txn", "recover", "--wait", "0")
+    commands.refused(1, f"timed out recovering transactions: {name}", "txn", "recover", "--wait", "0")
     commands.good("put", f"/txn/{name}", "what is this?")
     code, out, errors = commands.run("txn", "list")
     expect(code == 1 and "TRANSACTION" in out and f"/txn/{name}: line 1 of the transaction" in errors,

@@ -181,7 +181,7 @@ def released() -> None:
         cell.start(1, 2, 4)
         cell.wait_serving(1, 2, 3)
         add = ("member", "add", "--servers", cell.hosts(1), "--witness", cell.spec(4))
-        refused("release without witnesses", *add)
+        refused("release without witness support", *add)
         cell.stop(3)
         cell.start(3)
         cell.wait_serving(1, 2, 3)

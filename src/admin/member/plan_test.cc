@@ -64,7 +64,7 @@ TEST(MemberSpec, EveryError) {
       {"5=h:1", "the client address is missing"},
       {"5=h:1:2", "the client address is missing"},
       {"5=h;2", "does not have the form host:peer:election[:role]"},
-      {"5=h:1;2;3", "there is more than one semicolon"},
+      {"5=h:1;2;3", "the server line has more than one semicolon"},
       {"5=h:1;", "the client port \"\" is not a number"},
   };
   for (const auto& [text, reason] : cases) {

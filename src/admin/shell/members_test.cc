@@ -41,7 +41,7 @@ TEST_F(ShellMembers, Config) {
   EXPECT_THAT(run("config -cs").output, StartsWith("10000000a 0.0.0.0:3,[::3]:3\ncZxid = 0x0\n"));
   access.nodes["/zookeeper/config"] = "";
   EXPECT_EQ(run("config").output, "\n");
-  EXPECT_EQ(run("config -c").error, "/zookeeper/config: the version is missing");
+  EXPECT_EQ(run("config -c").error, "/zookeeper/config: the member list has no version line");
   access.nodes.erase("/zookeeper/config");
   EXPECT_EQ(run("config").error, "/zookeeper/config: there is no such node");
 }
@@ -91,7 +91,7 @@ TEST_F(ShellMembers, WhatIsWrongIsSaidBeforeTheCellIsAsked) {
       {"reconfig -members 1=a:1:2;3 -file x", "reconfig: exactly one of -file, -members or -add/-remove is required"},
       {"reconfig -v 1x -remove 4", "reconfig: -v: \"1x\" is not a hexadecimal number"},
       {"reconfig -v 1 -v 2 -remove 4", "reconfig: -v: \"1,2\" is not a hexadecimal number"},
-      {"reconfig -add nonsense", "reconfig: \"nonsense\": it does not have the form server.N=host:peer:election"},
+      {"reconfig -add nonsense", "reconfig: \"nonsense\": expected the form server.N=host:peer:election"},
       {"reconfig -remove x", "reconfig: the id \"x\" is not a non-negative integer"},
       {"reconfig -members 1=a:1:2;3,1=b:1:2;3", "reconfig: \"1=b:1:2;3\": server 1 is named twice"},
   };

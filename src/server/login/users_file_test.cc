@@ -36,8 +36,8 @@ TEST_F(UsersFileTest, IsForItsOwnerAlone) {
 
 TEST_F(UsersFileTest, ErrorsNameTheFileAndTheLine) {
   EXPECT_EQ(error("Server {\n  M required\n  user_bob;\n};\n"),
-            path_ + ": line 3: NAME=\"VALUE\", or ; after the last option, is expected");
-  EXPECT_EQ(error(""), path_ + ": it has no section Server");
+            path_ + ": line 3: an option NAME=\"VALUE\" or a closing `;` is expected");
+  EXPECT_EQ(error(""), path_ + ": the JAAS file has no section Server");
 }
 
 TEST_F(UsersFileTest, NamesTheServersKeysForKerberos) {

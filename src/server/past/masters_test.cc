@@ -42,7 +42,7 @@ class Masters : public ::testing::Test {
 TEST_F(Masters, ItSaysForHowLongTheFormerOneWasSilentAndNothingWritten) {
   follows_1();
   EXPECT_EQ(role(5000, "follower", 0, 5, "heard nothing from the master", Duration::millis(101)), nullptr);
-  role(3, "candidate", 0, 6, "asks for promises");
+  role(3, "candidate", 0, 6, "requesting Paxos promises");
   role(2, "synchronising", 2, 6, "a quorum promised");
   ASSERT_NE(role(1, "master", 2, 6, "serves"), nullptr);
   now = now + Duration::millis(4);
@@ -55,7 +55,7 @@ TEST_F(Masters, ItSaysForHowLongTheFormerOneWasSilentAndNothingWritten) {
 
 TEST_F(Masters, OneThatIsToldToStandWasHandedTheLead) {
   follows_1();
-  role(100, "candidate", 0, 6, "asks for promises");
+  role(100, "candidate", 0, 6, "requesting Paxos promises");
   role(2, "master", 2, 6, "serves");
   EXPECT_EQ(masters.changes().rows().back().why,
             "Replica 1 transferred leadership to replica 2, for example because it was shutting down.");

@@ -148,7 +148,7 @@ TEST_F(EncryptionTest, SaysThatTheOtherSideDoesNotSpeakIt) {
   client_->begin(&out);
   const auto taken = client_->decrypt("HTTP/1.1 400 Bad Request\r\n\r\n", &heard_, &out);
   ASSERT_FALSE(taken);
-  EXPECT_EQ(taken.error().message, "TLS: the other side does not speak TLS here");
+  EXPECT_EQ(taken.error().message, "TLS: the other side does not speak TLS on this port");
 }
 
 }  // namespace
