@@ -95,31 +95,4 @@ Result<Packet> decode_packet(BytesView bytes) {
   return packet;
 }
 
-void encode(const LoginPacket& packet, Bytes* out) {
-  Writer writer(out);
-  writer.put(kLoginMagic);
-  writer.put(packet.status);
-  writer.put(packet.token);
-}
-
-Result<size_t> login_packet_size(BytesView in, size_t buffer_bytes_max) {
-  if (in.size() >= sizeof(kLoginMagic) && Reader(in).get<int64_t>() != kLoginMagic) {
-    return fail(ErrorKind::corrupt, "expected a login packet from the other server, but received something else");
-  }
-  Piece piece(in, buffer_bytes_max);
-  piece.fixed(sizeof(kLoginMagic) + sizeof(LoginStatus));
-  piece.buffer();
-  return piece.size("a login packet");
-}
-
-Result<LoginPacket> decode_login_packet(BytesView bytes) {
-  Reader in(bytes);
-  const auto magic = in.get<int64_t>();
-  const LoginPacket packet{.status = in.get<LoginStatus>(), .token = in.get<BytesView>()};
-  if (!in.done() || magic != kLoginMagic || packet.status < LoginStatus::failed || packet.status > LoginStatus::done) {
-    return fail(ErrorKind::corrupt, "a login packet is malformed");
-  }
-  return packet;
-}
-
 }  // namespace conclave::wire::apache

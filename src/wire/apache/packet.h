@@ -55,22 +55,4 @@ Result<size_t> packet_size(BytesView in, size_t buffer_bytes_max = kBufferBytesM
 // `bytes`: all of one packet. Errors: corrupt.
 Result<Packet> decode_packet(BytesView bytes);
 
-// SASL between servers, before anything else on port 2888 and after the first message on 3888: both sides send these
-// until one says that it is over.
-enum class LoginStatus : int32_t { failed = -1, going_on = 0, done = 1 };
-
-struct LoginPacket {
-  LoginStatus status = LoginStatus::going_on;
-  BytesView token;
-  friend bool operator==(const LoginPacket&, const LoginPacket&) = default;
-};
-
-// The first eight bytes of each: by them an acceptor tells whether the opener logs in.
-inline constexpr int64_t kLoginMagic = 0x5F24'3501'3501'EDCC;
-
-void encode(const LoginPacket& packet, Bytes* out);
-// As of packets.
-Result<size_t> login_packet_size(BytesView in, size_t buffer_bytes_max = kBufferBytesMax);
-Result<LoginPacket> decode_login_packet(BytesView bytes);
-
 }  // namespace conclave::wire::apache

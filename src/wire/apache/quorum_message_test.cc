@@ -194,28 +194,5 @@ TEST(QuorumMessageTest, MalformedPackets) {
   EXPECT_EQ(kind({.type = PacketType::ack, .data = "more", .identities = {}}), ErrorKind::corrupt);
 }
 
-TEST(LoginPacketTest, Exchange) {
-  const auto check = [](std::string_view name, LoginStatus status, std::string_view begin) {
-    SCOPED_TRACE(name);
-    const Bytes bytes = recording(name);
-    for (size_t size = 0; size < bytes.size(); ++size) {
-      EXPECT_EQ(login_packet_size(BytesView(bytes).substr(0, size)), 0u);
-    }
-    EXPECT_EQ(login_packet_size(bytes + "next"), bytes.size());
-    const auto packet = decode_login_packet(bytes);
-    ASSERT_TRUE(packet);
-    EXPECT_EQ(packet->status, status);
-    EXPECT_TRUE(packet->token.starts_with(begin));
-    Bytes again;
-    encode(*packet, &again);
-    EXPECT_EQ(again, bytes);
-  };
-  check("s01-auth-hello", LoginStatus::going_on, "");
-  check("s02-auth-challenge", LoginStatus::going_on, "realm=\"zk-quorum-sasl-md5\",nonce=");
-  check("s03-auth-response", LoginStatus::going_on, "charset=utf-8,username=\"zkq\",");
-  check("s04-auth-success", LoginStatus::done, "rspauth=340305514b44006f99948e5a4cc758a6");
-  EXPECT_FALSE(login_packet_size(recording("q01-followerinfo")));
-}
-
 }  // namespace
 }  // namespace conclave::wire::apache::quorum_message_test
