@@ -15,20 +15,10 @@ constexpr std::string_view kFirstLine = "conclave flow 1";
 constexpr std::array kKeeps = {Keep::log, Keep::line, Keep::own};
 constexpr size_t kKeyBytesMax = 64;
 
-std::string hex(BytesView bytes) {
-  std::string out;
-  for (const char c : bytes) out += fmt::format("{:02x}", static_cast<unsigned char>(c));
-  return out;
-}
-
 bool take_hex(std::string_view text, Bytes* out) {
-  if (text.size() % 2 != 0 || text.size() / 2 > kKeyBytesMax) return false;
-  for (size_t i = 0; i < text.size(); i += 2) {
-    const auto byte = parse_hex<uint8_t>(text.substr(i, 2));
-    if (!byte) return false;
-    *out += static_cast<char>(*byte);
-  }
-  return true;
+  const auto bytes = text.size() / 2 > kKeyBytesMax ? std::nullopt : parse_hex_bytes(text);
+  if (bytes) *out += *bytes;
+  return bytes.has_value();
 }
 
 // Reads the fields of a line. After the first one that is none nothing is good.
@@ -119,7 +109,7 @@ const Entry* Record::find(std::string_view name) const {
 
 std::string to_text(const Record& record) {
   std::string text = fmt::format("{}\nkeep {}\nera {}\n", kFirstLine, to_string(record.keep), record.era);
-  if (!record.key.empty()) text += fmt::format("key {}\n", hex(record.key));
+  if (!record.key.empty()) text += fmt::format("key {}\n", to_hex(record.key));
   for (const Entry& process : record.processes) {
     text += fmt::format("process {} {:x} {}", process.name, process.life, process.address);
     text += process.place == 0 ? "\n" : fmt::format(" {:016x}\n", process.place);

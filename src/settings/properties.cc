@@ -49,13 +49,6 @@ std::vector<LogicalLine> logical_lines(std::string_view text) {
   return out;
 }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 std::string unescape(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -79,10 +72,10 @@ std::string unescape(std::string_view text) {
         break;
       case 'u': {
         uint32_t code_point = 0;
-        size_t digits = 0;
-        while (digits < 4 && i + 1 < text.size() && hex_digit(text[i + 1]) >= 0) {
-          code_point = code_point * 16 + static_cast<uint32_t>(hex_digit(text[++i]));
-          ++digits;
+        for (size_t digits = 0; digits < 4; ++digits, ++i) {
+          const auto digit = parse_hex<uint32_t>(text.substr(i + 1, 1));
+          if (!digit) break;
+          code_point = code_point * 16 + *digit;
         }
         append_utf8(code_point, &out);
         break;

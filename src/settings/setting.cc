@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 #include <utility>
 
+#include "base/codec/text.h"
 #include "settings/spelling/scalars.h"
 #include "settings/spelling/units.h"
 

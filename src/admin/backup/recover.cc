@@ -1,7 +1,6 @@
 #include "admin/backup/recover.h"
 
 #include <fmt/format.h>
-#include <iostream>
 
 #include "admin/backup/new_cell.h"
 #include "admin/backup/source/source.h"
@@ -50,9 +49,7 @@ bool confirmed() {
   print_note(
       "\nContinue only if the other replicas are permanently lost: they will not be members of the new cell.\n"
       "Create the new cell? [y/N] ");
-  std::string answer;
-  std::getline(std::cin, answer);
-  return answer == "y" || answer == "yes";
+  return answered_yes();
 }
 
 Result<> recover(const RecoverOptions& options) {

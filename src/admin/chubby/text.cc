@@ -8,6 +8,7 @@
 
 #include "base/printing/json.h"
 #include "base/printing/layout.h"
+#include "os/log/log_line.h"
 namespace conclave::cli {
 namespace {
 
@@ -75,14 +76,7 @@ std::string hex(uint64_t number) {
 }
 
 std::string utc(int64_t unix_ms) {
-  using namespace std::chrono;
-  const sys_time<milliseconds> moment{milliseconds(unix_ms)};
-  const auto day = floor<days>(moment);
-  const year_month_day date(day);
-  const hh_mm_ss time(moment - day);
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), time.hours().count(),
-                     time.minutes().count(), time.seconds().count(), time.subseconds().count());
+  return os::format_utc(unix_ms);
 }
 
 std::string stat_text(std::string_view name, const Stat& stat) {

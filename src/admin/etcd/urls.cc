@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "base/codec/text.h"
 #include "settings/server_line.h"
 #include "settings/spelling/scalars.h"
 
@@ -22,7 +23,7 @@ Result<Urls> parse_urls(const std::string& text) {
   for (const std::string& url : settings::parse_list(text)) {
     std::string place = url;
     if (const size_t end = url.find(kBehindScheme); end != std::string::npos) {
-      const std::string scheme = settings::lower_case(url.substr(0, end));
+      const std::string scheme = lower_case(url.substr(0, end));
       if (scheme != "http" && scheme != "https") return wrong(url + " begins with neither http:// nor https://");
       if (std::exchange(urls.tls, scheme == "https") == (scheme != "https"))
         return wrong("http:// and https:// URLs cannot be mixed");

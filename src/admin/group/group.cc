@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <iostream>
 #include <memory>
 #include <optional>
 #include <unistd.h>
@@ -122,9 +121,7 @@ bool confirm() {
     return false;
   }
   fmt::print(stderr, "Forget these members and reset the group? [y/N] ");
-  std::string answer;
-  std::getline(std::cin, answer);
-  if (answer == "y" || answer == "yes") return true;
+  if (answered_yes()) return true;
   refuse("nothing was changed");
   return false;
 }

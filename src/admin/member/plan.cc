@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/codec/text.h"
 #include "settings/spelling/scalars.h"
 
 namespace conclave::cli {
@@ -114,7 +115,7 @@ Result<MemberSpec> parse_member_spec(std::string_view text) {
   if (!server) return wrong(server.error().message);
   if (!server->client) return wrong("the client address is missing");
   server->id = ids->front();
-  std::ranges::transform(peers, peers.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  peers = lower_case(peers);
   // No host holds a colon but one of digits.
   const bool role_given =
       peers.find(":participant") != peers.npos || peers.find(":observer") != peers.npos || server->witness;

@@ -28,11 +28,6 @@ std::string lines_text(const std::vector<std::string>& lines) {
   for (const std::string& line : lines) out += line + "\n";
   return out;
 }
-std::string names_json(const std::vector<std::string>& names) {
-  std::vector<std::string> out;
-  for (const std::string& name : names) out.push_back(json_string(name));
-  return fmt::format("[{}]", fmt::join(out, ","));
-}
 // {"path":...,MEMBERS}
 std::string about_json(std::string_view path, std::string_view members) {
   return fmt::format("{{\"path\":{},{}}}\n", json_string(path), members);
@@ -72,7 +67,7 @@ CommandResult run_ls(const Command& command, Access& access) {
   if (command.has('R')) {
     const auto paths = tree_below(access, path);
     if (!paths) return failed(paths.error(), path);
-    if (command.json) return printed(about_json(path, "\"paths\":" + names_json(*paths)));
+    if (command.json) return printed(about_json(path, "\"paths\":" + json_strings(*paths)));
     return printed(lines_text(*paths));
   }
   auto children = access.children(path, command.has('w'));
@@ -82,7 +77,7 @@ CommandResult run_ls(const Command& command, Access& access) {
   if (command.has('s')) out += stat_text(children->stat);
   if (command.json) {
     out = about_json(
-        path, fmt::format("\"children\":{},\"stat\":{}", names_json(children->names), stat_json(children->stat)));
+        path, fmt::format("\"children\":{},\"stat\":{}", json_strings(children->names), stat_json(children->stat)));
   }
   return {.output = std::move(out), .watching = command.has('w')};
 }
@@ -231,7 +226,7 @@ CommandResult run_without_path(const Command& command, Access& access) {
     if (!identities) return failed(identities.error(), "");
     std::vector<std::string> names;
     for (const client::Identity& identity : *identities) names.push_back(identity.scheme + ":" + identity.id);
-    if (command.json) return printed(fmt::format("{{\"identities\":{}}}\n", names_json(names)));
+    if (command.json) return printed(fmt::format("{{\"identities\":{}}}\n", json_strings(names)));
     for (std::string& one : names) one = printable(one);
     return printed(lines_text(names));
   }
@@ -239,7 +234,7 @@ CommandResult run_without_path(const Command& command, Access& access) {
     const std::string path = command.arguments.empty() ? "/" : command.arguments[0];
     const auto paths = access.ephemerals(path);
     if (!paths) return failed(paths.error(), "");
-    if (command.json) return printed(about_json(path, "\"paths\":" + names_json(*paths)));
+    if (command.json) return printed(about_json(path, "\"paths\":" + json_strings(*paths)));
     return printed(lines_text(*paths));
   }
   if (name == "session") {

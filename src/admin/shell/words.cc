@@ -3,15 +3,10 @@
 #include <cctype>
 #include <utility>
 
+#include "base/codec/text.h"
+
 namespace conclave::cli {
 namespace {
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 // Reads one escape, `*i` standing on the backslash; leaves it on the last character used.
 Result<char> read_escape(std::string_view line, size_t* i) {
@@ -21,12 +16,10 @@ Result<char> read_escape(std::string_view line, size_t* i) {
   if (c == 't') return '\t';
   if (c == '0') return '\0';
   if (c != 'x') return c;
-  if (*i + 2 >= line.size() || hex_value(line[*i + 1]) < 0 || hex_value(line[*i + 2]) < 0) {
-    return fail(ErrorKind::invalid_argument, "\\x needs two hexadecimal digits");
-  }
-  const int value = hex_value(line[*i + 1]) * 16 + hex_value(line[*i + 2]);
+  const auto value = parse_hex<unsigned char>(line.substr(*i + 1, 2));
+  if (*i + 2 >= line.size() || !value) return fail(ErrorKind::invalid_argument, "\\x needs two hexadecimal digits");
   *i += 2;
-  return static_cast<char>(value);
+  return static_cast<char>(*value);
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <iostream>
 
 #include "admin/backup/contents.h"
 #include "admin/backup/new_cell.h"
@@ -75,9 +74,7 @@ void print_losses(const backup::HeldState& held, bool lost_had_quorum) {
 
 bool confirmed() {
   print_note("\nPermanently abandon the lost replicas, and continue with this replica alone? [y/N] ");
-  std::string answer;
-  std::getline(std::cin, answer);
-  return answer == "y" || answer == "Y" || answer == "yes";
+  return answered_yes();
 }
 
 Result<> make_successor(const SiteRecoverOptions& options, const server::Configuration& configuration,

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <iostream>
 #include <optional>
 #include <set>
 #include <unistd.h>
@@ -18,6 +17,7 @@
 #include "admin/subtree/text_file.h"
 #include "base/printing/json.h"
 #include "base/printing/printable.h"
+#include "cli/command/output.h"
 #include "cli/command/print_text.h"
 #include "state/tree/path.h"
 
@@ -180,9 +180,7 @@ class Import {
       return false;
     }
     fmt::print(stderr, "{}. Continue? [y/N] ", much);
-    std::string answer;
-    std::getline(std::cin, answer);
-    if (answer == "y" || answer == "yes") return true;
+    if (answered_yes()) return true;
     say("nothing was changed");
     return false;
   }

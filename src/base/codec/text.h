@@ -6,6 +6,7 @@
 #include <charconv>
 #include <limits>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <system_error>
 
@@ -51,6 +52,31 @@ std::optional<T> parse_hex(std::string_view text) {
   const char* const end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, value, 16);
   return error == std::errc() && stop == end ? std::optional(value) : std::nullopt;
+}
+
+// Two lowercase hexadecimal digits for each byte.
+inline std::string to_hex(std::string_view bytes) {
+  std::string out;
+  for (const char byte : bytes) out += {"0123456789abcdef"[byte >> 4 & 15], "0123456789abcdef"[byte & 15]};
+  return out;
+}
+
+// The inverse of to_hex(), which also accepts capitals.
+inline std::optional<std::string> parse_hex_bytes(std::string_view text) {
+  std::string out;
+  for (size_t at = 0; at < text.size(); at += 2) {
+    const auto byte = parse_hex<unsigned char>(text.substr(at, 2));
+    if (!byte || at + 1 == text.size()) return std::nullopt;
+    out += static_cast<char>(*byte);
+  }
+  return out;
+}
+
+// Changes only ASCII letters, whatever the locale.
+inline std::string lower_case(std::string_view text) {
+  std::string out(text);
+  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return out;
 }
 
 }  // namespace conclave

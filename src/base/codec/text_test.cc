@@ -56,5 +56,16 @@ TEST(Text, IsAHexadecimalNumber) {
   }
 }
 
+TEST(TextConversions, HexadecimalBytes) {
+  const std::string bytes("\x00\x7f\x80\xfe", 4);
+  EXPECT_EQ(to_hex(bytes), "007f80fe");
+  EXPECT_EQ(parse_hex_bytes("007F80fe"), bytes);
+  for (const char* text : {"0", "007", "0g", "-1", " 1"}) EXPECT_FALSE(parse_hex_bytes(text)) << text;
+}
+
+TEST(TextConversions, LowerCaseChangesOnlyAsciiLetters) {
+  EXPECT_EQ(lower_case("@AZ[az\xc3\x84"), "@az[az\xc3\x84");
+}
+
 }  // namespace
 }  // namespace conclave

@@ -1,5 +1,9 @@
 #include "cli/command/output.h"
 
+#include <iostream>
+
+#include "base/codec/text.h"
+
 namespace conclave::cli {
 
 Invocation& invocation() {
@@ -18,6 +22,13 @@ int refuse(const Error& error, int exit_code) {
 
 int exit_status(const Result<>& done) {
   return done ? 0 : refuse(done.error(), kExitFailed);
+}
+
+bool answered_yes() {
+  std::string answer;
+  std::getline(std::cin, answer);
+  answer = lower_case(trimmed(answer));
+  return answer == "y" || answer == "yes";
 }
 
 void print_json_result(const JsonObject& result) {

@@ -33,6 +33,8 @@ template <class... Arguments>
 void print_note(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
   print_text(invocation().json ? stderr : stdout, fmt::format(format, std::forward<Arguments>(arguments)...));
 }
+// Reads the answer to a question that ends with "[y/N]" from standard input.
+bool answered_yes();
 // Prints one line with --json, and nothing otherwise.
 void print_json_result(const JsonObject& result);
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "base/codec/text.h"
 #include "settings/server_line.h"
 #include "settings/spelling/scalars.h"
 
@@ -45,7 +46,7 @@ Result<env::Address> one_address(const char* option, const std::string& text, ui
 std::string machine_name() {
   char name[256] = {};
   if (::gethostname(name, sizeof name - 1) != 0) return {};
-  const std::string whole = settings::lower_case(name);
+  const std::string whole = lower_case(name);
   return whole.substr(0, whole.find('.'));
 }
 

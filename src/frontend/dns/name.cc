@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "base/codec/text.h"
+
 namespace conclave::frontend::dns {
 namespace {
 
@@ -22,12 +24,6 @@ std::unexpected<Error> refuse(std::string_view text, std::string_view why) {
 }
 
 }  // namespace
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) { return lowered(c); });
-  return out;
-}
 
 Result<Name> Name::parse(std::string_view text) {
   if (text.empty()) return refuse(text, "the name is empty");
@@ -95,7 +91,7 @@ bool Name::is_at_or_below(const Name& zone) const {
 }
 
 Name Name::lower() const {
-  return Name(dns::lower(wire_));  // a length is below 'A'
+  return Name(lower_case(wire_));  // a length is below 'A'
 }
 
 std::string Name::text() const {

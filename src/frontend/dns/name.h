@@ -42,6 +42,4 @@ class Name {
   Bytes wire_;
 };
 
-std::string lower(std::string_view text);  // of ASCII alone
-
 }  // namespace conclave::frontend::dns

@@ -127,9 +127,9 @@ Result<FileRecord> read_record(Fields fields, const Name& origin, uint32_t ttl) 
     record.ttl = *value;
     fields = fields.subspan(1);
   }
-  if (!fields.empty() && lower(fields[0].text) == "in") fields = fields.subspan(1);
+  if (!fields.empty() && lower_case(fields[0].text) == "in") fields = fields.subspan(1);
   if (fields.empty()) return wrong("the record type is missing");
-  const std::string type = lower(fields[0].text);
+  const std::string type = lower_case(fields[0].text);
   fields = fields.subspan(1);
   Result<Rdata> rdata;
   if (type == "a" || type == "aaaa") {

@@ -19,7 +19,7 @@ std::string relative(const Name& name, const Name& apex) {
   for (size_t i = 0; i < labels.size() - apex.label_count(); ++i) {
     if (labels[i].contains('.')) return ".";  // inside of a label: nobody's name
     if (i > 0) out += '.';
-    out += lower(labels[i]);
+    out += lower_case(labels[i]);
   }
   return out;
 }
@@ -104,7 +104,7 @@ Instant RegistryZone::take(const Result<http::Response>& response) {
 void RegistryZone::read(const std::string& text) {
   std::map<std::string, std::string> texts;
   for (const registry::ZoneRecord& line : registry::read_zone(text)) {
-    texts[lower(line.name)] += fmt::format("{}\n", line.record);
+    texts[lower_case(line.name)] += fmt::format("{}\n", line.record);
   }
   text_ = text;
   names_.clear();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "base/codec/text.h"
 #include "client/chubby/names.h"
 
 namespace conclave::frontend::dns {
@@ -38,7 +39,7 @@ std::optional<std::string> path_of(const Zone& zone, const Name& name) {
   for (size_t i = labels.size() - zone.apex.label_count(); i-- > 0;) {
     if (!can_be_a_node(labels[i])) return std::nullopt;
     path += '/';
-    path += lower(labels[i]);
+    path += lower_case(labels[i]);
   }
   return path.empty() ? "/" : path;
 }

@@ -34,7 +34,6 @@ class ZoneTree final : public ZoneSource {
 
   // Fails as calls of the lock service do.
   void look_up(const Name& name, Done done) override;
-  size_t known_nodes() const { return known_.entries(); }
 
  private:
   // A node as it is now.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <map>
 
+#include "base/codec/text.h"
 #include "base/crypto/secret.h"
 #include "base/plant.h"
 
@@ -14,12 +15,6 @@ constexpr std::string_view kFirstCount = "00000001";  // a nonce is used once
 constexpr std::string_view kBlanks = " \t\r\n";
 
 using Directives = std::map<std::string, std::string, std::less<>>;
-
-std::string lower_case_of(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return out;
-}
 
 std::unexpected<Error> malformed(std::string_view what) {
   return fail(ErrorKind::invalid_argument, fmt::format("the DIGEST-MD5 response is malformed: {}", what));
@@ -35,7 +30,7 @@ Result<Directives> parse_directives(std::string_view text) {
   for (skip(kSeparators); !text.empty(); skip(kSeparators)) {
     const size_t name_size = text.find_first_of("=, \t\r\n");
     if (name_size == 0 || name_size == std::string_view::npos) return malformed("a parameter has no value");
-    const std::string name = lower_case_of(text.substr(0, name_size));
+    const std::string name = lower_case(text.substr(0, name_size));
     text.remove_prefix(name_size);
     skip(kBlanks);
     if (!text.starts_with('=')) return malformed("a parameter has no value");
@@ -116,7 +111,7 @@ Result<Accepted> check_digest_md5(std::string_view response, std::string_view no
     return refuse(fmt::format("user {} requested the realm \"{}\", but this server's realm is {}", user, given("realm"),
                               service.realm));
   }
-  if (lower_case_of(given("digest-uri")) != service.uri) {
+  if (lower_case(given("digest-uri")) != service.uri) {
     return refuse(fmt::format("user {} requested the service \"{}\", but this service is {}", user, given("digest-uri"),
                               service.uri));
   }

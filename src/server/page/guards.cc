@@ -6,7 +6,6 @@
 
 #include "base/codec/text.h"
 #include "security/login/identities.h"
-#include "settings/spelling/scalars.h"
 #include "wire/http/own_host.h"
 #include "wire/http/server.h"
 
@@ -30,7 +29,7 @@ std::string way_in(const HttpRequest& request, const PageDoor& door) {
 }
 
 bool is_json(std::string_view type) {
-  return settings::lower_case(trimmed(take_until(';', &type))) == "application/json";
+  return lower_case(trimmed(take_until(';', &type))) == "application/json";
 }
 
 }  // namespace

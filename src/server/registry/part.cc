@@ -27,7 +27,7 @@ constexpr char kPeersTag[] = "peers";      // the port for its peers
 
 // Small letters, digits, - and _, as names of members are.
 std::string member_name(const ReplicaOnShow& replica) {
-  std::string name = fmt::format("{}-{}", settings::lower_case(replica.cell), replica.number);
+  std::string name = fmt::format("{}-{}", lower_case(replica.cell), replica.number);
   return registry::check_name(name, registry::kMemberNameMax) ? name : fmt::format("replica-{}", replica.number);
 }
 

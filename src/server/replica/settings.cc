@@ -116,7 +116,7 @@ void check_peer_type(const std::vector<settings::MemberSetting>& members, int64_
   for (const settings::Property& property : report.properties()) {
     if (settings::without_prefix(property.key) != "peerType") continue;
     const settings::SourceLine where = report.line_of(property);
-    const std::string role = settings::lower_case(property.value);
+    const std::string role = lower_case(property.value);
     if (role != "observer" && role != "participant") {
       report.error(where, fmt::format("peerType: \"{}\" is neither observer nor participant", property.value));
       continue;

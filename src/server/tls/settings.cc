@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "base/codec/text.h"
 #include "settings/ranges.h"
 #include "settings/spelling/scalars.h"
 
@@ -97,7 +98,7 @@ void check_revocation(std::string_view key, const settings::Property& property, 
                       const PeerTlsSettings& peers, settings::Report& report) {
   const bool for_clients = tls.offered() && (key == "ssl.crl" || key == "ssl.ocsp");
   const bool for_peers = peers.offered() && (key == "ssl.quorum.crl" || key == "ssl.quorum.ocsp");
-  if (!(for_clients || for_peers) || settings::lower_case(settings::trim(property.value)) != "true") return;
+  if (!(for_clients || for_peers) || lower_case(settings::trim(property.value)) != "true") return;
   const std::string_view setting = for_clients ? "tls.revocation" : "tls.peer_revocation";
   const std::string& lists = for_clients ? tls.revocation : revocation_of(peers, tls);
   if (key.ends_with(".crl") && !lists.empty()) return;
@@ -116,7 +117,7 @@ void settle_zoo_keys(TlsSettings& tls, const PeerTlsSettings& peers, const setti
     const std::string_view key = settings::without_prefix(property.key), value = settings::trim(property.value);
     const settings::SourceLine where = report.line_of(property);
     check_revocation(key, property, tls, peers, report);
-    if (key == "ssl.hostnameVerification" && tls.client_hosts && settings::lower_case(value) == "false") {
+    if (key == "ssl.hostnameVerification" && tls.client_hosts && lower_case(value) == "false") {
       tls.client_hosts = false;
       report.warn(where, "ssl.clientHostnameVerification is off too, because it requires ssl.hostnameVerification");
     }

@@ -5,19 +5,12 @@
 #include <charconv>
 #include <fmt/format.h>
 
+#include "base/codec/text.h"
+
 namespace conclave::settings {
 
 std::string_view trim(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\n\f";
-  const size_t first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kSpace) - first + 1);
-}
-
-std::string lower_case(std::string_view text) {
-  std::string word(text);
-  std::ranges::transform(word, word.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return word;
+  return trimmed(text, " \t\r\n\f");
 }
 
 std::string letters_of(std::string_view name) {

@@ -11,7 +11,6 @@
 namespace conclave::settings {
 
 std::string_view trim(std::string_view text);
-std::string lower_case(std::string_view text);
 // Letters and digits alone, in lower case: the same for names that are only written in another way.
 std::string letters_of(std::string_view name);
 // Quotes or a comment that are part of a value, to be put behind the reason why it is not understood; empty: none.

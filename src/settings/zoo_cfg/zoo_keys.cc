@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "base/codec/text.h"
 #include "settings/spelling/near.h"
 #include "settings/spelling/scalars.h"
 

@@ -6,6 +6,7 @@
 #include <limits>
 #include <optional>
 
+#include "base/codec/text.h"
 #include "settings/spelling/scalars.h"
 
 namespace conclave::settings {

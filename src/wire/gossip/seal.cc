@@ -30,17 +30,6 @@ uint32_t number_of(BytesView key) {
   return number;
 }
 
-std::optional<Bytes> from_hex(std::string_view text) {
-  if (text.size() != Key::kBytes * 2) return std::nullopt;
-  Bytes out;
-  for (size_t at = 0; at < text.size(); at += 2) {
-    const auto byte = parse_hex<uint8_t>(text.substr(at, 2));
-    if (!byte) return std::nullopt;
-    out += static_cast<char>(*byte);
-  }
-  return out;
-}
-
 // With or without padding, with + and / or with - and _.
 std::optional<Bytes> from_base64(std::string_view text) {
   constexpr size_t kLetters = 43;  // of 32 bytes
@@ -64,7 +53,7 @@ Result<std::vector<Key>> parse_keys(std::string_view text) {
     std::string_view line = take_line(&text);
     line = trimmed(take_until('#', &line));
     if (line.empty()) continue;
-    std::optional<Bytes> bytes = from_hex(line);
+    std::optional<Bytes> bytes = line.size() == Key::kBytes * 2 ? parse_hex_bytes(line) : std::nullopt;
     if (!bytes) bytes = from_base64(line);
     if (!bytes) {
       return fail(ErrorKind::invalid_argument,

@@ -74,8 +74,7 @@ Result<std::string> parse_host(std::string_view text) {
 enum class Role : uint8_t { participant, observer, witness };
 
 Result<Role> parse_role(std::string_view text) {
-  std::string word(text);
-  std::ranges::transform(word, word.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string word = lower_case(text);
   if (word == "participant") return Role::participant;
   if (word == "observer") return Role::observer;
   if (word == "witness") return Role::witness;

@@ -18,12 +18,6 @@ constexpr size_t kSecretBytes = 16;
 // For leaving a group on behalf of a lost client. Time without a cell does not count.
 constexpr Duration kLeavePatience = Duration::seconds(5);
 
-std::string hexadecimal(BytesView bytes) {
-  std::string out;
-  for (const char byte : bytes) out += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-  return out;
-}
-
 void close_stream(ClientStream& stream, const Failure& why) {
   stream.closed = true;
   stream.close(&why);
@@ -131,8 +125,7 @@ void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
   }
   const uint64_t number = ++last_session_;
   auto& session = sessions_[number];
-  session =
-      std::make_unique<Session>(number, hexadecimal(entropy_.bytes(kSecretBytes)), open_cell_(credentials), settings_);
+  session = std::make_unique<Session>(number, to_hex(entropy_.bytes(kSecretBytes)), open_cell_(credentials), settings_);
   session->credentials = std::move(credentials);
   session->heard(clock_.now());
   session->attach(&stream);
