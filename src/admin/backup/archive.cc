@@ -38,7 +38,7 @@ Result<Source> open_replica(const ArchiveOptions& options) {
   source->unlock();
   if (const auto why = why_replaced(*source)) {
     return fail(ErrorKind::invalid_argument,
-                *why + ". The archive is unchanged; start a new one from the data directory of the new cell");
+                *why + ". The archive is unchanged; start a new archive from the data directory of the new cell");
   }
   return source;
 }
@@ -48,8 +48,9 @@ Result<std::unique_ptr<os::Files>> open_archive(const ArchiveOptions& options) {
   if (!files) return files;
   std::error_code ignored;
   if (backup::is_data_directory(**files) || std::filesystem::equivalent(options.to, options.from, ignored)) {
-    return fail(ErrorKind::invalid_argument,
-                options.to + ": the archive needs its own directory, but this is a data directory or the source");
+    return fail(ErrorKind::invalid_argument, options.to +
+                                                 ": the archive needs its own directory, but this path is a replica's "
+                                                 "data directory or the directory given with --from");
   }
   if (auto locked = (*files)->lock(); !locked) return std::unexpected(locked.error());
   return files;
@@ -105,7 +106,9 @@ class Archiver {
       print_json_result(JsonObject().number("bytes", update->bytes).number("gaps", update->gaps.size()));
     // Not permanent: `member replace` removes a replica and adds it again.
     if (update->source_removed) {
-      return fail(ErrorKind::unavailable, removed_replica_text(*source) + ". Archive from a current member instead");
+      return fail(ErrorKind::unavailable,
+                  removed_replica_text(*source) +
+                      ". Run the archiver on the data directory of a current member of the cell instead");
     }
     warn_once(why_maybe_stale(*source));
     return {};

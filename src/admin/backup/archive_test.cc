@@ -150,7 +150,7 @@ TEST_F(ArchiveTest, RefusesAnotherCellWithTheSameName) {
   other.count(30);
   expect_refused(other.settled_disk(), "different entries");
   other.count(400);
-  expect_refused(other.settled_disk(), "another cell with the same name");  // the logs do not overlap
+  expect_refused(other.settled_disk(), "the two cells have the same name");  // the logs do not overlap
 }
 
 TEST_F(ArchiveTest, RefusesACellThatWasRolledBack) {
@@ -212,7 +212,7 @@ TEST_F(ArchiveTest, RefusesAnArchiveOfAnEarlierReleaseThatEndsAfterAGap) {
   cell.count(300);
   copy_files(kOne, "journal/segment-");
   EXPECT_FALSE(history().complete);
-  expect_refused(cell.disk(kOne), "start a new one");
+  expect_refused(cell.disk(kOne), "start a new archive");
 }
 
 TEST_F(ArchiveTest, SurvivesAPowerCutAtEveryCall) {

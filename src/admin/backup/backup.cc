@@ -40,10 +40,9 @@ Result<Place> find(const std::string& file) {
   const fs::file_status status = fs::status(file, error);
   if (status.type() == fs::file_type::not_found) return fail(ErrorKind::not_found, file + ": there is no such file");
   if (status.type() == fs::file_type::directory) {
-    return fail(
-        ErrorKind::invalid_argument,
-        file +
-            ": this is a directory. To restore an archive, first make a backup of it with conclave backup save --from");
+    return fail(ErrorKind::invalid_argument, file +
+                                                 ": this is a directory. To restore an archive, first create a backup "
+                                                 "file from the archive with conclave backup save --from");
   }
   if (status.type() != fs::file_type::regular) return fail(ErrorKind::invalid_argument, file + ": not a regular file");
   if (fs::file_size(file, error) == 0) return fail(ErrorKind::corrupt, file + ": the file is empty");
@@ -105,8 +104,11 @@ Result<backup::HeldState> read_until(const Source& source, const backup::Extent&
   if (held || held.error().kind != ErrorKind::limit) return held;
   const auto history = source.history(backup::CheckSnapshots::needed);
   if (!history) return std::unexpected(history.error());
-  return fail(ErrorKind::limit, fmt::format("{} ({}). Omit --until to save the newest state, or choose from:\n{}",
-                                            held.error().message, text, spans_text(*history)));
+  return fail(
+      ErrorKind::limit,
+      fmt::format(
+          "{} ({}). Omit --until to save the newest state, or choose a transaction or time from these ranges:\n{}",
+          held.error().message, text, spans_text(*history)));
 }
 
 Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& options) {

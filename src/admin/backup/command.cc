@@ -17,9 +17,10 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kJournalHelp[] = "the replica's journal directory, if replica.journal_directory is set";
-constexpr char kDataHelp[] = "data directory to create; several replicas get one subdirectory each";
+constexpr char kDataHelp[] = "data directory to create, with one subdirectory per replica if there are several";
 constexpr char kBackupExitCodes[] =
-    "docs/operate/backup.md explains the next steps. Exit codes: 0 done; 1 failed; 2 bad arguments.";
+    "docs/operate/backup.md explains how to back up, restore and recover a cell. Exit codes: 0 done; 1 failed; 2 bad "
+    "arguments.";
 
 // Exit code of bad arguments; 0: they are fine, and the cell is read from them.
 int read_cell(const std::string& servers, const TlsFiles& files, SaveOptions* options) {
@@ -41,16 +42,19 @@ void add_save(CommandLine* backup) {
   auto* tls = command->make<TlsFiles>();
   command->add_option("file", options->file, "backup file to create")->required();
   add_servers_option(command, servers, "ZooKeeper clients", kZooKeeperPort);
-  add_auth_option(command, &options->cell.auth, "digest:super:PASSWORD; only the super user may save a backup");
+  add_auth_option(command, &options->cell.auth, "credentials of the super user, in the form digest:super:PASSWORD");
   add_tls_options(command, tls);
-  Option* from = command->add_option("--from", options->from, "read from a replica's data directory instead of a cell")
+  Option* from = command
+                     ->add_option("--from", options->from,
+                                  "read from this data directory of a replica instead of connecting to the cell")
                      ->excludes(command->find("--servers"))
                      ->not_empty();
   command->add_option("--journal", options->journal, kJournalHelp)->needs(from);
-  command->add_option("--until", options->until, "save the state as of a transaction (0x...) or UTC time")
+  command->add_option("--until", options->until, "save the state as of this transaction ID (0x...) or UTC time")
       ->needs(from)
       ->not_empty();
-  command->add_flag("--force", options->force, "save even if the data directory is out of date")->needs(from);
+  command->add_flag("--force", options->force, "save the backup even if the data directory is out of date")
+      ->needs(from);
   add_json_option(command, &options->json);
   command->example = "cell.backup --auth digest:super:PASSWORD";
   command->run = [=] {
@@ -101,10 +105,13 @@ void add_restore(CommandLine* backup) {
 
 void declare_recover(CommandLine* command) {
   auto* options = command->make<RecoverOptions>();
-  command->add_option("--from", options->from, "data directory of the surviving replica; it is only read")->required();
+  command->add_option("--from", options->from, "data directory of the surviving replica, which is not modified")
+      ->required();
   command->add_option("--journal", options->journal, kJournalHelp);
   command->add_option("--data", options->data, kDataHelp)->required();
-  command->add_option("--replica-ids", options->founders, "IDs of the new cell's replicas (default: the survivor's ID)")
+  command
+      ->add_option("--replica-ids", options->founders,
+                   "IDs of the new cell's replicas (default: the surviving replica's ID)")
       ->alias("--replicas")
       ->value_name("N,N,...")
       ->comma_separated();

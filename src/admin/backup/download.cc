@@ -52,9 +52,9 @@ std::unexpected<Error> refuse(const env::Address& server, ErrorCode code) {
                     "this server does not support online backups: it runs ZooKeeper or an older release of Conclave. "
                     "For an older Conclave, run this command with --from DIR on the server's machine");
     case ErrorCode::not_read_only:
-      return refuse(
-          server,
-          "this replica has no master, so it may lack the latest writes. Use --from DIR to save its local data");
+      return refuse(server,
+                    "this replica is not connected to a master, so it may lack the latest writes. Use --from DIR to "
+                    "save its local data");
     case ErrorCode::throttled_op:
       return refuse(server, "too many backups are being downloaded from this replica; try again later");
     case ErrorCode::system_error:
@@ -125,7 +125,7 @@ Result<storage::SnapshotTotals> download_from(const env::Address& server, const 
   for (const std::string& identity : cell.auth) {
     const size_t colon = identity.find(':');
     if (!(*access)->add_auth(identity.substr(0, colon), identity.substr(colon + 1))) {
-      return refuse(server, "the server refused the credentials of --auth");
+      return refuse(server, "the server refused the credentials given with --auth");
     }
   }
   auto file = files.open(name, env::Files::Open::create_or_truncate);
@@ -174,7 +174,7 @@ Result<Download> download_backup(const RunningCell& cell, os::Files& files, cons
     if (const auto reports = ask_replicas(servers, cell.tls, kWordPatience); reports && reports->spans_cells()) {
       return fail(ErrorKind::invalid_argument,
                   "the servers belong to different cells, so nothing was saved. conclave status --wide shows the cell "
-                  "identity of each; list the servers of one cell only");
+                  "identity of each server; list the servers of one cell only");
     }
     const auto answers = ask_srvr(servers, cell.tls);
     if (!answers) return std::unexpected(answers.error());

@@ -23,7 +23,9 @@ std::string span_text(const backup::Span& span) {
   if (times.empty()) times.emplace_back("no times");
   return fmt::format(
       "  transactions {:#x} to {:#x}, {}{}", span.first.value, span.last.value, fmt::join(times, " and "),
-      span.times.size() == 1 ? "" : " (the clock was set back, so other timestamps do not identify one transaction)");
+      span.times.size() == 1
+          ? ""
+          : " (the clock was set back, so a time outside these ranges does not identify a single transaction)");
 }
 
 std::string span_json(const backup::Span& span) {

@@ -50,7 +50,8 @@ Result<> check_founders(const std::vector<int64_t>& founders) {
     const auto [other, is_new] = seen.emplace(replica_id_of(number), number);
     if (!is_new) {
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("the replica IDs {} and {} conflict and cannot be in one cell", other->second, number));
+                  fmt::format("the replica IDs {} and {} map to the same internal ID and cannot be in one cell",
+                              other->second, number));
     }
   }
   return {};

@@ -59,7 +59,7 @@ Result<> recover(const RecoverOptions& options) {
   if (source->in_use()) {
     const char* const user = backup::is_data_directory(source->journal()) ? "a replica" : "conclave backup archive";
     return fail(ErrorKind::unavailable,
-                fmt::format("{}: {} is using this directory. Stop it first", options.from, user));
+                fmt::format("{}: {} is using this directory. Stop that process first", options.from, user));
   }
   const auto held = source->read({.undecided = !options.committed_only});
   if (!held) return std::unexpected(held.error());

@@ -48,8 +48,9 @@ std::optional<std::string> why_unchanged(const Source& source, const backup::Hel
     const auto saved = storage::read_snapshot_meta(**files, name);
     if (!saved || saved->cell != held.at.cell || saved->index != held.at.index || saved->zxid != held.at.zxid) continue;
     if (now_ms - saved->taken_ms < kUnchangedMsMax) continue;
-    return fmt::format("no replica is running on {}, and its data has not changed since the backup {} taken at {}",
-                       source.directory(), name, os::format_utc(saved->taken_ms));
+    return fmt::format(
+        "no replica is running on {}, and the data in that directory has not changed since the backup {} taken at {}",
+        source.directory(), name, os::format_utc(saved->taken_ms));
   }
   return std::nullopt;
 }
@@ -59,13 +60,16 @@ std::optional<std::string> why_unchanged(const Source& source, const backup::Hel
 std::optional<std::string> why_replaced(const Source& source) {
   if (auto why = server::why_superseded(source.directory())) return why;
   if (const auto identity = backup::read_identity(source.journal()); identity && identity->outdated) {
-    return fmt::format("{} is an older copy of a replica's data, so the cell has rejected it", source.directory());
+    return fmt::format(
+        "the data directory {} is an older copy of a replica's data, so the cell has rejected the directory",
+        source.directory());
   }
   if (source.in_use()) return std::nullopt;
   const auto successor = running_successor(source.directory(), incarnation_number(source), 1);
   if (!successor) return std::nullopt;
-  return fmt::format("no replica is running on {}; it was replaced by the recovered or restored data directory {}",
-                     source.directory(), *successor);
+  return fmt::format(
+      "no replica is running on {}; that directory was replaced by the recovered or restored data directory {}",
+      source.directory(), *successor);
 }
 
 std::optional<std::string> why_stale(const Source& source, const backup::HeldState& held, const std::string& backups) {

@@ -89,13 +89,16 @@ Result<std::string> save_cell(const LocalCell& cell, const Source& source, const
   });
   if (!held) return std::unexpected(held.error());
   if (held->at.cell != cell.id)
-    return fail(ErrorKind::invalid_argument, cell.data_directory + " has another cell's data");
+    return fail(ErrorKind::invalid_argument,
+                cell.data_directory + " has another cell's data, not the data of the configured cell");
   const auto settled = backup::settle(cut, &*held);
   if (!settled) return std::unexpected(settled.error());
   for (const std::string& promise : settled->left) {
-    print_text(stderr, fmt::format("conclave cells backup: cell {}: the cross-cell transaction {} is neither committed "
-                                   "nor aborted in the backup: none of these cells has its transaction record\n",
-                                   cell.name, promise));
+    print_text(
+        stderr,
+        fmt::format("conclave cells backup: cell {}: the cross-cell transaction {} is neither committed nor aborted in "
+                    "the backup: none of the backed-up cells has the record of the transaction's outcome\n",
+                    cell.name, promise));
   }
   held->at.taken_ms = os::Clock().wall_ms();
   const auto written =
@@ -129,7 +132,7 @@ Result<std::vector<std::string>> save_cells(const std::vector<LocalCell>& cells,
     if (!source->in_use()) {
       return of_cell(cell, {ErrorKind::unavailable,
                             fmt::format("no replica is using the data directory {}, or you lack permission to read it. "
-                                        "Use a machine on which all cells are running",
+                                        "Run the backup on a machine that runs a replica of every cell",
                                         cell.data_directory)});
     }
     sources.push_back(*std::move(source));

@@ -23,9 +23,10 @@ struct LocalArguments {
 LocalArguments* add_local_arguments(CommandLine* command) {
   auto* arguments = command->make<LocalArguments>();
   command
-      ->add_option("--config,-c", arguments->configurations,
-                   fmt::format("a cell's configuration file, or a directory of them; may be repeated (default: {})",
-                               kCellsDirectory))
+      ->add_option(
+          "--config,-c", arguments->configurations,
+          fmt::format("a cell's configuration file, or a directory of such files; may be repeated (default: {})",
+                      kCellsDirectory))
       ->value_name("FILE|DIR");
   add_tls_options(command, &arguments->tls);
   add_json_option(command, &arguments->json);
@@ -45,7 +46,7 @@ int with_local_cells(LocalArguments arguments,
 void add_cells_status(CommandLine* cells) {
   CommandLine* command = cells->add_subcommand("status", "show the status and master of each cell on this machine");
   auto* timeout_ms = command->make<int64_t>(2'000);
-  command->add_option("--timeout", *timeout_ms, "time to wait for each answer (default 2s)")
+  command->add_option("--timeout", *timeout_ms, "time to wait for each server's reply (default 2s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
   auto* arguments = add_local_arguments(command);
@@ -102,7 +103,8 @@ void declare_cells(CommandLine* cells) {
   add_cells_backup(cells);
   add_name_command(cells->add_subcommand("spread", "create a directory whose children are sharded across the cells"),
                    run_spread);
-  add_name_command(cells->add_subcommand("where", "show which cell stores a node, and at which path"), run_where);
+  add_name_command(cells->add_subcommand("where", "show which cell stores a node, and the node's path in that cell"),
+                   run_where);
 }
 
 }  // namespace conclave::cli

@@ -11,8 +11,8 @@ namespace conclave::cli {
 void run_spread(CellRun& run, const std::string& name) {
   if (run.options().cells.size() == 1) {
     run.complain(
-        "cannot spread a directory over only one cell, as cells cannot be added later. Is the --servers list in "
-        "quotes?");
+        "cannot spread a directory over only one cell, as cells cannot be added later. List all cells in --servers, "
+        "and quote the list so that the shell does not split it at the semicolons");
     return run.finish(kCellMisused);
   }
   run.cells().spread(name, [&run, name](chubby::Outcome<std::vector<std::string>> made) {

@@ -14,8 +14,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kExitCodes[] =
-    "Node paths have the form /path or /ls/CELL/path. Exit codes: 0 done; 1 refused; 2 bad arguments; 3 the cell did "
-    "not answer.";
+    "Node paths have the form /path or /ls/CELL/path. Exit codes: 0 done; 1 the request was refused; 2 bad arguments; "
+    "3 the cell did not answer.";
 
 CellArguments* add_file_arguments(CommandLine* command) {
   command->footer = kExitCodes;
@@ -42,7 +42,8 @@ void declare_ls(CommandLine* command) {
   };
   auto* arguments = command->make<Arguments>();
   command->add_option("name", arguments->name, "path of the directory")->required()->value_name("NODE");
-  command->add_flag("--long,-l", arguments->with_stat, "show kind, size, modification time and lock generation");
+  command->add_flag("--long,-l", arguments->with_stat,
+                    "show each node's kind, size, modification time and lock generation");
   command->add_flag("--recursive,-R", arguments->recursive, "list subdirectories recursively");
   auto* cell = add_file_arguments(command);
   command->example = "-l /app";
@@ -69,9 +70,10 @@ void declare_put(CommandLine* command) {
   };
   auto* arguments = command->make<Arguments>();
   command->add_option("name", arguments->put.name, "path of the file")->required()->value_name("NODE");
-  Option* contents = command->add_option("contents", arguments->contents, "new contents, or - for standard input")
-                         ->value_name("CONTENTS");
-  Option* file = command->add_option("--file", arguments->file, "read the contents from this file")
+  Option* contents =
+      command->add_option("contents", arguments->contents, "new contents of the file, or - to read standard input")
+          ->value_name("CONTENTS");
+  Option* file = command->add_option("--file", arguments->file, "read the contents from this local file")
                      ->value_name("FILE")
                      ->excludes(contents);
   command->add_flag("--directory,-d", arguments->put.directory, "create a directory")
@@ -79,10 +81,11 @@ void declare_put(CommandLine* command) {
       ->excludes(file);
   command->add_flag("--parents,-p", arguments->put.parents, "create missing parent directories");
   Option* fresh = command->add_flag("--new", arguments->put.fresh, "fail if the node exists");
-  Option* generation = command
-                           ->add_option("--generation", arguments->generation,
-                                        "write only if the content generation (version) matches; see stat")
-                           ->value_name("GENERATION");
+  Option* generation =
+      command
+          ->add_option("--generation", arguments->generation,
+                       "write only if the file has this content generation (version), which `conclave stat` shows")
+          ->value_name("GENERATION");
   generation->excludes(fresh);
   auto* cell = add_file_arguments(command);
   command->example = "-p /app/greeting hello";
@@ -118,7 +121,7 @@ void declare_rm(CommandLine* command) {
   auto* options = command->make<RemoveOptions>();
   command->add_option("name", options->name, "path of the node")->required()->value_name("NODE");
   command->add_flag("--recursive,-r", options->recursive, "remove the node and all its descendants");
-  command->add_flag("--force,-f", options->missing_is_good, "no error if there is no such node");
+  command->add_flag("--force,-f", options->missing_is_good, "succeed even if the node does not exist");
   auto* cell = add_file_arguments(command);
   command->example = "-r /app";
   command->run = [=] { return run_with(*cell, [&](CellRun& run) { run_rm(run, *options); }); };
@@ -134,12 +137,20 @@ void declare_acl(CommandLine* command) {
   auto* arguments = command->make<Arguments>();
   command->add_option("name", arguments->name, "path of the node")->required()->value_name("NODE");
   command->add_option("action", arguments->action, "get (default) or set")->choices({"get", "set"});
-  Option* read = command->add_option("--read", arguments->read, "with set: ACL name for reading")->value_name("NAME");
-  Option* write = command->add_option("--write", arguments->write, "with set: ACL name for writing and locking")
+  Option* read = command
+                     ->add_option("--read", arguments->read,
+                                  "name of the ACL whose members may read the node (only for `acl set`)")
+                     ->value_name("NAME");
+  Option* write = command
+                      ->add_option("--write", arguments->write,
+                                   "name of the ACL whose members may write and lock the node (only for `acl set`)")
                       ->value_name("NAME");
-  Option* change = command->add_option("--change-acl", arguments->change, "with set: ACL name for changing permissions")
+  Option* change = command
+                       ->add_option("--change-acl", arguments->change,
+                                    "name of the ACL whose members may change permissions (only for `acl set`)")
                        ->value_name("NAME");
-  command->add_flag("--force,-f", arguments->force, "with set: accept a missing or empty ACL, which denies everyone");
+  command->add_flag("--force,-f", arguments->force,
+                    "accept a missing or empty ACL, which denies access to everyone (only for `acl set`)");
   auto* cell = add_file_arguments(command);
   command->example = "/app/config set --write operators";
   command->run = [=] {
@@ -149,7 +160,9 @@ void declare_acl(CommandLine* command) {
     if (change->given) wanted.change_acl = arguments->change;
     const bool any = wanted.read || wanted.write || wanted.change_acl;
     if (any != (arguments->action == "set"))
-      return refuse("wrong options: set requires --read, --write or --change-acl; get accepts none of them");
+      return refuse(
+          "wrong options: `acl set` requires --read, --write or --change-acl, and `acl get` accepts none of these "
+          "options");
     return run_with(*cell, [&](CellRun& run) {
       for (const chubby::CellReplicas& listed : run.options().cells) wanted.cells.push_back(listed.name);
       if (any) return run_acl_set(run, arguments->name, wanted);

@@ -190,7 +190,8 @@ void run_cat(Run& run, const std::string& name) {
 void run_put(Run& run, PutOptions options) {
   if (!options.directory && is_list(options.name)) {
     const std::string fault = faults_of_list(options.contents).first;
-    if (!fault.empty()) run.complain(options.name + ": an invalid line in this access list grants no access: " + fault);
+    if (!fault.empty())
+      run.complain(options.name + ": this access list has an invalid line, which grants no access: " + fault);
   }
   const auto put = std::make_shared<PutOptions>(std::move(options));
   if (!put->parents) return put_now(run, put);

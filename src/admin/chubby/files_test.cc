@@ -60,7 +60,7 @@ TEST_F(FilesTest, PutMakesAndWrites) {
   EXPECT_EQ(put("/f", "x", {.fresh = true}), kCellRefused);
   EXPECT_EQ(errors, "/f: the node exists");
   EXPECT_EQ(put("/none/f", "x"), kCellRefused);
-  EXPECT_EQ(errors, "/none/f: the parent directory is missing; -p creates it");
+  EXPECT_EQ(errors, "/none/f: the parent directory is missing; use -p to create it");
 }
 
 TEST_F(FilesTest, APromptStandsBelowTheContents) {
@@ -137,14 +137,14 @@ TEST_F(FilesTest, AclSetRefusesListsThatLetNobodyIn) {
   put("/f", "x");
   const auto set = [&](AclSetOptions change) { return run([&] { run_acl_set(*this, "/f", std::move(change)); }); };
   EXPECT_EQ(set({.write = "alice"}), kCellRefused);
-  EXPECT_THAT(errors, HasSubstr("/acl/alice is missing, so no one would have the permission"));
+  EXPECT_THAT(errors, HasSubstr("/acl/alice is missing, so no one would be granted access"));
   EXPECT_EQ(put("/acl/alice", "# who?\n", {.parents = true}), 0);
   EXPECT_EQ(set({.write = "alice"}), kCellRefused);
   EXPECT_THAT(errors, HasSubstr("/acl/alice is empty"));
   EXPECT_EQ(put("/acl/alice", "alice"), 0);
-  EXPECT_THAT(errors, HasSubstr("write sasl:alice for a user of the cell")) << "as it is written already";
+  EXPECT_THAT(errors, HasSubstr("write sasl:alice to refer to a user of the cell")) << "as it is written already";
   EXPECT_EQ(set({.write = "alice"}), kCellRefused);
-  EXPECT_THAT(errors, HasSubstr("/acl/alice has no valid principal: \"alice\" has no scheme"));
+  EXPECT_THAT(errors, HasSubstr("/acl/alice has no valid principal: the principal \"alice\" has no scheme"));
   EXPECT_EQ(open(b, "/f", {})->stat.acl, AclNames()) << "nothing was changed";
   EXPECT_EQ(put("/acl/alice", "sasl:alice"), 0);
   EXPECT_EQ(errors, "");

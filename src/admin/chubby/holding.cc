@@ -159,7 +159,8 @@ void LockCommand::open_next() {
                       .lock_delay_ms = static_cast<uint32_t>(options_.hold.lock_delay_ms),
                       .creation = chubby::Creation::if_missing,
                       .on_event = [this, &lock](const Event& event) {
-                        if (event.kind == EventKind::handle_invalid) holder_.lost(lock.name, "the file was removed");
+                        if (event.kind == EventKind::handle_invalid)
+                          holder_.lost(lock.name, "the lock file was removed");
                       }};
   run_.service().open(lock.name, std::move(options), [this, &lock](const Outcome<Opened>& opened) {
     run_.reached();

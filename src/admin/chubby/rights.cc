@@ -63,7 +63,8 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
   void merge() {
     if (!node_.stat.acl && !(change_.read && change_.write && change_.change_acl)) {
       run_.complain(name_ +
-                    ": this node does not use named access lists yet: give all of --read, --write and --change-acl");
+                    ": this node does not use named access lists yet, so every list must be set: give all of --read, "
+                    "--write and --change-acl");
       return run_.finish(kCellRefused);
     }
     acl_ = node_.stat.acl.value_or(AclNames());
@@ -111,8 +112,8 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
     const bool directory_is_open = directory_is_open_ && !state::within(changed, state::kAclDirectory);
     if (file_is_open || directory_is_open) {
       run_.complain(
-          fmt::format("{0} can be written by everyone, so anyone can add themselves: restrict it with `conclave acl "
-                      "{0} set --write LIST --change-acl LIST`",
+          fmt::format("{0} can be written by everyone, so anyone can add themselves to the access list: restrict write "
+                      "access with `conclave acl {0} set --write LIST --change-acl LIST`",
                       file_is_open ? path : prefix().append(state::kAclDirectory)));
     }
     look_at_next();
@@ -121,8 +122,8 @@ class AclCommand : public std::enable_shared_from_this<AclCommand> {
   void refuse(const std::string& why) {
     if (change_.force) return look_at_next();
     run_.complain(
-        fmt::format("{}, so no one would have the permission: write the access list first, one principal per line "
-                    "(such as sasl:alice), or use --force",
+        fmt::format("{}, so no one would be granted access: write the access list first, one principal per line (such "
+                    "as sasl:alice), or use --force",
                     why));
     run_.finish(kCellRefused);
   }
@@ -179,7 +180,8 @@ ListFaults faults_of_list(BytesView contents) {
     const std::string_view id = colon == std::string_view::npos ? std::string_view() : line.substr(colon + 1);
     std::string fault;
     if (colon == std::string_view::npos) {
-      fault = fmt::format("\"{}\" has no scheme: write sasl:{} for a user of the cell", line, line);
+      fault =
+          fmt::format("the principal \"{}\" has no scheme: write sasl:{} to refer to a user of the cell", line, line);
     } else if (scheme == "aclfile" || !state::valid_acl_id(scheme, id)) {
       fault = fmt::format("\"{}\" is not one of sasl:USER, digest:USER:HASH, x509:SUBJECT, ip:ADDRESS, world:anyone",
                           scheme == "digest" ? "digest:..." : line);

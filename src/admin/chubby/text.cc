@@ -66,7 +66,7 @@ std::string places_json(const std::vector<LockPlace>& places, const Clients& cli
 std::string place_text(const LockPlace& place, const Clients& clients) {
   return fmt::format("{} {}{}", client_text(place.session, clients),
                      place.mode == LockMode::shared ? "shared" : "exclusive",
-                     place.lost ? ", lost: waiting for its lock-delay to expire" : "");
+                     place.lost ? ", session lost: the lock is released when its lock-delay expires" : "");
 }
 
 }  // namespace

@@ -33,7 +33,8 @@ TEST(ChubbyText, Locks) {
                                                      {.id = SessionId(1), .client = "10.0.0.1:4000"}};
   EXPECT_EQ(locks_text(locks, cycles, sessions),
             "/a generation 0x11\n"
-            "  held by      not connected (session 0xa) exclusive, lost: waiting for its lock-delay to expire\n"
+            "  held by      not connected (session 0xa) exclusive, session lost: the lock is released when its "
+            "lock-delay expires\n"
             "  waited for   10.0.0.9:4000 (session 0xb) shared\n"
             "DEADLOCK of 2 sessions\n"
             "  10.0.0.1:4000 (session 0x1)\n"

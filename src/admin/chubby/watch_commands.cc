@@ -8,8 +8,8 @@ void declare_events(CommandLine* events) {
   auto* name = events->make<std::string>();
   events->add_option("name", *name, "path of the node")->required()->value_name("NODE");
   events->footer =
-      "Exit codes: 0 interrupted; 1 refused, or the node was removed; 2 bad arguments; 3 the cell did not "
-      "answer, or the session has expired.";
+      "Exit codes: 0 interrupted; 1 the request was refused, or the node was removed; 2 bad arguments; 3 the cell did "
+      "not answer, or the session has expired.";
   auto* events_cell = add_cell_arguments(events);
   events_cell->over_cells = true;
   events->example = "/app/config";

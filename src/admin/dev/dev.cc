@@ -199,8 +199,9 @@ class Dev {
         fmt::print("no replica is left running\n");
         exit_code_ = 1;
       } else {
-        fmt::print("  {} of {} replicas are still running; start this one again with: {} server --config {}\n", alive_,
-                   plan_.replicas, program_, plan_.config_path(id));
+        fmt::print(
+            "  {} of {} replicas are still running; start the failed replica again with: {} server --config {}\n",
+            alive_, plan_.replicas, program_, plan_.config_path(id));
       }
       fflush(stdout);
     }

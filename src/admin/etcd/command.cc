@@ -30,7 +30,7 @@ struct ImportArguments {
 Result<TlsContext> tls_of(const StoreArguments& arguments, std::optional<bool> by_scheme) {
   const bool has_authorities = !arguments.tls.authorities.empty();
   if (by_scheme == false && has_authorities) {
-    return fail(ErrorKind::invalid_argument, fmt::format("{}tls-ca needs https://", arguments.prefix));
+    return fail(ErrorKind::invalid_argument, fmt::format("{}tls-ca needs https:// URLs", arguments.prefix));
   }
   return by_scheme == true && !has_authorities ? tls::Context::make({}) : read_tls(arguments.tls);
 }
@@ -98,14 +98,15 @@ void add_store_options(CommandLine* command, StoreArguments* store, const std::s
 
 void declare_etcd(CommandLine* etcd) {
   etcd->footer =
-      "See docs/develop/etcd.md. Exit codes: 0 done; 1 failed; 2 bad arguments; 3 an import got no answer; 4 the "
-      "source changed during an import.";
-  CommandLine* command = etcd->add_subcommand("import", "copy the keys, leases, users and roles of a running etcd");
+      "See docs/develop/etcd.md. Exit codes: 0 done; 1 failed; 2 bad arguments; 3 a server did not answer during an "
+      "import; 4 the source changed during an import.";
+  CommandLine* command =
+      etcd->add_subcommand("import", "copy the keys, leases, users and roles of a running etcd cluster");
   command->footer =
-      "Stop the clients of the source first. Keys keep their revisions and versions, leases their IDs and TTLs; "
-      "passwords and history are not copied. The source is only read. See docs/migrate/from-etcd.md.\n"
-      "Exit codes: 0 done; 1 failed; 2 bad arguments, or the cell already has keys; 3 the source or the cell does not "
-      "answer; 4 the source changed during the import; 130 interrupted.";
+      "Stop the clients of the source etcd cluster before the import. Keys keep their revisions and versions, and "
+      "leases keep their IDs and TTLs; passwords and history are not copied. The import does not modify the source. "
+      "See docs/migrate/from-etcd.md.\nExit codes: 0 done; 1 failed; 2 bad arguments, or the cell already has keys; 3 "
+      "the source or the cell does not answer; 4 the source changed during the import; 130 interrupted.";
   auto* arguments = command->make<ImportArguments>();
   etcd_import::Options& options = arguments->options;
   add_store_options(command, &arguments->source, "the source");
@@ -113,8 +114,9 @@ void declare_etcd(CommandLine* etcd) {
   command->add_option("--prefix", options.prefix, "import only keys with this prefix, and their leases")
       ->value_name("TEXT");
   command->add_flag("--no-users", options.without_users, "do not import users and roles");
-  command->add_flag("--replace", options.replace, "delete the cell's keys first");
-  command->add_flag("--dry-run", options.dry_run, "check the source and the cell, but change nothing");
+  command->add_flag("--replace", options.replace, "delete the cell's existing keys before importing");
+  command->add_flag("--dry-run", options.dry_run,
+                    "check the source cluster and the destination cell, but change nothing");
   command->add_option("--timeout", options.patience, "how long to retry each request (default 30s)")
       ->unit(settings::kSeconds)
       ->range(1, 86'400);

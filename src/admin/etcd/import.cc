@@ -108,7 +108,7 @@ Outcome<> Import::connect() {
     if (auto opened = store->open(); !opened) return opened;
   }
   if (source_.is_cell() && source_.cluster_id() == cell_.cluster_id()) {
-    return end_with(Exit::refused, "--from and --to name the same cell");
+    return end_with(Exit::refused, "--from and --to name the same cell: the source and the destination must differ");
   }
   return {};
 }
@@ -119,7 +119,8 @@ Outcome<> Import::look_at_source() {
   of_source_ = *census;
   say("source: {} at revision {}, with {} keys{}", source_.is_cell() ? "a cell" : "etcd " + source_.version(),
       of_source_.revision, of_source_.keys, options_.prefix.empty() ? "" : " that begin with " + options_.prefix);
-  if (of_source_.keys == 0 && !options_.prefix.empty()) return end_with(Exit::refused, "no key begins with --prefix");
+  if (of_source_.keys == 0 && !options_.prefix.empty())
+    return end_with(Exit::refused, "no key begins with the prefix given with --prefix");
   if (options_.without_users) return {};
   auto users = read_users(source_);
   if (!users && users.error().status.code == api::StatusCode::permission_denied) {
@@ -200,7 +201,8 @@ Outcome<> Import::copy_keys() {
   });
   if (!copied && copied.error().status == api::status_of(keys::Code::compacted)) {
     return end_with(Exit::source_changed,
-                    fmt::format("the source has compacted revision {} while it was read: stop its clients first",
+                    fmt::format("the source has compacted revision {} while the import was reading that revision: stop "
+                                "the source's clients before importing",
                                 of_source_.revision));
   }
   if (!copied || read == of_source_.keys) return copied;
@@ -222,8 +224,10 @@ Outcome<> Import::copy_page(std::vector<keys::KeyValue>& kvs) {
     if (kv.lease != 0 && !leases_.is_copied(kv.lease)) continue;
     const size_t bytes = kv.key.size() + kv.value.size();
     if (bytes > api::kWriteBytesMax) {
-      return end_with(Exit::failed, fmt::format("key {} has {} bytes with its value, and a cell accepts at most {}",
-                                                shown(kv.key), bytes, api::kWriteBytesMax));
+      return end_with(
+          Exit::failed,
+          fmt::format("key {} is too large: with its value it has {} bytes, and a cell accepts at most {} bytes",
+                      shown(kv.key), bytes, api::kWriteBytesMax));
     }
     if (!batch.empty() && batch_bytes + bytes > kBatchBytes) {
       if (auto written = write(std::exchange(batch, {})); !written) return written;
@@ -277,7 +281,8 @@ Outcome<> Import::check_copy() {
       return end_with(Exit::failed, "a client has written to the cell during the import");
     for (const keys::KeyValue& kv : page.kvs) {
       if (checked == digests_.size() || digests_[checked] != digest_of(kv)) {
-        return end_with(Exit::failed, fmt::format("the cell differs from the source at key {}", shown(kv.key)));
+        return end_with(Exit::failed,
+                        fmt::format("verification failed: the cell differs from the source at key {}", shown(kv.key)));
       }
       ++checked;
     }
@@ -286,8 +291,8 @@ Outcome<> Import::check_copy() {
   };
   if (auto compared = for_each_page(cell_, range_of({}), compare); !compared) return compared;
   if (checked == digests_.size()) return {};
-  return end_with(Exit::failed,
-                  fmt::format("verification failed: the cell has {} of {} keys", checked, digests_.size()));
+  return end_with(Exit::failed, fmt::format("verification failed: the cell has {} of the {} imported keys", checked,
+                                            digests_.size()));
 }
 
 // Leases end in a source whose clients are stopped, and take their keys along. The cell follows that; any other change
@@ -298,8 +303,8 @@ Outcome<> Import::check_source() {
   if (!ended) return std::unexpected(ended.error());
   if (!ended->has_value()) {
     return end_with(Exit::source_changed,
-                    fmt::format("the source has changed during the import, from revision {} to {}: stop its clients "
-                                "first. The cell has a complete copy of revision {}",
+                    fmt::format("the source has changed during the import, from revision {} to {}: stop the source's "
+                                "clients before importing. The cell has a complete copy of revision {}",
                                 of_source_.revision, revision, of_source_.revision));
   }
   int64_t keys = 0;

@@ -113,8 +113,10 @@ Outcome<> Store::identify_one() {
     return end_with(Exit::refused, name() + " requires TLS: use https://");
   }
   if (version_.empty()) {
-    return end_with(Exit::refused, fmt::format("{} is a web server without the etcd v3 API: /version has status {}",
-                                               name(), version->status));
+    return end_with(
+        Exit::refused,
+        fmt::format("{} is a web server without the etcd v3 API: a request for /version returned HTTP status {}",
+                    name(), version->status));
   }
   const auto own_call = get(std::string(json_path(api::Method::import_keys)));
   if (!own_call) return std::unexpected(own_call.error());

@@ -30,7 +30,8 @@ Result<Urls> parse_urls(const std::string& text) {
       place.erase(0, end + kBehindScheme.size());
     }
     if (place.ends_with('/')) place.pop_back();
-    if (place.contains('/')) return wrong(url + " has a path: use --prefix to select keys");
+    if (place.contains('/'))
+      return wrong(url + " has a path, which a server URL must not have: use --prefix to select keys");
     if (place.find_first_not_of("0123456789:") == std::string::npos) return wrong(url + " has no host");
     const bool has_port = place.contains(':') && !place.ends_with(']');
     auto address = settings::parse_address(has_port ? place : place + ":2379");

@@ -9,8 +9,8 @@ namespace conclave::cli {
 
 void declare_flow(CommandLine* flow) {
   flow->footer =
-      "Exit codes: 0 done; 1 refused, or there is no such flow; 2 bad arguments, or the flow's data cannot be read; 3 "
-      "the cell did not answer.";
+      "Exit codes: 0 done; 1 the request was refused, or there is no such flow; 2 bad arguments, or the flow's data "
+      "cannot be read; 3 the cell did not answer.";
 
   CommandLine* line = flow->add_subcommand("line", "show the checkpoints that a flow would roll back to, and why");
   auto* name = line->make<std::string>();
@@ -26,9 +26,15 @@ void declare_flow(CommandLine* flow) {
   };
   CommandLine* replay = flow->add_subcommand("replay", "show a process's recorded inputs, and how to replay them");
   auto* arguments = replay->make<Arguments>();
-  replay->add_option("directory", arguments->directory, "flow process's data directory")->required()->value_name("DIR");
-  replay->add_option("--until", arguments->range.until, "last input to replay (default: all)")->value_name("N");
-  replay->add_option("--last", arguments->range.shown, "number of inputs to show (default 10)")->value_name("N");
+  replay->add_option("directory", arguments->directory, "data directory of one process of the flow")
+      ->required()
+      ->value_name("DIR");
+  replay
+      ->add_option("--until", arguments->range.until,
+                   "number of the last recorded input to replay (default: replay all)")
+      ->value_name("N");
+  replay->add_option("--last", arguments->range.shown, "number of recorded inputs to show (default 10)")
+      ->value_name("N");
   add_json_option(replay, &arguments->json);
   replay->example = "/var/lib/orders/worker-1 --last 20";
   replay->run = [=] { return show_history(arguments->directory, arguments->range, arguments->json); };

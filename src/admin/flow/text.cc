@@ -34,11 +34,13 @@ std::vector<Obstacle> obstacles_of(flow::Record record) {
 std::string obstacle_text(const Obstacle& one) {
   if (one.process == one.receiver) {
     return fmt::format(
-        "{} cannot use checkpoint {}: it includes message {} from {}, which {} would not have sent after the rollback",
+        "{} cannot use checkpoint {}: the checkpoint includes message {} from {}, which {} would not have sent after "
+        "the rollback",
         one.process, id_text(one.checkpoint), one.number, one.sender, one.sender);
   }
   return fmt::format(
-      "{} cannot use checkpoint {}: it no longer holds message {}, which {} would need again after the rollback",
+      "{} cannot use checkpoint {}: the checkpoint no longer holds message {}, which {} would need again after the "
+      "rollback",
       one.process, id_text(one.checkpoint), one.number, one.receiver);
 }
 

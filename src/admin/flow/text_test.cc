@@ -32,9 +32,8 @@ flow::Record record() {
 TEST(FlowText, TheLineSaysWhichMessageForcesIt) {
   const std::string text = line_text("/flows/words", record());
   EXPECT_THAT(text, HasSubstr("count    10.0.0.7:7400  1.1   1970-01-01T00:00:00.000Z  1      7"));
-  EXPECT_THAT(
-      text,
-      HasSubstr("count cannot use checkpoint 1.2: it includes message 6 from split, which split would not have sent"));
+  EXPECT_THAT(text, HasSubstr("count cannot use checkpoint 1.2: the checkpoint includes message 6 from split, which "
+                              "split would not have sent"));
   EXPECT_THAT(line_json("/flows/words", record()),
               HasSubstr(R"("ruled_out":[{"process":"count","checkpoint":"1.2","sender":"split","receiver":"count",)"
                         R"("message":6}])"));

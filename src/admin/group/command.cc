@@ -8,8 +8,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kGroupCodes[] =
-    "NAME is the group's name or its path, /groups/NAME. Exit codes: 0 done; 1 refused, or not found; 2 bad arguments; "
-    "3 the cell did not answer.";
+    "NAME is the group's name or its path, /groups/NAME. Exit codes: 0 done; 1 the request was refused, or the group "
+    "was not found; 2 bad arguments; 3 the cell did not answer.";
 
 }  // namespace
 
@@ -35,7 +35,7 @@ void declare_group(CommandLine* group) {
   auto* options = forget->make<ForgetGroupOptions>();
   forget->add_option("name", options->name, "name of the group")->required()->value_name("NAME");
   forget->add_flag("--yes", options->yes, "do not ask for confirmation");
-  forget->add_flag("--force,-f", options->force, "reset even if a member still answers or has a session");
+  forget->add_flag("--force,-f", options->force, "reset the group even if a member still answers or has a session");
   forget->example = "prices";
   forget->run = [=, cell = add_cell_arguments(forget)] {
     CellOptions found;

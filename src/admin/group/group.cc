@@ -100,7 +100,7 @@ class Unlocking {
       run_.reached();
       *is_held_ = *is_held;
       if (!*is_held || ++probes_ == kProbesMax) return run_.finish(kCellDone);
-      if (probes_ == 1) run_.complain(name_ + ": waiting for the sessions of its members to expire");
+      if (probes_ == 1) run_.complain(name_ + ": waiting for the sessions of the group's members to expire");
       run_.executor().schedule(kPause, alive_.guard([this] { probe(); }));
     });
   }
@@ -147,7 +147,10 @@ void run_group_list(Run& run) {
 void read_group(Run& run, const std::string& name, std::function<void(ListedGroup)> go) {
   const std::string path = group::path_of(name);
   if (!group::is_record(path)) {
-    run.complain(fmt::format("\"{}\" is not a process group: groups are files in {}", name, group::kDirectory));
+    run.complain(
+        fmt::format("\"{}\" is not a valid process group name: give a name without slashes, or the path of a node "
+                    "directly below {} in the cell",
+                    name, group::kDirectory));
     return run.finish(kCellMisused);
   }
   read_file(run.service(), path, [&run, name, go = std::move(go)](Outcome<ListedGroup> one) {

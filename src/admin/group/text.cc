@@ -29,7 +29,8 @@ std::string_view words(Presence presence) {
     case Presence::silent:
       return "no answer: it has ended, or cannot be reached from here";
     case Presence::elsewhere:
-      return "has ended, unless it runs on another machine: a loopback address cannot be checked from here";
+      return "has ended, unless the member runs on another machine: its loopback address cannot be checked from this "
+             "machine";
     case Presence::lives:
       break;
   }

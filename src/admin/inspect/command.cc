@@ -17,7 +17,7 @@ void declare_journal(CommandLine* journal) {
   for (const bool dump : {true, false}) {
     CommandLine* command = dump ? journal->add_subcommand("dump", "print every record")
                                 : journal->add_subcommand("verify", "check the whole journal, and report any damage");
-    command->add_option("path", inspection->path, "data directory, journal directory or one of its files")
+    command->add_option("path", inspection->path, "data directory, journal directory or journal file")
         ->required()
         ->value_name("FILE");
     if (dump) command->add_flag("--payload", inspection->payload, "decode the transactions");

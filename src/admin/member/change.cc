@@ -64,8 +64,8 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
           "list");
       if (const auto config = wait_until_shown(step, cell, progress)) return *config;
       return unavailable(
-          "the connection was lost and the member list does not show the change: it may still be applied, so check "
-          "with conclave member list");
+          "the connection was lost and the member list does not show the change: the change may still be applied, so "
+          "check with conclave member list");
     case ErrorCode::operation_timeout:
       return unavailable("the request timed out: the change may still be applied, so check with conclave member list");
     default:
@@ -90,7 +90,7 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
 Result<MemberConfig> read_members(MemberCell& cell) {
   const auto text = cell.read();
   if (!text && text.error() == ErrorCode::operation_timeout) {
-    return unavailable("the cell did not answer in time: check with conclave status that it has a master");
+    return unavailable("the cell did not answer in time: check with conclave status that the cell has a master");
   }
   if (!text) return unavailable(fmt::format("{}: {}", kMemberConfigPath, reconfig_error_text(text.error())));
   if (text->empty()) return unavailable("the server has no list of members: it is not part of a cell");

@@ -148,7 +148,7 @@ void declare_member(CommandLine* command) {
   const auto [list, list_arguments] = add_part(command, "list", "list the members with their state");
   list->run = [=, arguments = list_arguments] { return run_list(*arguments); };
 
-  const auto [add, add_arguments] = add_part(command, "add", "add a replica that has been started");
+  const auto [add, add_arguments] = add_part(command, "add", "add a running replica to the cell");
   add->add_option("member", add_arguments->spec, kSpecHelp)->required()->value_name("MEMBER");
   add->add_flag("--observer", add_arguments->observer, "add the replica as a non-voting observer");
   add->add_flag("--witness", add_arguments->witness, "add a witness, which votes but stores only recent log entries")
@@ -161,7 +161,7 @@ void declare_member(CommandLine* command) {
   remove->example = "4 --auth digest:super:PASSWORD";
   add_change(remove, remove_arguments, remove_plan);
 
-  const auto [promote, promote_arguments] = add_part(command, "promote", "make an observer a voter");
+  const auto [promote, promote_arguments] = add_part(command, "promote", "promote an observer to a voting member");
   promote->add_option("id", promote_arguments->id, "ID of the observer")->required()->value_name("ID");
   promote->example = "4 --auth digest:super:PASSWORD";
   add_change(promote, promote_arguments, promote_plan);
@@ -178,7 +178,8 @@ void declare_member(CommandLine* command) {
   replace->example = "3 '4=10.0.0.4:2888;2181' --auth digest:super:PASSWORD";
   add_change(replace, replace_arguments, replace_plan);
 
-  const auto [transfer, transfer_arguments] = add_part(command, "transfer", "make another voter the master");
+  const auto [transfer, transfer_arguments] =
+      add_part(command, "transfer", "transfer the mastership to another voting member");
   transfer->add_option("id", transfer_arguments->id, "ID of the new master")->required()->value_name("ID");
   transfer->example = "2 --auth digest:super:PASSWORD";
   transfer->run = [arguments = transfer_arguments] { return run_transfer(*arguments); };

@@ -59,7 +59,7 @@ std::string address_taken(const MemberConfig& config, const ServerLine& server, 
     if (other.id == server.id || other.id == leaving) continue;
     for (const HostPort& peer : server.peers) {
       if (std::ranges::find(other.peers, peer) == other.peers.end()) continue;
-      return fmt::format("{} is already the peer address of member {}; each member needs its own",
+      return fmt::format("{} is already the peer address of member {}; each member needs its own peer address",
                          format_host_port(peer), other.id);
     }
   }
@@ -78,7 +78,7 @@ std::string fault_of_voters(const MemberConfig& config, const MemberStep& step) 
     if (!changes && std::ranges::find(step.leaving, server.id) == step.leaving.end()) servers.push_back(server);
   }
   std::erase_if(servers, [](const ServerLine& server) { return server.observer; });
-  if (servers.empty()) return "no voter would be left; add or promote another member first";
+  if (servers.empty()) return "no voter would be left after this change; add or promote another member first";
   if (std::ranges::count_if(servers, &ServerLine::witness) <= std::ssize(servers) / 2) return "";
   return "witnesses alone would be a majority of the voters; add a full replica or remove a witness first";
 }
@@ -113,7 +113,7 @@ Result<MemberSpec> parse_member_spec(std::string_view text) {
   if (const auto peer = parse_host_port(peers)) peers += fmt::format(":{}", peer->port);
   auto server = wire::zookeeper::parse_server_value(peers + std::string(value.substr(semicolon)));
   if (!server) return wrong(server.error().message);
-  if (!server->client) return wrong("the client address is missing");
+  if (!server->client) return wrong("the client address is missing from the member specification");
   server->id = ids->front();
   peers = lower_case(peers);
   // No host holds a colon but one of digits.

@@ -16,7 +16,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kMigrateExitCodes[] =
-    "docs/migrate/from-zookeeper.md describes the steps. Exit codes: 0 done; 1 failed; 2 bad arguments.";
+    "docs/migrate/from-zookeeper.md describes the migration steps. Exit codes: 0 done; 1 failed; 2 bad arguments.";
 
 struct EnsembleCheckArguments {
   std::string servers;
@@ -32,12 +32,13 @@ int check_ensemble(const EnsembleCheckArguments& arguments) {
 }
 
 void add_check(CommandLine* migrate) {
-  CommandLine* command = migrate->add_subcommand("check", "check an ensemble before one of its servers is replaced");
+  CommandLine* command =
+      migrate->add_subcommand("check", "check a ZooKeeper ensemble before one of its servers is replaced");
   auto* arguments = command->make<EnsembleCheckArguments>();
-  command->add_option("servers", arguments->servers, "client addresses of all servers")
+  command->add_option("servers", arguments->servers, "client addresses of all ZooKeeper servers")
       ->value_name("HOST:PORT,...")
       ->required();
-  command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 2s)")
+  command->add_option("--timeout", arguments->timeout_ms, "time to wait for each server's reply (default 2s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
   add_json_option(command, &arguments->json);
@@ -51,11 +52,12 @@ void add_import(CommandLine* migrate) {
   CommandLine* command = migrate->add_subcommand("import", "create a new cell from a stopped ZooKeeper server's files");
   auto* options = command->make<ApacheImportOptions>();
   auto* engine = command->make<std::string>(to_string(consensus::kDefaultEngine));
-  command->add_option("--zookeeper-data", options->from, "the ZooKeeper server's dataDir; it is only read")->required();
-  command->add_option("--zookeeper-logs", options->logs, "the server's dataLogDir, if zoo.cfg sets one");
-  command->add_option(
-      "--data", options->data,
-      "data directory to create; several replicas get one subdirectory each. If omitted, only inspect the source");
+  command->add_option("--zookeeper-data", options->from, "the ZooKeeper server's dataDir, which is not modified")
+      ->required();
+  command->add_option("--zookeeper-logs", options->logs, "the ZooKeeper server's dataLogDir, if zoo.cfg sets one");
+  command->add_option("--data", options->data,
+                      "data directory to create, with one subdirectory per replica if there are several; without this "
+                      "option, the ZooKeeper data is only inspected");
   command->add_option("--replica-ids", options->founders, "IDs of the new cell's replicas (default 1)")
       ->alias("--replicas")
       ->value_name("N,N,...")
@@ -79,7 +81,7 @@ void add_export(CommandLine* migrate) {
   command->add_option("backup", options->backup, "backup made by `conclave backup save`")->required();
   command
       ->add_option("--zookeeper-data", options->data,
-                   "new dataDir to create; with several servers, one subdirectory for each")
+                   "ZooKeeper dataDir to create, with one subdirectory per server if there are several")
       ->required();
   command->add_option("--server-ids", options->servers, "server IDs, as in the myid files (default 1)")
       ->alias("--servers")

@@ -52,9 +52,9 @@ Result<> export_backup(const ApacheExportOptions& options) {
   const fs::path backup(options.backup);
   std::error_code error;
   if (fs::is_directory(backup, error)) {
-    return fail(ErrorKind::invalid_argument,
-                fmt::format("{}: this is a directory: make a backup of it first (conclave backup save FILE --from {})",
-                            options.backup, options.backup));
+    return fail(ErrorKind::invalid_argument, fmt::format("{}: this is a directory: create a backup file from the "
+                                                         "directory first (conclave backup save FILE --from {})",
+                                                         options.backup, options.backup));
   }
   const auto from = open_existing_directory(backup.has_parent_path() ? backup.parent_path().string() : ".");
   if (!from) return std::unexpected(from.error());

@@ -69,7 +69,8 @@ void print_findings(const std::string& from, const migrate::ApacheState& found, 
   if (runs) print_note("  running           the server is still running, and its later writes are not included\n");
   if (found.strayed != Zxid()) {
     print_note(
-        "\nFrom transaction {:#x} on, this server's tree differed from its leader's: compare with another server.\n",
+        "\nFrom transaction {:#x} on, this server's tree differed from its leader's: compare the data with another "
+        "server's before you use it.\n",
         found.strayed.value);
   }
   print_note("\nUse the files of the server that has the latest transaction.\n");
@@ -98,7 +99,8 @@ Result<> import_files(const ApacheImportOptions& options) {
   if (invocation().json && options.data.empty()) return print_json(options.from, *found, runs), Result<>();
   print_findings(options.from, *found, runs);
   if (options.data.empty()) return {};
-  if (runs) return fail(ErrorKind::unavailable, options.from + ": a server is using this directory. Stop it first");
+  if (runs)
+    return fail(ErrorKind::unavailable, options.from + ": a server is using this directory. Stop that server first");
 
   state::Service service;
   const auto made =

@@ -77,10 +77,12 @@ void declare_rollout(CommandLine* command) {
   const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
     return command->add_option(name, value, help)->value_name(type)->show_default()->needs(version);
   };
-  add("--stages", arguments->stages, "PERCENT,...", "percentage of machines upgraded at each stage; 0 only downloads");
+  add("--stages", arguments->stages, "PERCENT,...",
+      "percentage of machines that run the new version at each stage; in a stage of 0 percent, the machines download "
+      "the version but do not switch to it");
   add("--hold", arguments->hold, "DURATION", "how long each stage must pass health checks")->range(1, kMonthMs);
-  Option* const service =
-      add("--service", options.service, "NAME", "registry service whose health checks decide on rollback");
+  Option* const service = add("--service", options.service, "NAME",
+                              "name of the registered service whose failing health checks trigger a rollback");
   command->add_flag("--unwatched", options.unwatched, "advance the roll-out on a timer, without health checks")
       ->needs(version)
       ->excludes(service);
@@ -91,17 +93,18 @@ void declare_rollout(CommandLine* command) {
       ->range(1, kMonthMs)
       ->show_default();
   add("--tolerance", options.plan.tolerance, "PERCENT",
-      "percentage of machines that may be unhealthy or lack the version")
+      "percentage of machines that may fail health checks or fail to upgrade without causing a rollback")
       ->range(0, 99);
-  command->add_option("--agent", arguments->agent, "address of the registry agent to query")
+  command
+      ->add_option("--agent", arguments->agent, "address of the service registry agent that reports the health checks")
       ->value_name("HOST[:PORT]")
       ->environment("CONCLAVE_AGENT")
       ->show_default();
   command->add_flag("--back", options.back, "roll back the roll-out in progress")->excludes(version);
   auto* cell = add_cell_arguments(command);
   command->footer =
-      "Exit codes: 0 done; 1 rolled back, not confirmed by the machines, refused or interrupted; 2 bad arguments; 3 "
-      "the cell or the agent did not answer.";
+      "Exit codes: 0 done; 1 the roll-out was rolled back, refused or interrupted, or the machines did not confirm it; "
+      "2 bad arguments; 3 the cell or the registry agent did not answer.";
   command->example = "/releases/web 4711 --service web --hold 5m";
   command->run = [=] { return run_rollout(*command, *arguments, *cell); };
 }

@@ -50,7 +50,7 @@ Result<> read_servers(const CellArguments& arguments, CellOptions* options) {
   if (!arguments.cell.empty()) {
     options->cells.clear();
     if (options->servers.empty())
-      return fail(ErrorKind::invalid_argument, "the list of cells has no cell " + arguments.cell);
+      return fail(ErrorKind::invalid_argument, "the list of cells has no cell named " + arguments.cell);
     return {};
   }
   if (!arguments.over_cells) {
@@ -72,7 +72,9 @@ CellArguments* add_connection_arguments(CommandLine* command) {
                    "identity USER:PASSWORD; may be repeated")
       ->value_name("USER[:PASSWORD]")
       ->environment("CONCLAVE_USER");
-  command->add_option("--cell", arguments->cell, "expected cell name; selects one from a list of cells")
+  command
+      ->add_option("--cell", arguments->cell,
+                   "name of the cell to connect to; selects the cell if --servers lists several")
       ->value_name("NAME");
   add_tls_options(command, &arguments->tls);
   return arguments;
@@ -82,7 +84,8 @@ CellArguments* add_cell_arguments(CommandLine* command) {
   CellArguments* arguments = add_connection_arguments(command);
   command
       ->add_option("--timeout", arguments->timeout_ms,
-                   "how long to wait (default: 10s for the cell, then a minute for cache invalidation)")
+                   "time limit (default: 10s for the cell to answer, then a minute for other clients to invalidate "
+                   "their caches)")
       ->unit(settings::kMilliseconds)
       ->range(1, 86'400'000);
   add_json_option(command, &arguments->json);
@@ -97,7 +100,7 @@ int cell_options(const CellArguments& arguments, CellOptions* options) {
       options->users.push_back(user);
       continue;
     }
-    if (!options->user.empty()) return refuse("--user was given for two logins, but only one user can log in");
+    if (!options->user.empty()) return refuse("--user USER was given more than once, but only one user can log in");
     auto password = password_of(user);
     if (!password) return refuse(password.error());
     options->user = user;

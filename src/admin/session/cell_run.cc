@@ -147,7 +147,7 @@ void CellRun::lose_patience() {
     return;
   }
   const auto end = [this, waited](const std::string& why) {
-    complain(fmt::format("the request timed out after {} ms, although the cell answers{}{}", waited.ms(),
+    complain(fmt::format("the request timed out after {} ms, although the cell is reachable{}{}", waited.ms(),
                          why.empty() ? "" : ": ", why));
     finish(options_.unreachable);
   };
@@ -189,7 +189,7 @@ int serve_on_cell(process::Process& process, CellOptions options, const StartOnC
   return run_in_world(process.world(), std::move(options), [&](CellRun& run) {
     process.on_readiness([&run]() -> std::string {
       if (run.client().session_state() == chubby::SessionState::safe) return {};
-      return "there is no session with the cell: " + run.client().last_failure();
+      return "this process has no session with the cell: " + run.client().last_failure();
     });
     auto service = start(run);
     if (!run.finished()) process.announce();

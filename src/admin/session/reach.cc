@@ -25,7 +25,7 @@ Result<> reach(SessionAccess& access, const std::vector<env::Address>& servers, 
     if (say && !replica.serves()) say(env::to_string(replica.address) + ": " + replica.problem);
   }
   if (access.wait_connected(patience - at_once)) return {};
-  return fail(ErrorKind::unavailable, "no server could be reached; the last one tried: " + access.last_failure());
+  return fail(ErrorKind::unavailable, "no server could be reached; the last server tried: " + access.last_failure());
 }
 
 }  // namespace conclave::cli

@@ -163,7 +163,7 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
   }
   if (mntr->find("is not in the whitelist") != std::string::npos) {
     report.problem =
-        "reachable, does not answer mntr: add it to clients.four_letter_words (zoo.cfg: 4lw.commands.whitelist)";
+        "reachable, does not answer mntr: add mntr to clients.four_letter_words (zoo.cfg: 4lw.commands.whitelist)";
     return report;
   }
   add_figures(*mntr, &report);
@@ -242,7 +242,8 @@ bool CellReport::healthy() const {
 }
 
 std::string CellReport::verdict() const {
-  if (spans_cells()) return "these replicas belong to different cells: --wide shows the identity of each";
+  if (spans_cells())
+    return "these replicas belong to different cells: --wide shows the identity of each replica's cell";
   const auto leading = leaders();
   if (leading.empty())
     return master_elsewhere ? "there is a master, but it is not among the queried replicas" : "no master";

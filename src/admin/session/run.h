@@ -51,7 +51,7 @@ class Run {
     std::string text(what);
     text += ": ";
     if (making && error.code == chubby::CallCode::no_node)
-      return text + "the parent directory is missing; -p creates it";
+      return text + "the parent directory is missing; use -p to create it";
     // Why there is no session any more says more than that there is none.
     const bool says_all = error.code == chubby::CallCode::session_expired && !error.message.empty();
     if (says_all) return text + error.message;

@@ -92,15 +92,16 @@ void declare_shell(CommandLine* command) {
       ->range(1, 3'600'000);
   add_auth_option(command, &arguments->auth);
   add_tls_options(command, &arguments->tls);
-  command->add_flag("--read-only", arguments->read_only, "allow a read-only connection to a server without a master");
+  command->add_flag("--read-only", arguments->read_only,
+                    "allow a read-only connection to a server that cannot reach a master");
   // What follows is a command of the shell, its options too.
   command->rest = &arguments->words;
   add_shell_words(command);
   command->footer =
       "Arguments: [HOST[:PORT],...] [COMMAND...]. Without a command, the shell is interactive.\n\nCommands:\n" +
       commands_help() +
-      "\nPut --json first or directly after the command name. Put other options before the servers. Exit codes: 0 "
-      "done; 1 the command failed; 2 bad arguments; 3 no server could be reached.";
+      "\nPut --json first or directly after the command name. Put other options before the server addresses. Exit "
+      "codes: 0 done; 1 the command failed; 2 bad arguments; 3 no server could be reached.";
   command->example = "--servers 10.0.0.1 get /app/config";
   command->run = [=] {
     arguments->servers_given = command->given("--servers");

@@ -123,7 +123,7 @@ std::string reconfig_error_text(client::ErrorCode code) {
     case reconfig_disabled:
       return "changing members is disabled: set cell.reconfig = true (zoo.cfg: reconfigEnabled=true) on every replica";
     case bad_version:
-      return "the member list was changed concurrently: check it, then try again";
+      return "the member list was changed concurrently: check the list, then try again";
     case no_auth:
       return "changing members needs the super user or write permission on /zookeeper/config: use --auth, or addauth "
              "in the shell";

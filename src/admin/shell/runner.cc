@@ -125,7 +125,7 @@ CommandResult run_create(const Command& command, Access& access) {
   }
   const auto created = access.create(path, command.arguments.size() > 1 ? command.arguments[1] : "", options);
   if (!created && created.error() == ErrorCode::no_node) {
-    return {.error = printable(path) + ": its parent does not exist"};
+    return {.error = printable(path) + ": the parent node does not exist"};
   }
   if (!created) return failed(created.error(), path);
   if (command.json) return printed(fmt::format("{{\"path\":{}}}\n", json_string(created->path)));

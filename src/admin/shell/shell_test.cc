@@ -125,7 +125,7 @@ TEST_F(ShellRunner, ATreeOfNodes) {
   EXPECT_EQ(output("deleteall /a"), "Deleted 4 nodes\n");
   EXPECT_EQ(run("get /a").error, "/a: there is no such node");
   EXPECT_EQ(run("ls -R /a").error, "/a: there is no such node");
-  EXPECT_EQ(run("create /x/y").error, "/x/y: its parent does not exist");
+  EXPECT_EQ(run("create /x/y").error, "/x/y: the parent node does not exist");
   EXPECT_EQ(run("delete -v 3 /zookeeper").error, "/zookeeper: the node's version does not match the expected version");
   output("create /b");
   EXPECT_EQ(output("deleteall /"), "Deleted 1 node\n");

@@ -35,7 +35,9 @@ Result<client::AclEntry> parse_acl_entry(std::string_view text) {
   for (const char letter : text.substr(last + 1)) {
     const auto* found = std::ranges::find(kPermissions, letter, &PermissionLetter::letter);
     if (found == std::end(kPermissions)) {
-      return fail(ErrorKind::invalid_argument, fmt::format("\"{}\": permissions must be letters from cdrwa", text));
+      return fail(
+          ErrorKind::invalid_argument,
+          fmt::format("\"{}\": permissions must be letters from cdrwa (create, delete, read, write, admin)", text));
     }
     entry.permissions |= found->bit;
   }
@@ -128,7 +130,7 @@ std::string error_text(client::ErrorCode code, std::string_view path) {
     case unimplemented:
       return about("the server does not support this operation");
     case not_read_only:
-      return "the server is in read-only mode: it knows no master";
+      return "the server is in read-only mode because it is not connected to a master";
     case session_expired:
       return "the session has expired";
     case connection_loss:

@@ -30,7 +30,8 @@ int run_site(SiteArguments arguments) {
 
 void declare_site(CommandLine* site) {
   constexpr const char* kFooter =
-      "docs/operate/two-sites.md has the steps. Exit codes: 0 done; 1 refused; 2 bad arguments.";
+      "docs/operate/two-sites.md describes how to recover from the loss of a site. Exit codes: 0 done; 1 the recovery "
+      "was refused; 2 bad arguments.";
   site->footer = kFooter;
   CommandLine* command =
       site->add_subcommand("recover", "abandon the replicas of a lost site, and continue without them");
@@ -40,14 +41,14 @@ void declare_site(CommandLine* site) {
   command->add_option("--config,-c", options.config, "conclave.toml of the replica on this machine")
       ->value_name("FILE");
   command->add_option("--zoo-cfg", options.zoo_cfg, "zoo.cfg of the replica, instead of --config")->value_name("FILE");
-  command->add_option("--lost", options.lost, "IDs of the lost members; all others must be reachable")
+  command->add_option("--lost", options.lost, "IDs of the lost members; all other members must be reachable")
       ->value_name("N,N,...")
       ->required()
       ->comma_separated();
   command->add_option("--data", options.data, "the data directory to create")->value_name("DIR");
-  command->add_flag("--dry-run", options.dry_run, "only show which data may be lost; works on a running replica");
+  command->add_flag("--dry-run", options.dry_run, "only show which data may be lost; the replica need not be stopped");
   command->add_flag("--yes", options.yes, "do not ask for confirmation");
-  command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 3s)")
+  command->add_option("--timeout", arguments->timeout_ms, "time to wait for each server's reply (default 3s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
   add_tls_options(command, &arguments->tls);

@@ -64,7 +64,9 @@ Result<> check_lost_numbers(const std::vector<SiteMember>& members, const std::v
     }
     if (member->local) {
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("--lost {}: that is this replica's ID; run the command at the surviving site", number));
+                  fmt::format("--lost {}: that is this replica's ID, and a lost replica cannot recover the cell; run "
+                              "the command at the surviving site",
+                              number));
     }
   }
   return {};
@@ -98,8 +100,8 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
   for (const SiteMember& member : members) {
     if (local.identity.empty() || member.identity.empty() || member.identity == local.identity) continue;
     return refuse(fmt::format(
-        "{} and this replica have the data of different cells (cell identities {} and {}). Stop the one that has the "
-        "wrong data, add it to --lost, and run the command on a replica that has the right data",
+        "{} and this replica have the data of different cells (cell identities {} and {}). Stop the replica that has "
+        "the wrong data, add it to --lost, and run the command on a replica that has the right data",
         name_and_address(member), member.identity, local.identity));
   }
   if (const auto serving = std::ranges::find_if(members, &SiteMember::serves); serving != members.end()) {
@@ -108,9 +110,9 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
   }
   if (can_elect(members)) {
     return refuse(
-        "this replica and the reachable replicas are a quorum. Start this replica and let them reach each other: they "
-        "should elect a master and lose nothing. If they do not, their logs name the reason; conclave recover is the "
-        "last resort");
+        "this replica and the reachable replicas are a quorum. Start this replica and let the replicas reach each "
+        "other: they should elect a master and lose nothing. If they do not, their logs name the reason; conclave "
+        "recover is the last resort");
   }
   const SiteMember* longest = &local;
   for (const SiteMember& member : members) {
@@ -118,9 +120,10 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
     if (is_named(lost, member)) {
       if (member.silence.empty()) return refuse(name_and_address(member) + " is listed in --lost, but still answers");
     } else if (!member.silence.empty()) {
-      return refuse(fmt::format(
-          "{} does not answer: {}. Start it, since it may have the longest log; or add it to --lost, if it is lost",
-          name_and_address(member), member.silence));
+      return refuse(
+          fmt::format("{} does not answer: {}. Start that replica, since it may have the longest log; if the replica "
+                      "is permanently lost, add it to --lost",
+                      name_and_address(member), member.silence));
     } else if (!member.witness && !member.end) {
       return refuse(name_and_address(member) +
                     " does not report the length of its log: upgrade it to this release, and allow mntr in "
@@ -130,8 +133,9 @@ Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int
     }
   }
   if (longest->local) return {};
-  return refuse(name_and_address(*longest) +
-                " has the longest log: run the command on that replica instead, while this one is running");
+  return refuse(
+      name_and_address(*longest) +
+      " has the longest log: run the command on that replica instead, and have the local replica running when you do");
 }
 
 bool lost_could_decide(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost) {

@@ -34,10 +34,12 @@ Result<backup::HeldState> read_own_state(const Source& source, const server::Con
   auto held = source.read({.undecided = true});
   if (!held) return held;
   if (held->at.cell != configuration.cell.id() || held->replica != replica_id_of(configuration.replica.id)) {
-    return fail(ErrorKind::invalid_argument,
-                source.directory() + " has the data of another cell or replica than the one in the configuration");
+    return fail(ErrorKind::invalid_argument, source.directory() +
+                                                 " has the data of another cell or replica: the data does not match "
+                                                 "the cell and replica ID in the configuration");
   }
-  if (held->at.index == Index()) return fail(ErrorKind::not_found, source.directory() + " has no state");
+  if (held->at.index == Index())
+    return fail(ErrorKind::not_found, source.directory() + " has no replica data to recover");
   return held;
 }
 

@@ -41,7 +41,9 @@ int run(const StatusArguments& arguments) {
   if (!arguments.json) print_text(stdout, builds_text(*cell));
   if (const ReplicaReport& named = cell->replicas.front();
       servers->size() == 1 && named.works() && named.text("members").empty()) {
-    print_text(stderr, "note: this server does not list the other members; name all of them to check the whole cell\n");
+    print_text(stderr,
+               "note: this server does not list the other members; give the addresses of all members to check the "
+               "whole cell\n");
   }
   return cell->healthy() ? 0 : 1;
 }
@@ -53,7 +55,7 @@ void declare_status(CommandLine* command) {
   add_servers_option(command, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
   command->add_option("replicas", arguments->named, "server addresses, as an alternative to --servers")
       ->value_name("HOST[:PORT] ...");
-  command->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 2s)")
+  command->add_option("--timeout", arguments->timeout_ms, "time to wait for each server's reply (default 2s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
   command->add_flag("--wide,-w", arguments->wide, "show all columns, even if they do not fit the screen");

@@ -76,7 +76,8 @@ std::string groups_of(const TreeNodes& nodes) {
   std::string notes;
   for (const std::string& path : paths) {
     if (!nodes.contains(path))
-      notes += fmt::format("not exported: the group {}, which access lists refer to\n", printable(path));
+      notes += fmt::format("not exported: the group {}, which access lists of the exported nodes refer to\n",
+                           printable(path));
   }
   return notes;
 }

@@ -72,7 +72,10 @@ class Import {
     wanted_ = moved_under(*std::move(nodes), options_.under);
     for (const char* const path : {"/keeper/api_version", "/keeper/feature_flags"}) {
       if (wanted_.erase(path) == 0) continue;
-      say(fmt::format("{} is not imported: ClickHouse would send requests that only ClickHouse Keeper supports", path));
+      say(
+          fmt::format("{} is not imported: if the node existed, ClickHouse would send requests that only ClickHouse "
+                      "Keeper supports",
+                      path));
     }
     if (wanted_.empty()) return refuse(name, Error{.message = "nothing to import: all input nodes were skipped"});
     for (int attempt = 1;; ++attempt) {

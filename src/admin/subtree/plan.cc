@@ -128,7 +128,8 @@ Result<ImportPlan> plan_import(const FileNodes& wanted, const TreeNodes& there, 
     if (numbers > 0) plan.steps.push_back({.kind = Kind::pass_numbers, .path = path, .numbers = numbers});
     if (old == there.end()) continue;
     if (old->second.hidden) {
-      return wrong_line(node.line, printable(path) + ": no permission to read it; give other credentials with --auth");
+      return wrong_line(
+          node.line, printable(path) + ": no permission to read the existing node; give other credentials with --auth");
     }
     if (old->second.ephemeral) {
       return wrong_line(

@@ -84,7 +84,7 @@ Result<> SubtreeSession::reach(const SubtreeServers& servers) {
   wait_connected(kPatience - kSilenceMax);
   if (interrupted_) return fail(ErrorKind::closed, "interrupted");
   if (connected()) return {};
-  return fail(ErrorKind::unavailable, "no server could be reached; the last one tried: " + client_->last_failure());
+  return fail(ErrorKind::unavailable, "no server could be reached; the last server tried: " + client_->last_failure());
 }
 
 }  // namespace conclave::cli

@@ -110,8 +110,9 @@ void declare_user(CommandLine* user) {
   const auto add = [&](const char* name, const char* what, int (*run)(const UserArguments&)) {
     CommandLine* command = user->add_subcommand(name, what);
     command
-        ->add_option("--file", arguments->file,
-                     "the users file; every replica needs a copy that only the server's user can read")
+        ->add_option(
+            "--file", arguments->file,
+            "path of the users file; every replica needs a copy, readable only by the account that runs the server")
         ->required()
         ->value_name("FILE");
     command->example = "--file /etc/conclave/users";

@@ -64,7 +64,7 @@ std::pair<CommandLine*, WhyArguments*> add_part(CommandLine* parent, const char*
   CommandLine* part = parent->add_subcommand(name, help);
   auto* arguments = part->make<WhyArguments>();
   add_servers_option(part, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
-  part->add_option("--timeout", arguments->timeout_ms, "time to wait for each answer (default 2s)")
+  part->add_option("--timeout", arguments->timeout_ms, "time to wait for each server's reply (default 2s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
   add_tls_options(part, &arguments->tls);
@@ -86,7 +86,7 @@ void declare_why(CommandLine* command) {
   session->run = [=, arguments = session_arguments] { return run_session(*arguments); };
 
   const auto [lock, lock_arguments] = add_part(command, "lock", "explain why a lock's holder changed");
-  lock->add_option("path", lock_arguments->name, "path of the lock's node")->required()->value_name("PATH");
+  lock->add_option("path", lock_arguments->name, "path of the lock file in the cell")->required()->value_name("PATH");
   lock->example = "/jobs/nightly";
   lock->run = [=, arguments = lock_arguments] { return run_lock(*arguments); };
 }

@@ -35,7 +35,7 @@ std::string refusal(const Result<std::string>& past, const Result<std::string>& 
                : fmt::format("keeps no event history because it runs an older release, {}", version);
   }
   if (srvr && srvr->starts_with("This ZooKeeper instance")) {
-    return "knows no master, and keeps no event history because it runs an older release";
+    return "is not connected to a master, and keeps no event history because it runs an older release";
   }
   return read_report({}, srvr, tls).problem;
 }

@@ -54,7 +54,8 @@ Result<ArchiveUpdate> Archive::update(const Directory& source) {
 }
 
 Result<> Archive::load() {
-  if (is_data_directory(files_)) return fail(ErrorKind::invalid_argument, "this is a data directory, not an archive");
+  if (is_data_directory(files_))
+    return fail(ErrorKind::invalid_argument, "the path is a replica's data directory, not an archive");
   const auto needs_snapshot = begins_after_snapshot(files_);
   if (!needs_snapshot) return std::unexpected(needs_snapshot.error());
   if (auto whole = check_no_file_is_missing(files_, *needs_snapshot ? 1 : 0); !whole) return whole;
@@ -63,7 +64,7 @@ Result<> Archive::load() {
   const auto log = read_log(files_, Index(INT64_MAX), [](const consensus::Entry&) { return true; });
   if (!log && log.error().kind == ErrorKind::not_found) {
     if (!snapshots->empty()) {
-      return fail(ErrorKind::invalid_argument, "this is not an archive: it has snapshots but no journal");
+      return fail(ErrorKind::invalid_argument, "the directory is not an archive: it has snapshots but no journal");
     }
     archived_.emplace();
     end_ = Index();
@@ -78,8 +79,8 @@ Result<> Archive::load() {
   };
   if (!log || !ends_well()) {
     return fail(ErrorKind::invalid_argument,
-                "the archive is damaged or incomplete at its end (see conclave backup verify). It is unchanged; keep "
-                "it, and start a new one in another directory");
+                "the archive is damaged or incomplete at its end (see conclave backup verify). The archive is "
+                "unchanged; keep it, and start a new archive in another directory");
   }
   end_ = std::max(log->committed, snapshots->empty() ? Index() : snapshots->back().meta.index);
   auto surveyed = survey({files_, files_}, end_);
@@ -130,13 +131,14 @@ Result<> Archive::extend(const Directory& source) {
     const auto continued = continue_from(source, best_first(*snapshots, *resumes));
     if (!continued) return std::unexpected(continued.error());
     if (!*continued) {
-      return fail(ErrorKind::unavailable, fmt::format("the replica's log lacks index {}, and it has no intact snapshot "
-                                                      "after that. Archive from another replica",
-                                                      missing.value));
+      return fail(ErrorKind::unavailable,
+                  fmt::format("the replica's log lacks index {}, and the replica has no intact snapshot after that "
+                              "index. Archive another replica's log instead",
+                              missing.value));
     }
     update_.gaps.push_back({.first = missing, .last = end_});
   }
-  return fail(ErrorKind::unavailable, "the replica deletes its log faster than it can be archived");
+  return fail(ErrorKind::unavailable, "the replica deletes its log entries faster than they can be archived");
 }
 
 Result<Index> Archive::copy_log(const Directory& source) {

@@ -119,8 +119,9 @@ Result<storage::Identity> read_identity(env::Files& journal) {
 Result<> refuse_witness(env::Files& journal) {
   const auto identity = read_identity(journal);
   if (!identity || !identity->witness) return {};
-  return fail(ErrorKind::unsupported,
-              "this is the data of a witness, which stores only recent log entries: use a full replica's data");
+  return fail(
+      ErrorKind::unsupported,
+      "the directory holds the data of a witness, which stores only recent log entries: use a full replica's data");
 }
 
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service) {

@@ -17,7 +17,7 @@ namespace {
 std::unexpected<Error> foreign(std::string_view why) {
   return fail(ErrorKind::invalid_argument,
               fmt::format("cannot append this replica's log to the archive: {}. The archive is unchanged; keep it, and "
-                          "start a new one in another directory",
+                          "start a new archive in another directory",
                           why));
 }
 
@@ -96,8 +96,10 @@ Result<> check_continues(const Directory& archive, const Survey& archived, const
   const storage::SegmentHeader& ours = archived.log.header;
   const storage::SegmentHeader& theirs = offered.log.header;
   if (ours.cell != theirs.cell) {
-    return foreign(fmt::format("the replica belongs to another cell or incarnation ({:016x}; archive: {:016x})",
-                               theirs.cell.value, ours.cell.value));
+    return foreign(
+        fmt::format("the replica belongs to another cell or incarnation than the archive (cell identity of the "
+                    "replica: {:016x}; of the archive: {:016x})",
+                    theirs.cell.value, ours.cell.value));
   }
   if (ours.engine != theirs.engine) {
     return foreign(fmt::format("the replica uses the consensus engine {}, but the archived cell used {}",
@@ -124,7 +126,7 @@ Result<> check_continues(const Directory& archive, const Survey& archived, const
   if (!our_secret) return std::unexpected(our_secret.error());
   if (our_secret->empty() || *our_secret == *their_secret) return {};
   if (their_secret->empty()) return fail(ErrorKind::unavailable, "the replica has no data to archive yet");
-  return foreign("the replica belongs to another cell with the same name");
+  return foreign("the replica belongs to another cell than the archive, although the two cells have the same name");
 }
 
 }  // namespace conclave::backup

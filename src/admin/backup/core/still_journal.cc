@@ -14,7 +14,7 @@ namespace {
 constexpr uint64_t kPieceBytes = 64 << 10;
 
 std::unexpected<Error> refuse() {
-  return fail(ErrorKind::unsupported, "this journal is read only");
+  return fail(ErrorKind::unsupported, "cannot write to the journal: it was opened read-only");
 }
 
 // A file as it was: what may change is kept.

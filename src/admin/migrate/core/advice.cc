@@ -95,7 +95,8 @@ class Adviser {
   }
 
   void look_at(const ServerFacts& server) {
-    if (server.role.empty()) return first(server, "this server is not serving requests. All servers have to be up");
+    if (server.role.empty())
+      return first(server, "this server is not serving requests. All servers have to be up before the migration");
     if (server.role == "standalone")
       return first(server, "this server is standalone: migrate its data files instead (conclave migrate import)");
     if (server.release && *server.release < Release{3, 5, 0}) {
@@ -105,8 +106,8 @@ class Adviser {
     }
     if (server.settings.empty() || server.figures.empty()) {
       first(server,
-            "this server does not answer `conf` and `mntr`: allow them (4lw.commands.whitelist), or check manually "
-            "that it uses neither TLS nor local sessions");
+            "this server does not answer `conf` and `mntr`: allow these four-letter commands (4lw.commands.whitelist), "
+            "or check manually that the server uses neither TLS nor local sessions");
     }
     const auto port = server.settings.find("secureClientPort");
     if (port != server.settings.end() && port->second != "-1" && port->second != "0") {
@@ -122,7 +123,7 @@ class Adviser {
     if (server.figure("digest_mismatches_count").value_or(0) > 0) {
       first(server,
             "this server's tree has differed from the leader's (digest mismatch): while all other servers are up, stop "
-            "it, empty its dataDir except for myid, and start it again");
+            "this server, empty its dataDir except for myid, and start it again");
     }
   }
 
@@ -164,7 +165,7 @@ class Adviser {
     }
     if (releases.size() > 1) {
       advice_.first.emplace_back(
-          "The servers run different releases: upgrade them to the same one, because older followers can lose "
+          "The servers run different releases: upgrade them to the same release, because older followers can lose "
           "transactions that a newer leader writes (ZOOKEEPER-4026)");
     }
     if (releases.contains(Release{3, 9, 3})) {
@@ -184,15 +185,15 @@ class Adviser {
   void name_the_setting(const Release& release) {
     std::vector<std::string_view> changes;
     if (exists_needs_read(release)) changes.emplace_back("`exists` needs no permission");
-    if (multi_has_create2(release)) changes.emplace_back("create2 in a multi returns no stat");
+    if (multi_has_create2(release)) changes.emplace_back("a create2 request in a multi returns no stat");
     if (watch_kinds_are_exact(release)) changes.emplace_back("removing a one-shot watch removes a persistent one too");
     if (check_needs_multi(release)) changes.emplace_back("`check` requests are accepted outside a multi");
     if (release >= Release{3, 9, 6}) changes.emplace_back("setWatches does not check read permission");
     if (changes.empty()) return;
     advice_.different.push_back(
         fmt::format("By default a cell behaves like ZooKeeper 3.8.0: {}. Set clients.zookeeper_release to {} (in "
-                    "zoo.cfg: conclave.clients.zookeeper_release). `migrate join` sets it automatically if it reaches "
-                    "another server's client port",
+                    "zoo.cfg: conclave.clients.zookeeper_release). `migrate join` chooses the value automatically if "
+                    "it can reach another server's client port",
                     fmt::join(changes, "; "), to_string(release)));
   }
 

@@ -80,8 +80,10 @@ Result<client::AclEntry> read_entry(const std::string& text) {
     const auto* const known =
         std::ranges::find(kPermissions, c, [](const auto& permission) { return permission.first; });
     if (known == std::end(kPermissions)) {
-      return fail(ErrorKind::invalid_argument,
-                  fmt::format("\"{}\" in acl: permissions must be letters from cdrwa", text));
+      return fail(
+          ErrorKind::invalid_argument,
+          fmt::format("\"{}\" in acl: permissions must be letters from cdrwa (create, delete, read, write, admin)",
+                      text));
     }
     entry.permissions |= known->second;
   }
@@ -174,10 +176,12 @@ Result<> read_object(std::string_view text, std::string* path, FileNode* node) {
   if (fields.size() != names) return wrong("a field appears twice");
   if (path->empty()) return wrong("the node has no \"path\" field");
   if (fields.contains("data") == fields.contains("database64")) {
-    return wrong(printable(*path) + (fields.contains("data") ? " has both data and data_base64"
-                                                             : " has no data: for an empty node, write \"data\":\"\""));
+    return wrong(printable(*path) + (fields.contains("data")
+                                         ? " has both data and data_base64, but only one of these fields is allowed"
+                                         : " has no data: for an empty node, write \"data\":\"\""));
   }
-  if (node->container && node->ttl_ms > 0) return wrong(printable(*path) + ": a container cannot have a time to live");
+  if (node->container && node->ttl_ms > 0)
+    return wrong(printable(*path) + ": a container node cannot have a time to live");
   return {};
 }
 
