@@ -66,8 +66,8 @@ CommandLine declare_program(std::optional<std::string_view> wanted = std::nullop
     if (row.declare != nullptr && wanted.value_or(row.name) == row.name) row.declare(command);
   }
   program.footer =
-      "conclave help COMMAND describes a command, with an example. CONCLAVE_SERVERS=HOST,... sets the replicas for all "
-      "commands. Durations and sizes take units, such as 5s or 64MiB.";
+      "conclave help COMMAND describes a command, with an example. CONCLAVE_SERVERS=HOST,... sets the server addresses "
+      "for all commands. Durations and sizes take units, such as 5s or 64MiB.";
   return program;
 }
 
@@ -78,7 +78,7 @@ OptionText version_option() {
 CommandText describe_program(const CommandLine& program, Audience audience = Audience::person) {
   CommandText text = describe(program, audience);
   text.options.push_back(version_option());
-  text.options.push_back({.names = {"--json"}, .help = "print JSON; may also follow the command"});
+  text.options.push_back({.names = {"--json"}, .help = "print JSON; accepted before or after the command name"});
   text.has_page = command_table().only_command.empty();
   for (CommandText& command : text.commands) {
     const TableRow* row = find_row(command.name);

@@ -21,8 +21,8 @@ int become_program(const TableRow& command, char** argv) {
   const std::string_view name = command.name;
   if (command.package.empty()) {
     fmt::print(stderr,
-               "conclave {}: `./dev run` builds only the basic commands. Run `./dev build release conclave` to get "
-               "this one.\n",
+               "conclave {}: `./dev run` builds only the basic commands. Run `./dev build release conclave` to build "
+               "this command.\n",
                name);
     return kExitNoProgram;
   }
@@ -39,8 +39,8 @@ int become_program(const TableRow& command, char** argv) {
   }
   fmt::print(stderr,
              "conclave {}: this command needs the separate program {}, which was not found at {} or {}. The Debian "
-             "package {} contains it. In the source tree, `./dev build` builds it, if its libraries are installed "
-             "(docs/start/building.md).\n",
+             "package {} contains the program. In the source tree, `./dev build` builds the program if the required "
+             "libraries are installed (docs/start/building.md).\n",
              name, program, beside.string(), installed.string(), command.package);
   return kExitNoProgram;
 }

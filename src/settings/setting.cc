@@ -32,7 +32,7 @@ void Number::set(int64_t value) const {
 Result<> set_integer(const Setting& setting, int64_t value) {
   if (value < setting.min || value > setting.max) {
     return fail(ErrorKind::invalid_argument,
-                fmt::format("{} is out of range, {} to {} are allowed", value, setting.min, setting.max));
+                fmt::format("{} is out of range: the value must be from {} to {}", value, setting.min, setting.max));
   }
   std::get<Number>(setting.option).set(value);
   return {};

@@ -89,7 +89,7 @@ class TomlFile {
       const std::string_view type = is_list ? "list of strings" : is_text(setting) ? "string" : type_of(setting);
       return fail(ErrorKind::invalid_argument,
                   fmt::format("must be {} {}{}", std::holds_alternative<Number>(setting.option) ? "an" : "a", type,
-                              node.is_string() && !is_list ? ": write it without quotes" : ""));
+                              node.is_string() && !is_list ? ": write the value without quotes" : ""));
     };
     if (std::holds_alternative<Number>(setting.option)) {
       if (const auto* text = node.as_string(); text != nullptr && has_unit(setting, text->get())) {
@@ -123,7 +123,8 @@ class TomlFile {
     for (const toml::node& item : *array) {
       const toml::table* table = item.as_table();
       if (table == nullptr) {
-        report_.error(line_of(item), "each member must be a table (keys: id, peer, client, chubby, voter, witness)");
+        report_.error(line_of(item),
+                      "each member must be a TOML table (keys: id, peer, client, chubby, voter, witness)");
       } else {
         take_member(*table);
       }
@@ -158,14 +159,16 @@ class TomlFile {
       } else if (key == "id" || key == "voter" || key == "witness" || key == "client" || key == "chubby" ||
                  key == "peer") {
         report_.error(where, fmt::format("cell.members: {} has the wrong type{}", key.str(),
-                                         node.is_string() ? ": write it without quotes" : ""));
+                                         node.is_string() ? ": write the value without quotes" : ""));
       } else {
         constexpr std::string_view kKeys[] = {"id", "peer", "client", "chubby", "voter", "witness"};
         report_.error(where, fmt::format("cell.members: unknown key {}{}", key.str(), hint_on_name(key.str(), kKeys)));
       }
     }
-    if (!table.contains("id")) report_.error(member.where, "cell.members: id is missing");
-    if (!table.contains("peer")) report_.error(member.where, "cell.members: peer is missing");
+    if (!table.contains("id")) report_.error(member.where, "cell.members: a member lacks the required key `id`");
+    if (!table.contains("peer"))
+      report_.error(member.where,
+                    "cell.members: a member lacks the required key `peer` (its address for other replicas)");
     if (has_id) form_.members.push_back(std::move(member));
   }
 

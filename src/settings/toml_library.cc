@@ -68,8 +68,9 @@ std::expected<void, TomlError> move_back(toml::table& root) {
     }
     for (const toml::key& key : changed) {
       if (table->contains(moved_back(key.str()))) {
-        return std::unexpected(TomlError{.line = static_cast<int>(key.source().begin.line),
-                                         .description = "duplicate key, written with and without escape sequences"});
+        return std::unexpected(TomlError{
+            .line = static_cast<int>(key.source().begin.line),
+            .description = "the same TOML key is defined twice, once with escape sequences and once without"});
       }
       table->get(key)->visit([&](auto& value) {
         table->insert(toml::key(moved_back(key.str()), key.source()), std::move(value),

@@ -39,7 +39,9 @@ Option* Option::check(Validator function) {
 }
 
 Option* Option::not_empty() {
-  return check([](const std::string& text) { return std::string(text.empty() ? "the value must not be empty" : ""); });
+  return check([](const std::string& text) {
+    return std::string(text.empty() ? "the value of this argument must not be empty" : "");
+  });
 }
 
 Option* Option::needs(const Option* other) {

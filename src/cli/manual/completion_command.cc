@@ -12,9 +12,10 @@ void declare_completion(CommandLine* command) {
       ->required()
       ->choices({"bash", "zsh", "fish"});
   command->footer =
-      "Run one of these, or add it to the shell's start-up file:\n  bash  source <(conclave completion bash)\n  zsh   "
-      "source <(conclave completion zsh)    after compinit\n  fish  conclave completion fish | source\nExit codes: 0 "
-      "success; 2 bad arguments.";
+      "Run the line for your shell, or add that line to the shell's start-up file:\n  bash  source <(conclave "
+      "completion bash)\n  zsh   source <(conclave completion zsh)    after compinit\n  fish  conclave completion fish "
+      "| source\n"
+      "Exit codes: 0 success; 2 bad arguments.";
   command->example = "bash";
   command->run = [=] {
     fmt::print("{}", completion_script(*shell));

@@ -39,7 +39,7 @@ Result<env::Address> one_address(const char* option, const std::string& text, ui
   const auto addresses = parse_servers(text, port);
   if (addresses && addresses->size() == 1) return addresses->front();
   const std::string why =
-      addresses ? fmt::format("expected one address, not {}", addresses->size()) : addresses.error().message;
+      addresses ? fmt::format("expected one address, but {} were given", addresses->size()) : addresses.error().message;
   return fail(ErrorKind::invalid_argument, fmt::format("{}: {}", option, why));
 }
 

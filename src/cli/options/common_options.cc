@@ -33,7 +33,7 @@ Result<> check_auth(const std::vector<std::string>& auth) {
 }
 
 void add_process_options(CommandLine* command, process::Options* options) {
-  command->add_option("--log-level", options->log_level, "lowest level to log")
+  command->add_option("--log-level", options->log_level, "minimum severity of logged messages")
       ->choices({"debug", "info", "warning", "error"}, Option::Case::ignored)
       ->show_default();
   command->add_option("--log-file", options->log_file, "file to log to, instead of standard error; SIGHUP reopens it")

@@ -29,7 +29,7 @@ Result<std::string> first_line(std::string_view bytes) {
   if (!text) return text;
   text->resize(std::min(text->find('\n'), text->size()));
   if (text->empty()) return wrong("the password is empty");
-  if (text->size() > kBytesMax) return wrong(fmt::format("the password has more than {} bytes", kBytesMax));
+  if (text->size() > kBytesMax) return wrong(fmt::format("the password exceeds the limit of {} bytes", kBytesMax));
   return text;
 }
 
@@ -71,7 +71,7 @@ Result<std::string> ask(const std::string& prompt) {
   const Unseen unseen;
   print_text(stderr, prompt);
   const std::string line = read_input(true);
-  if (line.contains(kInterrupt)) return wrong("interrupted: nothing was changed");
+  if (line.contains(kInterrupt)) return wrong("password entry was interrupted: nothing was changed");
   return first_line(line);
 }
 

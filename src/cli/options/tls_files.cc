@@ -36,7 +36,7 @@ Result<std::shared_ptr<const tls::Context>> read_context(const TlsFiles& files, 
   if (credentials.certificate) {
     if (files.key.empty() && !tls::may_hold_key(credentials.certificate->content)) {
       return fail(ErrorKind::invalid_argument,
-                  fmt::format("{} has no private key: give {}", files.certificate, key_option));
+                  fmt::format("the certificate file {} has no private key: give {}", files.certificate, key_option));
     }
     const Result<> safe = os::check_secret(files.key.empty() ? files.certificate : files.key);
     if (!safe) return std::unexpected(safe.error());
@@ -75,7 +75,7 @@ void add_listen_tls_options(CommandLine* command, TlsFiles* files, bool* insecur
   command->add_option("--tls-client-ca", files->authorities, "require client certificates signed by these CAs")
       ->value_name("FILE")
       ->needs(certificate);
-  command->add_flag("--insecure", *insecure, "allow unencrypted clients even when using TLS to the cell")
+  command->add_flag("--insecure", *insecure, "accept unencrypted clients even if the connection to the cell uses TLS")
       ->excludes(certificate);
 }
 

@@ -80,7 +80,8 @@ Result<> AgentCommand::start(const std::vector<registry::ServiceSpec>& services)
              {"sealed", options_.agent.keys.empty() ? "no" : "yes"}});
   if (options_.agent.keys.empty() && !http::is_loopback(options_.agent.listen.host)) {
     log::warning("registry",
-                 "gossip is not authenticated, so anyone who can reach this address can forge updates: set --keys");
+                 "gossip is not authenticated, so anyone who can reach the gossip port can forge registry updates: "
+                 "give a file of shared keys with --keys");
   }
   if (!options_.cell_file.empty()) {
     meeting_ = std::make_unique<Meeting>(run_.service(), run_.executor(), *agent_, options_.cell_file);
@@ -114,7 +115,8 @@ void AgentCommand::keep_memory() {
   run_.world().env().snapshot_worker.submit(
       [files = files_, memory = std::move(memory)] {
         if (const auto written = registry::write_memory(*files, memory); !written) {
-          log::warning("registry", "cannot save the agent's identity", {{"reason", written.error().message}});
+          log::warning("registry", "cannot save the agent's member ID and known members in its state directory",
+                       {{"reason", written.error().message}});
         }
       },
       [] {});
@@ -125,7 +127,7 @@ void AgentCommand::on_service(const std::string& key, const registry::Service* s
   log::info("registry", service->passing ? "a service passes its health checks" : "a service fails its health checks",
             {{"service", key}, {"reason", service->reason}});
   if (!agent_->announce(*service)) {
-    log::error("registry", "cannot register a service: this agent has too many services", {{"service", key}});
+    log::error("registry", "cannot register a service: the limit on services per agent is reached", {{"service", key}});
   }
 }
 
@@ -137,7 +139,7 @@ void AgentCommand::reload() {
     return log::error("registry", "reload failed; keeping the previous gossip keys and service definitions",
                       {{"reason", keys ? services.error().message : keys.error().message}});
   }
-  log::info("registry", "reloaded the keys file and services file",
+  log::info("registry", "reloaded the gossip keys and the service definitions",
             {{"keys", keys->size()}, {"services", services->size()}});
   agent_->use_keys(*std::move(keys));
   checks_->use(*services);

@@ -37,7 +37,7 @@ int ask_agent(const env::Address& agent, const std::string& target, const std::s
     return kCellUnreachable;
   }
   if (response.status == 404 && response.body.starts_with("GET /")) {  // it tells what it has
-    complain("the agent's release does not support this request");
+    complain("the registry agent runs a Conclave release that does not support this request");
     return kCellRefused;
   }
   if (response.status != 200) {

@@ -83,7 +83,7 @@ Result<AgentCommandOptions> agent_options(const AgentArguments& arguments) {
     agent.tags.emplace_back(std::move(key), std::move(value));
   }
   if (agent.tags.size() > registry::kTagsMax)
-    return misused(fmt::format("--tag: more than {} tags were given", registry::kTagsMax));
+    return misused(fmt::format("--tag: too many tags; the limit is {}", registry::kTagsMax));
   options.keys_file = arguments.keys;
   options.services_file = arguments.services;
   options.state_directory = arguments.state;
@@ -147,11 +147,14 @@ void add_question(CommandLine* registry, const std::string& name, const std::str
 void add_forget(CommandLine* registry) {
   CommandLine* command = registry->add_subcommand("forget", "remove a machine that is permanently gone");
   auto* arguments = command->make<RegistryArguments>();
-  command->add_option("member", arguments->member, "name or id of the member")->value_name("MEMBER")->required();
+  command->add_option("member", arguments->member, "name or ID of the machine to remove")
+      ->value_name("MEMBER")
+      ->required();
   add_agent_option(command, arguments);
   command->footer =
-      "All agents remove the member. A live member is listed again as soon as it makes contact. Exit codes: 0 done; 1 "
-      "the member is alive or unknown; 2 bad arguments; 3 the agent did not answer.";
+      "All agents remove the machine from the registry. A machine that is still running reappears when it contacts "
+      "another agent. Exit codes: 0 done; 1 the member is alive or unknown; 2 bad arguments; 3 the agent did not "
+      "answer.";
   command->example = "web3";
   command->run = [=] {
     const auto agent = one_address("--agent", arguments->agent, server::kAgentPort);
@@ -165,7 +168,7 @@ void add_forget(CommandLine* registry) {
 
 void declare_agent(CommandLine* command) {
   auto* arguments = command->make<AgentArguments>();
-  command->add_option("--name", arguments->name, "name of this machine in the group (default: its host name)");
+  command->add_option("--name", arguments->name, "name of this machine in the registry (default: its host name)");
   command->add_option("--group", arguments->group, "gossip group to join (default \"default\")");
   command
       ->add_option("--listen", arguments->listen,
@@ -178,15 +181,17 @@ void declare_agent(CommandLine* command) {
       ->several_values();
   command
       ->add_option("--meet", arguments->meet,
-                   "discover other agents through this node in the cell (see --servers), e.g. /agents")
+                   "path in the cell where agents discover each other, e.g. /agents (see --servers)")
       ->value_name("NODE");
-  command->add_option("--keys", arguments->keys, "file of shared gossip encryption keys; the first is primary")
+  command
+      ->add_option("--keys", arguments->keys,
+                   "file of shared gossip encryption keys; the first key encrypts outgoing messages")
       ->value_name("FILE");
   command->add_option("--services", arguments->services, "file with this machine's services and their health checks")
       ->value_name("FILE");
   command
       ->add_option("--state", arguments->state,
-                   "directory for the agent's identity (default: new identity at each start)")
+                   "directory that stores the agent's member ID (default: a new ID at each start)")
       ->value_name("DIR");
   command->add_option("--tag", arguments->tags, "metadata tag for this machine; may be repeated")
       ->value_name("KEY=VALUE")
@@ -198,8 +203,9 @@ void declare_agent(CommandLine* command) {
   add_process_options(command, &arguments->process);
   auto* cell = add_connection_arguments(command);
   command->footer =
-      "docs/addons/registry.md explains how to set up a group. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not "
-      "start; 2 bad arguments or files. SIGHUP reads keys and services again and reopens the log file.";
+      "docs/addons/registry.md explains how to set up the agents. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could "
+      "not start; 2 bad arguments or files. SIGHUP reloads the gossip keys and service definitions, and reopens the "
+      "log file.";
   command->example = "--listen 10.0.1.5 --join 10.0.0.1 --keys gossip.keys";
   command->run = [=] { return run_agent(*arguments, *cell); };
 }
@@ -207,7 +213,7 @@ void declare_agent(CommandLine* command) {
 void declare_registry(CommandLine* registry) {
   add_question(registry, "members", "list the machines and their states");
   add_question(registry, "services", "list services, their instances and their health");
-  add_question(registry, "events", "list recent member and service changes");
+  add_question(registry, "events", "list recent changes to machines and services");
   add_forget(registry);
 }
 

@@ -80,7 +80,7 @@ void Meeting::write(HandleId handle, std::vector<std::string> lines, uint64_t ge
 
 void Meeting::tell(std::string_view what, const chubby::CallError& error) {
   log::warning(
-      "registry", "cannot discover other agents through the --meet node in the cell",
+      "registry", "cannot discover other agents: failed to access the discovery path in the cell (set by --meet)",
       {{"file", file_}, {"reason", fmt::format("{}: {} {}", what, chubby::to_string(error.code), error.message)}});
 }
 

@@ -88,21 +88,24 @@ void declare_dns(CommandLine* command) {
       ->several_values();
   command
       ->add_option("--registry", arguments->registries,
-                   "serve the registry's healthy services as DNS zone NAME (default: local agent); may be repeated")
+                   "serve healthy services as DNS zone NAME, querying the registry agent at HOST:PORT (default: local "
+                   "agent); may be repeated")
       ->value_name("NAME[=HOST:PORT]")
       ->several_values();
   command
-      ->add_option("--ns", arguments->name_servers,
-                   "NS record name, zone-relative unless it ends with a dot (default ns); may be repeated")
+      ->add_option(
+          "--ns", arguments->name_servers,
+          "name server for NS records, relative to the zone unless it ends with a dot (default ns); may be repeated")
       ->value_name("NAME")
       ->several_values();
   command
-      ->add_option("--ttl", arguments->ttl_s, "how long resolvers may cache records without their own TTL (default 0)")
+      ->add_option("--ttl", arguments->ttl_s,
+                   "TTL for DNS records that specify none (default 0: resolvers do not cache them)")
       ->unit(settings::kSeconds)
       ->range(0, kTtlMax);
   command
       ->add_option("--query-timeout", arguments->patience_ms,
-                   "time after which a query is answered with SERVFAIL (default 2s)")
+                   "timeout after which a pending query fails with SERVFAIL (default 2s)")
       ->alias("--patience")
       ->unit(settings::kMilliseconds)
       ->range(1, 60'000);
@@ -119,8 +122,8 @@ void declare_dns(CommandLine* command) {
   // Earlier releases accepted this option, which has no effect.
   command->add_option("--output", *command->make<std::string>(), "")->choices({"text", "json"})->hidden();
   command->footer =
-      "docs/addons/dns.md explains how names map to files. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not "
-      "start; 2 bad arguments. SIGHUP reopens the log file.";
+      "docs/addons/dns.md explains how DNS names map to files in the cell. Exit codes: 0 stopped by SIGINT or SIGTERM; "
+      "1 could not start; 2 bad arguments. SIGHUP reopens the log file.";
   command->example = "--listen 127.0.0.1:5353 --zone example.test.=/dns";
   command->run = [=] { return run(*arguments, *cell); };
 }

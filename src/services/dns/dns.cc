@@ -65,7 +65,7 @@ void DnsCommand::on_zone(const Zone& zone, const Outcome& opened) {
   if (opened) {
     run_.service().close(opened->handle, nullptr);
     if (opened->stat.directory) return log::info("dns", "serving a zone", {{"zone", name}, {"path", zone.path}});
-    return log::warning("dns", "the --zone path is not a directory, so the DNS zone has no subdomains",
+    return log::warning("dns", "the path given with --zone is not a directory, so the DNS zone has no subdomains",
                         {{"zone", name}, {"path", zone.path}});
   }
   log::warning("dns", "cannot read a DNS zone's directory in the cell",

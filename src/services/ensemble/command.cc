@@ -40,7 +40,7 @@ int join(JoinArguments arguments) {
   }
   if (!problems.has_errors() && configuration.cell.members.size() < 2) {
     problems.error({.file = arguments.zoo_cfg, .line = 0},
-                   "the file lists no ensemble servers: add lines of the form server.N=host:port:port");
+                   "the configuration file lists no ensemble servers: add lines of the form server.N=host:port:port");
   }
   ensemble::MemberSettings settings;
   std::shared_ptr<const ServerLogins> logins;
@@ -67,8 +67,8 @@ void declare_migrate_join(CommandLine* command) {
       ->required();
   add_process_options(command, &arguments->process);
   command->footer =
-      "Runs until SIGINT or SIGTERM. Exit codes: 0 stopped; 1 could not start; 2 invalid configuration; 3 the disk "
-      "failed.";
+      "The server runs until SIGINT or SIGTERM. Exit codes: 0 stopped; 1 could not start; 2 invalid configuration; 3 "
+      "the disk failed.";
   command->example = "--zoo-cfg /etc/zookeeper/conf/zoo.cfg";
   command->run = [=] { return join(*arguments); };
 }

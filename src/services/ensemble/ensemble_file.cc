@@ -57,7 +57,10 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
   const settings::MemberSetting& self = configuration.self();
   const server::ReplicaSettings& replica = configuration.replica;
   for (const settings::MemberSetting& member : configuration.cell.members) {
-    if (member.witness) problems->error(member.where, "a ZooKeeper ensemble cannot have witnesses");
+    if (member.witness)
+      problems->error(
+          member.where,
+          "a ZooKeeper ensemble cannot have witnesses (Conclave voters that store only recent log entries)");
   }
   const int64_t tick_ms = configuration.clients.options.tick_time_ms;
   ensemble::MemberSettings settings{.self = self.id,

@@ -61,10 +61,13 @@ wire::zookeeper::Release find_ensemble_release(const server::Configuration& conf
     return wire::zookeeper::kDefaultRelease;
   }
   const std::string text = to_string(*found);
-  log::info("server", "emulating the ensemble's ZooKeeper release", {{"release", text}});
+  log::info("server", "this server emulates the ZooKeeper release that the rest of the ensemble runs",
+            {{"release", text}});
   if (configuration.self().voter && found != stored) {
     const auto written = write_whole(file, [&](FILE* out) { fmt::print(out, "{}\n", text); });
-    if (!written) log::warning("server", "cannot save the ZooKeeper version", {{"reason", written.error().message}});
+    if (!written)
+      log::warning("server", "cannot save the ensemble's detected ZooKeeper version to disk",
+                   {{"reason", written.error().message}});
   }
   return *found;
 }

@@ -147,7 +147,7 @@ std::shared_ptr<const ServerLogins> read_server_logins(const std::string& users,
     problems->error({file, asked->line}, fmt::format("{}: {}", asked->key, reason));
   };
   ServerLogins logins;
-  if (users.empty()) return wrong("quorum authentication requires conclave.login.users=PATH"), nullptr;
+  if (users.empty()) return wrong("quorum authentication requires a JAAS file: set conclave.login.users=PATH"), nullptr;
   for (auto& [into, service] : {std::pair(&logins.self, sasl::kAsServer), {&logins.others, sasl::kForServers}}) {
     auto read = server::read_users(users, service);
     if (!read) {

@@ -50,20 +50,20 @@ void declare_gateway(CommandLine* command) {
   add_tls_options(command, &arguments->cell_tls, "cell");
   command
       ->add_option("--listen", arguments->listen,
-                   "address for gRPC clients (default 127.0.0.1:2290; port 0: a free one)")
+                   "address for gRPC clients (default 127.0.0.1:2290; port 0 picks a free port)")
       ->value_name("HOST:PORT");
-  command->add_option("--listen-cert", program.listening.certificate, "certificate chain of the gateway, PEM")
+  command->add_option("--listen-cert", program.listening.certificate, "PEM file with the gateway's certificate chain")
       ->alias("--tls-cert")
       ->existing_file();
-  command->add_option("--listen-key", program.listening.key, "private key of the certificate, PEM")
+  command->add_option("--listen-key", program.listening.key, "PEM file with the gateway's private key")
       ->alias("--tls-key")
       ->existing_file();
   command
       ->add_option("--tls-client-ca", program.listening.client_ca,
-                   "require client certificates signed by these CAs, PEM")
+                   "require client certificates signed by a CA in this PEM file")
       ->existing_file();
   command->add_flag("--insecure", program.listening.insecure,
-                    "allow plaintext on an address that other machines can reach");
+                    "allow unencrypted connections on an address that other machines can reach");
   command->add_option("--sessions", program.settings.sessions_max, "maximum concurrent client sessions (default 10000)")
       ->range(1, 100'000);
   command

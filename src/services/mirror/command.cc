@@ -76,8 +76,8 @@ void add_source_options(CommandLine* command, SubtreeArguments* source) {
 void declare_mirror(CommandLine* command) {
   command->footer =
       "--servers, --auth, --tls-ca and --client-* apply to the target cell. See docs/addons/mirrors.md. Exit codes: 0 "
-      "done, or all mirrors are following; 1 a mirror is not following, or accept failed; 2 bad arguments, or a cell "
-      "refuses them; 3 the target did not answer.";
+      "done, or all mirrors are replicating; 1 a mirror is not replicating, or `mirror accept` failed; 2 bad "
+      "arguments, or a cell rejected the arguments; 3 the target cell did not answer.";
   auto* arguments = command->make<MirrorArguments>();
   mirror::Options& options = arguments->options;
   add_source_options(command, &arguments->source);
@@ -86,7 +86,8 @@ void declare_mirror(CommandLine* command) {
   command->add_option("--except", options.left_out, "exclude this source subtree; may be repeated")->value_name("PATH");
   command
       ->add_option("--max-deleted", options.deleted_percent_max,
-                   "percentage of nodes that resynchronization may delete without confirmation (default 10)")
+                   "pause for confirmation if resynchronization would delete more than this percentage of mirrored "
+                   "nodes (default 10)")
       ->value_name("PERCENT")
       ->range(0, 100);
   command
@@ -98,10 +99,11 @@ void declare_mirror(CommandLine* command) {
 
   // Options of the target may stand before or after the name of these two.
   CommandLine* status = command->add_subcommand("status", "show the state of the mirrors in a target cell");
-  status->add_option("path", arguments->copy, "destination path of one mirror (default: all)")->value_name("PATH");
+  status->add_option("path", arguments->copy, "show only the mirror with this destination path")->value_name("PATH");
   add_json_option(status, &arguments->json);
   add_subtree_arguments(status, &arguments->target);
-  CommandLine* accept = command->add_subcommand("accept", "resume a paused mirror, overwriting the target's data");
+  CommandLine* accept =
+      command->add_subcommand("accept", "resume a paused mirror, letting it overwrite the copy in the target cell");
   accept->add_option("path", arguments->copy, "destination path of the mirror")->required()->value_name("PATH");
   add_subtree_arguments(accept, &arguments->target);
 

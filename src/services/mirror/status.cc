@@ -18,7 +18,8 @@ Result<std::vector<ListedMirror>> read_mirrors(const SubtreeServers& target, con
   if (!tree) return std::unexpected(tree.error());
   std::vector<ListedMirror> mirrors = list_mirrors(tree->nodes);
   if (mirrors.empty())
-    return fail(ErrorKind::not_found, "this cell has no mirror; --servers must point to the target cell");
+    return fail(ErrorKind::not_found,
+                "this cell has no mirror that copies data into it; --servers must point to the target cell");
   std::string others;
   for (const ListedMirror& one : mirrors) others += " " + one.path;
   std::erase_if(mirrors, [&](const ListedMirror& one) { return !path.empty() && one.path != path; });
@@ -87,10 +88,13 @@ int accept_mirror(SubtreeServers target, const std::string& path) {
   });
   if (!made) {
     const bool is_refused = made.error() == client::ErrorCode::no_auth;
-    return refuse(is_refused ? "permission denied: use the mirror's --auth" : to_string(made.error()), kMirrorFailed);
+    return refuse(is_refused ? "permission denied: give --auth with the same credentials that the mirror process uses"
+                             : to_string(made.error()),
+                  kMirrorFailed);
   }
   if (!await_release(**session, path)) {
-    return refuse("the mirror has not resumed; see its log, and conclave mirror status", kMirrorFailed);
+    return refuse("the mirror has not resumed; check the log of the mirror process, and run `conclave mirror status`",
+                  kMirrorFailed);
   }
   print_note("accepted: {}\n", held.record.trouble.reason);
   print_json_result(JsonObject().text("path", path).text("accepted", held.record.trouble.reason));

@@ -60,7 +60,7 @@ Result<> check_bitnami(const Environment& environment) {
     if (!says_yes(variable_or(environment, name))) continue;
     return fail(ErrorKind::unsupported,
                 fmt::format("{} is enabled: an ensemble with authentication or TLS cannot be migrated pod by pod; roll "
-                            "back (kubectl rollout undo), and migrate by importing its data files",
+                            "back (kubectl rollout undo), and migrate by importing the ensemble's data files",
                             name));
   }
   return {};

@@ -81,7 +81,7 @@ Result<PodRun> read_run(const PodArguments& arguments) {
     run.set = *std::move(set);
     if (run.set->api().host.contains(':')) run.pod.every_interface = "::";
   } else if (*ordinal >= run.replicas) {
-    return wrong(fmt::format("the ordinal of {} is too high for {} pods, which are numbered from 0", arguments.name,
+    return wrong(fmt::format("the ordinal of pod {} is too high for {} pods, which are numbered from 0", arguments.name,
                              run.replicas));
   }
   auto password = read_password_file(arguments.password_file);
@@ -122,7 +122,7 @@ void add_run_directory(CommandLine* command, PodArguments* arguments) {
 }
 
 void add_run(CommandLine* pod) {
-  CommandLine* command = pod->add_subcommand("run", "run this pod's replica, and keep it a member of the cell");
+  CommandLine* command = pod->add_subcommand("run", "run this pod's replica and manage its membership in the cell");
   auto* a = command->make<PodArguments>();
   command->add_option("--hosts", a->run.pod.hosts, "pod host name pattern, with {} for the ordinal")
       ->value_name("PATTERN")
@@ -132,9 +132,11 @@ void add_run(CommandLine* pod) {
       ->required();
   command->add_option("--stateful-set", a->stateful_set, "StatefulSet that determines the number of pods")
       ->value_name("NAME");
-  command->add_option("--replicas", a->run.replicas, "fixed pod count, instead of --stateful-set")->range(1, kPodsMax);
+  command->add_option("--replicas", a->run.replicas, "fixed number of pods (alternative to --stateful-set)")
+      ->range(1, kPodsMax);
   command
-      ->add_option("--voters", a->run.pod.voters, "number of voting pods; others are observers (default 0: all vote)")
+      ->add_option("--voters", a->run.pod.voters,
+                   "number of voting pods; the remaining pods are observers (default 0: all pods vote)")
       ->range(0, kPodsMax);
   command->add_option("--name", a->name, "pod name, ending in its ordinal (default: the host name)")
       ->value_name("NAME");
@@ -166,7 +168,9 @@ void add_run(CommandLine* pod) {
 void add_probe(CommandLine* pod, const char* name, const char* what, Probe probe) {
   CommandLine* command = pod->add_subcommand(name, what);
   auto* a = command->make<PodArguments>();
-  command->add_option("--http", a->http, "HTTP address of a server started without `pod run` (default 127.0.0.1:8080)")
+  command
+      ->add_option("--http", a->http,
+                   "HTTP address to probe if `pod run` did not start the server (default 127.0.0.1:8080)")
       ->value_name("HOST[:PORT]");
   add_run_directory(command, a);
   add_json_option(command);
@@ -181,17 +185,20 @@ void add_probe(CommandLine* pod, const char* name, const char* what, Probe probe
 }  // namespace
 
 void declare_pod(CommandLine* pod) {
-  pod->footer = "docs/operate/containers.md describes the image and the chart that use these commands.";
+  pod->footer = "docs/operate/containers.md describes the container image and Helm chart that use `conclave pod`.";
   add_run(pod);
-  add_probe(pod, "ready", "readiness probe: check that the replica is a caught-up, serving member", Probe::ready);
+  add_probe(pod, "ready", "readiness probe: check that the replica is a member, has caught up and serves clients",
+            Probe::ready);
   add_probe(pod, "alive", "liveness probe: check that the server works", Probe::alive);
 
-  CommandLine* command = pod->add_subcommand("take-over", "replace a ZooKeeper server deployed by Bitnami's chart");
+  CommandLine* command =
+      pod->add_subcommand("take-over", "replace a ZooKeeper server deployed by Bitnami's Helm chart");
   auto* a = command->make<PodArguments>();
   command->add_option("--zookeeper-data", a->zookeeper_data, "ZooKeeper's dataDir (default /bitnami/zookeeper/data)")
       ->value_name("DIR");
   add_run_directory(command, a);
-  command->footer = "Reads the variables ZOO_* and JVMFLAGS. Exit codes: those of conclave migrate join.";
+  command->footer =
+      "The command reads the environment variables ZOO_* and JVMFLAGS. Exit codes: those of conclave migrate join.";
   command->run = [=] { return take_over(*a); };
 }
 

@@ -96,7 +96,7 @@ class Supervisor {
         begin_to_stop();
       }
       if (!told && (may_stop_ || (deadline && now >= *deadline))) {
-        if (!may_stop_) log::warning("pod", "timed out waiting for a safe shutdown; stopping anyway");
+        if (!may_stop_) log::warning("pod", "timed out waiting until the pod could shut down safely; stopping anyway");
         told = true;
         ::kill(server_, SIGTERM);
       }

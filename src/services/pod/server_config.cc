@@ -99,7 +99,8 @@ struct PartialConfiguration {
 }  // namespace
 
 Result<PodConfig> configure_pod(const Pod& pod, const PodSettings& given) {
-  constexpr std::string_view kOwn = "is set automatically by `conclave pod run`: remove it from the --config file";
+  constexpr std::string_view kOwn =
+      "is set automatically by `conclave pod run`: remove the setting from the file given with --config";
   PartialConfiguration users(given.file, given.text);
   Values values = fixed_values(pod, given);
   for (const auto& [name, value] : values) {

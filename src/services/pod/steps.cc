@@ -76,9 +76,12 @@ PodStep next_step(const Pod& pod, const PodView& view) {
   if (!view.serves || !view.knows_members || !view.in_step)
     return wait_for("the replica is catching up with the master");
   if (view.lost_disk) {
-    return {
-        .change = MemberStep{.joining = {}, .leaving = {pod.id()}, .done = "removed the member whose volume was lost"},
-        .waits_for = "the pod's volume was lost, and the pod is being added to the cell again"};
+    return {.change =
+                MemberStep{
+                    .joining = {},
+                    .leaving = {pod.id()},
+                    .done = "removed this pod's replica from the cell's membership because its data volume was lost"},
+            .waits_for = "the pod's volume was lost, and the pod is being added to the cell again"};
   }
   if (self->observer && pod.votes(pod.ordinal)) {
     return take_role(pod, /*observer=*/false, "this pod is a voter now", "the pod is being promoted to voter");

@@ -75,8 +75,8 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
     if (answers(first->replicas[other])) running.push_back(static_cast<int64_t>(other));
   }
   if (way.servers.empty()) {
-    return fail(ErrorKind::unavailable,
-                "no pod is serving clients; local error: " + first->replicas[static_cast<size_t>(pod.ordinal)].problem);
+    return fail(ErrorKind::unavailable, "no pod is serving clients; error from this pod's replica: " +
+                                            first->replicas[static_cast<size_t>(pod.ordinal)].problem);
   }
 
   // The members first: what the servers say afterwards is of this membership or a later one, and a change that is
@@ -150,7 +150,7 @@ void Steward::take(const MemberStep& step, const Sight& sight) {
 void Steward::record_founding() {
   if (!options_.set || recorded_) return;
   const auto done = options_.set->record_founded();
-  if (!done) warn_once("cannot mark the cell as bootstrapped in Kubernetes", done.error().message);
+  if (!done) warn_once("cannot record in Kubernetes that the cell has been bootstrapped", done.error().message);
   recorded_ = done.has_value();
 }
 
@@ -165,7 +165,9 @@ Steward::Next Steward::attend() {
   if (!sight) {
     const bool founding = options_.may_found && !goal_;
     if (founding && replicas.value_or(0) > options_.pod.ordinal && replicas != options_.listed) return Next::restart;
-    if (!was_ready_) state_.wait_for((founding ? "bootstrap needs all voting pods; " : "") + sight.error().message);
+    if (!was_ready_)
+      state_.wait_for((founding ? "all voting pods must be running to bootstrap the cell; " : "") +
+                      sight.error().message);
     return was_ready_ ? Next::later : Next::soon;
   }
   record_founding();
@@ -174,7 +176,7 @@ Steward::Next Steward::attend() {
   if (!options_.set) view.replicas = kPodsMax;
   PodStep step = next_step(options_.pod, view);
   if (step.waits_for.empty() && options_.set && options_.may_found && !recorded_) {
-    step.waits_for = "waiting to mark the cell as bootstrapped in Kubernetes";
+    step.waits_for = "waiting to record in Kubernetes that the cell has been bootstrapped";
   }
   if (!was_ready_) state_.wait_for(step.waits_for);
   was_ready_ = was_ready_ || step.waits_for.empty();

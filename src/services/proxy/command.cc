@@ -48,7 +48,7 @@ void declare_proxy(CommandLine* command) {
   auto* arguments = command->make<ProxyArguments>();
   ProxyProgram& program = arguments->program;
   add_servers_option(command, &arguments->servers, "the lock service", kLockServicePort);
-  command->add_option("--listen", arguments->listen, "addresses for clients, TCP and UDP (port 2190 if omitted)")
+  command->add_option("--listen", arguments->listen, "TCP and UDP listen addresses for clients (port 2190 if omitted)")
       ->value_name("HOST[:PORT],...")
       ->required();
   command->add_option("--cell", program.settings.cell, "connect only to a cell with this name")->value_name("NAME");
@@ -58,7 +58,7 @@ void declare_proxy(CommandLine* command) {
       ->add_option("--connections-max", program.settings.connections_max,
                    "maximum concurrent client connections (default 100000)")
       ->range(1, 1'000'000);
-  command->add_option("--cache-size", arguments->cache_mib, "memory for cached nodes (default 256MiB)")
+  command->add_option("--cache-size", arguments->cache_mib, "memory limit of the proxy's cache (default 256MiB)")
       ->alias("--cache-mib")
       ->unit(settings::kMebibytes)
       ->range(0, 1 << 20);

@@ -41,8 +41,9 @@ std::vector<process::Metric> metrics_of(const proxy::Proxy& proxy) {
   const proxy::Figures& figures = proxy.figures();
   return {process::gauge("proxy_connections", proxy.connections(), "Open client connections"),
           process::gauge("proxy_cache_bytes", proxy.cache_bytes(), "Bytes in the proxy's cache"),
-          process::counter("proxy_calls_relayed", figures.calls_relayed, "Calls passed on to the master"),
-          process::counter("proxy_cache_hits", figures.cache_hits, "Calls answered from the cache"),
+          process::counter("proxy_calls_relayed", figures.calls_relayed,
+                           "Client requests that the proxy forwarded to the master"),
+          process::counter("proxy_cache_hits", figures.cache_hits, "Client requests answered from the proxy's cache"),
           process::counter("proxy_clients_refused", figures.turned_away, "Clients that the proxy refused")};
 }
 

@@ -61,7 +61,7 @@ Result<RelayProgram> relay_program(GrpcArguments arguments) {
 void declare_etcd_grpc(CommandLine* command) {
   auto* arguments = command->make<GrpcArguments>();
   RelayProgram& program = arguments->program;
-  command->add_option("--server", arguments->server, "replica address to forward to (its etcd.port)")
+  command->add_option("--server", arguments->server, "host and etcd.port of the replica to forward requests to")
       ->value_name("HOST:PORT")
       ->required();
   command->add_option("--listen", arguments->listen, "addresses for clients (default 127.0.0.1:2379)")
@@ -76,13 +76,15 @@ void declare_etcd_grpc(CommandLine* command) {
       ->range(1, 1'000'000);
   command
       ->add_option("--buffer-size", arguments->buffers_mib,
-                   "buffer memory limit; exceeding it disconnects the largest consumer (default 1GiB)")
+                   "memory limit for all connection buffers; when exceeded, the connection that buffers most is closed "
+                   "(default 1GiB)")
       ->alias("--buffers-mib")
       ->unit(settings::kMebibytes)
       ->range(8, 1 << 20);
   add_process_options(command, &program.process);
   command->footer =
-      "Run this command beside each replica, and set the replica's etcd.url to this command's client URL.\n"
+      "Run one `conclave etcd grpc` process per replica, and set the replica's etcd.url to the URL at which clients "
+      "reach that process.\n"
       "Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 bad arguments.";
   command->example = "--server 127.0.0.1:2378 --listen 127.0.0.1:2379";
   command->run = [=] {

@@ -72,7 +72,7 @@ Result<> check_web_seed(std::string_view url, bool is_directory) {
     if (is_private(*reinterpret_cast<const sockaddr_in*>(server->ai_addr))) {
       return refuse(
           fmt::format("{} has a private address, for which URLs with a query string are blocked to prevent request "
-                      "forgery (SSRF); remove the query string, or use a seed",
+                      "forgery (SSRF); remove the query string, or publish through a seed server",
                       host_in(url)));
     }
   }

@@ -56,7 +56,7 @@ Result<PeerOptions> peer_options(const Arguments& arguments) {
     if (!address) return std::unexpected(address.error());
     in6_addr bytes;
     if (inet_pton(address->host.contains(':') ? AF_INET6 : AF_INET, address->host.c_str(), &bytes) != 1) {
-      return misused("--listen", "expected an IP address of this machine, not a name");
+      return misused("--listen", "expected an IP address of this machine, not a host name");
     }
     const bool has_port = env::parse_address(arguments.listen).has_value();
     options.listen = {.host = address->host, .port = has_port ? address->port : uint16_t{0}};
@@ -115,10 +115,13 @@ void finish_command(CommandLine* command, Arguments* arguments, Prepare prepare)
   if (command->find("--listen") == nullptr) {
     command
         ->add_option("--listen", arguments->listen,
-                     "address for peer connections (default: all IPv4 addresses, a free port)")
+                     "listen address for BitTorrent peers (default: a free port on all IPv4 addresses)")
         ->value_name("ADDRESS[:PORT]");
   }
-  command->add_option("--site", arguments->site, "prefer peers in this site (default: the same /24 network)")
+  command
+      ->add_option(
+          "--site", arguments->site,
+          "this machine's site name; peers at the same site are preferred (default: peers in the same /24 network)")
       ->value_name("NAME");
   command->add_option("--upload-limit", arguments->upload_limit, "maximum upload per second, e.g. 100Mbit or 10MB")
       ->value_name("RATE");
@@ -133,7 +136,7 @@ void finish_command(CommandLine* command, Arguments* arguments, Prepare prepare)
 }
 
 void add_patience(CommandLine* command, Arguments* arguments) {
-  command->add_option("--progress-timeout", arguments->patience, "give up after this long without progress")
+  command->add_option("--progress-timeout", arguments->patience, "fail if the transfer makes no progress for this long")
       ->alias("--patience")
       ->range(1, kMonthMs)
       ->show_default();
@@ -141,7 +144,9 @@ void add_patience(CommandLine* command, Arguments* arguments) {
 
 void add_service_arguments(CommandLine* command, Arguments* arguments) {
   arguments->service = {.log_level = "error"};
-  command->add_option("directory", arguments->node, "cell path of the release manifests")
+  command
+      ->add_option("directory", arguments->node,
+                   "directory in the cell that contains the versions' manifests (.torrent files)")
       ->required()
       ->value_name("NODE");
   command->add_option("--into", arguments->path, "local download directory")->required()->value_name("DIR");
@@ -159,10 +164,11 @@ void add_put(CommandLine* swarm) {
   command->add_option("--url", *urls, "HTTP download URL (web seed); may be repeated")->value_name("URL");
   command
       ->add_option("--tracker", options->trackers,
-                   "tracker URL for third-party BitTorrent clients (default: the seeds)")
+                   "tracker URL for third-party BitTorrent clients (default: the seed servers' trackers)")
       ->value_name("URL");
   auto* no_upload = command->make<bool>();
-  command->add_flag("--no-upload", *no_upload, "publish the manifest without uploading data");
+  command->add_flag("--no-upload", *no_upload,
+                    "publish only the manifest (.torrent file), without uploading data to the seeds");
   add_patience(command, arguments);
   command->example = "web.tar /releases/web/4711";
   finish_command(command, arguments, [=](const PeerOptions& peer) -> Result<Start> {
@@ -202,7 +208,9 @@ void add_get(CommandLine* swarm) {
     const auto release = release_of(arguments->node);
     if (!release) return std::unexpected(release.error());
     if (arguments->path == "-")
-      return misused("-", "cannot write to standard output, because pieces arrive in any order: give a file");
+      return misused(
+          "-",
+          "cannot write to standard output, because BitTorrent downloads pieces out of order: give a destination file");
     const GetOptions options{
         .release = *release, .path = arguments->path, .patience = arguments->patience, .peer = peer};
     return [options](CellRun& run) { return start_get(run, options); };
@@ -214,18 +222,20 @@ void add_seed(CommandLine* swarm) {
   auto* arguments = command->make<Arguments>();
   auto* port = command->make<uint16_t>(uint16_t{6969});
   add_service_arguments(command, arguments);
-  command->add_option("--listen", arguments->listen, "listen address for BitTorrent peers (default port: a free one)")
+  command->add_option("--listen", arguments->listen, "listen address for BitTorrent peers (default: any free port)")
       ->required()
       ->value_name("ADDRESS[:PORT]");
-  command->add_option("--tracker-port", *port, "tracker port on the --listen address")
+  command->add_option("--tracker-port", *port, "port of the BitTorrent tracker, on the address given with --listen")
       ->value_name("PORT")
       ->show_default();
   command->example = "/releases/web --into /srv/seed --listen 10.0.1.1";
   finish_command(command, arguments, [=](const PeerOptions& peer) -> Result<Start> {
     if (env::is_every_address(peer.listen.host))
-      return misused("--listen", "a seed cannot use a wildcard address: give one that other machines can reach");
+      return misused(
+          "--listen",
+          "a BitTorrent seed cannot listen on a wildcard address: give an address that other machines can reach");
     if (peer.listen.port == *port && *port != 0)
-      return misused("--listen", "the port for peers must differ from --tracker-port");
+      return misused("--listen", "the port for BitTorrent peers must differ from --tracker-port");
     const SeedOptions options{
         .directory = arguments->node, .into = arguments->path, .tracker_port = *port, .peer = peer};
     return [=](CellRun& run) { return start_seed(run, *arguments->process, options); };
@@ -233,8 +243,9 @@ void add_seed(CommandLine* swarm) {
 }
 
 void add_follow(CommandLine* swarm) {
-  CommandLine* command = swarm->add_subcommand(
-      "follow", "download each version assigned to this machine, link DIR/current to it, and run `-- COMMAND...`");
+  CommandLine* command = swarm->add_subcommand("follow",
+                                               "download each version assigned to this machine, point the symlink "
+                                               "DIR/current at it, and run the command given after `--`");
   auto* arguments = command->make<Arguments>();
   auto* options = command->make<FollowOptions>();
   add_service_arguments(command, arguments);
@@ -262,8 +273,8 @@ void add_follow(CommandLine* swarm) {
 
 void declare_swarm(CommandLine* swarm) {
   swarm->footer =
-      "Exit codes: 0 done, or a seed or follower stopped by a signal; 1 failed; 2 bad arguments or file; 3 the cell "
-      "did not answer.";
+      "Exit codes: 0 done, or `seed` or `follow` was stopped by a signal; 1 failed; 2 bad arguments or file; 3 the "
+      "cell did not answer.";
   add_put(swarm);
   add_get(swarm);
   add_seed(swarm);

@@ -53,7 +53,10 @@ class GetCommand {
     auto manifest = read_manifest(file_.value()->contents);
     if (!manifest) return give_up(run_, fmt::format("{}: {}", file_.name(), manifest.error().message));
     if (seeds_.trackers().empty() && manifest->urls.empty() && manifest->trackers.empty()) {
-      return give_up(run_, file_.name() + " cannot be downloaded: no seed is running, and its manifest has no URL");
+      return give_up(
+          run_,
+          file_.name() +
+              " cannot be downloaded: no BitTorrent seed is running, and the version's manifest has no download URL");
     }
     manifest_ = std::make_shared<const Manifest>(*std::move(manifest));
     const auto destination = destination_of(options_.path, *manifest_);

@@ -32,14 +32,15 @@ std::unexpected<Error> refuse(const fs::path& path, std::string_view why) {
 }
 
 std::unexpected<Error> too_large(const fs::path& path) {
-  return refuse(
-      path, "the manifest would exceed 256 KiB, because the files are too many or too large; pack many files with tar");
+  return refuse(path,
+                "the manifest (.torrent file) would exceed its 256 KiB limit, because the files are too many or too "
+                "large; if there are many files, pack them with tar");
 }
 
 // The regular files at or below `path`, in the order of their names.
 Result<std::vector<fs::path>> list_files(const fs::path& path) {
   if (fs::is_regular_file(path)) return std::vector{path};
-  if (!fs::is_directory(path)) return refuse(path, "the path is neither a regular file nor a directory");
+  if (!fs::is_directory(path)) return refuse(path, "the path to publish is neither a regular file nor a directory");
   std::vector<fs::path> files;
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(path)) {
     if (entry.is_symlink() || !(entry.is_regular_file() || entry.is_directory()) ||
@@ -109,7 +110,8 @@ Result<Manifest> hash_files(const fs::path& path, const std::vector<std::string>
 }  // namespace
 
 Result<Manifest> read_manifest(Bytes torrent) {
-  if (torrent.size() > kManifestBytesMax) return fail(ErrorKind::limit, "the manifest exceeds the 256 KiB limit");
+  if (torrent.size() > kManifestBytesMax)
+    return fail(ErrorKind::limit, "the manifest (.torrent file) exceeds the 256 KiB limit");
   lt::error_code error;
   const lt::torrent_info info(lt::span<const char>(torrent), error, lt::from_span);
   if (error) return fail(ErrorKind::corrupt, "invalid manifest (.torrent file): " + error.message());
@@ -124,20 +126,22 @@ Result<Manifest> read_manifest(Bytes torrent) {
     const lt::file_flags_t flags = files.file_flags(index);
     if (flags & lt::file_storage::flag_pad_file) continue;
     if (flags & lt::file_storage::flag_symlink)
-      return fail(ErrorKind::unsupported, "manifests cannot contain symlinks");
+      return fail(ErrorKind::unsupported, "a manifest (.torrent file) cannot contain symlinks");
     const fs::path path = files.file_path(index);
     if (path.empty() || path.is_absolute() || std::ranges::count(path, "..") + std::ranges::count(path, ".") > 0) {
       return fail(ErrorKind::corrupt, "the manifest contains a path outside the download directory");
     }
     if (manifest.files.empty()) manifest.name = path.begin()->string();
-    if (*path.begin() != manifest.name) return fail(ErrorKind::corrupt, "the manifest has multiple top-level paths");
+    if (*path.begin() != manifest.name)
+      return fail(ErrorKind::corrupt,
+                  "the manifest (.torrent file) lists more than one top-level file or directory; only one is allowed");
     manifest.is_directory = manifest.is_directory || path != manifest.name;
     manifest.files.push_back({.path = path.string(),
                               .size = static_cast<uint64_t>(files.file_size(index)),
                               .executable = static_cast<bool>(flags & lt::file_storage::flag_executable)});
     manifest.size += manifest.files.back().size;
   }
-  if (manifest.files.empty()) return fail(ErrorKind::corrupt, "the manifest has no files");
+  if (manifest.files.empty()) return fail(ErrorKind::corrupt, "the manifest (.torrent file) lists no files");
   for (const lt::web_seed_entry& seed : info.web_seeds()) {
     if (seed.type == lt::web_seed_entry::url_seed) manifest.urls.push_back(seed.url);
   }

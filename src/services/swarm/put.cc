@@ -21,8 +21,9 @@ class PutCommand {
         node_(rollout::node_in(options_.release.directory, version())),
         terminal_(run),
         seeds_(terminal_, options_.release.directory, [this] { on_seeds(); }) {
-    run_.world().on_signal({SIGINT, SIGTERM},
-                           [this](int) { give_up(run_, "interrupted; run the same command again to resume"); });
+    run_.world().on_signal({SIGINT, SIGTERM}, [this](int) {
+      give_up(run_, "the upload was interrupted; run the same command again to resume");
+    });
   }
 
  private:
@@ -70,7 +71,7 @@ class PutCommand {
     run_.service().get_contents(file, [this, file, torrent](const chubby::Outcome<chubby::Contents>& there) {
       if (!there) return run_.fail(node_, there.error());
       if (const auto former = read_manifest(there->contents); !former || former->id != options_.manifest.id) {
-        return give_up(run_, node_ + " already exists with different content: choose a new version");
+        return give_up(run_, node_ + " already exists with different content: choose a new version name");
       }
       run_.service().set_contents(file, torrent, there->stat.content_generation,
                                   [this](const chubby::Outcome<chubby::Stat>& written) {
@@ -112,7 +113,8 @@ class PutCommand {
         const std::string why =
             statuses.empty() ? "no BitTorrent seed is registered any more"
             : lacking->second
-                ? fmt::format("the seed at {} is not downloading this version; see its log", lacking->first)
+                ? fmt::format("the BitTorrent seed at {} is not downloading the published version; see that seed's log",
+                              lacking->first)
                 : fmt::format("the seed at {}: {}", lacking->first, lacking->second.error().message);
         return give_up(run_,
                        fmt::format("no progress for {}: {}. The manifest is kept; run the same command again to resume",

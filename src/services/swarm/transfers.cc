@@ -94,7 +94,8 @@ std::string problem_of(const lt::alert* alert) {
     return fmt::format("{}: {}", tracker->tracker_url(), reason.empty() ? tracker->error.message() : reason);
   }
   return lt::alert_cast<lt::hash_failed_alert>(alert) != nullptr
-             ? "downloaded data failed checksum verification; run `conclave-swarm put` again to repair the seeds"
+             ? "downloaded data failed checksum verification; run `conclave-swarm put` again to repair the copies on "
+               "the seed servers"
              : "";
 }
 
@@ -124,7 +125,7 @@ class Session final : public rollout::Transfers {
 
   Result<> begin(const env::Address& address) {
     if (!session_.is_listening()) {
-      std::string why = "no local network interface has this address";
+      std::string why = "no local network interface has the requested listen address";
       for (const lt::alert* alert : take_alerts()) {
         if (const auto* failed = lt::alert_cast<lt::listen_failed_alert>(alert)) why = failed->error.message();
       }

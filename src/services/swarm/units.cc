@@ -45,7 +45,7 @@ Result<uint64_t> parse_rate(std::string_view text) {
   const auto rate = parse_quantity(text, kUnits, INT_MAX);
   if (!rate) {
     return fail(ErrorKind::invalid_argument,
-                "expected a rate up to 2GB with its unit, such as 100Mbit, 10MB or 512KiB");
+                "expected a transfer rate of at most 2GB per second, with a unit, such as 100Mbit, 10MB or 512KiB");
   }
   return *rate;
 }

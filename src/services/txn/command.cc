@@ -51,17 +51,21 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
   add_databases("--postgres", &arguments->recover.postgres,
                 "PostgreSQL database, as a libpq connection string; may be repeated", "\"host=... dbname=...\"");
   add_databases("--mariadb", &arguments->recover.mariadb,
-                "MariaDB server: host, port, socket, user, password, defaults (an option file); may be repeated",
+                "MariaDB connection as KEY=VALUE pairs, with the keys host, port, socket, user, password and defaults "
+                "(an option file); may be repeated",
                 "\"host=... user=...\"");
-  add_databases("--conclave", &arguments->recover.cells,
-                "addresses of another cell in the transactions (same connection options); may be repeated",
-                "HOST:PORT,...");
-  command->add_option("--every", arguments->every_ms, "run continuously, checking at this interval")
+  add_databases(
+      "--conclave", &arguments->recover.cells,
+      "addresses of another participating cell, reached with the same connection options as --servers; may be repeated",
+      "HOST:PORT,...");
+  command
+      ->add_option("--every", arguments->every_ms,
+                   "run continuously, recovering abandoned transactions at this interval")
       ->unit(settings::kMilliseconds)
       ->range(1, 3'600'000);
   command
       ->add_option("--wait", arguments->wait_ms,
-                   "without --every: how long to wait for undecided transactions (default 30s)")
+                   "how long to wait for running transactions to commit or abort (default 30s; ignored with --every)")
       ->unit(settings::kMilliseconds)
       ->range(0, 86'400'000);
   command->add_option("--keep", arguments->keep_s, "how long to keep records of finished commits (default 1h)")
@@ -69,9 +73,9 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
       ->range(0, 31'536'000);
   add_process_options(command, &arguments->recover.process);
   command->footer =
-      "Transactions prepared by other software are listed but not resolved. Concurrent runs are safe. Exit codes: 0 "
-      "all transactions finished, or --every stopped by a signal; 1 some are unfinished; 2 bad arguments; 3 the cell "
-      "did not answer.";
+      "Transactions prepared by other software are listed but not resolved. Several recovery processes can safely run "
+      "at once. Exit codes: 0 all transactions finished, or a signal stopped a run with --every; 1 some transactions "
+      "are unfinished; 2 bad arguments; 3 the cell did not answer.";
   command->example = "--every 500ms --postgres 'host=db1 dbname=orders'";
 }
 
@@ -89,8 +93,8 @@ void declare_txn(CommandLine* txn) {
   show->add_option("id", arguments->name, "transaction name, or a unique prefix")->required()->value_name("ID");
   show->footer = kCodes;
   CommandLine* forget =
-      add(txn, "forget", "let a committed transaction finish without a lost or recreated database", arguments,
-          [arguments](const CellOptions& cell) {
+      add(txn, "forget", "make a committed transaction stop waiting for a database that was lost or recreated",
+          arguments, [arguments](const CellOptions& cell) {
             return forget_database(cell, arguments->recover.directory, arguments->name, arguments->database);
           });
   forget->add_option("id", arguments->name, "transaction name, or a unique prefix")->required()->value_name("ID");

@@ -155,7 +155,10 @@ int forget_database(const CellOptions& cell, const std::string& directory, const
   auto entry = ledger.find(one.name, {.timeout = cell.patience});
   if (!entry) return complain(entry.error());
   if (!*entry || (*entry)->record.state != txn::Decision::committed) {
-    return refuse(fmt::format("transaction {} is not committed: run `conclave txn recover`", one.name), kCellRefused);
+    return refuse(fmt::format("transaction {} is not committed, and `txn forget` applies only to committed "
+                              "transactions: run `conclave txn recover`",
+                              one.name),
+                  kCellRefused);
   }
   bool has_part = false;
   for (txn::Member& member : (*entry)->record.members) {

@@ -26,13 +26,13 @@ std::string_view hint_on_decoration(std::string_view text) {
   }
   const auto quote = [](char c) { return c == '"' || c == '\''; };
   const bool quoted = !text.empty() && (quote(text.front()) || quote(text.back()));
-  return quoted ? ": write it without quotes" : "";
+  return quoted ? ": write the value without quotes" : "";
 }
 
 std::string_view hint_on_spelling(std::string_view text) {
   if (const std::string_view hint = hint_on_decoration(text); !hint.empty()) return hint;
   const bool ascii = std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-  return ascii ? "" : ": it contains a non-ASCII character";
+  return ascii ? "" : ": the value contains a non-ASCII character";
 }
 
 Result<int64_t> parse_integer(std::string_view text) {

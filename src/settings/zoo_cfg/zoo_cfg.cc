@@ -75,7 +75,7 @@ class ZooCfg {
       return;
     }
     if (key == "clientPort" && property.value == "0") {  // ZooKeeper's word for none
-      report_.warn(where, fmt::format("{}: the value 0 is ignored", property.key));
+      report_.warn(where, fmt::format("{}: the value 0 is ignored, as if the setting were absent", property.key));
       return;
     }
     constexpr std::string_view kOwnPrefix = "conclave.";

@@ -15,17 +15,18 @@ struct IgnoredKey {
   std::string_view reason;
 };
 
-constexpr std::string_view kElection = "election timeouts are set by consensus.*";
+constexpr std::string_view kElection = "election timeouts are configured by Conclave's consensus.* settings";
 constexpr std::string_view kThreads = "the server uses one event loop and has no thread pools to tune";
 constexpr std::string_view kThrottle = "overload is handled by back-pressure on each connection";
-constexpr std::string_view kSnapshots = "snapshots are configured by storage.*";
+constexpr std::string_view kSnapshots = "snapshots are configured by Conclave's storage.* settings";
 constexpr std::string_view kLearner = "replicas speak Conclave's own protocol to each other";
 constexpr std::string_view kJvm = "Conclave does not run on a JVM";
 constexpr std::string_view kAdmin = "this option of the HTTP server is not configurable";
 constexpr std::string_view kKeytab = "Kerberos keys are read from a keytab, which needs no renewal";
 constexpr std::string_view kPeersTrusted = "replicas do not authenticate to each other with SASL";
 constexpr std::string_view kTls = "Conclave has no such TLS setting (see tls.*)";
-constexpr std::string_view kPeerTls = "replicas always use TLS 1.3, with certificates on both sides";
+constexpr std::string_view kPeerTls =
+    "TLS connections between replicas always use TLS 1.3, with certificates on both sides";
 constexpr std::string_view kNoLookUp = "reverse DNS lookups are not supported";
 constexpr std::string_view kStoreFormat = "the key store or trust store format is detected automatically";
 constexpr std::string_view kVotes = "every voter has one vote: groups and weights do not change quorums";
@@ -47,17 +48,17 @@ constexpr IgnoredKey kIgnored[] = {
     {"connectToLearnerMasterLimit", kLearner},
     {"multiAddress.*", "a server.N line may always list several addresses"},
     {"standaloneEnabled", "Conclave has no separate standalone mode"},
-    {"autopurge.purgeInterval", "old snapshots are removed after each new one"},
+    {"autopurge.purgeInterval", "Conclave purges old snapshots whenever it has written a new snapshot"},
     {"snapshot.*", kSnapshots},
     {"snapshotSizeFactor", kSnapshots},
     {"forceSnapshotSync", kSnapshots},
     {"db.autocreate", "a replica with an empty data directory always syncs from its peers"},
     {"txnLogSizeLimitInKb", "preAllocSize sets the size of transaction log files"},
-    {"datadir.autocreate", "missing directories are always created"},
-    {"forceSync", "every write is synced before it is acknowledged"},
-    {"flushDelay", "the journal batches writes automatically"},
-    {"maxWriteQueuePollTime", "the journal batches writes automatically"},
-    {"maxBatchSize", "the journal batches writes automatically"},
+    {"datadir.autocreate", "Conclave always creates missing data directories"},
+    {"forceSync", "every write is synced to disk before it is acknowledged"},
+    {"flushDelay", "Conclave's journal (write-ahead log) batches writes automatically"},
+    {"maxWriteQueuePollTime", "Conclave's journal (write-ahead log) batches writes automatically"},
+    {"maxBatchSize", "Conclave's journal (write-ahead log) batches writes automatically"},
     {"commitProcessor.*", kThreads},
     {"nio.*", kThreads},
     {"netty.*", kThreads},
@@ -65,9 +66,9 @@ constexpr IgnoredKey kIgnored[] = {
     {"maxInProcessingDeadWatchers", kThreads},
     {"bitHashCacheSize", kThreads},
     {"watchManagerName", "the watch manager is not configurable"},
-    {"maxResponseCacheSize", "replies are not cached"},
-    {"maxGetChildrenResponseCacheSize", "replies are not cached"},
-    {"intBufferStartingSizeBytes", "buffers grow as needed"},
+    {"maxResponseCacheSize", "Conclave has no response cache"},
+    {"maxGetChildrenResponseCacheSize", "Conclave has no response cache"},
+    {"intBufferStartingSizeBytes", "Conclave sizes its buffers automatically"},
     {"connection_throttle_*", kThrottle},
     {"request_*", kThrottle},
     {"throttled_op_wait_time", kThrottle},
@@ -76,33 +77,35 @@ constexpr IgnoredKey kIgnored[] = {
     {"request.timeout", "use replica.patience_ms"},
     {"clientPortListenBacklog", "the listen backlog is always the system maximum"},
     {"clientTcpKeepAlive", "dead clients are detected by session timeouts"},
-    {"jute.maxbuffer.extrasize", "messages between replicas have separate size limits"},
+    {"jute.maxbuffer.extrasize",
+     "the size limits for messages between replicas are separate from the limit for client requests"},
     {"tcpKeepAlive", "dead peers are detected by heartbeats"},
     {"serverCnxnFactory", kThreads},
     {"admin.*", kAdmin},
-    {"metricsProvider.*", "metrics are collected on request, without worker threads or a queue"},
+    {"metricsProvider.*", "Conclave collects metrics when they are scraped, without worker threads or a queue"},
     {"jvm.*", kJvm},
     {"jmx.*", kJvm},
     {"fips-mode",
      "there is no FIPS mode: SASL DIGEST-MD5 stays available, and OpenSSL's configuration selects the ciphers"},
-    {"serializeLastProcessedZxid.enabled", "a snapshot always records its last transaction"},
+    {"serializeLastProcessedZxid.enabled",
+     "Conclave's snapshots always record the zxid of the last transaction that they contain"},
     {"IPAuthenticationProvider.usexforwardedfor", "the X-Forwarded-For header is not supported"},
     {"client.certReload", "changed certificate files are always reloaded"},
     {"audit.*", "Java audit loggers are not supported; configure the audit log with conclave.audit.*"},
     {"pathStats.*", "per-path statistics are not supported"},
     {"messageTracker.*", kLearner},
     {"digest.enabled", "the data digest (checksum) is always computed"},
-    {"closeSessionTxn.enabled", "closing a session is always one transaction"},
+    {"closeSessionTxn.enabled", "Conclave always closes a session and deletes its ephemeral nodes in one transaction"},
     {"emulate353TTLNodes", "the TTL node encoding of ZooKeeper 3.5.3 is not supported"},
-    {"znode.container.maxNeverUsedIntervalMs", "a container that never had a child is not deleted"},
+    {"znode.container.maxNeverUsedIntervalMs", "Conclave does not delete a container node that has never had a child"},
     {"enableEagerACLCheck", "the master always checks ACLs before it proposes a write"},
-    {"kerberos.*", "host names are not looked up for Kerberos"},
+    {"kerberos.*", "Conclave does not canonicalize Kerberos host names through DNS"},
     {"sasl.*", "the Server section of the JAAS file is always used"},
     {"security.*", "Kerberos names cannot be rewritten, except to remove the host and realm"},
     {"kinit", kKeytab},
     {"requireKerberosConfig", kKeytab},
     {"jaasLoginRenew", kKeytab},
-    {"allowSaslFailedClients", "a client whose login fails is refused"},
+    {"allowSaslFailedClients", "Conclave always refuses a client whose SASL authentication fails"},
     {"letAnySaslUserDoX", "an ACL must name each SASL user explicitly"},
     {"SASLAuthenticationProvider.*", "set the password of `super` in the JAAS file"},
     {"quorum.auth.*", kPeersTrusted},
@@ -125,14 +128,14 @@ constexpr IgnoredKey kIgnored[] = {
     {"config.expiry.*", kTls},
     {"ensembleAuthName", "the ensemble authentication scheme is not supported"},
     {"DigestAuthenticationProvider.digestAlg",
-     "digests always use SHA-1, so ACL entries made with another algorithm never match"},
+     "digest authentication always uses SHA-1, so ACL entries made with another algorithm never match"},
     {"DigestAuthenticationProvider.enabled", "digest authentication is always enabled"},
     {"authProvider.*",
      "Java auth providers are not supported; world, auth, digest, ip, sasl, x509 and super are built in"},
     {"group.*", kVotes},
     {"weight.*", kVotes},
     {"oraclePath", kVotes},
-    {"version", "the membership version is stored in the log"},
+    {"version", "Conclave stores the version of the membership configuration in its transaction log"},
     {"peerType", "a replica's role is read from its server.N line"},
     {"testingonly.*", "this setting is only for ZooKeeper's own tests"},
 };
@@ -173,7 +176,8 @@ ZooKeyAnswer answer_zoo_key(std::string_view key, std::string_view value) {
   const bool on = parse_boolean(value).value_or(true);
   if (contains(kRefusedWhenTrue, key)) {
     if (on)
-      return {ZooKeyVerdict::refused, "this security feature is not supported; set it to false to run without it"};
+      return {ZooKeyVerdict::refused,
+              "this security feature is not supported; change the setting to false to run without the feature"};
     return {ZooKeyVerdict::ignored, "Conclave does not support this feature"};
   }
   for (const IgnoredKey& ignored : kIgnored) {

@@ -83,12 +83,12 @@ Result<std::string> set_integer_key(const Setting& setting, const IntegerKey& ke
   std::get<Number>(setting.option).reset();  // of a key given twice the last holds, also if it says nothing
   if (!written) {
     if (key.reader == Reader::file) return fail(ErrorKind::invalid_argument, why_no_integer(text));
-    return why_no_integer(text) + ", so it is ignored";
+    return why_no_integer(text) + ", so the setting is ignored";
   }
   const bool session_limit = key.key == "minSessionTimeout" || key.key == "maxSessionTimeout";
   if (session_limit && *written == -1) return std::string();  // by the tick, which is the default
   int64_t value = *written < key.least ? key.counts_as : *written;
-  if (value == kNotGiven) return fmt::format("the value {} is ignored", *written);
+  if (value == kNotGiven) return fmt::format("the value {} is ignored, as if the setting were absent", *written);
 
   // Our range may be narrower: then the nearest.
   const int64_t factor = factor_of(setting, tick_ms);
@@ -108,7 +108,8 @@ Result<std::string> set_boolean_property(bool* field, std::string_view text, std
   const std::string word = on == "true" ? lower_case(text) : std::string(text);
   *field = word == on;
   if (word == on || word == off) return std::string();
-  return fmt::format("\"{}\" is treated as {}, since it is not {}{}", text, off, on, hint_on_spelling(text));
+  return fmt::format("\"{}\" is treated as {}, like every value other than {}{}", text, off, on,
+                     hint_on_spelling(text));
 }
 
 // Of ZooKeeper's providers of figures one is a port for Prometheus, and one that the operator has written is a class
@@ -116,7 +117,9 @@ Result<std::string> set_boolean_property(bool* field, std::string_view text, std
 std::string set_provider(bool* exporter, std::string_view class_name) {
   constexpr std::string_view kPackage = "org.apache.zookeeper.metrics.";
   *exporter = class_name == "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
-  return class_name.starts_with(kPackage) ? "" : fmt::format("\"{}\" is ignored: it is a Java class", class_name);
+  return class_name.starts_with(kPackage)
+             ? ""
+             : fmt::format("\"{}\" is ignored: Conclave cannot load Java classes", class_name);
 }
 
 }  // namespace
@@ -135,7 +138,9 @@ Result<std::string> set_from_zookeeper(const Setting& setting, std::string_view 
     if (key == "metricsProvider.className") return set_provider(value, text);
     if (key == "admin.enableServer") {
       *value = text != "false";
-      return *value && text != "true" ? fmt::format("\"{}\" is treated as true, since it is not false", text) : "";
+      return *value && text != "true"
+                 ? fmt::format("\"{}\" is treated as true, like every value other than false", text)
+                 : "";
     }
   }
   const auto rule = std::ranges::find(kIntegers, key, &IntegerKey::key);

@@ -9,7 +9,7 @@ namespace conclave::ensemble {
 Result<Listeners> listen_at(env::Network& network, const Addresses& addresses,
                             const std::function<void(std::unique_ptr<env::Stream>)>& accept) {
   Listeners listeners;
-  Error last{.message = "there is no address to listen on"};
+  Error last{.message = "this server has no quorum or election address to listen on"};
   for (const env::Address& address : addresses) {
     auto listener = network.listen(address, accept);
     if (listener) {

@@ -323,8 +323,9 @@ Result<Disk::State> ApacheDisk::Files::read(Zxid until) const {
   auto state = migrate::read_apache_state(data_, logs_, {}, {.until = until, .on_transaction = {}});
   if (!state) return std::unexpected(state.error());
   if (state->last_zxid != until) {
-    return fail(ErrorKind::not_found, fmt::format("the log on disk ends at zxid 0x{:x}, expected 0x{:x}",
-                                                  state->last_zxid.value, until.value));
+    return fail(ErrorKind::not_found,
+                fmt::format("the transaction log on disk ends at zxid 0x{:x}, but should end at 0x{:x}",
+                            state->last_zxid.value, until.value));
   }
   return std::make_shared<const migrate::ApacheState>(*std::move(state));
 }

@@ -100,7 +100,8 @@ void Member::load() {
                                          servers->members.version, known)});
     }
     if (is_later) {  // it was acknowledged; whether it is in force others know
-      log::info("ensemble", "the stored ensemble membership is newer than that in zoo.cfg", {{"servers", known}});
+      log::info("ensemble", "the ensemble membership in the data directory is newer than the server list in zoo.cfg",
+                {{"servers", known}});
       on_next_servers(known);
     }
     look();
@@ -285,7 +286,8 @@ void Member::touch(SessionId id) {
 
 void Member::copy_state(std::move_only_function<void(Result<std::unique_ptr<replica::StateCopy>>)> done) {
   world_.executor.post([done = std::move(done)]() mutable {
-    done(fail(ErrorKind::unsupported, "not supported while this server is a member of an Apache ZooKeeper ensemble"));
+    done(fail(ErrorKind::unsupported,
+              "this operation is not supported while this server is a member of an Apache ZooKeeper ensemble"));
   });
 }
 

@@ -37,7 +37,7 @@ Result<OwnState::Done> OwnState::apply(const Record& record) {
   sum_.leave(*transaction, tree_);
   state::Applied applied = tree_.apply(facts->transaction);
   if (applied.skipped) {
-    return fail(ErrorKind::corrupt, fmt::format("transactions are missing: 0x{:x} came directly after 0x{:x}",
+    return fail(ErrorKind::corrupt, fmt::format("transactions are missing: zxid 0x{:x} came directly after zxid 0x{:x}",
                                                 record.zxid.value, tree_.last_zxid().value));
   }
   sum_.enter(tree_);
@@ -58,7 +58,9 @@ void OwnState::compare(const wire::apache::Transaction& transaction) {
   const auto& theirs = transaction.digest;
   if (!theirs || theirs->version != wire::apache::TreeDigest{}.version || theirs->sum == 0) return;
   if (differs_ || !sum_.get() || *sum_.get() == theirs->sum) return;
-  log::warning("ensemble", "digest mismatch with the leader: compare this server's data with another server's",
+  log::warning("ensemble",
+               "this server's data digest (checksum) differs from the leader's: compare this server's data with "
+               "another server's",
                {{"since", fmt::format("0x{:x}", transaction.header.zxid.value)}});
   differs_ = true;  // told once
 }
@@ -129,7 +131,8 @@ void OwnState::load(const std::string& config, std::function<void(const std::str
       history.recent = std::move(stored->recent);
       if (stored->state->strayed != Zxid()) {
         log::warning("ensemble",
-                     "digest mismatch on disk: this server's data may have diverged; compare it with another server's",
+                     "the data loaded from disk does not match its recorded digest (checksum) and may have diverged; "
+                     "compare the data with another server's",
                      {{"since", fmt::format("0x{:x}", stored->state->strayed.value)}});
       }
     }

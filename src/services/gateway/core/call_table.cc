@@ -22,7 +22,10 @@ WaiterId CallTable::call(const CallOptions& options, Start start, Done done) {
   }
   if (options.number != 0) {
     if (options.number < acknowledged_below_) {
-      return refuse(api::BAD_NUMBER, fmt::format("cannot reuse call number {}: already acknowledged", options.number));
+      return refuse(
+          api::BAD_NUMBER,
+          fmt::format("cannot reuse call number {}: the client has already acknowledged the reply to that call",
+                      options.number));
     }
     const auto known = numbers_.find(options.number);
     if (known != numbers_.end()) {
@@ -36,7 +39,8 @@ WaiterId CallTable::call(const CallOptions& options, Start start, Done done) {
       return {};
     }
     if (numbers_.size() >= kept_max_) {
-      return refuse(api::TOO_MANY_CALLS, fmt::format("too many unacknowledged replies: the limit is {}", kept_max_));
+      return refuse(api::TOO_MANY_CALLS,
+                    fmt::format("the client has too many unacknowledged replies: the limit is {}", kept_max_));
     }
   }
   if (running_ >= running_max_) {
@@ -127,7 +131,8 @@ Answer CallTable::cancel(uint64_t number) {
   if (known == numbers_.end()) {
     // It may still be on its way here.
     if (numbers_.size() >= kept_max_) {
-      return refusal(api::TOO_MANY_CALLS, fmt::format("too many unacknowledged replies: the limit is {}", kept_max_));
+      return refusal(api::TOO_MANY_CALLS,
+                     fmt::format("the client has too many unacknowledged replies: the limit is {}", kept_max_));
     }
     const EntryId id = ++last_entry_;
     numbers_[number] = id;
@@ -136,7 +141,7 @@ Answer CallTable::cancel(uint64_t number) {
   }
   Entry& entry = entries_.at(known->second);
   if (entry.kind != CallKind::undoable) {
-    return refusal(api::BAD_NUMBER, fmt::format("{} calls cannot be cancelled", entry.method));
+    return refusal(api::BAD_NUMBER, fmt::format("calls of the method {} cannot be cancelled", entry.method));
   }
   if (entry.answer) {
     if (Task undo = std::exchange(entry.undo, nullptr)) {

@@ -82,8 +82,8 @@ void Gateway::on_request(ClientStream& stream, const api::SessionRequest& reques
   if (stream.closed) return;
   if (stream.session == 0) {
     if (request.has_begin()) return on_begin(stream, request.begin());
-    return close_stream(stream,
-                        {.code = api::BAD_STREAM, .message = "the session stream did not start with a Begin message"});
+    return close_stream(
+        stream, {.code = api::BAD_STREAM, .message = "the session's gRPC stream did not start with a Begin message"});
   }
   Session& session = *sessions_.at(stream.session);
   if (request.has_keep_alive()) return on_keep_alive(stream, session, request.keep_alive());
@@ -114,10 +114,12 @@ void Gateway::on_begin(ClientStream& stream, const api::Begin& begin) {
 
 void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
   if (sessions_.size() + ending_.size() >= settings_.sessions_max) {
-    log::warning("gateway", "too many sessions: the --sessions limit is reached", {{"max", settings_.sessions_max}});
-    return close_stream(stream, {.code = api::TOO_MANY_SESSIONS,
-                                 .message = fmt::format("too many sessions: the gateway's --sessions limit is {}",
-                                                        settings_.sessions_max)});
+    log::warning("gateway", "too many sessions: the gateway has reached the limit set by --sessions",
+                 {{"max", settings_.sessions_max}});
+    return close_stream(stream,
+                        {.code = api::TOO_MANY_SESSIONS,
+                         .message = fmt::format("too many sessions: the gateway's limit is {} (set by --sessions)",
+                                                settings_.sessions_max)});
   }
   std::vector<chubby::Credential> credentials;
   for (const api::Credential& credential : begin.credentials()) {
@@ -221,7 +223,8 @@ void Gateway::offer_groups(env::Network& network, std::string host, uint64_t mac
 void Gateway::on_group_request(GroupStream& stream, const api::GroupRequest& request) {
   if (const auto at = groups_.find(&stream); at != groups_.end()) return at->second.client->on_request(request);
   if (request.has_join()) return join_group(stream, request.join());
-  const Failure failure{.code = api::BAD_STREAM, .message = "the group stream did not start with a join request"};
+  const Failure failure{.code = api::BAD_STREAM,
+                        .message = "the gRPC stream for a process group did not start with a join request"};
   stream.close(&failure);
 }
 
@@ -238,11 +241,12 @@ void Gateway::join_group(GroupStream& stream, const api::GroupJoin& join) {
   if (!group::is_record(path)) {
     return refuse(api::BAD_ARGUMENT, "a group name must have the form /groups/NAME or NAME: '" + path + "'");
   }
-  if (join.name().size() > group::kNameMax) return refuse(api::BAD_ARGUMENT, "the member name is too long");
+  if (join.name().size() > group::kNameMax)
+    return refuse(api::BAD_ARGUMENT, "cannot join the process group: the member name is too long");
   if (groups_.size() + leaving_.size() >= settings_.sessions_max) {
-    return refuse(
-        api::TOO_MANY_SESSIONS,
-        fmt::format("too many process group clients: the gateway's --sessions limit is {}", settings_.sessions_max));
+    return refuse(api::TOO_MANY_SESSIONS,
+                  fmt::format("too many process group clients: the gateway's limit is {} (set by --sessions)",
+                              settings_.sessions_max));
   }
   stream.session = session->number();
   std::unique_ptr<CellSession> cell = open_cell_(session->credentials);

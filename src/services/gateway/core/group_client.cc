@@ -113,7 +113,8 @@ void GroupClient::multicast(const api::GroupMulticast& message) {
     send_waiting();
     participant_.turn();
   } else if (waiting_bytes_ > kWaitingBytesMax) {
-    log::warning("gateway", "send buffer full: dropped the messages of a client that is still joining its group",
+    log::warning("gateway",
+                 "send buffer full: dropped the messages of a client that is still joining its process group",
                  {{"messages", waiting_.size()}});
     drop_sent();
   }

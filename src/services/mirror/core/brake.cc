@@ -75,15 +75,16 @@ std::string doubt_of(const Comparison& c, const Effects& effects) {
     if (c.found.zxid < c.shown.zxid) return "the source cell's data is older than the mirrored copy";
     if (!c.shown.origins.empty() && !effects.unexplained.empty()) {
       return fmt::format(
-          "the source cell was restored, or a client wrote to the mirrored copy: {} differs unexpectedly",
+          "the source cell was restored from a backup, or a client wrote to the mirrored copy: {} differs unexpectedly "
+          "between the two cells",
           effects.unexplained);
     }
   }
   const size_t gone = effects.deleted - effects.ephemeral;
   const bool are_many = gone > kFew && gone * 100 > effects.nodes * c.options.deleted_percent_max;
-  return are_many
-             ? fmt::format("more than {} % of mirrored nodes are gone from the source", c.options.deleted_percent_max)
-             : "";
+  return are_many ? fmt::format("more than {} % of mirrored nodes no longer exist in the source cell",
+                                c.options.deleted_percent_max)
+                  : "";
 }
 
 }  // namespace
@@ -112,8 +113,9 @@ Trouble Brake::reason_to_hold() const {
   if (is_equal && !may_be_another_cell(comparison_.shown, comparison_.found)) return {};
   const std::string doubt = doubt_of(comparison_, effects_);
   if (doubt.empty()) return {};
-  return Trouble::held(fmt::format("would delete {} of {} nodes, overwrite {} and create {}; {}", effects_.deleted,
-                                   effects_.nodes, effects_.overwritten, effects_.created, doubt));
+  return Trouble::held(
+      fmt::format("resynchronizing the mirror would delete {} of {} nodes, overwrite {} and create {}; {}",
+                  effects_.deleted, effects_.nodes, effects_.overwritten, effects_.created, doubt));
 }
 
 const Origin* ring_through(const std::vector<Origin>& origins, std::string_view into,

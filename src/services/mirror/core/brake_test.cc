@@ -59,8 +59,8 @@ TEST_F(MirrorBrake, WhatTheSourceHasChangedSinceIsCopied) {
 TEST_F(MirrorBrake, MoreThanATenthOfTheNodesAreGone) {
   remove_at_source(11);
   EXPECT_EQ(reason(),
-            "would delete 11 of 100 nodes, overwrite 0 and create 0; more than 10 % of mirrored nodes are gone from "
-            "the source");
+            "resynchronizing the mirror would delete 11 of 100 nodes, overwrite 0 and create 0; more than 10 % of "
+            "mirrored nodes no longer exist in the source cell");
   options.deleted_percent_max = 11;
   EXPECT_EQ(reason(), "");
 }
@@ -69,7 +69,7 @@ TEST_F(MirrorBrake, NodesAboveTheCopyDoNotCount) {
   options.into = "/a/b";
   target = {{"/a", {}}, {"/a/b", {.data = "its own"}}};
   shown = {};
-  EXPECT_THAT(reason(), HasSubstr("would delete 0 of 1 nodes"));
+  EXPECT_THAT(reason(), HasSubstr("resynchronizing the mirror would delete 0 of 1 nodes"));
 }
 
 TEST_F(MirrorBrake, ASourceThatWasRestored) {

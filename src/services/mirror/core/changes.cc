@@ -44,16 +44,18 @@ Result<Copy> Copier::copy(std::string_view path, const subtree::TreeNode& origin
   }
   Copy copy{.data = original.data, .acl = acl_of(original), .written = original.written};
   if (options.target.auth.empty() && !lets_read(*copy.acl, client::AclEntry())) {
-    return fail(ErrorKind::invalid_argument,
-                fmt::format("{} has a restricted ACL, but its copy would be readable with the well-known default "
-                            "mirror credentials: set your own with --auth, or exclude the node with --except",
-                            path));
+    return fail(
+        ErrorKind::invalid_argument,
+        fmt::format("{} has a restricted ACL, but its copy would be readable with the well-known default mirror "
+                    "credentials: set your own credentials with --auth, or exclude the node with --except",
+                    path));
   }
   if (const size_t bytes = request_bytes(moved(path, options.path, options.into), copy); bytes > room) {
-    return fail(ErrorKind::limit,
-                fmt::format("{} is too large to mirror (a request of {} bytes): raise clients.frame_bytes_max at the "
-                            "target and --request-bytes, or leave the node out with --except",
-                            path, options.request_bytes_max - room + bytes));
+    return fail(
+        ErrorKind::limit,
+        fmt::format("{} is too large to mirror (a request of {} bytes): raise both the target cell's "
+                    "clients.frame_bytes_max and the mirror's --request-bytes, or exclude the node with --except",
+                    path, options.request_bytes_max - room + bytes));
   }
   return copy;
 }
@@ -99,8 +101,10 @@ void Scan::check_copy(const std::string& path, const subtree::TreeNode& node) {
   if (!state::within(path, options.into)) return;
   if (node.hidden || node.ephemeral) {
     result_ =
-        fail(ErrorKind::unavailable, node.hidden ? fmt::format("no permission to read {} in the target cell", path)
-                                                 : fmt::format("cannot replace the target's ephemeral node {}", path));
+        fail(ErrorKind::unavailable,
+             node.hidden
+                 ? fmt::format("no permission to read {} in the target cell", path)
+                 : fmt::format("the mirror cannot overwrite {}, which is an ephemeral node in the target cell", path));
   } else if (!subtree::is_lasting(source_, moved(path, options.into, options.path))) {
     result_->emplace(path, std::nullopt);
   }

@@ -87,7 +87,7 @@ void Lock::on_acl(const client::Acl& acl) {
 void Lock::take(bool is_ours) {
   // The status must not say `following` before this process has seen both sides.
   if (Record& record = taken_.record; !record.origins.empty() && record.trouble.kind == Trouble::Kind::none) {
-    record.trouble = Trouble::waiting("comparing the source with the mirrored copy");
+    record.trouble = Trouble::waiting("comparing the source subtree with the mirrored copy");
   }
   std::vector<client::Operation> operations;
   if (!is_ours) {
@@ -122,9 +122,10 @@ void Lock::on_error(ErrorCode error) {
   if (is_full(error)) return finish(fail(ErrorKind::limit, std::string(kTargetIsFull)));
   const std::string path = record_path(options_.into);
   if (error != no_auth) return finish(fail(ErrorKind::invalid_argument, fmt::format("{}: {}", path, to_string(error))));
-  finish(fail(ErrorKind::invalid_argument, fmt::format("no permission to write {} at the target: use --auth with the "
-                                                       "identity that created it, or one that may create it",
-                                                       path)));
+  finish(fail(ErrorKind::invalid_argument,
+              fmt::format("no permission to write {} in the target cell: use --auth with the identity that created "
+                          "that node, or with an identity that may create the node",
+                          path)));
 }
 
 void Lock::finish(Result<Taken> result) {

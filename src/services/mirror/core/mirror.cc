@@ -126,9 +126,9 @@ void Mirror::compare() {
   position_ = source_->position();
   position_.source = source_name_;
   if (const Origin* origin = ring_through(position_.origins, options_.into, target_.nodes())) {
-    return fail(
-        {.message = fmt::format("mirror cycle: source node {} {} target node {}, and would overwrite it", options_.path,
-                                origin == position_.origins.data() ? "is" : "is a copy of", origin->path)});
+    return fail({.message = fmt::format(
+                     "mirror cycle: source node {} {} target node {}, so the mirror would overwrite its own source",
+                     options_.path, origin == position_.origins.data() ? "is" : "is a copy of", origin->path)});
   }
   // Until the last transaction of a change, the record that is written is the former one.
   const size_t beside = kRequestBytes + record_path(options_.into).size() + source_name_.size() +
@@ -183,8 +183,8 @@ void Mirror::on_compared() {
              {"zxid", fmt::format("{:#x}", position_.zxid.value)}});
   if (!scan_->hidden_reader().empty()) {
     log::warning("mirror",
-                 "cannot copy `digest` ACL entries, so those users cannot read the mirrored node: grant the "
-                 "--from-auth user admin permission on the source node",
+                 "cannot copy `digest` ACL entries, so the users in those entries cannot read the mirrored node: grant "
+                 "admin permission on the source node to the user given with --from-auth",
                  {{"first_node", scan_->hidden_reader()}});
   }
   following_ = true;

@@ -13,7 +13,8 @@ Result<> check_paths(const Options& options) {
   };
   for (const std::string& path : {options.path, options.into}) {
     if (!state::valid_path(path)) return wrong(path, "expected the path of a node, such as /global");
-    if (path == state::kRootPath) return wrong(path, "cannot mirror from or into the root; use a path such as /global");
+    if (path == state::kRootPath)
+      return wrong(path, "cannot mirror from or into the root node; use a path such as /global");
   }
   for (const std::string_view reserved : {state::kZooKeeperPath, kDirectory}) {
     if (state::within(options.into, reserved)) {

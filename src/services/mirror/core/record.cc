@@ -88,9 +88,10 @@ std::string padded_text(const Record& record) {
 
 Result<Record> parse_record(std::string_view text) {
   const std::string_view title = take_line(&text);
-  if (!title.starts_with(kTitle)) return fail(ErrorKind::corrupt, "the node does not contain valid mirror state");
+  if (!title.starts_with(kTitle))
+    return fail(ErrorKind::corrupt, "the node that stores the mirror's state has invalid contents");
   if (title.substr(kTitle.size()) != kFormat) {
-    return fail(ErrorKind::unsupported, "the mirror's state node was written by a later release of Conclave");
+    return fail(ErrorKind::unsupported, "the mirror's saved state was written by a later release of Conclave");
   }
   Record record;
   for (int number = 2; !text.empty(); ++number) {

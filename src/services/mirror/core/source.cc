@@ -57,7 +57,7 @@ void Source::connect() {
 
 void Source::on_session(client::SessionState state) {
   if (state == client::SessionState::auth_failed) {
-    return listener_.on_failure({.message = "the source refused the credentials of --from-auth"});
+    return listener_.on_failure({.message = "the source cell refused the credentials given with --from-auth"});
   }
   if (state != client::SessionState::connected) {
     by_watch_ = options_.by_watch;  // the next server may know `follow`
@@ -73,7 +73,7 @@ void Source::on_session(client::SessionState state) {
 // The subtree may itself be a copy.
 void Source::read_upstream(const client::Outcome<client::Children>& mirrors) {
   if (!mirrors && mirrors.error() == client::ErrorCode::session_closed_require_sasl_auth) {
-    return listener_.on_failure({.message = "the source requires a login: give credentials with --from-auth"});
+    return listener_.on_failure({.message = "the source cell requires a login: give credentials with --from-auth"});
   }
   Connection& connection = *connection_;
   for (const std::string& name : mirrors ? mirrors->names : std::vector<std::string>()) {
@@ -105,16 +105,16 @@ void Source::read() {
 void Source::on_read() {
   const subtree::Reader& reader = *connection_->reader;
   if (!reader.failure()) return on_exact();
-  on_refused(*reader.failure(),
-             fmt::format("no permission to read {} in the source cell: use --from-auth, or exclude it with --except",
-                         reader.refused()));
+  on_refused(*reader.failure(), fmt::format("no permission to read {} in the source cell: give credentials with "
+                                            "--from-auth, or exclude the node with --except",
+                                            reader.refused()));
 }
 
 void Source::on_groups() {
   if (const auto failure = connection_->groups->failure()) {
     return on_refused(failure->error,
                       fmt::format("no permission to read the ACL group {} in the source cell: give credentials with "
-                                  "--from-auth, or exclude the nodes that use it with --except",
+                                  "--from-auth, or exclude the nodes that use the group with --except",
                                   failure->path));
   }
   if (connection_->reader->exact()) on_exact();
@@ -136,13 +136,14 @@ void Source::on_refused(client::ErrorCode error, const std::string& if_denied) {
   using enum client::ErrorCode;
   if (subtree::is_lost(error)) return on_session(client::SessionState::connecting);
   if (error == unimplemented && !std::exchange(by_watch_, true)) {
-    log::info("mirror", "the source does not support transaction streaming; falling back to a recursive watch");
+    log::info("mirror", "the source cell does not support transaction streaming; falling back to a recursive watch");
     return reconnect(Duration());
   }
   trouble_ =
-      Trouble::waiting(error == unimplemented ? "the source lacks recursive watches: ZooKeeper 3.6 or later is required"
-                       : error == no_auth     ? if_denied
-                                              : fmt::format("the source returned an error: {}", to_string(error)));
+      Trouble::waiting(error == unimplemented
+                           ? "the source cluster does not support recursive watches: ZooKeeper 3.6 or later is required"
+                       : error == no_auth ? if_denied
+                                          : fmt::format("the source cell returned an error: {}", to_string(error)));
   reconnect(std::exchange(pause_, std::min(pause_ * 2, kRefusedPauseMax)));
 }
 

@@ -67,7 +67,7 @@ void Target::open_session() {
 
 void Target::on_session(client::SessionState state) {
   if (state == client::SessionState::auth_failed) {
-    return listener_.on_failure({.message = "the target refused the credentials of --auth"});
+    return listener_.on_failure({.message = "the target cell refused the credentials given with --auth"});
   }
   if (state == client::SessionState::connected) {
     lost_at_.reset();
@@ -167,7 +167,7 @@ void Target::on_changes(const client::Changes& changes) {
 }
 
 void Target::on_foreign_change(const std::string& path) {
-  log::warning("mirror", "another client has changed the mirrored copy; comparing it with the source",
+  log::warning("mirror", "another client has changed the mirrored copy; comparing the copy with the source subtree",
                {{"path", path}});
   begin_again(kLostPause);
 }
@@ -323,7 +323,9 @@ void Target::send(Transaction transaction) {
     // A refusal of the whole transaction, as by a full target, is reported for its first part too.
     if (failed == outcome->parts.begin() &&
         (failed->error == client::ErrorCode::bad_version || failed->error == client::ErrorCode::no_node)) {
-      log::warning("mirror", "the mirror's state node was changed by another process; reacquiring the lock");
+      log::warning(
+          "mirror",
+          "the mirror's saved state in the target cell was changed by another process; reacquiring the mirror's lock");
       return begin_again(kLostPause);
     }
     if (failed != outcome->parts.end()) {
@@ -353,7 +355,9 @@ void Target::send(const AclChanges& changes) {
 void Target::on_refused(client::ErrorCode error, std::string_view path) {
   if (subtree::is_lost(error)) {
     if (++writes_lost_ == kLossesByChance) {
-      log::warning("mirror", "the target closes the connection at each write: the requests may exceed its size limit",
+      log::warning("mirror",
+                   "the target cell closes the connection at each write: the mirror's requests may exceed that cell's "
+                   "request size limit",
                    {{"request_bytes", options_.request_bytes_max}});
     }
     return begin_again(kLostPause);

@@ -69,7 +69,7 @@ Result<std::vector<std::string>> Leases::on_keep_alive(ClientId client, const wi
   const bool is_first = !lease.acknowledged;
   if (!is_first && keep_alive.acknowledged() != *lease.acknowledged + lease.told) {
     return fail(ErrorKind::invalid_argument,
-                "the client's KeepAlive does not acknowledge the notifications sent to it");
+                "the client's KeepAlive does not acknowledge the notifications that the proxy sent to the client");
   }
   lease.acknowledged = keep_alive.acknowledged();
   std::vector<std::string> dropped = acknowledge(client, lease);

@@ -178,7 +178,7 @@ void Proxy::on_message(Client& client, BytesView bytes) {
   auto message = wire::decode_client_message(bytes);
   if (!message) return expel(client, message.error().message);
   if (message->has_hello() ? client.greeted : !client.welcomed) {
-    return expel(client, "the client repeated the Hello handshake, or sent a request before it completed");
+    return expel(client, "the client repeated the Hello handshake, or sent a request before the handshake completed");
   }
   if (message->has_hello()) return on_hello(client, *std::move(message));
   if (client.id == 0) return;  // stranded

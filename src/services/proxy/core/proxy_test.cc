@@ -296,7 +296,7 @@ TEST_F(ProxyTest, ASilentMasterIsGivenUpAndClientsAreToldWhy) {
   EXPECT_THAT(told(peer), ElementsAre(HasSubstr("lost its connection to the master")));
   executor.advance(Duration::seconds(2));
   Peer next = greeting();
-  EXPECT_THAT(told(next), ElementsAre(HasSubstr("one:2190: the handshake timed out")));
+  EXPECT_THAT(told(next), ElementsAre(HasSubstr("one:2190: the proxy's handshake with the server timed out")));
 }
 
 TEST_F(ProxyTest, ClientsAreSentToAMasterThatDoesNotRelay) {

@@ -92,7 +92,7 @@ void Uplink::say_hello(std::unique_ptr<env::Stream> stream) {
   mark.set_scheme(std::string(wire::kProxyScheme));
   mark.set_secret(std::string(wire::kRelayVersion));
   link_->write(wire::frame_of(message));
-  timer_.arm(kAttemptPatience, [this] { link_->fail("the handshake timed out"); });
+  timer_.arm(kAttemptPatience, [this] { link_->fail("the proxy's handshake with the server timed out"); });
 }
 
 void Uplink::on_answer(BytesView bytes) {
@@ -160,8 +160,9 @@ void Uplink::on_end(const std::string& reason) {
     user_.on_unlinked();
   } else if (now >= next_warning_ || (refusing_master_ && trouble_ != before)) {
     log::warning("proxy",
-                 refusing_master_ ? "the master refused this proxy; redirecting clients to the master"
-                                  : "cannot connect to a master",
+                 refusing_master_
+                     ? "the master refused this proxy's connection; clients are told to connect directly to the master"
+                     : "cannot connect to a master",
                  {{"reason", trouble_}});
     next_warning_ = now + kWarningEvery;
   }

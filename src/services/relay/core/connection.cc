@@ -53,7 +53,9 @@ void Connection::on_first_bytes() {
   if (first_bytes_.starts_with(kTlsHandshake)) return refuse("the client uses TLS, but --listen-cert is not set");
   // Otherwise a relay that is its own server would connect to itself without end.
   if (first_bytes_.starts_with(api::kProxyPreface))
-    return refuse("etcd relays cannot be chained: the connection comes from another relay or a proxy");
+    return refuse(
+        "`conclave etcd grpc` does not accept connections forwarded by another `conclave etcd grpc` process or by a "
+        "proxy");
   state_ = State::connecting;
   client_->keep();
   set_paused(*client_, true, &client_side_.paused);

@@ -71,7 +71,8 @@ void Relay::connect_to_server(env::Network::Connected done) {
 
 void Relay::note_server_answers() {
   if (!std::exchange(told_of_server_, false)) return;
-  log::info("etcd", "the server is reachable again", {{"server", to_string(settings_.server)}});
+  log::info("etcd", "the replica that serves the etcd requests is reachable again",
+            {{"server", to_string(settings_.server)}});
 }
 
 void Relay::note_server_trouble(const Error& reason) {

@@ -27,7 +27,8 @@ std::unexpected<Error> malformed(std::string why) {
 Result<> check_site(std::string_view site) {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
   if (site.size() <= kSiteBytesMax && site.find_first_not_of(kAllowed) == std::string_view::npos) return {};
-  return malformed(fmt::format("a site name may have up to {} letters, digits, - and _", kSiteBytesMax));
+  return malformed(fmt::format("a site name may have up to {} characters, which must be letters, digits, '-' or '_'",
+                               kSiteBytesMax));
 }
 
 Result<Announce> read_announce(const std::map<std::string, std::string>& query, BytesView from) {

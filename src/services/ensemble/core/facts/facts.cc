@@ -50,9 +50,9 @@ class Maker {
     const std::string_view path = canonical(create.path);
     const std::string parent_at(state::parent_path(path));
     if (!path.starts_with('/') || path == state::kRootPath)
-      return stray(path, "cannot be created: the path is invalid");
+      return stray(path, "cannot be created: the node path is invalid");
     if (state::name_of(path).size() > state::Tree::kNameBytesMax)
-      return stray(path, "cannot be created: the name is too long");
+      return stray(path, "cannot be created: the node name is too long");
     if (at(path).exists) return stray(path, "cannot be created: the node already exists");
     Place& parent = at(parent_at);
     if (!parent.exists) return stray(path, "cannot be created: the parent node is missing");
@@ -73,7 +73,8 @@ class Maker {
       fact.ttl_ms = create.ttl_ms;
     }
     if (create.ephemeral) {
-      if (!state_.session(header_.session)) return stray(path, "cannot be created: its owner session is closed");
+      if (!state_.session(header_.session))
+        return stray(path, "cannot be created: the session that owns the ephemeral node is closed");
       fact.kind = state::NodeKind::ephemeral;
       fact.owner = header_.session;
     }

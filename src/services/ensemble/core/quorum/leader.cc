@@ -88,33 +88,33 @@ Result<> Leader::on(LinkId id, Link& link, BytesView packet) {
   const Result<QuorumMessage> message = decode_quorum_message(packet);
   if (!message) return std::unexpected(message.error());
   const bool is_served = link.phase == Phase::serving;
-  return std::visit(Overloaded{[&](const LearnerInfo& said) { return on_info(link, said); },
-                               [&](const EpochProof& said) { return on_proof(link, said); },
-                               [&](const Ack& said) -> Result<> {
-                                 if (link.phase < Phase::following)
-                                   return refuse("a follower sent ACK before NEWLEADER");
-                                 on_ack(link, said.zxid);
-                                 return {};
-                               },
-                               [&](const ForwardedRequest&) -> Result<> {
-                                 if (!is_served) return refuse("a follower forwarded a request before it had synced");
-                                 news_.emplace_back(Asked{.link = id, .packet = Bytes(packet)});
-                                 return {};
-                               },
-                               [&](const PingAnswer& said) -> Result<> {
-                                 news_.emplace_back(SignsOfLife{said.sessions});
-                                 return {};
-                               },
-                               [&](const Revalidation& said) -> Result<> {
-                                 if (!is_served)
-                                   return refuse("a follower asked to revalidate a session before it had synced");
-                                 news_.emplace_back(AskedAboutSession{.link = id, .session = said.session});
-                                 return {};
-                               },
-                               [](const auto&) -> Result<> {
-                                 return refuse("received an unexpected packet type from a follower or observer");
-                               }},
-                    *message);
+  return std::visit(
+      Overloaded{[&](const LearnerInfo& said) { return on_info(link, said); },
+                 [&](const EpochProof& said) { return on_proof(link, said); },
+                 [&](const Ack& said) -> Result<> {
+                   if (link.phase < Phase::following) return refuse("a follower sent ACK before NEWLEADER");
+                   on_ack(link, said.zxid);
+                   return {};
+                 },
+                 [&](const ForwardedRequest&) -> Result<> {
+                   if (!is_served) return refuse("a follower forwarded a request before syncing with the leader");
+                   news_.emplace_back(Asked{.link = id, .packet = Bytes(packet)});
+                   return {};
+                 },
+                 [&](const PingAnswer& said) -> Result<> {
+                   news_.emplace_back(SignsOfLife{said.sessions});
+                   return {};
+                 },
+                 [&](const Revalidation& said) -> Result<> {
+                   if (!is_served)
+                     return refuse("a follower asked to revalidate a session before syncing with the leader");
+                   news_.emplace_back(AskedAboutSession{.link = id, .session = said.session});
+                   return {};
+                 },
+                 [](const auto&) -> Result<> {
+                   return refuse("received an unexpected packet type from a follower or observer");
+                 }},
+      *message);
 }
 
 std::vector<std::pair<LinkId, Bytes>> Leader::take_bytes() {

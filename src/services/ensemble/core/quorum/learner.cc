@@ -104,7 +104,8 @@ Result<> Learner::on(const LeaderInfo& said) {
 
 Result<> Learner::on(const Diff&) {
   if (auto due = expect(Phase::choice, "DIFF"); !due) return due;
-  if (!history_.last_zxid) return broken("the leader sent DIFF, but this server has no data");
+  if (!history_.last_zxid)
+    return broken("the leader sent an incremental sync (DIFF), but this server has no data to apply it to");
   go_on_from(*history_.last_zxid);
   return {};
 }
@@ -130,8 +131,9 @@ Result<> Learner::on(const Trunc& said) {
   std::deque<Record>& open = history_.open;
   while (!open.empty() && open.back().zxid > said.last_kept) open.pop_back();
   if ((open.empty() ? history_.recent.last() : open.back().zxid) != said.last_kept) {
-    return fail(ErrorKind::corrupt,
-                fmt::format("cannot truncate the log to 0x{:x}: it has no such transaction", said.last_kept.value));
+    return fail(
+        ErrorKind::corrupt,
+        fmt::format("cannot truncate the log to zxid 0x{:x}: the log has no such transaction", said.last_kept.value));
   }
   go_on_from(said.last_kept);
   return {};
@@ -179,7 +181,8 @@ Result<> Learner::on(const UpToDate&) {
 // --- broadcast
 
 Result<> Learner::propose(Zxid zxid, BytesView transaction) {
-  if (phase_ < Phase::history) return broken("the leader sent a transaction before DIFF, TRUNC or SNAP");
+  if (phase_ < Phase::history)
+    return broken("the leader sent a transaction before starting synchronization with DIFF, TRUNC or SNAP");
   if (state_ && zxid <= *last_) return {};  // within the tree
   if (!follows(zxid, *last_)) {
     return fail(ErrorKind::corrupt, fmt::format("unexpected zxid 0x{:x} after 0x{:x}", zxid.value, last_->value));
