@@ -24,7 +24,7 @@ Result<> Certificates::load() {
   encrypted_ = network(false);
   either_ = network(true);
   files_.watch([this](std::optional<Result<ContextPtr>> read) {
-    if (read) renew(*std::move(read), "the certificate files have changed: new connections use them");
+    if (read) renew(*std::move(read), "the certificate files have changed: new connections use the new certificates");
     if (!context_->expires().empty()) expiry_.look(*context_, world_.clock.wall_ms() / 1'000);
   });
   return {};

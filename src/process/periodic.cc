@@ -17,10 +17,10 @@ class Rounds {
     });
     process_.on_readiness([this] { return last_.problem; });
     process_.on_metrics([this] {
-      return std::vector{
-          counter("rounds", rounds_, "Completed runs of the periodic task"),
-          counter("rounds_failed", failed_, "Failed runs of the periodic task"),
-          gauge("last_success_timestamp_seconds", last_success_s_, "Unix time at which the last successful run ended")};
+      return std::vector{counter("rounds", rounds_, "Completed runs of the periodic task"),
+                         counter("rounds_failed", failed_, "Failed runs of the periodic task"),
+                         gauge("last_success_timestamp_seconds", last_success_s_,
+                               "Unix time at which the periodic task last finished successfully")};
     });
     begin_round();
     process_.run();

@@ -22,7 +22,9 @@ constexpr size_t kMessageBytesMax = wire::peer::kFrameBytesMax / 2;
 // Larger values were always accepted, and never worked.
 void limit(std::string_view setting, size_t* value, size_t max, settings::Report& report) {
   if (*value <= max) return;
-  report.warn(setting, fmt::format("{} exceeds the size limit for messages between replicas; using {}", *value, max));
+  report.warn(setting,
+              fmt::format("the value {} exceeds the size limit for messages between replicas; using {} bytes instead",
+                          *value, max));
   *value = max;
 }
 
@@ -31,9 +33,9 @@ void make_room_in_journal(size_t request_bytes_max, size_t* segment_bytes, setti
   const size_t needed = (4 * request_bytes_max + kMiB - 1) / kMiB * kMiB;
   if (*segment_bytes >= needed) return;
   if (report.given("storage.segment_bytes")) {
-    report.warn("storage.segment_bytes",
-                fmt::format("journal files of {} MiB cannot hold four requests of {} bytes; using {} MiB",
-                            *segment_bytes / kMiB, request_bytes_max, needed / kMiB));
+    report.warn("storage.segment_bytes", fmt::format("a journal file size of {} MiB is too small to hold four requests "
+                                                     "of the maximum size ({} bytes); using {} MiB instead",
+                                                     *segment_bytes / kMiB, request_bytes_max, needed / kMiB));
   }
   *segment_bytes = needed;
 }
@@ -44,8 +46,9 @@ void compare_with_elections(const Configuration& c, settings::Report& report) {
   const int64_t timeout_ms = c.clients.options.session_timeout_min_ms, lease_ms = c.locks.options.lease.ms();
   if (timeout_ms < 2 * election_ms) {
     report.warn(report.given_of({"sessions.timeout_min_ms", "sessions.tick_ms", "consensus.election_timeout_max_ms"}),
-                fmt::format("a session timeout of {} ms may expire during a master failover ({} ms)", timeout_ms,
-                            2 * election_ms));
+                fmt::format("a session timeout of {} ms is too short: sessions may expire during a master failover "
+                            "(use at least {} ms)",
+                            timeout_ms, 2 * election_ms));
   }
   const bool has_lock_service =
       std::ranges::any_of(c.cell.members, [](const auto& member) { return member.chubby_address.has_value(); });
@@ -91,19 +94,19 @@ bool names_proxies(std::string_view entry) {
 
 void check_subject(std::string_view setting, std::string_view subject, settings::Report& report) {
   if (const std::string_view doubt = doubt_about_user("x509", subject); !doubt.empty()) {
-    report.warn(setting, fmt::format("'{}' probably matches no certificate; {}", subject, doubt));
+    report.warn(setting, fmt::format("the subject '{}' probably matches no certificate; {}", subject, doubt));
   }
 }
 
 void check_proxies(const Configuration& c, settings::Report& report) {
   for (const std::string& entry : c.locks.options.proxies) {
     if (!names_proxies(entry)) {
-      report.error(
-          "chubby.proxies",
-          fmt::format("'{}' must be x509:SUBJECT, ip:ADDRESS or ip:ADDRESS/BITS; host names and ports are not allowed",
-                      entry));
+      report.error("chubby.proxies", fmt::format("the trusted proxy entry '{}' must be x509:SUBJECT, ip:ADDRESS or "
+                                                 "ip:ADDRESS/BITS; host names and ports are not allowed",
+                                                 entry));
     } else if (entry.starts_with("x509:") && c.tls.lock_service == "none") {
-      report.warn("chubby.proxies", fmt::format("'{}' has no effect when tls.lock_service is none", entry));
+      report.warn("chubby.proxies",
+                  fmt::format("the trusted proxy entry '{}' has no effect when tls.lock_service is none", entry));
     } else if (entry.starts_with("x509:")) {
       check_subject("chubby.proxies", entry.substr(entry.find(':') + 1), report);
     }
@@ -118,7 +121,7 @@ void check_across(Configuration& c, settings::Report& report) {
   check_subject("login.super_subject", c.login.super_subject, report);
   fit_buffers(c, report);
   if (c.tls.lock_service != "none" && !c.locks.enabled) {
-    report.warn("tls.lock_service", "has no effect when chubby.enabled is false");
+    report.warn("tls.lock_service", "this setting has no effect when chubby.enabled is false");
   }
   if (!c.tls.only && c.tls.port != 0 && c.tls.port == c.clients.port && c.tls.address == c.clients.address) {
     report.error("tls.port", fmt::format("{} is already the port for clients without TLS", c.tls.port));

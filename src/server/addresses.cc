@@ -31,7 +31,7 @@ void place_lock_service_addresses(std::vector<settings::MemberSetting>& members,
     const auto id = settings::parse_integer(key.substr(kPrefix.size()));
     const auto address = settings::parse_address(property.value);
     if (!id) {
-      report.error(where, fmt::format("{}: the id of the server is not a number", key));
+      report.error(where, fmt::format("{}: the server ID at the end of this key is not a number", key));
     } else if (!address) {
       report.error(where, fmt::format("{}: {}", key, address.error().message));
     } else {
@@ -55,7 +55,7 @@ void check_own_lock_service_address(const Configuration& configuration, settings
   if (self == members.end() || !self->chubby_address || !configuration.locks.enabled) return;
   const int64_t port = self->chubby_address->port;
   if (configuration.locks.port != 0 && port != configuration.locks.port) {
-    report.error("chubby.port", fmt::format("{} differs from the lock service port {} of member {}",
+    report.error("chubby.port", fmt::format("the configured port {} differs from the lock service port {} of member {}",
                                             configuration.locks.port, port, self->id));
   }
   const settings::SourceLine where =
@@ -86,8 +86,8 @@ void check_client_address(Configuration& configuration, settings::Report& report
   }
   const bool port_given = report.given("clients.port");
   if (port_given && self->client_address->port != clients.port) {
-    report.error("clients.port", fmt::format("{} differs from the client port {} of member {}", clients.port,
-                                             self->client_address->port, self->id));
+    report.error("clients.port", fmt::format("the configured port {} differs from the client port {} of member {}",
+                                             clients.port, self->client_address->port, self->id));
   }
   const std::string& listed = self->client_address->host;
   const bool address_given = report.given("clients.address") && !every_interface(clients.address);
@@ -95,8 +95,8 @@ void check_client_address(Configuration& configuration, settings::Report& report
   if (!address_given) {
     clients.address = listed;
   } else if (!every_interface(listed) && listed != clients.address) {
-    const std::string reason =
-        fmt::format("{} differs from the client address {} of member {}", clients.address, listed, self->id);
+    const std::string reason = fmt::format("the configured address {} differs from the client address {} of member {}",
+                                           clients.address, listed, self->id);
     // A name may well mean the same.
     if (is_number(listed) && is_number(clients.address)) return report.error("clients.address", reason);
     report.warn("clients.address", reason + ", which takes precedence");
@@ -123,7 +123,7 @@ void check_lock_service_addresses(Configuration& configuration, settings::Report
     if (!member.chubby_address) {
       if (!member.voter || member.witness) continue;
       report.error(where, fmt::format("replica {} has no lock service address (chubby), but other replicas do: the "
-                                      "service would be unreachable while it is the master",
+                                      "lock service would be unreachable while that replica is the master",
                                       member.id));
       continue;
     }

@@ -82,8 +82,9 @@ TEST(ChubbyAddresses, InZooCfg) {
   EXPECT_EQ(port.configuration.locks_listen(), (env::Address{"127.0.0.1", 2190}));
   EXPECT_EQ(port.configuration.cell.members[0].chubby_address, (env::Address{"a", 2190}));
 
-  EXPECT_THAT(zoo(three + "conclave.chubby.server.x=y:7\n").problems,
-              Contains("zoo.cfg:5: error: conclave.chubby.server.x: the id of the server is not a number"));
+  EXPECT_THAT(
+      zoo(three + "conclave.chubby.server.x=y:7\n").problems,
+      Contains("zoo.cfg:5: error: conclave.chubby.server.x: the server ID at the end of this key is not a number"));
   EXPECT_THAT(zoo(three + "conclave.chubby.server.1=y\n").problems,
               Contains("zoo.cfg:5: error: conclave.chubby.server.1: \"y\" does not have the form host:port; an IPv6 "
                        "address needs brackets"));
@@ -97,12 +98,12 @@ TEST(ChubbyAddresses, WhatCannotBe) {
   const std::string a = member(1, "chubby = \"a:7001\"");
   const std::pair<std::string, const char*> cases[] = {
       {kReplica + a + member(2) + member(3, "chubby = \"c:1\""),
-       "c.toml:8: error: replica 2 has no lock service address (chubby), but other replicas do: the service would be "
-       "unreachable while it is the master"},
+       "c.toml:8: error: replica 2 has no lock service address (chubby), but other replicas do: the lock service would "
+       "be unreachable while that replica is the master"},
       {kReplica + a + member(2, "chubby = \"a:7001\"") + member(3, "chubby = \"c:1\""),
        "c.toml:11: error: the lock service address a:7001 of replica 2 is also used by replica 1"},
       {kReplica + a + "[chubby]\nport = 7002\n",
-       "c.toml:9: error: chubby.port: 7002 differs from the lock service port 7001 of member 1"},
+       "c.toml:9: error: chubby.port: the configured port 7002 differs from the lock service port 7001 of member 1"},
       {kReplica + a + "[clients]\nport = 7001\n",
        "c.toml:7: error: the lock service port 7001 is already the port for ZooKeeper clients"},
       {kReplica + member(1, "chubby = \"h1:2888\""),
@@ -127,7 +128,7 @@ TEST(ChubbyTls, IsAskedForInOnePlace) {
   EXPECT_THAT(loaded.problems, IsEmpty());
   EXPECT_EQ(loaded.configuration.tls.lock_service, "both");
   EXPECT_THAT(zoo(cell + "conclave.tls.lock_service=only\nssl.clientAuth=none\n").problems,
-              ElementsAre(HasSubstr("ssl.keyStore.location: is required for TLS")));
+              ElementsAre(HasSubstr("ssl.keyStore.location: a certificate is required for TLS")));
   EXPECT_THAT(toml(std::string(kReplica) + "[tls]\nlock_service = \"yes\"\n").problems,
               Contains(HasSubstr("c.toml:5: error: tls.lock_service: ")));
 }

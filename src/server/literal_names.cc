@@ -24,16 +24,17 @@ std::string_view doubt_about_subtree(std::string_view path) {
   if (path.find_first_of("*?[{") != std::string_view::npos || path.contains("/$")) {
     return "wildcards and variables are not expanded: give the root path of the subtree";
   }
-  if (has_stray_space(path) || path.contains("/ ")) return "the path contains stray whitespace: remove it";
+  if (has_stray_space(path) || path.contains("/ ")) return "the path contains stray whitespace: remove the whitespace";
   return {};
 }
 
 std::string_view doubt_about_user(std::string_view scheme, std::string_view id) {
-  if (has_stray_space(id)) return "the user name contains stray whitespace: remove it";
+  if (has_stray_space(id)) return "the user name contains stray whitespace: remove the whitespace";
   if (scheme == "x509") {  // CN=*.example.com is a real subject
     if (id.ends_with("=*")) return "wildcards are not expanded: list each user";
     for (size_t at = id.find(", "); at != std::string_view::npos; at = id.find(", ", at + 1)) {
-      if (at == 0 || id[at - 1] != '\\') return "remove spaces after commas in the subject: CN=app,O=example";
+      if (at == 0 || id[at - 1] != '\\')
+        return "remove spaces after commas in the certificate subject, as in CN=app,O=example";
     }
     return contains_one_of(id, {"x509:", "sasl:"}) ? "the value is read as one user: list each user separately" : "";
   }

@@ -138,22 +138,22 @@ TEST(Toml, EveryErrorWithItsLine) {
       {"[[cell.members]]\nid = 1\npeer = \"a:1\"\n[[cell.members]]\nid = 1\npeer = \"b:1\"",
        "conclave.toml:4: error: replica 1 is listed twice"},
       {"[[cell.members]]\nid = 1\npeer = \"a:1\"\n[[cell.members]]\nid = 2\npeer = \"b:1\"",
-       "conclave.toml: error: replica.id: is required when the configuration lists 2 members"},
+       "conclave.toml: error: replica.id: a replica ID is required when the configuration lists 2 members"},
       {"[replica]\nid = 2\n[[cell.members]]\nid = 1\npeer = \"a:1\"",
        "conclave.toml:2: error: replica.id: 2 is not the ID of any configured member"},
       {"[sessions]\ntick_ms = 1",
-       "conclave.toml:2: warning: sessions.tick_ms: a session timeout of 2 ms may expire during a master failover (600 "
-       "ms)"},
+       "conclave.toml:2: warning: sessions.tick_ms: a session timeout of 2 ms is too short: sessions may expire during "
+       "a master failover (use at least 600 ms)"},
       {"[clients]\nconnections_max = 5",
        "conclave.toml:2: warning: clients.connections_max: the limit of 60 connections per address exceeds the total "
        "limit of 5"},
       {"[clients]\nframe_bytes_max = 200000000\n[storage]\nsegment_bytes = 1073741824\n[replica]\nid = 1\n"
        "[[cell.members]]\nid = 1\npeer = \"a:1\"",
-       "conclave.toml:2: warning: clients.frame_bytes_max: 200000000 exceeds the size limit for messages between "
-       "replicas; using 62914560"},
+       "conclave.toml:2: warning: clients.frame_bytes_max: the value 200000000 exceeds the size limit for messages "
+       "between replicas; using 62914560 bytes instead"},
       {"[consensus]\nmessage_bytes_max = 67108864",
-       "conclave.toml:2: warning: consensus.message_bytes_max: 67108864 exceeds the size limit for messages between "
-       "replicas; using 33554432"},
+       "conclave.toml:2: warning: consensus.message_bytes_max: the value 67108864 exceeds the size limit for messages "
+       "between replicas; using 33554432 bytes instead"},
   };
   for (const auto& [text, message] : cases) {
     const Loaded loaded = load(text);

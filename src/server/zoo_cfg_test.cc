@@ -119,14 +119,13 @@ TEST(ZooCfg, EveryKeyWithAMeaning) {
 TEST(ZooCfg, ValuesWithAMeaningAndAWarning) {
   const Loaded upgrade = load_text("dataDir=/d\nlocalSessionsUpgradingEnabled=true\n");
   EXPECT_TRUE(upgrade.configuration.clients.options.local_sessions_upgrading_enabled);
-  EXPECT_THAT(
-      upgrade.warnings,
-      ElementsAre("zoo.cfg:2: warning: localSessionsUpgradingEnabled: has no effect while local sessions are off"));
+  EXPECT_THAT(upgrade.warnings, ElementsAre("zoo.cfg:2: warning: localSessionsUpgradingEnabled: this setting has no "
+                                            "effect while local sessions are off"));
   const Loaded skip = load_text("dataDir=/d\nskipACL=yes\n");
   EXPECT_TRUE(skip.configuration.replica.options.evaluator.skip_acl);
   EXPECT_THAT(skip.warnings, ElementsAre("zoo.cfg:2: warning: skipACL: access control lists are not enforced"));
   EXPECT_THAT(load_text("dataDir=/d\nconclave.consensus.engine=raft\nconclave.consensus.learning=everyone\n").warnings,
-              ElementsAre("zoo.cfg:3: warning: conclave.consensus.learning: has no effect with Raft: this setting "
+              ElementsAre("zoo.cfg:3: warning: conclave.consensus.learning: this setting has no effect with Raft: it "
                           "applies only to Multi-Paxos"));
   EXPECT_THAT(load_text("dataDir=/d\n4lw.commands.whitelist=ruok,past,nope\n").warnings,
               ElementsAre("zoo.cfg:2: warning: 4lw.commands.whitelist: unknown four-letter word \"nope\""));
@@ -198,10 +197,10 @@ TEST(ZooCfg, EveryErrorWithItsLine) {
       {"server.1=a:1:2:observer", "all members are observers: a cell needs a voter"},
       {"conclave.consensus.engine=chain", "conclave.consensus.engine: \"chain\" is not one of paxos, raft, zab"},
       {"conclave.consensus.heartbeat_ms=150",
-       "conclave.consensus.heartbeat_ms: a heartbeat of 150 ms is more than half of the minimum election timeout, 150 "
-       "ms: one lost message would cause an election"},
+       "conclave.consensus.heartbeat_ms: a heartbeat interval of 150 ms is more than half of the minimum election "
+       "timeout, 150 ms: one lost message would cause an election"},
       {"conclave.consensus.tick_ms=50",
-       "conclave.consensus.tick_ms: the tick of 50 ms exceeds the heartbeat interval of 30 ms"},
+       "conclave.consensus.tick_ms: the consensus tick of 50 ms exceeds the heartbeat interval of 30 ms"},
       {"conclave.consensus.election_timeout_min_ms=500",
        "conclave.consensus.election_timeout_min_ms: the minimum election timeout, 500 ms, is above the maximum, 300 "
        "ms"},
@@ -209,11 +208,13 @@ TEST(ZooCfg, EveryErrorWithItsLine) {
        "conclave.consensus.election_timeout_max_ms: the minimum election timeout, 150 ms, is above the maximum, 100 "
        "ms"},
       {"conclave.consensus.message_bytes_max=134217728",
-       "conclave.consensus.message_bytes_max: the message size of 134217728 bytes exceeds the in-flight limit of "
-       "67108864 bytes"},
-      {"conclave.cell.name=", "conclave.cell.name: must not be empty"},
-      {"conclave.cell.incarnation=4f2a", "conclave.cell.incarnation: must be the 16 hexadecimal digits"},
-      {"conclave.cell.incarnation=0000000000000000", "conclave.cell.incarnation: must be the 16 hexadecimal digits"},
+       "conclave.consensus.message_bytes_max: the maximum message size of 134217728 bytes exceeds the limit of "
+       "67108864 bytes for uncommitted proposals"},
+      {"conclave.cell.name=", "conclave.cell.name: the cell name must not be empty"},
+      {"conclave.cell.incarnation=4f2a",
+       "conclave.cell.incarnation: the incarnation must be the 16 hexadecimal digits"},
+      {"conclave.cell.incarnation=0000000000000000",
+       "conclave.cell.incarnation: the incarnation must be the 16 hexadecimal digits"},
       {"dynamicConfigFile=/none", "dynamicConfigFile: /none cannot be opened: No such file or directory"},
   };
   for (const auto& [line, reason] : cases) {
@@ -263,12 +264,13 @@ TEST(ZooCfg, ClientAddressOfTheServerLine) {
   const Loaded loaded = load_text("dataDir=/d\nserver.1=a:1:2;127.0.0.1:2191\n");
   EXPECT_EQ(loaded.configuration.clients.port, 2191);
   EXPECT_EQ(loaded.configuration.clients.address, "127.0.0.1");
-  EXPECT_THAT(load_text("dataDir=/d\nclientPort=2181\nserver.1=a:1:2;2191\n").errors,
-              ElementsAre("zoo.cfg:2: error: clientPort: 2181 differs from the client port 2191 of member 1"));
   EXPECT_THAT(
-      load_text("dataDir=/d\nclientPortAddress=10.0.0.1\nserver.1=a:1:2;10.0.0.2:2191\n").errors,
+      load_text("dataDir=/d\nclientPort=2181\nserver.1=a:1:2;2191\n").errors,
       ElementsAre(
-          "zoo.cfg:2: error: clientPortAddress: 10.0.0.1 differs from the client address 10.0.0.2 of member 1"));
+          "zoo.cfg:2: error: clientPort: the configured port 2181 differs from the client port 2191 of member 1"));
+  EXPECT_THAT(load_text("dataDir=/d\nclientPortAddress=10.0.0.1\nserver.1=a:1:2;10.0.0.2:2191\n").errors,
+              ElementsAre("zoo.cfg:2: error: clientPortAddress: the configured address 10.0.0.1 differs from the "
+                          "client address 10.0.0.2 of member 1"));
   EXPECT_THAT(load_text("dataDir=/d\nclientPort=2181\nserver.1=a:1:2;2181\n").errors, IsEmpty());
 }
 
@@ -281,7 +283,7 @@ TEST(ZooCfg, RepeatedKeysAndAddresses) {
       ElementsAre("zoo.cfg:3: warning: clientPort is given a second time (first on line 2): the last value is used",
                   "zoo.cfg:5: warning: server.1 is given a second time (first on line 4): the last value is used"));
   EXPECT_THAT(load_text("dataDir=/d\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=a:1:3\n").errors,
-              ElementsAre("zoo.cfg:4: error: the peer address a:1 is given a second time"));
+              ElementsAre("zoo.cfg:4: error: the peer address a:1 appears twice in the member list"));
 }
 
 TEST(ZooCfg, AnEvenNumberOfVotersIsPointedOut) {

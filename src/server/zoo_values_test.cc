@@ -149,8 +149,9 @@ TEST(ZooValues, WhatZooKeeperTakesForNoIsNoHere) {
 TEST(ZooValues, JournalFilesHoldTheLongestRequestsWhateverTheirSizeIsSaidToBe) {
   const Loaded small = load_text("dataDir=/d\npreAllocSize=1024\n");
   EXPECT_THAT(small.errors, IsEmpty());
-  EXPECT_THAT(small.warnings, ElementsAre("zoo.cfg:2: warning: preAllocSize: journal files of 1 MiB cannot hold four "
-                                          "requests of 1048575 bytes; using 4 MiB"));
+  EXPECT_THAT(small.warnings,
+              ElementsAre("zoo.cfg:2: warning: preAllocSize: a journal file size of 1 MiB is too small to hold four "
+                          "requests of the maximum size (1048575 bytes); using 4 MiB instead"));
   EXPECT_EQ(small.configuration.replica.options.journal_segment_bytes, 4 << 20);
 
   const Loaded large = load_text("dataDir=/d\njute.maxbuffer=33554432\n");
@@ -160,10 +161,9 @@ TEST(ZooValues, JournalFilesHoldTheLongestRequestsWhateverTheirSizeIsSaidToBe) {
 }
 
 TEST(ZooValues, AMessageNamesTheKeyThatStandsInTheFile) {
-  EXPECT_THAT(
-      load_text("dataDir=/d\ntickTime=100\n").warnings,
-      ElementsAre(
-          "zoo.cfg:2: warning: tickTime: a session timeout of 200 ms may expire during a master failover (600 ms)"));
+  EXPECT_THAT(load_text("dataDir=/d\ntickTime=100\n").warnings,
+              ElementsAre("zoo.cfg:2: warning: tickTime: a session timeout of 200 ms is too short: sessions may expire "
+                          "during a master failover (use at least 600 ms)"));
   EXPECT_THAT(
       load_text("dataDir=/d\nmaxCnxns=50\n").warnings,
       ElementsAre(
@@ -176,8 +176,8 @@ TEST(ZooValues, AListeningAddressMayBeNamedInTwoWays) {
   EXPECT_EQ(any.configuration.clients.address, "10.0.0.1");
   const Loaded name = load_text("dataDir=/d\nclientPortAddress=zoo1\nserver.1=a:1:2;10.0.0.1:2191\n");
   EXPECT_THAT(name.errors, IsEmpty());
-  EXPECT_THAT(name.warnings, ElementsAre("zoo.cfg:2: warning: clientPortAddress: zoo1 differs from the client address "
-                                         "10.0.0.1 of member 1, which takes precedence"));
+  EXPECT_THAT(name.warnings, ElementsAre("zoo.cfg:2: warning: clientPortAddress: the configured address zoo1 differs "
+                                         "from the client address 10.0.0.1 of member 1, which takes precedence"));
   EXPECT_EQ(name.configuration.clients.address, "10.0.0.1");
 }
 

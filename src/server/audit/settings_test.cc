@@ -31,9 +31,9 @@ TEST(AuditSettings, WhatIsToBeRecordedIsSpelledRight) {
   EXPECT_THAT(good.errors, IsEmpty());
   EXPECT_THAT(good.configuration.audit.operations, ElementsAre("create", "DELETE"));
   EXPECT_THAT(load_text(on + "conclave.audit.operations=*\n").errors, IsEmpty());
-  EXPECT_THAT(
-      load_text(on + "conclave.audit.operations=write\n").errors,
-      ElementsAre(HasSubstr("conclave.audit.operations: \"write\" is not one of serverStart, serverStop, create")));
+  EXPECT_THAT(load_text(on + "conclave.audit.operations=write\n").errors,
+              ElementsAre(HasSubstr(
+                  "conclave.audit.operations: the operation \"write\" is not one of serverStart, serverStop, create")));
   EXPECT_THAT(load_text(on + "conclave.audit.subtrees=a\n").errors, ElementsAre(HasSubstr("does not begin with /")));
 }
 
@@ -42,7 +42,7 @@ TEST(AuditSettings, OnePlaceOnly) {
               ElementsAre(HasSubstr(
                   "conclave.audit.file: the audit log can go to the systemd journal or to a file, but not to both")));
   EXPECT_THAT(load_text("dataDir=/d\nconclave.audit.file=/a\n").warnings,
-              ElementsAre(HasSubstr("conclave.audit.file: has no effect: audit.enable is not true")));
+              ElementsAre(HasSubstr("conclave.audit.file: this setting has no effect unless audit.enable is true")));
 }
 
 }  // namespace

@@ -76,7 +76,8 @@ void applied(Events& events, const std::string& at, Index index, std::optional<I
 
 void answers(Events& events, const std::string& at, std::optional<Instant> when) {
   events.at(when, [at](Recording& out, Instant now) {
-    out.say(now, "The client gets its response", fmt::format("Replica {} has applied the write and responds.", at));
+    out.say(now, "The client gets its response",
+            fmt::format("Replica {} has applied the write and responds to the client.", at));
   });
 }
 
@@ -187,9 +188,10 @@ WriteMarks read_write_marks(const OrderedJson& json) {
 std::string recording_of(const FollowedWrite& followed) {
   const PickedWrite& write = followed.write;
   Recording out;
-  out.set_title(fmt::format("{}, requested by a client of replica {}", write.text, name_of(write.origin)),
-                "The path of one write through this cell. Because clocks differ, a follower's times are estimated from "
-                "the master's round trip to it, assuming the same network delay in both directions.");
+  out.set_title(
+      fmt::format("{}, requested by a client of replica {}", write.text, name_of(write.origin)),
+      "This trace shows the path of one write through this cell. Because clocks differ, a follower's times are "
+      "estimated from the master's round trip to it, assuming the same network delay in both directions.");
   Events events;
   for (const ReplicaId id : followed.replicas) {
     const bool leads = id == followed.master;
@@ -198,7 +200,7 @@ std::string recording_of(const FollowedWrite& followed) {
                    .title = "Replica " + name_of(id),
                    .note = leads  ? "master"
                            : told ? ""
-                                  : "no data: the replica is unreachable or runs an older build"});
+                                  : "no trace data: the replica is unreachable or runs an older build"});
   }
   add_master(events, followed);
   for (const auto& [id, told] : followed.followers) add_follower(events, followed, id, told);

@@ -66,7 +66,7 @@ TEST(FollowedWrite, TimesOfAFollowerAreLaidBetweenSendingAndHearing) {
 TEST(FollowedWrite, OneThatToldNothingIsThere) {
   const std::string recording = recording_of(written());
   EXPECT_NE(recording.find("Replica 3"), std::string::npos);
-  EXPECT_NE(recording.find("no data: the replica is unreachable"), std::string::npos);
+  EXPECT_NE(recording.find("no trace data: the replica is unreachable"), std::string::npos);
 }
 
 TEST(FollowedWrite, MarksTravelAsJson) {

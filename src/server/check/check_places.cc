@@ -103,7 +103,9 @@ class Check {
     if (there ? !may(path, W_OK) : !may(directory, W_OK | X_OK)) forbidden(setting, there ? fs::path(path) : directory);
   }
 
-  void do_without(const std::string& reason) { problems_.warn({file_, 0}, reason + "; this feature will be off"); }
+  void do_without(const std::string& reason) {
+    problems_.warn({file_, 0}, reason + "; the server will run without the feature that this setting configures");
+  }
 
   void datagrams(const Place& place) {
     if (!place.fault.empty()) return do_without(fmt::format("{}: {}", place.setting, place.fault));

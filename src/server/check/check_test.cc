@@ -91,8 +91,10 @@ TEST_F(CheckTest, FoldersAndFiles) {
 TEST_F(CheckTest, AddressesAndPorts) {
   const auto taken = os::listen_on({.host = "127.0.0.1", .port = 0});
   const std::string number = std::to_string(os::local_address(taken->get()).port);
-  EXPECT_THAT(check("[http]\nport = " + number + "\n"),
-              ElementsAre(AllOf(StartsWith("warning: http.port: "), HasSubstr("in use; this feature will be off"))));
+  EXPECT_THAT(
+      check("[http]\nport = " + number + "\n"),
+      ElementsAre(AllOf(StartsWith("warning: http.port: "),
+                        HasSubstr("in use; the server will run without the feature that this setting configures"))));
   const tls::Made made = tls::make_certificate({.hosts = "IP:127.0.0.1"}, &authority_);
   EXPECT_THAT(check(tls(made, "address = \"192.0.2.1\"\n")),
               Contains(AllOf(StartsWith("error: tls.port: listen 192.0.2.1:"), HasSubstr("Cannot assign"))));
@@ -122,13 +124,14 @@ TEST_F(CheckTest, UsersWhoCannotLogInAndWhoAreNobody) {
   const std::string users = write("jaas.conf", "Server { M required\n user_j\xFCrgen=\"x\"\n user_ann=\"y\"; };\n");
   EXPECT_THAT(check("[login]\nusers = \"" + users + "\"\nsuper_users = [\"ann\", \"anne\"]\n"),
               ElementsAre("warning: login.users: " + users +
-                              ": line 2 is not in UTF-8: the user in it cannot log in. Save the file as UTF-8",
-                          "warning: login.super_users: no users file contains anne"));
+                              ": line 2 is not in UTF-8: the user on that line cannot log in. Save the file as UTF-8",
+                          "warning: login.super_users: the super user anne is not defined in any users file"));
 }
 
 TEST_F(CheckTest, ASubjectAsOpenSslPrintsItMatchesNoCertificate) {
-  EXPECT_THAT(check("[login]\nsuper_subject = \"CN=admin, O=example\"\n"),
-              ElementsAre(HasSubstr("login.super_subject: 'CN=admin, O=example' probably matches no certificate")));
+  EXPECT_THAT(
+      check("[login]\nsuper_subject = \"CN=admin, O=example\"\n"),
+      ElementsAre(HasSubstr("login.super_subject: the subject 'CN=admin, O=example' probably matches no certificate")));
 }
 
 TEST_F(CheckTest, DataOfAnotherIncarnationOrReplicaIsNamedByItsCause) {

@@ -49,7 +49,7 @@ std::vector<PartFigures> ClientsPart::figures() const {
            .help = "Connections that have not made their first request yet",
            .figures = {{"newcomers", newcomers.present}}},
           {.kind = PartFigures::Kind::counter,
-           .help = "Connections closed before their first request to make room for new ones",
+           .help = "Connections closed before their first request because too many new connections were waiting",
            .figures = {{"newcomers_closed", newcomers.sent_away}}}};
 }
 

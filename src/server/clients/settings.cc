@@ -16,15 +16,15 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
   frontend::zookeeper::Limits& limits = s.options.limits;
   return {
       {"clients.address", "clientPortAddress", &s.address, "host",
-       "Address to listen on for clients. Empty: every interface."},
+       "Address to listen on for clients (empty means every interface)."},
       {"clients.port", "clientPort", &s.port, "port", "Port to listen on for clients.", 1, 65'535},
       {"clients.connections_per_address_max", "maxClientCnxns", &limits.connections_per_address_max, "connections",
-       "Maximum number of connections from one address. 0: no limit.", 0, kMany},
+       "Maximum number of connections from one address (0 means no limit).", 0, kMany},
       {"clients.connections_max", "maxCnxns", &limits.connections_max, "connections",
-       "Maximum number of connections in total. 0: no limit.", 0, kMany},
+       "Maximum number of connections in total (0 means no limit).", 0, kMany},
       {"clients.newcomers_max", "", &s.newcomers.in_all, "connections",
-       "Maximum number of connections, including those to the lock service, that have not sent a request yet. If more "
-       "arrive, the oldest is closed.",
+       "Maximum number of connections, including those to the lock service, that have not sent a request yet. Above "
+       "this limit, the oldest such connection is closed.",
        1, kMany},
       {"clients.newcomers_per_address_max", "", &s.newcomers.per_address, "connections",
        "Maximum number of connections from one address or IPv6 /64 network that have not sent a request yet.", 1,
@@ -38,34 +38,35 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
       {"clients.connect_timeout_ms", "", &limits.connect_timeout, "ms",
        "Timeout for receiving the first request of a new connection.", 1, kDay},
       {"clients.partial_frame_timeout_ms", "", &limits.partial_frame_timeout, "ms",
-       "Timeout for receiving the rest of an incomplete request. It grows by one second for every 10 kB received.", 1,
-       kDay},
+       "Timeout for receiving the rest of an incomplete request. The timeout grows by one second for every 10 kB "
+       "received.",
+       1, kDay},
       {"clients.watches_per_connection_max", "", &limits.watches.watches_per_watcher_max, "watches",
-       "Maximum number of watches per connection. A connection that exceeds it is closed.", 1, kMany},
+       "Maximum number of watches per connection. A connection that exceeds this limit is closed.", 1, kMany},
       {"clients.watch_bytes_max", "", &limits.watches.bytes_max, "bytes",
-       "Memory limit for all watches. A watched node uses about 150 bytes plus its path, and each further watch 50. A "
-       "connection that exceeds the limit is closed.",
+       "Memory limit for all watches. A watched node uses about 150 bytes plus its path, and each further watch uses "
+       "50 bytes. A connection that exceeds the limit is closed.",
        kMiB, int64_t{1} << 40},
       {"clients.unsent_bytes_max", "", &limits.unsent_bytes_max, "bytes",
-       "A client is disconnected when its unread watch events reach this size. Responses do not count.", 4'096,
+       "A client is disconnected when its unread watch events reach this size; unread responses do not count.", 4'096,
        1'024 * kMiB},
       {"clients.long_answers_bytes_max", "", &limits.long_answers_bytes_max, "bytes",
        "Total buffer memory for unsent responses and incomplete requests. Near the limit, large responses slow down "
        "and stalled connections are closed. The minimum is `unsent_bytes_max` plus twice `frame_bytes_max`.",
        kMiB, int64_t{1} << 40},
       {"clients.quota_error", "", &s.options.quota_error, "",
-       "Return error -125 when a quota or limit is exceeded. If false, return -1, for clients that do not know that "
-       "code."},
+       "Return ZooKeeper error -125 when a quota or limit is exceeded. If false, the server returns error -1, for "
+       "clients that do not recognize -125."},
       {"clients.four_letter_words", "4lw.commands.whitelist", &s.options.four_letter_words, "words",
-       "Four-letter words that the server answers; `*`: all of them."},
+       "Four-letter words that the server answers (`*` means all)."},
       {"clients.super_digest", "DigestAuthenticationProvider.superDigest", &s.options.super_digest, "super:hash",
-       "Password digest of the super user, who has all permissions, in the form `super:HASH`."},
+       "Password digest of the super user, who has all permissions, as `super:HASH` (empty disables this login)."},
       {"clients.read_only_mode", "readonlymode.enabled", &s.options.read_only_mode_enabled, "",
-       "While there is no master, serve reads to clients that allow read-only mode. Sessions created in this mode end "
-       "with it, unless `sessions.local` is set."},
+       "While there is no master, serve reads to clients that allow read-only mode. Sessions created in read-only mode "
+       "are closed when the replica leaves that mode, unless `sessions.local` is set."},
       {"clients.zookeeper_release", "", &s.zookeeper_release, "release",
-       "ZooKeeper release to emulate, 3.8.x or 3.9.x. Since 3.8.4 and 3.9.2, `exists` needs read permission. The "
-       "default is 3.8.0, or the ensemble's release for `migrate join`."},
+       "ZooKeeper release to emulate, 3.8.x or 3.9.x (empty means 3.8.0, or the ensemble's release during `migrate "
+       "join`). Since ZooKeeper 3.8.4 and 3.9.2, `exists` needs read permission."},
   };
 }
 
@@ -75,12 +76,12 @@ std::vector<settings::Setting> sessions_section(ClientsSettings& s, Duration& to
       {"sessions.tick_ms", "tickTime", &s.options.tick_time_ms, "ms",
        "Length of a tick, the unit of the default session timeouts and of some zoo.cfg values.", 1, kDay},
       {"sessions.timeout_min_ms", "minSessionTimeout", &s.options.session_timeout_min_ms, "ms",
-       "Minimum session timeout. 0 (-1 in zoo.cfg) means two ticks.", 0, kMany},
+       "Minimum session timeout; 0 (-1 in zoo.cfg) means twice `tick_ms`.", 0, kMany},
       {"sessions.timeout_max_ms", "maxSessionTimeout", &s.options.session_timeout_max_ms, "ms",
-       "Maximum session timeout. 0 (-1 in zoo.cfg) means twenty ticks.", 0, kMany},
+       "Maximum session timeout; 0 (-1 in zoo.cfg) means 20 times `tick_ms`.", 0, kMany},
       {"sessions.local", "localSessionsEnabled", &s.options.local_sessions_enabled, "",
-       "Create sessions as local sessions, which are not replicated until upgraded. Has no effect in a single-replica "
-       "cell."},
+       "Create sessions as local sessions, which are not replicated until upgraded. A single-replica cell ignores this "
+       "setting."},
       {"sessions.local_upgrade", "localSessionsUpgradingEnabled", &s.options.local_sessions_upgrading_enabled, "",
        "A local session becomes global when it creates its first ephemeral node."},
       {"sessions.touch_interval_ms", "", &touch_interval, "ms",
@@ -103,7 +104,7 @@ void check(ClientsSettings& clients, settings::Report& report) {
                              sessions.session_timeout_min_ms, sessions.session_timeout_max_ms));
   }
   if (sessions.local_sessions_upgrading_enabled && !sessions.local_sessions_enabled) {
-    report.warn("sessions.local_upgrade", "has no effect while local sessions are off");
+    report.warn("sessions.local_upgrade", "this setting has no effect while local sessions are off");
   }
   if (const std::string& text = clients.zookeeper_release; !text.empty()) {
     const auto release = wire::zookeeper::parse_release(text);
@@ -129,7 +130,8 @@ void check(ClientsSettings& clients, settings::Report& report) {
     const auto base64 = [](unsigned char c) { return std::isalnum(c) != 0 || c == '+' || c == '/' || c == '='; };
     const bool good = colon != std::string_view::npos && colon > 0 && digest.size() - colon - 1 == 28 &&
                       std::ranges::all_of(digest.substr(colon + 1), base64);
-    constexpr std::string_view kForm = "must have the form user:hash, where hash is 28 base64 characters";
+    constexpr std::string_view kForm =
+        "the super user's digest must have the form user:hash, where hash is 28 base64 characters";
     if (!good && report.is_zoo_cfg()) {  // ZooKeeper starts, and knows nobody by it
       report.warn("clients.super_digest", fmt::format("{}: the super user is disabled", kForm));
     } else if (!good) {

@@ -128,7 +128,7 @@ void declare_server(CommandLine* command) {
   command->add_flag("--check", arguments->check, "check the configuration and the files that it names, and exit");
   command->add_flag("--settings", arguments->list_settings, "list every setting and exit");
   command->add_flag("--ignore-zookeeper-data", arguments->ignore_zookeeper_data,
-                    "start empty even if the directory has Apache ZooKeeper data");
+                    "start with an empty tree even if the data directory contains Apache ZooKeeper data");
   command->add_option("--engine", arguments->engine, "consensus engine; overrides consensus.engine")
       ->choices(consensus::engine_names(), Option::Case::ignored);
   command->add_option("--log-level", arguments->log_level, "lowest level to log; overrides log.level")
@@ -137,8 +137,8 @@ void declare_server(CommandLine* command) {
   add_json_option(command);
   command->footer =
       "--json applies to --settings and --check. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 "
-      "invalid configuration; 3 disk failure; 4 corrupt state in memory, which a restart rebuilds; 5 the data is "
-      "superseded, outdated or from another cell. SIGHUP reopens the log file.";
+      "invalid configuration; 3 disk failure; 4 the in-memory state is corrupt (a restart rebuilds it); 5 the data "
+      "directory is superseded, outdated or from another cell. SIGHUP reopens the log file.";
   command->example = "--config /etc/conclave/conclave.toml";
   command->run = [=] { return run(*arguments); };
 }

@@ -54,7 +54,8 @@ std::vector<PartFigures> EtcdPart::figures() const {
       {.help = "Open client connections", .figures = {{"etcd_connections", figures.connections}}},
       {.help = "Requests in progress", .figures = {{"etcd_outstanding_requests", figures.under_way}}},
       {.help = "Open watches on this replica", .figures = {{"etcd_watches", figures.watches}}},
-      {.help = "Watches that have fallen behind", .figures = {{"etcd_watches_behind", figures.watches_behind}}},
+      {.help = "Watches that lag behind the current revision",
+       .figures = {{"etcd_watches_behind", figures.watches_behind}}},
       {.kind = PartFigures::Kind::counter,
        .help = "etcd v3 API requests received by this replica",
        .figures = {{"etcd_requests", figures.requests}}}};

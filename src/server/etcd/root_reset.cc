@@ -26,8 +26,8 @@ Result<std::string> take_root_hash(const std::string& path, const std::string& d
   if (hash != decided) return hash;
   std::filesystem::remove(path, error);
   if (error)
-    return fail(ErrorKind::io,
-                "cannot delete " + path + ", so a restart resets root's password again: " + error.message());
+    return fail(ErrorKind::io, "cannot delete " + path +
+                                   ", so the next restart will reset the etcd root password again: " + error.message());
   return std::string();
 }
 

@@ -28,24 +28,24 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
   frontend::etcd::Limits& limits = s.options.limits;
   return {
       {"etcd.port", "", &s.port, "port",
-       "Port of the etcd v3 API, for JSON over HTTP and for `conclave etcd grpc`. 0 disables it. Once it has been "
-       "enabled, releases without this API cannot read the cell's data.",
+       "Port of the etcd v3 API, for JSON over HTTP and for `conclave etcd grpc` (0 disables the API). Once the etcd "
+       "API has been enabled, Conclave releases without that API cannot read the cell's data.",
        0, kPortMax},
       {"etcd.address", "", &s.address, "host",
-       "Address to listen on. Empty: every interface. Until authentication is enabled, anyone who reaches it can read "
-       "and write all keys."},
+       "Listen address of the etcd API (empty means every interface). Until authentication is enabled, anyone who "
+       "reaches this address can read and write all keys."},
       {"etcd.url", "", &s.options.url, "URL",
-       "Client URL to advertise in the member list. Set it to the URL of `conclave etcd grpc` if you run that. By "
-       "default it is built from `port` and `address`, or this member's host."},
+       "Client URL to advertise in the member list; if empty, the URL is built from `port` and either `address` or "
+       "this member's host. If you run `conclave etcd grpc`, advertise that program's URL."},
       {"etcd.tls", "", &s.tls, "", "Accept only TLS connections, using the certificate in section `tls`."},
       {"etcd.history_ms", "", &history.age_max, "ms",
-       "Age at which the master compacts old versions of keys. With 0, it compacts by size only.", 0, 3650 * kDay},
+       "Age at which the master compacts old versions of keys (0 means compaction by size only).", 0, 3650 * kDay},
       {"etcd.history_bytes", "", &history.bytes_max, "bytes",
        "Memory use of old key versions that triggers early compaction. The default is capped at 1/16 of "
        "`memory.bytes`.",
        0, kBytesMax},
       {"etcd.history_min_ms", "", &history.age_min, "ms",
-       "Minimum age of key versions before automatic compaction. If newer versions use half of "
+       "Minimum age of key versions before automatic compaction. If versions below this age use half of "
        "`memory.tree_bytes_max`, puts are refused.",
        1'000, kDay},
       {"etcd.progress_ms", "", &s.options.progress_interval, "ms",
@@ -57,7 +57,8 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
       {"etcd.connections_max", "", &limits.connections_max, "connections", "Maximum number of client connections.", 1,
        kMany},
       {"etcd.watches_max", "", &limits.watches_max, "watches",
-       "Maximum number of watches. Their memory is also limited to 1/16 of `memory.bytes`, and to 256 MiB.", 1, kMany},
+       "Maximum number of watches. Memory for watches is also limited to 1/16 of `memory.bytes`, and to 256 MiB.", 1,
+       kMany},
       {"etcd.answer_bytes_max", "", &limits.answer_bytes_max, "bytes",
        "Maximum size of a response to `conclave etcd grpc` 0.1.0, which cannot stream responses. The default is capped "
        "at 1/32 of `memory.bytes`.",
@@ -72,14 +73,14 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
 void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Report& report) {
   if (s.port == 0) {
     for (const std::string_view setting : {"etcd.address", "etcd.url", "etcd.tls"}) {
-      if (report.given(setting)) report.warn(setting, "has no effect without etcd.port");
+      if (report.given(setting)) report.warn(setting, "this setting has no effect without etcd.port");
     }
     return;
   }
   const auto port = static_cast<uint16_t>(s.port);
   s.options.listen = {{.host = s.address, .port = port}};
   if (tls_only && !s.tls && !http::is_loopback(s.address)) {
-    report.warn("etcd.port", "accepts connections without TLS even though tls.only is set: set etcd.tls");
+    report.warn("etcd.port", "the etcd API accepts connections without TLS even though tls.only is set: set etcd.tls");
   }
   std::string& url = s.options.url;
   if (url.ends_with('/')) url.pop_back();

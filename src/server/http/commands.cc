@@ -280,7 +280,7 @@ HttpAnswer answer_command(std::string_view name, const Figures& figures, const P
   if (lists == nullptr) return answer;
   lists->add_text(answer.body.substr(1));
   if (listings.send(std::move(lists), &answer)) return answer;
-  out["error"] = "the server does not answer";
+  out["error"] = "this server's event loop did not respond in time: the server is overloaded, stalled or shutting down";
   answer.body = text();
   return answer;
 }

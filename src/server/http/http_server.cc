@@ -105,7 +105,7 @@ struct HttpServer::Callbacks {
     if (body.size() > ours.limits_.body_max) {
       return answer(connection,
                     {.status = MHD_HTTP_CONTENT_TOO_LARGE,
-                     .body = fmt::format("the request body has more than {} bytes\n", ours.limits_.body_max)});
+                     .body = fmt::format("the request body exceeds the limit of {} bytes\n", ours.limits_.body_max)});
     }
     HttpRequest request{.method = posts ? "POST" : "GET", .path = path, .body = body};
     request.connection = connection;

@@ -77,7 +77,7 @@ void add_clients(const Figures& figures, List& list) {
   list.counter("connection_request_count", s.connect_requests, "Requests to create or resume a session");
   list.counter("connection_revalidate_count", s.sessions_resumed, "Requests to resume a session");
   list.counter("revalidate_count", s.sessions_confirmed,
-               "Session resumptions that this replica checked with the master");
+               "Sessions of reconnecting clients that this replica revalidated with the master");
   list.counter("connection_rejected", s.connections_rejected, "Connections refused by a limit");
   list.counter("connection_drop_count", s.connections_dropped, "Connections closed because of an error or a limit");
   list.gauge("conclave_watch_events_sent", s.watch_events, "Watch events sent");
@@ -87,7 +87,7 @@ void add_state(const Figures& figures, List& list) {
   list.gauge("znode_count", figures.nodes, "Nodes in the tree");
   list.gauge("ephemerals_count", figures.ephemerals, "Ephemeral nodes");
   list.gauge("approximate_data_size", figures.data_bytes, "Approximate size of all paths and data, in bytes");
-  list.gauge("watch_count", figures.watches, "Watches of clients of this server");
+  list.gauge("watch_count", figures.watches, "Watches set by clients of this server");
   list.gauge("global_sessions", figures.replica.sessions_global, "Sessions replicated across the cell");
   list.gauge("local_sessions", figures.local_sessions, "Sessions local to this server");
 }
@@ -100,8 +100,8 @@ void add_leader(const replica::Status& replica, List& list) {
     (peer.voter ? followers : observers) += peer.synced;
   }
   list.gauge("learners", learners, "Replicas connected to the master");
-  list.gauge("synced_followers", followers, "Voting followers that have caught up");
-  list.gauge("synced_observers", observers, "Observers that have caught up");
+  list.gauge("synced_followers", followers, "Voting followers in sync with the master");
+  list.gauge("synced_observers", observers, "Observers in sync with the master");
   list.gauge("synced_non_voting_followers", 0, "Always 0, because non-voting members count as observers");
   list.gauge("pending_syncs", replica.syncs_waiting, "Pending sync requests and linearizable reads");
   list.gauge("leader_uptime", replica.leading.ms(), "Time since this replica became master, in ms");
@@ -146,12 +146,12 @@ void add_digests(const replica::DigestStatus& digests, List& list) {
   list.gauge("conclave_state_wrong", digests.verdict == differs || digests.verdict == healing,
              "1 if this replica's state is corrupt and not yet replaced");
   list.gauge("conclave_state_disputed", digests.verdict == disputed,
-             "1 if state digests differ and no majority shows which is right");
+             "1 if the replicas' state checksums differ and no majority agrees on one");
   list.gauge("conclave_digest_confirmed", digests.confirmed.value,
-             "Last log position at which a majority confirmed this replica's digest");
+             "Last log position at which a majority confirmed this replica's state checksum");
   list.counter("conclave_digest_comparisons", digests.comparisons, "State checksums compared with other replicas");
   list.counter("digest_mismatches_count", digests.differences, "Times this replica's state was found corrupt");
-  list.counter("conclave_heals", digests.heals, "Times a corrupt state was replaced from another replica");
+  list.counter("conclave_heals", digests.heals, "Times this replica replaced its corrupt state with a peer's copy");
   list.counter("conclave_scrubs", digests.scrubs, "Completed checksum verifications of the whole state");
 }
 
@@ -167,14 +167,14 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
   list.gauge("conclave_applied", replica.applied.value, "Last log position applied");
   list.gauge("conclave_last", replica.last.value, "Last position in this replica's log");
   list.gauge("conclave_snapshot", replica.snapshot.value, "Log position of the newest snapshot");
-  list.gauge("conclave_damaged", replica.damaged, "Log entries being repaired from peers");
+  list.gauge("conclave_damaged", replica.damaged, "Corrupt log entries being repaired from peers");
   list.gauge("conclave_lease_valid", replica.lease_valid, "1 if this replica holds the master's read lease");
   list.gauge("conclave_member_version", replica.member_version, "Version of the list of members");
   list.gauge("conclave_journal_bytes", process.files.journal_bytes, "Bytes of the journal on disk");
   list.gauge("conclave_snapshot_bytes", process.files.snapshot_bytes, "Bytes of the snapshots on disk");
   for (const replica::PeerStatus& peer : replica.peers) {
     if (peer.id == replica.self) continue;
-    list.gauge("conclave_peer_connected", peer.connected, "1 if the labelled replica is connected",
+    list.gauge("conclave_peer_connected", peer.connected, "1 if the peer in the `replica` label is connected",
                fmt::format("replica=\"{}\"", name_of(peer.id)));
   }
   if (replica.standing == replica::Standing::master) {
@@ -182,7 +182,7 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
       if (peer.id == replica.self) continue;
       const int64_t lag = static_cast<int64_t>(replica.last.value) - static_cast<int64_t>(peer.match.value);
       list.gauge("conclave_peer_lag", std::max<int64_t>(lag, 0),
-                 "Log entries that the labelled replica has not acknowledged",
+                 "Log entries that the peer in the `replica` label has not acknowledged",
                  fmt::format("replica=\"{}\"", name_of(peer.id)));
     }
   }

@@ -56,7 +56,11 @@ HttpAnswer answer_path(std::string_view path, OnDemand<Figures>& figures, Listin
             .body = "not found; the available paths are /, /health, /ready, /metrics and /commands\n"};
   }
   const std::shared_ptr<const Figures> now = figures.get();
-  if (now == nullptr) return {.status = kUnavailable, .body = "the server does not answer\n"};
+  if (now == nullptr)
+    return {
+        .status = kUnavailable,
+        .body =
+            "this server's event loop did not respond in time: the server is overloaded, stalled or shutting down\n"};
   if (path == "/health") return {.body = "ok\n"};
   if (path == "/ready") return readiness(*now);
   const ProcessUsage process = process_usage(settings);

@@ -39,14 +39,14 @@ std::vector<PartFigures> LocksPart::figures() const {
       {.help = "Sessions connected through a proxy", .figures = {{"lock_relayed_sessions", figures.master.relayed}}},
       {.help = "Open handles", .figures = {{"lock_handles", figures.master.handles}}},
       {.help = "Paths that clients may have cached", .figures = {{"lock_cached_names", figures.master.cached_names}}},
-      {.help = "Writes waiting for cache invalidation",
+      {.help = "Writes waiting for clients to invalidate their caches",
        .figures = {{"lock_held_changes", figures.master.held_changes}}},
       {.help = "Requests waiting for a lock", .figures = {{"lock_waiters", figures.master.lock_waiters}}},
       {.help = "Notifications that clients have not acknowledged",
        .figures = {{"lock_notices", figures.master.notices}}},
       {.help = "Sessions that have not acknowledged the last failover",
        .figures = {{"lock_fail_overs_pending", figures.master.fail_overs_pending}}},
-      {.help = "Progress of lock service failover, in steps out of nine",
+      {.help = "Step that the master has reached in the nine-step lock service failover",
        .figures = {{"lock_fail_over_step", static_cast<uint64_t>(figures.master.step)}}}};
 }
 

@@ -6,7 +6,7 @@ std::vector<settings::Setting> log_section(LogSettings& s) {
   using namespace settings;
   return {
       {"log.level", "", Choice(&s.level), "", "Lowest level to log.", 0, 0, {"debug", "info", "warning", "error"}},
-      {"log.file", "", &s.file, "path", "File to append the log to. Empty: standard error."},
+      {"log.file", "", &s.file, "path", "File to append the log to (empty means standard error)."},
   };
 }
 

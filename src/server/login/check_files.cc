@@ -31,7 +31,7 @@ void check_files(const LoginSettings& login, const std::string& replays, const s
   }
   for (const std::string& user : login.super_users) {
     if (kerberos || std::ranges::find(known, user) != known.end()) continue;
-    problems->warn(where, fmt::format("login.super_users: no users file contains {}", user));
+    problems->warn(where, fmt::format("login.super_users: the super user {} is not defined in any users file", user));
   }
 }
 

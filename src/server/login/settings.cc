@@ -10,29 +10,31 @@ std::vector<settings::Setting> login_section(LoginSettings& s) {
   using namespace settings;
   return {
       {"login.users", "", &s.users, "path",
-       "ZooKeeper JAAS file whose `Server` section lists SASL users with their passwords, a Kerberos keytab, or both. "
-       "SASL is disabled unless this or `keytab` is set."},
+       "ZooKeeper JAAS file whose `Server` section lists SASL users with their passwords, a Kerberos keytab, or both; "
+       "SASL is disabled if `users` and `keytab` are empty."},
       {"login.keytab", "", &s.keytab, "path",
-       "Kerberos keytab of the server. It takes precedence over the keytab in `users`."},
+       "Kerberos keytab of the server; if set, it overrides the keytab in the `users` file."},
       {"login.principal", "", &s.principal, "principal",
-       "Principal that tickets must be issued for: `zookeeper/HOST@REALM`. It takes precedence over the one in "
-       "`users`. Empty: any principal with a key in `keytab`."},
+       "Kerberos service principal, such as `zookeeper/HOST@REALM` (empty means the principal in the `users` file, or "
+       "else any principal in the keytab)."},
       {"login.remove_host", "kerberos.removeHostFromPrincipal", &s.principal_names.without_host, "",
        "Drop the host from Kerberos names, so that `app/host@REALM` becomes `app@REALM`."},
       {"login.remove_realm", "kerberos.removeRealmFromPrincipal", &s.principal_names.without_realm, "",
        "Drop the realm from Kerberos names, so that `alice@REALM` becomes `alice`. Users outside the server's realm "
        "are refused."},
       {"login.lock_users", "", &s.lock_users, "path",
-       "Password file of the lock service, as written by `conclave user`."},
+       "Password file of the lock service, as written by `conclave user` (empty means none)."},
       {"login.super_users", "superUser", &s.super_users, "users",
-       "SASL and lock service users who have all permissions. In zoo.cfg, each `superUser.N` adds one."},
+       "SASL and lock service users who have all permissions (empty means none). In zoo.cfg, each `superUser.N` key "
+       "adds one super user."},
       {"login.super_subject", "X509AuthenticationProvider.superUser", &s.super_subject, "subject",
-       "Subject of the client certificate that has all permissions, as shown by `whoami`."},
+       "Subject of the client certificate that has all permissions, as shown by `whoami` (empty means none)."},
       {"login.required", "enforce.auth.enabled", &s.required, "",
        "Refuse clients that have not authenticated by one of `schemes` or as the super user."},
       {"login.schemes", "enforce.auth.schemes", &s.schemes, "schemes",
-       "Accepted schemes: `sasl`, `x509`, `digest` and `ip`. With `digest` any password is accepted, and with `ip` any "
-       "address. In zoo.cfg, `sessionRequireClientSASLAuth=true` requires `sasl`."},
+       "Authentication schemes (`sasl`, `x509`, `digest`, `ip`) that satisfy `login.required`, which needs at least "
+       "one. The `digest` scheme accepts any password, and `ip` accepts any address. In zoo.cfg, "
+       "`sessionRequireClientSASLAuth=true` requires `sasl`."},
   };
 }
 
@@ -59,10 +61,10 @@ void settle_zoo_keys(LoginSettings& login, settings::Report& report) {
 void check(LoginSettings& login, bool certificates, settings::Report& report) {
   settle_zoo_keys(login, report);
   if (!login.principal.empty() && !login.sasl_offered()) {
-    report.warn("login.principal", "has no effect without " + report.name("login.keytab"));
+    report.warn("login.principal", "this setting has no effect without " + report.name("login.keytab"));
   }
   if (!login.required) return;
-  if (login.schemes.empty()) report.error("login.required", report.name("login.schemes") + " is not given");
+  if (login.schemes.empty()) report.error("login.required", report.name("login.schemes") + " must also be set");
   for (const std::string& scheme : login.schemes) {
     if (scheme == "sasl" && !login.sasl_offered() && login.lock_users.empty()) {
       const std::string reason = fmt::format(

@@ -52,8 +52,8 @@ TEST(ZooLogin, NamesOfKerberos) {
       "security.auth_to_local=RULE:[1:$1]\n");
   EXPECT_THAT(other.errors, IsEmpty());
   EXPECT_THAT(other.warnings,
-              ElementsAre(HasSubstr("principal: has no effect without"), HasSubstr("removeHostFromPrincipal"),
-                          HasSubstr("Kerberos names cannot be rewritten")));
+              ElementsAre(HasSubstr("principal: this setting has no effect without"),
+                          HasSubstr("removeHostFromPrincipal"), HasSubstr("Kerberos names cannot be rewritten")));
   EXPECT_FALSE(other.configuration.login.principal_names.without_host);
 }
 
@@ -61,7 +61,7 @@ TEST(ZooLogin, WhatWouldKeepEverybodyOutIsRefused) {
   const std::pair<const char*, const char*> cases[] = {
       {"sessionRequireClientSASLAuth=maybe",
        "zoo.cfg:2: error: sessionRequireClientSASLAuth: \"maybe\" is neither true nor false"},
-      {"enforce.auth.enabled=true", "zoo.cfg:2: error: enforce.auth.enabled: enforce.auth.schemes is not given"},
+      {"enforce.auth.enabled=true", "zoo.cfg:2: error: enforce.auth.enabled: enforce.auth.schemes must also be set"},
       {"enforce.auth.schemes=x509\nenforce.auth.enabled=true",
        "zoo.cfg:2: error: enforce.auth.schemes: x509 authentication requires TLS with client certificates"},
       {"enforce.auth.schemes=kerberos\nenforce.auth.enabled=true",

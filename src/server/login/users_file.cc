@@ -39,8 +39,8 @@ std::string fault_of_encoding(const std::string& path) {
   for (std::string_view rest = *text; !rest.empty(); ++number) {
     const std::string_view line = take_line(&rest);
     if (line.contains("user_") && !is_utf8(line)) {
-      return fmt::format("{}: line {} is not in UTF-8: the user in it cannot log in. Save the file as UTF-8", path,
-                         number);
+      return fmt::format("{}: line {} is not in UTF-8: the user on that line cannot log in. Save the file as UTF-8",
+                         path, number);
     }
   }
   return {};

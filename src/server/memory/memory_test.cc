@@ -93,8 +93,8 @@ TEST(MemorySettings, SizesThatCannotBeMeantAreNamed) {
   for (const auto& [text, expected] : std::map<std::string, std::string>{
            {"memory.bytes = 512", "c.toml:2: error: memory.bytes: a memory limit of 512 bytes is below the minimum"},
            {"memory.tree_bytes_max = 48",
-            "c.toml:2: error: memory.tree_bytes_max: a limit of 48 bytes is below the minimum"},
-           {"memory.bytes = 1073741824", "warning: memory.bytes: 1024 MiB exceeds the 128 MiB"},
+            "c.toml:2: error: memory.tree_bytes_max: the data tree's memory limit of 48 bytes is below the minimum"},
+           {"memory.bytes = 1073741824", "warning: memory.bytes: the memory limit of 1024 MiB exceeds the 128 MiB"},
            {"memory.tree_bytes_max = 100000000", "warning: memory.tree_bytes_max: with a tree of more than 40 MiB"}}) {
     std::string said;
     in_container(text, &said);

@@ -124,7 +124,7 @@ std::vector<PartFigures> MemoryPart::figures() const {
   all.push_back({.help = "Resident memory, excluding mapped files",
                  .figures = {{"memory_resident_bytes", Allocator::resident_bytes()}},
                  .in_mntr = false});
-  all.push_back({.help = "Current memory limit for buffers (all but stored data); 0 if unknown",
+  all.push_back({.help = "Current memory limit for buffers (all memory except stored data); 0 if unknown",
                  .figures = {{"memory_buffers_bytes_max", account.limits().total == 0 ? 0 : account.buffers_max()}},
                  .in_mntr = false});
   for (size_t use = 0; use < env::kUseNames.size(); ++use) {

@@ -13,7 +13,7 @@ void WriteRefusals::note(std::string_view tenant) {
   count.logged = now;
   if (tenant.empty()) {
     log::error("memory", "refused a write: the tree has reached its memory limit",
-               {{"refused", count.refused}, {"help", "delete nodes, or give every replica more memory"}});
+               {{"refused", count.refused}, {"help", "delete znodes, or give every replica more memory"}});
   } else {
     log::warning("tenants", "refused a write: the tenant has reached its storage limit (bytes)",
                  {{"tenant", tenant}, {"refused", count.refused}});

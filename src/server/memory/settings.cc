@@ -30,12 +30,12 @@ std::vector<settings::Setting> memory_section(MemorySettings& s) {
   constexpr int64_t kBytesMax = int64_t{1} << 50;
   return {
       {"memory.bytes", "", &s.bytes, "bytes",
-       "Memory that this server may use. The default tree and buffer limits are derived from it. 0: the cgroup limit, "
-       "or the machine's memory.",
+       "Memory that this server may use (0 means the cgroup limit, or else the machine's memory). The default tree and "
+       "buffer limits are derived from `memory.bytes`.",
        0, kBytesMax},
       {"memory.tree_bytes_max", "", &s.tree_bytes_max, "bytes",
-       "Memory limit of the tree. Above it, writes that need more memory are refused. 0: half of `memory.bytes`, minus "
-       "24 MiB.",
+       "Memory limit of the data tree (0 means half of `memory.bytes`, minus 24 MiB). Above this limit, writes that "
+       "need more memory are refused.",
        0, kBytesMax},
       {"memory.warning_percent", "", &s.warning_percent, "%",
        "Log a warning when the tree reaches this percentage of its memory limit.", 1, 100},
@@ -48,8 +48,8 @@ void check(MemorySettings& memory, const settings::FileReader& read, settings::R
     report.error("memory.bytes", fmt::format("a memory limit of {} bytes is below the minimum of {} (64 MiB)",
                                              memory.bytes, kServerBytesMin));
   } else if (available != 0 && memory.bytes > available) {
-    report.warn("memory.bytes", fmt::format("{} MiB exceeds the {} MiB available to this process", memory.bytes >> 20,
-                                            available >> 20));
+    report.warn("memory.bytes", fmt::format("the memory limit of {} MiB exceeds the {} MiB available to this process",
+                                            memory.bytes >> 20, available >> 20));
   }
   memory.bytes_given = memory.bytes != 0;
   memory.tree_bytes_max_given = memory.tree_bytes_max != 0;
@@ -57,12 +57,14 @@ void check(MemorySettings& memory, const settings::FileReader& read, settings::R
   if (memory.tree_bytes_max == 0) {
     memory.tree_bytes_max = tree_share_of(memory.bytes);
   } else if (memory.tree_bytes_max < kTreeBytesMin) {
-    report.error("memory.tree_bytes_max", fmt::format("a limit of {} bytes is below the minimum of {} (64 KiB)",
-                                                      memory.tree_bytes_max, kTreeBytesMin));
+    report.error("memory.tree_bytes_max",
+                 fmt::format("the data tree's memory limit of {} bytes is below the minimum of {} (64 KiB)",
+                             memory.tree_bytes_max, kTreeBytesMin));
   } else if (memory.bytes != 0 && memory.tree_bytes_max > tree_share_of(memory.bytes)) {
-    report.warn("memory.tree_bytes_max",
-                fmt::format("with a tree of more than {} MiB, a server with {} MiB may run out of memory and be killed",
-                            tree_share_of(memory.bytes) >> 20, memory.bytes >> 20));
+    report.warn(
+        "memory.tree_bytes_max",
+        fmt::format("with a tree of more than {} MiB, a server limited to {} MiB may run out of memory and be killed",
+                    tree_share_of(memory.bytes) >> 20, memory.bytes >> 20));
   }
 }
 

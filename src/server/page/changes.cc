@@ -40,7 +40,7 @@ class Body {
 };
 
 HttpAnswer no_object() {
-  return refusal(400, "the body has to be a JSON object");
+  return refusal(400, "the request body must be a JSON object");
 }
 
 HttpAnswer log_in(PageClient& page, const Question& question) {
@@ -106,7 +106,7 @@ HttpAnswer change_node(PageClient& page, const Question& question, const std::st
 // For those who may change the members of the cell.
 HttpAnswer hand_over(PageClient& page, const Question& question, const HandOver& hand, const std::string& replica) {
   const auto number = parse_number<int64_t>(replica, 0);
-  if (!number) return refusal(400, "the field `path` must be a replica ID");
+  if (!number) return refusal(400, "to transfer leadership, set the field `path` to the target replica's ID");
   const auto handed =
       page.ask<HttpAnswer>(question, [&page, &hand, to = *number](const auto& asker, const auto& answer) {
         const state::Service& state = page.replica().state();

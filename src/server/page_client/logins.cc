@@ -13,7 +13,7 @@ namespace {
 constexpr char kThisMachine[] = "localhost";
 
 HttpAnswer too_many_guesses() {
-  return refusal(429, "too many failed logins from this machine: wait a minute");
+  return refusal(429, "too many failed logins from your address: wait a minute");
 }
 
 bool is_password_of(const sasl::Secret& secret, const std::string& user, const std::string& password) {

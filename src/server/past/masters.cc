@@ -68,14 +68,16 @@ std::string MasterChanges::why(ReplicaId to) const {
       return fmt::format("Replica {} stepped down ({}) and was elected again.", next, loss_ ? loss_->reason : "");
     }
     if (was_silent) {
-      return fmt::format("Replica {} heard nothing from replica {} for {} ms and was elected in its place.", next, from,
-                         loss_->silence.ms());
+      return fmt::format(
+          "Replica {} received no heartbeat from the master, replica {}, for {} ms and was elected the new master.",
+          next, from, loss_->silence.ms());
     }
     if (loss_ && loss_->handed_over) {
-      return fmt::format("Replica {} transferred leadership to replica {}, for example because it was shutting down.",
-                         from, next);
+      return fmt::format(
+          "Replica {} transferred leadership to replica {}, for example because the old master was shutting down.",
+          from, next);
     }
-    return fmt::format("Replica {} stopped following replica {} ({}) and was elected in its place.", next, from,
+    return fmt::format("Replica {} stopped following replica {} ({}) and was elected the new master.", next, from,
                        loss_ ? loss_->reason : "");
   }
   if (master_ == ReplicaId())
@@ -85,8 +87,10 @@ std::string MasterChanges::why(ReplicaId to) const {
                        next);
   }
   if (was_silent) {
-    return fmt::format("Replica {} was elected; replica {} had also heard nothing from replica {} for {} ms.", next,
-                       name_of(self_), from, loss_->silence.ms());
+    return fmt::format(
+        "Replica {} was elected master. Replica {} had received no heartbeat from the previous master, replica {}, for "
+        "{} ms.",
+        next, name_of(self_), from, loss_->silence.ms());
   }
   return fmt::format("Replica {} replaced replica {} as master. Only the new master recorded the reason.", next, from);
 }

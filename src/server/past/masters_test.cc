@@ -48,8 +48,8 @@ TEST_F(Masters, ItSaysForHowLongTheFormerOneWasSilentAndNothingWritten) {
   now = now + Duration::millis(4);
   masters.on_new_epoch(Epoch(6), now);
   EXPECT_EQ(told(),
-            "Replica 2 became the master, under ballot 6.2. Replica 2 heard nothing from replica 1 for 101 ms and was "
-            "elected in its place. Writes were unavailable for 111 ms.");
+            "Replica 2 became the master, with ballot (election term) 6.2. Replica 2 received no heartbeat from the "
+            "master, replica 1, for 101 ms and was elected the new master. Writes were unavailable for 111 ms.");
   EXPECT_EQ(masters.changes().rows().back().knows, Knows::all);
 }
 
@@ -58,7 +58,7 @@ TEST_F(Masters, OneThatIsToldToStandWasHandedTheLead) {
   role(100, "candidate", 0, 6, "requesting Paxos promises");
   role(2, "master", 2, 6, "serves");
   EXPECT_EQ(masters.changes().rows().back().why,
-            "Replica 1 transferred leadership to replica 2, for example because it was shutting down.");
+            "Replica 1 transferred leadership to replica 2, for example because the old master was shutting down.");
 }
 
 TEST_F(Masters, AFollowerKnowsLittleAndTheFormerMasterAPart) {

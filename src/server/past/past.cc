@@ -73,9 +73,11 @@ std::string state_of(const state::Lock& lock) {
   for (const state::LockPlace& place : lock.places() | std::views::take(kToldMax)) {
     const std::string session = name_of(place.holder.session);
     out += out.empty() ? "" : " ";
-    out += place.lost ? fmt::format("Session {} has lost the lock, and the lock-delay has not ended yet.", session)
-                      : fmt::format("Session {} holds the lock{}.", session,
-                                    place.mode == state::LockMode::shared ? " in shared mode" : "");
+    out += place.lost
+               ? fmt::format("Session {} has lost the lock, and the lock stays unavailable until its lock-delay ends.",
+                             session)
+               : fmt::format("Session {} holds the lock{}.", session,
+                             place.mode == state::LockMode::shared ? " in shared mode" : "");
   }
   if (lock.places().size() > kToldMax)
     out += fmt::format(" {} more sessions are not listed.", lock.places().size() - kToldMax);
@@ -131,14 +133,15 @@ std::string Past::answer(std::string_view question) const {
 std::string Past::answer_masters() const {
   const replica::Status status = replica_.status();
   Answer out(status, masters_.changes().complete_since_ms());
-  out.state(status.master == ReplicaId()
-                ? fmt::format("Replica {} currently has no master.", name_of(replica_.id()))
-                : fmt::format("Replica {} is the master, under ballot {}.", name_of(status.master), status.ballot));
+  out.state(status.master == ReplicaId() ? fmt::format("Replica {} currently has no master.", name_of(replica_.id()))
+                                         : fmt::format("Replica {} is the master, with ballot (election term) {}.",
+                                                       name_of(status.master), status.ballot));
   for (const MasterChange& change : masters_.changes().rows()) {
     out.add(change.at_ms, change.ballot, sentence(change), change.knows);
     if (const Stall* const stall = stall_before(change)) {
-      out.add_cause(fmt::format("The event loop of replica {} had stalled for {} ms ({} ms of CPU) in: {}.",
-                                name_of(change.from), stall->time.ms(), stall->cpu.ms(), stall->job));
+      out.add_cause(fmt::format(
+          "The event loop of replica {} had stalled for {} ms ({} ms of CPU time) while running this task: {}.",
+          name_of(change.from), stall->time.ms(), stall->cpu.ms(), stall->job));
     }
   }
   return out.text();

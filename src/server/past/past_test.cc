@@ -65,9 +65,10 @@ TEST_F(PastTest, ASessionExpiresAndItsLockIsLost) {
           "The connection from client 10.0.0.5:41234 to replica 1 was lost: Connection reset by peer.",
           "The session expired: no heartbeat for 4 s, its timeout. The client was last connected to replica 1."}));
   EXPECT_EQ(told("/nightly").front(),
-            "Session 0x101 lost the lock because the session expired. No client could acquire it during the lock-delay "
-            "of 2 s.");
-  EXPECT_EQ(answer("/nightly")["state"], "Session 0x101 has lost the lock, and the lock-delay has not ended yet.");
+            "Session 0x101 lost the lock because the session expired. No client could acquire the lock during the "
+            "lock-delay of 2 s.");
+  EXPECT_EQ(answer("/nightly")["state"],
+            "Session 0x101 has lost the lock, and the lock stays unavailable until its lock-delay ends.");
   replica.apply(state::EndLockDelayRequest{.path = "/nightly", .session = session, .handle = 1});
   EXPECT_EQ(told("/nightly")[1], "The lock-delay ended, and the lock became available.");
   EXPECT_EQ(answer("/nightly")["state"], "The lock is free.");
@@ -104,7 +105,9 @@ TEST_F(PastTest, AStallIsNamedOnlyIfTheMastershipEndedWithIt) {
     return answer("")["events"].back().value("cause", "");
   };
   EXPECT_EQ(elect(1, 0), "");
-  EXPECT_EQ(elect(2, 0), "The event loop of replica 1 had stalled for 400 ms (390 ms of CPU) in: etcd range.");
+  EXPECT_EQ(
+      elect(2, 0),
+      "The event loop of replica 1 had stalled for 400 ms (390 ms of CPU time) while running this task: etcd range.");
   EXPECT_EQ(elect(1, 0), "");
   EXPECT_EQ(elect(2, 5), "");
 }
@@ -127,7 +130,7 @@ TEST_F(PastTest, ALockGoesWithItsNode) {
   const SessionId holder = open(), other = open();
   ask(holder, state::AcquireLockRequest{.path = "/a", .handle = 1});
   ask(other, state::DeleteRequest{.path = "/a"});
-  EXPECT_EQ(told("/a").front(), "Session 0x101 lost the lock because session 0x102 deleted the node.");
+  EXPECT_EQ(told("/a").front(), "Session 0x101 lost the lock because session 0x102 deleted the lock's node.");
 }
 
 TEST_F(PastTest, WhatIsNotKnownHasNoEventsAndSaysSinceWhen) {

@@ -17,8 +17,8 @@ std::string time_text(Duration time) {
 }
 
 std::string sentence(const MasterChange& change) {
-  std::string out =
-      fmt::format("Replica {} became the master, under ballot {}. {}", name_of(change.to), change.ballot, change.why);
+  std::string out = fmt::format("Replica {} became the master, with ballot (election term) {}. {}", name_of(change.to),
+                                change.ballot, change.why);
   if (change.silent >= Duration{0}) out += fmt::format(" Writes were unavailable for {}.", time_text(change.silent));
   return out;
 }
@@ -28,8 +28,8 @@ std::string sentence(const SessionEnding& ending) {
   const std::string timeout = time_text(Duration::millis(ending.was.timeout_ms));
   if (ending.was.owner == ReplicaId()) {
     return fmt::format(
-        "The session either expired (timeout {}) or was being closed by its client during a master failover. Releasing "
-        "its many nodes or locks took several transactions.",
+        "The session either expired (timeout {}) or was being closed by its client during a master failover. The "
+        "session had so many ephemeral nodes or locks that releasing them took several transactions.",
         timeout);
   }
   return fmt::format(
@@ -59,8 +59,8 @@ std::string sentence(const LockChange& change) {
       return fmt::format("Session {} released the lock.", holder);
     case LockChange::What::lost:
       return fmt::format(
-          "Session {} lost the lock because the session expired. No client could acquire it during the lock-delay of "
-          "{}.",
+          "Session {} lost the lock because the session expired. No client could acquire the lock during the "
+          "lock-delay of {}.",
           holder, time_text(Duration::millis(change.delay_ms)));
     case LockChange::What::free_again:
       return "The lock-delay ended, and the lock became available.";
@@ -68,7 +68,7 @@ std::string sentence(const LockChange& change) {
       if (change.session_ended) {
         return fmt::format("Session {} ended, and the lock's ephemeral node was deleted.", holder);
       }
-      return fmt::format("Session {} lost the lock because {} deleted the node.", holder,
+      return fmt::format("Session {} lost the lock because {} deleted the lock's node.", holder,
                          change.by == SessionId() ? "the cell" : "session " + name_of(change.by));
   }
   return {};

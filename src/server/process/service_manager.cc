@@ -19,11 +19,12 @@ constexpr Duration kAfterwards = Duration::seconds(1);
 
 std::string standing_line(const replica::Status& status, bool serving) {
   if (frontend::zookeeper::works_as_witness(status)) {
-    return fmt::format("witness following replica {} in a cell of {}", name_of(status.master), status.peers.size());
+    return fmt::format("witness following replica {} in a {}-replica cell", name_of(status.master),
+                       status.peers.size());
   }
   if (status.digests.verdict == replica::DigestStatus::Verdict::healing) return "not serving: replica state is corrupt";
   if (!serving) return "not serving: " + (status.waits_for.empty() ? "no master is known" : status.waits_for);
-  const std::string cell = fmt::format("in a cell of {}", status.peers.size());
+  const std::string cell = fmt::format("in a {}-replica cell", status.peers.size());
   switch (status.standing) {
     case replica::Standing::master:
       return "master " + cell;

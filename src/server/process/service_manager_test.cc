@@ -56,10 +56,10 @@ TEST_F(ServiceManagerTest, IsToldOnceThatTheReplicaServesAndThenWhatItIs) {
   replica.standing = replica::Standing::follower;
   replica.master = ReplicaId(2);
   executor.advance(Duration::millis(100));
-  EXPECT_EQ(heard(), "READY=1\nSTATUS=follower of replica 2 in a cell of 3");
+  EXPECT_EQ(heard(), "READY=1\nSTATUS=follower of replica 2 in a 3-replica cell");
   replica.standing = replica::Standing::master;
   executor.advance(Duration::seconds(5));
-  EXPECT_EQ(heard(), "STATUS=master in a cell of 3");
+  EXPECT_EQ(heard(), "STATUS=master in a 3-replica cell");
   EXPECT_EQ(heard(), "");
 
   manager.stopping("hands over\nthe lead");

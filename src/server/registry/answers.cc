@@ -23,8 +23,8 @@ constexpr std::string_view kServices = "/v1/services";
 constexpr char kJson[] = "application/json";
 constexpr char kPaths[] =
     "GET /v1/members, /v1/services, /v1/services/NAME, /v1/events?run=RUN&after=NUMBER&wait_ms=MS, /v1/agent, "
-    "/v1/zone?known=HASH&wait_ms=MS; ?text: "
-    "as a table\nPUT /v1/services/NAME[/ID]/pass, /v1/services/NAME[/ID]/fail?reason=TEXT, /v1/members/NAME/forget\n";
+    "/v1/zone?known=HASH&wait_ms=MS; ?text: as a table\nPUT /v1/services/NAME[/ID]/pass, "
+    "/v1/services/NAME[/ID]/fail?reason=TEXT, /v1/members/NAME/forget\n";
 constexpr uint64_t kWaitMsMax = 60'000;
 
 // --- JSON
@@ -122,7 +122,8 @@ http::Response show(const http::Request& request, const Answering& from, std::st
                           knew_others ? ": showing the members' last known state" : "");
       const uint64_t refused = from.agent.figures().refused;
       if (refused > 0)
-        text += fmt::format("{} datagrams were refused: check that all members use the same keys and group\n", refused);
+        text += fmt::format("{} gossip datagrams were refused: check that all members use the same keys and group\n",
+                            refused);
     }
     return {.body = printable_lines(text)};  // others have said what is in it
   }
@@ -155,7 +156,8 @@ std::optional<std::string> between(std::string_view path, std::string_view befor
 
 http::Response renew(const Answering& from, const std::string& service, const Result<>& health) {
   if (from.renew(service, health)) return {.type = kJson, .body = "{}\n"};
-  return {.status = 404, .body = "this machine has no such service with a TTL check (ttl_ms)\n"};
+  return {.status = 404,
+          .body = "the service is not registered on this machine, or has no TTL health check (ttl_ms)\n"};
 }
 
 http::Response forget(const Answering& from, const std::string& member) {
@@ -224,7 +226,7 @@ http::Response answer_now(const Answering& from, const http::Request& request) {
   if (path == "/v1/events") {
     const auto after = heard_until(from, request);
     if (!after || !query_number(request, "wait_ms"))
-      return {.status = 400, .body = "after= and wait_ms= must be numbers\n"};
+      return {.status = 400, .body = "the query parameters after and wait_ms must be numbers\n"};
     return show(request, from, "events", roster.events(now, *after));
   }
   if (path == "/v1/agent") return about_the_agent(from);

@@ -40,7 +40,8 @@ class ServicesFile {
       }
     }
     if (services_.size() > registry::kServicesMax) {
-      problems_.error({path_, 0}, fmt::format("more than {} services", registry::kServicesMax));
+      problems_.error({path_, 0}, fmt::format("the file defines more than {} services, which is the limit",
+                                              registry::kServicesMax));
     }
     return std::move(services_);
   }
@@ -106,8 +107,8 @@ class ServicesFile {
     if (!table.contains("name")) return wrong(table, "the name of the service is missing");
     const std::string name = service.service().key();
     if (!service.id.empty() && name.size() > registry::kServiceKeyMax) {
-      wrong(table,
-            fmt::format("{}: name and id are longer than {} characters together", name, registry::kServiceKeyMax - 1));
+      wrong(table, fmt::format("{}: the service's name and id are longer than {} characters together", name,
+                               registry::kServiceKeyMax - 1));
     }
     if (std::ranges::any_of(services_, [&](const ServiceSpec& other) { return other.service().key() == name; })) {
       return wrong(table, fmt::format("two services are named {}: give each a unique id", name));
@@ -117,7 +118,8 @@ class ServicesFile {
 
   void take_tags(const toml::node& node, ServiceSpec* service) {
     service->tags = texts("tags", node).value_or(std::vector<std::string>());
-    if (service->tags.size() > registry::kTagsMax) wrong(node, fmt::format("more than {} tags", registry::kTagsMax));
+    if (service->tags.size() > registry::kTagsMax)
+      wrong(node, fmt::format("the service has more than {} tags, which is the limit", registry::kTagsMax));
     for (const std::string& tag : service->tags) {
       if (const auto good = registry::check_tag(tag); !good) wrong(node, good.error().message);
     }
@@ -151,7 +153,7 @@ class ServicesFile {
       check->every = Duration::millis(number(key, node, kPauseMsMin, kPauseMsMax).value_or(kPauseMsMin));
     } else if (key == "command") {
       registry::CommandCheck command{.arguments = texts(key, node).value_or(std::vector<std::string>{"?"})};
-      if (command.arguments.empty()) wrong(node, "command: no program is specified");
+      if (command.arguments.empty()) wrong(node, "command: no program is specified for the health check");
       check->what = std::move(command);
     } else if (const auto value = text(key, node)) {
       key == "tcp" ? take_tcp(*value, node, check) : take_http(*value, node, check);
@@ -169,12 +171,12 @@ class ServicesFile {
     if (value.starts_with("https://")) {
       return wrong(node, "http: HTTPS is not supported; use command = [\"curl\", \"-fsS\", \"https://...\"]");
     }
-    if (!value.starts_with(kBegin)) return wrong(node, "http: must begin with http://");
+    if (!value.starts_with(kBegin)) return wrong(node, "http: the health check URL must begin with http://");
     value.remove_prefix(kBegin.size());
     const std::string authority(value.substr(0, value.find_first_of("/?#")));
     value.remove_prefix(authority.size());
     const bool plain = std::ranges::all_of(value, [](char c) { return c > ' ' && c <= '~'; });
-    if (!plain) return wrong(node, "http: spaces and non-ASCII characters must be encoded as %XX");
+    if (!plain) return wrong(node, "http: spaces and non-ASCII characters in the URL must be encoded as %XX");
     const bool has_port = authority.rfind(':') != std::string::npos && !authority.ends_with(']');
     const auto address = settings::parse_address(has_port ? authority : fmt::format("{}:{}", authority, kHttpPort));
     if (!address) return wrong(node, fmt::format("http: {}", address.error().message));

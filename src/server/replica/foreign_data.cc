@@ -55,8 +55,8 @@ std::string cause_of_foreign_data(const CellSettings& cell, const ReplicaSetting
   }
   if (cell.incarnation.empty()) {
     return fmt::format(
-        "{} has the data of a cell that was restored or recovered, but cell.incarnation is not set: set {}, as that "
-        "command printed. If the cell was never restored, check cell.name",
+        "{} has the data of a cell that was restored or recovered, but cell.incarnation is not set: set {}, as printed "
+        "by the restore or recovery command. If the cell was never restored, check cell.name",
         journal, wanted);
   }
   if (found->cell == first.id()) {

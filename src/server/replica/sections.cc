@@ -11,7 +11,8 @@ std::vector<settings::Setting> cell_section(CellSettings& s) {
   return {
       {"cell.name", "", &s.name, "", "Name of the cell. Replicas refuse peers of a cell with another name."},
       {"cell.incarnation", "", &s.incarnation, "",
-       "ID printed by the cell's last restore or recovery (16 hexadecimal digits). Empty: never restored."},
+       "ID printed by the cell's last restore or recovery (16 hexadecimal digits); empty if the cell was never "
+       "restored."},
       {"cell.reconfig", "reconfigEnabled", &s.reconfig, "", "Allow clients to change the membership."},
   };
 }
@@ -21,18 +22,19 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
   using enum Setting::ZooUnit;
   return {
       {"replica.id", "", &s.id, "",
-       "ID of this replica among the members. With zoo.cfg, it is read from the file `myid` in dataDir.", 0,
+       "ID of this replica among the members. With zoo.cfg, the ID is read from the file `myid` in dataDir.", 0,
        std::numeric_limits<int64_t>::max()},
       {"replica.data_directory", "dataDir", &s.data_directory, "path",
-       "Directory for snapshots and, by default, the journal (the write-ahead log). Required."},
+       "Required directory for snapshots and, by default, the journal (the write-ahead log)."},
       {"replica.journal_directory", "dataLogDir", &s.journal_directory, "path",
-       "Directory for the journal, for example on a dedicated disk. Empty: the data directory."},
+       "Directory for the journal, for example on a dedicated disk (empty means the data directory)."},
       {"replica.listen_on_all_addresses", "quorumListenOnAllIPs", &s.listen_on_all_addresses, "",
        "Listen for peers on every interface instead of on this replica's peer address only."},
       {"replica.ignore_zookeeper_data", "", &s.ignore_zookeeper_data, "",
        "Start with an empty tree even if the directories hold data of Apache ZooKeeper, which is not read."},
       {"replica.core_files", "", &s.core_files, "",
-       "Allow core files after a crash, and debuggers run by the same user. Both expose keys and passwords."},
+       "Allow core files after a crash, and debuggers run by the same user. Core files and debuggers expose keys and "
+       "passwords."},
       {"replica.patience_ms",
        "syncLimit",
        &s.options.serving_grace,
@@ -52,11 +54,12 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        {},
        ticks},
       {"replica.rank", "", &s.options.rank, "",
-       "Priority for becoming master. The master hands over to a voter that has a higher rank and has caught up.", 0,
-       1'000'000},
+       "Priority for becoming master (0 is the lowest). The master transfers leadership to a voter that has a higher "
+       "rank and has caught up.",
+       0, 1'000'000},
       {"replica.rank_wait_ms", "", &s.options.rank_wait, "ms",
-       "How long a higher-ranked voter must stay caught up before it becomes master. The wait doubles whenever it "
-       "fails again as master within an hour.",
+       "How long a higher-ranked voter must stay caught up before it becomes master. The wait doubles whenever that "
+       "voter fails again as master within an hour.",
        100, kDay},
       {"replica.forward_retry_ms", "", &s.options.forward_retry, "ms",
        "Retry interval for unanswered requests that were forwarded to the master.", 10, kDay},
@@ -79,13 +82,13 @@ std::vector<settings::Setting> tree_section(ReplicaSettings& s) {
       {"tree.skip_acl", "skipACL", &evaluator.skip_acl, "",
        "Do not check access control lists: every client may do everything."},
       {"tree.container_check_interval_ms", "znode.container.checkIntervalMs", &options.container_check_interval, "ms",
-       "How often the master looks for empty containers and expired nodes.", 1, kDay},
+       "How often the master looks for empty container nodes and expired TTL nodes.", 1, kDay},
       {"tree.reaped_per_check_max", "znode.container.maxPerMinute", &options.reaped_per_check_max, "nodes",
-       "Maximum number of empty containers and expired nodes removed per check.", 1, kMany},
+       "Maximum number of empty container nodes and expired TTL nodes removed per check.", 1, kMany},
       {"tree.multi_ops_max", "", Number(&evaluator.multi_ops_max, evaluator.kNoLimit), "operations",
-       "Maximum number of operations in a `multi` request. With 0, only `clients.frame_bytes_max` applies.", 0, kMany},
+       "Maximum number of operations in a `multi` request; with 0, only `clients.frame_bytes_max` applies.", 0, kMany},
       {"tree.path_bytes_max", "", Number(&evaluator.path_bytes_max, evaluator.kNoLimit), "bytes",
-       "Maximum length of a path. With 0, only `clients.frame_bytes_max` applies. A path component has at most 65,535 "
+       "Maximum length of a path; with 0, only `clients.frame_bytes_max` applies. A path component has at most 65,535 "
        "bytes.",
        0, kMany},
       {"tree.path_depth_max", "", &evaluator.path_depth_max, "names", "Maximum number of components in a path.", 4,
@@ -104,7 +107,7 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        "snapSizeLimitInKb",
        &options.snapshot_bytes,
        "bytes (zoo.cfg: KiB)",
-       "Take a snapshot sooner if the log has grown by this size.",
+       "Take a snapshot before `snapshot_every` is reached if the log has grown by this size.",
        kMiB,
        int64_t{1} << 50,
        {},
@@ -116,9 +119,9 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
       {"storage.entries_kept_in_memory", "commitLogCount", &options.entries_kept_in_memory, "entries",
        "Number of log entries before a snapshot that stay in memory for lagging replicas.", 0, kMany},
       {"storage.log_bytes_in_memory", "", &options.log_bytes_in_memory, "bytes",
-       "Size of the applied log kept in memory. A replica that lags further gets a snapshot. While a replica is "
-       "catching up, or down for up to 30 s, the limit is four times this plus the state's size (twice that size "
-       "during a snapshot transfer).",
+       "Size of the applied log kept in memory. A replica that needs older log entries gets a snapshot. While a "
+       "replica is catching up, or down for up to 30 s, the limit is four times this setting plus the state's size "
+       "(twice the state's size during a snapshot transfer).",
        kMiB, int64_t{1} << 40},
       {"storage.snapshots_kept", "autopurge.snapRetainCount", &options.snapshots_kept, "snapshots",
        "Number of snapshots to keep. A snapshot is not deleted while it is being sent to another replica.", 1, kMany},
@@ -132,11 +135,11 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        {},
        kibibytes},
       {"storage.witness_log_bytes", "", &options.witness_log_bytes, "bytes",
-       "Size of the committed log that a witness keeps, in memory and on disk, so that full replicas can catch up. It "
-       "keeps up to 16 times as much while a running replica needs it.",
+       "Size of the committed log that a witness keeps, in memory and on disk, so that full replicas can catch up. A "
+       "witness keeps up to 16 times this size while a running replica needs the entries.",
        64 << 10, 4'096 * kMiB},
       {"storage.slow_sync_ms", "fsync.warningthresholdms", &options.slow_sync, "ms",
-       "Log a warning if a sync of the journal takes longer.", 1, kDay},
+       "Log a warning if an fsync of the journal exceeds this duration.", 1, kDay},
   };
 }
 
@@ -146,23 +149,25 @@ std::vector<settings::Setting> digests_section(ReplicaSettings& s) {
   return {
       {"digests.compare", "", &options.compare, "",
        "Compare state digests with other replicas, and scrub (re-read and verify) the state in memory. Snapshots are "
-       "always verified."},
+       "verified regardless of this setting."},
       {"digests.heal", "", &options.heal, "",
-       "A replica with a corrupt state stops serving and fetches another replica's state. If false, it only reports "
-       "the corruption."},
+       "A replica with a corrupt state stops serving and fetches another replica's state. If false, the replica only "
+       "reports the corruption."},
       {"digests.interval_ms", "", &options.interval, "ms", "How often replicas exchange state digests (checksums).", 10,
        60'000},
       {"digests.scrub_period_ms", "", &options.scrub_period, "ms",
        "Target duration of one background verification of the whole state, subject to `scrub_bytes_per_second`.", 10,
        kDay},
       {"digests.scrub_bytes_per_second", "", &options.scrub_bytes_per_second, "bytes",
-       "Maximum rate of background state verification. Each node counts as its path and data plus 128 bytes.", 64 << 10,
-       4'096 * kMiB},
+       "Maximum rate of background state verification. For this rate, a node's size is its path and data plus 128 "
+       "bytes.",
+       64 << 10, 4'096 * kMiB},
       {"digests.patience_ms", "", &options.patience, "ms",
        "How long a replica with corrupt state waits for a peer's copy before exiting.", 100, kDay},
       {"digests.heals_max", "", &options.heals_max, "times",
-       "Maximum number of repairs of corrupt state per hour. Beyond that, the replica waits without serving.", 1,
-       1'000},
+       "Maximum number of repairs of corrupt state per hour. Beyond this limit, a corrupt replica waits without "
+       "serving.",
+       1, 1'000},
   };
 }
 
@@ -175,7 +180,7 @@ std::vector<settings::Setting> consensus_section(ReplicaSettings& s) {
        "",
        Choice(&options.engine),
        "",
-       "Consensus algorithm. It must be the same on every replica, and cannot be changed later.",
+       "Consensus algorithm, which must be the same on every replica and cannot be changed later.",
        0,
        0,
        {consensus::kEngineNames.begin(), consensus::kEngineNames.end()}},
@@ -194,20 +199,23 @@ std::vector<settings::Setting> consensus_section(ReplicaSettings& s) {
        "Let the master answer reads under its lease. If false, every linearizable read takes a round trip to a "
        "quorum."},
       {"consensus.clock_drift_ppm", "", &config.clock_drift_ppm, "parts per million",
-       "Largest difference of clock rates between replicas. Leases rely on it.", 0, 100'000},
+       "Maximum clock drift between replicas that leases tolerate, in parts per million.", 0, 100'000},
       {"consensus.tick_ms", "", &config.tick, "ms", "How often the consensus engine checks its timers.", 1, 1'000},
       {"consensus.heartbeat_ms", "", &config.heartbeat, "ms",
        "Interval between the master's heartbeats; it may differ between replicas. Each heartbeat grants the master a "
        "lease of three intervals plus a tick, capped at the minimum election timeout. Before restarting a replica with "
-       "shorter times, keep it down until that lease expires.",
+       "a shorter heartbeat interval, tick or election timeout, keep the replica down until the last lease it granted "
+       "expires.",
        1, 60'000},
       {"consensus.election_timeout_min_ms", "", &config.election_timeout_min, "ms",
-       "Minimum time without a heartbeat before a replica starts an election. Both election timeouts grow by the "
-       "measured round trip, and on a busy machine by four times the longest recent delay, up to a second. Time during "
-       "which the replica was paused does not count. A master whose process exits is replaced immediately.",
+       "Minimum time without a heartbeat before a replica starts an election. The minimum and maximum election "
+       "timeouts grow by the measured round-trip time, and on a busy machine by four times the longest recent delay, "
+       "up to a second. Time during which the replica was paused does not count towards the timeout. A master whose "
+       "process exits is replaced immediately.",
        10, 600'000},
       {"consensus.election_timeout_max_ms", "", &config.election_timeout_max, "ms",
-       "Maximum election timeout. Each replica picks a random value between the minimum and this.", 10, 600'000},
+       "Maximum election timeout. Each replica picks a random election timeout between the minimum and the maximum.",
+       10, 600'000},
       {"consensus.slots_in_flight_max", "", &config.slots_in_flight_max, "positions",
        "Maximum number of log entries that are proposed but not yet committed.", 1, 1 << 20},
       {"consensus.bytes_in_flight_max", "", &config.bytes_in_flight_max, "bytes",

@@ -21,9 +21,10 @@ constexpr int64_t kVotersMax = 64;  // what the engines count votes of
 void check_directories(const CellSettings& cell, ReplicaSettings& replica, Report& report) {
   if (replica.data_directory.empty()) report.error("replica.data_directory", "is required");
   if (replica.journal_directory == replica.data_directory) replica.journal_directory.clear();
-  if (cell.name.empty()) report.error("cell.name", "must not be empty");
+  if (cell.name.empty()) report.error("cell.name", "the cell name must not be empty");
   if (!cell.incarnation.empty() && !parse_incarnation(cell.incarnation))
-    report.error("cell.incarnation", "must be the 16 hexadecimal digits that the restore printed");
+    report.error("cell.incarnation",
+                 "the incarnation must be the 16 hexadecimal digits that the restore or recovery command printed");
 }
 
 void check_witnesses(const std::vector<settings::MemberSetting>& members, int64_t voters, Report& report) {
@@ -68,7 +69,8 @@ void check_members(std::vector<settings::MemberSetting>& members, Report& report
     }
     for (const env::Address& address : member.peer_addresses) {
       if (!addresses.insert(address).second) {
-        report.error(member.where, fmt::format("the peer address {} is given a second time", env::to_string(address)));
+        report.error(member.where,
+                     fmt::format("the peer address {} appears twice in the member list", env::to_string(address)));
       }
     }
   }
@@ -102,7 +104,8 @@ void find_self(std::vector<settings::MemberSetting>& members, ReplicaSettings& r
     if (members.size() == 1) {
       replica.id = members.front().id;
     } else {
-      report.error("replica.id", fmt::format("is required when the configuration lists {} members", members.size()));
+      report.error("replica.id",
+                   fmt::format("a replica ID is required when the configuration lists {} members", members.size()));
     }
     return;
   }
@@ -138,23 +141,24 @@ void check_consensus(const replica::Options& options, Report& report) {
   }
   if (config.heartbeat.ms() * 2 > config.election_timeout_min.ms()) {
     report.error(report.given_of({"consensus.heartbeat_ms", "consensus.election_timeout_min_ms"}),
-                 fmt::format("a heartbeat of {} ms is more than half of the minimum election timeout, {} ms: one lost "
-                             "message would cause an election",
+                 fmt::format("a heartbeat interval of {} ms is more than half of the minimum election timeout, {} ms: "
+                             "one lost message would cause an election",
                              config.heartbeat.ms(), config.election_timeout_min.ms()));
   }
   if (copies_a_log(options.engine) && config.learning != consensus::Learning::distinguished) {
-    report.warn("consensus.learning", fmt::format("has no effect with {}: this setting applies only to Multi-Paxos",
+    report.warn("consensus.learning", fmt::format("this setting has no effect with {}: it applies only to Multi-Paxos",
                                                   row_of(options.engine).title));
   }
   if (config.tick.ms() > config.heartbeat.ms()) {
     report.error(report.given_of({"consensus.tick_ms", "consensus.heartbeat_ms"}),
-                 fmt::format("the tick of {} ms exceeds the heartbeat interval of {} ms", config.tick.ms(),
+                 fmt::format("the consensus tick of {} ms exceeds the heartbeat interval of {} ms", config.tick.ms(),
                              config.heartbeat.ms()));
   }
   if (config.message_bytes_max > config.bytes_in_flight_max) {
-    report.error(report.given_of({"consensus.message_bytes_max", "consensus.bytes_in_flight_max"}),
-                 fmt::format("the message size of {} bytes exceeds the in-flight limit of {} bytes",
-                             config.message_bytes_max, config.bytes_in_flight_max));
+    report.error(
+        report.given_of({"consensus.message_bytes_max", "consensus.bytes_in_flight_max"}),
+        fmt::format("the maximum message size of {} bytes exceeds the limit of {} bytes for uncommitted proposals",
+                    config.message_bytes_max, config.bytes_in_flight_max));
   }
 }
 

@@ -47,7 +47,8 @@ std::optional<std::string> why_superseded(const std::string& data_directory) {
   if (!is_there(path)) return std::nullopt;
   const std::string text = os::read_whole_file(path).value_or("");  // a full disk leaves it empty
   const std::string line = text.substr(0, text.find_first_of("\r\n"));
-  return fmt::format("{}: {}", path, line.empty() ? "obsolete data: the cell was recovered without it" : line);
+  return fmt::format("{}: {}", path,
+                     line.empty() ? "this data directory is obsolete: the cell was recovered without it" : line);
 }
 
 Result<> write_former_replicas(const std::string& data_directory, const std::vector<env::Address>& addresses) {

@@ -74,7 +74,8 @@ class TenantsFile {
       return {};
     }
     if (parsed->size() > kTenantsMax) {
-      problems_.error({path_, 0}, fmt::format("more than {} tenants", kTenantsMax));
+      problems_.error({path_, 0},
+                      fmt::format("the file defines more than {} tenants, which is the limit", kTenantsMax));
       return {};
     }
     std::vector<std::pair<std::string_view, const toml::node*>> tables;  // toml++ has them by name
@@ -83,7 +84,8 @@ class TenantsFile {
     std::vector<Definition> definitions;
     for (const auto& [name, node] : tables) {
       if (!node->is_table()) {
-        wrong(*node, fmt::format("{} is outside any tenant: begin each tenant with a line [NAME]", printable(name)));
+        wrong(*node, fmt::format("the key {} is outside any tenant section: begin each tenant with a line [NAME]",
+                                 printable(name)));
       } else if (!valid_name(name)) {
         wrong(*node, fmt::format("a tenant name must consist of up to {} letters, digits, - and _", kNameBytesMax));
       } else {
@@ -157,8 +159,9 @@ class TenantsFile {
     if (!fault.empty()) return wrong(item, std::string(fault));
     state::Identity user{std::string(scheme), ipv6.empty() ? std::string(id) : login::ip_id(ipv6)};
     if (const std::string_view doubt = doubt_about_user(scheme, id); !doubt.empty()) {
-      problems_.warn(line_of(item),
-                     fmt::format("a user of tenant {} probably matches no client; {}", tenant->name, doubt));
+      problems_.warn(
+          line_of(item),
+          fmt::format("an entry in the users list of tenant {} probably matches no client; {}", tenant->name, doubt));
     }
     if (scheme == "ip") note_network(user.id, item, *tenant);
     if (is_first(user.scheme + ':' + user.id, item, *tenant)) tenant->users.push_back(std::move(user));
@@ -194,14 +197,16 @@ class TenantsFile {
       problems_.warn(line_of(item), fmt::format("{}: write the path without the lock service's /ls/CELL prefix", path));
     }
     if (const std::string_view doubt = doubt_about_subtree(path); !doubt.empty()) {
-      problems_.warn(line_of(item), fmt::format("'{}' probably matches no node; {}", printable(path), doubt));
+      problems_.warn(line_of(item),
+                     fmt::format("the subtree path '{}' probably matches no node; {}", printable(path), doubt));
     }
     if (is_first(path, item, *tenant)) tenant->subtrees.push_back(path);
   }
 
   bool is_first(const std::string& user_or_path, const toml::node& item, const Definition& tenant) {
     const auto [owner, is_new] = owners_.emplace(user_or_path, tenant.name);
-    if (!is_new) wrong(item, fmt::format("{} belongs to {} already", printable(user_or_path), owner->second));
+    if (!is_new)
+      wrong(item, fmt::format("{} is already assigned to tenant {}", printable(user_or_path), owner->second));
     return is_new;
   }
 

@@ -87,7 +87,7 @@ std::vector<PartFigures> TenantsPart::figures() const {
       [](const Tenant& t) { return t.usage.watches; });
   add(gauge, "tenant_bytes", "Bytes stored in the tenant's subtrees",
       [this](const Tenant& t) { return replica_.replica().state().subtree_bytes(t.definition.name); });
-  add(counter, "tenant_operations", "Operations of the tenant at this replica",
+  add(counter, "tenant_operations", "Operations that the tenant requested on this replica",
       [](const Tenant& t) { return t.usage.operations; });
   add(counter, "tenant_traffic_bytes", "Bytes of the tenant's requests and responses",
       [](const Tenant& t) { return t.usage.traffic_bytes; });

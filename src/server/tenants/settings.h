@@ -14,7 +14,7 @@ struct TenantsSettings {
 
 inline std::vector<settings::Setting> tenants_section(TenantsSettings& s) {
   return {{"tenants.file", "", &s.file, "path",
-           "File that defines tenants and their limits; reloaded when it changes. Empty: no tenants."}};
+           "File that defines tenants and their limits; reloaded when it changes (empty means no tenants)."}};
 }
 
 }  // namespace conclave::server

@@ -131,7 +131,8 @@ void PeerTls::take(Context context, std::string_view what) {
 
 void PeerTls::renew(Result<Context> read) {
   if (read)
-    return take(*std::move(read), "the certificate files have changed: new connections between replicas use them");
+    return take(*std::move(read),
+                "the certificate files have changed: new connections between replicas use the new certificates");
   log::error("tls", "cannot load the new certificate files for connections between replicas; keeping the old ones",
              {{"reason", read.error().message}});
 }

@@ -13,11 +13,13 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
   using namespace settings;
   return {
       {"tls.address", "secureClientPortAddress", &s.address, "host",
-       "Address to listen on for TLS clients. Empty: every interface. If omitted in TOML, this member's client address "
-       "is used."},
-      {"tls.port", "secureClientPort", &s.port, "port", "Port to listen on for TLS clients. 0: none.", 0, 65'535},
+       "Address to listen on for TLS clients (empty means every interface). If a TOML file omits `tls.address`, this "
+       "member's client address is used."},
+      {"tls.port", "secureClientPort", &s.port, "port", "Port to listen on for TLS clients (0 disables the port).", 0,
+       65'535},
       {"tls.only", "", &s.only, "",
-       "Do not listen on `clients.port`. In zoo.cfg, setting `secureClientPort` without `clientPort` enables this."},
+       "Serve ZooKeeper clients only on `tls.port`, not on `clients.port`. In zoo.cfg, setting `secureClientPort` "
+       "without `clientPort` enables `tls.only`."},
       {"tls.on_client_port", "client.portUnification", &s.on_client_port, "",
        "Accept both TLS and unencrypted connections on `clients.port`."},
       {"tls.lock_service",
@@ -30,20 +32,21 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
        0,
        {"none", "both", "only"}},
       {"tls.certificate", "ssl.keyStore.location", &s.certificate, "path",
-       "Server certificate chain presented to clients: PEM, DER or PKCS#12."},
-      {"tls.key", "", &s.key, "path", "Private key of `certificate`. Empty: it is in the same file."},
+       "Server certificate chain (PEM, DER or PKCS#12), required to serve TLS clients."},
+      {"tls.key", "", &s.key, "path",
+       "Private key of `certificate`; if empty, the key is read from the certificate file."},
       {"tls.password", "ssl.keyStore.password", &s.password, "password",
        "Password of `certificate` and `key`, if they are encrypted."},
       {"tls.password_file", "ssl.keyStore.passwordPath", &s.password_file, "path",
-       "File whose first line is the certificate's password. It takes precedence over `password`."},
+       "File whose first line is the certificate's password; if set, it overrides `password`."},
       {"tls.authorities", "ssl.trustStore.location", &s.authorities, "path",
-       "CA certificates used to verify clients: PEM, DER or PKCS#12."},
+       "CA certificate file (PEM, DER or PKCS#12), required to verify client certificates."},
       {"tls.authorities_password", "ssl.trustStore.password", &s.authorities_password, "password",
        "Password of `authorities`, if the file is encrypted."},
       {"tls.authorities_password_file", "ssl.trustStore.passwordPath", &s.authorities_password_file, "path",
-       "File whose first line is the password of the CA file."},
+       "Optional file whose first line is the password of the CA file."},
       {"tls.revocation", "", &s.revocation, "path",
-       "Certificate revocation lists (CRL) for clients: PEM or DER. Empty: revocation is not checked."},
+       "Certificate revocation lists (CRL) for clients, in PEM or DER; if empty, revocation is not checked."},
       {"tls.client_certificates",
        "ssl.clientAuth",
        &s.client_certificates,
@@ -53,12 +56,12 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
        0,
        {"none", "want", "need"}},
       {"tls.client_hosts", "ssl.clientHostnameVerification", &s.client_hosts, "",
-       "Require that a client certificate is valid for the address that the client connects from. There is no DNS "
-       "lookup."},
+       "Require that a client certificate is valid for the address that the client connects from. The client's address "
+       "is not looked up in DNS."},
       {"tls.versions", "ssl.enabledProtocols", &s.versions, "versions",
-       "TLS versions to offer. In zoo.cfg, `ssl.protocol` is used if this is not set."},
+       "TLS versions to offer. In zoo.cfg, `ssl.protocol` is used if `ssl.enabledProtocols` is not set."},
       {"tls.ciphers", "ssl.ciphersuites", &s.ciphers, "ciphers",
-       "Allowed cipher suites, by their IANA or OpenSSL names. Empty: OpenSSL's default."},
+       "Allowed cipher suites, by their IANA or OpenSSL names (empty means OpenSSL's default)."},
   };
 }
 
@@ -67,26 +70,28 @@ std::vector<settings::Setting> peer_tls_section(PeerTlsSettings& s) {
   return {
       {"tls.peers", "sslQuorum", &s.connect, "", "Connect to other replicas over TLS, and accept only TLS from them."},
       {"tls.peers_plain_too", "portUnification", &s.plain_too, "",
-       "Accept both TLS and unencrypted connections from other replicas, regardless of `peers`. Use it while a running "
-       "cell moves to TLS."},
+       "Accept both TLS and unencrypted connections from other replicas, regardless of `peers`. Enable this setting "
+       "while a running cell moves to TLS."},
       {"tls.peer_hosts", "ssl.quorum.hostnameVerification", &s.check_hosts, "",
-       "Require that a replica's certificate is valid for its host. False: any certificate signed by "
-       "`peer_authorities` is accepted as a replica's."},
+       "Require that a replica's certificate is valid for its host. If false, any certificate signed by "
+       "`peer_authorities` is accepted from a replica."},
       {"tls.peer_certificate", "ssl.quorum.keyStore.location", &s.certificate, "path",
-       "Certificate presented to other replicas. By default, `certificate` is used with its key and password."},
-      {"tls.peer_key", "", &s.key, "path", "Private key of `peer_certificate`. Empty: it is in the same file."},
+       "Certificate presented to other replicas; if empty, `certificate` is used with its key and password."},
+      {"tls.peer_key", "", &s.key, "path",
+       "Private key of `peer_certificate`; if empty, the key is read from the certificate file."},
       {"tls.peer_password", "ssl.quorum.keyStore.password", &s.password, "password",
        "Password of `peer_certificate` and `peer_key`, if they are encrypted."},
       {"tls.peer_password_file", "ssl.quorum.keyStore.passwordPath", &s.password_file, "path",
-       "File whose first line is the peer certificate's password. It takes precedence over `peer_password`."},
+       "File whose first line is the peer certificate's password; if set, it overrides `peer_password`."},
       {"tls.peer_authorities", "ssl.quorum.trustStore.location", &s.authorities, "path",
-       "CA certificates used to verify other replicas. By default, `authorities` is used with its password."},
+       "CA certificates used to verify other replicas; if empty, `authorities` is used with its password."},
       {"tls.peer_authorities_password", "ssl.quorum.trustStore.password", &s.authorities_password, "password",
        "Password of `peer_authorities`, if the file is encrypted."},
       {"tls.peer_authorities_password_file", "ssl.quorum.trustStore.passwordPath", &s.authorities_password_file, "path",
-       "File whose first line is the password of the CA file."},
+       "Optional file whose first line is the password of the CA file."},
       {"tls.peer_revocation", "", &s.revocation, "path",
-       "Certificate revocation lists for replicas. If this and `peer_authorities` are empty, `revocation` is used."},
+       "Certificate revocation lists for replicas; if this setting and `peer_authorities` are empty, `revocation` is "
+       "used."},
   };
 }
 
@@ -119,7 +124,7 @@ void settle_zoo_keys(TlsSettings& tls, const PeerTlsSettings& peers, const setti
     check_revocation(key, property, tls, peers, report);
     if (key == "ssl.hostnameVerification" && tls.client_hosts && lower_case(value) == "false") {
       tls.client_hosts = false;
-      report.warn(where, "ssl.clientHostnameVerification is off too, because it requires ssl.hostnameVerification");
+      report.warn(where, "ssl.clientHostnameVerification is ignored, because ssl.hostnameVerification is false");
     }
     if (key != "ssl.protocol" || value == "TLS" || versions_given) continue;
     tls.versions = {std::string(value)};
@@ -142,35 +147,36 @@ void check(TlsSettings& tls, const PeerTlsSettings& peers, const settings::Membe
     tls.address = self->client_address->host;
     tls.address_from_member = true;
   }
-  const std::string no_port = report.name("tls.port") + " is not given";
+  const std::string no_port = report.name("tls.port") + " must also be set";
   if (tls.port == 0 && !tls.address.empty()) report.error("tls.address", no_port);
   if (tls.port == 0 && tls.only) report.error("tls.only", no_port);
   if (!tls.offered()) {
     if (!tls.certificate.empty() && !peers.offered()) {
-      report.warn("tls.certificate", "has no effect without a TLS port: set " + report.name("tls.port"));
+      report.warn("tls.certificate",
+                  "the certificate has no effect without a TLS port: set " + report.name("tls.port"));
     }
     return;
   }
-  if (tls.certificate.empty()) report.error("tls.certificate", "is required for TLS");
+  if (tls.certificate.empty()) report.error("tls.certificate", "a certificate is required for TLS");
   if (tls.authorities.empty() && tls.client_certificates != "none") {
-    report.error(
-        "tls.authorities",
-        fmt::format("is required to verify client certificates; set {}=none to accept clients without a certificate",
-                    report.name("tls.client_certificates")));
+    report.error("tls.authorities", fmt::format("a CA certificate file is required to verify client certificates; set "
+                                                "{}=none to accept clients without a certificate",
+                                                report.name("tls.client_certificates")));
   }
   if (tls.client_certificates == "none" && !tls.revocation.empty()) {
-    report.warn("tls.revocation", "has no effect, because client certificates are not requested");
+    report.warn("tls.revocation", "the revocation list has no effect, because client certificates are not requested");
   }
   if (tls.client_certificates == "none" && tls.client_hosts) {
     report.error("tls.client_hosts",
-                 fmt::format("requires client certificates, but {} is none", report.name("tls.client_certificates")));
+                 fmt::format("client host verification requires client certificates, but {} is none",
+                             report.name("tls.client_certificates")));
   }
   std::vector<std::string> known;
   for (const std::string& version : tls.versions) {
     if (version == "TLSv1.2" || version == "TLSv1.3") {
       known.push_back(version);
     } else {
-      report.warn("tls.versions", fmt::format("\"{}\" is not supported", version));
+      report.warn("tls.versions", fmt::format("the TLS version \"{}\" is not supported", version));
     }
   }
   if (known.empty()) report.error("tls.versions", "no supported TLS version is listed: use TLSv1.2 or TLSv1.3");
@@ -180,19 +186,21 @@ void check(TlsSettings& tls, const PeerTlsSettings& peers, const settings::Membe
 void check(const PeerTlsSettings& peers, const TlsSettings& tls, bool has_peers, settings::Report& report) {
   if (!peers.offered()) {
     if (!peers.certificate.empty()) {
-      report.warn("tls.peer_certificate",
-                  fmt::format("has no effect without {} or {}: replicas speak to each other without TLS",
-                              report.name("tls.peers"), report.name("tls.peers_plain_too")));
+      report.warn(
+          "tls.peer_certificate",
+          fmt::format("the peer certificate has no effect without {} or {}: replicas connect to each other without TLS",
+                      report.name("tls.peers"), report.name("tls.peers_plain_too")));
     }
     return;
   }
   if (!has_peers) return;  // as with ZooKeeper, a server alone does without
   if (peers.certificate.empty() && tls.certificate.empty()) {
-    report.error("tls.peer_certificate", "is required for TLS between replicas");
+    report.error("tls.peer_certificate", "a certificate is required for TLS between replicas");
   }
   const std::string& authorities = peers.authorities.empty() ? tls.authorities : peers.authorities;
   if (authorities.empty()) {
-    report.error("tls.peer_authorities", "is required to verify the certificates of other replicas");
+    report.error("tls.peer_authorities",
+                 "a CA certificate file is required to verify the certificates of other replicas");
   } else if (!peers.check_hosts && authorities == tls.authorities && tls.offered()) {
     report.warn("tls.peer_hosts",
                 "any client with a valid certificate can connect as a replica: use a separate CA for replicas");

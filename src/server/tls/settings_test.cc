@@ -53,7 +53,8 @@ TEST(ZooTls, OneProtocolIsThatAlone) {
               ElementsAre("TLSv1.3"));
   const Loaded old = load_text(kSecure + "ssl.enabledProtocols=TLSv1.1,TLSv1.2\n");
   EXPECT_THAT(old.errors, IsEmpty());
-  EXPECT_THAT(old.warnings, ElementsAre("zoo.cfg:5: warning: ssl.enabledProtocols: \"TLSv1.1\" is not supported"));
+  EXPECT_THAT(old.warnings,
+              ElementsAre("zoo.cfg:5: warning: ssl.enabledProtocols: the TLS version \"TLSv1.1\" is not supported"));
   EXPECT_THAT(
       load_text(kSecure + "ssl.protocol=TLSv1.1\n").errors,
       ElementsAre("zoo.cfg:5: error: ssl.protocol: no supported TLS version is listed: use TLSv1.2 or TLSv1.3"));
@@ -61,16 +62,16 @@ TEST(ZooTls, OneProtocolIsThatAlone) {
 
 TEST(ZooTls, WhatIsMissingIsNamedByZooKeepersKey) {
   EXPECT_THAT(load_text("dataDir=/d\nsecureClientPort=2281\n").errors,
-              ElementsAre(HasSubstr("ssl.keyStore.location: is required for TLS"),
-                          HasSubstr("ssl.trustStore.location: is required to verify client certificates; set "
-                                    "ssl.clientAuth=none to accept clients without a certificate")));
+              ElementsAre(HasSubstr("ssl.keyStore.location: a certificate is required for TLS"),
+                          HasSubstr("ssl.trustStore.location: a CA certificate file is required to verify client "
+                                    "certificates; set ssl.clientAuth=none to accept clients without a certificate")));
   EXPECT_THAT(load_text("dataDir=/d\nsecureClientPortAddress=a\n").errors,
-              ElementsAre("zoo.cfg:2: error: secureClientPortAddress: secureClientPort is not given"));
+              ElementsAre("zoo.cfg:2: error: secureClientPortAddress: secureClientPort must also be set"));
   EXPECT_THAT(load_text(kSecure + "clientPort=2281\n").errors,
               ElementsAre("zoo.cfg:2: error: secureClientPort: 2281 is already the port for clients without TLS"));
-  EXPECT_THAT(
-      load_text("dataDir=/d\nssl.keyStore.location=/k\n").warnings,
-      ElementsAre("zoo.cfg:2: warning: ssl.keyStore.location: has no effect without a TLS port: set secureClientPort"));
+  EXPECT_THAT(load_text("dataDir=/d\nssl.keyStore.location=/k\n").warnings,
+              ElementsAre("zoo.cfg:2: warning: ssl.keyStore.location: the certificate has no effect without a TLS "
+                          "port: set secureClientPort"));
 }
 
 TEST(ZooTls, AProtectionThatIsNotThereIsRefused) {
@@ -90,9 +91,10 @@ TEST(ZooTls, HostsOfClientsAreCheckedIfThatIsAskedFor) {
   EXPECT_THAT(load_text(checked).warnings, IsEmpty());
   const Loaded off = load_text(checked + "ssl.hostnameVerification=false\n");
   EXPECT_FALSE(off.configuration.tls.client_hosts) << "as ZooKeeper 3.9.4 has it";
-  EXPECT_THAT(off.warnings, testing::Contains(HasSubstr("ssl.clientHostnameVerification is off too")));
+  EXPECT_THAT(off.warnings, testing::Contains(HasSubstr("ssl.clientHostnameVerification is ignored, because")));
   EXPECT_THAT(load_text(checked + "ssl.clientAuth=none\n").errors,
-              ElementsAre(HasSubstr("ssl.clientHostnameVerification: requires client certificates, but")));
+              ElementsAre(HasSubstr(
+                  "ssl.clientHostnameVerification: client host verification requires client certificates, but")));
 }
 
 const std::string kThree = "dataDir=/d\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n";
@@ -120,14 +122,15 @@ TEST(ZooTls, ReplicasMoveToTlsByTheStepsOfZooKeeper) {
     EXPECT_EQ(peers.authorities + peers.authorities_password, "/t.pemx");
   }
   EXPECT_THAT(load_text(files).warnings,
-              ElementsAre("zoo.cfg:5: warning: ssl.quorum.keyStore.location: has no effect without sslQuorum or "
-                          "portUnification: replicas speak to each other without TLS"));
+              ElementsAre("zoo.cfg:5: warning: ssl.quorum.keyStore.location: the peer certificate has no effect "
+                          "without sslQuorum or portUnification: replicas connect to each other without TLS"));
 }
 
 TEST(ZooTls, WhatReplicasLackForTlsIsNamed) {
   const std::string three = kThree + "sslQuorum=true\n";
-  EXPECT_THAT(load_text(three).errors, ElementsAre(HasSubstr("ssl.quorum.keyStore.location: is required"),
-                                                   HasSubstr("ssl.quorum.trustStore.location: is required")));
+  EXPECT_THAT(load_text(three).errors,
+              ElementsAre(HasSubstr("ssl.quorum.keyStore.location: a certificate is required"),
+                          HasSubstr("ssl.quorum.trustStore.location: a CA certificate file is required")));
   EXPECT_THAT(load_text("dataDir=/d\nsslQuorum=true\n").errors, IsEmpty()) << "it has no peers";
   const std::string same = three + "ssl.keyStore.location=/k\nssl.trustStore.location=/t\n";
   EXPECT_THAT(load_text(same).errors, IsEmpty()) << "the files for clients count";
