@@ -32,7 +32,7 @@ Result<CellMembers> decode_members(BytesView payload) {
     const ReplicaId id(in.u8());
     get(in, &members.addresses[id]);
   }
-  if (!in.done()) return fail(ErrorKind::corrupt, "membership: malformed addresses");
+  if (!in.done()) return fail(ErrorKind::corrupt, "the membership record has malformed addresses");
   return members;
 }
 

@@ -166,7 +166,7 @@ TEST_P(Digests, AmongReplicasOfAnEarlierReleaseADamagedOneStops) {
   flip(ReplicaId(1));
   ASSERT_TRUE(until([&] { return cell->process(ReplicaId(1)).fatal.has_value(); }));
   EXPECT_THAT(cell->process(ReplicaId(1)).fatal->message,
-              HasSubstr("waited 2 s for a healthy replica to copy the state from"));
+              HasSubstr("after waiting 2 s for a healthy replica to copy the state from"));
 }
 
 TEST_P(Digests, AReplicaThatKeepsGoingWrongPauses) {

@@ -41,7 +41,9 @@ bool takes_the_place_of_another(const ReconfigRequest::Joining& joining, const C
   const int64_t present = state::number_of(joining.id, known->second);
   const int64_t wanted = state::number_of(joining.id, joining.address);
   if (present == wanted) return false;
-  log::info("replica", "refused a new member: its id differs from an existing member's id by a multiple of 255",
+  log::info("replica",
+            "refused a new member: its id differs from an existing member's id by a multiple of 255, so the two ids "
+            "would collide",
             {{"member", wanted}, {"other", present}});
   return true;
 }

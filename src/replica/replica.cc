@@ -387,7 +387,7 @@ void Replica::end_mastership() {
 }
 
 void Replica::on_fatal(const Error& error) {
-  log::error("replica", "the journal failed: this replica is stopping", {{"reason", error.message}});
+  log::error("replica", "the journal (write-ahead log) failed: this replica is stopping", {{"reason", error.message}});
   if (driver_.failed()) hear_nobody();
   requests_.fail_all();
   if (fatal_) std::exchange(fatal_, nullptr)(error);

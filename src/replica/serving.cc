@@ -27,7 +27,7 @@ void Serving::on_replacing(bool replacing) {
 void Serving::review() {
   if (options_.consensus.witness) return;
   const Instant now = clock_.now();
-  if (replacing_) return change(false, "the state of this replica is being replaced");
+  if (replacing_) return change(false, "the state of this replica is being replaced with a snapshot from a peer");
   if (roster_.left_out()) {
     if (!left_at_) {
       left_at_ = now;

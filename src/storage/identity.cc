@@ -55,7 +55,8 @@ Result<std::optional<Identity>> decode_copy(BytesView copy) {
   if (!header.ok() || xxh3_64(body, version) != checksum) return std::nullopt;
   if (version != kVersion && version != kVersionWithWitnesses) {
     return fail(ErrorKind::unsupported,
-                fmt::format("format version {}, this build knows {} and {}", version, kVersion, kVersionWithWitnesses));
+                fmt::format("unsupported format version {}; this build reads versions {} and {}", version, kVersion,
+                            kVersionWithWitnesses));
   }
   Decoder in(body);
   Identity identity;
@@ -127,9 +128,10 @@ Result<Identity> open_identity(env::Files& files, const std::string& directory, 
   if (!there) return std::unexpected(there.error());
   if (!*there) {
     if (*segments && !CONCLAVE_PLANT(lost_identity_replaced))
-      return fail(ErrorKind::corrupt, path +
-                                          ": missing, although the journal exists: restore the file. If this is an "
-                                          "archive, create a data directory from it with conclave recover");
+      return fail(ErrorKind::corrupt,
+                  path +
+                      ": missing, although the journal exists: restore this identity file. If the directory is a "
+                      "backup archive, create a data directory from the archive with conclave recover");
     const Identity fresh{.cell = cell,
                          .replica = replica,
                          .disk = consensus::DiskId(entropy.u64() | 1),
@@ -158,9 +160,10 @@ Result<Identity> open_identity(env::Files& files, const std::string& directory, 
                             witness ? "a witness" : "a full replica"));
   }
   if ((identity->listed || !identity->founders.empty()) && !*segments) {
-    return fail(ErrorKind::corrupt, path +
-                                        ": this replica took part in its cell, but the segments of its journal are "
-                                        "missing: put them back, or replace the replica by one that starts empty");
+    return fail(ErrorKind::corrupt,
+                path +
+                    ": this replica has been an active member of its cell, but the segments of its journal are "
+                    "missing: restore the segment files, or replace the replica by one with an empty data directory");
   }
   return identity;
 }

@@ -18,9 +18,10 @@ inline constexpr const char* kJournalDirectory = "journal";  // under the data d
 
 // What an operator has to know about a disk with Identity::outdated.
 inline constexpr const char* kOutdatedDisk =
-    "this data directory is an older copy of itself, such as a restored disk snapshot, or its disk has lost synced "
-    "writes. Its vote could undo acknowledged writes. Move it away, start the replica with an empty one, and run "
-    "conclave member replace. If a majority of the replicas was restored in this way, use conclave recover";
+    "this data directory is an older copy of the replica's data, such as a restored disk snapshot, or the disk has "
+    "lost synced writes. If the replica voted, acknowledged writes could be lost. Move the directory away, start the "
+    "replica with an empty one, and run conclave member replace. If a majority of the replicas was restored from older "
+    "copies, use conclave recover";
 
 struct Identity {
   CellId cell;

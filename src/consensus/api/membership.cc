@@ -78,19 +78,22 @@ Membership settled(const Membership& joint) {
 
 std::string_view why_not(const Membership& now, const Membership& next) {
   if (now.version == 0) return "";
-  if (next.version != now.version + 1) return "the membership version is out of sequence";
+  if (next.version != now.version + 1)
+    return "the version of the new membership does not directly follow the current version";
   const std::vector<ReplicaId> before = now.voters();
   const std::vector<ReplicaId> after = next.voters();
-  if (after.empty()) return "the change would leave no voters";
+  if (after.empty()) return "the membership change would leave no voters";
   if (after.size() + before.size() > Membership::kVotersMax) return "too many voters";
-  if (now.joint()) return next == settled(now) ? "" : "a change of voters is in progress";
+  if (now.joint()) return next == settled(now) ? "" : "another change of the voting members is still in progress";
   if (next.outgoing != (before == after ? std::vector<ReplicaId>() : before))
-    return "the change's list of old voters does not match the current voters";
-  if (next.leaving_witnesses != leaving_witnesses(now, next)) return "the list of departing witnesses is wrong";
-  if (witnesses_decide_alone(next.members)) return "witnesses alone would be a majority";
+    return "the old voters listed in the membership change do not match the current voters";
+  if (next.leaving_witnesses != leaving_witnesses(now, next))
+    return "the membership change does not correctly list the witnesses that it removes";
+  if (witnesses_decide_alone(next.members))
+    return "witnesses alone would be a majority of the voters, but every quorum must include a full replica";
   for (const Member& member : next.members) {
     const Member* known = now.find(member.id);
-    if (!known && member.voter) return "a new voter must be an observer first";
+    if (!known && member.voter) return "a new member must join as an observer before it can become a voter";
     if (known && known->disk != DiskId() && known->disk != member.disk) return "a member's disk ID cannot change";
     if (known && known->witness != member.witness) {
       return "a member cannot change between witness and full replica";
@@ -127,7 +130,7 @@ Result<MembershipPayload> decode_membership(BytesView payload) {
   MembershipPayload out;
   const uint8_t format = in.u8();
   if (format != kFormat && format != kFormatWithWitnesses)
-    return fail(ErrorKind::corrupt, "membership: unknown format");
+    return fail(ErrorKind::corrupt, "the membership record has an unknown format");
   Membership& membership = out.membership;
   membership.version = in.varint();
   constexpr size_t kMemberBytes = 10;
@@ -138,17 +141,18 @@ Result<MembershipPayload> decode_membership(BytesView payload) {
   for (size_t n = in.count(); n > 0; --n) membership.outgoing.emplace_back(in.u8());
   std::vector<ReplicaId> witnesses;
   for (size_t n = format == kFormat ? 0 : in.count(); n > 0; --n) witnesses.emplace_back(in.u8());
-  if (!in.done() || !whole.ok()) return fail(ErrorKind::corrupt, "membership: wrong length");
+  if (!in.done() || !whole.ok()) return fail(ErrorKind::corrupt, "the membership record has the wrong length");
   const bool sorted = increasing(membership.members, &Member::id) && increasing(membership.outgoing, std::identity());
   const bool numbered = (membership.members.empty() || membership.members.front().id != ReplicaId()) &&
                         (membership.outgoing.empty() || membership.outgoing.front() != ReplicaId());
-  if (!sorted || !numbered) return fail(ErrorKind::corrupt, "membership: members out of order");
+  if (!sorted || !numbered)
+    return fail(ErrorKind::corrupt, "the member IDs in the membership record are invalid or out of order");
   if (witnesses.empty() != (format == kFormat) || !mark_witnesses(witnesses, &membership)) {
-    return fail(ErrorKind::corrupt, "membership: malformed list of witnesses");
+    return fail(ErrorKind::corrupt, "the membership record has a malformed list of witnesses");
   }
   const size_t voters = membership.voters().size();
   if (membership.version == 0 || voters == 0 || voters + membership.outgoing.size() > Membership::kVotersMax) {
-    return fail(ErrorKind::corrupt, "membership: invalid version or number of voters");
+    return fail(ErrorKind::corrupt, "the membership record has an invalid version or an invalid number of voters");
   }
   out.extra = whole.rest();
   return out;

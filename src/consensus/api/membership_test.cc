@@ -39,18 +39,19 @@ TEST(Membership, AChangeOfVotersTakesTwo) {
 TEST(Membership, SaysWhyOneCannotFollow) {
   const Membership four = after(kThree, {{kA}, {kB}, {kC}, {kD, false, DiskId(7)}});
   const Membership joint = after(four, {{kB}, {kC}, {kD, true, DiskId(7)}});
-  EXPECT_EQ(why_not(kThree, kThree), "the membership version is out of sequence");
-  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA, false}})), "the change would leave no voters");
-  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA}, {kB}, {kD}})), "a new voter must be an observer first");
+  EXPECT_EQ(why_not(kThree, kThree), "the version of the new membership does not directly follow the current version");
+  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA, false}})), "the membership change would leave no voters");
+  EXPECT_EQ(why_not(kThree, changed(kThree, {{kA}, {kB}, {kD}})),
+            "a new member must join as an observer before it can become a voter");
   EXPECT_EQ(why_not(kThree, {.version = 2, .members = {{kA}, {kB}}}),
-            "the change's list of old voters does not match the current voters");
+            "the old voters listed in the membership change do not match the current voters");
   EXPECT_EQ(why_not(four, {.version = 3, .members = four.members, .outgoing = {kA}}),
-            "the change's list of old voters does not match the current voters");
+            "the old voters listed in the membership change do not match the current voters");
   EXPECT_EQ(why_not(four, changed(four, {{kA}, {kB}, {kC}, {kD, false, DiskId(8)}})),
             "a member's disk ID cannot change");
   Membership other = settled(joint);
   other.members.pop_back();
-  EXPECT_EQ(why_not(joint, other), "a change of voters is in progress");
+  EXPECT_EQ(why_not(joint, other), "another change of the voting members is still in progress");
   EXPECT_EQ(why_not({}, four), "") << "a newcomer takes what its log has";
 }
 
@@ -82,7 +83,8 @@ TEST(Membership, WitnessesAreKeptAlsoWhileTheyLeaveAndChangeTheFormat) {
     EXPECT_EQ(payload[1], membership.is_witness(kC) ? 2 : 1);
   }
   EXPECT_EQ(to_string(now), "version 1: 1 2 3, of these witnesses 3");
-  EXPECT_EQ(why_not(now, changed(now, {now.members.back()})), "witnesses alone would be a majority");
+  EXPECT_EQ(why_not(now, changed(now, {now.members.back()})),
+            "witnesses alone would be a majority of the voters, but every quorum must include a full replica");
   EXPECT_EQ(why_not(now, changed(now, kThree.members)), "a member cannot change between witness and full replica");
 }
 
@@ -91,14 +93,19 @@ TEST(Membership, RefusesWhatCannotBeOne) {
     const auto read = decode_membership(encode_membership(membership));
     return read ? std::string("no") : read.error().message;
   };
-  EXPECT_EQ(refused({.version = 0, .members = {{kA}}}), "membership: invalid version or number of voters");
-  EXPECT_EQ(refused({.version = 2, .members = {{kA, false}}}), "membership: invalid version or number of voters");
-  EXPECT_EQ(refused({.version = 2, .members = {{kB}, {kA}}}), "membership: members out of order");
-  EXPECT_EQ(refused({.version = 2, .members = {{kA}, {kA}}}), "membership: members out of order");
-  EXPECT_EQ(refused({.version = 2, .members = {{kA}}, .outgoing = {ReplicaId()}}), "membership: members out of order");
+  EXPECT_EQ(refused({.version = 0, .members = {{kA}}}),
+            "the membership record has an invalid version or an invalid number of voters");
+  EXPECT_EQ(refused({.version = 2, .members = {{kA, false}}}),
+            "the membership record has an invalid version or an invalid number of voters");
+  EXPECT_EQ(refused({.version = 2, .members = {{kB}, {kA}}}),
+            "the member IDs in the membership record are invalid or out of order");
+  EXPECT_EQ(refused({.version = 2, .members = {{kA}, {kA}}}),
+            "the member IDs in the membership record are invalid or out of order");
+  EXPECT_EQ(refused({.version = 2, .members = {{kA}}, .outgoing = {ReplicaId()}}),
+            "the member IDs in the membership record are invalid or out of order");
   Membership many{.version = 2};
   for (uint8_t id = 1; id <= 65; ++id) many.members.push_back({ReplicaId(id)});
-  EXPECT_EQ(refused(many), "membership: invalid version or number of voters");
+  EXPECT_EQ(refused(many), "the membership record has an invalid version or an invalid number of voters");
   const Bytes whole = encode_membership(kThree);
   for (size_t n = 0; n < whole.size(); ++n) EXPECT_FALSE(decode_membership(BytesView(whole).substr(0, n))) << n;
 }

@@ -124,8 +124,9 @@ void EngineBase::on(const PeerHint& event) {
 void EngineBase::stand_for(ReplicaId from, Ballot master) {
   // It may have been silent for so long that it is not followed any more: its word counts while its ballot does.
   if (following_->ballot() != master || !may_stand()) {
-    return engine_->log_drop(
-        from, "leadership transfer from a replica that is not the master, or this replica cannot be elected");
+    return engine_->log_drop(from,
+                             "ignoring a leadership transfer: either the sender is not the master, or this replica is "
+                             "not eligible to become master");
   }
   if (lead() || candidacy_->standing() || ballot().round != master.round) return;
   following_->forget();

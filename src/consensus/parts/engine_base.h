@@ -131,7 +131,8 @@ void EngineBase::hear(ReplicaId from, Result<Body> said, On on) {
       [&]<class M>(M& message) {
         if constexpr ((std::is_same_v<M, Own> || ...)) {
           if (message.ballot.replica != from)
-            return engine_->log_drop(from, "the sender used another replica's ballot");
+            return engine_->log_drop(
+                from, "the message carries a ballot (term) that belongs to a replica other than its sender");
         }
         on(std::move(message));
       },

@@ -121,7 +121,8 @@ void Lead::request_snapshot(ReplicaId to, Progress& peer, Index base) {
 void Lead::find_loss(ReplicaId from, Progress& peer, Instant sent) {
   if (!peer.heartbeat_answered(sent)) return;
   CONCLAVE_PROBE("lead.sends-lost-entries-again");
-  log::debug(engine_->name, "resending lost log entries", {{"to", to_string(from)}, {"from", to_string(peer.next())}});
+  log::debug(engine_->name, "resending log entries that a follower did not receive",
+             {{"to", to_string(from)}, {"from", to_string(peer.next())}});
 }
 
 // ---------------------------------------------------------------- heartbeats

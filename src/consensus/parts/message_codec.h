@@ -155,7 +155,7 @@ class MessageCodec {
     if (reader.in.u8() != Protocol::kVersion) return malformed(message.type, "unknown version");
     Protocol::fields(reader, m);
     if (!reader.in.done()) return malformed(message.type, "the message header has the wrong length");
-    if (!reader.times_fit) return malformed(message.type, "a time value is out of range");
+    if (!reader.times_fit) return malformed(message.type, "a timestamp or duration in the message is out of range");
     if constexpr (CarriesEntries<M>) {
       m.entries = std::move(message.entries);
       for (const Entry& entry : m.entries) {

@@ -28,7 +28,7 @@ void Campaign::on(ReplicaId from, const PreVoteReply& reply) {
 bool Campaign::take_ballot() {
   const uint64_t round = std::max(state_.round_seen, state_.promised.round);
   if (!has_next_ballot(state_.config.self, round)) {
-    log::error("paxos", "cannot start an election: the ballot numbers are exhausted", {{"round", round}});
+    log::error("paxos", "cannot start an election: the ballot (term) numbers are exhausted", {{"round", round}});
     return false;
   }
   Ballot ballot = next_ballot(state_.config.self, round);
@@ -60,7 +60,8 @@ void Campaign::timed_out() {
 }
 
 void Campaign::on(ReplicaId from, const Promise& promise) {
-  if (promises_ && !promises_->add(from, promise)) state_.log_drop(from, "the Promise's entries are too far ahead");
+  if (promises_ && !promises_->add(from, promise))
+    state_.log_drop(from, "a Paxos Promise message has log entries too far beyond its sender's commit index");
 }
 
 void Campaign::persisted(uint64_t persist) {

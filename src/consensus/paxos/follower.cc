@@ -52,7 +52,7 @@ void Follower::accept(ReplicaId from, Accept message) {
   const Index first = message.entries.front().index;
   const Index last = message.entries.back().index;
   if (last > state_.log.committed() + Tally::kWindowMax)
-    return state_.log_drop(from, "the Accept's entries are too far ahead");
+    return state_.log_drop(from, "a Paxos Accept message has log entries too far beyond this replica's commit index");
   bool stored = false;
   for (Entry& entry : message.entries) {
     if (entry.index <= state_.log.committed()) continue;  // chosen: nothing else can ever be proposed there

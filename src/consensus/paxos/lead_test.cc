@@ -113,7 +113,8 @@ TEST(Stages, AMasterThatCannotLearnGivesTheLeadUp) {
   cell.run(Duration::seconds(3));
   bool gave_up = false;
   for (const auto& role : cell[behind].roles)
-    gave_up |= std::string_view(role.reason) == "timed out while fetching committed entries";
+    gave_up |=
+        std::string_view(role.reason) == "the new master timed out while fetching committed log entries from its peers";
   EXPECT_TRUE(gave_up);
   EXPECT_EQ(cell.master(), 0u);
   cell.filter = nullptr;

@@ -160,7 +160,8 @@ void Mastership::pump(ReplicaId to, Progress& peer) {
 void Mastership::on(ReplicaId from, const Promise& message) {
   if (!asked_.test(from.value)) return;  // late, and not needed any more
   const bool was_behind = behind();
-  if (!promises_.add(from, message)) return state_.log_drop(from, "the Promise's entries are too far ahead");
+  if (!promises_.add(from, message))
+    return state_.log_drop(from, "a Paxos Promise message has log entries too far beyond its sender's commit index");
   if (was_behind || !behind()) return;
   CONCLAVE_PROBE("paxos.learns-again");
   wait_to_learn();
@@ -298,7 +299,7 @@ const char* Mastership::lost() const {
   if (!lease().has_quorum(state_.now, state_.patience.get()) && !CONCLAVE_PLANT(check_quorum_left_out))
     return "lost its quorum";
   if (stage_ != Stage::serve && behind() && state_.now >= learn_by_)
-    return "timed out while fetching committed entries";
+    return "the new master timed out while fetching committed log entries from its peers";
   return nullptr;
 }
 
@@ -309,7 +310,7 @@ void Mastership::settle() {
       !behind() && state_.log.committed() >= std::max(proposed_, promises_.last()) && has_promises();
   if (stage_ == Stage::synchronise && (synchronised || CONCLAVE_PLANT(serves_before_synchronised))) {
     stage_ = Stage::serve;
-    state_.reason = "committed all entries from earlier ballots";
+    state_.reason = "the new master has committed all log entries from earlier ballots (terms)";
   }
   advance_transfer();
   ask_for_reads();

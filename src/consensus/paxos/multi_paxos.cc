@@ -14,11 +14,11 @@ namespace {
 constexpr Duration kSnapshotPause = Duration::seconds(1);  // between two snapshots asked for in answer to Learn
 
 constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the master",
-                                          .next_ballot = "moving to the next ballot",
+                                          .next_ballot = "the master is starting a new ballot (term)",
                                           .candidate = "requesting Paxos promises",
                                           .master = "won the election",
                                           .follower = "heard from a master",
-                                          .follower_of_nobody = "promised a higher ballot"};
+                                          .follower_of_nobody = "this replica voted in a later ballot (term)"};
 
 }  // namespace
 
@@ -132,7 +132,8 @@ void MultiPaxos::on(ReplicaId from, Prepare&& message) {
   }
   if (!state_.damaged.empty() && !CONCLAVE_PLANT(damaged_replica_votes)) {
     CONCLAVE_PROBE("paxos.damaged-abstains");
-    log::info("paxos", "not voting until damaged log entries are repaired", {{"damaged", state_.damaged.size()}});
+    log::info("paxos", "this replica does not vote until its damaged log entries are repaired",
+              {{"damaged", state_.damaged.size()}});
     return;
   }
   const bool vouches = state_.config.witness && CONCLAVE_PLANT(witness_vouches_for_any_log);
@@ -145,7 +146,7 @@ void MultiPaxos::on(ReplicaId from, Prepare&& message) {
     return;
   }
   if (message.ballot > state_.promised) {
-    step_down(message.proof ? "transferred leadership" : "promised a higher ballot");
+    step_down(message.proof ? "transferred leadership" : "this replica voted in a later ballot (term)");
     follower_.forget();
     state_.promised = message.ballot;
     if (!CONCLAVE_PLANT(voter_stands_too)) campaign_.master_lives();  // gives the candidate its time
@@ -166,14 +167,15 @@ void MultiPaxos::on(ReplicaId from, Nack&& message) {
   state_.saw(message.promised);
   if (mastership_ && message.ballot == mastership_->ballot() && message.promised > message.ballot) {
     CONCLAVE_PROBE("paxos.master-ballot-refused");
-    log::info("paxos", "a peer rejected the ballot of this replica",
+    log::info("paxos", "a peer rejected this master's ballot (term) because the peer has seen a later one",
               {{"by", to_string(from)}, {"promised", to_string(message.promised)}});
-    step_down("another replica promised a higher ballot");
+    step_down("another replica voted in a later ballot (term)");
     return;
   }
   if (campaign_.standing() && message.ballot == state_.promised) {
     CONCLAVE_PROBE("paxos.campaign-refused");
-    state_.reason = "rejected by a replica that follows another master or ballot";
+    state_.reason =
+        "this replica's candidacy was rejected by a peer that follows another master or a later ballot (term)";
     campaign_.give_up();
   }
 }
@@ -199,7 +201,7 @@ bool MultiPaxos::heed(ReplicaId from, Ballot ballot, const Stamp& stamp) {
     state_.outbox.send(from, Nack{.ballot = ballot, .promised = state_.promised});
     return false;
   }
-  if (mastership_ || campaign_.standing()) step_down("found a master with a higher ballot");
+  if (mastership_ || campaign_.standing()) step_down("found a master with a later ballot (term)");
   state_.distance.set(stamp.distance);
   follower_.follow(ballot);
   campaign_.master_lives();
@@ -207,7 +209,9 @@ bool MultiPaxos::heed(ReplicaId from, Ballot ballot, const Stamp& stamp) {
 }
 
 void MultiPaxos::on(ReplicaId from, Accept&& message) {
-  if (state_.memberships.abstains()) return state_.log_drop(from, "Accept: this replica abstains");
+  if (state_.memberships.abstains())
+    return state_.log_drop(from,
+                           "ignoring a Paxos Accept message because this replica is currently not allowed to vote");
   if (heed(from, message.ballot, message.stamp)) follower_.accept(from, std::move(message));
 }
 

@@ -42,24 +42,32 @@ struct Protocol {
   static bool can_exist(const Ballot& ballot) { return consensus::is_ballot(ballot); }
 
   static const char* fault(const RequestVote& m) {
-    if (!consensus::is_position(m.last_index, m.last_ballot)) return "the last log entry has an invalid position";
+    if (!consensus::is_position(m.last_index, m.last_ballot))
+      return "the candidate's last log entry has an invalid index or term";
     return !m.proof || can_exist(m.proof) ? "" : "invalid proof ballot";
   }
-  static const char* fault(const Vote& m) { return consensus::is_round(m.term) ? "" : "term out of range"; }
+  static const char* fault(const Vote& m) {
+    return consensus::is_round(m.term) ? "" : "the term number in the message is out of range";
+  }
   static const char* fault(const Append& m) {
-    if (!consensus::is_position(m.prev_index, m.prev_ballot)) return "the previous log entry has an invalid position";
+    if (!consensus::is_position(m.prev_index, m.prev_ballot))
+      return "the replication message gives an invalid index or term for the preceding log entry";
     const auto not_later = [&](Index, const Ballot& ballot) { return ballot.round <= m.ballot.round; };
     const char* const what = consensus::fault_of(m.entries, m.prev_index, m.prev_ballot, not_later);
-    return *what || m.last >= m.prev_index + m.entries.size() ? what
-                                                              : "log entries extend past the leader's last index";
+    return *what || m.last >= m.prev_index + m.entries.size()
+               ? what
+               : "the message has log entries beyond the end of the leader's log";
   }
   static const char* fault(const Appended& m) {
-    return m.durable > m.received ? "the durable index is above the received index" : "";
+    return m.durable > m.received ? "the follower claims to have synced more log entries to disk than it has received"
+                                  : "";
   }
   static const char* fault(const Conflict& m) {
     return consensus::fault_of_hint(m.prev_index, m.hint_index, m.hint_term);
   }
-  static const char* fault(const HigherTerm& m) { return consensus::is_round(m.term) ? "" : "term out of range"; }
+  static const char* fault(const HigherTerm& m) {
+    return consensus::is_round(m.term) ? "" : "the term number in the message is out of range";
+  }
   static const char* fault(const auto&) { return ""; }
 };
 using Codec = consensus::MessageCodec<Protocol>;

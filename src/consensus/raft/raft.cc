@@ -9,12 +9,13 @@ namespace conclave::raft {
 
 namespace {
 
-constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the leader",
-                                          .next_ballot = "moving to the next term",
-                                          .candidate = "requesting votes",
-                                          .master = "committed the first entry of its term",
-                                          .follower = "heard from a leader",
-                                          .follower_of_nobody = "this replica voted or saw a later term"};
+constexpr consensus::RoleReasons kReasons{
+    .master_silent = "heard nothing from the leader",
+    .next_ballot = "the leader is starting a new term",
+    .candidate = "requesting votes",
+    .master = "the new leader has committed the first log entry of its term",
+    .follower = "heard from a leader",
+    .follower_of_nobody = "this replica voted for a candidate or learned of a later term"};
 
 }  // namespace
 
@@ -105,7 +106,8 @@ void Raft::on(ReplicaId from, TimeoutNow&& message) {
 void Raft::on(ReplicaId from, Append&& message) {
   if (message.ballot.round < state_.term()) return state_.outbox.send(from, HigherTerm{.term = state_.term()});
   if (leadership_ && message.ballot.round == state_.term())
-    return state_.log_drop(from, "Append: another replica claims to lead this replica's term");
+    return state_.log_drop(from,
+                           "another replica sent log entries as leader of a term in which this replica is the leader");
   enter(message.ballot.round, "found a leader with a later term");
   if (election_.standing()) step_down("another replica was elected in this term");
   follow(message.ballot, message.committed, message.stamp);

@@ -7,11 +7,12 @@
 namespace conclave::raft {
 namespace {
 
-constexpr consensus::LogWords kWords{.round = "term",
-                                     .stands = "starting an election",
-                                     .elected = "a majority voted for this replica",
-                                     .split = "the vote is split",
-                                     .unanswered = "no majority voted in time"};
+constexpr consensus::LogWords kWords{
+    .round = "term",
+    .stands = "starting an election",
+    .elected = "a majority voted for this replica",
+    .split = "the vote is split: some replicas refused this candidate, and the election timed out",
+    .unanswered = "the election timed out without votes from a majority"};
 
 }  // namespace
 

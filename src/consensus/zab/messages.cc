@@ -49,19 +49,21 @@ struct Protocol {
 
   static const char* fault(const Age& history, const Ballot& ballot) {
     if (!consensus::is_position(history.last_index, history.last_ballot))
-      return "the last log entry has an invalid position";
+      return "the candidate's last log entry has an invalid index or term";
     if (history.current < history.last_ballot.round || history.current >= ballot.round) {
-      return "the log history has an invalid epoch";
+      return "the candidate reported an invalid current epoch for its log";
     }
     return "";
   }
   static const char* fault(const Notification& m) { return fault(m.history, m.ballot); }
-  static const char* fault(const Vote& m) { return consensus::is_round(m.accepted) ? "" : "epoch out of range"; }
+  static const char* fault(const Vote& m) {
+    return consensus::is_round(m.accepted) ? "" : "the epoch number in the message is out of range";
+  }
   static const char* fault(const NewEpoch& m) {
     return !m.proof || can_exist(m.proof) ? fault(m.history, m.ballot) : "invalid proof ballot";
   }
   static const char* fault(const EpochAccepted& m) {
-    return consensus::is_round(m.accepted) ? "" : "epoch out of range";
+    return consensus::is_round(m.accepted) ? "" : "the epoch number in the message is out of range";
   }
   static const char* fault(const Proposals& m) {
     // What the leader began with is of earlier epochs, all behind it its own.
@@ -69,19 +71,22 @@ struct Protocol {
       return index > m.history ? ballot == m.ballot : ballot.round < m.ballot.round;
     };
     if (!consensus::is_position(m.prev_index, m.prev_ballot) || !of_its_epoch(m.prev_index, m.prev_ballot)) {
-      return "the previous log entry has an invalid position";
+      return "the replication message gives an invalid index or term for the preceding log entry";
     }
     const char* const what = consensus::fault_of(m.entries, m.prev_index, m.prev_ballot, of_its_epoch);
     const Index upto = std::max(m.prev_index + m.entries.size(), m.history);
-    return *what || m.last >= upto ? what : "log entries extend past the leader's last index";
+    return *what || m.last >= upto ? what : "the message has log entries beyond the end of the leader's log";
   }
   static const char* fault(const Ack& m) {
-    return m.durable > m.received ? "the durable index is above the received index" : "";
+    return m.durable > m.received ? "the follower claims to have synced more log entries to disk than it has received"
+                                  : "";
   }
   static const char* fault(const Mismatch& m) {
     return consensus::fault_of_hint(m.prev_index, m.hint_index, m.hint_epoch);
   }
-  static const char* fault(const HigherEpoch& m) { return consensus::is_round(m.accepted) ? "" : "epoch out of range"; }
+  static const char* fault(const HigherEpoch& m) {
+    return consensus::is_round(m.accepted) ? "" : "the epoch number in the message is out of range";
+  }
   static const char* fault(const auto&) { return ""; }
 };
 using Codec = consensus::MessageCodec<Protocol>;

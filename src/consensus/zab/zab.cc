@@ -10,7 +10,7 @@ namespace conclave::zab {
 namespace {
 
 constexpr consensus::RoleReasons kReasons{.master_silent = "heard nothing from the leader",
-                                          .next_ballot = "moving to the next epoch",
+                                          .next_ballot = "the leader is starting a new epoch",
                                           .candidate = "proposing a new epoch",
                                           .master = "a majority has synchronized with this leader",
                                           .follower = "heard from a leader",
@@ -32,7 +32,8 @@ std::unique_ptr<consensus::Engine> Zab::clone() const {
 void Zab::install(const consensus::SnapshotInstalled& snapshot) {
   enter(snapshot.ballot.round, "installed a snapshot of a later epoch");  // as after a restart
   LogEngine::install(snapshot);
-  if (election_.standing() && snapshot.ballot.round == state_.accepted()) step_down("another replica leads this epoch");
+  if (election_.standing() && snapshot.ballot.round == state_.accepted())
+    step_down("another replica is already the leader of this epoch");
 }
 
 void Zab::receive(ReplicaId from, Message message) {
@@ -103,10 +104,11 @@ void Zab::on(ReplicaId from, Proposals&& message) {
   if (message.ballot.round < state_.accepted())
     return state_.outbox.send(from, HigherEpoch{.accepted = state_.accepted()});
   if (leadership_ && message.ballot.round == state_.accepted()) {
-    return state_.log_drop(from, "Proposals: another replica claims to lead this replica's epoch");
+    return state_.log_drop(from,
+                           "another replica sent proposals as leader of an epoch in which this replica is the leader");
   }
   enter(message.ballot.round, "found a leader with a later epoch");
-  if (election_.standing()) step_down("another replica leads this epoch");
+  if (election_.standing()) step_down("another replica is already the leader of this epoch");
   follow(message.ballot, message.committed, message.stamp);
   follower_.take(std::move(message));
 }

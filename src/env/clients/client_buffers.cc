@@ -88,13 +88,15 @@ Progress ClientBuffers::review(Budget& budget) {
 void ClientBuffers::disconnect(ClientStream& stream, Duration stalled) {
   if (const Instant now = clock_.now(); now >= quiet_until_) {
     quiet_until_ = now + Duration::seconds(1);
-    log::warning("memory", "closed the connection that has been stalled longest, because its memory is needed",
+    log::warning("memory", "client buffer memory is running out: closed the connection that has been stalled longest",
                  {{"client", to_string(stream.peer())},
                   {"bytes", stream.held_ + stream.unsent_},
                   {"stalled_ms", stalled.ms()},
                   {"limit", unsent_bytes_max()}});
   }
-  stream.on_closed({ErrorKind::limit, "the client has stalled, and the memory of its buffers is needed"});
+  stream.on_closed(
+      {ErrorKind::limit,
+       "the connection was closed because the client has stalled and the server is short of buffer memory"});
 }
 
 }  // namespace conclave::env

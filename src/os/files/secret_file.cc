@@ -41,10 +41,11 @@ Result<> check_secret(const std::string& path) {
   const bool ours = found.st_uid == ::geteuid();
   const mode_t others = found.st_mode & (ours ? S_IRWXG | S_IRWXO : S_IRWXO);
   if (others == 0 || is_out_of_reach(path)) return {};
-  const std::string cure = is_mounted_read_only(path)
-                               ? "mount it below a directory that only this user can enter (in the container image: "
-                                 "/etc/conclave/secrets), or with a mode that excludes others"
-                               : fmt::format("chmod {} {}", ours ? "600" : "o=", path);
+  const std::string cure =
+      is_mounted_read_only(path)
+          ? "mount the secret file below a directory that only this user can enter (in the container image: "
+            "/etc/conclave/secrets), or with a file mode that denies access to other users"
+          : fmt::format("chmod {} {}", ours ? "600" : "o=", path);
   return fail(ErrorKind::invalid_argument,
               fmt::format("{} holds a secret, and others may read or change it (mode {:04o}): {}", path,
                           found.st_mode & 07777, cure));

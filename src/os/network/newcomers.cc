@@ -45,7 +45,7 @@ void Newcomers::send_away(uint64_t number, size_t max) {
     return;
   }
   logged_ = now;
-  log::warning("os", "too many connections have not sent a first request: closed the oldest",
+  log::warning("os", "too many new connections have not sent a request yet: closed the oldest of them",
                {{"to", what_},
                 {"address", oldest.subscriber},
                 {"max", max},

@@ -33,7 +33,7 @@ size_t Resolver::busy() const {
 void Resolver::resolve(env::Address address, Done done) {
   if (shared_->busy >= kThreadsMax) {
     loop_.post([done = std::move(done), host = address.host]() mutable {
-      done(fail(ErrorKind::unavailable, "resolve " + host + ": too many look-ups are waiting for DNS"));
+      done(fail(ErrorKind::unavailable, "resolve " + host + ": too many DNS lookups are already pending"));
     });
     return;
   }

@@ -63,7 +63,8 @@ void TcpStream::set_priority(env::Priority priority) {
 void TcpStream::make_room() {
   loop_.post([this, alive = alive_] {
     if (!*alive || newcomers_ == nullptr) return;  // it has spoken since
-    close(Error{ErrorKind::limit, "closed to make room for new connections: no request was received"});
+    close(
+        Error{ErrorKind::limit, "the connection had sent no request and was closed to make room for new connections"});
   });
 }
 
@@ -127,7 +128,8 @@ void TcpStream::linger() {
   linger_ = loop_.schedule(kLinger, [this] {
     linger_ = 0;
     if (unsent_ > 0 && unsent_ < unsent_before_) return linger();
-    close(Error{ErrorKind::closed, "closed locally; timed out waiting for the other side to close"});
+    close(Error{ErrorKind::closed,
+                "this process closed the connection and timed out waiting for the other side to close it too"});
   });
 }
 

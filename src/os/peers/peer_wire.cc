@@ -55,7 +55,7 @@ Result<std::optional<DecodedHello>> decode_hello(BytesView bytes) {
   if (envelope.rest().size() < length + sizeof(uint64_t)) return std::nullopt;
   Decoder body(envelope.raw(length));
   if (envelope.fixed<uint64_t>() != xxh3_64(bytes.substr(0, kHelloHeaderBytes + length))) {
-    return fail(ErrorKind::corrupt, "handshake fails its checksum");
+    return fail(ErrorKind::corrupt, "checksum mismatch in the peer handshake");
   }
   DecodedHello out{.hello = {}, .size = kHelloHeaderBytes + length + sizeof(uint64_t)};
   Hello& hello = out.hello;

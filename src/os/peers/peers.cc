@@ -315,7 +315,8 @@ std::string Peers::objection(const Hello& hello, ReplicaId expected) const {
            name_of(options_.self) + " knows (members version " + std::to_string(members_) + ")";
   }
   if (expected == ReplicaId() && hello.from < options_.self) {
-    return "replica " + name_of(hello.from) + " connected, but only the replica with the higher id may connect";
+    return "replica " + name_of(hello.from) +
+           " opened the connection, but between two replicas only the one with the higher id may do so";
   }
   return {};
 }

@@ -89,8 +89,8 @@ std::string Admission::judge(ReplicaId peer, const Credentials& theirs) {
   if (are_of_different_cells(own(peer, {}), theirs) && !CONCLAVE_PLANT(name_taken_for_identity)) {
     if (!is_stranger(peer, theirs)) return refuse_foreign(peer, theirs.cell);
     return fmt::format(
-        "replica {} of the cell {} contacts replica {} of the cell {}, which has the same name. Remove the outdated "
-        "address from the first cell with conclave member remove, or stop that cell",
+        "replica {} of the cell {} contacts replica {} of the cell {}, a different cell with the same name. The first "
+        "cell lists an outdated member address: remove that member with conclave member remove, or stop the first cell",
         name_of(peer), uid_text(theirs.cell), name_of(self_), uid_text(roster_.cell_uid()));
   }
   refused_.erase(peer);
@@ -134,9 +134,9 @@ std::string Admission::check_own_disk(ReplicaId peer, const Credentials& theirs)
   if (theirs.receiver_disk != roster_.met().disk() || theirs.receiver_held <= reach) return {};
   if (engine.damaged > 0) return {};  // it knows of its loss, and has no vote until that is repaired
   CONCLAVE_PROBE("replica.disk-is-outdated");
-  stopping_ =
-      fmt::format("the log of replica {} ends at index {}, but replica {} knows that it has reached {}: {}",
-                  name_of(self_), reach.value, name_of(peer), theirs.receiver_held.value, storage::kOutdatedDisk);
+  stopping_ = fmt::format(
+      "the log of replica {} ends at index {}, but replica {} knows that this log had already reached index {}: {}",
+      name_of(self_), reach.value, name_of(peer), theirs.receiver_held.value, storage::kOutdatedDisk);
   post([this] { handler_.on_outdated_disk({ErrorKind::invalid_argument, stopping_}); });
   return stopping_;
 }

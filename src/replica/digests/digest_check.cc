@@ -154,10 +154,13 @@ void DigestCheck::note_dispute(const Tally& tally, Instant now) {
   if (!disputed_since_) disputed_since_ = now;
   if (disputed_ || now - *disputed_since_ < options_.interval * kIntervalsUntilDisputed) return;
   disputed_ = true;
-  status_.why = fmt::format("at index {} the state digest differs from that of replica {}, and neither has a majority",
-                            first.value, names_of(peers));
+  status_.why = fmt::format(
+      "at index {} this replica's state digest differs from that of replica {}, and neither digest is shared by a "
+      "majority",
+      first.value, names_of(peers));
   log::error("replica",
-             "the state of this replica is disputed (digest mismatch without a majority); it continues to serve",
+             "the state of this replica is disputed: its digest differs from a peer's, and no majority shows which is "
+             "correct; the replica continues to serve clients",
              {{"reason", status_.why}});
 }
 
@@ -167,12 +170,15 @@ void DigestCheck::found_wrong(Healing::Cause cause, std::string why) {
   status_.why = std::move(why);
   next_report_ = Instant{0};  // K2
   if (!options_.heal) {
-    log::error("replica", "the state of this replica is wrong; it continues to serve because digests.heal is off",
+    log::error("replica",
+               "the state of this replica is wrong (digest mismatch), but the replica continues to serve because "
+               "digests.heal is off",
                {{"reason", status_.why}});
     return;
   }
   log::error("replica",
-             "the state of this replica is wrong: it stops serving until it has copied the state from another replica",
+             "the state of this replica is wrong (digest mismatch): the replica stops serving until it has copied the "
+             "state from another replica",
              {{"reason", status_.why}, {"applied", to_string(driver_.applied())}});
   healing_.begin(cause, status_.why);
 }

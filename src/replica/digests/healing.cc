@@ -73,23 +73,24 @@ void Healing::on_tick(const std::vector<ReplicaId>& sources) {
   const bool only_voter = voters_with_tree(roster_.current()) == std::vector{options_.consensus.self};
   if (!kept_->finished() && (received_ || only_voter)) {
     moved_ = now;
-    wait_for("the corrupt state to be saved for diagnosis");
+    wait_for("completion of the diagnostic dump of the corrupt state");
   } else if (only_voter) {
     give_up("there is no other voter to copy the state from");
   } else if (driver_.status().role == consensus::Role::master) {
-    wait_for("another replica to become master");
+    wait_for("the election of another replica as master");
   } else if (received_) {
     return replace(*std::exchange(received_, std::nullopt), now);
   } else if (transfer_.receiving()) {
     moved_ = now;
-    wait_for("the snapshot download to finish");
+    wait_for("completion of the snapshot download");
   } else if (must_rest(now)) {
     moved_ = now;
   } else {
     ask(sources, now);
   }
   if (!given_up_ && cause_ == Cause::damaged && now - moved_ > options_.digests.patience) {
-    give_up(fmt::format("the repair waited {} s for {}", options_.digests.patience.ms() / 1000, waits_for_));
+    give_up(fmt::format("the repair of this replica's corrupt state timed out after waiting {} s for {}",
+                        options_.digests.patience.ms() / 1000, waits_for_));
   }
 }
 
@@ -97,8 +98,9 @@ bool Healing::must_rest(Instant now) {
   const DigestOptions& options = options_.digests;
   while (!loads_.empty() && now - loads_.front() >= options.heals_window) loads_.pop_front();
   if (loads_.size() < options.heals_max) return false;
-  wait_for(fmt::format("the repair rate limit: the state was already replaced {} times within {} s", loads_.size(),
-                       options.heals_window.ms() / 1000));
+  wait_for(
+      fmt::format("the rate limit on automatic repairs: this replica's state was already replaced {} times within {} s",
+                  loads_.size(), options.heals_window.ms() / 1000));
   return true;
 }
 
@@ -125,7 +127,7 @@ void Healing::replace(const storage::SnapshotFile& file, Instant now) {
   replacing_ = Replacing{file};
   const auto waits = [this] {
     transfer_.close();
-    wait_for("the snapshot to be loaded");
+    wait_for("loading of the downloaded snapshot");
   };
   loader_.load(file, waits, [this, membership = Bytes(service_.membership())](const Result<>& loaded) {
     on_loaded(loaded, membership);  // which was not held back
@@ -177,7 +179,7 @@ void Healing::finish() {
   ++heals_;
   transfer_.want_from(std::nullopt);
   CONCLAVE_PROBE("replica.healed");
-  log::info("replica", "healed: replaced the state with a copy from another replica",
+  log::info("replica", "healed: replaced the corrupt state of this replica with a copy from another replica",
             {{"index", to_string(file.meta.index)},
              {"entries_behind_it", entries},
              {"ms", (world_.clock.now() - began_).ms()}});

@@ -31,9 +31,11 @@ struct KeptState::Writer {
     const auto free = files.free_bytes();
     if (!free) return std::unexpected(free.error());
     if (expected_bytes > *free / kFreeShare) {
-      return fail(ErrorKind::no_space,
-                  fmt::format("the file would take {} bytes, too much of the {} bytes of free disk space",
-                              expected_bytes, *free));
+      return fail(
+          ErrorKind::no_space,
+          fmt::format(
+              "the diagnostic dump would take {} bytes, which is too large a share of the {} bytes of free disk space",
+              expected_bytes, *free));
     }
     auto names = files.list(kDirectory);
     if (!names) return std::unexpected(names.error());
@@ -107,7 +109,7 @@ bool KeptState::log_differences(Budget& budget) {
   if (file_.empty()) return true;
   if (!dump_.find_differences(kPathsLogged, budget, &found_)) return false;
   if (found_.count == 0) return true;
-  log::warning("replica", "found nodes that differed from the correct state",
+  log::warning("replica", "found znodes that differ between this replica's corrupt state and the correct copy",
                {{"count", found_.count}, {"paths", json_strings(found_.paths)}});
   return true;
 }

@@ -32,14 +32,14 @@ void Laggards::on_tick() {
       peer.given_up = false;
       if (peer.has > peer.snapshot) peer.snapshot = Index();
     } else if (world_.clock.now() - peer.moved > kPatience) {
-      give_up(id, "the peer is making no progress");
+      give_up(id, "the lagging peer is making no progress in catching up");
     }
     if (!peer.given_up) needed = std::min(needed, peer.has);
   }
   for (auto& [id, peer] : peers_) {
     if (peer.has != needed || needed >= needless || !keeper_.holds_too_much(peer.snapshot != Index())) continue;
     CONCLAVE_PROBE("replica.peer-slower-than-the-cell");
-    give_up(id, "the retained log would be too large");
+    give_up(id, "the log entries kept for the lagging peer would use too much memory");
   }
   keeper_.keep_for_peers(needed);
 }

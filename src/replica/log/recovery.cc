@@ -17,8 +17,9 @@ namespace {
 
 // A voter that lost its disk can undo what it took part in choosing (B38).
 constexpr const char* kStartingEmpty =
-    "The other replicas hold the data, but a replica that starts empty has forgotten what it accepted: move its data "
-    "directory away only while every other replica runs and is up to date, and one replica at a time";
+    "Alternatively, move this replica's data directory away, so that it copies the data from its peers. A replica that "
+    "starts empty forgets the writes that it acknowledged, so do this only while every other replica runs and is up to "
+    "date, and for one replica at a time";
 
 // What was known to be committed here and is gone counts as damaged: this replica abstains until its peers have told it
 // again (B34: it never starts as if it had held nothing).

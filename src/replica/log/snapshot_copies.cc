@@ -29,7 +29,7 @@ class SnapshotCopies::Copy final : public StateCopy {
   void read(uint64_t offset, size_t size, std::move_only_function<void(Result<Bytes>)> done) override {
     if (file_ == nullptr) {
       return executor_.post([done = std::move(done)]() mutable {
-        done(fail(ErrorKind::unavailable, "the snapshot was released because the client stopped reading it"));
+        done(fail(ErrorKind::unavailable, "the snapshot download was aborted because the client stopped reading"));
       });
     }
     await_reader();
@@ -40,7 +40,7 @@ class SnapshotCopies::Copy final : public StateCopy {
   void await_reader() {
     executor_.cancel(pause_);
     pause_ = executor_.schedule(kPauseMax, [this] {
-      log::info("replica", "released a snapshot because its reader has stalled", {{"name", file_->name}});
+      log::info("replica", "aborted a snapshot download because the client stopped reading", {{"name", file_->name}});
       file_.reset();
       place_.reset();
     });

@@ -161,7 +161,8 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
     if (done) job_->waiting.push_back(std::move(done));
     return;
   }
-  if (abandoned_) return failed({ErrorKind::unavailable, "the state of this replica is being replaced"});
+  if (abandoned_)
+    return failed({ErrorKind::unavailable, "the state of this replica is being replaced with a snapshot from a peer"});
   if (service_.keyspace().is_applying()) {
     if (!postponed_) postponed_.emplace();
     if (done) postponed_->push_back(std::move(done));

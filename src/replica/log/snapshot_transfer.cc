@@ -93,7 +93,7 @@ void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotPull& wanted
   store_.read(*file, wanted.offset, kPullBytes,
               [this, from, index = wanted.index, offset = wanted.offset](Result<Bytes> bytes) {
                 if (!bytes) {
-                  log::error("replica", "cannot read a snapshot for a peer",
+                  log::error("replica", "cannot read the snapshot file that a peer is downloading",
                              {{"peer", name_of(from)}, {"reason", bytes.error().message}});
                   outgoing_.erase(from);  // the next offer is of another one
                   return;

@@ -135,8 +135,8 @@ std::string Founding::waits_for() const {
     return "this replica is not a member of the cell yet: add it (conclave member add)";
   }
   if (!log_is_empty_) {
-    return "this replica has data of a cell but cannot vote, and is waiting for a voter; if the disks of all voters "
-           "are lost, see conclave recover";
+    return "this replica has data of an existing cell but cannot vote, and is waiting for a voting member to connect; "
+           "if the disks of all voters are lost, see conclave recover";
   }
   std::string silent, different, with_log;
   for (const Member& member : configured_) {

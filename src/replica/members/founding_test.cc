@@ -191,7 +191,7 @@ TEST(Founding, AReplicaAloneFoundsAtOnce) {
   EXPECT_FALSE(Founding(kA, DiskId(5), {}, {}, true, {}, draws).founded());
   Founding member(kA, DiskId(5), {{kA}}, {}, false, {}, draws);
   EXPECT_FALSE(member.founded()) << "it has a log: that of its cell, which has grown around it (N2)";
-  EXPECT_THAT(member.waits_for(), HasSubstr("has data of a cell"));
+  EXPECT_THAT(member.waits_for(), HasSubstr("has data of an existing cell"));
 }
 
 TEST(Founding, WhoLostItsDiskIsToldSo) {  // B38
@@ -241,7 +241,7 @@ TEST(Founding, DisksLostOneAfterTheOtherMakeNoSecondCell) {  // N2
     town.settle();
   }
   EXPECT_EQ(town.founded(), 0u) << "nor after restarts";
-  EXPECT_THAT(town.at(kA).waits_for(), HasSubstr("has data of a cell"));
+  EXPECT_THAT(town.at(kA).waits_for(), HasSubstr("has data of an existing cell"));
 }
 
 TEST(Founding, AnObserverKnowsOfTheCellWhoseVotersLostTheirDisks) {

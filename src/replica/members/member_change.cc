@@ -56,7 +56,8 @@ bool is_listed_with_former_disk(const Member& listed, const WantedMembers& wante
 
 // Empty: nothing is wrong with the witnesses among these.
 std::string fault_of_witnesses(const Membership& now, const std::vector<Member>& wanted) {
-  if (consensus::witnesses_decide_alone(wanted)) return "witnesses alone would be a majority";
+  if (consensus::witnesses_decide_alone(wanted))
+    return "witnesses alone would be a majority of the voters, but every quorum must include a full replica";
   for (const Member& member : wanted) {
     const Member* known = now.find(member.id);
     if (known != nullptr && known->witness != member.witness) {
@@ -81,7 +82,7 @@ bool MemberChange::fulfilled(const CellMembers& now, const WantedMembers& wanted
 Result<> MemberChange::want(const CellMembers& now, WantedMembers wanted) {
   if (under_way(now.membership)) return fail(ErrorKind::already_exists, "a membership change is already in progress");
   const auto voters = static_cast<size_t>(std::ranges::count_if(wanted.members, &Member::voter));
-  if (voters == 0) return fail(ErrorKind::invalid_argument, "the change would leave no voters");
+  if (voters == 0) return fail(ErrorKind::invalid_argument, "the membership change would leave no voters");
   if (voters + now.membership.voters().size() > Membership::kVotersMax) {
     return fail(ErrorKind::invalid_argument, std::to_string(voters) + " voters exceed the limit");
   }

@@ -75,8 +75,10 @@ void Roster::on_serving() {
 void Roster::on_peer_up(ReplicaId peer) {
   founding_.on_up(peer);
   if ((world_.peers.features(peer) & env::kKnowsWitnesses) == 0 && has_witnesses()) {
-    log::warning("replica", "a peer runs a release without witnesses and cannot take part in this cell: upgrade it",
-                 {{"peer", name_of(peer)}});
+    log::warning(
+        "replica",
+        "a peer runs a release without support for witnesses and cannot take part in this cell: upgrade the peer",
+        {{"peer", name_of(peer)}});
   }
   if (!known_by_name()) introduce(peer);
 }
@@ -181,7 +183,9 @@ void Roster::note_cell(CellUid uid) {
              "). Empty the data directory and run conclave member replace"});
   }
   identity_.uid = uid;
-  save_identity([uid] { log::info("replica", "recorded the identity of the cell", {{"identity", uid_text(uid)}}); });
+  save_identity([uid] {
+    log::info("replica", "saved the cell's unique ID in the data directory", {{"identity", uid_text(uid)}});
+  });
 }
 
 void Roster::mark_outdated(Task then) {
@@ -238,8 +242,9 @@ std::string Roster::waits_for() const {
   const consensus::Member* self = current().find(self_);
   if (self != nullptr && self->disk != consensus::DiskId() && self->disk != founding_.disk()) return kLostDisk;
   if (self != nullptr && self->witness != options_.consensus.witness) {
-    return std::string(self->witness ? "the cell lists this full replica as a witness"
-                                     : "the cell lists this witness as a full replica") +
+    return std::string(self->witness
+                           ? "this server is configured as a full replica, but the cell lists it as a witness"
+                           : "this server is configured as a witness, but the cell lists it as a full replica") +
            ", so it cannot vote: remove it from the members, and add it again with the correct role";
   }
   return cell_known() ? std::string() : founding_.waits_for();

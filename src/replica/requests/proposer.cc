@@ -274,7 +274,7 @@ void Proposer::on_tick() {
   close_ending_sessions();
   for (const SessionId session : deadlines_.expired_sessions()) expire(session);
   for (state::LockClaim& lost : deadlines_.past_lock_delays()) {
-    log::info("replica", "the lock-delay has ended",
+    log::info("replica", "the lock-delay has ended: the lock of an expired session is being released",
               {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
     own_request(state::EndLockDelayRequest{std::move(lost.path), lost.holder.session, lost.holder.handle}, SessionId());
   }

@@ -190,7 +190,8 @@ void Requests::on_peer_frame(ReplicaId from, BytesView frame) {
 void Requests::on_peer_up(ReplicaId peer) {
   if (service_.keyspace().is_open() && (world_.peers.features(peer) & env::kKeepsKeys) == 0) {
     log::warning("replica",
-                 "a peer runs a release without the etcd keyspace and cannot take part in this cell: upgrade it",
+                 "a peer runs a release without support for the etcd keyspace and cannot take part in this cell: "
+                 "upgrade the peer",
                  {{"peer", name_of(peer)}});
   }
   if (!CONCLAVE_PLANT(request_not_sent_again)) forwarder_.on_connected(peer, world_.clock.now());

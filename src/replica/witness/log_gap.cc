@@ -17,7 +17,7 @@ void LogGap::noticed(ReplicaId replica, ReplicaId witness, Index upto, Instant n
   if (text_.empty()) logged_at_.reset();
   text_ = fmt::format(
       "replica {} lacks committed entries up to index {}, which witness {} no longer has: start a full replica that "
-      "has them; if their disks are lost, see conclave recover",
+      "has these entries; if the disks of all such replicas are lost, see conclave recover",
       name_of(replica), upto.value, name_of(witness));
   noticed_at_ = now;
   if (logged_at_ && now - *logged_at_ < kGapLoggedEvery) return;

@@ -115,13 +115,16 @@ void WitnessLog::write() {
 void WitnessLog::written(wire::peer::LogStart start, Result<storage::SnapshotFile> file) {
   const std::unique_ptr<storage::SnapshotWriter> finished = std::move(writer_);
   if (!file) {
-    log::error("replica", "cannot save the start position of this witness's log", {{"reason", file.error().message}});
+    log::error("replica", "this witness cannot save the file that records where its log starts",
+               {{"reason", file.error().message}});
     retry_at_ = world_.clock.now() + kRetryOfLogStart;
     return want(std::move(start));
   }
   if (start.index > driver_.applied()) {
     CONCLAVE_PROBE("witness.log-starts-anew");
-    log::info("replica", "this witness was too far behind: its log restarts at a later index",
+    log::info("replica",
+              "this witness was too far behind the master: it skips the missing entries and restarts its log at a "
+              "later index",
               {{"behind", to_string(start.index)}});
     service_.set_membership(start.membership);
     jump_(*file);

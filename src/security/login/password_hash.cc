@@ -84,7 +84,8 @@ Result<PasswordHash> PasswordHash::parse(std::string_view text) {
                     take_number(take_until(',', &costs), "r=", &cost.r) &&
                     take_number(take_until(',', &costs), "p=", &cost.p) && costs.empty();
   if (!read) return wrong("the password hash has no valid cost parameters, as in $scrypt$ln=14,r=8,p=5$");
-  if (!is_bearable(cost)) return wrong("the password hash would take too long to check");
+  if (!is_bearable(cost))
+    return wrong("the password hash would take too long to check: its scrypt cost parameters are too high");
   Bytes salt = from_base64(take_until('$', &text));
   Bytes key = from_base64(text);
   if (salt.empty() || key.size() < kKeyBytesMin || key.size() > kKeyBytesMax) {

@@ -29,11 +29,11 @@ Result<Directives> parse_directives(std::string_view text) {
   constexpr std::string_view kSeparators = ", \t\r\n";
   for (skip(kSeparators); !text.empty(); skip(kSeparators)) {
     const size_t name_size = text.find_first_of("=, \t\r\n");
-    if (name_size == 0 || name_size == std::string_view::npos) return malformed("a parameter has no value");
+    if (name_size == 0 || name_size == std::string_view::npos) return malformed("a SASL parameter has no value");
     const std::string name = lower_case(text.substr(0, name_size));
     text.remove_prefix(name_size);
     skip(kBlanks);
-    if (!text.starts_with('=')) return malformed("a parameter has no value");
+    if (!text.starts_with('=')) return malformed("a SASL parameter has no value");
     text.remove_prefix(1);
     skip(kBlanks);
     std::string value;
@@ -52,7 +52,7 @@ Result<Directives> parse_directives(std::string_view text) {
       if (!text.empty() && !kSeparators.contains(text.front()))
         return malformed("unexpected text after a closing quote");
     }
-    if (!out.emplace(name, std::move(value)).second) return malformed("a parameter is given twice");
+    if (!out.emplace(name, std::move(value)).second) return malformed("a SASL parameter is given twice");
   }
   return out;
 }
@@ -91,7 +91,7 @@ std::string digest_md5_proof(const Md5& secret, const Exchange& exchange, Speake
 }
 
 Result<Accepted> check_digest_md5(std::string_view response, std::string_view nonce, const Users& users) {
-  if (response.size() > kResponseBytesMax) return malformed("the response is too long");
+  if (response.size() > kResponseBytesMax) return malformed("the client's SASL response is too long");
   const auto directives = parse_directives(response);
   if (!directives) return std::unexpected(directives.error());
   const auto given = [&](std::string_view name, std::string_view otherwise = "") -> std::string_view {

@@ -34,8 +34,10 @@ Result<std::string> user_of(const Ticket& ticket, PrincipalNames names) {
     return refused(fmt::format("the principal {} is not supported: expected NAME@REALM or NAME/HOST@REALM", principal));
   }
   if (names.without_realm && realm != realm_of(ticket.service)) {
-    return refused(fmt::format(
-        "{} belongs to another realm, and could be mistaken for a local user once the realm is removed", principal));
+    return refused(
+        fmt::format("the Kerberos principal {} belongs to another realm, and could be mistaken for a local user once "
+                    "the realm is removed from its name",
+                    principal));
   }
   if (names.without_host) name = name.substr(0, slash);
   return std::string(name) + std::string(names.without_realm ? std::string_view() : realm);
@@ -43,7 +45,7 @@ Result<std::string> user_of(const Ticket& ticket, PrincipalNames names) {
 
 Result<Answer> GssapiLogin::step(BytesView token) {
   const Stage stage = std::exchange(stage_, Stage::over);
-  if (token.size() > kTokenBytesMax) return refused("the client's ticket is too long");
+  if (token.size() > kTokenBytesMax) return refused("the client's Kerberos ticket is too long");
   switch (stage) {
     case Stage::ticket:
       return take_ticket(token);
@@ -55,7 +57,7 @@ Result<Answer> GssapiLogin::step(BytesView token) {
     case Stage::over:
       break;
   }
-  return refused("the login has already finished");
+  return refused("the client sent a SASL token after the login had already finished");
 }
 
 Result<Answer> GssapiLogin::take_ticket(BytesView token) {
@@ -84,7 +86,8 @@ Result<Answer> GssapiLogin::offer() {
 Result<Answer> GssapiLogin::take_choice(BytesView token) {
   const auto choice = reader_->unseal(token);
   if (!choice) return std::unexpected(choice.error());
-  if (choice->size() < kOffer.size()) return refused("the client's choice of a SASL security layer is truncated");
+  if (choice->size() < kOffer.size())
+    return refused("the client's message that selects the SASL security layer is truncated");
   if (choice->front() != kNoProtection) {
     return refused(fmt::format("{} requested SASL encryption, which is not supported: use TLS", user_));
   }

@@ -30,7 +30,7 @@ TEST(GssapiLogin, AClientThatAsksForNoProof) {
   ASSERT_TRUE(done) << error_of(done);
   EXPECT_EQ(done->user, "alice@REALM");
   EXPECT_EQ(done->token, std::nullopt);
-  EXPECT_EQ(error_of(java.step(sealed(kAnyOne))), "the login has already finished");
+  EXPECT_EQ(error_of(java.step(sealed(kAnyOne))), "the client sent a SASL token after the login had already finished");
 }
 
 TEST(GssapiLogin, AClientThatWantsTheServerToProveItself) {
@@ -46,7 +46,7 @@ TEST(GssapiLogin, AClientThatWantsTheServerToProveItself) {
   GssapiLogin talkative = login();
   EXPECT_TRUE(talkative.step(mutual_ticket_of("alice@REALM")));
   EXPECT_THAT(error_of(talkative.step("x")), HasSubstr("unexpected data"));
-  EXPECT_EQ(error_of(talkative.step("")), "the login has already finished");
+  EXPECT_EQ(error_of(talkative.step("")), "the client sent a SASL token after the login had already finished");
 }
 
 TEST(GssapiLogin, ATicketInTwoParts) {
@@ -71,7 +71,9 @@ TEST(GssapiLogin, WhoIsRefusedAndWhy) {
     GssapiLogin client = login();
     ASSERT_TRUE(client.step(ticket_of("alice@REALM")));
     EXPECT_THAT(error_of(client.step(choice)), HasSubstr(reason));
-    EXPECT_EQ(error_of(client.step(sealed(kAnyOne))), "the login has already finished") << reason;
+    EXPECT_EQ(error_of(client.step(sealed(kAnyOne))),
+              "the client sent a SASL token after the login had already finished")
+        << reason;
   }
 }
 
@@ -96,7 +98,8 @@ TEST(UserOf, IsThePrincipalOrLess) {
 }
 
 TEST(UserOf, NobodyIsTakenForSomebodyElse) {
-  EXPECT_THAT(user("alice@OTHER", {.without_realm = true}), HasSubstr("refused: alice@OTHER belongs to another realm"));
+  EXPECT_THAT(user("alice@OTHER", {.without_realm = true}),
+              HasSubstr("refused: the Kerberos principal alice@OTHER belongs to another realm"));
   EXPECT_THAT(user("WELLKNOWN/ANONYMOUS@WELLKNOWN:ANONYMOUS"), HasSubstr("anonymous Kerberos tickets"));
   for (const char* principal :
        {"", "alice", "@REALM", "/host@REALM", "alice@", "a/b/c@REALM", "a\\/b@REALM", "a\\@b@REALM", "a@b@REALM"}) {

@@ -136,7 +136,7 @@ class Reader {
       return refuse("has ${...} in its password, but Java properties are not expanded: write the value itself");
     }
     if (!tokens_.is_quoted() && (password.starts_with("\u201C") || password.starts_with("\u201E"))) {
-      return refuse("has its password in typographic quotes: use \"");
+      return refuse("has its password in typographic quotes: use straight quotes (\")");
     }
     secrets_[name] = secret_of(name, password, service_.realm);
     return {};

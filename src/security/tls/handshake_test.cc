@@ -109,7 +109,8 @@ TEST_F(HandshakeTest, WhoWasRevokedIsRefused) {
       {bad, of_root.content + of_branch.content, "the certificate of CN=bad was revoked on 2020-09-13 12:26 UTC"},
       {good, without_branch.content + of_branch.content,
        "the certificate of CN=branch was revoked on 2020-09-13 12:26 UTC"},
-      {good, of_root.content, "there is no revocation list of CN=branch, which signed the certificate of CN=good"},
+      {good, of_root.content,
+       "there is no revocation list of CN=branch, the CA that signed the certificate of CN=good"},
       {good, of_root.content + revocation_list_of(between, {}, 1'650'000'000).content,
        "the revocation list of CN=branch has expired: a new one is needed"}};
   for (const Case& one : cases) {

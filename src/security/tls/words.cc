@@ -113,7 +113,7 @@ std::string why_untrusted(X509_STORE_CTX* check, const std::string& authorities,
     case X509_V_ERR_CERT_REVOKED:
       return fmt::format("{}was revoked{}", who, when_revoked(check));
     case X509_V_ERR_UNABLE_TO_GET_CRL:
-      return fmt::format("there is no revocation list of {}, which signed the certificate of {}",
+      return fmt::format("there is no revocation list of {}, the CA that signed the certificate of {}",
                          issuer_of(certificate), subject_of(certificate));
     case X509_V_ERR_CRL_HAS_EXPIRED:
       return fmt::format("the revocation list of {} has expired: a new one is needed", issuer_of(certificate));
@@ -150,7 +150,7 @@ std::string why_failed(unsigned long error) {
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
-      return "the other side does not accept our certificate: its own log says why";
+      return "the other side does not accept our certificate: see the log of the other side for the reason";
     case SSL_R_HTTP_REQUEST:
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_BAD_PROTOCOL_VERSION_NUMBER:

@@ -13,7 +13,7 @@ Bytes encode(const Verdict& verdict) {
 }
 
 Result<Request> decode_request(BytesView in) {
-  return codec::decoded<Request>(in, "malformed request to the keyspace");
+  return codec::decoded<Request>(in, "malformed request to the etcd keyspace");
 }
 
 Result<Verdict> decode_verdict(BytesView in) {

@@ -35,15 +35,15 @@ uint64_t Scrub::read(const Keyspace& keyspace, uint64_t bytes) {
     if (read += kLeaseBytes; read >= bytes) return read;
   }
   leases_.reset();
-  if (leases_digest_ != 0) damage_ = "the leases of the keyspace do not match their digest";
-  if (!keyspace.users().is_intact()) damage_ = "the users of the keyspace do not match their digest";
+  if (leases_digest_ != 0) damage_ = "the leases of the etcd keyspace do not match their digest (checksum)";
+  if (!keyspace.users().is_intact()) damage_ = "the users of the etcd keyspace do not match their digest (checksum)";
   under_way_ = false;
   return read + keyspace.users().bytes();
 }
 
 uint64_t Scrub::check(const Version& version) {
   if (!version.is_intact()) {
-    damage_ = fmt::format("a key of revision {} does not match its digest", version.mod_revision);
+    damage_ = fmt::format("an etcd key of revision {} does not match its digest (checksum)", version.mod_revision);
   }
   return key_bytes(version.key->size) + version_bytes(version.value_size());
 }

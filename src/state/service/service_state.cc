@@ -57,7 +57,7 @@ uint64_t ServiceState::reread(const Node& node, std::string_view path) {
 }
 
 void ServiceState::check_sum(uint64_t read, uint64_t kept) {
-  if (read != kept) note_damage("the nodes do not match their digest");
+  if (read != kept) note_damage("the znodes in memory do not match their digest (checksum)");
 }
 
 void ServiceState::reset_bare() {

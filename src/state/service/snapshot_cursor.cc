@@ -94,7 +94,7 @@ void CopyOnUpdateCursor::emit_keys(size_t size) {
       done += body.size() - std::min(body.size(), kRecordBytes);
     }
     if (more) return;
-    if (!keys_->intact()) state_->note_damage("a key does not match its digest");
+    if (!keys_->intact()) state_->note_damage("an etcd key does not match its digest (checksum)");
     keys_.reset();
   }
   intact_ = state_->damage.empty();

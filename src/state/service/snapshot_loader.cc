@@ -62,7 +62,8 @@ Result<> SnapshotLoader::consume(BytesView* in) {
       if (in->size() >= 11) return reject("a record has a malformed length");
       return {};
     }
-    if (size > snapshot::kRecordBytesMax) return reject(fmt::format("a record claims {} bytes", size));
+    if (size > snapshot::kRecordBytesMax)
+      return reject(fmt::format("a record declares a length of {} bytes, which is above the limit", size));
     if (decoder.rest().size() < size) return {};
     const BytesView body = decoder.raw(size);
     *in = decoder.rest();
@@ -222,9 +223,9 @@ Result<> SnapshotLoader::take_node(Decoder& in) {
   node->set_lifetime(static_cast<Lifetime>((kind & snapshot::kLowKinds) + high));
   std::string outdated;
   if (node->lifetime() == Lifetime::ephemeral && state_->sessions.find(SessionId(owner)) == nullptr)
-    outdated = fmt::format("node {} belongs to session {:#x}, which is not open", path_, owner);
+    outdated = fmt::format("ephemeral node {} belongs to session {:#x}, which is not open", path_, owner);
   const bool has_acl = acl <= AclTable::kIdMax && state_->acls.holds(static_cast<uint32_t>(acl));
-  if (!has_acl) outdated = fmt::format("node {} has the unknown ACL {}", path_, acl);
+  if (!has_acl) outdated = fmt::format("node {} refers to the unknown ACL {}", path_, acl);
   if (!outdated.empty() && (!continues_ || changing_ || acls_held_.empty())) return reject(std::move(outdated));
   node->acl = has_acl ? static_cast<uint32_t>(acl) : acls_held_.front();
   state_->acls.add_use(node->acl);
@@ -241,7 +242,7 @@ Result<> SnapshotLoader::take_node(Decoder& in) {
 
 Result<Node*> SnapshotLoader::make_node(BytesView data, bool data_is_null) {
   if (data_is_null && !data.empty())
-    return reject(fmt::format("node {} is marked null but has {} bytes", path_, data.size()));
+    return reject(fmt::format("node {} is marked as having null data but has {} bytes of data", path_, data.size()));
   if (path_ == kRootPath && !changing_) {
     state_->tree.set_data(state_->tree.root(), data, data_is_null);
     return state_->tree.root();
@@ -254,8 +255,8 @@ Result<Node*> SnapshotLoader::make_node(BytesView data, bool data_is_null) {
     return taken_over;
   }
   const std::string_view name = name_of(path_);
-  if (parent_ == nullptr) return reject(fmt::format("node {} comes before its parent", path_));
-  if (name.empty()) return reject(fmt::format("node {} has no name", path_));
+  if (parent_ == nullptr) return reject(fmt::format("node {} comes before its parent in the snapshot", path_));
+  if (name.empty()) return reject(fmt::format("the path of node {} ends in an empty name", path_));
   if (name.size() > Tree::kNameBytesMax) return reject(fmt::format("a node name is too long: {} bytes", name.size()));
   if (parent_ != open_parent_) {
     enter_parent();
@@ -276,7 +277,7 @@ void SnapshotLoader::enter_parent() {
 Result<> SnapshotLoader::take_changes(Decoder& in) {
   const Zxid since(in.fixed<uint64_t>());
   if (!in.done() || !continues_ || changing_ || nodes_seen_ == 0)
-    return reject("the section of incremental changes is misplaced");
+    return reject("the section of incremental changes is at an invalid position in the snapshot");
   changing_ = true;
   enter_parent();
   state_->changes.begin_whole(state_->tree, since);
@@ -288,9 +289,9 @@ Result<> SnapshotLoader::take_changes(Decoder& in) {
 
 Result<> SnapshotLoader::take_erased(BytesView path) {
   Node* node = state_->tree.find(path);
-  if (!changing_ || !path_.empty()) return reject(fmt::format("the deletion of {} is out of order", path));
+  if (!changing_ || !path_.empty()) return reject(fmt::format("the record that deletes node {} is out of order", path));
   if (node == nullptr || node->parent == nullptr || node->child_count() != 0)
-    return reject(fmt::format("{} cannot be erased", path));
+    return reject(fmt::format("node {} cannot be erased: it is missing, has children or is the root", path));
   withdraw(*node, std::string(path));
   state_->changes.before_erase(node, path);
   const uint64_t hash = path_hash(parent_path(path));
@@ -314,7 +315,7 @@ Result<> SnapshotLoader::take_lock(Decoder& in) {
   if (!lock) return reject(fmt::format("node {}: {}", path, lock.error().message));
   if (state_->tree.find(path) == nullptr || path.empty())
     return reject(fmt::format("there is a lock on {}, but no such node", path));
-  if (state_->locks.find(path) != nullptr) return reject(fmt::format("the lock of {} appears twice", path));
+  if (state_->locks.find(path) != nullptr) return reject(fmt::format("the lock on node {} appears twice", path));
   for (const LockPlace& place : lock->places()) {
     if (!place.lost && state_->sessions.find(place.holder.session) == nullptr)
       return reject(
@@ -366,7 +367,7 @@ Result<> SnapshotLoader::take_membership(Decoder& in) {
 }
 
 Result<> SnapshotLoader::take_end(Decoder& in) {
-  if (continues_ != changing_) return reject("the section of incremental changes is missing");
+  if (continues_ != changing_) return reject("the section of incremental changes is missing from the snapshot");
   if (!outdated_.empty()) return reject(outdated_.begin()->second);
   const uint64_t nodes = in.varint();
   const uint64_t here = nodes_seen_ == 0 ? 0 : state_->tree.node_count();

@@ -10,8 +10,9 @@ namespace conclave::state {
 namespace {
 
 constexpr std::array<const char*, TablesWalk::kTables> kDamage = {
-    "an ACL does not match its digest", "the sessions do not match their digest", "the locks do not match their digest",
-    "the cached replies do not match their digest"};
+    "an ACL does not match its digest (checksum)", "the sessions in memory do not match their digest (checksum)",
+    "the locks in memory do not match their digest (checksum)",
+    "the cached replies for retried requests do not match their digest (checksum)"};
 
 void put_acl(uint32_t id, const Acl& acl, Bytes* body) {
   Encoder out(body);

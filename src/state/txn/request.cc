@@ -391,8 +391,9 @@ Result<Request> decode_request(BytesView in) {
   Decoder decoder(in);
   const uint8_t version = decoder.u8();
   if (decoder.ok() && version != codec::kVersion && version != codec::kVersionWithParts)
-    return fail(ErrorKind::unsupported, fmt::format("request: version {} is unknown, this build reads {} and {}",
-                                                    version, codec::kVersion, codec::kVersionWithParts));
+    return fail(ErrorKind::unsupported,
+                fmt::format("request: format version {} is unknown; this build reads versions {} and {}", version,
+                            codec::kVersion, codec::kVersionWithParts));
   Request request;
   request.session = codec::get_session(decoder);
   const size_t n = decoder.count(2);

@@ -272,8 +272,9 @@ Result<Transaction> decode_transaction(BytesView in) {
   Decoder decoder(in);
   const uint8_t version = decoder.u8();
   if (decoder.ok() && version != codec::kVersion && version != codec::kVersionWithParts)
-    return fail(ErrorKind::unsupported, fmt::format("transaction: version {} is unknown, this build reads {} and {}",
-                                                    version, codec::kVersion, codec::kVersionWithParts));
+    return fail(ErrorKind::unsupported,
+                fmt::format("transaction: format version {} is unknown; this build reads versions {} and {}", version,
+                            codec::kVersion, codec::kVersionWithParts));
   Transaction txn;
   txn.zxid = Zxid(decoder.fixed<uint64_t>());
   txn.time_ms = decoder.zigzag();

@@ -30,11 +30,12 @@ struct JournalMistake : Mistake {
 };
 
 constexpr JournalMistake kMistakes[] = {
-    {{"NoSync", Call::sync, "", ""}, "the first batch of the segment is incomplete although it had been synced"},
+    {{"NoSync", Call::sync, "", ""},
+     "the first write batch of the journal segment is incomplete although it had been synced to disk"},
     {{"NoSyncOfABatch", Call::sync, "journal/segment", "segment-0000000000000001 4608+"},
      "not the state after any of the persists"},
     {{"NoSyncOfAFirstBatch", Call::sync, "journal/segment", "segment-0000000000000002 4096+"},
-     "the first batch of the segment is incomplete although it had been synced"},
+     "the first write batch of the journal segment is incomplete although it had been synced to disk"},
     {{"NoSyncOfASegmentHeader", Call::sync, "journal/segment", "segment-0000000000000002 0+"},
      "both copies of the segment header are damaged"},
     {{"NoSyncOfDirectories", Call::sync_directory, "", ""}, "not the state after any of the persists"},  // B30
@@ -72,7 +73,7 @@ TEST(JournalMistakes, OfARestartAreFound) {
   JournalRun run(votes);  // never gets to a second segment itself
   const CrashReport report = explore_crashes(run, "", {.judged_one_in = 1}, omitting(kMistake));
   ASSERT_EQ(report.violations.size(), 1u);
-  EXPECT_THAT(report.violations[0], ::testing::HasSubstr("the first batch of the segment is incomplete"));
+  EXPECT_THAT(report.violations[0], ::testing::HasSubstr("the first write batch of the journal segment is incomplete"));
 }
 
 }  // namespace

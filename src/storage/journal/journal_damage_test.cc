@@ -210,8 +210,9 @@ TEST(JournalDamage, ALostBlockInTheMiddleIsDamageOfExactlyWhatItMayHaveHeld) {
   const auto refused = j.open();
   ASSERT_FALSE(refused) << "nine batches are lost, and each describes only the eight before it";
   EXPECT_EQ(refused.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(refused.error().message,
-              HasSubstr("journal/segment-0000000000000001: offset 4608: 9 batches are not readable"));
+  EXPECT_THAT(
+      refused.error().message,
+      HasSubstr("journal/segment-0000000000000001: offset 4608: 9 write batches in the journal are not readable"));
 }
 
 // What a restart says of lost batches, the next one says too: the batch that it writes again must describe as many of
@@ -314,7 +315,8 @@ TEST(InspectJournal, ListsEverythingAndChangesNothing) {
   summary = inspect_journal(*j.files, "journal", damaged);
   ASSERT_TRUE(summary);
   EXPECT_THAT(damaged.lines, ::testing::Contains("entry 1 1.1 bad"));
-  EXPECT_THAT(damaged.lines, ::testing::Contains("problem: the payload of the record of index 1 is damaged"));
+  EXPECT_THAT(damaged.lines,
+              ::testing::Contains("problem: the payload of the journal record at log index 1 is damaged"));
   EXPECT_THAT(summary->damaged, ElementsAre(Index(1)));
   EXPECT_EQ(summary->problems, 1u);
   EXPECT_EQ(summary->fatal, 0u);
@@ -363,7 +365,7 @@ TEST(JournalDamage, RefusesWhenMorePositionsMayBeLostThanItCanRemember) {
   const auto recovered = recover_journal(*j.files, "journal", Index(0));
   ASSERT_FALSE(recovered);
   EXPECT_EQ(recovered.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(recovered.error().message, HasSubstr("may have held any of"));
+  EXPECT_THAT(recovered.error().message, HasSubstr("log entries may be lost"));
   EXPECT_THAT(recovered.error().message, HasSubstr("offset "));
 }
 
@@ -416,9 +418,10 @@ TEST(JournalDamage, RefusesWhenTheEndOfTheLogCannotBeKnown) {
   content[batch + kBatchMarkSize + 20] ^= 1;                      // the record header
   content[tail - 1] ^= 1;                                         // padding: harmless
   content[content.find("CREC", batch + kSectorBytes) + 20] ^= 1;  // its copy in the directory
-  refused("the last durable batch is damaged, and it is unknown which log entries it held");
+  refused(
+      "the last batch of writes synced to the journal is damaged, and it is unknown which log entries the batch held");
   content.replace(kSegmentHeaderBytes, 8 * kSectorBytes, 8 * kSectorBytes, '\0');
-  refused("the first batch of the segment is incomplete although it had been synced");
+  refused("the first write batch of the journal segment is incomplete although it had been synced to disk");
 }
 
 TEST(InspectJournal, GoesOnAfterFatalDamage) {

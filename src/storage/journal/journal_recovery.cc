@@ -112,8 +112,9 @@ class Gather final : public JournalScanVisitor {
     if (positions > kLostPositionsMax) {
       return fail(
           ErrorKind::corrupt,
-          fmt::format("{}: offset 0: the segment before this one is missing and may have held any of {} log entries",
-                      oldest_, positions));
+          fmt::format(
+              "{}: offset 0: the journal segment before this one is missing, so up to {} log entries may be lost",
+              oldest_, positions));
     }
     for (Index i = known.next(); i <= gone_through_; i = i.next()) positions_.add_damaged(i);
     // The next start has to know it too: what tells of it stays as long.

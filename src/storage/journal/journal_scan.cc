@@ -113,9 +113,10 @@ class Scan {
       if (number > chain_.back() || std::ranges::binary_search(chain_, number)) continue;
       if (number > missing) {
         segment.seen.standing = SegmentStanding::superseded;
-      } else if (auto ok = fatal(segment.seen.path, 0,
-                                 fmt::format("the segment after this one is missing: {} names {} as its predecessor",
-                                             segment_name(chain_.front()), segment_name(missing)));
+      } else if (auto ok =
+                     fatal(segment.seen.path, 0,
+                           fmt::format("the journal segment after this one is missing: {} names {} as its predecessor",
+                                       segment_name(chain_.front()), segment_name(missing)));
                  !ok) {
         return ok;
       }
@@ -238,9 +239,10 @@ class Scan {
       }
       if (!durable) return true;
       const uint64_t at = mark.start + image->sectors.first_foreign * kSectorBytes;
-      if (auto ok = problem(
-              reader.path(), at,
-              fmt::format("{} sectors of batch {} contain unrelated data", image->sectors.foreign, mark.sequence));
+      if (auto ok =
+              problem(reader.path(), at,
+                      fmt::format("{} disk sectors of journal batch {} contain data that does not belong to that batch",
+                                  image->sectors.foreign, mark.sequence));
           !ok) {
         return std::unexpected(ok.error());
       }
@@ -260,8 +262,9 @@ class Scan {
         (void)problem(reader.path(), record.offset, "both copies of a record header are damaged");
       } else {
         if (!record.payload_ok) {
-          (void)problem(reader.path(), record.offset,
-                        fmt::format("the payload of the record of index {} is damaged", record.header->index.value));
+          (void)problem(
+              reader.path(), record.offset,
+              fmt::format("the payload of the journal record at log index {} is damaged", record.header->index.value));
         }
         if (!record.head_copy_ok || !record.directory_copy_ok) {
           (void)problem(reader.path(), record.offset, "one of two copies of a record header is damaged");
@@ -293,16 +296,16 @@ class Scan {
     const Lost was = *std::exchange(lost_, std::nullopt);
     const uint64_t count = next.sequence - was.sequence;
     if (count > next.recent_batches) {
-      return fatal(
-          was.path, was.offset,
-          fmt::format("{} batches are not readable and the next one, at {} offset {}, describes only {} of them", count,
-                      path, next.start, next.recent_batches));
+      return fatal(was.path, was.offset,
+                   fmt::format("{} write batches in the journal are not readable, and the next intact batch (at {} "
+                               "offset {}) has recovery information for only {} of them",
+                               count, path, next.start, next.recent_batches));
     }
     const uint64_t positions = next.recent.positions_above(covered_);
     if (positions > kLostPositionsMax) {
-      return fatal(
-          was.path, was.offset,
-          fmt::format("{} batches are not readable and may have held any of {} log entries", count, positions));
+      return fatal(was.path, was.offset,
+                   fmt::format("{} write batches in the journal are not readable, so up to {} log entries may be lost",
+                               count, positions));
     }
     visitor_.on_lost({was.sequence, count, next.recent});
     return {};
@@ -323,11 +326,13 @@ class Scan {
 
   Result<> end_of_journal(const std::string& path, uint64_t offset, uint64_t sequence, uint64_t first_sequence) {
     if (sequence == first_sequence) {
-      return fatal(path, offset, "the first batch of the segment is incomplete although it had been synced");
+      return fatal(path, offset,
+                   "the first write batch of the journal segment is incomplete although it had been synced to disk");
     }
     if (lost_) {
       return fatal(lost_->path, lost_->offset,
-                   "the last durable batch is damaged, and it is unknown which log entries it held");
+                   "the last batch of writes synced to the journal is damaged, and it is unknown which log entries the "
+                   "batch held");
     }
     visitor_.on_torn({path, offset, sequence});
     return {};

@@ -80,8 +80,9 @@ Result<std::optional<SegmentHeader>> decode_segment_header(BytesView copy) {
   if (get<uint64_t>(p) != kSegmentMagic) return std::nullopt;
   if (get<uint64_t>(p + 88) != xxh3_64(copy.substr(0, kSegmentHeaderSize - 8))) return std::nullopt;
   if (const auto version = get<uint32_t>(p + 8); version != kJournalVersion) {
-    return fail(ErrorKind::unsupported,
-                fmt::format("journal format version {}; this build knows version {}", version, kJournalVersion));
+    return fail(
+        ErrorKind::unsupported,
+        fmt::format("unsupported journal format version {}; this build reads version {}", version, kJournalVersion));
   }
   SegmentHeader header;
   header.cell = CellId(get<uint64_t>(p + 16));

@@ -21,7 +21,8 @@ TEST(JournalDamage, RefusesWhenSegmentsAreMissing) {
   const auto refused = j.open();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(refused.error().message, HasSubstr(segments[0] + ": offset 0: the segment after this one is missing"));
+  EXPECT_THAT(refused.error().message,
+              HasSubstr(segments[0] + ": offset 0: the journal segment after this one is missing"));
 }
 
 TEST(JournalDamage, RefusesWhenBothHeadersAreDamaged) {

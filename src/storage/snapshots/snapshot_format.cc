@@ -108,8 +108,9 @@ Result<std::optional<SnapshotMeta>> decode_snapshot_header(BytesView bytes) {
   if (get<uint64_t>(p + 120) != xxh3_64(bytes.substr(0, kSnapshotHeaderSize - 8))) return std::nullopt;
   constexpr auto kNewest = static_cast<uint32_t>(SnapshotVersion::with_keyspace);
   if (const auto version = get<uint32_t>(p + 8); version == 0 || version > kNewest) {
-    return fail(ErrorKind::unsupported,
-                fmt::format("snapshot format version {}; this build knows versions up to {}", version, kNewest));
+    return fail(
+        ErrorKind::unsupported,
+        fmt::format("unsupported snapshot format version {}; this build reads versions up to {}", version, kNewest));
   }
   SnapshotMeta meta;
   meta.cell = CellId(get<uint64_t>(p + 16));

@@ -46,7 +46,7 @@ class Reader {
       return std::nullopt;
     }
     if (chunk->ordinal != chunks_) {
-      return corrupt(offset_, fmt::format("found chunk {}, expected chunk {}", chunk->ordinal, chunks_));
+      return corrupt(offset_, fmt::format("found snapshot chunk {}, expected chunk {}", chunk->ordinal, chunks_));
     }
     digest_ = extend_digest(digest_, bytes->substr(0, kChunkHeaderSize));
     return chunk;
@@ -104,8 +104,8 @@ class Reader {
       return corrupt(offset_, "the snapshot footer does not match the chunks");
     }
     if (footer.file_bytes != file_.size() || offset_ + kSnapshotFooterSize != file_.size()) {
-      return corrupt(offset_,
-                     fmt::format("the file has {} bytes, its footer says {}", file_.size(), footer.file_bytes));
+      return corrupt(offset_, fmt::format("the snapshot file has {} bytes, but its footer records a size of {} bytes",
+                                          file_.size(), footer.file_bytes));
     }
     return {};
   }

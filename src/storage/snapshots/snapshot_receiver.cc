@@ -111,8 +111,11 @@ class SnapshotReceiverImpl final : public SnapshotReceiver {
     auto result = std::make_shared<Result<>>();
     const uint64_t end = offset + bytes.size();
     if (offset != queued_ || bytes.size() > size_ - queued_) {
-      *result = fail(ErrorKind::invalid_argument, fmt::format("{}: unexpected bytes {} to {} after receiving {} of {}",
-                                                              name_, offset, end, queued_, size_));
+      *result = fail(
+          ErrorKind::invalid_argument,
+          fmt::format(
+              "{}: the snapshot download delivered the unexpected byte range {} to {} after {} of {} bytes had arrived",
+              name_, offset, end, queued_, size_));
     } else {
       queued_ = end;
     }

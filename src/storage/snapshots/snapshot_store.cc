@@ -121,8 +121,10 @@ class SnapshotStoreImpl final : public SnapshotStore {
     const auto room = state_->files.free_bytes();
     if (!room) return std::unexpected(room.error());
     if (*room < size - *have) {
-      return fail(ErrorKind::no_space, fmt::format("{}: {} more bytes are needed, but only {} are free",
-                                                   state_->path(name), size - *have, *room));
+      return fail(
+          ErrorKind::no_space,
+          fmt::format("{}: not enough disk space for the snapshot: {} more bytes are needed, but only {} are free",
+                      state_->path(name), size - *have, *room));
     }
     auto receiver = make_snapshot_receiver(state_, meta, size, *have);
     remove_deserted_receptions();
@@ -172,8 +174,9 @@ class SnapshotStoreImpl final : public SnapshotStore {
  private:
   Result<> check_cell(const SnapshotMeta& meta) const {
     if (meta.cell == state_->cell) return {};
-    return fail(ErrorKind::invalid_argument, fmt::format("{}: a snapshot of cell {:016x}, not of cell {:016x}",
-                                                         state_->directory, meta.cell.value, state_->cell.value));
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("{}: the snapshot belongs to cell {:016x}, not to cell {:016x}", state_->directory,
+                            meta.cell.value, state_->cell.value));
   }
 
   // Partial files without a receiver: another one is coming instead. On the worker, behind what their receivers wrote.
@@ -270,8 +273,10 @@ Result<> verify_snapshot(const SnapshotState& state, const std::string& path, co
                                                          found->cell.value, state.cell.value));
   }
   if (*found != meta) {
-    return fail(ErrorKind::corrupt, fmt::format("{}: offset 0: contains {}, which does not match the file name", path,
-                                                snapshot_name(*found)));
+    return fail(
+        ErrorKind::corrupt,
+        fmt::format("{}: offset 0: the header identifies the snapshot as {}, which does not match the file name", path,
+                    snapshot_name(*found)));
   }
   const auto totals =
       read_snapshot(state.files, path, AtBadChunk::stop,

@@ -69,7 +69,7 @@ TEST(SnapshotStore, TakesOverWhatLasts) {
   const auto nothing = s.write(5, {"y"}, ChunkLife::once, *once);
   ASSERT_FALSE(nothing);
   EXPECT_EQ(nothing.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(nothing.error().message, HasSubstr("no snapshot chunk can be reused"));
+  EXPECT_THAT(nothing.error().message, HasSubstr("no chunk of this earlier snapshot can be reused"));
 
   s.content(*third)[s.content(*third).size() / 2] ^= 1;
   const auto spoilt = s.write(6, {"z"}, ChunkLife::once, *third);
@@ -170,7 +170,7 @@ TEST(SnapshotStore, NamesAVersionItDoesNotKnow) {
   const auto opened = s.open();
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().kind, ErrorKind::unsupported);
-  EXPECT_THAT(opened.error().message, HasSubstr(file->name + ": snapshot format version 3"));
+  EXPECT_THAT(opened.error().message, HasSubstr(file->name + ": unsupported snapshot format version 3"));
 }
 
 TEST(SnapshotStore, AnErrorOfTheReaderEndsTheLoad) {

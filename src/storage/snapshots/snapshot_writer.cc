@@ -66,7 +66,9 @@ class SnapshotOutput {
       }
       taken = {.bytes = buffer_.size(), .more = source_.has_value()};
       taken_over_ += taken.bytes;
-      if (taken_over_ == 0) return fail(ErrorKind::corrupt, from + ": no snapshot chunk can be reused");
+      if (taken_over_ == 0)
+        return fail(ErrorKind::corrupt,
+                    from + ": no chunk of this earlier snapshot can be reused for the new snapshot");
       return write(buffer_);
     });
     if (!ok) return std::unexpected(ok.error());

@@ -35,15 +35,17 @@ Result<size_t> hello_size(BytesView in) {
   const auto protocol = reader.get<int64_t>();
   if (protocol >= 0) return sizeof(int64_t);
   if (protocol != kOneAddress && protocol != kSeveralAddresses) {
-    return fail(ErrorKind::corrupt, fmt::format("an election connection uses unknown protocol {}", protocol));
+    return fail(ErrorKind::corrupt,
+                fmt::format("a ZooKeeper leader election handshake uses unknown protocol {}", protocol));
   }
   if (in.size() < kHelloHeadBytes) return 0;
   reader.get<int64_t>();
   const auto length = reader.get<int32_t>();
   if (length < 1 || static_cast<size_t>(length) > kHelloAddressBytesMax) {
-    return fail(ErrorKind::corrupt,
-                fmt::format("an election connection begins with an address of {} bytes: 1 to {} are allowed", length,
-                            kHelloAddressBytesMax));
+    return fail(
+        ErrorKind::corrupt,
+        fmt::format("a ZooKeeper leader election handshake has a server address of {} bytes: 1 to {} are allowed",
+                    length, kHelloAddressBytesMax));
   }
   const size_t size = kHelloHeadBytes + static_cast<size_t>(length);
   return in.size() < size ? 0 : size;
@@ -53,7 +55,7 @@ Result<Hello> decode_hello(BytesView message) {
   const auto size = hello_size(message);
   if (!size) return std::unexpected(size.error());
   if (*size == 0 || *size != message.size()) {
-    return fail(ErrorKind::corrupt, "the first message of an election connection has a wrong length");
+    return fail(ErrorKind::corrupt, "a ZooKeeper leader election handshake has the wrong length");
   }
   Reader in(message);
   const auto protocol = in.get<int64_t>();

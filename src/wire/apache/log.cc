@@ -94,7 +94,9 @@ Result<LogItem> LogReader::next(BytesView* in, bool complete) {
     if (!torn_at_) return LogRecord{transaction};
     behind_ += is_whole ? 1 : 0;
     if (behind_ >= kTransactionsUnsyncedMax) {
-      return refuse("checksum mismatch in a transaction that is followed by later writes");
+      return refuse(
+          "checksum mismatch in a transaction that is followed by later writes, so the log is corrupt rather than cut "
+          "short by a crash");
     }
   }
 }

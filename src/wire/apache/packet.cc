@@ -90,7 +90,8 @@ Result<Packet> decode_packet(BytesView bytes) {
     in.get<int32_t>();
   }
   if (!in.done()) {
-    return fail(ErrorKind::corrupt, fmt::format("a packet of type {} is malformed", static_cast<int32_t>(packet.type)));
+    return fail(ErrorKind::corrupt,
+                fmt::format("a ZooKeeper quorum packet of type {} is malformed", static_cast<int32_t>(packet.type)));
   }
   return packet;
 }

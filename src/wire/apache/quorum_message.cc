@@ -198,10 +198,11 @@ Result<QuorumMessage> decode_quorum_message(BytesView bytes) {
   auto message = read(*packet, data);
   if (!message) {
     return fail(ErrorKind::unsupported,
-                fmt::format("a packet has the unknown type {}", static_cast<int32_t>(packet->type)));
+                fmt::format("a ZooKeeper quorum packet has the unknown type {}", static_cast<int32_t>(packet->type)));
   }
   if (!data.done()) {
-    return fail(ErrorKind::corrupt, fmt::format("a packet of type {} has malformed data", to_string(packet->type)));
+    return fail(ErrorKind::corrupt,
+                fmt::format("a ZooKeeper quorum packet of type {} has malformed data", to_string(packet->type)));
   }
   return *std::move(message);
 }

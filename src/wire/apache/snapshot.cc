@@ -169,7 +169,7 @@ Result<std::optional<SnapshotItem>> SnapshotReader::read(BytesView part) {
     case Part::end:
       break;
   }
-  if (!in.done() || left_ < 0) return refuse("the preceding record is malformed");
+  if (!in.done() || left_ < 0) return refuse("the snapshot record before this offset is malformed");
   return item;
 }
 
@@ -177,7 +177,8 @@ Result<SnapshotItem> SnapshotReader::read_end(BytesView* in, bool complete) {
   const size_t size_max = form_ == SnapshotForm::file ? kFileEndBytes : kStreamEndBytes;
   if (!complete && in->size() < size_max) return SnapshotWaits{};
   if (form_ == SnapshotForm::stream) {
-    if (Reader(take(in, kStreamEndBytes)).get<BytesView>() != kSignature) return refuse("the signature is missing");
+    if (Reader(take(in, kStreamEndBytes)).get<BytesView>() != kSignature)
+      return refuse("the signature is missing at the end of the snapshot sent by the ZooKeeper leader");
     return SnapshotEnd{};
   }
 
@@ -202,8 +203,8 @@ Result<void> SnapshotReader::read_seal(BytesView* in) {
   Reader seal(take(in, kSealBytes));
   const auto stored = seal.get<int64_t>();
   const auto path = seal.get<BytesView>();
-  if (!seal.done() || path != kTreeEnd) return refuse("the end marker is invalid");
-  if (stored != sum) return refuse("checksum mismatch in the preceding data");
+  if (!seal.done() || path != kTreeEnd) return refuse("the end marker of the ZooKeeper snapshot is invalid");
+  if (stored != sum) return refuse("checksum mismatch in the snapshot data before this offset");
   return {};
 }
 

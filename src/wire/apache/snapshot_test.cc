@@ -157,7 +157,7 @@ TEST(SnapshotTest, DamageIsFound) {
   Bytes damaged = bytes;
   damaged[200] = 'x';
   EXPECT_EQ(reread(SnapshotForm::file, damaged, 100).error,
-            "at byte 1151 of the snapshot: checksum mismatch in the preceding data");
+            "at byte 1151 of the snapshot: checksum mismatch in the snapshot data before this offset");
   EXPECT_EQ(reread(SnapshotForm::file, "no snapshot at all", 100).error,
             "the data is not an Apache ZooKeeper snapshot");
 }

@@ -143,7 +143,9 @@ Result<Transaction> decode_transaction(BytesView bytes) {
     return fail(kind, fmt::format("transaction 0x{:x} of type {} {}", out.header.zxid.value,
                                   static_cast<int32_t>(out.header.type), why));
   };
-  if (!in.ok()) return fail(ErrorKind::corrupt, fmt::format("a transaction has only {} bytes", bytes.size()));
+  if (!in.ok())
+    return fail(ErrorKind::corrupt,
+                fmt::format("a transaction has only {} bytes, too few for its header", bytes.size()));
   if (!read_body(out.header.type, in, &out)) return refuse(ErrorKind::unsupported, "has an unknown operation type");
   if (in.ok() && !in.rest().empty()) {
     out.digest = TreeDigest{.version = in.get<int32_t>(), .sum = static_cast<uint64_t>(in.get<int64_t>())};

@@ -59,7 +59,7 @@ TEST(EtcdCodecTest, DepthAndLengthsAreLimited) {
   const keys::TxnRequest wide{.compare = std::vector<keys::Compare>(60'000)};
   for (const Format format : {Format::json, Format::protobuf}) {
     EXPECT_THAT(complaint<keys::TxnRequest>(format, encode(format, wide)),
-                HasSubstr("lists in the message are too long"));
+                HasSubstr("repeated fields of the message have too many elements"));
   }
 }
 
@@ -67,7 +67,7 @@ TEST(EtcdCodecTest, ProtobufMayPackNumbersAndHaveUnknownFields) {
   const auto request = read_protobuf<WatchRequest>("\x0a\x0b\x2a\x02\x01\x00\x7d\1\2\3\4\x28\x01"s).value();
   EXPECT_THAT(std::get<WatchCreate>(request.request).filters,
               ::testing::ElementsAre(WatchFilter::no_delete, WatchFilter::no_put, WatchFilter::no_delete));
-  EXPECT_THAT(complaint<LeaseId>(Format::protobuf, "\x0a\x00"s), HasSubstr("wrong type"));
+  EXPECT_THAT(complaint<LeaseId>(Format::protobuf, "\x0a\x00"s), HasSubstr("wrong wire type"));
 }
 
 TEST(EtcdCodecTest, TextStaysText) {

@@ -172,7 +172,7 @@ class JsonReader {
   void take_list(const auto& take_item) {
     in_.expect('[');
     for (bool more = !in_.take(']'); more && in_.ok(); more = goes_on(']')) {
-      if (items_left_-- == 0) in_.fail("the lists in the message are too long");
+      if (items_left_-- == 0) in_.fail("the repeated fields of the message have too many elements");
       take_item();
     }
   }

@@ -143,7 +143,7 @@ class ProtobufReader {
     } else if constexpr (kIs<T, std::vector>) {
       take_items(raw, field);
     } else if (raw.type != (kIsNumber<T> ? kVarint : kDelimited)) {
-      fault_ = "a field has the wrong type";
+      fault_ = "a protobuf field has the wrong wire type";
     } else if constexpr (kIsNumber<T>) {
       field = static_cast<T>(raw.varint);
     } else if constexpr (std::is_same_v<T, Bytes>) {
@@ -157,7 +157,7 @@ class ProtobufReader {
   template <class Item>
   void take_items(const RawField& raw, std::vector<Item>& items) {
     const auto add = [&](const RawField& item) {
-      if (items_left_-- == 0) fault_ = "the lists in the message are too long";
+      if (items_left_-- == 0) fault_ = "the repeated fields of the message have too many elements";
       take(item, items.emplace_back());
     };
     if (!kIsNumber<Item> || raw.type != kDelimited) return add(raw);

@@ -25,7 +25,7 @@ Status status_of(keys::Code code) {
   // clang-format off
   switch (code) {
     case Code::ok: return {};
-    case Code::malformed: return ours(internal, "the master cannot read the request");
+    case Code::malformed: return ours(internal, "the master cannot decode the request");
     case Code::not_open: return etcds(unavailable, "not capable");
     case Code::no_key_given: return etcds(invalid_argument, "key is not provided");
     case Code::key_not_found: return etcds(invalid_argument, "key not found");
@@ -34,18 +34,18 @@ Status status_of(keys::Code code) {
     case Code::too_many_operations: return etcds(invalid_argument, "too many operations in txn request");
     case Code::duplicate_key: return etcds(invalid_argument, "duplicate key given in txn request");
     case Code::invalid_sort: return etcds(invalid_argument, "invalid sort option");
-    case Code::invalid_compare: return ours(invalid_argument, "a compare has an unknown result or target");
+    case Code::invalid_compare: return ours(invalid_argument, "a comparison in the txn request has an unknown operator (result) or target");
     case Code::compacted: return etcds(out_of_range, "mvcc: required revision has been compacted");
     case Code::future_revision: return etcds(out_of_range, "mvcc: required revision is a future revision");
     case Code::no_space: return etcds(resource_exhausted, "mvcc: database space exceeded");
     case Code::too_much_work:
       return ours(resource_exhausted, "the request is too expensive: too many of its key ranges overlap");
     case Code::answer_too_large:
-      return ours(resource_exhausted, "the response exceeds 2 GiB (etcd.answer_bytes_max with a gRPC relay of release 0.1.0): set a limit in the request");
+      return ours(resource_exhausted, "the response exceeds the maximum size: set a limit in the request. The maximum is 2 GiB, or etcd.answer_bytes_max if `conclave etcd grpc` runs release 0.1.0");
     case Code::import_not_first:
       return ours(failed_precondition, "an import needs an empty keyspace that no other client writes to");
     case Code::import_invalid:
-      return ours(invalid_argument, "an imported key is inconsistent with the revision of the import");
+      return ours(invalid_argument, "an imported key is invalid, or its revisions are inconsistent with the revision being imported");
     case Code::lease_not_found: return etcds(not_found, "requested lease not found");
     case Code::lease_exists: return etcds(failed_precondition, "lease already exists");
     case Code::ttl_too_large: return etcds(out_of_range, "too large lease TTL");
@@ -62,7 +62,7 @@ Status status_of(keys::Code code) {
     case Code::role_not_granted: return etcds(failed_precondition, "role is not granted to the user");
     case Code::permission_not_granted: return etcds(failed_precondition, "permission is not granted to the role");
     case Code::invalid_user_change: return etcds(invalid_argument, "invalid auth management");
-    case Code::too_many_users: return ours(resource_exhausted, "users and roles would take more than 4 MiB");
+    case Code::too_many_users: return ours(resource_exhausted, "the stored users and roles would exceed their size limit of 4 MiB");
   }
   // clang-format on
   std::unreachable();

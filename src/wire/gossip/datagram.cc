@@ -172,7 +172,9 @@ Result<Packet> decode(uint64_t group, BytesView datagram) {
                                             std::to_string(kVersion) +
                                             ": it is encrypted, or comes from another release");
   }
-  if (theirs != group) return fail(ErrorKind::invalid_argument, "the gossip message is from another group");
+  if (theirs != group)
+    return fail(ErrorKind::invalid_argument,
+                "the gossip message is from another group than the one that this process has joined");
   if (!read(in, type, packet.message, std::make_index_sequence<std::variant_size_v<Message>>())) {
     return fail(ErrorKind::corrupt, "gossip message of unknown type " + std::to_string(type));
   }

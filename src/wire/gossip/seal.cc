@@ -61,7 +61,9 @@ Result<std::vector<Key>> parse_keys(std::string_view text) {
     }
     Key key{.number = number_of(*bytes), .bytes = *std::move(bytes)};
     if (std::ranges::find(keys, key) == keys.end()) keys.push_back(std::move(key));
-    if (keys.size() > kKeysMax) return fail(ErrorKind::limit, fmt::format("the file has more than {} keys", kKeysMax));
+    if (keys.size() > kKeysMax)
+      return fail(ErrorKind::limit,
+                  fmt::format("the gossip key file has more than {} keys, which is the limit", kKeysMax));
   }
   if (keys.empty()) {
     return fail(ErrorKind::invalid_argument, "the file contains no key; generate one with `openssl rand -base64 32`");

@@ -14,7 +14,8 @@ constexpr uint8_t kDatagramVersion = 1;
 constexpr size_t kDatagramHeadBytes = 1 + sizeof(uint64_t);
 
 std::unexpected<Error> no_key(uint64_t view) {
-  return fail(ErrorKind::not_found, fmt::format("this process does not have the encryption key of view {}", view));
+  return fail(ErrorKind::not_found,
+              fmt::format("this process does not have the encryption key for the group's membership view {}", view));
 }
 
 }  // namespace
@@ -47,7 +48,7 @@ Result<Received> open_datagram(BytesView datagram, Keys& keys) {
   auto opened = cipher->open(in.rest(), datagram.substr(0, kDatagramHeadBytes));
   if (!opened || opened->size() < sizeof(uint64_t)) {
     return fail(ErrorKind::corrupt,
-                fmt::format("the datagram cannot be authenticated as coming from a member of view {}", view));
+                fmt::format("the datagram failed authentication with the key of the group's membership view {}", view));
   }
   const auto text = std::make_shared<const Bytes>(*std::move(opened));
   const auto from = Decoder(*text).fixed<uint64_t>();

@@ -63,7 +63,8 @@ Result<Bytes> Writer::write(const Message& message, Keys& keys) {
   view_ = view_that_seals(message, view_);
   seal::Cipher* const cipher = keys.find(view_);
   if (cipher == nullptr)
-    return fail(ErrorKind::not_found, fmt::format("this process does not have the encryption key of view {}", view_));
+    return fail(ErrorKind::not_found,
+                fmt::format("this process does not have the encryption key for the group's membership view {}", view_));
   Bytes out;
   for (Written written; !written.all;) {
     FrameWriter frame(&out);
@@ -94,7 +95,9 @@ Result<std::optional<Received>> Reader::next(Keys& keys) {
 
   Decoder in(pending.substr(kFrameLengthBytes, length));
   if (const uint8_t version = in.u8(); version != kVersion) {
-    return fail(ErrorKind::unsupported, fmt::format("the peer uses frame version {}, not {}", version, kVersion));
+    return fail(ErrorKind::unsupported,
+                fmt::format("the peer uses frame version {} of the group protocol, but this process uses version {}",
+                            version, kVersion));
   }
   const auto view = in.fixed<uint64_t>();
   seal::Cipher* const cipher = keys.find(view);
@@ -104,8 +107,10 @@ Result<std::optional<Received>> Reader::next(Keys& keys) {
   }
   auto opened = cipher->open(in.rest(), Context(view, self_, frames_));
   if (!opened) {
-    return fail(ErrorKind::corrupt,
-                fmt::format("the frame cannot be authenticated as the next one from a member of view {}", view));
+    return fail(
+        ErrorKind::corrupt,
+        fmt::format("a group message is out of sequence or failed authentication with the key of membership view {}",
+                    view));
   }
   ++frames_;
   read_ += kFrameLengthBytes + length;

@@ -32,11 +32,11 @@ Result<RequestReader::Piece> RequestReader::next(BytesView* in) {
 Result<> RequestReader::take_chunk_line(std::string_view line) {
   if (stage_ == Stage::chunk_size) {
     const auto size = chunk_size(line);
-    if (!size) return malformed("a chunk has no valid size");
+    if (!size) return malformed("a chunk of the HTTP body has no valid size");
     left_ = *size;
     stage_ = left_ == 0 ? Stage::trailer : Stage::chunk;
   } else if (stage_ == Stage::chunk_end) {
-    if (!line.empty()) return malformed("a chunk is longer than its declared size");
+    if (!line.empty()) return malformed("a chunk of the HTTP body is longer than its declared size");
     stage_ = Stage::chunk_size;
   } else if (line.empty()) {
     stage_ = Stage::body;  // of which nothing is left

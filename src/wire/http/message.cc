@@ -29,7 +29,7 @@ Result<std::optional<Bytes>> join_chunks(BytesView coded) {
   while (coded.contains('\n')) {
     const std::string_view line = take_line(&coded);
     const auto size = chunk_size(line);
-    if (!size) return malformed("a chunk has no valid size");
+    if (!size) return malformed("a chunk of the HTTP body has no valid size");
     if (*size == 0) {  // lines that may follow say nothing that matters here
       Bytes body;
       for (const BytesView chunk : chunks) body += chunk;
@@ -39,7 +39,7 @@ Result<std::optional<Bytes>> join_chunks(BytesView coded) {
     chunks.push_back(coded.substr(0, *size));
     coded.remove_prefix(*size);
     if (!coded.contains('\n')) break;
-    if (!take_line(&coded).empty()) return malformed("a chunk is longer than its declared size");
+    if (!take_line(&coded).empty()) return malformed("a chunk of the HTTP body is longer than its declared size");
   }
   return std::nullopt;
 }

@@ -102,7 +102,7 @@ std::optional<Response> Server::answer(const Request& request) const {
   // Only clients other than browsers leave it out.
   if (on_loopback_ && !request.host.empty() && !is_own_host(request.host)) {
     return forbid(
-        fmt::format("the Host header is not accepted: address this machine as {}\n", env::to_string(address())));
+        fmt::format("the Host header is not accepted: use {} as the host in the URL\n", env::to_string(address())));
   }
   const bool reads = request.method == "GET" || request.method == "HEAD";
   if (!reads && request.has_origin)

@@ -39,7 +39,8 @@ Result<std::vector<std::string_view>> split_host_and_ports(std::string_view text
   const std::string_view rest = text.substr(close + 1);
   if (rest.empty()) return parts;
   if (!rest.starts_with(':')) {
-    return fail(ErrorKind::invalid_argument, fmt::format("\"{}\" has no colon after the bracket", text));
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("the address \"{}\" has no colon after the bracket that closes the IPv6 host", text));
   }
   const auto ports = split(rest.substr(1), ':');
   parts.insert(parts.end(), ports.begin(), ports.end());

@@ -10,7 +10,9 @@ namespace conclave::consensus {
 
 bool LogFollowing::take(Index prev_index, Ballot prev_ballot, std::vector<Entry> entries) {
   if (server_.contradicts(matched_, prev_index, prev_ballot, entries)) {
-    server_.log_drop(master(), "the master's entries conflict with committed or previously received entries");
+    server_.log_drop(
+        master(),
+        "log entries from the master conflict with entries that this replica has already committed or received");
     return false;
   }
   const Index upto = prev_index + entries.size();

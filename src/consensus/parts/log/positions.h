@@ -24,9 +24,9 @@ constexpr bool is_position(Index index, const Ballot& ballot) {
 const char* fault_of(const std::vector<Entry>& entries, Index prev, const Ballot& prev_ballot, auto may_have) {
   uint64_t round = prev_ballot.round;
   for (const Entry& entry : entries) {
-    if (entry.index != prev.next()) return "log entries are not consecutive";
+    if (entry.index != prev.next()) return "the log entries in the message do not have consecutive indexes";
     if (!is_ballot(entry.ballot) || entry.ballot.round < round || !may_have(entry.index, entry.ballot)) {
-      return "a log entry has an invalid ballot";
+      return "a log entry has an invalid ballot (term)";
     }
     prev = entry.index;
     round = entry.ballot.round;
@@ -36,9 +36,9 @@ const char* fault_of(const std::vector<Entry>& entries, Index prev, const Ballot
 
 // The same of the answer that there is no such entry at `prev`, and of its hint.
 constexpr const char* fault_of_hint(Index prev, Index hint, uint64_t hint_round) {
-  if (prev == Index()) return "a log conflict is reported before the first log entry";
-  if (hint > prev) return "the suggested retry index is after the conflicting log entry";
-  return is_round(hint_round) ? "" : "a log conflict report has an invalid term or epoch";
+  if (prev == Index()) return "the follower reported a log conflict at index 0, before the first log entry";
+  if (hint > prev) return "the follower asked to resume replication from an index after the log entry that it rejected";
+  return is_round(hint_round) ? "" : "the follower reported a log conflict with an invalid term or epoch";
 }
 
 }  // namespace conclave::consensus

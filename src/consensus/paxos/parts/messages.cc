@@ -67,17 +67,17 @@ const char* fault(const Prepare& m) {
 }
 const char* fault(const Promise& m) {
   if (m.covers_from == Index(0) || m.covers_to < m.covers_from) return "covers no slots";
-  if (!increasing(m.entries, UINT64_MAX)) return "log entries are out of order";
+  if (!increasing(m.entries, UINT64_MAX)) return "the log entries in the message are out of order";
   if (m.entries.empty()) return "";
   return m.entries.front().index < m.covers_from || m.entries.back().index > m.covers_to
-             ? "log entries are outside the declared range"
+             ? "the message has log entries outside the index range that it declares"
              : "";
 }
 const char* fault(const Accept& m) {
   if (m.entries.empty()) return "no entries";
-  if (!increasing(m.entries, 1)) return "log entries are not consecutive";
+  if (!increasing(m.entries, 1)) return "the log entries in the message do not have consecutive indexes";
   for (const Entry& entry : m.entries) {
-    if (entry.ballot != m.ballot) return "a log entry's ballot differs from the message's ballot";
+    if (entry.ballot != m.ballot) return "a log entry has a different ballot (term) than the message that carries it";
   }
   return "";
 }
@@ -88,14 +88,17 @@ const char* fault(const Nack& m) {
   return !m.promised || can_exist(m.promised) ? "" : "invalid promised ballot";
 }
 const char* fault(const HeartbeatAck& m) {
-  return m.durable > m.received ? "the durable index is above the received index" : "";
+  return m.durable > m.received ? "the follower claims to have synced more log entries to disk than it has received"
+                                : "";
 }
 const char* fault(const Learn& m) {
   return m.from == Index(0) ? "from is 0" : "";
 }
 const char* fault(const Learned& m) {
-  if (!increasing(m.entries, 1)) return "log entries are not consecutive";
-  return !m.entries.empty() && m.entries.back().index > m.committed ? "the message has uncommitted entries" : "";
+  if (!increasing(m.entries, 1)) return "the log entries in the message do not have consecutive indexes";
+  return !m.entries.empty() && m.entries.back().index > m.committed
+             ? "a catch-up message contains log entries that are not committed"
+             : "";
 }
 
 }  // namespace

@@ -112,7 +112,8 @@ Version* Loader::add(const Entry& entry) {
 
 Result<> Loader::finish() {
   if (keyspace_.compacted_ > 0 && CONCLAVE_PLANT(snapshot_forgets_mark)) keyspace_.compacted_ = -1;
-  if (without_lease_ > 0) return fail(ErrorKind::corrupt, "a key has a lease that does not exist");
+  if (without_lease_ > 0)
+    return fail(ErrorKind::corrupt, "an etcd key in the snapshot is attached to a lease that does not exist");
   return {};
 }
 

@@ -260,7 +260,8 @@ struct Evaluator::Impl {
 
   Result evaluate_one(const AcquireLockRequest& acquire, Planner& planner, Transaction txn) {
     if (overlay.lock_bytes_of(txn.session) + acquire.path.size() > settings.lock_bytes_max) {
-      log::warning("state", "a session holds too many locks", {{"session", to_string(txn.session)}});
+      log::warning("state", "refused a lock request because the session holds too many locks",
+                   {{"session", to_string(txn.session)}});
       return refuse(failed(OpKind::acquire_lock, Code::quota_exceeded));
     }
     return evaluate_one<AcquireLockRequest>(acquire, planner, std::move(txn));
@@ -373,7 +374,8 @@ struct Evaluator::Impl {
   Result propose(Transaction txn, Outcome if_too_large) {
     if (too_large(txn, settings.transaction_bytes_max)) {
       overlay.rollback();
-      log::info("state", "a transaction is too large", {{"bytes_max", settings.transaction_bytes_max}});
+      log::info("state", "refused a request because its transaction is too large",
+                {{"bytes_max", settings.transaction_bytes_max}});
       return refuse(std::move(if_too_large));
     }
     if (const auto limit = overlay.growth().limit_passed(settings.state_limit()); limit && is_limited(*request_now)) {
@@ -424,7 +426,8 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
   if (starts && (impl_->counter > 0 || request.session != SessionId()))
     return impl_->refuse(failed(OpKind::none, Code::bad_arguments));
   if (impl_->counter == std::numeric_limits<uint32_t>::max()) {
-    log::error("state", "the epoch has no transaction numbers left", {{"epoch", impl_->epoch.value}});
+    log::error("state", "cannot accept a write: the zxids (transaction IDs) of the current epoch are exhausted",
+               {{"epoch", impl_->epoch.value}});
     return impl_->refuse(failed(OpKind::none, Code::system_error));
   }
   if (impl_->is_anothers(request, context.origin)) return impl_->refuse({Code::session_moved, {}});

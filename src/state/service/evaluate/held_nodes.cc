@@ -82,7 +82,9 @@ void HeldNodes::begin(const std::string& node, const Acl& acl, BytesView data) {
   if (!is_promise(acl)) return;  // anybody's
   const auto request = decode_promise(data);
   if (!request) {
-    return log::error("state", "cannot decode a prepared transaction, so its nodes are not locked",
+    return log::error("state",
+                      "cannot decode a prepared transaction (two-phase commit), so the znodes that it changes are not "
+                      "locked against other writes",
                       {{"node", node}, {"reason", request.error().message}});
   }
   const auto promise = promises_.try_emplace(node).first;

@@ -78,7 +78,7 @@ TEST(KeysInServiceTest, AScrubOfTheStateReadsThem) {
   EXPECT_EQ(scrub.damage(), "");
   *const_cast<char*>(cell.service.keyspace().find("c")->value().data()) ^= 1;
   while (scrub.passes() < 3) scrub.read(1);
-  EXPECT_EQ(scrub.damage(), "a key of revision 5 does not match its digest");
+  EXPECT_EQ(scrub.damage(), "an etcd key of revision 5 does not match its digest (checksum)");
 }
 
 TEST(KeysInServiceTest, TheirHistoryLeavesHalfOfTheMemoryToTheTree) {

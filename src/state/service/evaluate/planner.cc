@@ -72,7 +72,8 @@ bool Planner::path_allowed(std::string_view path) const {
                                  : path_depth(path) > settings_.path_depth_max ? "tree.path_depth_max"
                                                                                : "";
   if (limit.empty()) return true;
-  log::info("state", "a path is too long", {{"bytes", path.size()}, {"names", path_depth(path)}, {"limit", limit}});
+  log::info("state", "refused a request because a path is too long",
+            {{"bytes", path.size()}, {"names", path_depth(path)}, {"limit", limit}});
   return false;
 }
 
@@ -98,7 +99,8 @@ std::expected<FactBody, Code> Planner::plan(const CreateRequest& op) {
   std::string path = op.path;
   if (op.sequential) {
     if ((*parent)->creates > kSequenceMax) {
-      log::warning("state", "cannot create a sequential node: the counter is exhausted", {{"path", parent_at}});
+      log::warning("state", "cannot create a sequential node: the parent's sequence counter is exhausted",
+                   {{"path", parent_at}});
       return refuse(Code::system_error);
     }
     path += fmt::format("{:010}", (*parent)->creates);

@@ -115,7 +115,9 @@ Promises::Facts Promises::decide(const DecideRequest& decide, Planner& planner) 
       if (fact) facts.push_back(*std::move(fact));
     }
     if (code != Code::ok) {  // a master of an older release, or a super user, did not mind it
-      log::error("state", "a prepared transaction can no longer be committed",
+      log::error("state",
+                 "a prepared transaction can no longer be committed: its operations are unreadable or conflict with "
+                 "later changes",
                  {{"node", at}, {"code", std::to_underlying(code)}});
       return std::unexpected(Code::runtime_inconsistency);
     }

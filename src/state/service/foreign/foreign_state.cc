@@ -39,7 +39,7 @@ Result<> ForeignState::add(const ForeignNode& from) {
     return fail(ErrorKind::invalid_argument, fmt::format("node {}: {}", from.path, why));
   };
   if (from.kind == NodeKind::ephemeral && state_->sessions.find(SessionId(from.owner)) == nullptr) {
-    return refuse(fmt::format("the node belongs to session {:#x}, which is not open", from.owner));
+    return refuse(fmt::format("the ephemeral node belongs to session {:#x}, which is not open", from.owner));
   }
   Node* node = state_->tree.root();
   if (from.path == kRootPath) {
@@ -49,11 +49,11 @@ Result<> ForeignState::add(const ForeignNode& from) {
     const std::string_view name = name_of(from.path);
     Node* parent = from.path.starts_with('/') && has_root_ ? state_->tree.find(parent_path(from.path)) : nullptr;
     if (parent == nullptr) return refuse("the parent node is missing");
-    if (name.empty()) return refuse("the node has no name");
+    if (name.empty()) return refuse("the znode's path ends in an empty name");
     if (name.size() > Tree::kNameBytesMax)
       return refuse(fmt::format("the node name is too long: {} bytes", name.size()));
     node = state_->tree.insert(parent, name, from.data, from.data_is_null);
-    if (node == nullptr) return refuse("it appears twice");
+    if (node == nullptr) return refuse("the znode appears twice");
   }
   node->czxid = from.czxid;
   node->mzxid = from.mzxid;

@@ -88,7 +88,7 @@ TEST(ForeignState, RefusesWhatIsNoTree) {
   ephemeral.owner = 5;
   const auto refused = state.add(ephemeral);
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().message, "node /e: the node belongs to session 0x5, which is not open");
+  EXPECT_EQ(refused.error().message, "node /e: the ephemeral node belongs to session 0x5, which is not open");
 }
 
 }  // namespace
