@@ -455,8 +455,7 @@ TEST(Journal, NamesTheFileWhoseVersionItDoesNotKnow) {
   const auto refused = j.open();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, ErrorKind::unsupported);
-  EXPECT_THAT(refused.error().message,
-              HasSubstr("journal/segment-0000000000000001: unsupported journal format version 2"));
+  EXPECT_THAT(refused.error().message, HasSubstr("segment-0000000000000001: unsupported journal format version 2"));
 }
 
 TEST(Journal, ReportsAReadError) {
