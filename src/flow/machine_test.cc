@@ -209,7 +209,7 @@ TEST(FlowMachine, AnOrderlyStopLeavesNothingToReplay) {
 
 TEST(FlowMachine, AnInvalidMessageEndsTheProcessAndItsCauseIsNotLogged) {
   for (const auto& [order, complaint] : {std::pair("large b", "1048577 bytes"), std::pair("large a", "1048577 bytes"),
-                                         std::pair("empty b.c", "invalid name \"b.c\"")}) {
+                                         std::pair("empty b.c", "invalid process name \"b.c\"")}) {
     Subject a(Keep::log);
     a.begin();
     const Output output = a.post(order);

@@ -60,9 +60,9 @@ Result<> Peers::compare(const Name& name, Connection& connection) {
   const Link& link = program_.link(name);
   if (hello.received > link.sent || hello.forgotten > link.received) {
     return fail(ErrorKind::corrupt, "`" + name + "` has recorded more messages exchanged with `" +
-                                        program_.state().name +
-                                        "` than the latter has on disk. Either that disk lost data, or a duplicate " +
-                                        "process was still running, in which case a restart is enough");
+                                        program_.state().name + "` than this process has on disk. " +
+                                        "Either this process's disk lost data, or a duplicate process was still "
+                                        "running. In the second case, restarting this process is enough");
   }
   program_.forget(name, hello.acknowledged);
   connection.sent = hello.received;

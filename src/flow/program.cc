@@ -42,8 +42,8 @@ Result<> Program::replay(const Input& input) {
   if (did_ == input.did) return {};
   return wrong(
       ": the program behaved differently when this input was replayed. If the program was changed, first run the "
-      "previous version once with CONCLAVE_FLOW_CHECKPOINT=1. Otherwise it depends on something that flow::Context "
-      "does not provide");
+      "previous version once with CONCLAVE_FLOW_CHECKPOINT=1. Otherwise the program is not deterministic: it depends "
+      "on something that flow::Context does not provide");
 }
 
 bool Program::follows(const Input& input) const {
@@ -101,9 +101,10 @@ void Program::run(const Input& input) {
 
 void Program::refuse(std::string_view what) {
   if (misuse_) return;
-  misuse_ = Error{ErrorKind::invalid_argument,
-                  fmt::format("the program of `{}` {} at input {}. Correct it and start it again: nothing is lost",
-                              state_.name, what, state_.position.value)};
+  misuse_ = Error{
+      ErrorKind::invalid_argument,
+      fmt::format("the flow process `{}` {} at input {}. Correct the program and restart the process: no data is lost",
+                  state_.name, what, state_.position.value)};
 }
 
 bool Program::fits(BytesView message) {
@@ -119,8 +120,9 @@ void Program::note(std::string_view to, BytesView bytes) {
 void Program::send(std::string_view to, Bytes bytes) {
   if (to == state_.name) return after({}, std::move(bytes));
   if (to != kOutside && !is_name(to)) {
-    return refuse(fmt::format("sent a message to the invalid name {:?} (up to {} letters, digits, '-' and '_')",
-                              to.substr(0, 2 * kNameBytesMax), kNameBytesMax));
+    return refuse(fmt::format(
+        "sent a message to the invalid process name {:?} (a name may have up to {} letters, digits, '-' and '_')",
+        to.substr(0, 2 * kNameBytesMax), kNameBytesMax));
   }
   if (!fits(bytes)) return;
   note(to, bytes);

@@ -137,7 +137,8 @@ Result<Record> parse_record(std::string_view text) {
   }
   if (record.processes.empty()) return fail(ErrorKind::corrupt, "the flow record lists no process");
   if (record.keep != Keep::log && !has_line(record))
-    return fail(ErrorKind::corrupt, "the flow record has no consistent set of checkpoints to roll back to");
+    return fail(ErrorKind::corrupt,
+                "the flow's record in the cell has no consistent set of checkpoints to roll back to");
   return record;
 }
 

@@ -39,7 +39,7 @@ void Machine::take(const Chosen& event) {
                                                  std::string(to_string(config_.keep)) + "`"});
   }
   if (own != nullptr && own->life > config_.life) {
-    return end({ErrorKind::closed, "another process has taken the name `" + config_.name + "`"});
+    return end({ErrorKind::closed, "another process of the flow has taken the name `" + config_.name + "`"});
   }
   if (own != nullptr && own->place != 0 && own->place != config_.place) {
     return end({ErrorKind::corrupt, "the process `" + config_.name + "` must use its original data directory"});
@@ -51,7 +51,8 @@ void Machine::take(const Chosen& event) {
   if (own == nullptr && config_.keep != Keep::log &&
       (phase_ != Phase::joining || config_.has_run || is_missed(there, config_.name))) {
     return end({ErrorKind::corrupt, "the flow record does not list the process `" + config_.name +
-                                        "`, which has run before: the record was deleted, or restored from a backup"});
+                                        "`, although the process has run before: the flow's record in the cell was "
+                                        "deleted, or restored from a backup"});
   }
   if (own == nullptr && there.processes.size() >= kProcessesMax) {
     return end({ErrorKind::limit, "the process `" + config_.name + "` cannot join: the flow already has " +

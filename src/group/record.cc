@@ -82,7 +82,7 @@ Result<View> parse_view(std::string_view text) {
       return fail(ErrorKind::corrupt, fmt::format("line {} of the group record is not recognized", number));
     }
   }
-  if (view.key.empty()) return fail(ErrorKind::corrupt, "the file does not contain a group's membership view");
+  if (view.key.empty()) return fail(ErrorKind::corrupt, "the file does not contain the member list of a process group");
   return view;
 }
 

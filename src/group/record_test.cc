@@ -73,12 +73,12 @@ TEST(RecordOfGroup, EveryOtherCutIsRefused) {
     if (size > 0 && text[size - 1] == '\n') {
       ++lines;
       EXPECT_EQ(cut.has_value(), lines >= 4) << lines;
-      EXPECT_THAT(cut ? "does not contain a group's membership view" : cut.error().message,
-                  HasSubstr("does not contain a group's membership view"));
+      EXPECT_THAT(cut ? "does not contain the member list of a process group" : cut.error().message,
+                  HasSubstr("does not contain the member list of a process group"));
     } else {
       ASSERT_FALSE(cut) << size;
       const std::string which =
-          size == 0 ? "does not contain a group's membership view" : "line " + std::to_string(lines + 1) + " ";
+          size == 0 ? "does not contain the member list of a process group" : "line " + std::to_string(lines + 1) + " ";
       EXPECT_THAT(cut.error().message, HasSubstr(which));
     }
   }

@@ -129,7 +129,9 @@ void Agent::refuse(const env::Address& from, const Error& why) {
 void Agent::look_for_rivals() {
   if (gossip_.rivals() < rivals_ + kRivalsMax) return;
   rivals_ = gossip_.rivals();
-  log::error("registry", "another machine uses this member's identity: one of them needs a new --state directory",
+  log::error("registry",
+             "another machine uses this registry agent's member ID: restart one of the two agents with a new state "
+             "directory (--state)",
              {{"name", options_.name}, {"so_far", rivals_}});
 }
 
@@ -200,7 +202,7 @@ void Agent::tell_whether_alone() {
   if (asked.empty() || now < tell_alone_at_) return;
   tell_alone_at_ = now + kTellEvery;
   const std::string reason = std::exchange(look_up_failure_, {});
-  log::warning("registry", "cannot reach any other member of the group",
+  log::warning("registry", "this agent cannot reach any other member of the registry",
                {{"asked", asked}, {"reason", reason.empty() ? "no answer" : reason}});
 }
 
@@ -210,8 +212,10 @@ void Agent::look_for_namesakes() {
     for (const Member& member : gossip_.table().members(part)) {
       const bool is_other = member.id != options_.id && member.address != address_;
       if (!is_other || name_of(member) != options_.name || gossip_.life(member.id) != Life::alive) continue;
-      return log::warning("registry", "another machine has the same name: queries for it return both",
-                          {{"name", options_.name}, {"at", member.address}});
+      return log::warning(
+          "registry",
+          "another machine has the same name as this one: registry queries for the name return both machines",
+          {{"name", options_.name}, {"at", member.address}});
     }
   }
 }
@@ -257,12 +261,14 @@ Result<> Agent::forget(const std::string& name) {
       if (!is_meant || member.dismissed()) continue;
       if (gossip_.life(member.id) == Life::alive) {
         return fail(ErrorKind::unavailable,
-                    fmt::format("{} is still alive: stop its agent, and forget it when it is suspected or dead", name));
+                    fmt::format("{} is still alive and cannot be removed from the registry: stop its agent, wait until "
+                                "the member is listed as suspected or dead, and try again",
+                                name));
       }
       gone.push_back(member.id);
     }
   }
-  if (gone.empty()) return fail(ErrorKind::not_found, fmt::format("no member is named {}", name));
+  if (gone.empty()) return fail(ErrorKind::not_found, fmt::format("the registry has no member named {}", name));
   for (const gossip::MemberId id : gone) gossip_.dismiss(outside_.clock.now(), id);
   return {};
 }

@@ -104,7 +104,7 @@ TEST_F(AgentTest, SaysThatNobodyAnswers) {
   world_.run_for(Duration::seconds(5));
   EXPECT_THAT(*told, testing::IsEmpty()) << "the others may be about to begin";
   world_.run_for(Duration::seconds(60));
-  EXPECT_THAT(*told, ElementsAre("cannot reach any other member of the group: host-1:7946"));
+  EXPECT_THAT(*told, ElementsAre("this agent cannot reach any other member of the registry: host-1:7946"));
   start(1);
   world_.run_for(Duration::seconds(120));
   EXPECT_EQ(told->size(), 1U);

@@ -35,8 +35,9 @@ Result<std::unique_ptr<Client>> Client::create(std::string_view servers, Options
     const auto listed = parse_cell_list(servers);
     if (!listed) return std::unexpected(listed.error());
     if (!options.cell.empty() && options.cell != listed->front().name) {
-      return fail(ErrorKind::invalid_argument, "the cell option must name the first cell in the list, which is " +
-                                                   listed->front().name + ", not " + options.cell);
+      return fail(ErrorKind::invalid_argument,
+                  "the client option `cell` must name the first cell in the list of cells, which is " +
+                      listed->front().name + ", not " + options.cell);
     }
     Several several{.cells = {}, .options = std::move(options)};
     for (const ListedCell& cell : *listed) {
@@ -270,8 +271,8 @@ Outcome<void> Handle::release(CallOptions options) const {
 }
 
 Outcome<std::string> Handle::get_sequencer() const {
-  if (core_ == nullptr) return failed(CallCode::not_open, "the handle is closed, or was moved from");
-  Outcome<std::string> out = failed(CallCode::cancelled, "the client was destroyed");
+  if (core_ == nullptr) return failed(CallCode::not_open, "the handle is closed, or is a moved-from object");
+  Outcome<std::string> out = failed(CallCode::cancelled, "the call cannot run because the client was destroyed");
   core_->run([&] {
     if (core_->service() != nullptr) out = core_->service()->get_sequencer(id());
   });

@@ -52,7 +52,7 @@ class Handle {
   const chubby::Stat& stat() const { return opened_.stat; }  // as it was then
 
   // A node below this one: fails if this is not the same instance any more (CH-45).
-  [[nodiscard("the node is closed when the returned handle is destroyed")]] chubby::Outcome<Handle> open(
+  [[nodiscard("keep the returned handle: destroying it closes the file or directory")]] chubby::Outcome<Handle> open(
       std::string_view name, chubby::OpenOptions options, CallOptions call = {}) const;
   [[nodiscard]] chubby::Outcome<chubby::Contents> get_contents(CallOptions call = {}) const;
   [[nodiscard]] chubby::Outcome<chubby::Stat> get_stat(CallOptions call = {}) const;
@@ -128,7 +128,7 @@ class Client {
   void restart();
 
   // --- calls without a handle
-  [[nodiscard("the node is closed when the returned handle is destroyed")]] chubby::Outcome<Handle> open(
+  [[nodiscard("keep the returned handle: destroying it closes the file or directory")]] chubby::Outcome<Handle> open(
       std::string_view name, chubby::OpenOptions options = {}, CallOptions call = {}) const;
   [[nodiscard]] chubby::Outcome<bool> check_sequencer(std::string_view sequencer, CallOptions call = {}) const;
 
@@ -182,7 +182,8 @@ std::future<chubby::Outcome<T>> start_call(const std::shared_ptr<Core>& core, St
 
 template <class T, class Start>
 chubby::Outcome<T> wait_for_call(const std::shared_ptr<Core>& core, Start start, CallOptions options) {
-  if (core == nullptr) return chubby::failed(chubby::CallCode::not_open, "the handle is closed, or was moved from");
+  if (core == nullptr)
+    return chubby::failed(chubby::CallCode::not_open, "the handle is closed, or is a moved-from object");
   if (core->on_loop_thread()) {
     return chubby::failed(chubby::CallCode::would_deadlock,
                           "a blocking call from a client callback would deadlock: use post() or begin()");

@@ -47,7 +47,7 @@ TEST_F(ClientTest, Every_call_on_a_handle) {
   EXPECT_EQ(code(theirs.get_contents()), "ok");
 
   EXPECT_EQ(code(file.remove()), "ok");
-  EXPECT_EQ(code(theirs.get_contents()), "the handle's node was deleted");
+  EXPECT_EQ(code(theirs.get_contents()), "the file or directory that the handle refers to was deleted");
   EXPECT_EQ(code(a->open("/d/f")), "no such node");
   EXPECT_EQ(code(directory.close()), "ok");
   EXPECT_EQ(code(directory.get_stat()), "the handle is not open");
@@ -98,7 +98,7 @@ TEST_F(ClientTest, CH_51_The_message_says_what_is_wrong_with_which_node) {
   EXPECT_EQ(message(file.get_sequencer()), "/f: the lock is not held");
   EXPECT_EQ(message(file.acquire(LockMode::exclusive)), "ok");
   EXPECT_EQ(message(open(*b, "/f").try_acquire(LockMode::exclusive)), "/f: held by another session");
-  EXPECT_EQ(message(Handle().get_contents()), "the handle is closed, or was moved from");
+  EXPECT_EQ(message(Handle().get_contents()), "the handle is closed, or is a moved-from object");
   for (int i = 0; i <= static_cast<int>(CallCode::not_supported); ++i) {
     EXPECT_NE(in_words({.code = static_cast<CallCode>(i)}).message, "") << i;
   }
@@ -291,7 +291,7 @@ TEST(ServersTest, Says_what_is_wrong_and_where) {
   EXPECT_EQ(error("a b"), "server 'a b': the address contains a space: separate addresses with commas");
   EXPECT_EQ(error("http://a:7"), "server 'http://a:7': write it without http://");
   EXPECT_EQ(error("[::1"), "server '[::1': ']' is missing");
-  EXPECT_EQ(error("[::1]7"), "server '[::1]7': ':' and a port must follow ']'");
+  EXPECT_EQ(error("[::1]7"), "server '[::1]7': an IPv6 address in brackets must be followed by ':' and a port");
   EXPECT_EQ(Client::create("a:b").error().message, "server 'a:b': the port must be 1 to 65535");
 }
 

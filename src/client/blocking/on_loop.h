@@ -20,8 +20,9 @@ class OnLoop {
  public:
   // Recipe(LockService&, arguments...).
   template <class... Arguments>
-  [[nodiscard("the recipe releases what it holds when this object is destroyed")]] explicit OnLoop(
-      Client& client, Arguments&&... arguments)
+  [[nodiscard(
+      "keep this object: destroying it stops the recipe and releases any lock or permit that the recipe "
+      "holds")]] explicit OnLoop(Client& client, Arguments&&... arguments)
       : core_(client.core()) {
     core_->run([&] {
       if (core_->service() == nullptr) return;

@@ -41,8 +41,9 @@ class Answer {
   Answer& operator=(Answer&&) = delete;
   ~Answer() {
     if (open_) {
-      promise_.set_value(
-          chubby::failed(chubby::CallCode::cancelled, "the client or the recipe was destroyed during the call"));
+      promise_.set_value(chubby::failed(
+          chubby::CallCode::cancelled,
+          "the client or the recipe object (such as an election or semaphore) was destroyed during the call"));
     }
   }
   void operator()(chubby::Outcome<T> outcome) {

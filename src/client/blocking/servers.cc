@@ -28,7 +28,8 @@ Result<env::Address> parse_server(std::string_view text) {
     host = text.substr(1, end - 1);
     port = text.substr(end + 1);
     has_port = !port.empty();
-    if (has_port && !port.starts_with(':')) return wrong("':' and a port must follow ']'");
+    if (has_port && !port.starts_with(':'))
+      return wrong("an IPv6 address in brackets must be followed by ':' and a port");
   } else if (const size_t colon = text.find(':'); colon != std::string_view::npos) {
     if (text.find(':', colon + 1) != std::string_view::npos) return wrong("an IPv6 address needs brackets");
     host = text.substr(0, colon);

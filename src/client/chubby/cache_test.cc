@@ -232,8 +232,8 @@ TEST_F(CacheTest, AHandleDoesNotReadAnotherInstance) {  // CH-31
   reply(next_call(), wire::HANDLE_INVALID);
   client->open("/f", {}, record<Opened>("open"));  // behind the new one, not the old one
   EXPECT_TRUE(no_call());
-  EXPECT_THAT(log, ElementsAre("fresh: new", "old: the handle's node was deleted", "old: the handle's node was deleted",
-                               "open: opened"));
+  EXPECT_THAT(log, ElementsAre("fresh: new", "old: the file or directory that the handle refers to was deleted",
+                               "old: the file or directory that the handle refers to was deleted", "open: opened"));
 }
 
 TEST_F(CacheTest, ARelativeNameIsKnownIfItsParentIs) {  // CH-45, CH-60

@@ -52,9 +52,10 @@ CallId Client::prepare(std::string_view name, std::vector<Change> changes, Compl
   for (const Change& change : changes) {
     Outcome<Name> parsed = parse_name(change.name);
     if (parsed && !parsed->cell.empty() && !call.cell.empty() && parsed->cell != call.cell) {
-      parsed = failed(CallCode::wrong_cell,
-                      fmt::format("changes that are prepared together must be in one cell, but are in {} and {}",
-                                  call.cell, parsed->cell));
+      parsed = failed(
+          CallCode::wrong_cell,
+          fmt::format("the changes of one prepared transaction must be in one cell, but are in the cells {} and {}",
+                      call.cell, parsed->cell));
     }
     if (parsed && change.contents.size() > wire::kFileBytesMax) {
       parsed = failed(CallCode::too_large, fmt::format("{}: {} bytes", change.name, change.contents.size()));
@@ -68,10 +69,10 @@ CallId Client::prepare(std::string_view name, std::vector<Change> changes, Compl
   }
   const size_t bytes = message.ByteSizeLong();
   if (bytes > wire::kClientFrameBytesMax - kEnvelopeBytes) {  // a larger frame would end the connection
-    complete<void>(
-        std::move(done),
-        failed(CallCode::too_large, fmt::format("{} bytes of changes; the limit for one transaction is {} per cell",
-                                                bytes, wire::kClientFrameBytesMax - kEnvelopeBytes)));
+    complete<void>(std::move(done),
+                   failed(CallCode::too_large,
+                          fmt::format("the transaction has {} bytes of changes, but the limit is {} bytes per cell",
+                                      bytes, wire::kClientFrameBytesMax - kEnvelopeBytes)));
     return id;
   }
   call.undo = [this, promised = std::string(name)](const wire::Reply& reply) {

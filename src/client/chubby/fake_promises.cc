@@ -70,7 +70,8 @@ CallId Fake::prepare(std::string_view name, std::vector<Change> changes, Complet
                        if (!parsed) return std::unexpected(std::move(parsed.error()));
                        change.name = std::move(parsed->path);
                      }
-                     if (changes.empty()) return failed(CallCode::bad_argument, "there are no changes to prepare");
+                     if (changes.empty())
+                       return failed(CallCode::bad_argument, "the transaction has no changes to prepare");
                      if (cell_.promises_.contains(name)) return failed(CallCode::node_exists);
                      if (auto why = cell_.refuses(changes)) return std::unexpected(*std::move(why));
                      cell_.promises_.emplace(name, std::move(changes));

@@ -32,7 +32,8 @@ TEST_F(FakeTest, FilesAndDirectories) {  // CH-21, CH-45 ... CH-49
   b.remove(file, record<void>("remove"));
   b.get_stat(file, record<Stat>("stat"));
   settle();
-  EXPECT_THAT(log, ElementsAre("remove: ok", "stat: the handle's node was deleted"));  // CH-31
+  EXPECT_THAT(log,
+              ElementsAre("remove: ok", "stat: the file or directory that the handle refers to was deleted"));  // CH-31
 }
 
 TEST_F(FakeTest, Events) {  // CH-40

@@ -18,9 +18,9 @@ Outcome<std::string> checked_path(std::string path) {
                                 : path.contains("//")                    ? "not contain //"
                                 : path.size() > 1 && path.ends_with('/') ? "not end with /"
                                                                          : "";
-  if (!rule.empty()) return failed(CallCode::bad_argument, fmt::format("invalid name: {}; a name must {}", path, rule));
+  if (!rule.empty()) return failed(CallCode::bad_argument, fmt::format("invalid path: {}; a path must {}", path, rule));
   if (path.size() > wire::kPathBytesMax)
-    return failed(CallCode::bad_argument, fmt::format("the name is too long: {} bytes", path.size()));
+    return failed(CallCode::bad_argument, fmt::format("the path is too long: {} bytes", path.size()));
   return path;
 }
 
@@ -34,7 +34,8 @@ Outcome<Name> parse_name(std::string_view name) {
     const size_t slash = std::min(path.find('/'), path.size());
     out.cell = path.substr(0, slash);
     path.remove_prefix(slash);
-    if (out.cell.empty()) return failed(CallCode::bad_argument, fmt::format("invalid name: {}", name));
+    if (out.cell.empty())
+      return failed(CallCode::bad_argument, fmt::format("invalid path: {}; a cell name must follow /ls/", name));
     if (out.cell == kLocal) out.cell.clear();
     if (path.empty()) path = "/";
   }
@@ -46,7 +47,8 @@ Outcome<Name> parse_name(std::string_view name) {
 
 Outcome<std::string> path_below(std::string_view parent, std::string_view relative) {
   if (relative.empty() || relative.starts_with('/'))
-    return failed(CallCode::bad_argument, fmt::format("invalid name relative to a handle: {}", relative));
+    return failed(CallCode::bad_argument,
+                  fmt::format("invalid relative path \"{}\": the path must not be empty or begin with /", relative));
   return checked_path(fmt::format("{}/{}", parent == "/" ? "" : parent, relative));
 }
 

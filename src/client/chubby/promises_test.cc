@@ -57,10 +57,10 @@ TEST_F(ClientPromisesTest, RefusesWhatNoMessageHolds) {
     return fmt::format("{}: {}", to_string(out.code), out.message);
   };
   const Change large = {.kind = Kind::create, .name = "/a", .contents = Bytes(256 << 10, 'x')};
-  EXPECT_THAT(error({large, large, large, large}), HasSubstr("the limit for one transaction is 1048476 per cell"));
+  EXPECT_THAT(error({large, large, large, large}), HasSubstr("the limit is 1048476 bytes per cell"));
   EXPECT_EQ(error({{.kind = Kind::create, .name = "/a", .contents = Bytes((256 << 10) + 1, 'x')}}),
             "too large: /a: 262145 bytes");
-  EXPECT_THAT(error({{.name = "a"}}), HasSubstr("invalid name"));
+  EXPECT_THAT(error({{.name = "a"}}), HasSubstr("invalid path"));
   EXPECT_THAT(error({{.name = "/ls/x/a"}, {.name = "/ls/y/a"}}), HasSubstr("another cell"));
   EXPECT_TRUE(no_call());
 }

@@ -15,7 +15,7 @@ std::string_view to_string(CallCode code) {
     case CallCode::not_open:
       return "the handle is not open";
     case CallCode::handle_invalid:
-      return "the handle's node was deleted";
+      return "the file or directory that the handle refers to was deleted";
     case CallCode::wrong_mode:
       return "the handle was not opened for this operation";
     case CallCode::generation_mismatch:
@@ -27,7 +27,7 @@ std::string_view to_string(CallCode code) {
     case CallCode::lock_held:
       return "the lock is held";
     case CallCode::lock_delayed:
-      return "the lock is unavailable until its lock-delay ends";
+      return "the lock is unavailable until its lock-delay ends (a waiting period after the holder's session expired)";
     case CallCode::lock_not_held:
       return "the lock is not held";
     case CallCode::too_large:
@@ -35,11 +35,11 @@ std::string_view to_string(CallCode code) {
     case CallCode::bad_argument:
       return "bad argument";
     case CallCode::refused_before:
-      return "the call was refused by a previous master";
+      return "a previous master refused the call, and the reason was lost in the failover";
     case CallCode::cancelled:
       return "cancelled";
     case CallCode::gave_way:
-      return "the wait was cancelled to break a deadlock";
+      return "the wait for the lock was cancelled to break a deadlock";
     case CallCode::session_expired:
       return "session expired";
     case CallCode::poisoned:

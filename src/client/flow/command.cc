@@ -28,7 +28,8 @@ Result<Command> read_command(env::Files& files) {
   Command out;
   out.directory = take_until('\0', &text);
   while (!text.empty()) out.arguments.emplace_back(take_until('\0', &text));
-  if (out.arguments.empty()) return fail(ErrorKind::corrupt, "the flow's saved command line is empty");
+  if (out.arguments.empty())
+    return fail(ErrorKind::corrupt, "the command line saved in the flow's data directory is empty");
   return out;
 }
 

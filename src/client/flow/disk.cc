@@ -71,7 +71,7 @@ Result<Disk::Recovered> Disk::recover() {
                              behind);
   if (!opened) return std::unexpected(opened.error());
   if (const auto& damaged = opened->recovered.damaged; !damaged.empty()) {
-    return fail(ErrorKind::corrupt, fmt::format("the flow's journal is damaged at input {} and {} more",
+    return fail(ErrorKind::corrupt, fmt::format("the flow's journal is damaged at input {} and at {} more inputs",
                                                 damaged.front().value, damaged.size() - 1));
   }
   Recovered out{.checkpoint = *std::move(checkpoint), .inputs = {}};

@@ -206,7 +206,8 @@ TEST_P(DriverTest, WithoutARecordNobodyBeginsAnewInSilence) {
   remove_record();
   world.host(1).restart();
   world.run_for(Duration::seconds(1));
-  const auto complains = testing::ElementsAre(testing::HasSubstr("does not list the process `a`, which has run"));
+  const auto complains =
+      testing::ElementsAre(testing::HasSubstr("does not list the process `a`, although the process has run"));
   EXPECT_THAT(failures, testing::Conditional(GetParam() == Keep::log, testing::IsEmpty(), complains));
 }
 

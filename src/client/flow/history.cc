@@ -120,7 +120,9 @@ Result<History> read_history(env::Files& files, Index until) {
   if (!owner) return std::unexpected(owner.error());
   const auto has_journal = files.exists(kJournalDirectory);
   if (!has_journal) return std::unexpected(has_journal.error());
-  if (!*has_journal) return fail(ErrorKind::not_found, "no journal found: only a flow in `log` mode has one");
+  if (!*has_journal)
+    return fail(ErrorKind::not_found,
+                "no journal found in the data directory: only a flow in `log` mode writes a journal");
   auto checkpoint = newest_checkpoint(files);
   if (!checkpoint) return std::unexpected(checkpoint.error());
   auto inputs = inputs_after(files, *checkpoint);
@@ -135,10 +137,11 @@ Result<> check_until(const History& history, Index until) {
   const uint64_t behind = history.checkpoint ? history.checkpoint->state.position.value : 0;
   const uint64_t last = behind + history.inputs.size();
   if (until == Index() || (until.value > behind && until.value <= last)) return {};
-  if (history.inputs.empty()) return fail(ErrorKind::invalid_argument, "no inputs to replay after the checkpoint");
+  if (history.inputs.empty())
+    return fail(ErrorKind::invalid_argument, "the flow's journal has no inputs to replay after the checkpoint");
   return fail(ErrorKind::invalid_argument,
-              fmt::format("the journal only has inputs {} to {}{}", behind + 1, last,
-                          behind == 0 ? "" : ": earlier inputs were replaced by a checkpoint"));
+              fmt::format("the requested input is out of range: the journal only has inputs {} to {}{}", behind + 1,
+                          last, behind == 0 ? "" : ": earlier inputs were replaced by a checkpoint"));
 }
 
 }  // namespace conclave::flow

@@ -37,7 +37,8 @@ void Lifecycle::on_taken(const Result<uint64_t>& life) {
 }
 
 void Lifecycle::on_lost() {
-  if (!ending_) fail_with({ErrorKind::closed, "another process has taken the name `" + settings_.config.name + "`"});
+  if (!ending_)
+    fail_with({ErrorKind::closed, "another process of the flow has taken the name `" + settings_.config.name + "`"});
 }
 
 void Lifecycle::on_record(const chubby::Outcome<chubby::Contents>& there) {

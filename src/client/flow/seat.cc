@@ -45,7 +45,8 @@ void Seat::take() {
 
 void Seat::open() {
   if (++tries_ > kTriesMax) {
-    return told(fail(ErrorKind::unavailable, "cannot register the process name: other processes keep taking it"));
+    return told(fail(ErrorKind::unavailable,
+                     "cannot register the process name in the flow: other processes keep registering the same name"));
   }
   service_.open(lock_path(taker_.flow, taker_.name),
                 {.mode = {.read = true, .write = true},
@@ -89,11 +90,9 @@ void Seat::look_who_has_it() {
     if (!read) return told(read.error());
     std::string_view holder = read->contents;
     take_until(' ', &holder);
-    told(
-        fail(ErrorKind::unavailable,
-             fmt::format(
-                 "the process `{}` of {} is already running at {}, with another directory, or stopped only seconds ago",
-                 taker_.name, taker_.flow, take_line(&holder))));
+    told(fail(ErrorKind::unavailable, fmt::format("the process `{}` of {} is already running at {} with another data "
+                                                  "directory, or it stopped only seconds ago and is still registered",
+                                                  taker_.name, taker_.flow, take_line(&holder))));
   }));
 }
 

@@ -19,7 +19,8 @@ void Connection::send(MemberId self, MemberId to, uint64_t view, const Message& 
   if (!writer_) writer_.emplace(self, to, view);
   auto frames = writer_->write(message, keys_);
   if (frames) return stream_->write(*std::move(frames));
-  log::info("group", "closing the connection to a member that is too far behind", {{"why", frames.error().message}});
+  log::info("group", "closing the connection to a group member that is too far behind in reading messages",
+            {{"why", frames.error().message}});
   close();
 }
 

@@ -107,8 +107,9 @@ void Joining::refused() {
   pause(kRefusedPause,
         fmt::format("the member at {} cannot connect to this process at {}. {}", member.address, self_.address,
                     is_loopback_address(self_.address)
-                        ? "That is a loopback address: give one that other machines can reach (gateway: --groups)"
-                        : "Check that address, and the firewalls in between"));
+                        ? "This process has a loopback address: give it an address that other machines can reach (for "
+                          "a gateway, use the --groups option)"
+                        : "Check the address of this process, and the firewalls between the two machines"));
 }
 
 // --- following
@@ -138,7 +139,9 @@ void Joining::look() {
     context_.say(fmt::format("the group's only member, at {}, has not sent its state yet: it is slow or hangs",
                              view_.members.front().who.address));
   } else if (view_.members.size() == kMembersMax) {
-    context_.say(fmt::format("the group has {} members, which is the limit: one has to leave first", kMembersMax));
+    context_.say(
+        fmt::format("the group has {} members, which is the limit: a member has to leave before this process can join",
+                    kMembersMax));
   } else {
     context_.say({});
   }

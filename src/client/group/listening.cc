@@ -50,8 +50,9 @@ void Listening::look_for_parent() {
 std::string Listening::why_no_parent() const {
   if (is_behind_) return kProgramIsBehind;
   if (!was_redirected_) return "no member or listener of the group answers";
-  return "the members that answer accept no more listeners, and this process cannot connect to any of their listeners. "
-         "Give each listener an address that other machines can reach (gateway: --groups)";
+  return "the reachable group members accept no more listeners (receive-only processes), and this process cannot "
+         "connect to an existing listener that could relay the messages. Give each listener an address that other "
+         "machines can reach (for a gateway, use the --groups option)";
 }
 
 // Each attempt has a stream of its own, with one request: the first Begins on it is the answer.

@@ -36,9 +36,9 @@ Participant::~Participant() {
 
 Result<> Participant::begin() {
   if (env::is_every_address(settings_.address.host)) {
-    return fail(ErrorKind::invalid_argument, "other members cannot reach this process at " +
-                                                 to_string(settings_.address) +
-                                                 ": give a specific address of this machine");
+    return fail(ErrorKind::invalid_argument,
+                "other members cannot reach this process at " + to_string(settings_.address) +
+                    ": give a specific address of this machine instead of a wildcard address");
   }
   const auto address = links_.listen(settings_.address);
   if (!address) return std::unexpected(address.error());
@@ -90,8 +90,8 @@ void Participant::pause_if_flapping() {
   short_lives_ = was_unreachable ? short_lives_ + 1 : 0;
   if (short_lives_ < 2) return;
   joining_->pause(Duration::seconds(int64_t{1} << std::min(short_lives_ - 2, kPauseDoublingsMax)),
-                  fmt::format("this process was expelled {} times before all members had connected to it. Check "
-                              "that every member can reach it at {}",
+                  fmt::format("this process was expelled {} times before all members had connected to it. Check that "
+                              "every member can reach it at {}",
                               short_lives_, self_.address));
 }
 
@@ -166,8 +166,8 @@ void Participant::say_as_member() {
   if (!place) return say({});
   const Identity& who = member_->view().members[*place].who;
   say(
-      fmt::format("the service of the member at {} ({}) is too far behind, or hangs. It is not expelled, because fewer "
-                  "than {} members would remain: end that process, or start another member",
+      fmt::format("the group member at {} ({}) is too far behind in handling messages, or hangs. The member is not "
+                  "expelled, because fewer than {} members would remain: end that process, or start another member",
                   who.address, who.name, settings_.timing.members_min));
 }
 
@@ -246,7 +246,7 @@ void Participant::on_trouble(const std::string& why, bool hopeless) {
 
 void Participant::on_checked(const Identity& newcomer, bool reachable) {
   if (!reachable) {
-    log::warning("group", "refused a new process: cannot connect to its address",
+    log::warning("group", "refused a process that asked to join the group: cannot connect to its address",
                  {{"group", settings_.path}, {"name", newcomer.name}, {"address", newcomer.address}});
     return links_.send(newcomer.id, Full{});
   }

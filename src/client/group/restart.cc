@@ -26,11 +26,11 @@ void Joining::wait_for_members() {
     is_foreign_loopback |= is_loopback_address(listed.who.address) && !on_same_machine(listed.who.id, self_.id);
   }
   context_.say(fmt::format(
-      "no member of view {} answers. The group's state may still be at {}. {}If all of them are lost, `conclave group "
-      "forget` lets the group restart without its state",
+      "no member of view {} (the group's last member list) answers. The members at {} may still have the group's "
+      "state. {}If all members are permanently lost, `conclave group forget` lets the group restart without its state",
       view_.number, silent,
-      is_foreign_loopback ? "A member with a loopback address may be running on another machine: then restart it with "
-                            "an address that this machine can reach. "
+      is_foreign_loopback ? "If a member with a loopback address is running on another machine, restart that member "
+                            "with an address that this machine can reach. "
                           : ""));
   read_after(kRoundPause);
 }
@@ -55,11 +55,12 @@ void Joining::on_probe(bool is_held) {
   const Instant now = context_.clock.now();
   if (is_held) {
     unlocked_since_.reset();
-    context_.say(fmt::format(
-        "new processes have the addresses of all members of view {}, such as {}, but a member still has a session with "
-        "the cell. If it has crashed, the session expires in a few seconds. If it is running on another machine, give "
-        "each process an address of its own that the others can reach",
-        view_.number, view_.members.front().who.address));
+    context_.say(
+        fmt::format("the group cannot restart yet: new processes answer at all addresses of its last member list (view "
+                    "{}), such as {}, but an old member still has a session with the cell. If that member has crashed, "
+                    "its session expires in a few seconds. If it is running on another machine, give each process an "
+                    "address of its own that the others can reach",
+                    view_.number, view_.members.front().who.address));
     return read_after(kRestartPause);
   }
   if (!unlocked_since_) unlocked_since_ = now;

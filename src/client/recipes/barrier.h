@@ -16,8 +16,9 @@ class Barrier {
  public:
   static constexpr const char* kOpen = "open";
 
-  [[nodiscard("the wait is cancelled when this object is destroyed")]] Barrier(LockService& service,
-                                                                               std::string directory, size_t count)
+  [[nodiscard("the wait at the barrier is cancelled when this object is destroyed")]] Barrier(LockService& service,
+                                                                                              std::string directory,
+                                                                                              size_t count)
       : count_(count), presence_(service, std::move(directory), [this](const auto& names) { on_members(names); }) {}
 
   // `name` is this member's, and not kOpen.

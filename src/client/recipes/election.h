@@ -25,10 +25,16 @@ class Election {
   // more: its file was removed, and its lock with it.
   using Listener = std::function<void(const Primary&)>;
 
-  [[nodiscard("the candidate or primary resigns when this object is destroyed")]] Election(LockService& service,
-                                                                                           std::string name,
-                                                                                           Listener listener,
-                                                                                           uint32_t lock_delay_ms = 0)
+  [[nodiscard(
+      "the process leaves the election, and resigns if it is the leader, when this object is destroyed")]] Election(LockService&
+                                                                                                                        service,
+                                                                                                                    std::string
+                                                                                                                        name,
+                                                                                                                    Listener
+                                                                                                                        listener,
+                                                                                                                    uint32_t
+                                                                                                                        lock_delay_ms =
+                                                                                                                            0)
       : listener_(std::move(listener)),
         file_(service, std::move(name),
               {.mode = {.read = true, .write = true},

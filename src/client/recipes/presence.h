@@ -16,8 +16,8 @@ class Presence {
   // Names of all members, sorted. Called for every change, the present state first.
   using Listener = std::function<void(const std::vector<std::string>&)>;
 
-  [[nodiscard("the member leaves when this object is destroyed")]] Presence(LockService& service, std::string directory,
-                                                                            Listener listener = nullptr)
+  [[nodiscard("the process is removed from the list of members when this object is destroyed")]] Presence(
+      LockService& service, std::string directory, Listener listener = nullptr)
       : listener_(std::move(listener)),
         directory_(service, std::move(directory),
                    {.events = {.children = true},

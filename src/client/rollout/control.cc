@@ -64,7 +64,9 @@ class RolloutCommand final : public Control {
       context_.service().try_acquire(file_, chubby::LockMode::exclusive, [this](const Outcome<chubby::Acquired>& got) {
         if (got) return read_target();
         if (got.error().code != chubby::CallCode::lock_held) return fail_at(path_, got.error());
-        end(path_ + " is locked: another roll-out is running. If it was killed, its lock is released within a minute",
+        end(path_ +
+                " is locked: another roll-out is running. If that roll-out's process was killed, the lock is released "
+                "within a minute",
             Ending::failed);
       });
     });
@@ -79,7 +81,9 @@ class RolloutCommand final : public Control {
       generation_ = there->stat.content_generation;
       if (!controller_ && !begin(*target)) return;
       if (*target != controller_->target()) {
-        return end(fmt::format("another program has changed {} to `{}`", path_, to_string(*target)), Ending::failed);
+        return end(fmt::format("another program has changed the roll-out's version file {} to `{}`", path_,
+                               to_string(*target)),
+                   Ending::failed);
       }
       observation_ = {.health = std::map<std::string, bool>(), .revision = revision_of(there->stat)};
       ask_agent();
@@ -94,12 +98,13 @@ class RolloutCommand final : public Control {
     if (options_.back) options_.plan.version = found.version;
     auto controller = Controller::begin(options_.plan, found);
     if (!controller) {
-      end(controller.error().message + ": finish that roll-out, or undo it with --back", Ending::failed);
+      end(controller.error().message + ": finish the roll-out in progress, or undo it with --back", Ending::failed);
       return false;
     }
     has_stages_ = found.is_under_way() || (!found.version.empty() && found.version != version());
     if (has_stages_ && options_.service.empty() && !options_.unwatched && !options_.back) {
-      end("--service (check its health at each stage) or --unwatched (skip health checks) is required",
+      end("either --service (the service whose health is checked at each stage) or --unwatched (skip health checks) is "
+          "required",
           Ending::misused);
       return false;
     }
@@ -185,29 +190,27 @@ class RolloutCommand final : public Control {
     const Decision decision = controller_->observe(context_.now(), observation_);
     if (is_in_stages()) warn();
     if (!decision.write) return tell(decision);
-    context_.service().set_contents(file_, to_string(*decision.write), generation_,
-                                    [this, decision](const Outcome<chubby::Stat>& written) {
-                                      if (written) return tell(decision);
-                                      if (written.error().code != chubby::CallCode::generation_mismatch)
-                                        return fail_at(path_, written.error());
-                                      if (!options_.back)
-                                        return end("another program has changed " + path_, Ending::failed);
-                                      controller_.reset();  // the roll-out has just reached its next stage
-                                      read_target();
-                                    });
+    context_.service().set_contents(
+        file_, to_string(*decision.write), generation_, [this, decision](const Outcome<chubby::Stat>& written) {
+          if (written) return tell(decision);
+          if (written.error().code != chubby::CallCode::generation_mismatch) return fail_at(path_, written.error());
+          if (!options_.back)
+            return end("another program has changed the roll-out's version file " + path_, Ending::failed);
+          controller_.reset();  // the roll-out has just reached its next stage
+          read_target();
+        });
   }
 
   void warn() {
     const Fleet& fleet = controller_->fleet();
     const std::vector<std::string> unmatched = fleet.unmatched();
     context_.problem(
-        "names",
-        unmatched.empty()
-            ? ""
-            : fmt::format(
-                  "the registry does not list the machines {}. Use the same --name for each machine's follower and "
-                  "registry agent; until then, any unhealthy machine that sends no status counts as upgraded",
-                  names_text(unmatched)));
+        "names", unmatched.empty()
+                     ? ""
+                     : fmt::format("the registry does not list the machines {}. On each machine, give `conclave-swarm "
+                                   "follow` and the registry agent the same --name. Until the names match, any "
+                                   "unhealthy machine that reports no version is assumed to run the new version",
+                                   names_text(unmatched)));
     const bool all_report = !fleet.members().empty() && std::ranges::all_of(fleet.members(), [](const auto& one) {
       return one.second.has_reported;
     });
@@ -234,10 +237,10 @@ class RolloutCommand final : public Control {
       case Verdict::gone_back:
       case Verdict::unconfirmed:
         if (controller_->has_rolled_back()) return tell_rolled_back(decision);
-        return tell_last(
-            "unconfirmed",
-            fmt::format("{} names {}, but not all machines use it; {}", path_, version(), confirmation_text(decision)),
-            Ending::failed);
+        return tell_last("unconfirmed",
+                         fmt::format("{} specifies version {}, but not all machines use that version; {}", path_,
+                                     version(), confirmation_text(decision)),
+                         Ending::failed);
       case Verdict::next_stage:
         context_.tell("stage", version(), stage_text(target));
         break;
@@ -305,8 +308,9 @@ class RolloutCommand final : public Control {
     const auto has_reported = [](const auto& one) { return one.second.has_reported; };
     if (std::ranges::none_of(controller_->fleet().members(), has_reported)) {
       context_.complain(
-          "no follower reports to this cell, so it is unknown which version the machines use. Followers do not report "
-          "if they read a mirror, lack write permission, or run an earlier release");
+          "no machine reports its roll-out status to this cell, so it is unknown which version the machines use. A "
+          "machine does not report if its `conclave-swarm follow` process reads from a mirror, lacks write permission, "
+          "or is from an earlier release");
     }
     context_.tell(event, version(), text);
     context_.finish(ending);

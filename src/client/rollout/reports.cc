@@ -53,8 +53,9 @@ void Reports::read_file(const std::string& file) {
 void Reports::on_file(const std::string& file, const chubby::Outcome<chubby::Contents>& contents) {
   if (contents) {
     // A report that cannot be read still stands for a machine, which confirms nothing.
-    const Report unreadable{
-        .machine = file.substr(0, file.rfind('.')), .failing = true, .error = "its status report is malformed"};
+    const Report unreadable{.machine = file.substr(0, file.rfind('.')),
+                            .failing = true,
+                            .error = "the machine's status report is malformed"};
     known_[file] = {.revision = revision_of(contents->stat),
                     .report = parse_report(contents->contents).value_or(unreadable)};
   } else if (!is_gone(contents.error())) {

@@ -16,7 +16,8 @@ Result<SeedStatus> status_of(const Result<http::Response>& response) {
   if (!response) return std::unexpected(response.error());
   if (response->status == 404) return fail(ErrorKind::not_found, "the seed server does not have this version");
   auto status = read_seed_status(response->body);
-  if (!status) return fail(ErrorKind::corrupt, "the server at this address is not a conclave-swarm seed");
+  if (!status)
+    return fail(ErrorKind::corrupt, "the server at this address is not a conclave-swarm seed (download server)");
   return *std::move(status);
 }
 

@@ -16,7 +16,8 @@ std::string stragglers_text(std::vector<Straggler> stragglers) {
   std::vector<std::string> names;
   std::string_view last_error;
   for (const Straggler& one : stragglers) {
-    std::string_view why = one.standing == Standing::lost ? "the machine stopped reporting" : std::string_view();
+    std::string_view why =
+        one.standing == Standing::lost ? "the machine stopped reporting its status" : std::string_view();
     if (!one.error.empty()) why = one.error == last_error ? "the same error" : std::string_view(one.error);
     last_error = one.error;
     names.push_back(why.empty() ? one.machine : fmt::format("{} ({})", one.machine, why));
@@ -58,17 +59,19 @@ std::string reason_text(Verdict verdict, const Decision& decision, const std::st
     case Verdict::fetching:
       return fmt::format("{} is not yet complete on {} of the machines{}", version, decision.lacking, which);
     case Verdict::switching:
-      return fmt::format("some machines have not switched to {}{}", version, which);
+      return fmt::format("some machines have not switched to version {}{}", version, which);
     case Verdict::switch_failed:
-      return fmt::format("some machines cannot switch to {}{}", version, which);
+      return fmt::format("some machines cannot switch to version {}{}", version, which);
     case Verdict::none_healthy:
       return fmt::format("all machines that switched to {} are unhealthy, as they were before the switch", version);
     case Verdict::confirming:
       return fmt::format("{} is {}", version, confirmation_text(decision));
     default:
-      return fmt::format("{} of {} machines that switched are unhealthy ({}), compared with {} of {} others",
-                         decision.switched.ill.size(), decision.switched.counted, names_text(decision.switched.ill),
-                         decision.others.ill.size(), decision.others.counted);
+      return fmt::format(
+          "{} of {} machines that switched to the new version are unhealthy ({}), compared with {} of {} other "
+          "machines",
+          decision.switched.ill.size(), decision.switched.counted, names_text(decision.switched.ill),
+          decision.others.ill.size(), decision.others.counted);
   }
 }
 

@@ -270,8 +270,9 @@ void Client::on_notification(Reader* in) {
 void Client::on_reply(const ReplyHeader& header, Reader* in) {
   const int32_t xid = header.xid;
   if (in_flight_.empty() || in_flight_.front().xid != xid) {
-    violation_ = in_flight_.empty() ? fmt::format("received reply {} with no request pending", xid)
-                                    : fmt::format("received reply {} instead of {}", xid, in_flight_.front().xid);
+    violation_ = in_flight_.empty()
+                     ? fmt::format("received reply {} with no request pending", xid)
+                     : fmt::format("received a reply with xid {}, but expected xid {}", xid, in_flight_.front().xid);
     return;
   }
   Request request = std::move(in_flight_.front());

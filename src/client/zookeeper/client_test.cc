@@ -282,7 +282,7 @@ TEST_F(ClientTest, RefusedIdentityEndsTheSession) {
 // Whatever a broken server sends costs it the connection, and the client goes on elsewhere.
 TEST_F(ClientTest, ProtocolViolations) {
   const std::pair<Bytes, const char*> cases[] = {
-      {frame(ReplyHeader{.xid = 99, .zxid = {}, .error = ErrorCode::ok}), "reply 99 instead of"},
+      {frame(ReplyHeader{.xid = 99, .zxid = {}, .error = ErrorCode::ok}), "reply with xid 99, but expected xid"},
       {frame(int32_t{1}), "a reply with an incomplete header"},
       {frame(ReplyHeader{.xid = kXidNotification, .zxid = {}, .error = ErrorCode::ok}), "a malformed watch event"},
       {frame(ReplyHeader{.xid = kXidAuth, .zxid = {}, .error = ErrorCode::ok}), "unexpected authentication reply"},

@@ -27,7 +27,8 @@ class Query final : public env::StreamHandler, public std::enable_shared_from_th
 
   void on_data(BytesView bytes) override {
     answer_.append(bytes);
-    if (answer_.size() > kAnswerBytesMax) finish(fail(ErrorKind::limit, "the answer is longer than 64 MiB"));
+    if (answer_.size() > kAnswerBytesMax)
+      finish(fail(ErrorKind::limit, "the answer to the four-letter command is longer than 64 MiB"));
   }
   void on_closed(const Error& reason) override {
     if (answer_.empty()) {

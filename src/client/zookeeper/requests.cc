@@ -260,7 +260,8 @@ void Client::follow(std::string_view path, ChangesFunction on_changes, Completio
 void Client::on_changes(Zxid zxid, Reader* in) {
   const auto frame = in->get<ChangesEvent>();
   if (!in->ok() || !on_changes_) {
-    violation_ = in->ok() ? "received changes that were not requested" : "received a malformed list of changes";
+    violation_ = in->ok() ? "the server sent subtree changes that this client did not request"
+                          : "received a malformed list of subtree changes from the server";
     return;
   }
   Changes changes{.zxid = zxid, .nodes = {}};

@@ -16,7 +16,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
       tenants_(settings.tenants.get()),
       epoch_(epoch),
       on_ready_(std::move(on_ready)),
-      read_barrier_(clock, executor, replica, "confirming lock service reads", env::Lane::events),
+      read_barrier_(clock, executor, replica, "confirming leadership for lock service reads", env::Lane::events),
       lease_barrier_(clock, executor, replica, "confirming session leases", env::Lane::leases),
       handles_(executor.memory()),
       leases_(clock, executor, replica, sessions_, lease_barrier_, steps_, epoch, settings.limits.notices_max),

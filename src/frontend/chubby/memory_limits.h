@@ -27,7 +27,8 @@ inline bool has_room_for_handle(const env::Memory& memory, size_t handles_of_ses
 
 inline std::string no_room_for_handles(size_t handles_of_session) {
   return fmt::format(
-      "no room: handles and watches have used their share of the master's memory, and this session has {} handles open",
+      "no room for another handle: the master's memory limit for handles and watches has been reached (this session "
+      "has {} handles open)",
       handles_of_session);
 }
 

@@ -36,7 +36,7 @@ void ProxyLinks::on_tick(Duration tick, const Settings& settings) {
   for (auto next = open_.begin(); next != open_.end();) {
     const Open& proxy = (next++)->second;
     if (tick * proxy.relay->tick() > settings.lease / 2) {
-      proxy.link->fail("the proxy sent no heartbeat for half of the lease time");
+      proxy.link->fail("the proxy sent no heartbeat for half of the session lease time");
     } else if (proxy.link->unsent_bytes() / kUnsentClientsOfProxy > settings.limits.unsent_bytes_max) {
       proxy.link->fail("the proxy is not reading the responses for its clients");
     }

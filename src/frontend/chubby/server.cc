@@ -109,8 +109,8 @@ void Server::accept(std::unique_ptr<env::Stream> stream, Route route) {
 void Server::turn_away(std::unique_ptr<env::Stream> stream) {
   const size_t max = connections_.size();
   log::warning("chubby",
-               max < settings_.limits.connections_max ? "too many connections: there is no memory for more"
-                                                      : "too many connections: chubby.connections_max",
+               max < settings_.limits.connections_max ? "too many connections: the memory limit is reached"
+                                                      : "too many connections: chubby.connections_max is reached",
                {{"client", env::to_string(stream->peer())}, {"max", max}});
   if (turned_away_.size() >= kTurnedAwayMax) return;
   wire::ServerMessage message;
@@ -300,7 +300,7 @@ void Server::check_user(Connection* connection, BytesView user_and_password, Ask
     if (here == nullptr) return;
     if (verdict == login::PasswordChecks::Verdict::good) return proved(here, std::move(asked));
     if (verdict == login::PasswordChecks::Verdict::later) {
-      return send_elsewhere(here, "too many password attempts, from this address or in total: wait a minute");
+      return send_elsewhere(here, "too many password attempts from this address or from all clients: wait a minute");
     }
     // Which of the two is for the log alone. Where there is no such user the name may be a password.
     if (!asked.user.empty())
@@ -346,7 +346,7 @@ void Server::open_session(Connection* connection, Asked asked) {
                  who = std::move(asked.who)](const replica::Reply& reply) mutable {
     Connection* const here = still_here(number, epoch);
     if (here == nullptr) return;
-    if (reply.outcome.code != state::Code::ok) return send_elsewhere(here, "the session cannot be opened now");
+    if (reply.outcome.code != state::Code::ok) return send_elsewhere(here, "the master failed to open the session");
     holders_[session] = number;
     here->claim(session);
     welcome(here, session, password, std::move(who));
@@ -377,9 +377,9 @@ void Server::resume_session(Connection* connection, SessionId session, const Byt
     Connection* const here = still_here(number, epoch);
     if (here == nullptr) return;
     const auto now_at = holders_.find(session);
-    if (now_at == holders_.end() || now_at->second != number) return here->fail("the client reconnected elsewhere");
+    if (now_at == holders_.end() || now_at->second != number) return here->fail("the client has a newer connection");
     if (reply.outcome.code == state::Code::session_expired) return refuse(here, "the session has expired");
-    if (reply.outcome.code != state::Code::ok) return send_elsewhere(here, "the session cannot be resumed now");
+    if (reply.outcome.code != state::Code::ok) return send_elsewhere(here, "the master failed to resume the session");
     welcome(here, session, password, std::move(who));
   };
   replica_.submit(std::move(request), alive_.guard(std::move(resumed)));

@@ -34,8 +34,9 @@ Result<Name> Name::parse(std::string_view text) {
     const size_t dot = std::min(rest.find('.'), rest.size());
     const std::string_view label = rest.substr(0, dot);
     if (label.empty() || dot + 1 == rest.size()) return refuse(text, "the name has an empty label");
-    if (label.size() > kLabelBytesMax) return refuse(text, "a label is longer than 63 bytes");
-    if (!std::ranges::all_of(label, plain)) return refuse(text, "a label contains an invalid character");
+    if (label.size() > kLabelBytesMax) return refuse(text, "a label of the DNS name is longer than 63 bytes");
+    if (!std::ranges::all_of(label, plain))
+      return refuse(text, "a label of the DNS name contains an invalid character");
     wire += static_cast<char>(label.size());
     wire += label;
     rest.remove_prefix(std::min(dot + 1, rest.size()));
@@ -51,7 +52,8 @@ Result<Name> Name::parse(std::string_view text, const Name& origin) {
   if (!name || text.ends_with('.')) return name;
   name->wire_.pop_back();
   name->wire_ += origin.wire_;
-  if (name->wire_.size() > kWireBytesMax) return refuse(text, "the name with its zone exceeds 255 bytes");
+  if (name->wire_.size() > kWireBytesMax)
+    return refuse(text, "the DNS name exceeds 255 bytes when the zone name is appended");
   return name;
 }
 

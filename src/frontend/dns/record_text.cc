@@ -109,7 +109,7 @@ Result<Rdata> read_text(Fields fields) {
   if (fields.empty()) return wrong("a TXT record needs at least one string");
   Rdata rdata;
   for (const Word& word : fields) {
-    if (word.text.size() > kStringBytesMax) return wrong("a string is longer than 255 bytes");
+    if (word.text.size() > kStringBytesMax) return wrong("a string in the TXT record is longer than 255 bytes");
     rdata += static_cast<char>(word.text.size());
     rdata += word.text;
   }

@@ -189,12 +189,12 @@ void Server::on_timer() {
 void Server::on_session(SessionEvent event) {
   switch (event) {
     case SessionEvent::jeopardy:
-      return log::warning("dns", "the cell is not responding: queries wait and then fail with SERVFAIL",
+      return log::warning("dns", "the cell is not responding: DNS queries wait and then fail with SERVFAIL",
                           {{"patience_ms", options_.patience.ms()}});
     case SessionEvent::safe:
       return log::info("dns", "the cell is responding again");
     case SessionEvent::expired:
-      log::error("dns", "the session has expired: a new one is opened by the next query");
+      log::error("dns", "the DNS server's session has expired: the next query opens a new session with the cell");
       return outside_.service.restart();
   }
 }

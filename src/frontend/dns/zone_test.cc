@@ -36,7 +36,7 @@ TEST(DnsZone, CH_96_WhatIsNoZone) {
                                   {"a..b=/x", "empty label"},
                                   {"a=x", "begins with /"},
                                   {"/dns=example.com", "begins with /"},
-                                  {"a=/x/", "invalid name"},
+                                  {"a=/x/", "invalid path"},
                                   {"a=/ls/local/x", "/ls/CELL"},
                                   {"=/x", "empty"}}) {
     const auto zone = parse_zone(text);

@@ -46,7 +46,7 @@ void tell(const std::string& path, const std::vector<Problem>& problems) {
                  {{"path", path}, {"line", problems[i].line}, {"reason", problems[i].reason}});
   }
   if (problems.size() <= kProblemsTold) return;
-  log::warning("dns", "skipped more invalid lines in the same node",
+  log::warning("dns", "skipped more lines of this file that are not valid DNS records",
                {{"path", path}, {"lines", problems.size() - kProblemsTold}});
 }
 

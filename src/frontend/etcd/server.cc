@@ -87,7 +87,7 @@ class Server::Impl final : replica::ReplicaObserver {
       if (!std::exchange(told_of_connections_, true)) {
         log::warning("etcd",
                      are_too_many ? "refusing connections: etcd.connections_max is reached"
-                                  : "refusing connections: there is no memory for more",
+                                  : "refusing connections: the memory limit is reached",
                      {{"count", connections_.size()}});
       }
       return;
@@ -119,7 +119,8 @@ class Server::Impl final : replica::ReplicaObserver {
       next_announcement_ = context_.clock.now() + kAnnouncePause;
       if (answer && answer->code == keys::Code::not_open && !std::exchange(told_of_releases_, true)) {
         log::info("etcd",
-                  "the etcd API is unavailable until every member has connected with a release that supports it");
+                  "the etcd API is unavailable until every member of the cell has connected and runs a Conclave "
+                  "release that supports the API");
       } else if (answer && answer->code == keys::Code::ok && opens) {
         log::info("etcd",
                   "the etcd keyspace is enabled; releases without the etcd API can no longer read this cell's data");

@@ -112,7 +112,7 @@ void Connection::on_fault(const FrameFault& fault, BytesView bytes) {
     if (auto answer = host_->four_letter_word(word, argument, *this)) {
       ++hub_->statistics.sent;
       answered_by(std::move(answer));
-      return finish("a four-letter word was answered");
+      return finish("the server has answered the client's four-letter command");
     }
   }
   close_now(fault.message(), log::Level::info);
@@ -197,7 +197,9 @@ void Connection::on_connect_request(BytesView message) {
   if (request.last_zxid_seen > ours && !CONCLAVE_PLANT(client_ahead_admitted)) {
     if (const auto left_out = hub_->refusals.admit(Refusal::client_ahead, hub_->clock.now())) {
       CONCLAVE_PROBE("zookeeper.client-is-ahead");
-      log::info("zookeeper", "refused a client that has seen a later transaction; it must try another replica",
+      log::info("zookeeper",
+                "refused a client that has seen a later transaction (zxid) than this replica; the client must try "
+                "another replica",
                 {{"client", to_string(peer())},
                  {"seen", hex(request.last_zxid_seen.value)},
                  {"ours", hex(ours.value)},

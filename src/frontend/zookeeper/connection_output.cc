@@ -146,9 +146,10 @@ env::Progress Connection::send_long_answers(Budget& budget) {
     long_->recount(now, budget);
     stream_->recount();
     if (state_ == State::closing && now - read_at_ > kLinger) {
-      close_now("the client did not read its last response");
+      close_now("the client did not read the server's last response");
     } else if (now < hub_->long_reads.wanted_until && now - read_at_ > env::ClientLimits().stall_timeout) {
-      close_now("the client has stalled, and the memory of its responses is needed", log::Level::info);
+      close_now("the client has stopped reading, and the server needs the memory that the unsent responses occupy",
+                log::Level::info);
     }
     return env::Progress::blocked;
   }

@@ -91,7 +91,7 @@ bool Server::make_room(const Numbers& among) {
   for (const WatcherId number : among) {
     const auto found = connections_.find(number);
     if (found == connections_.end() || !found->second->is_greeting()) continue;
-    found->second->close_now("closed to make room for a new connection: the client had not sent a request yet",
+    found->second->close_now("this connection had not sent a request yet, and was closed to admit a new connection",
                              log::Level::info);
     return true;
   }
@@ -212,7 +212,8 @@ void Server::tell_followers(const state::Applied& applied) {
     if (!connection.is_established()) continue;
     if (bytes > hub_.buffers.unsent_bytes_max()) {
       connection.close_now(
-          "the changes to send to subtree subscribers, such as mirrors, exceed clients.long_answers_bytes_max",
+          "the changes queued for clients that subscribe to a subtree, such as mirrors, exceed the limit "
+          "clients.long_answers_bytes_max",
           log::Level::info);
       continue;
     }
@@ -242,7 +243,8 @@ void Server::on_state_replaced() {
   });
   if (closed > 0) {
     CONCLAVE_PROBE("zookeeper.watches-dropped-for-a-snapshot");
-    log::info("zookeeper", "closed connections with watches: the state was replaced by a snapshot",
+    log::info("zookeeper",
+              "closed the client connections that had watches, because this replica's state was replaced by a snapshot",
               {{"connections", closed}});
   }
 }
@@ -256,7 +258,7 @@ void Server::on_serving_changed(bool serving) {
   if (closed > 0) {
     log::info("zookeeper",
               serving ? "closed read-only connections: read-only mode ended"
-                      : "closed connections: this replica stopped serving",
+                      : "closed client connections because this replica stopped serving requests",
               {{"connections", closed}});
   }
 }

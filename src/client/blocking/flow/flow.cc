@@ -37,7 +37,8 @@ Result<> run(const blocking::Client& client, std::string_view flow, std::string_
   if (const char* const text = std::getenv(kReplay)) {  // NOLINT(concurrency-mt-unsafe): nobody changes it
     const auto what = parse_replay(text);
     if (!what)
-      return fail(ErrorKind::invalid_argument, fmt::format("{} is `{}`, but must have the form DIR:N", kReplay, text));
+      return fail(ErrorKind::invalid_argument,
+                  fmt::format("the environment variable {} is `{}`, but must have the form DIR:N", kReplay, text));
     return replay(*what, flow, name, process).value_or(Result<>());
   }
   if (auto fine = check(flow, name, options); !fine) return fine;
@@ -60,7 +61,7 @@ Result<> run(const blocking::Client& client, std::string_view flow, std::string_
     has_run = has_run || end->has_run;
     if (end->is_stopped) return {};
     if (!has_run) return fail(ErrorKind::unavailable, end->why);
-    log::warning("flow", "the process is paused until the cell is reachable again",
+    log::warning("flow", "this flow process is paused until the cell is reachable again",
                  {{"process", name}, {"why", end->why}});
     process.load(beginning);
     client.core()->sleep(kPause);

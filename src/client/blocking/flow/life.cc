@@ -139,7 +139,8 @@ Result<Life::End> Life::take_checkpoint() {
   if (options_.keep != Keep::log ||
       !std::filesystem::exists(std::filesystem::path(options_.directory) / kJournalDirectory, error)) {
     return fail(ErrorKind::not_found,
-                fmt::format("cannot take a checkpoint: {} has no journal of a flow in `log` mode", options_.directory));
+                fmt::format("cannot take a checkpoint: {} has no journal; only a flow in `log` mode writes a journal",
+                            options_.directory));
   }
   if (const auto place = open({}); !place) return std::unexpected(place.error());
   world_->loop().post([this] { lifecycle_->stop(); });

@@ -56,8 +56,9 @@ std::optional<Result<>> replay(const Replay& what, std::string_view flow, std::s
   const auto owner = read_owner(**files);
   if (!owner) return std::unexpected(owner.error());
   if (owner->flow != flow || owner->name != name) {
-    say(fmt::format("flow: `{}` of {} has nothing to replay: the directory belongs to `{}` of {}", name, flow,
-                    owner->name, owner->flow));
+    say(fmt::format(
+        "flow: the process `{}` of {} has nothing to replay: the data directory belongs to the process `{}` of {}",
+        name, flow, owner->name, owner->flow));
     return std::nullopt;
   }
   const auto history = read_history(**files, what.until);

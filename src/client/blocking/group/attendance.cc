@@ -29,7 +29,7 @@ void Attendance::post(std::move_only_function<void(Attendance&)> task) {
 }
 
 Outcome<void> Attendance::begin(const std::string& path, const env::Address& address, Service& service) {
-  Result<> begun = fail(ErrorKind::closed, "the client was destroyed");
+  Result<> begun = fail(ErrorKind::closed, "the call cannot run because the client was destroyed");
   core_->run([&] {
     if (core_->service() != nullptr) begun = begin_on_loop(path, address, service);
   });

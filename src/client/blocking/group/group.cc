@@ -38,11 +38,12 @@ Outcome<std::unique_ptr<Group>> Group::join(const blocking::Client& client, std:
   const std::string path = path_of(name);
   if (!is_record(path)) return bad("a group name must have the form /groups/NAME or NAME: '" + path + "'");
   const auto address = env::parse_address(options.address);
-  if (!address) return bad("the address has to be HOST:PORT: '" + options.address + "'");
+  if (!address) return bad("the group member's address has to be HOST:PORT: '" + options.address + "'");
   if (!options.multicast.empty() && !env::parse_address(options.multicast)) {
     return bad("the multicast address has to be HOST:PORT: '" + options.multicast + "'");
   }
-  if (options.name.size() > kNameMax || options.address.size() > kNameMax) return bad("name or address is too long");
+  if (options.name.size() > kNameMax || options.address.size() > kNameMax)
+    return bad("the group member's name or address is too long");
 
   auto attendance = std::make_shared<Attendance>(client.core(), std::move(options));
   std::unique_ptr<Group> group(new Group(attendance));

@@ -88,8 +88,8 @@ void Outbox::lose(uint64_t number) {
   const std::lock_guard lock(mutex_);
   answer(number,
          std::unexpected(CallError{.code = CallCode::out,
-                                   .message = "this process was expelled from the group before the message was "
-                                              "delivered here: the other members may or may not have received it"}));
+                                   .message = "this process was expelled from the group while its message was in "
+                                              "flight: the other members may or may not have received the message"}));
 }
 
 void Outbox::close(const CallError& why) {

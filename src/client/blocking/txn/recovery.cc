@@ -114,10 +114,10 @@ chubby::Outcome<bool> Recovery::judge(const Ledger::Names& names, Case& one, con
     forgotten = true;
     report->troubles.push_back(
         {.where = places_.name(sight.place),
-         .why = fmt::format(
-             "{} was prepared before the cell was restored from a backup, and the backup does not contain the "
-             "decision. Commit it by hand if another database has committed its part; otherwise roll it back",
-             sight.name)});
+         .why = fmt::format("{} was prepared before the cell was restored from a backup, and the backup does not "
+                            "contain the decision to commit or abort. Commit the transaction by hand if another "
+                            "database has committed its part; otherwise roll it back",
+                            sight.name)});
   }
   if (forgotten) return false;
   if (one.decision != Decision::open || abandoned || known >= one.record->record.timeout) return true;
@@ -144,13 +144,15 @@ std::string Recovery::doubt(const Record& record, const Member& member) const {
   constexpr std::string_view kCopy =
       "one is a copy of the other, and either database could hold the prepared transaction";
   if (places_.copied().contains(member.database)) {
-    return fmt::format("two of the given databases have this name: {}", kCopy);
+    return fmt::format("two of the given databases have the same name: {}", kCopy);
   }
   if (!places_.find(member.database)) return "no reachable database has the name recorded in the transaction";
   if (std::ranges::count(record.members, member.database, &Member::database) > 1) {
-    return fmt::format("two databases of the transaction have this name: maybe {}", kCopy);
+    return fmt::format("two databases of the transaction have the same name; possible cause: {}", kCopy);
   }
-  return places_.all_known() ? "" : "another database, not reached yet, may have the same name as this one";
+  return places_.all_known() ? ""
+                             : "the database cannot be identified yet: another database, which has not been reached, "
+                               "may have the same name";
 }
 
 // What is prepared ends as decided, wherever it is and whatever the record says of it: a database may be back from a

@@ -387,7 +387,7 @@ TEST_F(TransactionTest, TwoPartsOfOneNameMayBeAtCopies) {
   const RecoveryReport report = round(service);
   EXPECT_THAT(report.ended, SizeIs(1));
   ASSERT_THAT(report.left, SizeIs(1));
-  EXPECT_THAT(report.left[0].why, HasSubstr("two databases of the transaction have this name"));
+  EXPECT_THAT(report.left[0].why, HasSubstr("two databases of the transaction have the same name"));
   round(service);
   EXPECT_THAT(records(), ElementsAre(name));
 }

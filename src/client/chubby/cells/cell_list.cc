@@ -38,9 +38,9 @@ Result<std::vector<ListedCell>> parse_cell_list(std::string_view text) {
       return wrong(fmt::format(
           "\"{}\" is not a valid cell name: use letters, digits, '.', '_' and '-'; the name local is reserved", name));
     }
-    if (servers.empty()) return wrong(fmt::format("cell {} has no server", name));
+    if (servers.empty()) return wrong(fmt::format("cell {} has no server address in the list of cells", name));
     if (std::ranges::find(cells, name, &ListedCell::name) != cells.end()) {
-      return wrong(fmt::format("cell {} is named twice", name));
+      return wrong(fmt::format("cell {} is named twice in the list of cells", name));
     }
     if (cells.size() == kCellsMax) return wrong(fmt::format("more than {} cells are listed", kCellsMax));
     cells.push_back({.name = std::string(name), .servers = std::string(servers)});

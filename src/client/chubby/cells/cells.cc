@@ -330,10 +330,10 @@ CallId Cells::prepare(std::string_view name, std::vector<Change> changes, Comple
   for (const Change& change : changes) {
     const Outcome<Place> place = sessions_.back().names.parse(change.name);
     if (!place || place->cell == 0) continue;  // the home cell's client says what is wrong
-    return refuse<void>(
-        std::move(done),
-        {.code = CallCode::wrong_cell,
-         .message = change.name + ": the file is in another cell; enlist a separate client for that cell"});
+    return refuse<void>(std::move(done),
+                        {.code = CallCode::wrong_cell,
+                         .message = change.name + ": the file is not in this client's home cell; add a separate client "
+                                                  "for the file's cell to the transaction"});
   }
   return call<void>(
       {.kind = Line::Kind::change}, std::move(done),

@@ -140,7 +140,7 @@ void Cells::retire(bool expired, Duration patience, Task done) {
     delays[node->cell] = std::max(delays[node->cell], Duration::millis(handle.lock_delay_ms));
   }
   former->names.stop();
-  CallError why{.code = CallCode::session_expired, .message = "the session was ended"};
+  CallError why{.code = CallCode::session_expired, .message = "the session was ended by this client"};
   for (size_t cell = 0; cell < names_.size(); ++cell) {
     if (former->names.at(cell).session_state() != SessionState::expired) continue;
     why.message = fmt::format("the session with cell {} has expired", names_[cell]);

@@ -131,7 +131,7 @@ TEST_F(OverCells, AClientWithAnotherListIsRefusedAndMakesNothing) {
   for (char letter = 'a'; letter <= 'p'; ++letter) {
     const std::string name = std::string("/jobs/") + letter;
     EXPECT_THAT(make(lacking, name).error().message,
-                HasSubstr("spread over the cells a, b, c, and this client's list lacks c"));
+                HasSubstr("spread over the cells a, b, c, but this client's list of cells does not include c"));
     EXPECT_EQ(open(lacking, name, {}).error().code, CallCode::wrong_cell);
     EXPECT_EQ(make(plain, name).error().code, CallCode::not_a_directory);
     if (!where(mistaken, name).starts_with("/ls/b/")) continue;
@@ -147,12 +147,12 @@ TEST_F(OverCells, AClientWithAnotherListIsRefusedAndMakesNothing) {
 TEST_F(OverCells, OnlyANewNameIsSpreadAndSpreadingAgainCompletesIt) {
   Cells& mine = client("ab");
   ASSERT_TRUE(make(mine, "/ls/b/taken"));
-  EXPECT_THAT(spread(mine, "/taken").error().message, HasSubstr("in cell b the node already exists, and only a new"));
+  EXPECT_THAT(spread(mine, "/taken").error().message, HasSubstr("in cell b the path already exists, and only a new"));
   EXPECT_FALSE(cells['a'].contents("/taken"));
   EXPECT_EQ(spread(mine, "/").error().code, CallCode::bad_argument);
   ASSERT_TRUE(spread(mine, "/jobs"));
   EXPECT_THAT(spread(mine, "/jobs").value(), IsEmpty());
-  EXPECT_THAT(spread(mine, "/jobs/more").error().message, HasSubstr("already spread: /jobs"));
+  EXPECT_THAT(spread(mine, "/jobs/more").error().message, HasSubstr("already spread (sharded) over cells: /jobs"));
   Fake plain(cells['b'], executor);
   EXPECT_EQ(remove(plain, parse_marker(*cells['a'].contents("/jobs")).value()->part()), "remove: ok");
   EXPECT_THAT(spread(mine, "/jobs").value(), ElementsAre("b"));
@@ -311,7 +311,7 @@ TEST(SeveralCells, TheListIsReadAsPeopleWriteItOrTheMistakeIsNamed) {
                                                                     {"=x", "not a valid cell name"},
                                                                     {"local=x", "not a valid cell name"},
                                                                     {"a/b=x", "not a valid cell name"},
-                                                                    {";", "empty"}}) {
+                                                                    {";", "no cell is listed"}}) {
     EXPECT_THAT(parse_cell_list(text).error().message, HasSubstr(why)) << text;
   }
 }

@@ -27,7 +27,8 @@ Outcome<Place> NameSpace::parse(std::string_view name) const {
   Outcome<Name> parsed = parse_name(name);
   if (!parsed) return std::unexpected(std::move(parsed.error()));
   const std::optional<size_t> cell = parsed->cell.empty() ? std::optional<size_t>(0) : find(parsed->cell);
-  if (!cell) return failed(CallCode::wrong_cell, fmt::format("the list of cells has no cell {}", parsed->cell));
+  if (!cell)
+    return failed(CallCode::wrong_cell, fmt::format("this client's list of cells has no cell {}", parsed->cell));
   return Place{.cell = *cell, .path = std::move(parsed->path)};
 }
 
@@ -39,8 +40,9 @@ std::string NameSpace::token_of(const Place& name) const {
 Outcome<void> NameSpace::check_cells(const SpreadDirectory& spread) const {
   for (const std::string& cell : spread.layout.cells) {
     if (find(cell)) continue;
-    return failed(CallCode::wrong_cell, fmt::format("{} is spread over the cells {}, and this client's list lacks {}",
-                                                    spread.marker.path, fmt::join(spread.layout.cells, ", "), cell));
+    return failed(CallCode::wrong_cell,
+                  fmt::format("{} is spread over the cells {}, but this client's list of cells does not include {}",
+                              spread.marker.path, fmt::join(spread.layout.cells, ", "), cell));
   }
   return {};
 }
@@ -54,10 +56,10 @@ Place NameSpace::place_in(const SpreadDirectory& spread, const Place& name) cons
 
 CallError NameSpace::lacks_part(const SpreadDirectory& spread, size_t cell) const {
   return {.code = CallCode::wrong_cell,
-          .message = fmt::format(
-              "cell {0} has no part of the spread directory {1}. Either the list of cells has the wrong servers for "
-              "{0}, or creating or removing {1} was interrupted: `conclave cells spread` completes it",
-              name_of(cell), spread.marker.path)};
+          .message = fmt::format("cell {0} has no part of the spread (sharded) directory {1}. Either the list of cells "
+                                 "has the wrong servers for {0}, or creating or removing {1} was interrupted: run "
+                                 "`conclave cells spread` to create the missing parts",
+                                 name_of(cell), spread.marker.path)};
 }
 
 // --- steps
@@ -147,7 +149,8 @@ void NameSpace::on_unreadable(const TurnPtr& turn, const Place& place, Completio
   Completion<void> decide = [place, is_ordinary, done = std::move(done)](const Outcome<void>& looked) mutable {
     if (*is_ordinary) return done(Found());
     if (!looked && looked.error().code != CallCode::permission_denied) return done(std::unexpected(looked.error()));
-    done(failed(CallCode::permission_denied, place.path + " cannot be read to check if it is spread over cells"));
+    done(failed(CallCode::permission_denied, place.path + " cannot be read, so the client cannot check whether the "
+                                                          "directory is spread (sharded) over several cells"));
   };
   visit(turn, {.cell = place.cell, .path = std::string(kPartsDirectory)}, {}, nullptr,
         [=, this, decide = std::move(decide)](const Outcome<void>& parts) mutable {

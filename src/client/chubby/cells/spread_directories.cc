@@ -26,8 +26,9 @@ void NameSpace::make_marker(const TurnPtr& turn, const SpreadDirectory& spread, 
     read_marker(turn, place, [=, this, compared = std::move(compared)](const Outcome<Found>& found) mutable {
       if (!found) return compared(std::unexpected(found.error()));
       if (*found && (*found)->layout == layout) return compared({});
-      compared(failed(CallCode::node_exists,
-                      fmt::format("another client created the node in cell {} at the same time", name_of(place.cell))));
+      compared(
+          failed(CallCode::node_exists,
+                 fmt::format("another client created the same path in cell {} at the same time", name_of(place.cell))));
     });
   };
   const OpenOptions options{.creation = Creation::if_missing, .contents = *std::move(text), .acl = std::move(acl)};
@@ -84,7 +85,7 @@ void NameSpace::spread(const TurnPtr& turn, const Place& name, Layout layout,
     const auto exists = [&](const std::string& what) {
       return failed(CallCode::node_exists, fmt::format("in cell {} {}", name_of(cell), what));
     };
-    if (!found) return exists("the node already exists, and only a new directory can be spread over cells");
+    if (!found) return exists("the path already exists, and only a new directory can be spread (sharded) over cells");
     if (found->layout.cells != wanted->layout.cells) {
       return exists(fmt::format("the directory is already spread over the cells {}, and this list cannot be changed",
                                 fmt::join(found->layout.cells, ", ")));
@@ -101,7 +102,8 @@ void NameSpace::spread(const TurnPtr& turn, const Place& name, Layout layout,
       if (found.error().code != CallCode::no_node) return looked(std::unexpected(found.error()));
       find_spread(turn, place, [looked = std::move(looked)](const Outcome<Found>& above) mutable {
         if (!above || !*above) return looked(without_value(above));
-        looked(failed(CallCode::bad_argument, "a parent directory is already spread: " + (*above)->marker.path));
+        looked(failed(CallCode::bad_argument,
+                      "a parent directory is already spread (sharded) over cells: " + (*above)->marker.path));
       });
     });
   };

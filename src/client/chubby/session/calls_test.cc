@@ -233,7 +233,8 @@ TEST_F(ClientTest, AHandleThatTheNewMasterRefusesIsInvalid) {  // CH-31
   reply(next_call(), wire::OK, [](wire::Reply& r) { r.mutable_reopened()->add_codes(wire::HANDLE_INVALID); });
   client->get_stat(file, record<Stat>("stat"));
   settle();
-  EXPECT_THAT(log, ElementsAre("f: handle invalid", "stat: the handle's node was deleted"));
+  EXPECT_THAT(log,
+              ElementsAre("f: handle invalid", "stat: the file or directory that the handle refers to was deleted"));
 }
 
 TEST_F(ClientTest, ManyHandlesArePresentedInParts) {  // CH-77

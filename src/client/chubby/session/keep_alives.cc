@@ -93,7 +93,9 @@ bool KeepAlives::on_answer(const wire::KeepAliveReply& answer) {
   if (is_endless(answer)) return refuse("the server granted a session lease that is too long", true);
   for (const wire::Notice& notice : answer.notices()) {
     if (notice.sequence() > acted_on_ + 1)
-      return refuse(fmt::format("notification {} arrived out of order, after {}", notice.sequence(), acted_on_), true);
+      return refuse(fmt::format("notification {} from the master arrived out of order, after notification {}",
+                                notice.sequence(), acted_on_),
+                    true);
     if (notice.sequence() <= acted_on_) continue;
     user_.on_notice(notice);
     acted_on_ = notice.sequence();

@@ -69,8 +69,8 @@ TEST_F(KeepAlivesTest, K1_ANoticeIsActedOnOnceBeforeItIsAcknowledged) {
   EXPECT_EQ(sent[1].acknowledged(), 2u);
   EXPECT_EQ(sent[2].acknowledged(), 3u);
   EXPECT_FALSE(answer(3, {5}));
-  EXPECT_THAT(
-      log, ElementsAre("notice 1", "notice 2", "notice 3", "violation: notification 5 arrived out of order, after 3"));
+  EXPECT_THAT(log, ElementsAre("notice 1", "notice 2", "notice 3",
+                               "violation: notification 5 from the master arrived out of order, after notification 3"));
 }
 
 TEST_F(KeepAlivesTest, K2_OneWaitsAtATimeAndNotForEver) {

@@ -62,7 +62,7 @@ size_t Session::give_up(const std::function<bool(const Call&)>& which, const Cal
 void Session::end(Duration patience, Task done) {
   check_time();
   if (state_ == SessionState::none || state_ == SessionState::expired) return done();
-  const CallError why{.code = CallCode::session_expired, .message = "the session was ended"};
+  const CallError why{.code = CallCode::session_expired, .message = "the session was ended by this client"};
   if (state_ == SessionState::opening) {
     finish(SessionState::none, why);
     return done();
@@ -128,7 +128,7 @@ void Session::on_lost(const std::string& reason, bool broken_protocol) {
   const bool in_tls = reason.starts_with("TLS");  // what is wrong with that explains itself
   if (!answered_ && !in_tls) {
     why += " during the handshake: is this the port of the lock service";
-    why += options_.encryption == nullptr ? ", and does it accept connections without TLS?" : "?";
+    why += options_.encryption == nullptr ? ", and does the server accept connections without TLS?" : "?";
   }
   if (broken_protocol) return violated(why);
   Refusal refusal = in_tls ? Refusal::for_good : Refusal::closed;

@@ -30,9 +30,10 @@ void Session::on_message(const wire::ServerMessage& message) {
       return welcomed() ? violated("received a second Welcome message") : on_welcome(message.welcome());
     case wire::ServerMessage::kKeepAlive:
       return welcomed() ? on_keep_alive(message.keep_alive())
-                        : violated("received a KeepAlive before the Welcome message");
+                        : violated("received a KeepAlive before the server's handshake response (Welcome)");
     case wire::ServerMessage::kReply:
-      return welcomed() ? on_reply(message.reply()) : violated("received a reply before the Welcome message");
+      return welcomed() ? on_reply(message.reply())
+                        : violated("received a reply to a call before the server's handshake response (Welcome)");
     case wire::ServerMessage::BODY_NOT_SET:
       break;
   }
@@ -56,8 +57,10 @@ void Session::on_session_over(const wire::SessionOver& message) {
 
 void Session::on_welcome(const wire::Welcome& message) {
   const SessionId session(message.session());
-  if (session == SessionId() || message.epoch() == 0) return violated("the Welcome message has no session or epoch");
-  if (session_ != SessionId() && session != session_) return violated("the Welcome message is for another session");
+  if (session == SessionId() || message.epoch() == 0)
+    return violated("the server's handshake response (Welcome) has no session ID or no epoch");
+  if (session_ != SessionId() && session != session_)
+    return violated("the server's handshake response (Welcome) is for another session");
   if (message.epoch() < epoch_) return lose_connection("the server is no longer the master");
   dialling_.welcomed();
   ++figures_.connections;
@@ -100,7 +103,8 @@ void Session::begin_epoch(uint64_t epoch) {
 void Session::on_keep_alive(const wire::KeepAliveReply& message) {
   if (message.epoch() != epoch_) {
     dialling_.locator().again();
-    return lose_connection(fmt::format("the master has changed: epoch {} instead of {}", message.epoch(), epoch_));
+    return lose_connection(
+        fmt::format("the master has changed: received epoch {}, but expected epoch {}", message.epoch(), epoch_));
   }
   if (!keep_alives_.on_answer(message)) return;
   dialling_.locator().succeeded();

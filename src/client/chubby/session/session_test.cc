@@ -443,7 +443,7 @@ TEST_F(ClientTest, MessagesThatMakeNoSenseEndTheConnection) {
       {[&] { replica.welcome(); }, "a second Welcome"},
       {[&] { replica.reply(99, wire::OK); }, "a reply to unknown call 99"},
       {[&] { replica.grant({ScriptedReplica::invalidation(2, "/f")}); },
-       "notification 2 arrived out of order, after 0"},
+       "notification 2 from the master arrived out of order, after notification 0"},
       {[&] { replica.grant({}, Duration::seconds(100'000)); }, "a session lease that is too long"},
       {[&] {
          replica.keep_alives.back().set_number(7);

@@ -85,7 +85,7 @@ bool Holdings::repair_if_changed(const std::string& id) {
     held.stamp = std::move(stamp);
     return false;
   }
-  context_.complain(fmt::format("files of {} in {} were changed or deleted; verifying them again", version(id),
+  context_.complain(fmt::format("files of version {} in {} were changed or deleted; verifying them again", version(id),
                                 store_.folder_of(id)));
   repair(id);
   return true;

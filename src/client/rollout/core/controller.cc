@@ -39,7 +39,7 @@ Result<std::vector<unsigned>> parse_stages(std::string_view text) {
 Result<Controller> Controller::begin(Plan plan, Target found) {
   if (found.is_under_way() && found.version != plan.version) {
     return fail(ErrorKind::already_exists,
-                fmt::format("the roll-out of {} is still at {} %", found.version, found.percent));
+                fmt::format("the roll-out of {} is still at {} % of the machines", found.version, found.percent));
   }
   return Controller(std::move(plan), std::move(found));
 }

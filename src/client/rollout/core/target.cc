@@ -62,7 +62,7 @@ Result<Target> parse_target(std::string_view text) {
   if (words.size() == 1) return Target{.version = std::string(words[0])};
   if (words[1].ends_with('%')) words[1].remove_suffix(1);
   const auto percent = parse_number<unsigned>(words[1], 0, kEveryMachine);
-  if (!percent) return refuse("the percentage is not a whole number from 0 to 100");
+  if (!percent) return refuse("the roll-out percentage is not a whole number from 0 to 100");
   if (words[0] == words[2]) return refuse("the new version is the same as the previous version");
   return Target{.version = std::string(words[0]), .percent = *percent, .former = std::string(words[2])};
 }

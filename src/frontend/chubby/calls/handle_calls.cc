@@ -64,7 +64,7 @@ void HandleCalls::close(const AskedPtr& asked) {
     closed.insert(number);
     if (closed.size() > settings_.limits.handles_max) {
       ClientLink* const link = sessions_.at(session).link;
-      if (link != nullptr) link->fail("the client closed more handles than a session may open");
+      if (link != nullptr) link->fail("the client asked to close more handles than a session is allowed to have open");
       return;
     }
   }

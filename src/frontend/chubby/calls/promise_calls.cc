@@ -32,7 +32,7 @@ state::MultiRequest::Op op_of(const wire::Change& change) {
 std::string_view explained(state::Code code) {
   switch (code) {
     case state::Code::lock_held:
-      return "the node is locked by another transaction";
+      return "the file or directory is locked by another transaction";
     case state::Code::bad_arguments:
       return "ephemeral, sequential, container, TTL and system nodes cannot be part of a transaction";
     case state::Code::quota_exceeded:
@@ -108,7 +108,7 @@ void PromiseCalls::decide(const AskedPtr& asked) {
         const bool broken = outcome.code == state::Code::runtime_inconsistency;
         if (!broken) return replies_.answer(*asked, outcome.code);
         replies_.answer(*asked, wire::BAD_ARGUMENT,
-                        "the nodes of the prepared transaction were changed by another client: see the master's log");
+                        "the files of the prepared transaction were changed by another client: see the master's log");
       });
 }
 

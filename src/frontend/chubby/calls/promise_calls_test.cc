@@ -128,7 +128,7 @@ TEST_F(PromiseCallsTest, ARefusalSaysWhatIsInTheWay) {
   stale.set_generation(generation);
   EXPECT_EQ(refused(stale), "OK ");
   EXPECT_EQ(one.call(prepare_call("u", {change(wire::Change::DELETE, "/a")})).message(),
-            "/a: the node is locked by another transaction");
+            "/a: the file or directory is locked by another transaction");
   EXPECT_EQ(one.call(prepare_call("t", {change(wire::Change::DELETE, "/a")})).message(),
             "a prepared transaction with this name already exists");
   EXPECT_EQ(one.call(prepare_call("", {change(wire::Change::DELETE, "/d")})).code(), wire::BAD_ARGUMENT);

@@ -14,7 +14,8 @@ Reaper::Reaper(env::Executor& executor, replica::ReplicaPort& replica, const Ser
       steps_(steps),
       epoch_(epoch),
       grace_(grace),
-      job_(executor, "deleting unopened ephemeral nodes", [this](Budget& budget) { return review_all(budget); }) {}
+      job_(executor, "deleting ephemeral files that no client has open",
+           [this](Budget& budget) { return review_all(budget); }) {}
 
 void Reaper::on_tick(Instant now) {
   if (now < next_review_) return;

@@ -93,7 +93,7 @@ Result<> Relay::take(BytesView message) {
 
 Result<> Relay::accept(const wire::Accepted& accepted) {
   if (accepted.client() <= last_client_)
-    return fail(ErrorKind::invalid_argument, "protocol error: the proxy reused a client number");
+    return fail(ErrorKind::invalid_argument, "protocol error: the proxy gave a new client an ID that was already used");
   last_client_ = accepted.client();
   auto stream = std::make_unique<Stream>(this, accepted);
   streams_.emplace(last_client_, stream.get());

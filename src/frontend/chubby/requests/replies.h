@@ -23,7 +23,7 @@ namespace conclave::frontend::chubby {
 
 // The message for state::Code::quota_exceeded.
 inline constexpr std::string_view kNoRoom =
-    "no room: a quota, a tenant's limit or the tree's memory limit has been reached";
+    "no room for the write: a quota, a tenant's limit or the memory limit of the data tree has been reached";
 
 class Replies {
  public:

@@ -44,7 +44,8 @@ void Requests::propose(const AskedPtr& asked, state::RequestBody body, std::opti
     if (reply.outcome.code != state::Code::call_done) return done(reply.outcome);
     CONCLAVE_PROBE("chubby.call-done-before");
     if (const state::Outcome* const before = done_before(*asked)) return done(state::Outcome(*before));
-    replies_.answer(*asked, wire::BAD_ARGUMENT, "duplicate call: its reply was already acknowledged");
+    replies_.answer(*asked, wire::BAD_ARGUMENT,
+                    "duplicate call: the client has already acknowledged the reply to this call");
   });
 }
 

@@ -20,8 +20,8 @@ api::Status no_hashes() {
 
 api::Status nobody_could_log_in() {
   return {api::StatusCode::failed_precondition,
-          "conclave: no user with the role root has a password, so nobody could log in as root; client certificates do "
-          "not name users. Set one first: etcdctl user passwd root"};
+          "conclave: no user with the role root has a password, so nobody could log in as root (login by client "
+          "certificate is not supported). Set a password first: etcdctl user passwd root"};
 }
 
 // Names of the keyspace are any bytes, those of accounts are not.

@@ -111,11 +111,12 @@ void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId master) {
 
 void ClusterCalls::refuse(Call& call) {
   const api::Method method = call.method();
-  const std::string_view why = method == api::Method::snapshot
-                                   ? "use `conclave backup`, which saves the keys together with the tree"
-                               : method == api::Method::downgrade ? "etcd's downgrade does not apply to Conclave"
-                               : method == api::Method::alarm ? "alarms depend on memory use and cannot be set manually"
-                                                              : "use `conclave member` to change the members";
+  const std::string_view why =
+      method == api::Method::snapshot
+          ? "use `conclave backup`, which saves the etcd keys together with the ZooKeeper data tree"
+      : method == api::Method::downgrade ? "etcd's downgrade API does not apply to Conclave"
+      : method == api::Method::alarm     ? "alarms depend on memory use and cannot be set manually"
+                                         : "use `conclave member` to change the members";
   call.finish({api::StatusCode::unimplemented, fmt::format("conclave: not supported by this API: {}", why)});
 }
 

@@ -70,7 +70,7 @@ void Cell::note_slow_reader(const Call& call) {
   const Instant now = context_.clock.now();
   if (now < next_warning_) return;
   next_warning_ = now + Duration::seconds(10);
-  log::warning("etcd", "aborted a large response, because its client reads too slowly and its memory is needed",
+  log::warning("etcd", "aborted a large response to free memory, because the client reads too slowly",
                {{"client", call.start().address}});
 }
 

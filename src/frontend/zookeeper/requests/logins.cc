@@ -33,7 +33,7 @@ void Pipeline::answer_sasl_now(int32_t xid, wire::Reader* in) {
   const auto request = in->get<wire::SaslRequest>();
   if (!in->ok() || !request.token) {
     closed_ = true;
-    return host_->drop("sasl request without a token");
+    return host_->drop("the client sent a SASL request without a token");
   }
   if (client_->identities.size() >= hub_->settings.limits.identities_max) {
     return answer_sasl(xid, fail(ErrorKind::limit, "the connection has too many authenticated identities"));

@@ -31,7 +31,8 @@ OpcodeRow row_in(const wire::Release& release, OpCode op) {
 // ClickHouse sends the opcodes of its Keeper, 500 and above, if it finds Keeper's system nodes in a copied tree.
 std::string_view refusal_of_opcode(OpCode op) {
   const bool of_keeper = static_cast<int32_t>(op) / 100 == 5;
-  return of_keeper ? "refused an opcode of ClickHouse Keeper: delete /keeper/feature_flags and /keeper/api_version"
+  return of_keeper ? "refused an opcode of ClickHouse Keeper that Conclave does not support: delete "
+                     "/keeper/feature_flags and /keeper/api_version so that ClickHouse sends only ZooKeeper requests"
                    : "refused an unsupported opcode";
 }
 
@@ -46,15 +47,15 @@ void avoid_quota_error(state::Outcome* outcome) {
 std::string_view no_room_for_watch(WatchLimit limit) {
   switch (limit) {
     case WatchLimit::bytes:
-      return "no room for a watch: the total size of watches has reached clients.watch_bytes_max";
+      return "cannot add a watch: the total size of watches has reached the limit clients.watch_bytes_max";
     case WatchLimit::memory:
-      return "no room for a watch: watches have used their share of memory.bytes";
+      return "cannot add a watch: the memory limit for watches, which is a fraction of memory.bytes, has been reached";
     case WatchLimit::tenant:
-      return "no room for a watch: the client's tenant has reached its limit of watches";
+      return "cannot add a watch: the client's tenant has reached its limit of watches";
     case WatchLimit::watches_per_watcher:
       break;
   }
-  return "no room for a watch: the client has reached clients.watches_per_connection_max";
+  return "cannot add a watch: the client has reached the limit clients.watches_per_connection_max";
 }
 
 }  // namespace

@@ -230,7 +230,7 @@ void write_multi(const std::vector<OpCode>& ops, const state::Outcome& outcome, 
 
 std::expected<state::ReconfigRequest, BadReconfig> read_reconfig(wire::Reader* in) {
   const auto asked = in->get<wire::ReconfigRequest>();
-  if (!in->ok()) return std::unexpected(BadReconfig{ErrorCode::marshalling_error, "the request is malformed"});
+  if (!in->ok()) return std::unexpected(BadReconfig{ErrorCode::marshalling_error, "the reconfig request is malformed"});
   const auto bad = [](std::string reason) {
     return std::unexpected(BadReconfig{ErrorCode::bad_arguments, std::move(reason)});
   };

@@ -53,7 +53,9 @@ Result<ServerFacts> ask_server(MYSQL* connection, const std::string& lock) {
   if (!version.contains("MariaDB") || mysql_get_server_version(connection) < kVersionMin) {
     return fail(
         ErrorKind::unsupported,
-        fmt::format("the server is {}: transactions over several databases need MariaDB 10.5 or later", version));
+        fmt::format(
+            "the database server has version {}, but transactions over several databases need MariaDB 10.5 or later",
+            version));
   }
   const std::string locking = lock.empty() ? "0" : fmt::format("GET_LOCK('{}', 0)", lock);
   const auto rows = ask(connection, "SELECT " + locking +
@@ -85,7 +87,7 @@ Result<> check_primary(MYSQL* connection, const std::string& name) {
                         "WHERE VARIABLE_NAME = 'SLAVES_RUNNING'");
   if (!rows || rows->empty())
     return fail(ErrorKind::unavailable,
-                rows ? "the server did not report its replication status" : rows.error().message);
+                rows ? "the MariaDB server did not report its replication status" : rows.error().message);
   const auto replicated = ask(connection, "SHOW ALL SLAVES STATUS");
   const auto& row = rows->front();
   const bool follows = replicated ? !replicated->empty() : text_of(row[1]) != "0" || text_of(row[2]) != "0";
@@ -93,11 +95,14 @@ Result<> check_primary(MYSQL* connection, const std::string& name) {
     return fail(
         ErrorKind::unsupported,
         fmt::format("{} is a replica, and prepared transactions must be finished on its primary: specify the primary{}",
-                    name, replicated ? "" : "; if it is no longer a replica, grant the SLAVE MONITOR privilege"));
+                    name,
+                    replicated ? ""
+                               : "; if the server is no longer a replica, grant the SLAVE MONITOR privilege so that "
+                                 "its status can be checked"));
   }
   if (text_of(row[0]) != "0" && text_of(row[0]) != "OFF") {
     return fail(ErrorKind::unavailable,
-                fmt::format("{} is read-only, so prepared transactions cannot be finished there", name));
+                fmt::format("{} is read-only, so its prepared transactions cannot be committed or rolled back", name));
   }
   return {};
 }

@@ -194,12 +194,12 @@ class PostgresParticipant final : public Participant {
   Result<> prepare() override {
     // The server would roll back what has failed, and report that as a success.
     if (PQtransactionStatus(connection_) != PQTRANS_INTRANS) {
-      return fail(ErrorKind::invalid_argument, "an earlier statement failed or ended the transaction");
+      return fail(ErrorKind::invalid_argument, "an earlier SQL statement failed or ended the transaction");
     }
     may_be_prepared_ = true;
-    auto answer = ask(connection_, fmt::format("SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE {}; "
-                                               "PREPARE TRANSACTION '{}'",
-                                               quoted(connection_, role_), prepared_name_));
+    auto answer =
+        ask(connection_, fmt::format("SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE {}; PREPARE TRANSACTION '{}'",
+                                     quoted(connection_, role_), prepared_name_));
     if (!answer) {
       // What the server refuses is rolled back (PREPARE TRANSACTION(7)).
       may_be_prepared_ = answer.error().state.empty();
