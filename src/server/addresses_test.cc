@@ -90,8 +90,10 @@ TEST(ChubbyAddresses, InZooCfg) {
                        "address needs brackets"));
   EXPECT_THAT(zoo(three + "conclave.chubby.server.4=y:7\n").problems,
               Contains("zoo.cfg:5: error: conclave.chubby.server.4: the configuration has no server.4 line"));
-  EXPECT_THAT(zoo(three + "conclave.chubby.lease_ms=1\n").problems,
-              ElementsAre("zoo.cfg:5: error: conclave.chubby.lease_ms: 1 is out of range, 1000 to 600000 are allowed"));
+  EXPECT_THAT(
+      zoo(three + "conclave.chubby.lease_ms=1\n").problems,
+      ElementsAre(
+          "zoo.cfg:5: error: conclave.chubby.lease_ms: 1 is out of range: the value must be from 1000 to 600000"));
 }
 
 TEST(ChubbyAddresses, WhatCannotBe) {

@@ -72,9 +72,9 @@ TEST(TextEncoding, TheLineThatIsWrongKeepsItsNumber) {
 }
 
 TEST(TextEncoding, QuotesAndCommentsAreExplainedWhereverTheyStand) {
-  EXPECT_THAT(
-      load_text("dataDir=\"/d\"\n").warnings,
-      testing::ElementsAre("zoo.cfg:1: warning: dataDir: \"\"/d\"\" is used literally: write it without quotes"));
+  EXPECT_THAT(load_text("dataDir=\"/d\"\n").warnings,
+              testing::ElementsAre(
+                  "zoo.cfg:1: warning: dataDir: \"\"/d\"\" is used literally: write the value without quotes"));
   EXPECT_THAT(load_text("dataDir=/d\nserver.1=a:1:2 # the first\n").errors,
               testing::ElementsAre(testing::EndsWith(": a comment needs a line of its own")));
   EXPECT_THAT(

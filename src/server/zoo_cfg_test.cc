@@ -179,10 +179,10 @@ TEST(ZooCfg, AProtectionThatIsNotOfferedIsRefused) {
 
 TEST(ZooCfg, EveryErrorWithItsLine) {
   const std::pair<const char*, const char*> cases[] = {
-      {"tickTime=0", "tickTime: 0 is out of range, 1 to 86400000 are allowed"},
+      {"tickTime=0", "tickTime: 0 is out of range: the value must be from 1 to 86400000"},
       {"tickTime=fast", "tickTime: \"fast\" is not a whole number"},
       {"initLimit=ten", "initLimit: \"ten\" is not a whole number"},
-      {"clientPort=65536", "clientPort: 65536 is out of range, 1 to 65535 are allowed"},
+      {"clientPort=65536", "clientPort: 65536 is out of range: the value must be from 1 to 65535"},
       {"minSessionTimeout=70000",
        "minSessionTimeout: the minimum session timeout, 70000 ms, is above the maximum, 60000 ms"},
       {"maxSessionTimeout=1", "maxSessionTimeout: the minimum session timeout, 6000 ms, is above the maximum, 1 ms"},
@@ -234,7 +234,8 @@ TEST(ZooCfg, AllProblemsAreListedAtOnceInTheOrderOfTheFile) {
 TEST(ZooCfg, NothingIsCountedInATickThatIsOutOfRange) {
   EXPECT_THAT(
       load_text("dataDir=/d\ninitLimit=10\ntickTime=3729424098846048157\n").errors,
-      ElementsAre("zoo.cfg:3: error: tickTime: 3729424098846048157 is out of range, 1 to 86400000 are allowed"));
+      ElementsAre(
+          "zoo.cfg:3: error: tickTime: 3729424098846048157 is out of range: the value must be from 1 to 86400000"));
 }
 
 TEST(ZooCfg, MissingFile) {

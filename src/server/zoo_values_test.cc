@@ -60,8 +60,9 @@ TEST(ZooValues, IntegersThatZooKeeperServesWithMeanTheSame) {
       {"snapCount=-9", 2, kSnapCount, "-9 is treated as 2"},
       {"snapCount=0x1F4", 500, kSnapCount},
       {"snapCount=0764", 500, kSnapCount},
-      {"snapCount=many", 100'000, kSnapCount, "\"many\" is not a whole number, so it is ignored"},
-      {"snapCount=500\nsnapCount=3000000000", 100'000, kSnapCount, "\"3000000000\" is too large, so it is ignored"},
+      {"snapCount=many", 100'000, kSnapCount, "\"many\" is not a whole number, so the setting is ignored"},
+      {"snapCount=500\nsnapCount=3000000000", 100'000, kSnapCount,
+       "\"3000000000\" is too large, so the setting is ignored"},
       {"snapSizeLimitInKb=-1", int64_t{1} << 50, kSnapBytes},
       {"snapSizeLimitInKb=0", int64_t{1} << 50, kSnapBytes},
       {"snapSizeLimitInKb=12", 1 << 20, kSnapBytes, "12 is treated as 1024"},
@@ -74,10 +75,10 @@ TEST(ZooValues, IntegersThatZooKeeperServesWithMeanTheSame) {
       {"maxClientCnxns=+9", 9, kPerAddress},
       {"maxCnxns=-5", 0, kConnections},
       {"jute.maxbuffer=10", 1'024, kFrame, "10 is treated as 1024"},
-      {"syncLimit=0", 2'000, kPatience, "the value 0 is ignored"},
+      {"syncLimit=0", 2'000, kPatience, "the value 0 is ignored, as if the setting were absent"},
       {"syncLimit=2147483647", 86'400'000, kPatience, "2147483647 is treated as 28800"},
-      {"clientPort=0", 2'181, kPort, "the value 0 is ignored"},
-      {"admin.serverPort=-1", 8'080, kHttpPort, "the value -1 is ignored"},
+      {"clientPort=0", 2'181, kPort, "the value 0 is ignored, as if the setting were absent"},
+      {"admin.serverPort=-1", 8'080, kHttpPort, "the value -1 is ignored, as if the setting were absent"},
       {"metricsProvider.httpPort=7001", 7'001, kExporterPort},
   };
   for (const ValueCase& c : cases) {
@@ -112,7 +113,7 @@ TEST(ZooValues, HttpIsAsZooKeepersAdminServerAndItsProviderForPrometheus) {
   EXPECT_THAT(load("metricsProvider.className=org.apache.zookeeper.metrics.impl.DefaultMetricsProvider").warnings,
               IsEmpty());
   EXPECT_THAT(load("metricsProvider.className=org.example.Mine").warnings,
-              ElementsAre(HasSubstr("it is a Java class")));
+              ElementsAre(HasSubstr("Conclave cannot load Java classes")));
   EXPECT_THAT(load("admin.forceHttps=true").errors, ElementsAre(HasSubstr("this security feature is not supported")));
 }
 
@@ -132,7 +133,7 @@ TEST(ZooValues, WhatZooKeeperTakesForNoIsNoHere) {
     const Loaded loaded = load_text(std::string("dataDir=/d\nskipACL=") + value + "\n");
     EXPECT_FALSE(loaded.configuration.replica.options.evaluator.skip_acl) << value;
     EXPECT_THAT(loaded.errors, IsEmpty()) << value;
-    EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("is treated as no, since it is not yes"))) << value;
+    EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("is treated as no, like every value other than yes"))) << value;
   }
   EXPECT_TRUE(load_text("dataDir=/d\nskipACL=yes\n").configuration.replica.options.evaluator.skip_acl);
   EXPECT_TRUE(load_text("dataDir=/d\nconclave.tree.skip_acl=true\n").configuration.replica.options.evaluator.skip_acl);
@@ -141,8 +142,9 @@ TEST(ZooValues, WhatZooKeeperTakesForNoIsNoHere) {
   const Loaded quota = load_text("dataDir=/d\nenforceQuota=yes\nextendedTypesEnabled=True\n");
   EXPECT_FALSE(quota.configuration.replica.options.evaluator.enforce_quota);
   EXPECT_TRUE(quota.configuration.replica.options.evaluator.extended_types);
-  EXPECT_THAT(quota.warnings,
-              ElementsAre("zoo.cfg:2: warning: enforceQuota: \"yes\" is treated as false, since it is not true"));
+  EXPECT_THAT(
+      quota.warnings,
+      ElementsAre("zoo.cfg:2: warning: enforceQuota: \"yes\" is treated as false, like every value other than true"));
 }
 
 // The longest request is given, or the size of journal files, or both, or none.

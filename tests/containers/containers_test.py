@@ -99,7 +99,8 @@ def image() -> None:
     refused = subprocess.run(["podman", "run", "--rm", f"--volume={secret}:/srv/password:ro", IMAGE, "pod", "run",
                               "--name=a-0", "--replicas=1", "--hosts=a-{}", "--password-file=/srv/password"],
                              capture_output=True, text=True, check=False, timeout=60)
-    expect(refused.returncode == 2 and "mount it below" in refused.stderr, f"a secret that all can reach: {refused}")
+    expect(refused.returncode == 2 and "mount the secret file below" in refused.stderr,
+           f"a secret that all can reach: {refused}")
 
 
 CONTAINERS = [f"conclave-{n}" for n in range(3)]

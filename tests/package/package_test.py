@@ -81,7 +81,7 @@ class Packages:
         """It serves when apt is done, as its own user, without a line of configuration."""
         self.apt("install", self.names["conclave"])
         expect(self.shown("ActiveState") == "active", self.sh("journalctl -u conclave"))
-        expect(self.shown("StatusText") == "master in a cell of 1", self.shown("StatusText"))
+        expect(self.shown("StatusText") == "master in a 1-replica cell", self.shown("StatusText"))
         expect(self.sh(f"stat -c '%U:%G %a' {DATA}") == "conclave:conclave 750", f"{DATA}: {self.sh(f'stat {DATA}')}")
         expect(self.jobs() == 1, "kazoo's first write")
         expect("is master" in self.sh("conclave status"), "conclave status")

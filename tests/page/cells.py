@@ -57,10 +57,11 @@ def history(now: int, ids: list[str], *, change: bool = True) -> dict[str, Any]:
                        "replicas": [{"id": one, "part": part.get(one, "follower"),
                                      "ballot": "2.2" if changed else "1.1"} for one in ids]})
     masters = [{"n": 1, "at": now - 16_000_000, "ballot": "1.1", "from": "3", "to": "1", "silent_ms": 4,
-                "why": "Replica 3 transferred leadership to replica 1, for example because it was shutting down."}]
+                "why": "Replica 3 transferred leadership to replica 1, for example because the old master was shutting down."}]
     if change:
         masters.append({"n": 2, "at": points[105]["at"], "ballot": "2.2", "from": "1", "to": "2", "silent_ms": 131,
-                        "why": "Replica 2 heard nothing from replica 1 for 101 ms and was elected in its place."})
+                        "why": "Replica 2 received no heartbeat from the master, replica 1, for 101 ms "
+                               "and was elected the new master."})
     incidents = [{"n": 3, "at": now - 300_000, "what": "session", "name": "0x20000002c", "why": "Silent for 10 s."}]
     return {"points": points, "masters": masters, "incidents": incidents, "next": 180}
 

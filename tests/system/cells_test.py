@@ -133,7 +133,7 @@ def commands(machines: Machines) -> None:
     for words, at, code, why in (
             (("acl", "/app/files", "set", "--read", "web"), cell_list(), 1, "/ls/b/acl/web is missing"),
             (("cells", "spread", "/more"), cell_list("a"), 2, "only one cell"),
-            (("put", "-p", "/app/files/6", "x"), cell_list("bca"), 1, "this client's list lacks d"),
+            (("put", "-p", "/app/files/6", "x"), cell_list("bca"), 1, "list of cells does not include d"),
             (("put", "-p", "/app/files/6", "x"), servers("b"), 1, "not a directory"),
             (("put", "/ls/e/x", "x"), cell_list(), 1, "has no cell e"),
             (("cat", "/ls/b/x"), f"a={servers('a')};b={servers('c')}", 3, "cell"),

@@ -120,7 +120,8 @@ def flip_and_wait(cell: Cell, number: int, path: str, stat: tuple[int, ...]) -> 
 
     log = replica.log.read_text()
     expect("the state of this replica is wrong" in log and "the state in memory is corrupt" in log, log)
-    expect(re.search(rf"found nodes that differed from the correct state.*count=1 .*{path}", log), log)
+    expect(re.search(rf"found znodes that differ between this replica's corrupt state"
+                     rf" and the correct copy.*count=1 .*{path}", log), log)
     expect(f"{replica.address}: the replica has healed (replaced its corrupt state) once since it started; "
            "last reason: the state in memory is corrupt" in status(cell),
            lambda: status(cell))

@@ -74,7 +74,7 @@ def people(cell: Cell) -> None:
         with flow.start("split"):
             wait_for(lambda: "process split" in commands.run("cat", "/flows/words")[1], DEADLINE_S, "the record")
             fails(flow.start("split"), "in use by another process")
-            fails(copy.start("split"), "with another directory")
+            fails(copy.start("split"), "with another data directory")
         flow.run()
         expect("no other process rolls back" in commands.good("flow", "line", "words"), "the line of a flow by log")
         split = flow.folder / "split"

@@ -245,7 +245,7 @@ def revoked() -> None:
             end(client)
         signer.openssl("ca", *by, "-revoke", "bad.pem")
         signer.openssl("ca", *by, "-gencrl", "-out", "revoked.pem")
-        cell.wait_line("the certificate files have changed: new connections use them")
+        cell.wait_line("the certificate files have changed: new connections use the new certificates")
         client = cell.client(bad)
         try:
             client.start(timeout=2)

@@ -231,7 +231,7 @@ def upgrade() -> None:
         lose_disk(cell, 3)
         start(3, old)
         for number in (1, 2):
-            wait_line(cell, "a peer runs a release without the etcd keyspace", number)
+            wait_line(cell, "a peer runs a release without support for the etcd keyspace", number)
         said = cell.conclave("member", "add", "--servers", cell.hosts(1, 2), member_spec(cell, 3), code=1)
         expect("release" in said, said)
         wait_line(cell, "refused a member whose release", 1, 2)

@@ -177,7 +177,7 @@ def case_terminal(cell: Cell) -> None:
 def case_locks(cell: Cell) -> None:
     """Parents are made when asked for, and holders are shown by their addresses."""
     code, _, errors = cell.run("lock", "/jobs/nightly", "--", "true", servers=cell.locks())
-    expect(code == 125 and "-p creates it" in errors, f"{code}: {errors}")
+    expect(code == 125 and "use -p to create it" in errors, f"{code}: {errors}")
     shown = cell.good("lock", "-p", "/jobs/nightly", "--", str(conclave_binary()), "locks", servers=cell.locks())
     expect("held by      127.0.0.1:" in shown, shown)
 

@@ -108,7 +108,7 @@ def there_and_back(scratch: pathlib.Path) -> None:
         last = client.last_zxid
         source = old.replicas[1].data_dir
         said = conclave("migrate", "import", "--zookeeper-data", source, "--data", scratch / "early", code=1)
-        expect("Stop it first" in said, f"a cell is made of the files of a server that runs: {said}")
+        expect("Stop that server first" in said, f"a cell is made of the files of a server that runs: {said}")
         old.kill()
         old.java_options.append("-Dzookeeper.snapshot.compression.method=snappy")
         old.start()  # which writes a snapshot of all that

@@ -78,7 +78,7 @@ class Agent:
     def read_files_again(self) -> None:
         before = len(self.said())
         self.process.send_signal(signal.SIGHUP)
-        wait_for(lambda: "reloaded the keys" in self.said()[before:], DEADLINE_S, f"{self.name} reads its files")
+        wait_for(lambda: "reloaded the gossip keys" in self.said()[before:], DEADLINE_S, f"{self.name} reads its files")
 
     def refused(self) -> int:
         """Datagrams."""
@@ -147,7 +147,7 @@ def killed() -> None:
         expect(others == {"d"}, f"suspected: {others}")
         forget = [run("registry", "forget", name, "--agent", f"{HOST}:{group[1].http_port}") for name in "adx"]
         expect([done.returncode for done in forget] == [1, 0, 1], str(forget))
-        expect("a is still alive" in forget[0].stderr and "no member is named x" in forget[2].stderr, str(forget))
+        expect("a is still alive" in forget[0].stderr and "no member named x" in forget[2].stderr, str(forget))
         wait_for(lambda: all(set(agent.members()) == set("abc") for agent in group[:3]), DEADLINE_S, "d is forgotten")
 
 
@@ -305,7 +305,7 @@ def told_at_once() -> None:
         command = [conclave_binary(), "agent", "--listen", f"{HOST}:{port}", "--http", f"{HOST}:{http_port}"]
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
             assert process.stderr
-            for wanted in ("gossips", "reloaded the keys"):
+            for wanted in ("gossips", "reloaded the gossip keys"):
                 expect(any(wanted in line for line in process.stderr), f"it has ended before it {wanted}")
                 process.send_signal(signal.SIGHUP)
             process.kill()

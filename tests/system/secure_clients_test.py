@@ -350,7 +350,8 @@ def refuses(programs: dict[str, list[Any]], users_file: pathlib.Path) -> Iterato
             Refusal("shell", "wrong password", guess, no_token, wrong)]
         by_client = [
             Refusal("shell", "a server for another host", Proof(elsewhere.directory, "authority", "client"),
-                    other_host, "the other side does not accept our certificate: its own log says why")]
+                    other_host,
+                    "the other side does not accept our certificate: see the log of the other side for the reason")]
         here, there = Refuser(cell, programs), Refuser(elsewhere, programs)
         lanes = [(here, by_certificate), (here, by_password), (there, by_client)]  # each with lines of its own in a log
         for results in pool.map(lambda lane: [lane[0].check(refusal) for refusal in lane[1]], lanes):

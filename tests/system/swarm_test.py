@@ -416,7 +416,7 @@ def case_read_only_follower(site: Site) -> None:
     follower = site.follow("a")
     follower.says("cannot write this machine's roll-out status")
     said = site.rollout("1", *owner).ends(0, "1 is the current version; confirmed by 0 machines")
-    expect("no follower reports" in said, said)
+    expect("no machine reports" in said, said)
     follower.says("switched")
     site.conclave("put", "-p", f"{site.releases}/_reports/x", "", *owner).ends(0)
     site.conclave("acl", f"{site.releases}/_reports", "set", "--write", "", *owner).ends(0)

@@ -238,7 +238,7 @@ def commands() -> None:
 
         signer.pack(*signer.sign("elsewhere", "subjectAltName=DNS:other.example"), "new.p12")
         shutil.move(directory / "new.p12", directory / "server.p12")
-        cell.wait_line("the certificate files have changed: new connections use them")
+        cell.wait_line("the certificate files have changed: new connections use the new certificates")
         expect_of(["status"], known, 1, f"the certificate is for other.example, not for {HOST}")
 
 

@@ -78,7 +78,7 @@ def incidents() -> None:
         others = [number for number in cell.replicas if number != master]
         following = cell.wait_serving(*others)
         text = told(cell, f"Replica {following} became the master.*Writes were unavailable", "master")
-        expect(re.search(rf"heard nothing from replica {master} for \d+ ms", text), text)
+        expect(re.search(rf"no heartbeat from the (previous )?master, replica {master}, for \d+ ms", text), text)
         expect(re.search(rf"{cell.replicas[master].address}: not reachable", text), text)
 
         port = http_port(cell.replicas[others[0]])
@@ -87,7 +87,7 @@ def incidents() -> None:
             get(port, "/v1/cell")  # it asks the other replica, which may know more
             shown = json.loads(get(port, "/v1/history")[1])
             names = {incident["name"] for incident in shown["incidents"]}
-            return {session, "/nightly"} <= names and "heard nothing from" in shown["masters"][-1]["why"]
+            return {session, "/nightly"} <= names and "no heartbeat from" in shown["masters"][-1]["why"]
 
         wait_for(page_knows, SOON_S, lambda: get(port, "/v1/history")[1], 0.2)
         expect(why(cell, "session", "0xabc")[0] == 1, "exit code for what is unknown")

@@ -19,7 +19,7 @@ TEST(AuditSettings, ZooKeepersKeySwitchesItOn) {
   EXPECT_FALSE(load_text("dataDir=/d\n").configuration.audit.enabled);
   EXPECT_FALSE(load_text("dataDir=/d\nzookeeper.audit.enable=false\n").configuration.audit.enabled);
   EXPECT_THAT(load_text("dataDir=/d\naudit.enable=yes\n").warnings,
-              ElementsAre(HasSubstr("\"yes\" is treated as false, since it is not true")));
+              ElementsAre(HasSubstr("\"yes\" is treated as false, like every value other than true")));
   EXPECT_THAT(load_text("dataDir=/d\naudit.enable=true\naudit.impl.class=a.B\n").warnings,
               ElementsAre(HasSubstr(
                   "audit.impl.class has no meaning here and is ignored: Java audit loggers are not supported")));
