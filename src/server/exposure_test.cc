@@ -93,7 +93,7 @@ TEST_F(FilesTest, WhatIsWrongWithNamedFilesIsSaidBeforeTheStart) {
       write("users", "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a=\"b\"; };", 0600);
   EXPECT_THAT(problems(configuration),
               ElementsAre(HasSubstr("warning: tls.certificate: expires on 2030-03-17"),
-                          HasSubstr("warning: tls.peers: the certificate for replicas expires on 2030-03-17")));
+                          HasSubstr("warning: tls.peers: this replica's peer certificate expires on 2030-03-17")));
   configuration.cell.members[0].peer_addresses = {{"c.example", 2888}};
   EXPECT_THAT(problems(configuration), testing::Contains(HasSubstr("other replicas will refuse this certificate")));
   write("own.pem", tls::file_of(own).content, 0644);

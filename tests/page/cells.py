@@ -57,7 +57,8 @@ def history(now: int, ids: list[str], *, change: bool = True) -> dict[str, Any]:
                        "replicas": [{"id": one, "part": part.get(one, "follower"),
                                      "ballot": "2.2" if changed else "1.1"} for one in ids]})
     masters = [{"n": 1, "at": now - 16_000_000, "ballot": "1.1", "from": "3", "to": "1", "silent_ms": 4,
-                "why": "Replica 3 transferred leadership to replica 1, for example because the old master was shutting down."}]
+                "why": "Replica 3 transferred leadership to replica 1, for example because "
+                       "the old master was shutting down."}]
     if change:
         masters.append({"n": 2, "at": points[105]["at"], "ballot": "2.2", "from": "1", "to": "2", "silent_ms": 131,
                         "why": "Replica 2 received no heartbeat from the master, replica 1, for 101 ms "
@@ -153,7 +154,8 @@ class Cell:
         return 200, machines
 
     def transactions(self) -> list[dict[str, Any]]:
-        return [{"name": "7f3a91", "state": "committed; waiting for participants: bank2", "databases": ["bank", "bank2"],
+        return [{"name": "7f3a91", "state": "committed; waiting for participants: bank2",
+                 "databases": ["bank", "bank2"],
                  "since": self.now}, {"name": "c20be4", "state": "undecided for 0.4 s of 10 s",
                                       "databases": ["bank", "bank3"], "since": self.now}]
 

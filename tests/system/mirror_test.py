@@ -226,7 +226,8 @@ def empty_source() -> None:
             expect(len(target.tree()) == 31, "nodes are lost")
             expect("would delete 20" in conclave("mirror", "accept", "/global", "--servers", target.hosts), "accept")
             await_equal(source, target)
-            expect("is not waiting for" in conclave("mirror", "accept", "/global", "--servers", target.hosts, code=1), "again")
+            expect("is not waiting for" in conclave("mirror", "accept", "/global", "--servers", target.hosts, code=1),
+                   "again")
 
 
 def equal_source() -> None:

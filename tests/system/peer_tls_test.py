@@ -214,7 +214,8 @@ def renews() -> None:
         lost = "lost the connection to a peer"
         before = cell.log(1).count(lost)
         cell.certify(cell.replicas[1], "successor")
-        cell.wait_line(1, "the certificate files have changed: new connections between replicas use the new certificates")
+        cell.wait_line(1, "the certificate files have changed: "
+                          "new connections between replicas use the new certificates")
         expect("successor" in cell.shake_hands(1, cell.signer().files("replica-2"))[2], "not the new certificate")
         cell.file(cell.replicas[1]).write_text("half a file")
         cell.wait_line(1, "cannot load the new certificate files")

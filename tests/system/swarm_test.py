@@ -352,7 +352,8 @@ def case_rollback_without_manifest(site: Site) -> None:
     follower = site.follow("web", *command)
     wait_for(lambda: "1 of 1 followers" in site.rollout().ends(0), DEADLINE_S, follower.said)
     said = site.rollout("2", "--unwatched", "--stages", "100", "--hold", "1m", "--patience", "3s").ends(1)
-    expect("gone back to 1" in said and "web (the activation command for version 2 failed with exit code 1)" in said, said)
+    expect("gone back to 1" in said and "web (the activation command for version 2 failed with exit code 1)" in said,
+           said)
     expect(site.uses("web", old), "the machine is still on the bad version")
 
     # Without the saved manifest it cannot roll back, and the command says so.

@@ -24,7 +24,8 @@ void declare_flow(CommandLine* flow) {
     ReplayRange range;
     bool json = false;
   };
-  CommandLine* replay = flow->add_subcommand("replay", "show a process's recorded inputs, and how to replay them");
+  CommandLine* replay =
+      flow->add_subcommand("replay", "show the messages that a flow process has logged, and how to replay them");
   auto* arguments = replay->make<Arguments>();
   replay->add_option("directory", arguments->directory, "data directory of one process of the flow")
       ->required()

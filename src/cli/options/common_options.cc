@@ -13,8 +13,8 @@ void add_servers_option(CommandLine* command, std::string* servers, const std::s
   *servers = named != nullptr && *named != '\0' ? named : kLocalServer;
   command
       ->add_option("--servers", *servers,
-                   fmt::format("replica addresses for {} (default: {}, or {}; port {} if omitted)", whose,
-                               kServersVariable, kLocalServer, default_port))
+                   fmt::format("replica addresses for {} (default: {} if set, otherwise {}); the default port is {}",
+                               whose, kServersVariable, kLocalServer, default_port))
       ->value_name("HOST[:PORT],...");
 }
 

@@ -17,9 +17,9 @@ namespace {
 
 // A voter that lost its disk can undo what it took part in choosing (B38).
 constexpr const char* kStartingEmpty =
-    "Alternatively, move this replica's data directory away, so that it copies the data from its peers. A replica that "
-    "starts empty forgets the writes that it acknowledged, so do this only while every other replica runs and is up to "
-    "date, and for one replica at a time";
+    "To rebuild this replica from its peers, move its data directory away (docs/operate/membership.md). It then "
+    "forgets the writes that it acknowledged, so do this only while every other replica runs and is up to date, and "
+    "for one replica at a time";
 
 // What was known to be committed here and is gone counts as damaged: this replica abstains until its peers have told it
 // again (B34: it never starts as if it had held nothing).
@@ -37,7 +37,7 @@ Result<> note_missing_positions(consensus::Recovered& log, size_t missing_max) {
       return fail(ErrorKind::corrupt,
                   "the journal says that everything up to index " + to_string(log.hard_state.committed) +
                       " was committed, but neither it nor a usable snapshot holds index " + to_string(missing.front()) +
-                      " or later: files are missing. Restore them. " + kStartingEmpty);
+                      " or later: files are missing. Restore them if you can. " + kStartingEmpty);
     }
   }
   log.damaged.insert(log.damaged.end(), missing.begin(), missing.end());

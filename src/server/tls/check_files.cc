@@ -52,7 +52,7 @@ void check_files(const PeerTlsSettings& peers, const TlsSettings& tls, const Pee
   if (!peers.offered() || hosts.own.empty()) return;
   const auto shown = read(peer_files(peers, tls), "TLS between replicas", where, problems);
   if (shown == nullptr) return;
-  warn_of_end(*shown, "tls.peers: the certificate for replicas", where, now_s, problems);
+  warn_of_end(*shown, "tls.peers: this replica's peer certificate", where, now_s, problems);
   warn_of_refusal(*shown, "tls.peers", {}, where, now_s, problems);
   if (!is_for_this_replica(peers, hosts, *shown)) problems->warn(where, fmt::format("tls.peers: {}", kNotForUs));
 }

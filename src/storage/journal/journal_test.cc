@@ -453,9 +453,9 @@ TEST(Journal, NamesTheFileWhoseVersionItDoesNotKnow) {
     std::memcpy(content.data() + at + kSegmentHeaderSize - 8, &checksum, 8);
   }
   const auto refused = j.open();
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().kind, ErrorKind::unsupported);
-  EXPECT_THAT(refused.error().message, HasSubstr("segment-0000000000000001: unsupported journal format version 2"));
+  ASSERT_TRUE(!refused && refused.error().kind == ErrorKind::unsupported);
+  EXPECT_THAT(refused.error().message,
+              HasSubstr("journal/segment-0000000000000001: unsupported journal format version 2"));
 }
 
 TEST(Journal, ReportsAReadError) {

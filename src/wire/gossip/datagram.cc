@@ -174,7 +174,7 @@ Result<Packet> decode(uint64_t group, BytesView datagram) {
   }
   if (theirs != group)
     return fail(ErrorKind::invalid_argument,
-                "the gossip message is from another group than the one that this process has joined");
+                "the gossip message is for another group, which this process has not joined");
   if (!read(in, type, packet.message, std::make_index_sequence<std::variant_size_v<Message>>())) {
     return fail(ErrorKind::corrupt, "gossip message of unknown type " + std::to_string(type));
   }

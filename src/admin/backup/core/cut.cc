@@ -163,7 +163,8 @@ Result<Settled> settle(const Cut& cut, HeldState* held) {
     const state::Request request{.identities = state::super_identities(), .body = std::move(body)};
     const auto evaluated = evaluator.evaluate(request, {.time_ms = service.last_time_ms()});
     const auto* const txn = std::get_if<state::Transaction>(&evaluated);
-    if (txn == nullptr) return fail(ErrorKind::corrupt, "cannot apply a prepared cross-cell transaction to the backup");
+    if (txn == nullptr)
+      return fail(ErrorKind::corrupt, "the backup is inconsistent: a transaction across cells cannot be completed");
     service.apply(*txn);
     evaluator.on_applied(txn->zxid);
   }
