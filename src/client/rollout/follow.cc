@@ -164,7 +164,7 @@ void Follower::on_exit(const std::string& version, int code) {
     command_error_.clear();
     const auto noted = store().set_command_is_due(false);
     if (!noted) retry_later(noted.error().message);
-    context_.tell("applied", version, fmt::format("the activation command has succeeded for version {}", version));
+    context_.tell("applied", version, fmt::format("the command has succeeded for {}", version));
   } else if (!was_stopped) {
     retry_later(fmt::format("the activation command for version {} failed with exit code {}", version, code));
   }
