@@ -165,8 +165,8 @@ std::vector<settings::Setting> digests_section(ReplicaSettings& s) {
       {"digests.patience_ms", "", &options.patience, "ms",
        "How long a replica with corrupt state waits for a peer's copy before exiting.", 100, kDay},
       {"digests.heals_max", "", &options.heals_max, "times",
-       "Maximum number of repairs of corrupt state per hour. Beyond this limit, a corrupt replica waits without "
-       "serving.",
+       "Maximum number of repairs of corrupt state per hour. A replica that needs another repair serves no "
+       "clients until that hour has passed.",
        1, 1'000},
   };
 }
