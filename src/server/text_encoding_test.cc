@@ -64,9 +64,10 @@ TEST(TextEncoding, AZooCfgInAnyOfThemIsRead) {
 }
 
 TEST(TextEncoding, TheLineThatIsWrongKeepsItsNumber) {
-  EXPECT_THAT(load_text("dataDir=/d\r\rtickTime=\"2000\"\r").errors,
-              testing::ElementsAre("zoo.cfg:3: error: tickTime: \"\"2000\"\" is not a whole number: write it without "
-                                   "quotes"));
+  EXPECT_THAT(
+      load_text("dataDir=/d\r\rtickTime=\"2000\"\r").errors,
+      testing::ElementsAre("zoo.cfg:3: error: tickTime: \"\"2000\"\" is not a whole number: write the value without "
+                           "quotes"));
   EXPECT_THAT(load_text("dataDir=/d\ntickTime=2000  # checked\n").errors,
               testing::ElementsAre(HasSubstr("is not a whole number: a comment needs a line of its own")));
 }

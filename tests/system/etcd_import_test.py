@@ -231,7 +231,7 @@ def mistakes() -> None:
         imported(f"{closed.url},{HOST}:{source.port}", cell, says="skipping a server")
         expect_equal(source, copy)
         source.put(b"too large", bytes(2_000_000))
-        imported(source.url, cell, "--replace", "--dry-run", says="key too large has", code=1)
+        imported(source.url, cell, "--replace", "--dry-run", says="key too large is too large", code=1)
 
 
 def short_leases() -> None:

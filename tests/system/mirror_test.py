@@ -434,7 +434,7 @@ def lock_service_nodes() -> None:
             marker = b"conclave spread directory 1\nid 0123456789abcdef\ncells a b\n".ljust(1020) + b"\n"
             source.zk.create("/global/jobs", marker)
             source.zk.create("/.spread/0123456789abcdef/1", makepath=True)
-            target.await_state("waiting", "/global/jobs is a spread directory")
+            target.await_state("waiting", "/global/jobs: it is a spread directory")
         for path in ("/global", "/global/jobs/1"):
             expect("/.spread/0123456789abcdef" in conclave("export", path, "--servers", source.hosts, code=1), path)
         expect("that are in other cells" in conclave("export", "/", "--servers", source.hosts), "a whole cell")

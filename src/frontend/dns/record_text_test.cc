@@ -52,7 +52,7 @@ TEST(RecordText, CH_96_ABadLineIsPassedOverAndSaysWhy) {
       {"AAAA 10.0.0.1", "not an IPv6"},
       {"MX 10 mail", "\"mx\" is not a supported record type"},
       {"300", "the record type is missing"},
-      {"10.0.0.1", "write A 10.0.0.1"},
+      {"10.0.0.1", "write \"A 10.0.0.1\""},
       {"3000000000 A 10.0.0.1", "not a valid TTL"},
       {"3h A 10.0.0.1", "not a valid TTL"},
       {"SRV 0 10 8080", "SRV record needs"},

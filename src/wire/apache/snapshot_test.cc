@@ -318,9 +318,10 @@ TEST(LogTest, WhatWasWrittenLongBeforeIsDamage) {
   EXPECT_EQ(read(), LogItem(LogEnd{.torn = true}));
   append_log_record("later", &bytes);
   ASSERT_FALSE(read());
-  EXPECT_EQ(read().error().message, fmt::format("at byte {} of the log: checksum mismatch in a transaction that is "
-                                                "followed by later writes",
-                                                begin));
+  EXPECT_EQ(read().error().message,
+            fmt::format("at byte {} of the log: checksum mismatch in a transaction that is "
+                        "followed by later writes, so the log is corrupt rather than cut short by a crash",
+                        begin));
 }
 
 TEST(LogTest, Sizes) {

@@ -70,7 +70,8 @@ TEST_F(ClientTest, EveryCallOnTheWireAndBack) {  // CH-45, CH-47, CH-48, CH-49, 
   EXPECT_THAT(log, ElementsAre("get: text", "stat: 20", "list: 1", "set: 20",
                                "swap: the node's generation (version) is not the expected one", "acl: 20",
                                "acl if: permission denied", "remove: the node has children",
-                               "acquire: the lock is unavailable until its lock-delay ends",
+                               "acquire: the lock is unavailable until its lock-delay ends (a waiting period after the "
+                               "holder's session expired)",
                                "release: the lock is not held", "check: yes", "open: created", "close: ok"));
 }
 

@@ -174,7 +174,7 @@ TEST_F(MirrorCopier, AnEphemeralDirectoryIsCopiedWhileItHasAPermanentChild) {
 
 TEST_F(MirrorCopier, ASpreadDirectoryIsRefusedEvenIfItsMarkerWasCopiedBefore) {
   source["/from"].is_marker = true;
-  EXPECT_THAT(differences().error().message, HasSubstr("/from is a spread directory"));
+  EXPECT_THAT(differences().error().message, HasSubstr("/from: it is a spread directory"));
 }
 
 TEST_F(MirrorCopier, ANodeThatLeavesNoRoomForTheFenceIsNamed) {
