@@ -94,7 +94,7 @@ class Packages:
     def transactions(self) -> None:
         """The command names its package, which brings the client libraries of databases: a server does without."""
         missing = self.machine.run("conclave", "txn", "list", good=False)
-        expect(missing.returncode == 127 and "package conclave-txn contains it" in missing.stdout,
+        expect(missing.returncode == 127 and "package conclave-txn contains the program" in missing.stdout,
                f"without it: {missing}")
         libraries = self.sh("dpkg-query --show 'libpq5*' 'libmariadb3*' 2>/dev/null || true")
         expect(libraries == "", f"a server brings {libraries}")
