@@ -1,4 +1,5 @@
 // `conclave proxy`. docs/addons/proxies.md is the manual.
+#include <algorithm>
 #include <fmt/format.h>
 #include <string>
 
