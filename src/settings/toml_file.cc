@@ -26,10 +26,11 @@ class TomlFile {
     const auto parsed = parse_toml(*text);
     if (!parsed) {
       const std::string_view why = parsed.error().description;
-      const std::string_view cure = why.contains("redefine")
-                                        ? ": a section may appear only once, with all its settings below it"
-                                    : why.contains("utf-8") ? ": save the file as UTF-8"
-                                                            : "";
+      const std::string_view cure =
+          why.contains("redefine")           ? ": a section may appear only once, with all its settings below it"
+          : why.contains("utf-8")            ? ": save the file as UTF-8"
+          : report_.file().ends_with(".cfg") ? ": use --zoo-cfg for a ZooKeeper configuration file"
+                                             : "";
       report_.error({report_.file(), parsed.error().line}, fmt::format("not TOML: {}{}", why, cure));
       return false;
     }
