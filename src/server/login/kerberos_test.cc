@@ -9,7 +9,14 @@
 #include <unistd.h>
 #include <vector>
 
-#ifdef __SANITIZE_ADDRESS__
+#if defined(__SANITIZE_ADDRESS__)  // g++
+#define CONCLAVE_CHECKS_LEAKS 1
+#elif defined(__has_feature)  // clang
+#if __has_feature(address_sanitizer)
+#define CONCLAVE_CHECKS_LEAKS 1
+#endif
+#endif
+#ifdef CONCLAVE_CHECKS_LEAKS
 #include <sanitizer/lsan_interface.h>
 #endif
 
@@ -64,7 +71,7 @@ TEST_F(KerberosTest, TheKeytabHasTheKeyOfThePrincipal) {
   EXPECT_EQ(error(), "none");
   EXPECT_EQ(error("zookeeper/zoo1@REALM"), "none");
   EXPECT_THAT(error("a@b@c"), HasSubstr("keytab " + path_ + " cannot be used for a@b@c: "));
-#ifdef __SANITIZE_ADDRESS__
+#ifdef CONCLAVE_CHECKS_LEAKS
   const __lsan::ScopedDisabler known;  // MIT Kerberos 1.20 leaks its copy of a principal that the keytab lacks
 #endif
   EXPECT_THAT(error("zookeeper/zoo2@REALM"),
