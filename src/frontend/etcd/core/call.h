@@ -73,9 +73,12 @@ class Call {
 
   template <class Message>
   void send(const Message& message) {
-    if (!is_open()) return;
-    if (!defers_) return send_part({api::encode(start_.format, message)});
-    const size_t bytes = sizeof(Bytes) + deferred_.emplace_back(api::encode(start_.format, message)).size();
+    if (is_open()) send_encoded(api::encode(start_.format, message));
+  }
+  // REQUIRES: the call is open.
+  void send_encoded(Bytes message) {
+    if (!defers_) return send_part({std::move(message)});
+    const size_t bytes = sizeof(Bytes) + deferred_.emplace_back(std::move(message)).size();
     deferred_bytes_ += bytes;
     carrier_->deferred_bytes += bytes;
   }

@@ -37,14 +37,4 @@ api::EventView Watch::event_of(const keys::Version& change, int64_t compacted) c
           before == nullptr ? std::nullopt : std::optional(before->entry())};
 }
 
-void Watch::send(const Cell& cell, std::span<const uint64_t> changes, int64_t through) const {
-  api::WatchResponse response{.header = cell.header(through), .watch_id = asked.watch_id};
-  response.events.reserve(changes.size());
-  for (const uint64_t position : changes) {
-    const api::EventView event = event_of(cell.keyspace().change(position), 0);
-    response.events.push_back({event.type, event.kv.copy(), event.prev_kv.transform(&keys::Entry::copy)});
-  }
-  call.send(response);
-}
-
 }  // namespace conclave::frontend::etcd

@@ -1,9 +1,8 @@
-// One watch, and the messages that tell it of changes. Loop thread only.
+// One watch, and the events that tell it of changes. Loop thread only.
 #pragma once
 
 #include <cstdint>
 #include <memory>
-#include <span>
 #include <vector>
 
 #include "frontend/etcd/core/cell.h"
@@ -24,9 +23,6 @@ struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
   bool wants(const keys::Version& change) const { return change.is_deletion() ? wants_deletions : wants_puts; }
   size_t bytes() const { return sizeof(Watch) + 64 + asked.key.size() + asked.range_end.size(); }
 
-  // Sends these changes of the history, which are whole revisions, in one message. `through`: the watch has all
-  // revisions up to this one with them.
-  void send(const Cell& cell, std::span<const uint64_t> changes, int64_t through) const;
   // What a change at or before `compacted` has replaced is left out.
   api::EventView event_of(const keys::Version& change, int64_t compacted) const;
   // What a change adds to a message, about.

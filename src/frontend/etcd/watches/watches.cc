@@ -203,6 +203,7 @@ void Watches::on_state_replaced() {
   const keys::Keyspace& keyspace = cell_.keyspace();
   reset_to_ = std::min(reset_to_.value_or(distribution_.delivered() + 1), keyspace.revision() + 1);
   next_to_reset_ = 0;
+  encoder_.forget();
   distribution_.skip();
   distribute_.wake();
   compacted_ = keyspace.compacted();
@@ -235,7 +236,7 @@ bool Watches::deliver(Watch& watch, std::span<const uint64_t> changes, int64_t t
   budget.spend(changes.size() * cost::kItem);
   if (bytes > std::min(kWatchMessageBytes, slice) || watch.call.congested(bytes)) return false;
   budget.spend(bytes * cost::kByte);
-  watch.send(cell_, changes, through);
+  watch.call.send_encoded(encoder_.encode(cell_, watch, changes, through));
   watch.has_heard = true;
   watch.next = through + 1;
   int64_t& progress_min = streams_.at(&watch.call).progress_min;

@@ -19,6 +19,7 @@
 #include "base/alive.h"
 #include "frontend/etcd/watches/catch_up.h"
 #include "frontend/etcd/watches/distribution.h"
+#include "frontend/etcd/watches/event_encoder.h"
 
 namespace conclave::frontend::etcd {
 
@@ -92,6 +93,7 @@ class Watches final : Distribution::Receiver {
   std::unordered_map<const Call*, Stream> streams_;  // never iterated where order matters
   std::map<uint64_t, Watch*> all_;                   // by number
   Distribution distribution_;
+  EventEncoder encoder_;
   uint64_t last_number_ = 0;
   size_t behind_ = 0;
   env::Reservation memory_{cell_.context().executor.memory(), env::Use::watches};

@@ -51,6 +51,22 @@ TEST_F(WatchesTest, TheChangesOfOneTurnAreOneMessage) {
   EXPECT_THAT(told(call), ElementsAre("b2 a2 -a3 @3"));
 }
 
+TEST_F(WatchesTest, WatchesOfTheSameChangeKeepTheirOwnIdsRangesAndOptions) {
+  world.elsewhere(txn(put("a", "old")));
+  const uint64_t plain = watch({.key = "a", .watch_id = 7}), same = watch({.key = "a", .watch_id = 8});
+  const uint64_t with_previous = watch({.key = "a", .prev_kv = true}), wide = watch({.key = "a", .range_end = "c"});
+  world.elsewhere(txn(put("a", "new"), put("b")));
+  EXPECT_THAT(told(wide), ElementsAre("a3 b3 @3"));
+  const auto last = [&](uint64_t call) {
+    const api::WatchResponse response = client.responses<api::WatchResponse>(call).back();
+    const api::Event& event = response.events.at(0);
+    return fmt::format("{} {} {}", response.watch_id, event.kv.value, event.prev_kv ? event.prev_kv->value : "-");
+  };
+  EXPECT_EQ(last(plain), "7 new -");
+  EXPECT_EQ(last(same), "8 new -");
+  EXPECT_EQ(last(with_previous), "0 new old");
+}
+
 TEST_F(WatchesTest, AClientThatDoesNotReadCostsNothingAndMissesNothing) {
   const uint64_t call = watch({.key = "a", .range_end = "c"});
   world.elsewhere(txn(put("a")));
