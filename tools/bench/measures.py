@@ -24,7 +24,7 @@ P50 = Detail("p50", "p50_us", " us")
 P99 = Detail("p99", "p99_us", " us")
 TAIL = Detail("p99 / p50", "p99_over_p50", "", 1)
 
-EVERY = ("conclave", "zookeeper", "keys", "etcd", "roofline", "raft", "zab")
+EVERY = ("conclave", "zookeeper", "keys", "etcd", "roofline", "raft", "zab", "baseline")
 ZOOKEEPERS = ("conclave", "zookeeper")
 
 
@@ -56,6 +56,7 @@ MEASURES = {
     "write16": Measure("1 KiB writes, 16 x 1", load("write", 16, 1), details=(CPU, P50, P99)),
     "read": Measure("1 KiB reads, 64 x 16", load("read"), LOCAL_READS),
     "readlatency": Measure("1 KiB reads, 1 x 1", load("read", 1, 1), LOCAL_READS, details=(CPU, P50, P99)),
+    "read1000": Measure("1 KiB reads, 1,000 x 1", load("read", 1000, 1), LOCAL_READS),
     "mixed": Measure("mixed 2:1 read:write, 64 x 16", load("mixed"), LOCAL_READS),
     "create": Measure("1 KiB creates, 64 x 16", load("create"), seconds=1.5),
     "half": Measure("write p99 at half of the peak load", figure="p99_us", unit=" us", smaller_is_better=True,

@@ -153,6 +153,16 @@ class ConclaveOnZab(Conclave):
     engine = "zab"
 
 
+class Baseline(Conclave):
+    """Another build of Conclave, such as an earlier release."""
+
+    title = "baseline"
+    program: pathlib.Path | None = None  # --baseline sets it
+
+    def __init__(self) -> None:
+        EnsembleSystem.__init__(self, ensemble("conclave", binary=self.program))
+
+
 class ZooKeeper(EnsembleSystem):
     title = "ZooKeeper 3.9"
     jvm = True
@@ -281,7 +291,7 @@ class Roofline(System):
 
 
 SYSTEMS = {"conclave": Conclave, "zookeeper": ZooKeeper, "etcd": Etcd, "roofline": Roofline, "raft": ConclaveOnRaft,
-           "zab": ConclaveOnZab, "keys": ConclaveKeys}
+           "zab": ConclaveOnZab, "keys": ConclaveKeys, "baseline": Baseline}
 
 
 def running(names, kinds=None):

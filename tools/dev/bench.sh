@@ -13,17 +13,13 @@ cmd_bench() {
     setup_groups build bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/mirrors.py" "${@:2}"
   fi
-  if [[ ${1:-} == cells ]]; then
+  if [[ ${1:-} == cells || ${1:-} == threads || ${1:-} == witness ]]; then
     setup_groups build && build_preset release conclave || return 1
-    exec "$PYTHON" "$ROOT/tools/bench/cells.py" "${@:2}"
+    exec "$PYTHON" "$ROOT/tools/bench/$1.py" "${@:2}"
   fi
   if [[ ${1:-} == tenants ]]; then
     setup_groups build bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/tenants.py" "${@:2}"
-  fi
-  if [[ ${1:-} == witness ]]; then
-    setup_groups build && build_preset release conclave || return 1
-    exec "$PYTHON" "$ROOT/tools/bench/witness.py" "${@:2}"
   fi
   if [[ ${1:-} == swarm ]]; then
     setup_groups build bench && build_preset release conclave || return 1
