@@ -46,13 +46,13 @@ def program_name(path: Path) -> str:
     return path.name.removesuffix("_test.py")
 
 
-def execute(command: list[str], log: Path, timeout_s: float, engine: str = "") -> tuple[str, str]:
+def execute(command: list[str], log: Path, timeout_s: float, **variables: str) -> tuple[str, str]:
     """Runs a program, then kills its process group. Returns its output, and how it ended unless it exited with 0."""
     log.parent.mkdir(parents=True, exist_ok=True)
     log.unlink(missing_ok=True)  # Another pytest process may still be using the old file.
     with log.open("x+", errors="replace") as output:
         process = subprocess.Popen([PYTHON, "-u", *command], stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                   env=os.environ | ({"CONCLAVE_ENGINE": engine} if engine else {}),
+                                   env=os.environ | {name: value for name, value in variables.items() if value},
                                    start_new_session=True)
         try:
             code = process.wait(timeout_s)
@@ -118,7 +118,8 @@ class Invocation:
             if names != self.listed:
                 command += [f"--only={name}" for name in names]
             log = LOGS / self.run.engine / self.path.resolve().relative_to(TESTS).with_suffix(".log")
-            output, ending = execute(command, log, self.run.timeout_s, self.run.engine)
+            output, ending = execute(command, log, self.run.timeout_s, CONCLAVE_ENGINE=self.run.engine,
+                                     CONCLAVE_NETWORK_THREADS="4" if self.run.threads else "")
             self.results = parse_results(names, output, ending)
             # The prefix keeps ./dev from reading these lines as the summary.
             case.add_report_section("call", "stdout", "".join(f"| {line}\n" for line in output.splitlines()))

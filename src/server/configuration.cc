@@ -40,6 +40,7 @@ void check_all(Configuration& c, const settings::FileReader& read, settings::Rep
   check(c.etcd, has_host ? self->peer_addresses.front().host : "127.0.0.1", c.tls.only, report);
   check(c.audit, report);
   check(c.memory, read, report);
+  check(c.network, c.memory.bytes, read, report);
   check_across(c, report);
 }
 

@@ -15,6 +15,7 @@
 #include "server/log/settings.h"
 #include "server/login/settings.h"
 #include "server/memory/settings.h"
+#include "server/network/settings.h"
 #include "server/registry/settings.h"
 #include "server/replica/settings.h"
 #include "server/tenants/settings.h"
@@ -36,6 +37,7 @@ struct Configuration {
   LogSettings log;
   AuditSettings audit;
   MemorySettings memory;
+  NetworkSettings network;
   TenantsSettings tenants;
   EtcdSettings etcd;
 
@@ -50,25 +52,16 @@ Places ports_of(const Configuration& configuration);
 
 // The settings of each part, in the order in which people read them.
 inline std::vector<std::vector<settings::Setting>> sections_of(Configuration& c) {
-  return {cell_section(c.cell),
-          replica_section(c.replica),
-          clients_section(c.clients),
-          tls_section(c.tls),
-          peer_tls_section(c.peer_tls),
-          login_section(c.login),
-          chubby_section(c.locks),
-          sessions_section(c.clients, c.replica.options.touch_interval),
-          tree_section(c.replica),
-          storage_section(c.replica),
-          consensus_section(c.replica),
-          http_section(c.http),
-          registry_section(c.registry),
-          log_section(c.log),
-          audit_section(c.audit),
-          memory_section(c.memory),
-          tenants_section(c.tenants),
-          digests_section(c.replica),
-          etcd_section(c.etcd, c.replica.options.history)};
+  return {cell_section(c.cell),         replica_section(c.replica),
+          clients_section(c.clients),   tls_section(c.tls),
+          peer_tls_section(c.peer_tls), login_section(c.login),
+          chubby_section(c.locks),      sessions_section(c.clients, c.replica.options.touch_interval),
+          tree_section(c.replica),      storage_section(c.replica),
+          consensus_section(c.replica), http_section(c.http),
+          registry_section(c.registry), log_section(c.log),
+          audit_section(c.audit),       memory_section(c.memory),
+          network_section(c.network),   tenants_section(c.tenants),
+          digests_section(c.replica),   etcd_section(c.etcd, c.replica.options.history)};
 }
 // What each needs of the machine, for `conclave server --check`. ports_of: those that several sections decide
 // on.

@@ -14,6 +14,7 @@
 #include "server/locks/part.h"
 #include "server/login/part.h"
 #include "server/memory/part.h"
+#include "server/network/part.h"
 #include "server/options.h"
 #include "server/page/cell_part.h"
 #include "server/page/part.h"
@@ -75,6 +76,7 @@ void log_start(const Configuration& c, const ClientsPart& clients, const LocksPa
              {"data", c.replica.data_directory},
              {"memory_mib", c.memory.bytes >> 20},
              {"tree_mib_max", c.memory.tree_bytes_max >> 20},
+             {"network_threads", c.network.threads},
              {"pid", static_cast<int64_t>(::getpid())}});
 }
 
@@ -110,6 +112,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
   auto& past = add<PastPart>(world, replica);
   add<StallsPart>(world, past);
+  add<NetworkPart>(c.network, world);
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);
   auto& login = add<LoginPart>(c.login, replays_file(c.replica.data_directory), world);
   auto& clients = add<ClientsPart>(with(tenants, front_end_settings(c)), secure_addresses(c), world, replica, past,

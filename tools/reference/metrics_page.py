@@ -10,7 +10,7 @@ TOPICS = {
     "Memory": ("conclave_memory_", "conclave_tree_"),
     "Tenants": ("conclave_tenant_",),
     "Audit log": ("conclave_audit_",),
-    "Process": ("process_", "conclave_loop_", "conclave_build_"),
+    "Process": ("process_", "conclave_loop_", "conclave_network_", "conclave_build_"),
     "Replica": ("conclave_",),
     "ZooKeeper-compatible metrics": ("",),
 }

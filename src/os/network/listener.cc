@@ -68,11 +68,16 @@ void TcpListener::on_ready(uint32_t /*events*/) {
       continue;
     }
     set_tcp_options(fd.get(), options_);
-    auto stream = std::make_unique<TcpStream>(loop_, std::move(fd), from.numeric());
-    if (options_.newcomers != nullptr) stream->enter(options_.newcomers);
-    accept_(std::move(stream));
+    accept_(make_stream(std::move(fd), from.numeric()));
     if (!*alive) return;
   }
+}
+
+std::unique_ptr<env::Stream> TcpListener::make_stream(Fd fd, env::Address peer) {
+  if (options_.make_stream) return options_.make_stream(std::move(fd), std::move(peer), options_.newcomers);
+  auto stream = std::make_unique<TcpStream>(loop_, std::move(fd), std::move(peer));
+  if (options_.newcomers != nullptr) stream->enter(options_.newcomers);
+  return stream;
 }
 
 void TcpListener::refuse(const SocketAddress& from) {

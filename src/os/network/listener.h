@@ -26,6 +26,7 @@ class TcpListener final : public env::Listener, private Watcher {
 
  private:
   void on_ready(uint32_t events) override;
+  std::unique_ptr<env::Stream> make_stream(Fd fd, env::Address peer);
   void pause(int code);
   void refuse(const SocketAddress& from);
 

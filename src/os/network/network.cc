@@ -132,7 +132,7 @@ Network::~Network() {
 }
 
 Result<std::unique_ptr<env::Listener>> Network::listen(const env::Address& address, Accept accept) {
-  return listen(address, TcpOptions{.newcomers = newcomers_}, std::move(accept));
+  return listen(address, TcpOptions{.newcomers = newcomers_, .make_stream = make_stream_}, std::move(accept));
 }
 
 Result<std::unique_ptr<env::Listener>> Network::listen(const env::Address& address, TcpOptions options, Accept accept) {

@@ -34,6 +34,8 @@ class Network final : public env::Network {
   Result<std::vector<env::Address>> local_addresses(const std::vector<env::Address>& named) const;
   // Sets a common limit for all later listeners without options of their own. Without this there is no limit.
   void limit_newcomers(NewcomerLimits limits) { newcomers_ = std::make_shared<Newcomers>(limits, "clients"); }
+  // The same listeners give their connections to this function (os/threads).
+  void serve_clients_with(MakeStream make_stream) { make_stream_ = std::move(make_stream); }
   // Null: there is no limit.
   const Newcomers* newcomers() const { return newcomers_.get(); }
   // Look-ups on their way, those that timed out included.
@@ -50,6 +52,7 @@ class Network final : public env::Network {
   Loop& loop_;
   std::unique_ptr<Resolver> resolver_;
   std::shared_ptr<Newcomers> newcomers_;
+  MakeStream make_stream_;
   std::map<uint64_t, std::unique_ptr<Connector>> connectors_;
   uint64_t next_connector_ = 1;
   std::map<uint64_t, LookUp> look_ups_;

@@ -53,4 +53,23 @@ void Newcomers::send_away(uint64_t number, size_t max) {
                 {"left_out", std::exchange(left_out_, 0)}});
 }
 
+void NewcomerEntry::enter(std::shared_ptr<Newcomers> newcomers, const std::string& host, Newcomer* newcomer) {
+  newcomers_ = std::move(newcomers);
+  number_ = newcomers_->enter(host, newcomer);
+}
+
+void NewcomerEntry::renew(const std::string& host, Newcomer* newcomer) {
+  if (newcomers_ == nullptr) return;
+  newcomers_->leave(number_);
+  number_ = newcomers_->enter(host, newcomer);
+}
+
+void NewcomerEntry::leave() {
+  if (const auto left = std::exchange(newcomers_, nullptr)) left->leave(number_);
+}
+
+Error closed_for_room() {
+  return {ErrorKind::limit, "the connection had sent no request and was closed to make room for new connections"};
+}
+
 }  // namespace conclave::os

@@ -5,11 +5,13 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
 
+#include "base/result.h"
 #include "os/clock.h"
 
 namespace conclave::os {
@@ -59,5 +61,27 @@ class Newcomers {
   std::optional<Instant> logged_;
   uint64_t left_out_ = 0;  // since then
 };
+
+// The place of one connection among the newcomers, until leave() or its destruction.
+class NewcomerEntry {
+ public:
+  NewcomerEntry() = default;
+  NewcomerEntry(const NewcomerEntry&) = delete;
+  NewcomerEntry& operator=(const NewcomerEntry&) = delete;
+  ~NewcomerEntry() { leave(); }
+
+  void enter(std::shared_ptr<Newcomers> newcomers, const std::string& host, Newcomer* newcomer);
+  // Makes it the youngest, if it is entered. A connection that was not being read is not to blame for that time.
+  void renew(const std::string& host, Newcomer* newcomer);
+  void leave();
+  bool is_entered() const { return newcomers_ != nullptr; }
+
+ private:
+  std::shared_ptr<Newcomers> newcomers_;
+  uint64_t number_ = 0;
+};
+
+// The reason that a handler is given after make_room().
+Error closed_for_room();
 
 }  // namespace conclave::os

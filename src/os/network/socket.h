@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <sys/socket.h>
 #include <vector>
@@ -25,6 +26,10 @@ struct SocketAddress {
 // Which addresses a socket can send to and receive from.
 enum class Families : uint8_t { ipv4, ipv6, both };
 
+// Makes the stream for an accepted socket.
+using MakeStream =
+    std::function<std::unique_ptr<env::Stream>(Fd socket, env::Address peer, std::shared_ptr<Newcomers> newcomers)>;
+
 // What a connection asks of TCP, besides no delay.
 struct TcpOptions {
   // For long-lived connections whose death must show soon: keepalive, and TCP_USER_TIMEOUT of this length. 0: neither.
@@ -33,6 +38,7 @@ struct TcpOptions {
   bool may_use_reserve = false;
   // Counts accepted connections until their first request; null: there is no limit on silent ones.
   std::shared_ptr<Newcomers> newcomers = nullptr;
+  MakeStream make_stream = nullptr;  // null: a TcpStream on the listener's loop
 };
 
 // Resolves a literal address at once; blocks in DNS for a name. An empty host means every local address.

@@ -26,11 +26,11 @@ constexpr int kReadsPerTurnMax = 4;  // full buffers; then others get their turn
 constexpr size_t kClientReadBytes = 32 << 10;
 constexpr size_t kSentTogetherBytesMax = 64 << 10;  // a longer send is made alone, so that the loop can stop after it
 
+}  // namespace
+
 Error closed_by_peer() {
   return Error{ErrorKind::closed, "closed by the other side"};
 }
-
-}  // namespace
 
 TcpStream::TcpStream(Loop& loop, Fd fd, env::Address peer) : loop_(loop), fd_(std::move(fd)), peer_(std::move(peer)) {}
 
@@ -44,12 +44,11 @@ TcpStream::~TcpStream() {
 }
 
 void TcpStream::enter(std::shared_ptr<Newcomers> newcomers) {
-  newcomers_ = std::move(newcomers);
-  newcomer_ = newcomers_->enter(peer_.host, this);
+  newcomer_.enter(std::move(newcomers), peer_.host, this);
 }
 
 void TcpStream::keep() {
-  if (const auto left = std::exchange(newcomers_, nullptr)) left->leave(newcomer_);
+  newcomer_.leave();
 }
 
 void TcpStream::set_priority(env::Priority priority) {
@@ -62,9 +61,7 @@ void TcpStream::set_priority(env::Priority priority) {
 
 void TcpStream::make_room() {
   loop_.post([this, alive = alive_] {
-    if (!*alive || newcomers_ == nullptr) return;  // it has spoken since
-    close(
-        Error{ErrorKind::limit, "the connection had sent no request and was closed to make room for new connections"});
+    if (*alive && newcomer_.is_entered()) close(closed_for_room());  // unless it has spoken since
   });
 }
 
@@ -100,11 +97,7 @@ void TcpStream::pause_reading() {
 }
 
 void TcpStream::resume_reading() {
-  // While it was not read from it waited for us, and not we for it.
-  if (std::exchange(paused_, false) && newcomers_ != nullptr) {
-    newcomers_->leave(newcomer_);
-    newcomer_ = newcomers_->enter(peer_.host, this);
-  }
+  if (std::exchange(paused_, false)) newcomer_.renew(peer_.host, this);
   update_watch();
 }
 
@@ -174,6 +167,10 @@ void TcpStream::on_ready(uint32_t events) {
     getsockopt(fd_.get(), SOL_SOCKET, SO_ERROR, &code, &size);
     broke(code != 0 ? errno_error(code, "connection to", to_string(peer_)) : closed_by_peer());
   }
+}
+
+void TcpStream::read_now() {
+  if (state_ == State::open && reads()) read_some();
 }
 
 void TcpStream::read_some() {
@@ -274,6 +271,7 @@ bool TcpStream::sent(ssize_t n, size_t wanted) {
   if (n < 0) return broke(errno_error(static_cast<int>(-n), "write to", to_string(peer_))), false;
   size_t taken = static_cast<size_t>(n);
   unsent_ -= taken;
+  if (send_observer_ != nullptr) send_observer_->on_bytes_sent();
   blocked_ = taken < wanted;  // a socket that took only a part is full: no need to ask it again
   while (taken > 0) {
     const size_t left = queue_[head_].size() - front_sent_;

@@ -22,6 +22,17 @@
 
 namespace conclave::os {
 
+class SendObserver {
+ public:
+  // unsent_bytes() has fallen. The observer must not change the stream during this call.
+  virtual void on_bytes_sent() = 0;
+
+ protected:
+  ~SendObserver() = default;
+};
+
+Error closed_by_peer();
+
 class TcpStream final : public env::Stream, private Watcher, private Flusher, private Newcomer {
  public:
   static constexpr Duration kLinger = Duration::seconds(5);
@@ -31,6 +42,10 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
 
   // It is one of them until keep().
   void enter(std::shared_ptr<Newcomers> newcomers);
+  void observe_sending(SendObserver* observer) { send_observer_ = observer; }
+  // These read or send without waiting for the loop. Unlike all other functions, they may call the handler.
+  void read_now();
+  void flush() override;
 
   void set_handler(env::StreamHandler* handler) override;
   void write(Bytes bytes) override;
@@ -50,7 +65,6 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   int receives_from(uint32_t events) const override;
   void on_received(ssize_t n, const char* bytes) override;
   bool may_wait() const override { return priority_ == env::Priority::client; }
-  void flush() override;
   bool describe(Sending* sending) override;
   void on_sent(const Sending& sending, ssize_t n) override;
   void read_some();
@@ -74,6 +88,7 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   Fd fd_;
   env::Address peer_;
   env::StreamHandler* handler_ = nullptr;
+  SendObserver* send_observer_ = nullptr;
   State state_ = State::open;
   env::Priority priority_ = env::Priority::normal;
   bool paused_ = false;
@@ -81,11 +96,10 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   bool data_ended_ = false;  // by us: a FIN follows what is queued
   bool fin_sent_ = false;
   bool fin_received_ = false;
-  bool receives_little_ = false;          // as far as the last time tells
-  std::optional<uint32_t> watched_;       // epoll events, if watched
-  std::optional<Error> lost_;             // why it closed, if there was no handler to tell
-  std::shared_ptr<Newcomers> newcomers_;  // null: it is none of them
-  uint64_t newcomer_ = 0;                 // its number there
+  bool receives_little_ = false;     // as far as the last time tells
+  std::optional<uint32_t> watched_;  // epoll events, if watched
+  std::optional<Error> lost_;        // why it closed, if there was no handler to tell
+  NewcomerEntry newcomer_;
   bool retries_ = false;
   env::TimerId linger_ = 0;
   size_t unsent_before_ = 0;  // when linger_ was set

@@ -3,12 +3,27 @@
 #include <optional>
 
 #include "base/log.h"
+#include "env/offloaded_stream.h"
 #include "security/tls/stream.h"
 
 namespace conclave::tls {
 namespace {
 
 constexpr Duration kLogInterval = Duration::seconds(1);  // others can cause these lines at will
+
+// The same terms on a network thread. Refusals are still reported on `loop`.
+env::OffloadedStream::Layer accepting_layer(const env::Clock& clock, env::Executor& loop, Terms terms) {
+  terms.turnstile = nullptr;
+  terms.on_refused = [&loop, report = std::move(terms.on_refused)](const env::Address& peer, const Error& reason) {
+    loop.post([report, peer, reason] { report(peer, reason); });
+  };
+  return [&clock, terms = std::move(terms)](env::Executor& executor, std::unique_ptr<env::Stream> socket) mutable {
+    // A network thread has one executor for its whole life, and schedules its own handshakes.
+    thread_local const auto turnstile = std::make_shared<Turnstile>(clock, executor);
+    terms.turnstile = turnstile;
+    return std::make_unique<TlsStream>(clock, executor, std::move(socket), Side::accept, std::move(terms));
+  };
+}
 
 }  // namespace
 
@@ -53,6 +68,10 @@ Result<std::unique_ptr<env::Listener>> Network::listen(const env::Address& addre
         .host = {},
         .on_refused = [shared](const env::Address& peer, const Error& reason) { shared->log_refusal(peer, reason); },
         .turnstile = shared->turnstile};
+    if (auto* const offloaded = dynamic_cast<env::OffloadedStream*>(stream.get())) {
+      offloaded->set_layer(accepting_layer(shared->clock, shared->executor, std::move(terms)));
+      return accept(std::move(stream));
+    }
     accept(std::make_unique<TlsStream>(shared->clock, shared->executor, std::move(stream), Side::accept,
                                        std::move(terms)));
   });

@@ -2,11 +2,10 @@
 
 #include <algorithm>
 #include <charconv>
-#include <fmt/format.h>
 #include <string>
 #include <string_view>
 
-#include "base/codec/text.h"
+#include "server/process/cgroup.h"
 
 namespace conclave::server {
 namespace {
@@ -29,34 +28,14 @@ uint64_t of_machine(const settings::FileReader& read) {
   return kibibytes == kUnknown ? kUnknown : kibibytes << 10;
 }
 
-// A container may see its own group as the root, while its path is still that of the host.
-uint64_t of_group(const settings::FileReader& read, std::string_view root, std::string_view group,
-                  std::string_view file) {
-  uint64_t lowest = kUnknown;
-  for (;; group = group.substr(0, group.rfind('/'))) {
-    if (group == "/") group = {};
-    lowest = std::min(lowest, first_number(read(fmt::format("{}{}/{}", root, group, file)).value_or("")));
-    if (!group.contains('/')) return lowest;
-  }
-}
-
 }  // namespace
 
 uint64_t available_memory(const settings::FileReader& read) {
   uint64_t lowest = of_machine(read);
-  const std::string groups = read("/proc/self/cgroup").value_or("");
-  for (std::string_view lines = groups; !lines.empty();) {
-    std::string_view line = take_until('\n', &lines);  // number:controllers:path
-    take_until(':', &line);
-    const std::string_view controllers = take_until(':', &line);
-    if (!line.starts_with('/')) continue;
-    if (controllers.empty()) {
-      // Above memory.high the kernel slows a process down until it is of no use.
-      for (const std::string_view file : {"memory.max", "memory.high"}) {
-        lowest = std::min(lowest, of_group(read, "/sys/fs/cgroup", line, file));
-      }
-    } else if (fmt::format(",{},", controllers).contains(",memory,")) {
-      lowest = std::min(lowest, of_group(read, "/sys/fs/cgroup/memory", line, "memory.limit_in_bytes"));
+  for (const std::string& directory : cgroup_directories(read, "memory")) {
+    // Above memory.high the kernel slows a process down until it is of no use.
+    for (const char* const file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      lowest = std::min(lowest, first_number(read(directory + file).value_or("")));
     }
   }
   return lowest == kUnknown ? 0 : lowest;

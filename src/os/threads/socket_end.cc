@@ -1,0 +1,95 @@
+#include "os/threads/socket_end.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+
+namespace conclave::os::threads {
+
+SocketEnd::SocketEnd(Loop& loop, Mailbox& to_loop, const std::atomic<uint64_t>& epoch, StreamId id, Opening opening)
+    : to_loop_(to_loop), epoch_(epoch), id_(id) {
+  auto socket = std::make_unique<TcpStream>(loop, std::move(opening.socket), std::move(opening.peer));
+  socket->set_priority(env::Priority::client);
+  socket->observe_sending(this);
+  socket_ = socket.get();
+  stream_ = std::move(socket);
+  if (opening.layer) stream_ = opening.layer(loop, std::move(stream_));
+}
+
+void SocketEnd::receive(const Message& message, Batch& batch) {
+  if (socket_ == nullptr) return;
+  switch (message.kind) {
+    case Kind::start:
+      return stream_->set_handler(this);
+    case Kind::write:
+      return write(Bytes(batch.bytes_of(message)));
+    case Kind::write_large:
+      return write(batch.take<Bytes>(message));
+    case Kind::pause:
+      is_paused_ = true;
+      window_.on_pause();
+      return settle_reading();
+    case Kind::resume:
+      is_paused_ = false;
+      return settle_reading();
+    case Kind::grant:
+      window_.grant(message.number);
+      return settle_reading();
+    case Kind::end_data:
+      return stream_->end_data();
+    case Kind::close:
+      return stream_->close_after_writes();
+    case Kind::poll:
+      socket_->read_now();
+      return to_loop_.send(id_, Kind::polled);
+    case Kind::release:  // the loop may have written several turns ago, and expects those bytes to have left
+      return socket_->flush();
+    default:
+      CONCLAVE_ASSERT(false);
+  }
+}
+
+void SocketEnd::write(Bytes bytes) {
+  unreported_ += bytes.size();
+  stream_->write(std::move(bytes));
+}
+
+// The report precedes whatever the client sends after it has read these bytes.
+void SocketEnd::on_bytes_sent() {
+  constexpr size_t kUrgentBytes = 32 << 10;  // the loop may be waiting to write more
+  const size_t sent = unreported_ - std::min(unreported_, stream_->unsent_bytes());
+  if (sent == 0) return;
+  unreported_ -= sent;
+  sent < kUrgentBytes ? to_loop_.send_lazily(id_, Kind::sent, sent) : to_loop_.send(id_, Kind::sent, sent);
+}
+
+void SocketEnd::on_data(BytesView bytes) {
+  if (!std::exchange(has_read_, true) && stream_->encrypted()) {
+    to_loop_.send_bytes(id_, Kind::encrypted, stream_->certified_subject());
+  }
+  to_loop_.send_bytes(id_, Kind::data, bytes);
+  window_.add(bytes.size());
+  settle_reading();
+  to_loop_.wait_for_room();
+}
+
+void SocketEnd::settle_reading() {
+  const uint64_t epoch = epoch_.load(std::memory_order_relaxed);
+  if (window_.begin_asking(epoch)) to_loop_.send(id_, Kind::ask);
+  const bool reads = !is_paused_ && !window_.is_full(epoch);
+  if (std::exchange(is_reading_, reads) != reads) reads ? stream_->resume_reading() : stream_->pause_reading();
+}
+
+// The handler on the loop decides whether the connection stays open.
+bool SocketEnd::on_data_end() {
+  to_loop_.send(id_, Kind::data_end);
+  return true;
+}
+
+void SocketEnd::on_closed(const Error& reason) {
+  socket_ = nullptr;
+  to_loop_.send_attached(id_, Kind::closed, reason);
+}
+
+}  // namespace conclave::os::threads
