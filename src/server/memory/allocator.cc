@@ -1,5 +1,6 @@
 #include "server/memory/allocator.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <dlfcn.h>
@@ -22,6 +23,8 @@ constexpr mi_option_t kReturnDelay = mi_option_purge_delay;
 constexpr mi_option_t kReturnDelay = mi_option_decommit_delay;
 #endif
 constexpr size_t kSegmentBytes = 32 << 20;
+constexpr size_t kAmpleBytes = size_t{1} << 30;
+constexpr long kAmpleDelayMs = 60'000;
 
 // The function is not linked directly, since the program may run without mimalloc.
 template <class Function, class... Arguments>
@@ -62,6 +65,11 @@ Allocator::Allocator(size_t huge_bytes)
   } else if (wanted == nullptr || std::string_view(wanted) != "0") {
     reserve_huge_pages(huge_bytes);
   }
+  // By default, mimalloc returns free pages after 25 ms or less. A busy server frees and allocates buffers for its log
+  // all the time, so it would keep faulting them in again, and each return splits a huge page.
+  if (huge_bytes < kAmpleBytes) return;
+  usual_delay_ms_ = std::max(usual_delay_ms_, kAmpleDelayMs);
+  call<decltype(mi_option_set)>("mi_option_set", kReturnDelay, usual_delay_ms_);
 }
 
 void Allocator::set_thrifty(bool is_thrifty) {
