@@ -16,6 +16,9 @@ class OffloadedStream : public Stream {
 
   // REQUIRES: this is the first call on the stream.
   virtual void set_layer(Layer layer) = 0;
+  // Names memory that the handler uses for all input. Input arrives in batches, so the stream can prefetch that memory
+  // while other connections are handled. Only the first few calls count.
+  virtual void prefetch_before_input(BytesView memory) = 0;
 };
 
 }  // namespace conclave::env

@@ -18,7 +18,7 @@ namespace conclave::env {
 
 class ClientBuffers {
  public:
-  static constexpr size_t kConnectionBytes = 8 << 10;  // when it is idle, with one short read
+  static constexpr size_t kConnectionBytes = 8 << 10;  // when it is idle, with one short read and response
 
   ClientBuffers(const Clock& clock, Executor& executor, const ClientLimits& limits);
   ~ClientBuffers() { executor_.cancel(timer_); }

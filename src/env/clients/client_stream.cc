@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "env/clients/client_buffers.h"
+#include "env/offloaded_stream.h"
 
 namespace conclave::env {
 
@@ -10,6 +11,11 @@ ClientStream::ClientStream(ClientBuffers& buffers, std::unique_ptr<Stream> inner
     : buffers_(buffers), inner_(std::move(inner)), holdings_(holdings) {
   inner_->set_priority(Priority::client);
   buffers_.connections_.add(ClientBuffers::kConnectionBytes);
+  prefetch_before_input(memory_of(*this));
+}
+
+void ClientStream::prefetch_before_input(BytesView memory) {
+  if (auto* const offloaded = dynamic_cast<OffloadedStream*>(inner_.get())) offloaded->prefetch_before_input(memory);
 }
 
 ClientStream::~ClientStream() {
@@ -64,7 +70,10 @@ void ClientStream::update(size_t read) {
   if (is_closed_) return;
   const size_t in_stream = inner_->unsent_bytes();
   const size_t held_before = std::exchange(held_, holdings_.held_bytes());
-  const size_t unsent_before = std::exchange(unsent_, in_stream + holdings_.queued_bytes());
+  // One short response is part of kConnectionBytes. Otherwise every active client would have to be counted again later.
+  constexpr size_t kPrepaidBytes = 1280;
+  const size_t unsent = in_stream + holdings_.queued_bytes();
+  const size_t unsent_before = std::exchange(unsent_, unsent > kPrepaidBytes ? unsent : 0);
   const int64_t taken_before = std::exchange(taken_, written_ - static_cast<int64_t>(in_stream));
   buffers_.responses_.add(unsent_ - unsent_before);
   if (held_ + held_before > 0 || is_admitted_) buffers_.intake_.on_read(*this, held_before, read);

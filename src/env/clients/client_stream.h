@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/alive.h"
+#include "base/prefetch.h"
 #include "base/time.h"
 #include "env/network.h"
 
@@ -39,6 +40,9 @@ class ClientStream final : public Stream, private StreamHandler {
   bool lacks_memory_for(size_t bytes) const;
   // It is not read, because of the requests of others. No timeout may blame the client for this time.
   bool waits_for_memory() const { return ticket_ != 0; }
+  // As in OffloadedStream. With other streams it does nothing.
+  void prefetch_before_input(BytesView memory);
+  void prefetch_for_write() const { prefetch({reinterpret_cast<const char*>(inner_.get()), kCacheLineBytes}); }
 
   void set_handler(StreamHandler* handler) override;
   void write(Bytes bytes) override;

@@ -5,6 +5,7 @@
 #include "base/crypto/secret.h"
 #include "base/log.h"
 #include "base/plant.h"
+#include "base/prefetch.h"
 #include "base/probe.h"
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/requests/record.h"
@@ -308,6 +309,9 @@ void Connection::establish(int64_t timeout_ms) {
   record(hub_->settings.audit_log, audit::Operation::open_session, {client_.session, client_.identities}, {});
   frames_.set_frame_bytes_max(hub_->settings.limits.frame_bytes_max);
   pipeline_ = std::make_unique<Pipeline>(hub_, &client_, &statistics_, static_cast<PipelineHost*>(this));
+  for (const BytesView memory : {memory_of(*this), memory_of(*pipeline_), memory_of(client_.identities.front())}) {
+    stream_->prefetch_before_input(memory);
+  }
   if (hub_->settings.tenants != nullptr) {
     throttle_ = std::make_unique<Throttle>(hub_, &client_, pipeline_.get(), resumed_, [this] { progressed(); });
   }

@@ -65,6 +65,8 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
 
   // Returns the bytes that were waiting.
   size_t flush_as_asked();
+  // Prefetches for flush_as_asked() of these three, which get their turns in this order.
+  static void prefetch_for_flush(const Connection& next, const Connection& soon, const Connection& later);
   bool has_asked_for_flush() const { return flush_asked_; }
   // Deadlines of connect, of partial frames, and of clients of a replica that has left the cell. False: there is none
   // at present.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/prefetch.h"
 #include "base/probe.h"
 #include "frontend/zookeeper/connection.h"
 #include "frontend/zookeeper/requests/throttle.h"
@@ -46,6 +47,15 @@ size_t Connection::flush_as_asked() {
   const size_t bytes = long_ == nullptr ? output_.size() : 0;
   flush();
   return bytes;
+}
+
+// Each step follows pointers that the step before has loaded.
+void Connection::prefetch_for_flush(const Connection& next, const Connection& soon, const Connection& later) {
+  prefetch(memory_of(later));
+  prefetch(memory_of(*soon.stream_));
+  prefetch(soon.output_);
+  if (soon.pipeline_ != nullptr) prefetch(memory_of(*soon.pipeline_));
+  next.stream_->prefetch_for_write();
 }
 
 size_t Connection::queued_bytes() const {

@@ -325,6 +325,7 @@ env::Progress Server::flush_all(Budget& budget) {
       budget.spend(cost::kItem);
       continue;
     }
+    if (to_flush_.size() > 6) Connection::prefetch_for_flush(*to_flush_[2], *to_flush_[4], *to_flush_[6]);
     Connection* const connection = to_flush_.front();
     to_flush_.pop_front();
     const size_t bytes = connection->flush_as_asked();

@@ -136,7 +136,11 @@ Result<> PeerFrameReader::feed(BytesView bytes, const std::function<bool(BytesVi
     if (!header) return std::unexpected(header.error());
     const size_t size = kFrameHeaderBytes + header->length;
     if (source.size() < size) {
-      if (pending_.empty()) pending_ = source;
+      if (pending_.empty()) {
+        constexpr size_t kReservedMax = 2 << 20;  // the length is not verified yet
+        pending_.reserve(std::min(size, kReservedMax));
+        pending_ = source;
+      }
       return {};
     }
     const BytesView payload = source.substr(kFrameHeaderBytes, header->length);

@@ -1,5 +1,6 @@
 #include "os/threads/loop_end.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
@@ -33,6 +34,18 @@ void Link::receive(const Message& message, Batch& batch) {
   if (slot.generation == message.stream.generation) slot.end->receive(message, batch);
 }
 
+// With thousands of connections, none of their memory is in the cache when a request arrives.
+void Link::look_ahead(std::span<const Message> following, const Batch& batch) const {
+  const auto end_of = [&](size_t ahead) {
+    return ahead < following.size() ? slots_[following[ahead].stream.slot].end : nullptr;
+  };
+  if (const LoopEnd* const later = end_of(5)) prefetch(memory_of(*later).substr(0, 2 * kCacheLineBytes));
+  if (const LoopEnd* const next = end_of(0); next != nullptr && following[0].kind == Kind::data) {
+    for (const BytesView memory : next->prefetched_) prefetch(memory);
+    prefetch(batch.bytes_of(following[0]));
+  }
+}
+
 LoopEnd::LoopEnd(Link& link, Fd socket, env::Address peer, std::shared_ptr<Newcomers> newcomers)
     : link_(&link),
       id_(link.add(this)),
@@ -40,6 +53,11 @@ LoopEnd::LoopEnd(Link& link, Fd socket, env::Address peer, std::shared_ptr<Newco
       peer_(std::move(peer)),
       opening_(std::make_unique<Opening>(Opening{.socket = std::move(socket), .peer = peer_})) {
   if (newcomers != nullptr) newcomer_.enter(std::move(newcomers), peer_.host, this);
+}
+
+void LoopEnd::prefetch_before_input(BytesView memory) {
+  const auto unused = std::ranges::find_if(prefetched_, [](BytesView one) { return one.empty(); });
+  if (unused != prefetched_.end()) *unused = memory;
 }
 
 // --- from the handler to the thread

@@ -5,6 +5,7 @@
 // already read (ReadWindow) still arrives after pause_reading(), and encrypted() is known from the first input on.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <string>
 #include <vector>
@@ -37,7 +38,7 @@ class Link final : private Receiver {
   StreamId add(LoopEnd* end);
   void remove(StreamId stream);
   void receive(const Message& message, Batch& batch) override;
-  void prefetch(StreamId stream) const override { __builtin_prefetch(slots_[stream.slot].end); }
+  void look_ahead(std::span<const Message> following, const Batch& batch) const override;
 
   Loop& loop_;
   std::vector<Slot> slots_;
@@ -52,6 +53,7 @@ class LoopEnd final : public env::OffloadedStream, private Newcomer {
   ~LoopEnd() override { release(); }
 
   void set_layer(Layer layer) override { opening_->layer = std::move(layer); }
+  void prefetch_before_input(BytesView memory) override;
   // REQUIRES: `handler` is not null.
   void set_handler(env::StreamHandler* handler) override;
   void write(Bytes bytes) override;
@@ -77,7 +79,7 @@ class LoopEnd final : public env::OffloadedStream, private Newcomer {
   void send(Kind kind, uint64_t number = 0);
   Mailbox& mailbox();
 
-  // What every request needs comes first, to share a cache line.
+  // What every request needs comes first, to share two cache lines.
   Link* link_;  // null: it is closed
   env::StreamHandler* handler_ = nullptr;
   const StreamId id_;
@@ -89,6 +91,7 @@ class LoopEnd final : public env::OffloadedStream, private Newcomer {
   bool is_closing_ = false;
   bool is_end_pending_ = false;  // the handler has yet to hear of the end of the client's data
   uint64_t granted_epoch_ = ReadWindow::kNoEpoch;
+  std::array<BytesView, 4> prefetched_;
 
   Loop& loop_;
   const env::Address peer_;

@@ -10,7 +10,6 @@ namespace conclave::os::threads {
 namespace {
 
 constexpr size_t kSparesMax = 4;
-constexpr size_t kPrefetchDistance = 4;
 // The receiver reads the clock after this many bytes, and each message counts as at least a sixteenth of them.
 constexpr size_t kBytesPerClockRead = 4 << 10;
 
@@ -101,9 +100,8 @@ void Mailbox::on_ready(uint32_t /*events*/) {
       if (!to_.has_time_for_input()) return signal();
       work = 0;
     }
-    const std::vector<Message>& messages = reading_.messages;
-    if (next_ + kPrefetchDistance < messages.size()) receiver_.prefetch(messages[next_ + kPrefetchDistance].stream);
-    const Message& message = messages[next_++];
+    const Message& message = reading_.messages[next_++];
+    receiver_.look_ahead(std::span(reading_.messages).subspan(next_), reading_);
     work += message.kind == Kind::write_large ? kBytesPerClockRead : kBytesPerClockRead / 16 + message.size;
     receiver_.receive(message, reading_);
   }

@@ -5,8 +5,10 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <span>
 #include <vector>
 
+#include "base/prefetch.h"
 #include "os/loop.h"
 #include "os/threads/batch.h"
 
@@ -16,8 +18,8 @@ class Receiver {
  public:
   virtual ~Receiver() = default;
   virtual void receive(const Message& message, Batch& batch) = 0;
-  // A message for this stream follows soon.
-  virtual void prefetch(StreamId stream) const = 0;
+  // It is called before each message, with those that follow in the batch, so that the receiver can prefetch for them.
+  virtual void look_ahead(std::span<const Message> following, const Batch& batch) const = 0;
 };
 
 class Mailbox final : private Watcher, private Flusher {
@@ -43,8 +45,6 @@ class Mailbox final : private Watcher, private Flusher {
   void abandon();
 
  private:
-  static constexpr size_t kCacheLine = 64;
-
   void on_ready(uint32_t events) override;
   bool may_wait() const override { return priority_ == env::Priority::client; }
   void add(const Message& message);
@@ -58,16 +58,16 @@ class Mailbox final : private Watcher, private Flusher {
   const Fd event_;
 
   // The sender's state.
-  alignas(kCacheLine) Batch filling_;
+  alignas(kCacheLineBytes) Batch filling_;
   env::TimerId timer_ = 0;
   bool was_full_ = false;  // at the last flush
 
   // The receiver's state.
-  alignas(kCacheLine) Batch reading_;
+  alignas(kCacheLineBytes) Batch reading_;
   size_t next_ = 0;
 
   // The shared state.
-  alignas(kCacheLine) std::mutex mutex_;
+  alignas(kCacheLineBytes) std::mutex mutex_;
   std::condition_variable room_;
   std::deque<Batch> queue_;
   std::vector<Batch> spares_;  // empty batches that keep their buffers

@@ -35,8 +35,16 @@ void NetworkThread::receive(const Message& message, Batch& batch) {
   if (message.kind == Kind::release) ends_[slot].reset();
 }
 
-void NetworkThread::prefetch(StreamId stream) const {
-  if (stream.slot < ends_.size()) __builtin_prefetch(ends_[stream.slot].get());
+void NetworkThread::look_ahead(std::span<const Message> following, const Batch& batch) const {
+  const auto end_of = [&](size_t ahead) {
+    const bool exists = ahead < following.size() && following[ahead].stream.slot < ends_.size();
+    return exists ? ends_[following[ahead].stream.slot].get() : nullptr;
+  };
+  if (const SocketEnd* const later = end_of(3)) prefetch(memory_of(*later));
+  if (const SocketEnd* const next = end_of(1); next != nullptr && following[1].kind == Kind::write) {
+    next->prefetch_socket();
+    prefetch(batch.bytes_of(following[1]));
+  }
 }
 
 }  // namespace conclave::os::threads

@@ -28,7 +28,7 @@ class NetworkThread final : private Receiver {
  private:
   void run();
   void receive(const Message& message, Batch& batch) override;
-  void prefetch(StreamId stream) const override;
+  void look_ahead(std::span<const Message> following, const Batch& batch) const override;
 
   Loop loop_;
   std::vector<std::unique_ptr<SocketEnd>> ends_;  // by slot

@@ -17,6 +17,9 @@ class SocketEnd final : private env::StreamHandler, private SendObserver {
   SocketEnd(Loop& loop, Mailbox& to_loop, const std::atomic<uint64_t>& epoch, StreamId id, Opening opening);
 
   void receive(const Message& message, Batch& batch);
+  void prefetch_socket() const {
+    if (socket_ != nullptr) prefetch(memory_of(*socket_));
+  }
 
  private:
   void on_data(BytesView bytes) override;

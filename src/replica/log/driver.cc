@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
+#include "base/prefetch.h"
 #include "base/probe.h"
 #include "replica/peer_words.h"
 #include "wire/peer/engine_message.h"
@@ -99,7 +100,10 @@ void Driver::apply(const std::vector<consensus::Entry>& committed) {
   const env::Activity activity(world_.executor, "applying transactions");
   auto entry = world_.executor.jobs().within_lane(env::Lane::applying, [&](Budget& budget) {
     auto next = committed.begin();
-    while (unapplied_.empty() && next != committed.end() && apply_one(*next, budget) == env::Progress::done) ++next;
+    for (; unapplied_.empty() && next != committed.end(); ++next) {
+      if (next + 1 != committed.end()) prefetch(next[1].payload.view());  // it left the cache during the disk sync
+      if (apply_one(*next, budget) != env::Progress::done) break;
+    }
     return next;
   });
   if (entry != committed.begin()) queue_.push_back(consensus::Applied{applied_});
@@ -130,6 +134,7 @@ env::Progress Driver::apply_backlog(Budget& budget) {
   env::Progress progress = env::Progress::done;
   draining_ = true;
   while (!unapplied_.empty() && !failed_ && progress == env::Progress::done) {
+    if (unapplied_.size() > 1) prefetch(unapplied_[1].payload.view());
     progress = apply_one(unapplied_.front(), budget);
     if (progress == env::Progress::done) drop_unapplied();
   }

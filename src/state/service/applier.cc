@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
+#include "base/prefetch.h"
 #include "state/service/snapshot_cursor.h"
 #include "state/tree/node_digest.h"
 #include "state/tree/path.h"
@@ -109,6 +110,7 @@ void Applier::remove(const DeleteTxn& fact) {
 void Applier::apply(const SetDataTxn& fact) {
   Node* node = state_.tree.find(fact.path);
   CONCLAVE_ASSERT(node != nullptr);
+  prefetch(node->data());
   state_.before_change(node);
   const uint64_t hash = path_hash(fact.path);
   const auto grown = static_cast<int64_t>(fact.data.size()) - static_cast<int64_t>(node->data_size);

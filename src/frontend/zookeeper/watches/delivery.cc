@@ -69,10 +69,11 @@ bool Delivery::deliver_waiting(Budget& budget) {
 }
 
 bool Delivery::deliver(WatchEvent kind, std::string_view path, const state::Acl& acl, Budget& budget) {
+  BytesView frame;
   while (!budget.is_spent()) {
     const std::vector<WatcherId>& watchers = watches_.matching(kind, path, next_, UINT64_MAX, kAtOnce);
     budget.spend(kLookup);
-    const BytesView frame = watchers.empty() ? BytesView() : frame_of(kind, path);
+    if (frame.empty() && !watchers.empty()) frame = frame_of(kind, path);
     for (const WatcherId watcher : watchers) {
       next_ = watcher + 1;
       if (caught_up_.contains(watcher)) continue;
