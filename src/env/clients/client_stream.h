@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "base/alive.h"
-#include "base/prefetch.h"
 #include "base/time.h"
+#include "base/work/prefetch.h"
 #include "env/network.h"
 
 namespace conclave::env {

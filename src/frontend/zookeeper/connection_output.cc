@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/prefetch.h"
 #include "base/probe.h"
+#include "base/work/prefetch.h"
 #include "frontend/zookeeper/connection.h"
 #include "frontend/zookeeper/requests/throttle.h"
 #include "security/tenants/tenancy.h"

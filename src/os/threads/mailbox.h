@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "base/prefetch.h"
+#include "base/work/prefetch.h"
 #include "os/loop.h"
 #include "os/threads/batch.h"
 

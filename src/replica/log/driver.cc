@@ -5,8 +5,8 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
-#include "base/prefetch.h"
 #include "base/probe.h"
+#include "base/work/prefetch.h"
 #include "replica/peer_words.h"
 #include "wire/peer/engine_message.h"
 

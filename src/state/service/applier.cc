@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
-#include "base/prefetch.h"
+#include "base/work/prefetch.h"
 #include "state/service/snapshot_cursor.h"
 #include "state/tree/node_digest.h"
 #include "state/tree/path.h"
