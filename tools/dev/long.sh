@@ -1,13 +1,29 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
-LONG_PARTS=(asan tsan packages release image debian13 arm64 peers consistency memory)
+LONG_PARTS=(asan tsan threads races packages release image debian13 arm64 peers consistency memory)
+RACE_TESTS=(threads tls secure_clients lock_tls peer_tls sasl client clients words manners etcdctl proxy failover)
 
 long_asan() { cmd_test --asan; }
 long_tsan() { cmd_test --tsan; }
+long_threads() { CONCLAVE_NETWORK_THREADS=4 cmd_test --system; }
 long_packages() { cmd_package --test; }
 long_release() { cmd_release --test; }
 long_image() { cmd_image --test; }
 long_consistency() { cmd_consistency; }
+
+# System tests with four network threads under ThreadSanitizer. A server that is killed has no exit code to show a race,
+# so the reports go to files.
+long_races() {
+  local reports="$ROOT/build/tsan/races" status
+  setup_groups build test && build_preset release all && build_preset tsan conclave || return 1
+  rm -rf "$reports" && mkdir "$reports" && cd "$ROOT" || return 1
+  CONCLAVE="$ROOT/build/tsan/conclave" BUILD="$ROOT/build/release" CONCLAVE_NETWORK_THREADS=4 \
+    TSAN_OPTIONS="log_path=\"$reports/report\" suppressions=\"$ROOT/tools/dev/tsan.supp\"" \
+    $(tsan_launcher) "$PYTHON" -m pytest -q --part=together -n 2 $(printf 'tests/system/%s_test.py ' "${RACE_TESTS[@]}")
+  status=$?
+  if grep -rh '' "$reports"; then echo "ThreadSanitizer wrote reports to $reports" && return 1; fi
+  return $status
+}
 
 long_peers() {
   setup_groups build test && build_preset release conclave && "$PYTHON" -u "$ROOT/tests/system/zookeeper_39.py"

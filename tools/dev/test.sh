@@ -82,14 +82,18 @@ threaded_tests() {
     grep -E '^(os|client|server|process|admin|services|sim_lab|measure)' | grep -vE '_core$|^measure_(engines|gossip)$'
 }
 
+# ThreadSanitizer of g++ 12 cannot map its shadow under the widest address randomisation of new kernels.
+tsan_launcher() {
+  if setarch "$(uname -m)" -R true 2>/dev/null; then echo "setarch $(uname -m) -R"; fi
+}
+
 # unit_tests PRESET FILTER: every test program of the build, in parallel; counts the cases of each.
 unit_tests() {
   local preset="$1" filter="$2" dir="$ROOT/build/$1" status
   local reports="$dir/test-reports"
   local -a launch=()
   rm -rf "$reports" && mkdir -p "$reports" || return 1
-  # ThreadSanitizer of g++ 12 cannot map its shadow under the widest address randomisation of new kernels.
-  if [[ $preset == tsan ]] && setarch "$(uname -m)" -R true 2>/dev/null; then launch=(setarch "$(uname -m)" -R); fi
+  [[ $preset == tsan ]] && read -ra launch <<<"$(tsan_launcher)"
   GTEST_OUTPUT="xml:$reports/" GTEST_COLOR=no \
     TSAN_OPTIONS="${TSAN_OPTIONS:-halt_on_error=1 second_deadlock_stack=1 suppressions=\"$ROOT/tools/dev/tsan.supp\"}" \
     UBSAN_OPTIONS="${UBSAN_OPTIONS:-print_stacktrace=1}" \
