@@ -108,11 +108,11 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   };
   options.evaluator.state_bytes_max_now = tree_bytes_max;
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
-  auto& memory = add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, refusals);
+  auto& network = add<NetworkPart>(c.network, world);
+  auto& memory = add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
   const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
   auto& past = add<PastPart>(world, replica);
   add<StallsPart>(world, past);
-  add<NetworkPart>(c.network, world);
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);
   auto& login = add<LoginPart>(c.login, replays_file(c.replica.data_directory), world);
   auto& clients = add<ClientsPart>(with(tenants, front_end_settings(c)), secure_addresses(c), world, replica, past,

@@ -86,6 +86,7 @@ RUNS = {
     "strangers": [Run(ALONE, 120)],
     "subtree": [Run(TOGETHER, 150)],
     "swarm": [Run(TOGETHER, 240)],
+    "threads": [Run(TOGETHER, 120)],
     "tls": [Run(TOGETHER, 100)],
     "two_sites": [Run(TOGETHER, 300, only="larger site")],
     "txn": [Run(ALONE, 150, SEED)],

@@ -26,6 +26,7 @@ class Link final : private Receiver {
   // Streams that still exist become closed, without a call of their handlers.
   ~Link() override;
 
+  void run_on_thread(Task task) { thread_.post(std::move(task)); }
   size_t streams() const { return slots_.size() - free_slots_.size(); }
 
  private:

@@ -21,6 +21,7 @@ class NetworkThread final : private Receiver {
   ~NetworkThread() override;
 
   Mailbox& mailbox() { return from_main_; }
+  void post(Task task) { loop_.post(std::move(task)); }
   // See ReadWindow.
   uint64_t epoch() const { return epoch_.load(std::memory_order_relaxed); }
   void begin_epoch() { epoch_.fetch_add(1, std::memory_order_relaxed); }

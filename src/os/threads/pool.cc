@@ -35,4 +35,8 @@ Result<std::unique_ptr<Pool>> Pool::start(Loop& loop, Network& network, size_t c
   return pool;
 }
 
+void Pool::run_on_all(void (*function)()) {
+  for (const auto& link : links_) link->run_on_thread(function);
+}
+
 }  // namespace conclave::os::threads

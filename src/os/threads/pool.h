@@ -17,6 +17,9 @@ class Pool {
   static Result<std::unique_ptr<Pool>> start(Loop& loop, Network& network, size_t count);
   ~Pool();
 
+  // Each thread calls the function soon.
+  void run_on_all(void (*function)());
+
  private:
   Pool();
 

@@ -9,8 +9,10 @@
 
 #include "base/random.h"
 #include "env/offloaded_stream.h"
+#include "env/testing/fakes.h"
 #include "os/testing/world.h"
 #include "os/threads/mailbox.h"
+#include "os/threads/output_queue.h"
 #include "os/threads/read_window.h"
 
 namespace conclave::os::threads {
@@ -152,6 +154,27 @@ TEST_F(PoolTest, CountsBytesAsUnsentUntilTheSocketTakesThem) {
   ASSERT_TRUE(until([&] { return stream.unsent_bytes() == 0; }));
   stream.write("a short response is reported too");
   EXPECT_TRUE(until([&] { return stream.unsent_bytes() == 0; }));
+}
+
+TEST(OutputQueueTest, ConnectionsTakeTurnsAndWaitForRoom) {
+  env::FakeClock clock;
+  env::FakeExecutor executor{&clock};
+  const auto pipe = std::make_shared<env::Pipe>(), other_pipe = std::make_shared<env::Pipe>();
+  pipe->stuck = true;
+  env::FakeStream stream(pipe, {}), other_stream(other_pipe, {});
+  bool is_empty = false;
+  size_t written_before_other = 0;
+  OutputQueue busy(executor, stream, [&] { is_empty = true; });
+  OutputQueue other(executor, other_stream, [&] { written_before_other = stream.unsent_bytes(); });
+  for (int i = 0; i < 100; ++i) busy.add(Bytes(OutputQueue::kShareBytes, 'x'));
+  other.add("short");
+  executor.run();
+  EXPECT_EQ(written_before_other, OutputQueue::kShareBytes);
+  EXPECT_EQ(busy.bytes(), 96 * OutputQueue::kShareBytes);
+  busy.drain();
+  executor.run();
+  EXPECT_TRUE(is_empty);
+  EXPECT_EQ(stream.unsent_bytes(), 100 * OutputQueue::kShareBytes);
 }
 
 TEST_F(PoolTest, ReadsLittleAheadOfANewConnection) {

@@ -8,7 +8,7 @@
 namespace conclave::os::threads {
 
 SocketEnd::SocketEnd(Loop& loop, Mailbox& to_loop, const std::atomic<uint64_t>& epoch, StreamId id, Opening opening)
-    : to_loop_(to_loop), epoch_(epoch), id_(id) {
+    : loop_(loop), to_loop_(to_loop), epoch_(epoch), id_(id) {
   auto socket = std::make_unique<TcpStream>(loop, std::move(opening.socket), std::move(opening.peer));
   socket->set_priority(env::Priority::client);
   socket->observe_sending(this);
@@ -37,14 +37,16 @@ void SocketEnd::receive(const Message& message, Batch& batch) {
       window_.grant(message.number);
       return settle_reading();
     case Kind::end_data:
-      return stream_->end_data();
+      ends_data_ = true;
+      return end_output();
     case Kind::close:
-      return stream_->close_after_writes();
+      closes_ = true;
+      return end_output();
     case Kind::poll:
       socket_->read_now();
       return to_loop_.send(id_, Kind::polled);
-    case Kind::release:  // the loop may have written several turns ago, and expects those bytes to have left
-      return socket_->flush();
+    case Kind::release:
+      return send_last_output();
     default:
       CONCLAVE_ASSERT(false);
   }
@@ -52,13 +54,39 @@ void SocketEnd::receive(const Message& message, Batch& batch) {
 
 void SocketEnd::write(Bytes bytes) {
   unreported_ += bytes.size();
-  stream_->write(std::move(bytes));
+  if (output_ == nullptr) {
+    if (stream_->unsent_bytes() + bytes.size() <= OutputQueue::kShareBytes) return stream_->write(std::move(bytes));
+    output_ = std::make_unique<OutputQueue>(loop_, *stream_, [this] {
+      output_.reset();
+      end_output();
+    });
+  }
+  output_->add(std::move(bytes));
+}
+
+// The loop may have written several turns before it destroyed the stream, and expects those bytes to have left, as far
+// as the socket takes them.
+void SocketEnd::send_last_output() {
+  constexpr int kSharesMax = 32;
+  socket_->flush();
+  for (int i = 0; i < kSharesMax && output_ != nullptr && socket_->unsent_bytes() == 0; ++i) {
+    output_->write_share();
+    socket_->flush();
+  }
+}
+
+void SocketEnd::end_output() {
+  if (output_ != nullptr) return output_->drain();
+  if (ends_data_) stream_->end_data();
+  if (closes_) stream_->close_after_writes();
 }
 
 // The report precedes whatever the client sends after it has read these bytes.
 void SocketEnd::on_bytes_sent() {
   constexpr size_t kUrgentBytes = 32 << 10;  // the loop may be waiting to write more
-  const size_t sent = unreported_ - std::min(unreported_, stream_->unsent_bytes());
+  if (output_ != nullptr) output_->on_sent();
+  const size_t unsent = stream_->unsent_bytes() + (output_ != nullptr ? output_->bytes() : 0);
+  const size_t sent = unreported_ - std::min(unreported_, unsent);
   if (sent == 0) return;
   unreported_ -= sent;
   sent < kUrgentBytes ? to_loop_.send_lazily(id_, Kind::sent, sent) : to_loop_.send(id_, Kind::sent, sent);
@@ -89,6 +117,7 @@ bool SocketEnd::on_data_end() {
 
 void SocketEnd::on_closed(const Error& reason) {
   socket_ = nullptr;
+  output_.reset();
   to_loop_.send_attached(id_, Kind::closed, reason);
 }
 

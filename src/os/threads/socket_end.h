@@ -7,6 +7,7 @@
 
 #include "os/network/stream.h"
 #include "os/threads/mailbox.h"
+#include "os/threads/output_queue.h"
 #include "os/threads/read_window.h"
 
 namespace conclave::os::threads {
@@ -29,15 +30,21 @@ class SocketEnd final : private env::StreamHandler, private SendObserver {
   void on_bytes_sent() override;
 
   void write(Bytes bytes);
+  void send_last_output();
+  void end_output();
   void settle_reading();
 
+  Loop& loop_;
   Mailbox& to_loop_;
   const std::atomic<uint64_t>& epoch_;
   const StreamId id_;
   std::unique_ptr<env::Stream> stream_;
-  TcpStream* socket_ = nullptr;  // inside of stream_; null once that has closed
+  TcpStream* socket_ = nullptr;          // inside of stream_; null once that has closed
+  std::unique_ptr<OutputQueue> output_;  // null: no output waits
   ReadWindow window_;
-  size_t unreported_ = 0;  // the bytes that were written, and not reported as sent
+  size_t unreported_ = 0;   // the bytes that were written, and not reported as sent
+  bool ends_data_ = false;  // once no output waits
+  bool closes_ = false;     // likewise
   bool has_read_ = false;
   bool is_paused_ = false;  // by the loop
   bool is_reading_ = true;

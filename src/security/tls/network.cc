@@ -14,6 +14,7 @@ constexpr Duration kLogInterval = Duration::seconds(1);  // others can cause the
 // The same terms on a network thread. Refusals are still reported on `loop`.
 env::OffloadedStream::Layer accepting_layer(const env::Clock& clock, env::Executor& loop, Terms terms) {
   terms.turnstile = nullptr;
+  terms.reports_bare_close = true;
   terms.on_refused = [&loop, report = std::move(terms.on_refused)](const env::Address& peer, const Error& reason) {
     loop.post([report, peer, reason] { report(peer, reason); });
   };

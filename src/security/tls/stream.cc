@@ -265,6 +265,7 @@ bool TlsStream::on_data_end() {
   if (state_ == State::handshake && !reason_) {
     refuse(ErrorKind::closed, "the other side disconnected before the handshake was complete");
   }
+  if (state_ == State::open && terms_.reports_bare_close && !farewell_heard_) return handler_->on_data_end();
   return farewell_heard_;
 }
 

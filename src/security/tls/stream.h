@@ -32,6 +32,9 @@ struct Terms {
   std::function<void(const env::Address& peer, const Error& reason)> on_refused = nullptr;
   // That all who accept here go through; null: nobody waits. It outlives the stream's handshake.
   std::shared_ptr<Turnstile> turnstile = nullptr;
+  // A bare TCP close also goes to on_data_end. This is for a handler whose responses to earlier input may still be on
+  // their way from another thread.
+  bool reports_bare_close = false;
 };
 
 enum class Side : uint8_t { accept, connect };

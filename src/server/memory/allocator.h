@@ -13,7 +13,7 @@ class Allocator {
 
   // While it is thrifty, free pages are returned to the kernel at once, and no new huge pages are used.
   void set_thrifty(bool is_thrifty);
-  // Returns what is cached. It takes time in proportion to the heap.
+  // Returns what the calling thread's heap has cached. It takes time in proportion to the heap.
   static void trim();
   // Without files that are mapped, which the kernel can drop. 0: it is not known.
   static size_t resident_bytes();

@@ -15,10 +15,21 @@ size_t minus(size_t a, size_t b) {
 
 }  // namespace
 
+// The allocator returns free memory only while it is in use, so an idle server would keep what a burst has taken.
+bool Governor::has_lasting_surplus(const Sample& now, size_t waste) {
+  least_waste_ = std::min(least_waste_, waste);
+  if (waste - least_waste_ < std::max(size_t{64} << 20, now.resident / 8)) surplus_since_.reset();
+  if (!surplus_since_) surplus_since_ = now.at;
+  if (now.at - *surplus_since_ < Duration::seconds(60)) return false;
+  least_waste_ = waste;
+  return true;
+}
+
 Governor::Decision Governor::decide(const Sample& now) {
   const size_t unknown = minus(now.resident, now.state + now.buffers);
   const size_t waste = minus(unknown, kProgramBytes);
   const bool wastes_much = waste > now.memory / 8;
+  const bool was_thrifty = is_thrifty_;
   is_thrifty_ = wastes_much || now.resident > now.memory / 10 * (is_thrifty_ ? 5 : 6);
 
   // A pass is worth its work after deletions. Otherwise passes become rare while they do not help.
@@ -41,7 +52,8 @@ Governor::Decision Governor::decide(const Sample& now) {
                      .unaccounted = std::max(unknown, kProgramBytes) + kKernelBytes + now.memory / 16},
           .tree_bytes_max = tree_bytes_max,
           .is_thrifty = is_thrifty_,
-          .defragments = defragments};
+          .defragments = defragments,
+          .trims = has_lasting_surplus(now, waste) || defragments || (is_thrifty_ && !was_thrifty)};
 }
 
 }  // namespace conclave::server

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 
 #include "base/time.h"
 #include "env/memory.h"
@@ -28,6 +29,7 @@ class Governor {
     size_t tree_bytes_max = 0;  // for now
     bool is_thrifty = false;    // see Allocator
     bool defragments = false;   // a pass is to begin
+    bool trims = false;         // free memory is to be returned to the kernel
   };
 
   // Call it several times a second.
@@ -36,11 +38,15 @@ class Governor {
  private:
   static constexpr Duration kPauseMin = Duration::seconds(1);
 
+  bool has_lasting_surplus(const Sample& now, size_t waste);
+
   bool is_thrifty_ = false;
   Instant last_pass_{INT64_MIN / 2};  // ended
   Duration pause_ = kPauseMin;
   size_t waste_before_ = 0;  // that pass
   size_t state_before_ = 0;  // the most since then
+  size_t least_waste_ = 0;   // since the last surplus was returned
+  std::optional<Instant> surplus_since_;
 };
 
 }  // namespace conclave::server

@@ -33,6 +33,19 @@ TEST_F(GovernorTest, FragmentationHoldsBackGrowthUntilItIsUndone) {
   EXPECT_EQ(decide(45, 23).tree_bytes_max, 232 * kMiB);
 }
 
+TEST_F(GovernorTest, WhatABurstLeavesIsReturnedOnceAfterAMinute) {
+  const auto trims_within = [&](int seconds, size_t resident_mib) {
+    int trims = 0;
+    for (int i = 0; i < seconds; ++i, now = now + Duration::seconds(1)) {
+      trims += governor.decide({now, 8192 * kMiB, 4000 * kMiB, resident_mib * kMiB, 10 * kMiB}).trims ? 1 : 0;
+    }
+    return trims;
+  };
+  EXPECT_EQ(trims_within(300, 60), 0);
+  EXPECT_EQ(trims_within(50, 400), 0);
+  EXPECT_EQ(trims_within(600, 400), 1);
+}
+
 TEST_F(GovernorTest, PassesThatDoNotHelpBecomeRare) {
   int passes = 0;
   for (int i = 0; i < 6000; ++i) passes += decide(250, 100).defragments ? 1 : 0;

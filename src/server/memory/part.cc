@@ -26,12 +26,14 @@ bool fits(const state::Service& state, uint64_t limit) {
 }  // namespace
 
 MemoryPart::MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLimit> limit, bool is_witness,
-                       os::World& world, ReplicaPart& replica, std::shared_ptr<const WriteRefusals> refusals)
+                       os::World& world, ReplicaPart& replica, NetworkPart& network,
+                       std::shared_ptr<const WriteRefusals> refusals)
     : settings_(settings),
       limit_(std::move(limit)),
       is_witness_(is_witness),
       world_(world),
       replica_(replica),
+      network_(network),
       refusals_(std::move(refusals)),
       allocator_(huge_bytes_for(settings, is_witness)) {}
 
@@ -77,7 +79,10 @@ void MemoryPart::govern() {
   account.set_limits(decision_.limits);
   limit_->lower_to(decision_.tree_bytes_max);
   if (decision_.is_thrifty != was_thrifty) allocator_.set_thrifty(decision_.is_thrifty);
-  if (decision_.defragments || (decision_.is_thrifty && !was_thrifty)) Allocator::trim();
+  if (decision_.trims) {
+    Allocator::trim();
+    network_.pool().run_on_all(Allocator::trim);
+  }
   if (decision_.defragments) {
     ++defragmentations_;
     replica_.replica().upkeep().defragment();

@@ -10,6 +10,7 @@
 #include "server/memory/limit.h"
 #include "server/memory/refusals.h"
 #include "server/memory/settings.h"
+#include "server/network/part.h"
 #include "server/part.h"
 #include "server/replica/part.h"
 
@@ -19,7 +20,7 @@ class MemoryPart final : public Part {
  public:
   // References outlive *this.
   MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLimit> limit, bool is_witness, os::World& world,
-             ReplicaPart& replica, std::shared_ptr<const WriteRefusals> refusals);
+             ReplicaPart& replica, NetworkPart& network, std::shared_ptr<const WriteRefusals> refusals);
   ~MemoryPart() override { world_.loop().cancel(timer_); }
 
   Result<> start() override;
@@ -37,6 +38,7 @@ class MemoryPart final : public Part {
   const bool is_witness_;
   os::World& world_;
   ReplicaPart& replica_;
+  NetworkPart& network_;
   std::shared_ptr<const WriteRefusals> refusals_;
   env::TimerId timer_ = 0;
   Allocator allocator_;

@@ -23,6 +23,9 @@ class NetworkPart final : public Part {
     return {};
   }
 
+  // REQUIRES: it has started.
+  os::threads::Pool& pool() { return *pool_; }
+
   std::vector<PartFigures> figures() const override {
     return {{.help = "Threads that serve client sockets and TLS", .figures = {{"network_threads", threads_}}}};
   }
