@@ -14,9 +14,14 @@ inline constexpr size_t kCacheLineBytes = 64;
 // Only the start of a long range is loaded, because the processor detects a longer sequential read by itself.
 inline void prefetch(BytesView memory) {
   constexpr size_t kBytesMax = 1280;
-  const size_t size = std::min(memory.size(), kBytesMax);
-  for (size_t at = 0; at < size; at += kCacheLineBytes) __builtin_prefetch(memory.data() + at);
-  __builtin_prefetch(memory.data() + size);
+  const char* at = memory.data();
+  const char* const end = at + std::min(memory.size(), kBytesMax);
+  for (auto groups = static_cast<size_t>(end - at) / (8 * kCacheLineBytes); groups > 0; --groups) {
+#pragma GCC unroll 8
+    for (int line = 0; line < 8; ++line, at += kCacheLineBytes) __builtin_prefetch(at);
+  }
+  for (ptrdiff_t offset = 0; offset < end - at; offset += ptrdiff_t{kCacheLineBytes}) __builtin_prefetch(at + offset);
+  __builtin_prefetch(end);
   asm volatile("");  // g++ deletes calls of a function that does nothing but prefetch
 }
 

@@ -15,7 +15,8 @@ class OutputQueue {
   // What a connection may write before it has to take turns, and then in each turn. It is a multiple of a TLS record.
   static constexpr size_t kShareBytes = 32 << 10;
 
-  // `on_empty` is called when everything has been written to the stream, and may destroy *this.
+  // `on_empty` is called when everything has been written to the stream, and should destroy *this, which must not be
+  // used again.
   OutputQueue(env::Executor& executor, env::Stream& stream, Task on_empty);
 
   void add(Bytes bytes);

@@ -14,7 +14,7 @@ constexpr int64_t kNetworkThreadsMax = 64;
 }  // namespace
 
 std::vector<settings::Setting> network_section(NetworkSettings& s) {
-  return {{"network.threads", "", &s.threads, "threads",
+  return {{"network.threads", "", &s.threads_given, "threads",
            "Number of threads for client sockets and TLS (0 means that the event loop does this work). With -1, the "
            "server uses the environment variable `CONCLAVE_NETWORK_THREADS`, or else the number of available cores "
            "minus two, up to 8.",
@@ -22,6 +22,7 @@ std::vector<settings::Setting> network_section(NetworkSettings& s) {
 }
 
 void check(NetworkSettings& network, size_t memory_bytes, const settings::FileReader& read, settings::Report& report) {
+  network.threads = network.threads_given;
   const char* const variable = std::getenv("CONCLAVE_NETWORK_THREADS");
   if (network.threads == NetworkSettings::kAutomatic && variable != nullptr && *variable != '\0') {
     const auto number = parse_number<int64_t>(variable);

@@ -13,7 +13,8 @@ namespace conclave::server {
 struct NetworkSettings {
   static constexpr int64_t kAutomatic = -1;
 
-  int64_t threads = kAutomatic;  // check() replaces kAutomatic
+  int64_t threads_given = kAutomatic;
+  int64_t threads = 0;  // check() sets it
 };
 
 std::vector<settings::Setting> network_section(NetworkSettings& s);
