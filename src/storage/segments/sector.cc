@@ -27,14 +27,6 @@ size_t physical_position(uint64_t logical) {
   return static_cast<size_t>(logical / kSectorData * kSectorBytes + logical % kSectorData);
 }
 
-// If g++ can see that a piece is short, it copies it with `rep movs`, which is slower than the C library.
-#ifndef __clang__
-[[gnu::noipa]]
-#endif
-void append_piece(BytesView piece, AlignedBytes<kSectorBytes>* out) {
-  out->append(piece);
-}
-
 }  // namespace
 
 uint64_t sector_stamp(uint64_t segment, uint64_t sequence, uint64_t sector) {
@@ -56,7 +48,7 @@ void SectorWriter::append(BytesView bytes) {
   while (!bytes.empty()) {
     const uint64_t room = kSectorData - logical_size_ % kSectorData;
     const BytesView piece = bytes.substr(0, static_cast<size_t>(room));
-    append_piece(piece, &bytes_);
+    bytes_.append(piece);
     bytes.remove_prefix(piece.size());
     logical_size_ += piece.size();
     if (logical_size_ % kSectorData == 0) bytes_.append(sizeof(uint64_t), '\0');
