@@ -14,6 +14,7 @@ from cases import expect, run_chosen
 from tls_test import SecureCell
 
 VARIABLE = "CONCLAVE_NETWORK_THREADS"
+CONNECT_REQUEST = sized(struct.pack(">iqiq", 0, 0, 10_000, 0) + sized(bytes(16)))
 
 
 def count():
@@ -49,7 +50,7 @@ def half_close():
         zookeeper.Session(cell.replicas[1].client_port).call(zookeeper.create(b"/node", value))
         for _ in range(20):
             with cell.connect() as client:
-                client.sendall(sized(struct.pack(">iqiq", 0, 0, 10_000, 0) + sized(bytes(16))))
+                client.sendall(CONNECT_REQUEST)
                 client.recv(100)
                 client.sendall(zookeeper.framed(zookeeper.get_data(b"/node")))
                 socket.socket.shutdown(client, socket.SHUT_WR)
@@ -60,5 +61,22 @@ def half_close():
                     received += piece
 
 
+def records():
+    """Responses that had to wait for their turn still have a TLS record each, as clients in C and Python need."""
+    with SecureCell(settings={"conclave.network.threads": "2"}) as cell:
+        cell.signer().sign("client")
+        cell.begin()
+        zookeeper.Session(cell.replicas[1].client_port).call(zookeeper.create(b"/node", bytes(300)))
+        with cell.connect() as client:
+            client.sendall(CONNECT_REQUEST)
+            client.recv(100)
+            client.sendall(zookeeper.framed(zookeeper.get_data(b"/node")) * 1000)
+            for _ in range(1000):
+                record = client.recv(1 << 16)
+                expect(zookeeper.leading_int(record) == len(record) - 4, f"a record has {len(record)} bytes")
+
+
+CASES = {"count": count, "bad variable": bad_variable, "half close": half_close, "records": records}
+
 if __name__ == "__main__":
-    sys.exit(run_chosen({"count": count, "bad variable": bad_variable, "half close": half_close}, __doc__))
+    sys.exit(run_chosen(CASES, __doc__))

@@ -1,21 +1,25 @@
 #include "os/threads/output_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace conclave::os::threads {
 
 OutputQueue::OutputQueue(env::Executor& executor, env::Stream& stream, Task on_empty)
     : stream_(stream),
+      is_encrypted_(stream.encrypted()),
       on_empty_(std::move(on_empty)),
       job_(executor, "sending to a client", [this](Budget& budget) { return work(budget); }) {
   job_.wake();
 }
 
-// With TLS, each write must remain a record of its own.
+// Short writes are joined, because the memory account does not know the overhead of separate ones.
 void OutputQueue::add(Bytes bytes) {
   constexpr size_t kJoinedBytesMax = 2 << 10;
   bytes_ += bytes.size();
-  if (!stream_.encrypted() && !writes_.empty() && writes_.back().size() + bytes.size() <= kJoinedBytesMax) {
+  if (is_encrypted_) records_.push_back(bytes.size());
+  if (!writes_.empty() && writes_.back().size() + bytes.size() <= kJoinedBytesMax) {
+    writes_.back().reserve(kJoinedBytesMax);
     writes_.back() += bytes;
   } else {
     writes_.push_back(std::move(bytes));
@@ -32,8 +36,11 @@ size_t OutputQueue::write_share() {
   while (!writes_.empty() && spent < kShareBytes * cost::kByte) {
     Bytes& first = writes_.front();
     const size_t size = first.size();
-    const bool is_split = written_ > 0 || (stream_.encrypted() && size > kShareBytes);
-    Bytes piece = is_split ? first.substr(written_, kShareBytes) : std::move(first);
+    Bytes piece = is_encrypted_ ? first.substr(written_, std::min(records_.front(), kShareBytes)) : std::move(first);
+    if (is_encrypted_) {
+      records_.front() -= piece.size();
+      if (records_.front() == 0) records_.pop_front();
+    }
     written_ += piece.size();
     bytes_ -= piece.size();
     spent += cost::kUpdate + piece.size() * cost::kByte;

@@ -32,9 +32,11 @@ class OutputQueue {
   env::Progress work(Budget& budget);
 
   env::Stream& stream_;
+  const bool is_encrypted_;
   Task on_empty_;
   std::deque<Bytes> writes_;
-  size_t written_ = 0;  // of the first one
+  size_t written_ = 0;          // of the first one
+  std::deque<size_t> records_;  // with TLS, the sizes of the original writes, which must not share a record
   size_t bytes_ = 0;
   bool is_draining_ = false;
   env::Job job_;
