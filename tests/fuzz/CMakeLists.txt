@@ -56,7 +56,8 @@ fuzz_program(canary fuzz_peer_messages.cc wire/peer consensus/paxos)
 target_compile_definitions(fuzz_canary PRIVATE CONCLAVE_FUZZ_CANARY)
 
 # What reads the settings of a server, and nothing else of it: clang needs three minutes of a core for the whole module.
-set(settings configuration.cc across.cc addresses.cc literal_names.cc memory/available.cc replica/sections.cc tenants/file.cc)
+set(settings configuration.cc across.cc addresses.cc literal_names.cc memory/available.cc network/cores.cc
+  process/cgroup.cc replica/sections.cc tenants/file.cc)
 list(TRANSFORM settings PREPEND ${CMAKE_SOURCE_DIR}/src/server/)
 file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/server/*/settings.cc)
 conclave_unite(settings fuzz_configuration SOURCES ${settings} ${parts})
