@@ -15,7 +15,7 @@ long_consistency() { cmd_consistency; }
 # so the reports go to files.
 long_races() {
   local reports="$ROOT/build/tsan/races" status
-  setup_groups build test && build_preset release all && build_preset tsan conclave || return 1
+  setup_groups build test && build_preset release all && build_preset tsan conclave chubby_holder || return 1
   rm -rf "$reports" && mkdir "$reports" && cd "$ROOT" || return 1
   CONCLAVE="$ROOT/build/tsan/conclave" BUILD="$ROOT/build/release" CONCLAVE_NETWORK_THREADS=4 \
     TSAN_OPTIONS="log_path=\"$reports/report\" suppressions=\"$ROOT/tools/dev/tsan.supp\"" \
