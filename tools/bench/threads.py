@@ -48,7 +48,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--loads", type=lambda text: text.split(","), default=list(LOADS), help=",".join(LOADS))
     arguments = parser.parse_args()
     if unknown := set(arguments.loads) - set(LOADS):
-        parser.error(f"--loads: {min(unknown)} is none of {', '.join(LOADS)}")
+        parser.error(f"--loads: unknown load {min(unknown)}; choose from {', '.join(LOADS)}")
     if min(arguments.threads, arguments.connections // 2, arguments.rounds, arguments.seconds) <= 0:
         parser.error("--threads, --rounds and --seconds must be positive, and --connections at least 2")
     return arguments
