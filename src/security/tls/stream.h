@@ -2,7 +2,7 @@
 //
 // The underlying stream holds the queue, so backpressure comes from there. The handshake begins with set_handler; data
 // written before it is complete waits, and nothing reaches the handler until then. Only close_notify ends the peer's
-// data: a bare TCP close may be an attack, and is not answered.
+// data: a bare TCP close may be an attack, and is not answered unless Terms::reports_bare_close is set.
 #pragma once
 
 #include <functional>
