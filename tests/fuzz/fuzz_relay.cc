@@ -5,13 +5,13 @@
 #include <set>
 
 #include "input.h"
-#include "services/relay/core/grpc_client.h"
-#include "services/relay/core/session.h"
+#include "wire/http2/grpc_client.h"
+#include "wire/http2/session.h"
 
 namespace conclave::fuzz {
 namespace {
 
-using namespace relay;
+using namespace http2;
 using Kind = api::RelayFrame::Kind;
 
 class Run {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/codec/text.h"
-#include "services/relay/core/grpc_client.h"
 #include "wire/http/message.h"
+#include "wire/http2/grpc_client.h"
 
 namespace conclave::measure::keys_load {
 namespace {
@@ -31,7 +31,7 @@ class GrpcLink final : public StreamLink {
       if (call.is_watch) return call.on_answer(message);
       call.answer = message;
     };
-    client_.on_end = [this](int32_t id, const relay::GrpcClient::Ending& ending) {
+    client_.on_end = [this](int32_t id, const http2::GrpcClient::Ending& ending) {
       const Call call = std::move(calls_.extract(id).mapped());
       if (ending.code != 0 || call.is_watch) {
         give_up(fmt::format("a call ended with status {}: {}", ending.code.value_or(-1), ending.text));
@@ -67,7 +67,7 @@ class GrpcLink final : public StreamLink {
   }
 
   env::Executor& executor_;
-  relay::GrpcClient client_;
+  http2::GrpcClient client_;
   std::unordered_map<int32_t, Call> calls_;
   bool will_send_ = false;
 };

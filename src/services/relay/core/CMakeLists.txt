@@ -1,1 +1,1 @@
-conclave_module(services/relay/core DEPS wire/etcd env base LIBS ${NGHTTP2_LIBRARY} fmt::fmt)
+conclave_module(services/relay/core DEPS wire/http2 wire/etcd env base LIBS fmt::fmt)

@@ -13,8 +13,8 @@
 #include "env/clock.h"
 #include "env/executor.h"
 #include "env/network.h"
-#include "services/relay/core/session.h"
 #include "services/relay/core/settings.h"
+#include "wire/http2/session.h"
 
 namespace conclave::relay {
 
@@ -91,7 +91,7 @@ class Connection {
   const Instant began_;
   State state_ = State::greeting;
   Bytes first_bytes_;
-  std::optional<Session> session_;  // nothing: bytes pass unchanged
+  std::optional<http2::Session> session_;  // nothing: bytes pass unchanged
   ClientSide client_side_{*this};
   ServerSide server_side_{*this};
   std::unique_ptr<env::Stream> client_;

@@ -6,12 +6,13 @@
 #include <map>
 
 #include "env/testing/fakes.h"
-#include "services/relay/core/grpc_client.h"
+#include "wire/http2/grpc_client.h"
 
 namespace conclave::relay {
 namespace {
 
 using namespace std::string_view_literals;
+using http2::GrpcClient;
 using testing::ElementsAre;
 using testing::IsEmpty;
 using Kind = api::RelayFrame::Kind;

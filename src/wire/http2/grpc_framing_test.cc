@@ -1,9 +1,9 @@
-#include "services/relay/core/grpc_framing.h"
+#include "wire/http2/grpc_framing.h"
 
 #include <gtest/gtest.h>
 #include <vector>
 
-namespace conclave::relay {
+namespace conclave::http2 {
 namespace {
 
 using namespace std::string_view_literals;
@@ -37,4 +37,4 @@ TEST(GrpcFraming, TextOfAStatusIsPercentEncoded) {
 }
 
 }  // namespace
-}  // namespace conclave::relay
+}  // namespace conclave::http2

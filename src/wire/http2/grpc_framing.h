@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "wire/etcd/status.h"
 
-namespace conclave::relay {
+namespace conclave::http2 {
 
 namespace api = wire::etcd;
 
@@ -35,4 +35,4 @@ class MessageReader {
   Bytes pending_;
 };
 
-}  // namespace conclave::relay
+}  // namespace conclave::http2

@@ -1,4 +1,4 @@
-#include "services/relay/core/session.h"
+#include "wire/http2/session.h"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -8,7 +8,7 @@
 
 #include "wire/etcd/methods.h"
 
-namespace conclave::relay {
+namespace conclave::http2 {
 namespace {
 
 using FrameKind = api::RelayFrame::Kind;
@@ -391,4 +391,4 @@ bool Session::is_over() const {
   return is_broken_ || (nghttp2_session_want_read(http2_.get()) == 0 && nghttp2_session_want_write(http2_.get()) == 0);
 }
 
-}  // namespace conclave::relay
+}  // namespace conclave::http2

@@ -18,12 +18,12 @@
 #include "base/codec/frame.h"
 #include "base/result.h"
 #include "base/time.h"
-#include "services/relay/core/grpc_framing.h"
-#include "services/relay/core/http2.h"
-#include "services/relay/core/settings.h"
 #include "wire/etcd/relay.h"
+#include "wire/http2/grpc_framing.h"
+#include "wire/http2/http2.h"
+#include "wire/http2/limits.h"
 
-namespace conclave::relay {
+namespace conclave::http2 {
 
 class Session {
  public:
@@ -111,4 +111,4 @@ class Session {
   Http2Session http2_;
 };
 
-}  // namespace conclave::relay
+}  // namespace conclave::http2

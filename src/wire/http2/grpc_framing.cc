@@ -1,9 +1,9 @@
-#include "services/relay/core/grpc_framing.h"
+#include "wire/http2/grpc_framing.h"
 
 #include <cstdint>
 #include <fmt/format.h>
 
-namespace conclave::relay {
+namespace conclave::http2 {
 namespace {
 
 // REQUIRES: `bytes` begins with a whole prefix.
@@ -52,4 +52,4 @@ api::Status MessageReader::feed(BytesView bytes, size_t bytes_max, const std::fu
   return {};
 }
 
-}  // namespace conclave::relay
+}  // namespace conclave::http2

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 
-namespace conclave::relay {
+namespace conclave::http2 {
 
 struct DeleteHttp2Session {
   void operator()(nghttp2_session* session) const { nghttp2_session_del(session); }
@@ -41,4 +41,4 @@ inline bool take_output(nghttp2_session* session, size_t room, Bytes* out) {
   return true;
 }
 
-}  // namespace conclave::relay
+}  // namespace conclave::http2

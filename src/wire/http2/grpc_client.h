@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "base/codec/text.h"
-#include "services/relay/core/grpc_framing.h"
-#include "services/relay/core/http2.h"
+#include "wire/http2/grpc_framing.h"
+#include "wire/http2/http2.h"
 
-namespace conclave::relay {
+namespace conclave::http2 {
 
 class GrpcClient {
  public:
@@ -175,4 +175,4 @@ class GrpcClient {
   Http2Session http2_;
 };
 
-}  // namespace conclave::relay
+}  // namespace conclave::http2
