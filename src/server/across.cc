@@ -143,7 +143,8 @@ void check_across(Configuration& c, settings::Report& report) {
   const bool has_peers =
       std::ranges::any_of(c.cell.members, [](const auto& member) { return !member.peer_addresses.empty(); });
   if (has_peers) limit("clients.frame_bytes_max", &request_bytes_max, kRequestBytesMax, report);
-  make_room_in_journal(request_bytes_max, &c.replica.options.journal_segment_bytes, report);
+  const size_t etcd_bytes_max = report.given("etcd.request_bytes_max") ? c.etcd.options.limits.request_sizes.write : 0;
+  make_room_in_journal(std::max(request_bytes_max, etcd_bytes_max), &c.replica.options.journal_segment_bytes, report);
   limit("consensus.message_bytes_max", &c.replica.options.consensus.message_bytes_max, kMessageBytesMax, report);
 }
 

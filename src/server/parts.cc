@@ -118,13 +118,14 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   auto& clients = add<ClientsPart>(with(tenants, front_end_settings(c)), secure_addresses(c), world, replica, past,
                                    audit, tls, login, all_figures);
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
-  add<EtcdPart>(c.etcd, c.replica.data_directory, tree_bytes_max, world, replica, audit, tls);
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);
   const bool keys_open = c.etcd.port != 0 && !(c.etcd.tls && c.tls.client_certificates == "need");
   auto& page = add<PagePart>(c.http, page_head(c), keys_open, world, replica, clients, locks, login, registry);
   add<CellPart>(world, replica, memory, clients, past, page);
   auto& http = add<HttpPart>(c.http, world, replica, clients, all_figures,
                              [&page](const HttpRequest& request) { return page.answer(request); });
+  add<EtcdPart>(
+      c.etcd, c.replica.data_directory, tree_bytes_max, [&http] { return http.metrics(); }, world, replica, audit, tls);
 
   introduce_ = [&c, &world, &clients, &locks, &http] {
     log_start(c, clients, locks, http);

@@ -37,13 +37,22 @@ class Run {
  private:
   int32_t some_call() { return 1 + 2 * static_cast<int32_t>(in_.below(static_cast<size_t>(last_ / 2) + 1)); }
 
+  int32_t begin(std::string_view path) {
+    return client_.begin(path, {{"token", "t"}}, path.starts_with("/v3/") ? "application/json" : "application/grpc");
+  }
+
   void client_acts() {
-    constexpr std::array<std::string_view, 5> kPaths = {"/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch", "/x",
-                                                        "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch"};
+    constexpr std::array<std::string_view, 7> kPaths = {"/etcdserverpb.KV/Put",
+                                                        "/etcdserverpb.Watch/Watch",
+                                                        "/x",
+                                                        "/grpc.health.v1.Health/Check",
+                                                        "/grpc.health.v1.Health/Watch",
+                                                        "/v3/kv/put",
+                                                        "/v3/watch"};
     const int32_t id = some_call();
     switch (in_.below(9)) {
       case 0:
-        last_ = std::max(last_, client_.begin(kPaths[in_.below(kPaths.size())], {{"token", "t"}}));
+        last_ = std::max(last_, begin(kPaths[in_.below(kPaths.size())]));
         return;
       case 1:
         return client_.send(id, in_.bytes());
@@ -80,12 +89,15 @@ class Run {
       bytes = in_.bytes();
     } else {
       api::write_frame({.kind = what < 8    ? Kind::status
+                                : what == 8 ? Kind::page
                                 : what < 28 ? Kind::message
                                             : Kind::part,
                         .call = what == 3 ? in_.number() : static_cast<uint64_t>(some_call()),
                         .bytes = in_.bytes(),
                         .code = static_cast<api::StatusCode>(in_.byte()),
-                        .left = what % 4},
+                        .left = what % 4,
+                        .http_status = 404,
+                        .type = "text/plain"},
                        &bytes);
     }
     is_over_ = !session_.from_server(bytes, now_);
@@ -118,7 +130,7 @@ class Run {
   Instant now_;
   GrpcClient client_;
   Session session_{{.calls_max = 100, .partial_bytes_max = 300, .congested_bytes = 200, .pause_bytes = 200}, now_};
-  FrameReader frames_{api::kRelayFrameBytesMax};
+  FrameReader frames_{api::frame_bytes_max({})};
   std::set<uint64_t> begun_, cancelled_;
   int32_t last_ = 1;
   bool has_bytes_ = false;  // one side has sent mere bytes, so the client and the session no longer agree

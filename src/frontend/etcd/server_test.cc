@@ -182,11 +182,9 @@ TEST_F(EtcdServerTest, ABodyThatIsTooLongIsPassedOver) {
   EXPECT_THAT(answer(post("kv/put", R"({"key":"YQ=="})")), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_F(EtcdServerTest, PagesOfTheWebAndClientsOfGrpcAreToldWhy) {
+TEST_F(EtcdServerTest, PagesOfTheWebAreToldWhy) {
   EXPECT_THAT(answer(post("kv/put", R"({"key":"YQ=="})", "Origin: http://elsewhere\r\n")), StartsWith("HTTP/1.1 403"));
   EXPECT_EQ(world.replica.state().keyspace().key_count(), 0U);
-  http = world.network.connect({"10.0.0.8", 999});
-  EXPECT_THAT(answer(api::kHttp2Preface), HasSubstr("`conclave etcd grpc`"));
 }
 
 TEST_F(EtcdServerTest, OnlyAProxyOnThisMachineNamesTheClient) {

@@ -7,6 +7,8 @@
 
 #include "base/time.h"
 #include "env/network.h"
+#include "state/keys/rules.h"
+#include "wire/etcd/status.h"
 
 namespace conclave::frontend::etcd {
 
@@ -21,6 +23,8 @@ struct Limits {
   size_t congested_bytes = 1 << 20;               // unsent on a connection, above which its calls wait
   Duration patience = Duration::seconds(30);      // to send one request over HTTP
   Duration stall_timeout = Duration::seconds(3);  // for a client to read something, while others need its memory
+  wire::etcd::RequestSizes request_sizes = {};
+  size_t txn_operations_max = keys::kOperationsMax;
 };
 
 struct Settings {

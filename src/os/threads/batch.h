@@ -46,7 +46,7 @@ struct StreamId {
 struct Opening {
   Fd socket;
   env::Address peer;
-  env::OffloadedStream::Layer layer = nullptr;
+  std::vector<env::OffloadedStream::Layer> layers = {};
 };
 using Attachment = std::variant<Bytes, Opening, Error>;
 

@@ -53,7 +53,7 @@ class LoopEnd final : public env::OffloadedStream, private Newcomer {
   LoopEnd(Link& link, Fd socket, env::Address peer, std::shared_ptr<Newcomers> newcomers);
   ~LoopEnd() override { release(); }
 
-  void set_layer(Layer layer) override { opening_->layer = std::move(layer); }
+  void add_layer(Layer layer) override { opening_->layers.push_back(std::move(layer)); }
   void prefetch_before_input(BytesView memory) override;
   // REQUIRES: `handler` is not null.
   void set_handler(env::StreamHandler* handler) override;

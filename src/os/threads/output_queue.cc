@@ -5,8 +5,9 @@
 
 namespace conclave::os::threads {
 
-OutputQueue::OutputQueue(env::Executor& executor, env::Stream& stream, Task on_empty)
+OutputQueue::OutputQueue(env::Executor& executor, env::Stream& stream, const env::Stream& socket, Task on_empty)
     : stream_(stream),
+      socket_(socket),
       is_encrypted_(stream.encrypted()),
       on_empty_(std::move(on_empty)),
       job_(executor, "sending to a client", [this](Budget& budget) { return work(budget); }) {
@@ -54,7 +55,7 @@ size_t OutputQueue::write_share() {
 
 // It never waits within a write, whose whole buffer would stay in memory while only the rest counts as unsent.
 env::Progress OutputQueue::work(Budget& budget) {
-  const bool waits_for_room = written_ == 0 && !is_draining_ && stream_.unsent_bytes() >= 4 * kShareBytes;
+  const bool waits_for_room = written_ == 0 && !is_draining_ && socket_.unsent_bytes() >= 4 * kShareBytes;
   if (waits_for_room) return env::Progress::done;
   budget.spend(write_share());
   if (!writes_.empty()) return env::Progress::more;

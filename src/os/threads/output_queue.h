@@ -16,8 +16,9 @@ class OutputQueue {
   static constexpr size_t kShareBytes = 32 << 10;
 
   // `on_empty` is called when everything has been written to the stream, and should destroy *this, which must not be
-  // used again.
-  OutputQueue(env::Executor& executor, env::Stream& stream, Task on_empty);
+  // used again. Only `socket` decides whether there is room: a layer above it may hold the output of one call for long,
+  // while that of others flows.
+  OutputQueue(env::Executor& executor, env::Stream& stream, const env::Stream& socket, Task on_empty);
 
   void add(Bytes bytes);
   size_t bytes() const { return bytes_; }
@@ -32,6 +33,7 @@ class OutputQueue {
   env::Progress work(Budget& budget);
 
   env::Stream& stream_;
+  const env::Stream& socket_;
   const bool is_encrypted_;
   Task on_empty_;
   std::deque<Bytes> writes_;

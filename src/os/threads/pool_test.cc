@@ -131,7 +131,7 @@ TEST_F(PoolTest, RunsLayersOnAllThreads) {
   std::array<std::thread::id, 3> seen{};
   on_accept_ = [&](Party& server) {
     dynamic_cast<env::OffloadedStream&>(*server.stream)
-        .set_layer([id = &seen.at(servers_.size() - 1)](env::Executor&, std::unique_ptr<env::Stream> socket) {
+        .add_layer([id = &seen.at(servers_.size() - 1)](env::Executor&, std::unique_ptr<env::Stream> socket) {
           *id = std::this_thread::get_id();
           return socket;
         });

@@ -14,7 +14,7 @@ SocketEnd::SocketEnd(Loop& loop, Mailbox& to_loop, const std::atomic<uint64_t>& 
   socket->observe_sending(this);
   socket_ = socket.get();
   stream_ = std::move(socket);
-  if (opening.layer) stream_ = opening.layer(loop, std::move(stream_));
+  for (auto& layer : opening.layers) stream_ = layer(loop, std::move(stream_));
 }
 
 void SocketEnd::receive(const Message& message, Batch& batch) {
@@ -55,8 +55,8 @@ void SocketEnd::receive(const Message& message, Batch& batch) {
 void SocketEnd::write(Bytes bytes) {
   unreported_ += bytes.size();
   if (output_ == nullptr) {
-    if (stream_->unsent_bytes() + bytes.size() <= OutputQueue::kShareBytes) return stream_->write(std::move(bytes));
-    output_ = std::make_unique<OutputQueue>(loop_, *stream_, [this] {
+    if (socket_->unsent_bytes() + bytes.size() <= OutputQueue::kShareBytes) return stream_->write(std::move(bytes));
+    output_ = std::make_unique<OutputQueue>(loop_, *stream_, *socket_, [this] {
       output_.reset();
       end_output();
     });
@@ -96,6 +96,7 @@ void SocketEnd::on_data(BytesView bytes) {
   if (!std::exchange(has_read_, true) && stream_->encrypted()) {
     to_loop_.send_bytes(id_, Kind::encrypted, stream_->certified_subject());
   }
+  if (unreported_ > 0) on_bytes_sent();  // a layer may have dropped output that the client no longer wants
   to_loop_.send_bytes(id_, Kind::data, bytes);
   window_.add(bytes.size());
   settle_reading();

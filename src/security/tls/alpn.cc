@@ -7,7 +7,7 @@ namespace conclave::tls {
 void accept_http_protocols(const Context& context) {
   const auto select = [](SSL*, const unsigned char** chosen, unsigned char* chosen_size, const unsigned char* offered,
                          unsigned offered_size, void*) {
-    constexpr std::string_view kOurs = "\x08http/1.1\x02h2";  // each behind its length, the preferred one first
+    constexpr std::string_view kOurs = "\x02h2\x08http/1.1";  // each behind its length, the preferred one first
     unsigned char* found = nullptr;
     const int outcome = SSL_select_next_proto(&found, chosen_size, reinterpret_cast<const unsigned char*>(kOurs.data()),
                                               kOurs.size(), offered, offered_size);

@@ -5,8 +5,9 @@
 
 namespace conclave::tls {
 
-// Connections that `context` accepts agree on http/1.1 if the client offers it, and else on h2, which is all that
-// clients of gRPC offer. With a client that offers neither they agree on none. Call it before the first connection.
+// Connections that `context` accepts agree on h2 if the client offers it, and else on http/1.1. Proxies offer
+// both, and pass gRPC on only with h2. With a client that offers neither they agree on none. Call it before the first
+// connection.
 void accept_http_protocols(const Context& context);
 
 }  // namespace conclave::tls

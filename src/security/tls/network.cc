@@ -70,7 +70,7 @@ Result<std::unique_ptr<env::Listener>> Network::listen(const env::Address& addre
         .on_refused = [shared](const env::Address& peer, const Error& reason) { shared->log_refusal(peer, reason); },
         .turnstile = shared->turnstile};
     if (auto* const offloaded = dynamic_cast<env::OffloadedStream*>(stream.get())) {
-      offloaded->set_layer(accepting_layer(shared->clock, shared->executor, std::move(terms)));
+      offloaded->add_layer(accepting_layer(shared->clock, shared->executor, std::move(terms)));
       return accept(std::move(stream));
     }
     accept(std::make_unique<TlsStream>(shared->clock, shared->executor, std::move(stream), Side::accept,

@@ -23,7 +23,8 @@ Result<> EtcdPart::start() {
                               .password_worker = password_worker_.get(),
                               .audit_log = audit_.log(),
                               .state_bytes_max = state_bytes_max_,
-                              .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); }},
+                              .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); },
+                              .metrics = metrics_},
       std::move(options));
   if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network());
       !listening)

@@ -28,7 +28,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
   frontend::etcd::Limits& limits = s.options.limits;
   return {
       {"etcd.port", "", &s.port, "port",
-       "Port of the etcd v3 API, for JSON over HTTP and for `conclave etcd grpc` (0 disables the API). Once the etcd "
+       "Port of the etcd v3 API, for gRPC and JSON (0 disables the API). Once the etcd "
        "API has been enabled, Conclave releases without that API cannot read the cell's data.",
        0, kPortMax},
       {"etcd.address", "", &s.address, "host",
@@ -54,6 +54,12 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
        "Time after which an unfinished request fails with `request timed out`.", 100, kDay},
       {"etcd.token_ms", "", &s.options.token_lifetime, "ms", "Lifetime of an authentication token.", 1'000,
        3650 * kDay},
+      {"etcd.request_bytes_max", "", &limits.request_sizes.write, "bytes",
+       "Maximum size of a write request, like etcd's `--max-request-bytes`. `conclave etcd grpc` passes at most 2 MiB.",
+       64 << 10, 10 * kMiB},
+      {"etcd.txn_operations_max", "", &limits.txn_operations_max, "operations",
+       "Maximum number of comparisons, and of operations in each branch of a transaction, like etcd's `--max-txn-ops`.",
+       8, keys::kOperationsInAllMax},
       {"etcd.connections_max", "", &limits.connections_max, "connections", "Maximum number of client connections.", 1,
        kMany},
       {"etcd.watches_max", "", &limits.watches_max, "watches",

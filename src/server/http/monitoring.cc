@@ -73,15 +73,17 @@ Monitoring::Monitoring(const env::World& world, replica::ReplicaPort& replica,
                        std::function<std::vector<PartFigures>()> parts, HttpServer::Handler page)
     : settings_(std::move(settings)),
       page_(std::move(page)),
+      clock_(world.clock),
       history_(world.clock, replica),
-      figures_(world.executor,
-               [this, &clock = world.clock, &replica, &clients, started = world.clock.now(), parts = std::move(parts)] {
-                 Figures figures = take_figures(replica, clients, settings_, clock.now());
-                 figures.uptime = clock.now() - started;
-                 figures.parts = parts();
-                 figures.history = history_.counts();
-                 return figures;
-               }),
+      take_figures_(
+          [this, &clock = world.clock, &replica, &clients, started = world.clock.now(), parts = std::move(parts)] {
+            Figures figures = take_figures(replica, clients, settings_, clock.now());
+            figures.uptime = clock.now() - started;
+            figures.parts = parts();
+            figures.history = history_.counts();
+            return figures;
+          }),
+      figures_(world.executor, take_figures_),
       listings_(world.executor, replica, clients) {}
 
 // A thread of HTTP may wait for the loop, which does not turn any more.
@@ -120,6 +122,13 @@ void Monitoring::listen(const env::Address& address, bool usual, HttpServer::Han
   log::write(usual ? log::Level::info : log::Level::warning, "http",
              "cannot open the HTTP port; the server runs without it",
              {{"address", env::to_string(address)}, {"reason", server.error().message}});
+}
+
+const std::string& Monitoring::metrics_on_loop() {
+  if (clock_.now() < metrics_until_) return metrics_;
+  metrics_ = prometheus_text(metrics_of(take_figures_(), process_usage(settings_)));
+  metrics_until_ = clock_.now() + Duration::millis(OnDemand<Figures>::kFresh.count());
+  return metrics_;
 }
 
 std::string Monitoring::addresses() const {

@@ -34,6 +34,8 @@ class Monitoring {
   void listen(const HttpSettings& http);
   // Where it does, separated by spaces; "off".
   std::string addresses() const;
+  // Returns the body of /metrics, for the ports that the loop serves itself.
+  const std::string& metrics_on_loop();
 
  private:
   HttpAnswer answer(const HttpRequest& request);
@@ -41,9 +43,13 @@ class Monitoring {
 
   const frontend::zookeeper::Settings settings_;
   const HttpServer::Handler page_;
+  const env::Clock& clock_;
   History history_;
+  const std::function<Figures()> take_figures_;
   OnDemand<Figures> figures_;
   Listings listings_;
+  std::string metrics_;
+  Instant metrics_until_{INT64_MIN};
   std::vector<std::unique_ptr<HttpServer>> servers_;
 };
 

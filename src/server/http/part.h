@@ -36,6 +36,7 @@ class HttpPart final : public Part {
 
   // REQUIRES: started.
   std::string addresses() const { return monitoring_->addresses(); }
+  const std::string& metrics() { return monitoring_->metrics_on_loop(); }
 
  private:
   const HttpSettings& settings_;

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "os/files/secret_file.h"
 #include "os/read_file.h"
+#include "security/tls/alpn.h"
 #include "server/tls/client_view.h"
 #include "settings/load.h"
 #include "settings/spelling/text_encoding.h"
@@ -54,6 +55,7 @@ Result<std::shared_ptr<const tls::Context>> make_context(const TlsSettings& sett
   if (!credentials) return std::unexpected(credentials.error());
   auto context = tls::Context::make(*credentials);
   if (!context) return context;
+  if (settings.for_etcd) tls::accept_http_protocols(**context);
   for (const std::string& reason : what_clients_refuse(**context, hosts, now_s)) {
     log::warning("tls", "clients will reject this server's certificate or TLS settings", {{"reason", reason}});
   }

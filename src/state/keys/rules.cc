@@ -92,9 +92,9 @@ bool writes_once(const std::vector<Operation>& branch) {
 
 }  // namespace
 
-Code check_form(const TxnRequest& txn) {
+Code check_form(const TxnRequest& txn, size_t operations_max) {
   size_t in_all = 0;
-  if (const Code code = check_lists(txn, kOperationsMax, &in_all); code != Code::ok) return code;
+  if (const Code code = check_lists(txn, operations_max, &in_all); code != Code::ok) return code;
   return writes_once(txn.success) && writes_once(txn.failure) ? Code::ok : Code::duplicate_key;
 }
 

@@ -9,13 +9,14 @@
 
 namespace conclave::keys {
 
-// Of compares, and of operations in a branch. A nested transaction has what its parent's longest list leaves of them.
+// The default limit on compares, and on operations in a branch. A nested transaction has what its parent's longest list
+// leaves of them.
 inline constexpr size_t kOperationsMax = 128;
 // Of compares and operations together, at all levels.
 inline constexpr size_t kOperationsInAllMax = 10'000;
 
 // Keys are given, options fit together, the lists are not too long, and no branch writes a key twice.
-Code check_form(const TxnRequest& txn);
+Code check_form(const TxnRequest& txn, size_t operations_max = kOperationsMax);
 // No branch has a put or a deletion.
 bool only_reads(const TxnRequest& txn);
 // It has ranges, and all of them accept a state that may be old.

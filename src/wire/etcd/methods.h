@@ -57,6 +57,15 @@ constexpr bool is_stream(Method method) {
   return method == Method::watch || method == Method::lease_keep_alive;
 }
 
+constexpr bool has_many_responses(Method method) {
+  return is_stream(method);
+}
+
+// The call waits for what other clients do, for as long as its own client stays.
+constexpr bool waits_for_others(Method method) {
+  return method == Method::watch;
+}
+
 // "/etcdserverpb.KV/Put", "/v3/kv/put".
 std::string_view grpc_path(Method method);
 std::string_view json_path(Method method);

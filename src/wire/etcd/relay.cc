@@ -39,6 +39,12 @@ void write_frame(const RelayFrame& frame, Bytes* out, size_t omitted) {
     encoder.u8(std::to_underlying(frame.code));
   } else if (frame.kind == RelayFrame::Kind::part) {
     encoder.varint(frame.left);
+  } else if (frame.kind == RelayFrame::Kind::page) {
+    encoder.varint(frame.http_status);
+    encoder.bytes(frame.type);
+  } else if (frame.kind == RelayFrame::Kind::buffers) {
+    encoder.varint(frame.left);
+    encoder.varint(frame.partial);
   }
   encoder.raw(frame.bytes);
   writer.finish(omitted);
@@ -54,9 +60,15 @@ Result<RelayFrame> read_frame(BytesView in) {
     frame.code = static_cast<StatusCode>(decoder.u8());
   } else if (frame.kind == RelayFrame::Kind::part) {
     frame.left = decoder.varint();
+  } else if (frame.kind == RelayFrame::Kind::page) {
+    frame.http_status = decoder.varint();
+    frame.type = decoder.bytes();
+  } else if (frame.kind == RelayFrame::Kind::buffers) {
+    frame.left = decoder.varint();
+    frame.partial = decoder.varint();
   }
   frame.bytes = decoder.rest();
-  const bool known = frame.kind >= RelayFrame::Kind::begin && frame.kind <= RelayFrame::Kind::part;
+  const bool known = frame.kind >= RelayFrame::Kind::begin && frame.kind <= RelayFrame::Kind::buffers;
   if (!decoder.ok() || !known) return fail(ErrorKind::corrupt, "malformed relay frame");
   return frame;
 }

@@ -1,6 +1,6 @@
-// Calls of gRPC without HTTP/2: how `conclave etcd grpc` passes those of one client connection to a server, on the port
-// of the JSON. Messages stay the protobuf that the client has sent. docs/internals/protocols/etcd_relay.md has the
-// bytes. Pure.
+// Calls of gRPC without HTTP/2: how wire/http2 passes those of one client connection to the front end, within a server
+// or from `conclave etcd grpc`. Messages stay the bytes that the client has sent.
+// docs/internals/protocols/etcd_relay.md has the bytes. Pure.
 #pragma once
 
 #include <cstdint>
@@ -27,19 +27,24 @@ std::string proxy_line(const env::Address& client, const env::Address& server);
 // The client's address in a line without its end; empty: it names none. Nothing: it is no such line.
 std::optional<std::string> client_of_proxy_line(std::string_view line);
 
-inline constexpr size_t kRelayFrameBytesMax = kRequestBytesMax + 64;  // towards the server
+// The limit of a frame towards the server.
+inline size_t frame_bytes_max(const RequestSizes& sizes) {
+  return sizes.json() + 64;
+}
 
 // It points into the bytes that it was decoded from.
 struct RelayFrame {
   enum class Kind : uint8_t {
-    begin = 1,    // to the server: `bytes` is the path; `token`, `needs_leader`
-    message = 2,  // both ways: `bytes`
-    end = 3,      // to the server: no more messages come
-    cancel = 4,   // to the server: nothing more is wanted, not even a status
-    pause = 5,    // to the server: the client does not read; events and parts wait until ...
-    resume = 6,   // ... this
-    status = 7,   // from the server, the last frame of a call: `code`, and its text in `bytes`
-    part = 8,     // from the server, after kAcceptParts: `bytes` of a message, of which `left` more follow
+    begin = 1,     // to the server: `bytes` is the path, or "METHOD TARGET" if it is not gRPC; `token`, `needs_leader`
+    message = 2,   // both ways: `bytes`
+    end = 3,       // to the server: no more messages come
+    cancel = 4,    // to the server: nothing more is wanted, not even a status
+    pause = 5,     // to the server: the client does not read; events and parts wait until ...
+    resume = 6,    // ... this
+    status = 7,    // from the server, the last frame of a call: `code`, and its text in `bytes`
+    part = 8,      // from the server, after kAcceptParts: `bytes` of a message, of which `left` more follow
+    page = 9,      // from the server, the only response to a request that is no call: `http_status`, `type`, `bytes`
+    buffers = 10,  // to the server, from its own HTTP/2 layer: `left` and `partial`
   };
   Kind kind = Kind::message;
   uint64_t call = 0;  // chosen by the relay, and not used again on this connection
@@ -47,7 +52,10 @@ struct RelayFrame {
   BytesView token = {};
   bool needs_leader = false;
   StatusCode code = StatusCode::ok;
-  uint64_t left = 0;
+  uint64_t left = 0;     // of `buffers`: the unsent bytes that only wait for the windows of their own calls
+  uint64_t partial = 0;  // the bytes of incomplete requests
+  uint64_t http_status = 0;
+  BytesView type = {};
 };
 
 // The relay accepts messages in parts. A server that cannot send them ignores this frame, since no call has its number.

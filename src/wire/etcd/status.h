@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "state/keys/code.h"
@@ -32,9 +33,15 @@ struct Status {
   friend bool operator==(const Status&, const Status&) = default;
 };
 
-inline constexpr size_t kWriteBytesMax = 3 << 19;    // of a request that changes something, as protobuf
-inline constexpr size_t kRequestBytesMax = 2 << 20;  // of any request, as protobuf
-inline constexpr size_t kJsonBytesMax = 4 << 20;     // of a request in JSON
+inline constexpr size_t kWriteBytesMax = 3 << 19;  // by default
+
+// The size limits of a request.
+struct RequestSizes {
+  size_t write = kWriteBytesMax;  // as protobuf, if it changes something
+
+  size_t protobuf() const { return write + (512 << 10); }
+  size_t json() const { return 2 * protobuf(); }
+};
 
 // Refusals of the front end. After timed_out a write may have been done or not; after all others it was not.
 enum class Trouble : uint8_t {
@@ -53,10 +60,15 @@ enum class Trouble : uint8_t {
 Status status_of(keys::Code code);
 Status status_of(Trouble trouble);
 // For more than `bytes_max`.
-Status message_too_long(size_t bytes, size_t bytes_max = kRequestBytesMax);
+Status message_too_long(size_t bytes, size_t bytes_max);
 
 unsigned http_status(StatusCode code);
 // The body of an answer that is no success; `in_stream`: the form for the calls that stream.
 Bytes error_json(const Status& status, bool in_stream);
+// In JSON, each response of a stream stands between these.
+inline constexpr std::string_view kBeforeResult = R"({"result":)", kAfterResult = "}\n";
+inline constexpr std::string_view kJsonType = "application/json", kTextType = "text/plain; charset=utf-8";
+// The body of status 403. Any page that a user visits could make a browser send calls, whatever the content type.
+inline constexpr std::string_view kNoWebPages = "requests from web pages (with an Origin header) are not allowed";
 
 }  // namespace conclave::wire::etcd

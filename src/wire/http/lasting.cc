@@ -56,6 +56,8 @@ Result<RequestReader::Piece> RequestReader::take_head(BytesView* in) {
   if (!target.starts_with('/') || !first.starts_with("HTTP/1.")) return malformed("the request line is malformed");
   if (!head.fault.empty()) return malformed(head.fault);
   head_.path = take_until('?', &target);
+  head_.query = target;
+  head_.needs_leader = head.line("grpc-metadata-hasleader") == "true";
   head_.authorization = head.line("authorization");
   head_.has_origin = head.lines.contains("origin");
   head_.takes_chunks = first != "HTTP/1.0";

@@ -15,7 +15,9 @@ namespace conclave::http {
 struct RequestHead {
   std::string method;
   std::string path;  // as it came, without the query
+  std::string query;
   std::string authorization;
+  bool needs_leader = false;      // Grpc-Metadata-hasleader, of the etcd v3 API
   bool has_origin = false;        // a page of the web has made a browser send it
   bool is_last = false;           // the connection ends with the answer
   bool takes_chunks = true;       // not HTTP/1.0

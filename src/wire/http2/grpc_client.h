@@ -23,6 +23,8 @@ class GrpcClient {
     std::optional<int> code;  // nothing: the stream has closed without a status
     std::string text;         // still percent-encoded
     uint32_t reset_code = 0;
+    std::string http_status;
+    Bytes body;  // of a request that is not gRPC
   };
 
   // `window`: of each call, and of the connection. The call `unread` gets no more than that.
@@ -46,13 +48,14 @@ class GrpcClient {
   GrpcClient(const GrpcClient&) = delete;
   GrpcClient& operator=(const GrpcClient&) = delete;
 
-  int32_t begin(std::string_view path, const Metadata& metadata = {}, std::string_view type = "application/grpc") {
-    std::vector fields = {header(":method", "POST"),     header(":scheme", "http"),    header(":path", path),
+  int32_t begin(std::string_view path, const Metadata& metadata = {}, std::string_view type = "application/grpc",
+                std::string_view method = "POST") {
+    std::vector fields = {header(":method", method),     header(":scheme", "http"),    header(":path", path),
                           header(":authority", "local"), header("content-type", type), header("te", "trailers")};
     for (const auto& [name, value] : metadata) fields.push_back(header(name, value));
     const nghttp2_data_provider provider{.source = {}, .read_callback = read_request};
     const int32_t id = nghttp2_submit_request(http2_.get(), nullptr, fields.data(), fields.size(), &provider, nullptr);
-    if (id > 0) calls_.try_emplace(id);
+    if (id > 0) calls_[id].is_grpc = type == "application/grpc";
     return id;
   }
   void send(int32_t id, BytesView message) {
@@ -95,6 +98,7 @@ class GrpcClient {
   struct Call {
     Bytes unsent;
     size_t sent = 0;
+    bool is_grpc = true;
     bool has_ended = false;
     bool is_deferred = false;
     MessageReader answers;
@@ -128,10 +132,12 @@ class GrpcClient {
     } else {
       nghttp2_session_consume_stream(http2_.get(), id, bytes.size());
     }
+    if (!calls_.at(id).is_grpc) return static_cast<void>(calls_.at(id).ending.body += bytes);
     is_broken_ |= !calls_.at(id).answers.feed(bytes, SIZE_MAX, [&](BytesView one) { on_message(id, one); }).ok();
   }
 
   void on_header(int32_t id, std::string_view name, std::string_view value) {
+    if (name == ":status") calls_.at(id).ending.http_status = value;
     if (name == "grpc-status") calls_.at(id).ending.code = parse_number<int>(value);
     if (name == "grpc-message") calls_.at(id).ending.text = value;
   }

@@ -2,24 +2,22 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <new>
-#include <span>
 #include <utility>
 
+#include "base/codec/text.h"
 #include "wire/etcd/methods.h"
+#include "wire/http2/headers.h"
 
 namespace conclave::http2 {
 namespace {
 
 using FrameKind = api::RelayFrame::Kind;
 
-constexpr size_t kAnswerBytesMax = (1024 + 64) << 20;  // above the highest etcd.answer_bytes_max, below "HTTP"
-constexpr size_t kHeaderBytesMax = 4 << 10;            // of a path or a token; a longer one is cut, and so unknown
-constexpr size_t kStatusTextBytesMax = 2 << 10;        // clients take 8 KiB of trailers, and encoding may triple it
-constexpr uint32_t kStreamWindowBytes = 4 << 20;
-constexpr int32_t kConnectionWindowBytes = 16 << 20;
+constexpr size_t kHeaderBytesMax = 4 << 10;      // of a path or a token; a longer one is cut, and so unknown
+constexpr size_t kLargeRequestBytes = 16 << 10;  // S5
+constexpr size_t kUploadsMax = 4;
+constexpr int32_t kUploadWindowBytes = 4 << 20;
 constexpr size_t kPingsMax = 16;
-constexpr uint64_t kResetsPerSecondMax = 100'000;
 constexpr Duration kServerSignLasts = Duration::seconds(1);
 constexpr Duration kClientSilenceMax = Duration::seconds(120);
 
@@ -28,27 +26,9 @@ constexpr std::string_view kHealthWatch = "/grpc.health.v1.Health/Watch";
 constexpr std::string_view kServing = "\x08\x01";  // HealthCheckResponse with status SERVING
 constexpr std::string_view kServiceUnknown = "\x08\x03";
 
-// The headers of an answer, and its trailers behind them. A call without messages has both in one block.
-class Headers {
- public:
-  explicit Headers(const api::Status& status)
-      : code_(std::to_string(std::to_underlying(status.code))),
-        text_(percent_encoded(std::string_view(status.text).substr(0, kStatusTextBytesMax))) {}
-  Headers(const Headers&) = delete;
-  Headers& operator=(const Headers&) = delete;
-
-  std::span<const nghttp2_nv> all() const { return std::span(fields_).first(text_.empty() ? 3 : 4); }
-  std::span<const nghttp2_nv> leading() const { return all().first(2); }
-  std::span<const nghttp2_nv> trailing() const { return all().subspan(2); }
-
- private:
-  const std::string code_, text_;
-  const std::array<nghttp2_nv, 4> fields_ = {header(":status", "200"), header("content-type", "application/grpc"),
-                                             header("grpc-status", code_), header("grpc-message", text_)};
-};
-
-Session& session_of(void* user_data) {
-  return *static_cast<Session*>(user_data);
+// Such a call does not end soon by itself.
+bool lasts(std::optional<api::Method> method) {
+  return method && (has_many_responses(*method) || waits_for_others(*method));
 }
 
 bool ends_stream(const nghttp2_frame& frame) {
@@ -57,68 +37,6 @@ bool ends_stream(const nghttp2_frame& frame) {
 }
 
 }  // namespace
-
-const nghttp2_session_callbacks* Session::callbacks() {
-  static const nghttp2_session_callbacks* const made = [] {
-    nghttp2_session_callbacks* all = nullptr;
-    if (nghttp2_session_callbacks_new(&all) != 0) throw std::bad_alloc();
-    nghttp2_session_callbacks_set_on_begin_headers_callback(all,
-                                                            [](nghttp2_session*, const nghttp2_frame*, void* self) {
-                                                              session_of(self).heading_ = {};
-                                                              return 0;
-                                                            });
-    nghttp2_session_callbacks_set_on_header_callback(
-        all, [](nghttp2_session*, const nghttp2_frame*, const uint8_t* name, size_t name_size, const uint8_t* value,
-                size_t value_size, uint8_t, void* self) {
-          session_of(self).on_header(text_of(name, name_size), text_of(value, value_size));
-          return 0;
-        });
-    nghttp2_session_callbacks_set_on_frame_recv_callback(all,
-                                                         [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
-                                                           session_of(self).on_frame(*frame);
-                                                           return 0;
-                                                         });
-    nghttp2_session_callbacks_set_on_frame_send_callback(all,
-                                                         [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
-                                                           session_of(self).on_frame_sent(*frame);
-                                                           return 0;
-                                                         });
-    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
-        all, [](nghttp2_session*, uint8_t, int32_t id, const uint8_t* bytes, size_t size, void* self) {
-          session_of(self).on_data(id, text_of(bytes, size));
-          return 0;
-        });
-    nghttp2_session_callbacks_set_on_stream_close_callback(all, [](nghttp2_session*, int32_t id, uint32_t, void* self) {
-      session_of(self).on_stream_closed(id);
-      return 0;
-    });
-    return all;
-  }();
-  return made;
-}
-
-Session::Session(const Limits& limits, Instant now) : limits_(limits), frames_(kAnswerBytesMax), client_heard_(now) {
-  nghttp2_option* options = nullptr;
-  if (nghttp2_option_new(&options) != 0) throw std::bad_alloc();
-  nghttp2_option_set_no_auto_ping_ack(options, 1);
-  // Clients of etcd send an :authority that HTTP forbids, such as a whole URL. No header is passed on as one.
-  nghttp2_option_set_no_http_messaging(options, 1);
-  nghttp2_option_set_no_closed_streams(options, 1);
-  // The library allows 33 a second, but resets are ordinary here: Go's KeepAliveOnce ends each of its calls with one.
-  nghttp2_option_set_stream_reset_rate_limit(options, kResetsPerSecondMax, kResetsPerSecondMax);
-  nghttp2_session* made = nullptr;
-  const int failed = nghttp2_session_server_new2(&made, callbacks(), this, options);
-  nghttp2_option_del(options);
-  if (failed != 0) throw std::bad_alloc();
-  http2_.reset(made);
-  const std::array<nghttp2_settings_entry, 3> settings = {{{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits.calls_max},
-                                                           {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kStreamWindowBytes},
-                                                           {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}}};
-  nghttp2_submit_settings(made, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
-  nghttp2_session_set_local_window_size(made, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes);
-  api::write_frame(api::kAcceptParts, &for_server_);
-  probe_server();
-}
 
 Session::Call* Session::find(int32_t id) {
   const auto found = calls_.find(id);
@@ -137,14 +55,18 @@ Result<> Session::from_client(BytesView bytes, Instant now) {
 
 void Session::on_header(std::string_view name, std::string_view value) {
   value = value.substr(0, kHeaderBytesMax);
-  if (name == ":path") {
+  if (name == ":method") {
+    heading_.method = value;
+  } else if (name == "origin") {
+    heading_.has_origin = true;
+  } else if (name == ":path") {
     heading_.path = value;
   } else if (name == "content-type") {
     heading_.is_grpc = value == "application/grpc" || value.starts_with("application/grpc;") ||
                        value.starts_with("application/grpc+proto");
   } else if (name == "token" || (name == "authorization" && heading_.token.empty())) {
     heading_.token = value;
-  } else if (name == "hasleader") {
+  } else if (name == "hasleader" || name == "grpc-metadata-hasleader") {
     heading_.needs_leader = value == "true";
   }
 }
@@ -158,37 +80,83 @@ void Session::on_frame(const nghttp2_frame& frame) {
 }
 
 void Session::begin(int32_t id) {
-  if (!heading_.is_grpc) {  // curl and browsers ask again by HTTP/1.1, which is how the server takes JSON
-    nghttp2_submit_rst_stream(http2_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_HTTP_1_1_REQUIRED);
-    return;
-  }
   Call& call = calls_[id];
+  if (!heading_.is_grpc) return begin_json(id, call);
   if (ending_) return finish(id, call, *ending_);
   if (heading_.path == kHealthCheck || heading_.path == kHealthWatch) {
     call.kind = heading_.path == kHealthCheck ? Kind::health_check : Kind::health_watch;
     return;
   }
-  const auto method = api::method_of_grpc(heading_.path);
-  call.kind = method && is_stream(*method) ? Kind::stream : Kind::unary;
+  if (!heading_.path.starts_with('/'))
+    return finish(id, call, {api::StatusCode::unimplemented, "malformed method name"});
+  call.kind = lasts(api::method_of_grpc(heading_.path)) ? Kind::stream : Kind::unary;
+  begin_at_server(id, call, heading_.path);
+}
+
+void Session::begin_json(int32_t id, Call& call) {
+  std::string_view target = heading_.path;
+  const auto method = heading_.method == "POST" ? api::method_of_json(take_until('?', &target)) : std::nullopt;
+  const bool has_many_requests = method && is_stream(*method);
+  call.requests =
+      RequestReader(has_many_requests ? RequestReader::Framing::json_objects : RequestReader::Framing::json);
+  call.kind = lasts(method) ? Kind::stream : Kind::unary;
+  call.wraps_results = method && has_many_responses(*method);
+  if (heading_.has_origin) return send_page(id, call, 403, api::kTextType, fmt::format("{}\n", api::kNoWebPages));
+  if (heading_.method.empty() || heading_.method.find_first_of("/ ") != std::string::npos) {
+    return send_page(id, call, 400, api::kTextType, "the request has no valid method\n");
+  }
+  if (ending_) return finish(id, call, *ending_);
+  begin_at_server(id, call, fmt::format("{} {}", heading_.method, heading_.path));
+}
+
+void Session::begin_at_server(int32_t id, Call& call, std::string_view path) {
   call.at_server = true;
   api::write_frame({.kind = FrameKind::begin,
                     .call = static_cast<uint64_t>(id),
-                    .bytes = heading_.path,
+                    .bytes = path,
                     .token = heading_.token,
                     .needs_leader = heading_.needs_leader},
                    &for_server_);
 }
 
+template <class Read>
+void Session::read_requests(int32_t id, Call& call, const Read& read) {
+  partial_bytes_ -= call.requests.pending_bytes();
+  api::Status status = read([&](BytesView message) { on_request(id, call, message); });
+  if (status.ok() && partial_bytes_ + call.requests.pending_bytes() > limits_.partial_bytes_max) {
+    status = status_of(api::Trouble::too_many_requests);
+  }
+  if (!status.ok()) finish(id, call, std::move(status));
+  if (call.status) call.requests.drop_pending();
+  partial_bytes_ += call.requests.pending_bytes();
+  settle_window(id, call);
+}
+
 void Session::on_data(int32_t id, BytesView bytes) {
+  nghttp2_session_consume_connection(http2_.get(), bytes.size());
   Call* const call = find(id);
   if (call == nullptr || call->status) return;
-  partial_bytes_ -= call->requests.pending_bytes();
-  api::Status status =
-      call->requests.feed(bytes, api::kRequestBytesMax, [&](BytesView message) { on_request(id, *call, message); });
-  partial_bytes_ += call->requests.pending_bytes();
-  if (status.ok() && partial_bytes_ > limits_.partial_bytes_max) status = status_of(api::Trouble::too_many_requests);
-  if (!status.ok()) finish(id, *call, std::move(status));
-  if (call->status) partial_bytes_ -= std::exchange(call->requests, {}).pending_bytes();
+  call->unacknowledged += bytes.size();
+  read_requests(id, *call,
+                [&](const auto& on_message) { return call->requests.feed(bytes, limits_.request_sizes, on_message); });
+}
+
+void Session::settle_window(int32_t id, Call& call) {
+  if (call.requests.pending_bytes() < kLargeRequestBytes) {
+    end_upload(id);
+  } else if (!uploading_.contains(id)) {
+    if (uploading_.size() == kUploadsMax) return static_cast<void>(waiting_to_upload_.insert(id));
+    uploading_.insert(id);
+    nghttp2_session_set_local_window_size(http2_.get(), NGHTTP2_FLAG_NONE, id, kUploadWindowBytes);
+  }
+  nghttp2_session_consume_stream(http2_.get(), id, std::exchange(call.unacknowledged, 0));
+}
+
+void Session::end_upload(int32_t id) {
+  waiting_to_upload_.erase(id);
+  if (uploading_.erase(id) == 0 || waiting_to_upload_.empty()) return;
+  const int32_t next = waiting_to_upload_.extract(waiting_to_upload_.begin()).value();
+  settle_window(next, calls_.at(next));
 }
 
 void Session::on_request(int32_t id, Call& call, BytesView message) {
@@ -204,9 +172,8 @@ void Session::on_request(int32_t id, Call& call, BytesView message) {
 }
 
 void Session::on_last_request(int32_t id, Call& call) {
-  if (call.requests.pending_bytes() > 0) {
-    finish(id, call, {api::StatusCode::internal, "conclave: the gRPC request message is truncated"});
-  } else if (call.at_server) {
+  read_requests(id, call, [&](const auto& on_message) { return call.requests.end(on_message); });
+  if (call.at_server) {
     tell_server(FrameKind::end, id);
   } else if (!call.has_headers) {
     finish(id, call, {api::StatusCode::invalid_argument, "conclave: the gRPC call has no request message"});
@@ -220,6 +187,7 @@ void Session::on_stream_closed(int32_t id) {
   leave_server(id, call);
   answer_bytes_ -= call.answers.size() - call.sent;
   partial_bytes_ -= call.requests.pending_bytes();
+  end_upload(id);
 }
 
 void Session::on_ping(const nghttp2_ping& ping) {
@@ -253,12 +221,16 @@ Result<> Session::from_server(BytesView bytes, Instant now) {
 }
 
 bool Session::on_server_frame(const api::RelayFrame& frame) {
-  if (frame.kind != FrameKind::message && frame.kind != FrameKind::part && frame.kind != FrameKind::status)
-    return false;
+  constexpr std::array kOfServer = {FrameKind::message, FrameKind::part, FrameKind::status, FrameKind::page};
+  if (std::ranges::find(kOfServer, frame.kind) == kOfServer.end()) return false;
   const int32_t id = frame.call <= INT32_MAX ? static_cast<int32_t>(frame.call) : 0;
   Call* const call = find(id);
   if (call == nullptr || !call->at_server) return true;  // it has ended here, or is a probe
-  if (frame.kind != FrameKind::status) {
+  if (frame.kind == FrameKind::page) {
+    if (!call->requests.is_json() || call->has_headers) return false;
+    call->at_server = false;
+    send_page(id, *call, frame.http_status, frame.type, frame.bytes);
+  } else if (frame.kind != FrameKind::status) {
     if (frame.left > api::kMessageBytesMax) return false;
     if (call->left != 0 && call->left != frame.bytes.size() + frame.left) return false;
     answer(id, *call, frame.bytes, frame.left);
@@ -272,33 +244,45 @@ bool Session::on_server_frame(const api::RelayFrame& frame) {
 // --- towards the client
 
 void Session::answer(int32_t id, Call& call, BytesView bytes, size_t left) {
-  const bool was_idle = call.answers.empty();
   if (std::exchange(call.left, left) == 0) {
-    append_message(bytes, &call.answers, left);
-    answer_bytes_ += kPrefixBytes;
-  } else {
-    call.answers.append(bytes);
+    Bytes prefix(call.wraps_results ? api::kBeforeResult : "");
+    if (!call.requests.is_json()) append_message({}, &prefix, bytes.size() + left);
+    add_output(id, call, prefix);
   }
-  answer_bytes_ += bytes.size();
+  add_output(id, call, bytes);
+  if (call.wraps_results && left == 0) add_output(id, call, api::kAfterResult);
   if ((call.kind == Kind::stream || left > 0) && !call.paused &&
       call.answers.size() - call.sent > limits_.pause_bytes) {
     call.paused = true;
     tell_server(FrameKind::pause, id);
   }
-  if (std::exchange(call.has_headers, true)) {
-    if (was_idle) nghttp2_session_resume_data(http2_.get(), id);
-    return;
-  }
-  const nghttp2_data_provider provider{
-      .source = {},
-      .read_callback = [](nghttp2_session*, int32_t stream, uint8_t* into, size_t room, uint32_t* flags,
-                          nghttp2_data_source*, void* self) -> ssize_t {
-        const size_t size = session_of(self).read_answers(stream, into, room, flags);
-        if (size == 0 && (*flags & NGHTTP2_DATA_FLAG_EOF) == 0) return NGHTTP2_ERR_DEFERRED;
-        return static_cast<ssize_t>(size);
-      }};
+  if (call.has_headers) return;
+  if (call.requests.is_json()) return send_head(id, call, 200, api::kJsonType);
+  call.has_headers = true;
   static const Headers headers({});
+  const nghttp2_data_provider provider = answers_provider();
   nghttp2_submit_response(http2_.get(), id, headers.leading().data(), headers.leading().size(), &provider);
+}
+
+void Session::add_output(int32_t id, Call& call, BytesView bytes) {
+  if (call.has_headers && call.answers.empty()) nghttp2_session_resume_data(http2_.get(), id);
+  call.answers.append(bytes);
+  answer_bytes_ += bytes.size();
+}
+
+void Session::send_head(int32_t id, Call& call, uint64_t http_status, std::string_view type) {
+  call.has_headers = true;
+  const std::string status = std::to_string(http_status);
+  const std::array fields = {header(":status", status), header("content-type", type),
+                             header("x-content-type-options", "nosniff"), header("allow", "POST")};
+  const nghttp2_data_provider provider = answers_provider();
+  nghttp2_submit_response(http2_.get(), id, fields.data(), fields.size() - (http_status == 405 ? 0 : 1), &provider);
+}
+
+void Session::send_page(int32_t id, Call& call, uint64_t http_status, std::string_view type, BytesView body) {
+  if (!call.status) call.status.emplace();
+  add_output(id, call, body);
+  send_head(id, call, http_status, type);
 }
 
 size_t Session::read_answers(int32_t id, uint8_t* into, size_t room, uint32_t* flags) {
@@ -314,7 +298,9 @@ size_t Session::read_answers(int32_t id, uint8_t* into, size_t room, uint32_t* f
     tell_server(FrameKind::resume, id);
   }
   if (left == 0 && call.status) {
-    *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
+    *flags |= NGHTTP2_DATA_FLAG_EOF;
+    if (call.requests.is_json()) return size;
+    *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
     const Headers headers(*call.status);
     nghttp2_submit_trailer(http2_.get(), id, headers.trailing().data(), headers.trailing().size());
   }
@@ -325,12 +311,27 @@ void Session::finish(int32_t id, Call& call, api::Status status) {
   if (call.status) return;
   leave_server(id, call);
   call.status = std::move(status);
+  if (call.requests.is_json()) return finish_json(id, call);
   if (call.has_headers) {
     if (call.answers.empty()) nghttp2_session_resume_data(http2_.get(), id);
     return;
   }
   const Headers headers(*call.status);
   nghttp2_submit_response(http2_.get(), id, headers.all().data(), headers.all().size(), nullptr);
+}
+
+void Session::finish_json(int32_t id, Call& call) {
+  const api::Status status = *call.status;
+  // Older servers take JSON only over HTTP/1.1, and clients such as curl then ask again with that.
+  const bool is_unknown = status.code == api::StatusCode::unimplemented && status.text.starts_with("unknown method");
+  if (is_unknown || call.left > 0) {
+    nghttp2_submit_rst_stream(http2_.get(), NGHTTP2_FLAG_NONE, id,
+                              is_unknown ? NGHTTP2_HTTP_1_1_REQUIRED : NGHTTP2_INTERNAL_ERROR);
+    return;
+  }
+  const Bytes error = status.ok() ? Bytes() : api::error_json(status, call.wraps_results);
+  if (!call.has_headers) return send_page(id, call, api::http_status(status.code), api::kJsonType, error);
+  add_output(id, call, call.wraps_results && !error.empty() ? error + "\n" : Bytes());
 }
 
 // A client that still sends when it has its status is told to stop (RFC 9113, 8.1).
@@ -343,6 +344,8 @@ void Session::on_frame_sent(const nghttp2_frame& frame) {
 Bytes Session::take_for_client(size_t room) {
   Bytes out;
   if (server_heard_) is_broken_ = is_broken_ || !take_output(http2_.get(), room, &out);
+  const bool has_room = out.size() < room && nghttp2_session_get_remote_window_size(http2_.get()) > 0;
+  stalled_bytes_ = has_room ? answer_bytes_ : std::min(stalled_bytes_, answer_bytes_);
   return out;
 }
 

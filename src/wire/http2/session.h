@@ -1,16 +1,19 @@
-// The calls of one client: HTTP/2 on its side, by libnghttp2, and the frames of wire/etcd/relay.h on the server's.
-// Bytes in, bytes out. Pure.
+// The calls of one client, as gRPC or JSON: HTTP/2 on its side, by libnghttp2, and the frames of wire/etcd/relay.h on
+// the server's. Bytes in, bytes out. Pure.
 //
 // Invariants:
 //   S1  The server gets whole messages only, and `cancel` for each call that ends here before its status has come.
 //   S2  The client gets the messages of a call in order, and its status behind the last of them.
 //   S3  A ping is answered only if the server has just been heard, so that keep-alive finds a server that hangs.
 //   S4  The client gets no byte before the server has been heard, so that it does not choose one that hangs.
+//   S5  Only a few calls at a time may send a large request. Clients interleave them, so that otherwise many would be
+//       incomplete at once. The others wait by flow control.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -19,9 +22,9 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "wire/etcd/relay.h"
-#include "wire/http2/grpc_framing.h"
 #include "wire/http2/http2.h"
 #include "wire/http2/limits.h"
+#include "wire/http2/request_reader.h"
 
 namespace conclave::http2 {
 
@@ -50,31 +53,40 @@ class Session {
   bool is_over() const;
   // Answers pile up because the client's window for the whole connection is shut.
   bool is_blocked() const;
-  size_t held_bytes() const { return answer_bytes_ + partial_bytes_ + frames_.pending_bytes(); }
+  size_t held_bytes() const { return unsent_bytes() + partial_bytes_; }
+  size_t unsent_bytes() const { return answer_bytes_ + frames_.pending_bytes(); }
+  // Returns the part of that which only waits for the windows of single calls, and so holds up no other call.
+  size_t stalled_bytes() const { return stalled_bytes_; }
+  size_t partial_bytes() const { return partial_bytes_; }
 
  private:
   enum class Kind : uint8_t { unary, stream, health_check, health_watch };
   struct Call {
     Kind kind = Kind::unary;
-    MessageReader requests;
-    Bytes answers;  // with their prefixes; those before `sent` have left
+    RequestReader requests;
+    size_t unacknowledged = 0;  // bytes of requests by which its window has yet to grow
+    Bytes answers;              // with their prefixes; those before `sent` have left
     size_t sent = 0;
     size_t left = 0;         // of a message that the server sends in parts
     bool at_server = false;  // the server has it, and has not sent its status
     bool has_headers = false;
+    bool wraps_results = false;  // it is a stream in JSON
     bool paused = false;
     std::optional<api::Status> status;
   };
   // The headers of the request that is being read. HTTP/2 lets no others come between them.
   struct Heading {
+    std::string method;
     std::string path;
     std::string token;
     bool is_grpc = false;
+    bool has_origin = false;
     bool needs_leader = false;
   };
   using Ping = std::array<uint8_t, 8>;
 
   static const nghttp2_session_callbacks* callbacks();
+  static nghttp2_data_provider answers_provider();
   void on_header(std::string_view name, std::string_view value);
   void on_frame(const nghttp2_frame& frame);
   void on_frame_sent(const nghttp2_frame& frame);
@@ -84,12 +96,23 @@ class Session {
   size_t read_answers(int32_t id, uint8_t* into, size_t room, uint32_t* flags);
 
   void begin(int32_t id);
+  void begin_at_server(int32_t id, Call& call, std::string_view path);
+  void begin_json(int32_t id, Call& call);
+  // Calls `read(on_message)`, which returns a status, and ends the call if that is an error.
+  template <class Read>
+  void read_requests(int32_t id, Call& call, const Read& read);
+  void settle_window(int32_t id, Call& call);
+  void end_upload(int32_t id);
   void on_request(int32_t id, Call& call, BytesView message);
   void on_last_request(int32_t id, Call& call);
   bool on_server_frame(const api::RelayFrame& frame);
   // `bytes` are a message or a part of it, of which `left` more follow.
   void answer(int32_t id, Call& call, BytesView bytes, size_t left = 0);
+  void add_output(int32_t id, Call& call, BytesView bytes);
+  void send_head(int32_t id, Call& call, uint64_t http_status, std::string_view type);
+  void send_page(int32_t id, Call& call, uint64_t http_status, std::string_view type, BytesView body);
   void finish(int32_t id, Call& call, api::Status status);
+  void finish_json(int32_t id, Call& call);
   void probe_server();
   void leave_server(int32_t id, Call& call);
   void tell_server(api::RelayFrame::Kind kind, int32_t id, BytesView bytes = {});
@@ -101,9 +124,11 @@ class Session {
   FrameReader frames_;
   Bytes for_server_;
   size_t answer_bytes_ = 0;
+  size_t stalled_bytes_ = 0;
   size_t partial_bytes_ = 0;
-  std::vector<Ping> pings_;  // that wait for a sign of the server
-  uint64_t last_probe_ = 0;  // even: the streams of clients are odd
+  std::set<int32_t> uploading_, waiting_to_upload_;  // S5
+  std::vector<Ping> pings_;                          // that wait for a sign of the server
+  uint64_t last_probe_ = 0;                          // even: the streams of clients are odd
   Instant client_heard_;
   std::optional<Instant> server_heard_;
   std::optional<api::Status> ending_;  // since GOAWAY

@@ -16,9 +16,10 @@ template <class Message, class Take>
 void with(Call& call, BytesView request, const Take& take) {
   auto message = api::decode<Message>(call.start().format, request);
   if (!message) return call.finish({api::StatusCode::invalid_argument, std::move(message.error().message)});
-  const bool may_be_long = call.start().format == api::Format::json && request.size() > api::kWriteBytesMax;
+  const api::RequestSizes& sizes = call.start().sizes;
+  const bool may_be_long = call.start().format == api::Format::json && request.size() > sizes.write;
   const size_t bytes = may_be_long ? api::encode(api::Format::protobuf, *message).size() : request.size();
-  if (bytes > api::kRequestBytesMax) return call.finish(api::message_too_long(bytes));
+  if (bytes > sizes.protobuf()) return call.finish(api::message_too_long(bytes, sizes.protobuf()));
   if constexpr (std::is_invocable_v<Take, Message, size_t>) {
     take(*std::move(message), bytes);
   } else {
@@ -33,6 +34,7 @@ CallPtr Calls::begin(Carrier& carrier, Call::Start start, std::string_view token
   if (!token.empty())
     start.caller = caller_of_token(context.replica.state().cell_secret(), token, context.clock.wall_ms());
   start.began = context.clock.now();
+  start.sizes = cell_.settings().limits.request_sizes;
   return std::make_shared<Call>(carrier, std::move(start));
 }
 
@@ -60,12 +62,6 @@ void Calls::on_last_request(const CallPtr& call) {
 
 void Calls::on_ended(const Call& call) {
   if (call.method() == Method::watch) watches_.forget(call);
-}
-
-void Calls::note_grpc_client(const std::string& address) {
-  if (std::exchange(told_of_grpc_, true)) return;
-  log::warning("etcd", "a client sent gRPC to the JSON port: run `conclave etcd grpc` to serve gRPC clients",
-               {{"client", address}});
 }
 
 // clang-format off

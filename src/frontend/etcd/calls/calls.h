@@ -25,13 +25,9 @@ class Calls {
   // The call has ended, by either side. Not from inside a function of the Carrier.
   void on_ended(const Call& call);
 
-  // A client has spoken HTTP/2 to this port: the log says what to do, once.
-  void note_grpc_client(const std::string& address);
-
   const Alive& alive() const { return alive_; }
   Cell& cell() const { return cell_; }
-  // Writes are taken.
-  bool is_healthy() const { return cell_.why_unavailable().ok() && !cluster_.is_full(); }
+  bool is_full() const { return cluster_.is_full(); }
   size_t long_answers() const { return long_answers_.size(); }
   uint64_t requests() const { return requests_; }
 
@@ -49,7 +45,6 @@ class Calls {
   ClusterCalls cluster_{cell_, long_answers_};
   AuthCalls auth_{cell_};
   uint64_t requests_ = 0;
-  bool told_of_grpc_ = false;
   Alive alive_;
 };
 

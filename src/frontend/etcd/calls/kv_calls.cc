@@ -85,9 +85,11 @@ void KvCalls::delete_range(const CallPtr& call, keys::DeleteRequest request, siz
 }
 
 void KvCalls::txn(const CallPtr& call, keys::TxnRequest request, size_t bytes) {
-  if (const keys::Code code = keys::check_form(request); code != keys::Code::ok) return call->finish(code);
+  const Limits& limits = cell_.settings().limits;
+  const keys::Code form = keys::check_form(request, limits.txn_operations_max);
+  if (form != keys::Code::ok) return call->finish(form);
   if (!keys::only_reads(request)) {
-    if (bytes > api::kWriteBytesMax) return call->finish(api::Trouble::too_large);
+    if (bytes > limits.request_sizes.write) return call->finish(api::Trouble::too_large);
     if (!long_answers_.has_room_for(*call)) return call->finish(api::Trouble::too_many_requests);
     return write(call, {call->caller(), std::move(request)});
   }

@@ -3,9 +3,11 @@
 #include <utility>
 
 #include "base/codec/text.h"
+#include "env/offloaded_stream.h"
 #include "frontend/etcd/connections/json_over_http.h"
 #include "frontend/etcd/connections/relayed.h"
 #include "wire/http/server.h"
+#include "wire/http2/layer.h"
 
 namespace conclave::frontend::etcd {
 namespace {
@@ -14,11 +16,24 @@ bool may_become(BytesView bytes, std::string_view preface) {
   return bytes.size() < preface.size() && preface.starts_with(bytes);
 }
 
+std::unique_ptr<env::Stream> with_http2(const Cell& cell, std::unique_ptr<env::Stream> stream) {
+  const Limits& own = cell.settings().limits;
+  const http2::Limits limits{.calls_max = Relayed::kCallsMax,
+                             .partial_bytes_max = Relayed::kPartialBytesMax,
+                             .congested_bytes = own.congested_bytes,
+                             .pause_bytes = own.congested_bytes,
+                             .request_sizes = own.request_sizes};
+  return env::with_layer(cell.context().executor, std::move(stream),
+                         [&clock = cell.context().clock, limits](env::Executor& executor, auto under) {
+                           return std::make_unique<http2::Layer>(clock, executor, std::move(under), limits);
+                         });
+}
+
 }  // namespace
 
 Connection::Connection(Calls& calls, std::unique_ptr<env::Stream> stream, std::function<void()> closed)
     : calls_(calls),
-      stream_(calls.cell().buffers().track(std::move(stream), *this)),
+      stream_(calls.cell().buffers().track(with_http2(calls.cell(), std::move(stream)), *this)),
       closed_(std::move(closed)),
       began_(calls.cell().context().clock.now()),
       address_(stream_->peer().host) {
@@ -29,8 +44,7 @@ void Connection::on_data(BytesView bytes) {
   if (is_closing_) return;
   if (protocol_ != nullptr) return protocol_->on_data(bytes);
   BytesView in = first_bytes_.append(bytes);
-  if (!take_proxy_line(&in) || may_become(in, api::kRelayPreface) || may_become(in, api::kHttp2Preface)) return;
-  if (in.starts_with(api::kHttp2Preface)) return refuse_http2();
+  if (!take_proxy_line(&in) || may_become(in, api::kRelayPreface)) return;
   if (in.starts_with('\x16')) return close();  // the handshake of TLS
   stream_->keep();
   if (in.starts_with(api::kRelayPreface)) {
@@ -55,18 +69,6 @@ bool Connection::take_proxy_line(BytesView* in) {
   }
   if (!client->empty() && http::is_loopback(stream_->peer().host)) address_ = *client;
   return true;
-}
-
-// SETTINGS without any, and GOAWAY with the code HTTP_1_1_REQUIRED and words that clients show (RFC 9113, 6.5, 6.8).
-void Connection::refuse_http2() {
-  using namespace std::string_view_literals;
-  constexpr std::string_view kWords = "this port serves only JSON; for gRPC, run `conclave etcd grpc`";
-  Bytes frames("\0\0\0\4\0\0\0\0\0"sv);
-  frames.append("\0\0"sv).append(1, static_cast<char>(8 + kWords.size())).append("\7\0\0\0\0\0"sv);
-  frames.append("\0\0\0\0\0\0\0\x0d"sv).append(kWords);
-  stream_->write(std::move(frames));
-  calls_.note_grpc_client(address_);
-  close();
 }
 
 void Connection::close() {

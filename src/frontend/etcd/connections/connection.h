@@ -32,7 +32,6 @@ class Connection final : env::StreamHandler, env::ClientHoldings {
   size_t queued_bytes() const override { return protocol_ == nullptr ? 0 : protocol_->queued_bytes(); }
   // Takes the line of a proxy off the front of `*in`. False: more has to come, or the connection is closing.
   bool take_proxy_line(BytesView* in);
-  void refuse_http2();
   void close();
 
   Calls& calls_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "frontend/etcd/calls/pages.h"
 #include "wire/http/message.h"
 
 namespace conclave::frontend::etcd {
@@ -56,8 +57,7 @@ void JsonOverHttp::on_head() {
   const http::RequestHead& head = reader_.head();
   has_answer_ = false;
   splitter_ = {};
-  // Any page that its user visits could make a browser send calls, whatever the content type.
-  if (head.has_origin) return refuse(403, "requests from web pages (with an Origin header) are not allowed");
+  if (head.has_origin) return refuse(403, api::kNoWebPages);
   method_ = head.method == "POST" ? api::method_of_json(head.path) : std::nullopt;
   if (head.expects_continue) write(Bytes(http::kContinue));
   if (!method_ || !is_stream(*method_)) return;
@@ -82,10 +82,11 @@ void JsonOverHttp::on_body(BytesView piece) {
   }
   if (is_stream(*method_) && (call_ == nullptr || !splitter_.begun())) return;
   body_.append(piece);
-  if (body_.size() <= api::kJsonBytesMax) return;
+  const size_t bytes_max = settings().limits.request_sizes.json();
+  if (body_.size() <= bytes_max) return;
   // The rest is passed over, since many clients read no answer before they have sent all.
   if (call_ == nullptr) begin_call(*method_);
-  CallPtr(call_)->finish(api::message_too_long(std::exchange(body_, {}).size(), api::kJsonBytesMax));
+  CallPtr(call_)->finish(api::message_too_long(std::exchange(body_, {}).size(), bytes_max));
   method_.reset();
 }
 
@@ -103,26 +104,17 @@ void JsonOverHttp::on_end() {
 bool JsonOverHttp::on_data_end() {
   has_all_data_ = true;
   if (call_ == nullptr) read_on();  // The connection is closed once the queued responses have been sent.
-  return is_closing_ || call_ == nullptr || (call_->method() != api::Method::watch && reader_.is_between_requests());
+  return is_closing_ || call_ == nullptr || (!waits_for_others(call_->method()) && reader_.is_between_requests());
 }
 
 // --- answers
 
 void JsonOverHttp::answer_without_call() {
   const http::RequestHead& head = reader_.head();
-  const bool gets = head.method == "GET" || head.method == "HEAD";
-  if (api::method_of_json(head.path)) {
-    answer(405, "Method Not Allowed\n", fmt::format("{}Allow: POST\r\n", kText));
-  } else if (gets && head.path == "/version") {
-    answer(200, fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}"}})", kEtcdVersion, kEtcdClusterVersion), kJson);
-  } else if (gets && (head.path == "/health" || head.path == "/readyz")) {
-    const bool is_healthy = calls_.is_healthy();
-    answer(is_healthy ? 200 : 503, fmt::format(R"({{"health":"{}"}})", is_healthy), kJson);
-  } else if (gets && head.path == "/livez") {
-    answer(200, "ok\n", kText);
-  } else {
-    answer(404, head.path.starts_with("/v2") ? "only the v3 API is supported\n" : "Not Found\n", kText);
-  }
+  const Page page = page_at(calls_, head.method, head.path, head.query);
+  answer(page.status, page.body,
+         fmt::format("Content-Type: {}\r\nX-Content-Type-Options: nosniff\r\n{}", page.type,
+                     page.status == 405 ? "Allow: POST\r\n" : ""));
   on_answered();
 }
 
@@ -149,8 +141,8 @@ void JsonOverHttp::refuse(unsigned status, std::string_view why) {
 void JsonOverHttp::send(uint64_t, Part part) {
   is_within_message_ = part.left > 0;
   const http::RequestHead& head = reader_.head();
-  const bool has_many = is_stream(call_->method());
-  const std::string_view before = has_many ? R"({"result":)" : "", after = has_many ? "}\n" : "";
+  const bool has_many = has_many_responses(call_->method());
+  const std::string_view before = has_many ? api::kBeforeResult : "", after = has_many ? api::kAfterResult : "";
   const bool is_chunk = has_many && head.takes_chunks;
   const size_t size = before.size() + part.bytes.size() + part.left + after.size();
   Bytes out;
@@ -170,7 +162,7 @@ void JsonOverHttp::finish(uint64_t, const api::Status& status) {
     is_closing_ = true;
     return stream_.close_after_writes();
   }
-  const bool streams = is_stream(call_->method());
+  const bool streams = has_many_responses(call_->method());
   const Bytes error = status.ok() ? Bytes() : api::error_json(status, streams);
   if (!has_answer_) {
     answer(api::http_status(status.code), error, kJson);

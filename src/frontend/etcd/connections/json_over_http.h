@@ -40,6 +40,7 @@ class JsonOverHttp final : public Protocol {
   void answer(unsigned status, BytesView body, std::string_view fields);
   void refuse(unsigned status, std::string_view why);
   void on_answered();
+  bool is_congested() const { return stream_.unsent_bytes() > settings().limits.congested_bytes; }
   // The next request may be read.
   bool is_free() const { return call_ == nullptr && !is_congested(); }
   Instant now() const { return calls_.cell().context().clock.now(); }

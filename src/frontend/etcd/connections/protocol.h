@@ -33,7 +33,6 @@ class Protocol : public Carrier {
  protected:
   void write(Bytes&& bytes) { stream_.write(std::move(bytes)); }
   const Settings& settings() const { return calls_.cell().settings(); }
-  bool is_congested() const { return stream_.unsent_bytes() > settings().limits.congested_bytes; }
   void end_if_late(Call& call, Instant now) const {
     if (!is_stream(call.method()) && !call.has_outcome && now - call.start().began > settings().request_timeout) {
       call.finish(api::Trouble::timed_out);
@@ -41,7 +40,7 @@ class Protocol : public Carrier {
   }
   // From inside Carrier::finish.
   void release(CallPtr call) {
-    if (call->method() != api::Method::watch) return;
+    if (!waits_for_others(call->method())) return;
     calls_.cell().context().executor.post(
         calls_.alive().guard([&calls = calls_, call = std::move(call)] { calls.on_ended(*call); }));
   }

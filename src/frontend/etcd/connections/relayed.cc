@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
+#include "base/codec/text.h"
 #include "base/log.h"
+#include "frontend/etcd/calls/pages.h"
 
 namespace conclave::frontend::etcd {
 
@@ -32,7 +35,13 @@ bool Relayed::take(const api::RelayFrame& frame) {
     begin(frame);
     return true;
   }
-  if (frame.kind == FrameKind::begin || frame.kind == FrameKind::status || frame.kind == FrameKind::part) return false;
+  if (frame.kind == FrameKind::buffers) {
+    if (!std::exchange(has_http2_layer_, true)) memory_.add(kHttp2Bytes);
+    stalled_bytes_ = frame.left;
+    partial_bytes_ = std::min<size_t>(frame.partial, kPartialBytesMax);
+    return true;
+  }
+  if (frame.kind == FrameKind::begin || frame.kind >= FrameKind::status) return false;
   if (frame.kind == api::kAcceptParts.kind && frame.bytes == api::kAcceptParts.bytes && !assembly_)
     accepts_parts_ = true;
   if (open == open_.end()) return true;  // it has ended here
@@ -53,17 +62,41 @@ bool Relayed::take(const api::RelayFrame& frame) {
 }
 
 void Relayed::begin(const api::RelayFrame& frame) {
-  const auto method = api::method_of_grpc(frame.bytes);
+  const bool is_grpc = frame.bytes.empty() || frame.bytes.starts_with('/');
+  const auto method = is_grpc ? api::method_of_grpc(frame.bytes) : route_http(frame);
+  if (!method && !is_grpc) return;
   if (!method)
     return finish(frame.call,
                   {api::StatusCode::unimplemented, fmt::format("unknown method {}", frame.bytes.substr(0, 200))});
-  if (open_.size() >= kCallsMax || (is_stream(*method) && !has_room_for_stream())) {
+  const bool lasts = is_stream(*method) || waits_for_others(*method);
+  if (open_.size() >= kCallsMax || (lasts && !has_room_for_stream())) {
     return finish(frame.call, status_of(api::Trouble::too_many_requests));
   }
   memory_.add(kCallBytes);
   next_to_time_out_ = std::min(next_to_time_out_, frame.call);
-  Call::Start start{.number = frame.call, .method = *method, .address = address_, .needs_leader = frame.needs_leader};
+  Call::Start start{.number = frame.call,
+                    .method = *method,
+                    .format = is_grpc ? api::Format::protobuf : api::Format::json,
+                    .address = address_,
+                    .needs_leader = frame.needs_leader};
   open_.emplace_hint(open_.end(), frame.call, Open{calls_.begin(*this, std::move(start), frame.token)});
+}
+
+std::optional<api::Method> Relayed::route_http(const api::RelayFrame& frame) {
+  std::string_view rest = frame.bytes;
+  const std::string_view verb = take_until(' ', &rest), path = take_until('?', &rest);
+  if (const auto method = api::method_of_json(path); method && verb == "POST") return method;
+  if (stream_.unsent_bytes() > 4 * settings().limits.congested_bytes) {
+    finish(frame.call, status_of(api::Trouble::too_many_requests));
+    return std::nullopt;
+  }
+  const Page page = page_at(calls_, verb, path, rest);
+  write_frame({.kind = FrameKind::page,
+               .call = frame.call,
+               .bytes = verb == "HEAD" ? BytesView() : page.body,
+               .http_status = page.status,
+               .type = page.type});
+  return std::nullopt;
 }
 
 // A client that leaks streams leaves room for the connections and streams of others.
@@ -75,7 +108,8 @@ bool Relayed::has_room_for_stream() const {
 
 bool Relayed::congested(uint64_t call, size_t bytes) const {
   if (assembly_) return assembly_->call != call;
-  return is_congested() || open_.at(call).paused || stream_.lacks_memory_for(bytes);
+  const size_t unsent = stream_.unsent_bytes(), flowing = unsent - std::min(unsent, stalled_bytes_);
+  return flowing > settings().limits.congested_bytes || open_.at(call).paused || stream_.lacks_memory_for(bytes);
 }
 
 void Relayed::send(uint64_t call, Part part) {

@@ -1,4 +1,5 @@
-// Calls of gRPC as `conclave etcd grpc` relays them (wire/etcd/relay.h): many at a time, as protobuf. Loop thread only.
+// The calls of an HTTP/2 connection, many at a time, as the frames of wire/etcd/relay.h. They come from this server's
+// own HTTP/2 layer, or from `conclave etcd grpc`. Loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +18,7 @@ class Relayed final : public Protocol {
  public:
   // On one connection.
   static constexpr size_t kCallsMax = 20'000;
+  static constexpr size_t kPartialBytesMax = 64 << 20;
 
   using Protocol::Protocol;
   ~Relayed() override;
@@ -24,7 +26,7 @@ class Relayed final : public Protocol {
   void on_data(BytesView bytes) override;
   bool on_tick(Instant now) override;
   void end_calls(const api::Status& status) override;
-  size_t held_bytes() const override { return frames_.pending_bytes(); }
+  size_t held_bytes() const override { return frames_.pending_bytes() + partial_bytes_; }
   std::optional<size_t> expected_bytes() const override { return std::nullopt; }
   size_t queued_bytes() const override { return deferred_bytes + (assembly_ ? assembly_->size : 0); }
 
@@ -36,7 +38,8 @@ class Relayed final : public Protocol {
   }
 
  private:
-  static constexpr size_t kCallBytes = 768;  // with the state of a watch stream
+  static constexpr size_t kCallBytes = 1536;       // with the state of a watch stream, and that of HTTP/2
+  static constexpr size_t kHttp2Bytes = 32 << 10;  // of a connection
 
   struct Open {
     CallPtr call;
@@ -52,15 +55,21 @@ class Relayed final : public Protocol {
   // False: it breaks the protocol.
   bool take(const api::RelayFrame& frame);
   void begin(const api::RelayFrame& frame);
+  // Returns the method of a JSON call. Any other HTTP request is answered here.
+  std::optional<api::Method> route_http(const api::RelayFrame& frame);
   bool has_room_for_stream() const;
   void assemble(uint64_t call, Part part);
   void write_frame(const api::RelayFrame& frame, size_t omitted = 0);
 
-  FrameReader frames_{api::kRelayFrameBytesMax};
+  FrameReader frames_{api::frame_bytes_max(settings().limits.request_sizes)};
   std::map<uint64_t, Open> open_;
   env::Reservation memory_{calls_.cell().context().executor.memory(), env::Use::connections};  // of the open calls
   uint64_t next_to_time_out_ = 0;  // open calls with lower numbers have no timeout
   std::optional<Assembly> assembly_;
+  // As the HTTP/2 layer has reported them.
+  size_t stalled_bytes_ = 0;
+  size_t partial_bytes_ = 0;
+  bool has_http2_layer_ = false;
   bool accepts_parts_ = false;
   bool broken_ = false;
 };

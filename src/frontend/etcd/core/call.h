@@ -50,6 +50,7 @@ class Call {
     std::string address;        // of the client
     bool needs_leader = false;  // the client wants its streams to end with "no leader", rather than resume them
     Instant began{0};
+    api::RequestSizes sizes = {};
   };
 
   Call(Carrier& carrier, Start start) : carrier_(&carrier), start_(std::move(start)) {}

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <string>
 
 #include "env/clock.h"
 #include "env/entropy.h"
@@ -25,6 +26,7 @@ struct Context {
   // The evaluator's present limit, for the alarm.
   std::function<uint64_t()> state_bytes_max = [] { return std::numeric_limits<uint64_t>::max(); };
   std::function<Result<>(ReplicaId)> hand_over = nullptr;  // of the mastership; null: not offered
+  std::function<std::string()> metrics = nullptr;          // in the format of Prometheus; null: not offered
 };
 
 }  // namespace conclave::frontend::etcd

@@ -77,7 +77,7 @@ class RelayTest : public testing::Test {
     constexpr std::array kNames = {"", "begin", "message", "end", "cancel", "pause", "resume"};
     std::vector<std::string> frames;
     EXPECT_TRUE(
-        FrameReader(api::kRelayFrameBytesMax).feed(std::exchange(server_.pipe->received, {}), [&](BytesView one) {
+        FrameReader(api::frame_bytes_max({})).feed(std::exchange(server_.pipe->received, {}), [&](BytesView one) {
           const api::RelayFrame frame = api::read_frame(one).value();
           std::string text = fmt::format("{} {}", kNames.at(std::to_underlying(frame.kind)), frame.call);
           if (frame.bytes.size() > 100) text += fmt::format(" of {}", frame.bytes.size());
@@ -158,21 +158,27 @@ TEST_F(RelayTest, ResetCancelsAtTheServerHoweverOften) {
 
 TEST_F(RelayTest, BadMessagesEndTheirCallAlone) {
   start_grpc();
-  client_->call(kPut, Bytes(api::kRequestBytesMax + 1, 'x'));
+  client_->call(kPut, Bytes((2 << 20) + 1, 'x'));
   EXPECT_THAT(at_server(), ElementsAre("begin 1 /etcdserverpb.KV/Put", "cancel 1"));
   EXPECT_EQ(endings_[1], "8 grpc: received message larger than max (2097153 vs. 2097152)");
   client_->send_unframed(client_->begin(kPut), "\1\0\0\0\1x"sv);
   const int32_t cut = client_->begin(kPut);
   client_->send_unframed(cut, "\0\0\0\0\2x"sv);
   client_->end(cut);
-  client_->begin("/v3/kv/put", {}, "application/json");
   EXPECT_THAT(at_server(), testing::UnorderedElementsAre("begin 3 /etcdserverpb.KV/Put", "cancel 3",
                                                          "begin 5 /etcdserverpb.KV/Put", "cancel 5"));
   EXPECT_THAT(endings_[3], testing::StartsWith("12 conclave: compressed"));
   EXPECT_EQ(endings_[5], "13 conclave: the gRPC request message is truncated");
-  EXPECT_EQ(endings_[7], fmt::format("reset {}", int{NGHTTP2_HTTP_1_1_REQUIRED}));
-  client_->call(kPut, Bytes(api::kRequestBytesMax, 'x'));
-  EXPECT_THAT(at_server(), ElementsAre("begin 9 /etcdserverpb.KV/Put", "message 9 of 2097152", "end 9"));
+  client_->call(kPut, Bytes(2 << 20, 'x'));
+  EXPECT_THAT(at_server(), ElementsAre("begin 7 /etcdserverpb.KV/Put", "message 7 of 2097152", "end 7"));
+}
+
+TEST_F(RelayTest, JsonClientIsSentToHttpOneIfTheServerIsTooOld) {
+  start_grpc();
+  client_->begin("/v3/kv/put", {}, "application/json");
+  EXPECT_THAT(at_server(), ElementsAre("begin 1 POST /v3/kv/put"));
+  server_ends(1, api::StatusCode::unimplemented, "unknown method POST /v3/kv/put");
+  EXPECT_EQ(endings_[1], fmt::format("reset {}", int{NGHTTP2_HTTP_1_1_REQUIRED}));
 }
 
 TEST_F(RelayTest, RequestsThatArriveInPartAreBounded) {

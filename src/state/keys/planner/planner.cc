@@ -50,7 +50,8 @@ std::unexpected<Verdict> Planner::refuse(Code code) const {
 // --- keys
 
 Planner::Planned Planner::plan(const TxnRequest& txn) {
-  if (const Code code = check_form(txn); code != Code::ok) return refuse(code);
+  // The client's replica has applied its own, configured limit.
+  if (const Code code = check_form(txn, kOperationsInAllMax); code != Code::ok) return refuse(code);
   if (!is_permitted(txn, overlay_.users(), *caller_)) return refuse(Code::permission_denied);
   auto course = decide(txn, overlay_, *searches_);
   if (!course) return refuse(course.error());
