@@ -33,9 +33,9 @@ struct DigestOptions {
 
 // How long the keyspace keeps old versions (leases/history_bound.h).
 struct HistoryOptions {
-  Duration age_max = Duration::seconds(600);  // 0: age alone drops nothing
-  Duration age_min = Duration::seconds(60);   // younger versions stay, whatever they take
-  uint64_t bytes_max = 256 << 20;
+  Duration age_max{0};                       // 0: age alone drops nothing
+  Duration age_min = Duration::seconds(60);  // younger versions stay, whatever they take
+  uint64_t bytes_max = 256 << 20;            // a server that knows its memory sets its own
 };
 
 struct Options {

@@ -77,7 +77,7 @@ void fit_buffers(Configuration& c, const settings::Report& report) {
   fit("clients.long_answers_bytes_max", &clients.long_answers_bytes_max, 16);
   fit("audit.queue_bytes_max", &c.audit.queue_bytes_max, 32);
   frontend::etcd::Limits& etcd = c.etcd.options.limits;
-  fit("etcd.history_bytes", &replica.history.bytes_max, 16);
+  if (!report.given("etcd.history_bytes") && c.memory.bytes != 0) replica.history.bytes_max = c.memory.bytes / 8;
   fit("etcd.answer_bytes_max", &etcd.answer_bytes_max, 32, 4 * kMiB);
   fit("etcd.unsent_bytes_max", &etcd.unsent_bytes_max, 8, 8 * kMiB);
   etcd.watch_bytes_max = c.memory.share(16, kMiB, etcd.watch_bytes_max);
@@ -120,6 +120,11 @@ void check_across(Configuration& c, settings::Report& report) {
   check_proxies(c, report);
   check_subject("login.super_subject", c.login.super_subject, report);
   fit_buffers(c, report);
+  c.etcd.options.peers_use_tls = c.peer_tls.connect;
+  if (c.etcd.options.certificate_users && c.etcd.port != 0 && (!c.etcd.tls || c.tls.client_certificates == "none")) {
+    report.error("etcd.certificate_users",
+                 "users from certificates need etcd.tls = true, and tls.client_certificates set to need or want");
+  }
   if (c.tls.lock_service != "none" && !c.locks.enabled) {
     report.warn("tls.lock_service", "this setting has no effect when chubby.enabled is false");
   }

@@ -73,10 +73,32 @@ class Server::Impl final : replica::ReplicaObserver {
   static constexpr Duration kTick = Duration::millis(100);
   static constexpr Duration kAnnouncePause = Duration::seconds(1);
 
-  void on_applied(const state::Applied& /*applied*/) override { watches_.on_applied(); }
-  void on_state_replaced() override { watches_.on_state_replaced(); }
+  void on_applied(const state::Applied& applied) override {
+    cell_.compactions().on_applied(/*is_for_client=*/applied.origin.number != 0);
+    watches_.on_applied();
+  }
+  void on_state_replaced() override {
+    cell_.compactions().on_state_replaced();
+    watches_.on_state_replaced();
+  }
+  // Many clients never open a watch again, so streams survive an outage unless they require a leader.
   void on_serving_changed(bool serving) override {
-    if (!serving) watches_.end_all();
+    if (serving) return note_readiness();
+    const bool is_removed = context_.replica.status().outside;
+    for (const auto& [number, connection] : connections_) {
+      connection->visit_calls([is_removed](Call& call) {
+        const bool waits = waits_for_others(call.method());
+        if (call.start().needs_leader && has_many_responses(call.method()) && (waits || is_stream(call.method()))) {
+          call.finish(api::Trouble::no_leader);
+        } else if (is_removed && waits) {
+          call.finish(api::Trouble::timed_out);  // clients resume after this error
+        }
+      });
+    }
+  }
+
+  void note_readiness() {
+    if (context_.replica.serving() && cell_.keyspace().is_open()) cell_.set_ready();
   }
 
   bool is_on() const { return !settings_.listen.empty(); }
@@ -101,6 +123,7 @@ class Server::Impl final : replica::ReplicaObserver {
     timer_ = context_.executor.schedule(is_on() ? kTick : kAnnouncePause, [this] { tick(); });
     const Instant now = context_.clock.now();
     announce(now);
+    note_readiness();
     watches_.on_tick();
     std::erase_if(connections_, [now](const auto& one) { return !one.second->on_tick(now); });
   }
@@ -117,6 +140,7 @@ class Server::Impl final : replica::ReplicaObserver {
     const keys::Request request{keys::Caller::cell(), keys::AnnounceRequest{context_.replica.id().value, url}};
     cell_.ask(encode(request), [this, opens = !cell_.keyspace().is_open()](const Cell::Answer& answer) {
       next_announcement_ = context_.clock.now() + kAnnouncePause;
+      if (answer) cell_.set_ready();
       if (answer && answer->code == keys::Code::not_open && !std::exchange(told_of_releases_, true)) {
         log::info("etcd",
                   "the etcd API is unavailable until every member of the cell has connected and runs a Conclave "

@@ -34,6 +34,8 @@ struct Settings {
   Duration progress_interval = Duration::seconds(5);
   Duration token_lifetime = Duration::seconds(3600);
   Limits limits;
+  bool peers_use_tls = false;
+  bool certificate_users = false;  // a client certificate logs its client in
 };
 
 }  // namespace conclave::frontend::etcd

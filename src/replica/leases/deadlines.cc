@@ -131,8 +131,13 @@ std::optional<state::KeysRequest> Deadlines::look_at_history() {
   // Puts are refused when the history has half of the limit, whatever `etcd.history_bytes` says (keys::room_in).
   const uint64_t bytes_max = options_.evaluator.state_limit();
   const keys::Keyspace& keyspace = service_.keyspace();
+  // Clients may still need old versions, so only as many go as it takes to get back to a comfortable size.
+  const uint64_t others =
+      service_.memory_bytes() - std::min<uint64_t>(service_.memory_bytes(), keyspace.history_bytes());
+  const uint64_t comfortable = bytes_max / 10 * 8;
+  const uint64_t allowed = std::min(bytes_max / 4, comfortable - std::min(comfortable, others));
   const bool short_of_memory = service_.memory_bytes() > bytes_max / 10 * 9 || keyspace.history_bytes() > bytes_max / 4;
-  auto revision = history_.due(keyspace, now, short_of_memory);
+  auto revision = history_.due(keyspace, now, short_of_memory ? allowed : UINT64_MAX);
   // What the last revision has deleted goes only with a later one, which no client can make while puts are refused.
   if (short_of_memory && keyspace.compacted() == keyspace.revision() && keyspace.history_bytes() > bytes_max / 32) {
     revision = keyspace.revision() + 1;

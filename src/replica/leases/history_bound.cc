@@ -25,8 +25,8 @@ int64_t HistoryBound::revision_at(Instant then) const {
   return younger == marks_.begin() ? 0 : std::prev(younger)->revision;
 }
 
-std::optional<int64_t> HistoryBound::due(const keys::Keyspace& keyspace, Instant now, bool short_of_memory) const {
-  const int64_t by_size = keyspace.compaction_for(short_of_memory ? 0 : options_.bytes_max);
+std::optional<int64_t> HistoryBound::due(const keys::Keyspace& keyspace, Instant now, uint64_t bytes_max) const {
+  const int64_t by_size = keyspace.compaction_for(std::min(bytes_max, options_.bytes_max));
   const int64_t by_age = options_.age_max == Duration{0} ? 0 : revision_at(now - options_.age_max);
   const int64_t revision = std::min(std::max(by_size, by_age), revision_at(now - options_.age_min));
   return revision > std::max<int64_t>(keyspace.compacted(), 1) ? std::optional(revision) : std::nullopt;

@@ -17,8 +17,8 @@ class HistoryBound {
 
   // Call it regularly. True: a second has passed, and it is time to ask due().
   bool note(const keys::Keyspace& keyspace, Instant now);
-  // The revision to compact to; nothing: the history stays. `short_of_memory`: all goes that is old enough.
-  std::optional<int64_t> due(const keys::Keyspace& keyspace, Instant now, bool short_of_memory) const;
+  // The revision to compact to; nothing: the history stays. `bytes_max`: what memory allows it to keep.
+  std::optional<int64_t> due(const keys::Keyspace& keyspace, Instant now, uint64_t bytes_max) const;
 
  private:
   struct Mark {

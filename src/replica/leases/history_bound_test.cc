@@ -18,7 +18,7 @@ struct Writes {
     }
   }
   int64_t due(bool short_of_memory = false) const {
-    return bound.due(master.keyspace, now, short_of_memory).value_or(0);
+    return bound.due(master.keyspace, now, short_of_memory ? 0 : UINT64_MAX).value_or(0);
   }
 
   keys::testing::Master master;

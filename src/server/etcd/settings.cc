@@ -38,11 +38,14 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
        "Client URL to advertise in the member list; if empty, the URL is built from `port` and either `address` or "
        "this member's host. If you run `conclave etcd grpc`, advertise that program's URL."},
       {"etcd.tls", "", &s.tls, "", "Accept only TLS connections, using the certificate in section `tls`."},
+      {"etcd.certificate_users", "", &s.options.certificate_users, "",
+       "Log a client without a token in as the etcd user that the common name (CN) of its certificate names. This does "
+       "not apply to clients of `conclave etcd grpc` or of a proxy."},
       {"etcd.history_ms", "", &history.age_max, "ms",
        "Age at which the master compacts old versions of keys (0 means compaction by size only).", 0, 3650 * kDay},
       {"etcd.history_bytes", "", &history.bytes_max, "bytes",
-       "Memory use of old key versions that triggers early compaction. The default is capped at 1/16 of "
-       "`memory.bytes`.",
+       "Memory use of old key versions above which the master compacts the oldest ones. The default is 1/8 of "
+       "`memory.bytes`, or 256 MiB if that is unknown.",
        0, kBytesMax},
       {"etcd.history_min_ms", "", &history.age_min, "ms",
        "Minimum age of key versions before automatic compaction. If versions below this age use half of "
@@ -52,8 +55,8 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
        "Interval between progress notifications to idle watches that request them.", 100, kDay},
       {"etcd.request_timeout_ms", "", &s.options.request_timeout, "ms",
        "Time after which an unfinished request fails with `request timed out`.", 100, kDay},
-      {"etcd.token_ms", "", &s.options.token_lifetime, "ms", "Lifetime of an authentication token.", 1'000,
-       3650 * kDay},
+      {"etcd.token_ms", "", &s.options.token_lifetime, "ms", "Time after which an unused authentication token expires.",
+       1'000, 3650 * kDay},
       {"etcd.request_bytes_max", "", &limits.request_sizes.write, "bytes",
        "Maximum size of a write request, like etcd's `--max-request-bytes`. `conclave etcd grpc` passes at most 2 MiB.",
        64 << 10, 10 * kMiB},

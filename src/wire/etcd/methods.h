@@ -66,6 +66,11 @@ constexpr bool waits_for_others(Method method) {
   return method == Method::watch;
 }
 
+// The call is answered without the keyspace, and tells why a replica does not serve.
+constexpr bool describes_replica(Method method) {
+  return method == Method::status || method == Method::member_list;
+}
+
 // "/etcdserverpb.KV/Put", "/v3/kv/put".
 std::string_view grpc_path(Method method);
 std::string_view json_path(Method method);

@@ -20,8 +20,8 @@ api::Status no_hashes() {
 
 api::Status nobody_could_log_in() {
   return {api::StatusCode::failed_precondition,
-          "conclave: no user with the role root has a password, so nobody could log in as root (login by client "
-          "certificate is not supported). Set a password first: etcdctl user passwd root"};
+          "conclave: no user with the role root has a password, so nobody could log in as root. Set a password "
+          "first (etcdctl user passwd root), or set etcd.certificate_users"};
 }
 
 // Names of the keyspace are any bytes, those of accounts are not.
@@ -80,10 +80,21 @@ void AuthCalls::change(const CallPtr& call, keys::UsersChange change) {
             [this, call, words = std::move(words)](const Cell::Answer& answer) {
               const bool locks_out = call->method() == api::Method::auth_enable && answer &&
                                      answer->code == keys::Code::invalid_user_change;
+              if (locks_out && cell_.settings().certificate_users) return lock_root_password_and_enable(call);
               const api::Status status = locks_out ? nobody_could_log_in() : status_of(answer);
               cell_.record(*call, audit::Operation::change_users, words, status);
               status.ok() ? call->reply(api::HeaderResponse{cell_.header()}) : call->finish(status);
             });
+}
+
+// The master insists that root has a password, but here root can log in with a certificate. So it gets a hash that no
+// password matches.
+void AuthCalls::lock_root_password_and_enable(const CallPtr& call) {
+  const keys::UsersChange locked{.kind = Kind::change_password, .user = std::string(keys::kRoot), .password = "!"};
+  cell_.ask(encode(keys::Request{call->caller(), locked}), [this, call](const Cell::Answer& answer) {
+    const api::Status status = status_of(answer);
+    status.ok() && call->is_open() ? change(call, {.kind = Kind::enable}) : call->finish(status);
+  });
 }
 
 void AuthCalls::add_user(const CallPtr& call, api::UserAddRequest request) {

@@ -23,6 +23,7 @@ class AuthCalls {
 
  private:
   void check_password(const CallPtr& call, const api::PasswordRequest& request);
+  void lock_root_password_and_enable(const CallPtr& call);
   void change_with_password(const CallPtr& call, keys::UsersChange change, std::string password);
   void hash_and_change(const CallPtr& call, keys::UsersChange change, std::string password);
   void send_user(Call& call, const std::string& name) const;

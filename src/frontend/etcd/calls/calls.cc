@@ -2,9 +2,6 @@
 
 #include <utility>
 
-#include "base/log.h"
-#include "frontend/etcd/core/tokens.h"
-
 namespace conclave::frontend::etcd {
 namespace {
 
@@ -29,13 +26,24 @@ void with(Call& call, BytesView request, const Take& take) {
 
 }  // namespace
 
-CallPtr Calls::begin(Carrier& carrier, Call::Start start, std::string_view token) {
+CallPtr Calls::begin(Carrier& carrier, Call::Start start, const Origin& origin, std::string_view token) {
   const Context& context = cell_.context();
-  if (!token.empty())
-    start.caller = caller_of_token(context.replica.state().cell_secret(), token, context.clock.wall_ms());
+  start.address = origin.address;
+  if (!token.empty()) {
+    start.caller = tokens_.use(context.replica.state().cell_secret(), token, context.clock.wall_ms());
+  } else if (!origin.user.empty()) {
+    // A user that this replica does not know yet most likely has no password.
+    const keys::Users::User* const user = cell_.keyspace().users().find(origin.user);
+    start.caller = {.user = origin.user, .mark = user != nullptr ? user->mark() : keys::Users::User().mark()};
+    start.is_certified = true;
+  }
   start.began = context.clock.now();
   start.sizes = cell_.settings().limits.request_sizes;
   return std::make_shared<Call>(carrier, std::move(start));
+}
+
+void Calls::on_begun(Call& call) const {
+  if (call.start().needs_leader && !cell_.context().replica.serving()) call.finish(api::Trouble::no_leader);
 }
 
 void Calls::on_request(const CallPtr& call, BytesView request) {
@@ -43,12 +51,15 @@ void Calls::on_request(const CallPtr& call, BytesView request) {
   ++requests_;
   const Method method = call->method();
   call->has_all_requests = !is_stream(method);
+  if (const keys::Users& users = cell_.keyspace().users(); users.enabled() && !call->was_logged_in) {
+    call->was_logged_in = users.admit(call->caller()) == keys::Code::ok;
+  }
+  call->was_logged_in |= call->start().is_certified;
   if (method == Method::watch) {
     return with<api::WatchRequest>(*call, request, [&](auto asked) { watches_.on_request(call, std::move(asked)); });
   }
   const bool is_of_cluster = method >= Method::member_list && method < Method::auth_enable;
-  const bool tells_why = method == Method::status || method == Method::member_list;
-  if (const api::Status why = cell_.why_unreadable(); !why.ok() && !tells_why) return call->finish(why);
+  if (const api::Status why = cell_.why_unreadable(); !why.ok() && !describes_replica(method)) return call->finish(why);
   if (method < Method::watch) return on_keys(call, request);
   if (method < Method::member_list) return on_lease(call, request);
   is_of_cluster ? on_cluster(call, request) : on_auth(call, request);

@@ -8,17 +8,26 @@
 #include "frontend/etcd/calls/cluster_calls.h"
 #include "frontend/etcd/calls/kv_calls.h"
 #include "frontend/etcd/calls/lease_calls.h"
+#include "frontend/etcd/core/tokens.h"
 #include "frontend/etcd/watches/watches.h"
 
 namespace conclave::frontend::etcd {
+
+// Where the calls of a connection come from.
+struct Origin {
+  std::string address;
+  std::string user;  // that its certificate names, if any
+};
 
 class Calls {
  public:
   Calls(Cell& cell, Watches& watches) : cell_(cell), watches_(watches) {}
 
-  // Fills in the caller and the time.
-  CallPtr begin(Carrier& carrier, Call::Start start, std::string_view token);
-  // These three may end the call from inside. `request` is valid during the call only.
+  // Fills in the address, the caller and the time. A token takes precedence over a certificate.
+  CallPtr begin(Carrier& carrier, Call::Start start, const Origin& origin, std::string_view token);
+  // These four may end the call from inside. The carrier calls the first one once it knows the call.
+  void on_begun(Call& call) const;
+  // `request` is valid during the call only.
   void on_request(const CallPtr& call, BytesView request);
   // No more come.
   void on_last_request(const CallPtr& call);
@@ -44,6 +53,7 @@ class Calls {
   LeaseCalls leases_{cell_, long_answers_};
   ClusterCalls cluster_{cell_, long_answers_};
   AuthCalls auth_{cell_};
+  TokenRenewals tokens_{cell_.settings().token_lifetime};
   uint64_t requests_ = 0;
   Alive alive_;
 };

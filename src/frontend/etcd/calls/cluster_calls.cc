@@ -7,6 +7,28 @@
 #include "state/keys/read/scan.h"
 
 namespace conclave::frontend::etcd {
+namespace {
+
+std::string_view alternative_to(api::Method method) {
+  switch (method) {
+    case api::Method::snapshot:
+      return "use `conclave backup`, which saves the etcd keys together with the ZooKeeper data tree";
+    case api::Method::member_add:
+      return "use `conclave member add 'ID=HOST:2888;HOST:2181'`, with --observer for a learner";
+    case api::Method::member_promote:
+      return "use `conclave member promote ID`";
+    case api::Method::member_remove:
+      return "use `conclave member remove ID`";
+    case api::Method::member_update:
+      return "use `conclave member replace ID 'ID=HOST:2888;HOST:2181'`";
+    case api::Method::alarm:
+      return "alarms depend on memory use and cannot be set manually";
+    default:
+      return "etcd's downgrade API does not apply to Conclave";
+  }
+}
+
+}  // namespace
 
 void ClusterCalls::member_list(const CallPtr& call, const api::MemberListRequest& request) {
   if (!request.linearizable) return send_members(*call);
@@ -16,9 +38,10 @@ void ClusterCalls::member_list(const CallPtr& call, const api::MemberListRequest
 void ClusterCalls::send_members(Call& call) const {
   api::MemberListResponse response{.header = cell_.header(0)};
   const auto& urls = cell_.keyspace().urls();
+  const std::string scheme = cell_.settings().peers_use_tls ? "https://" : "http://";  // clients accept no other
   for (const replica::PeerStatus& peer : cell_.context().replica.status().peers) {
     api::Member member{.id = peer.id.value, .name = name_of(peer.id), .is_learner = !peer.voter};
-    if (peer.peer_address.port != 0) member.peer_urls.push_back("tcp://" + env::to_string(peer.peer_address));
+    if (peer.peer_address.port != 0) member.peer_urls.push_back(scheme + env::to_string(peer.peer_address));
     if (const auto url = urls.find(peer.id.value); url != urls.end() && !peer.witness) {
       member.client_urls.push_back(url->second);
     }
@@ -110,14 +133,8 @@ void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId master) {
 }
 
 void ClusterCalls::refuse(Call& call) {
-  const api::Method method = call.method();
-  const std::string_view why =
-      method == api::Method::snapshot
-          ? "use `conclave backup`, which saves the etcd keys together with the ZooKeeper data tree"
-      : method == api::Method::downgrade ? "etcd's downgrade API does not apply to Conclave"
-      : method == api::Method::alarm     ? "alarms depend on memory use and cannot be set manually"
-                                         : "use `conclave member` to change the members";
-  call.finish({api::StatusCode::unimplemented, fmt::format("conclave: not supported by this API: {}", why)});
+  call.finish({api::StatusCode::unimplemented,
+               fmt::format("conclave: not supported by this API: {}", alternative_to(call.method()))});
 }
 
 }  // namespace conclave::frontend::etcd

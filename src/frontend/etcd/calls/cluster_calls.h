@@ -8,8 +8,9 @@
 
 namespace conclave::frontend::etcd {
 
-// Clients choose paths and features by it: Kubernetes relies on progress requests from this one on.
-inline constexpr std::string_view kEtcdVersion = "3.5.13";
+// Clients choose paths and features by it. Kubernetes relies on progress requests from 3.5.13 on, and kubeadm 1.34
+// refuses a version below this one.
+inline constexpr std::string_view kEtcdVersion = "3.5.24";
 inline constexpr std::string_view kEtcdClusterVersion = "3.5.0";
 
 class ClusterCalls {

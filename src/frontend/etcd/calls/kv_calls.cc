@@ -199,8 +199,10 @@ void KvCalls::record(const Call& call, const keys::TxnRequest& txn, const Cell::
 
 void KvCalls::compact(const CallPtr& call, const api::RevisionRequest& request) {
   cell_.ask(encode(keys::Request{call->caller(), keys::CompactRequest{request.revision}}),
-            [this, call](const Cell::Answer& answer) {
-              const api::Status status = status_of(answer);
+            [this, call, revision = request.revision](const Cell::Answer& answer) {
+              const bool is_done =
+                  answer && answer->code == keys::Code::compacted && cell_.compactions().adopt(revision);
+              const api::Status status = is_done ? api::Status() : status_of(answer);
               cell_.record(*call, Operation::compact_keys, {}, status);
               status.ok() ? call->reply(api::HeaderResponse{cell_.header(answer->revision)}) : call->finish(status);
             });

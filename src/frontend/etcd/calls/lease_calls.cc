@@ -99,7 +99,7 @@ void LeaseCalls::revoke(const CallPtr& call, const api::LeaseId& request) {
 
 void LeaseCalls::keep_alive(const CallPtr& call, const api::LeaseId& request) {
   ++call->unanswered;
-  cell_.ask(encode(keys::Request{call->caller(), keys::RenewRequest{request.id}}),
+  cell_.ask(encode(keys::Request{cell_.lasting_caller(*call), keys::RenewRequest{request.id}}),
             [this, call, id = request.id](const Cell::Answer& answer) {
               --call->unanswered;
               const api::Status status = status_of(answer);

@@ -6,6 +6,7 @@
 #include "env/offloaded_stream.h"
 #include "frontend/etcd/connections/json_over_http.h"
 #include "frontend/etcd/connections/relayed.h"
+#include "frontend/etcd/core/common_name.h"
 #include "wire/http/server.h"
 #include "wire/http2/layer.h"
 
@@ -47,11 +48,14 @@ void Connection::on_data(BytesView bytes) {
   if (!take_proxy_line(&in) || may_become(in, api::kRelayPreface)) return;
   if (in.starts_with('\x16')) return close();  // the handshake of TLS
   stream_->keep();
+  // The certificate of a relay or a proxy says nothing about its clients.
+  const bool names_user = calls_.cell().settings().certificate_users && !is_proxied_;
+  Origin origin{.address = address_, .user = names_user ? common_name_in(stream_->certified_subject()) : ""};
   if (in.starts_with(api::kRelayPreface)) {
     in.remove_prefix(api::kRelayPreface.size());
-    protocol_ = std::make_unique<Relayed>(calls_, *stream_, address_);
+    protocol_ = std::make_unique<Relayed>(calls_, *stream_, std::move(origin));
   } else {
-    protocol_ = std::make_unique<JsonOverHttp>(calls_, *stream_, address_);
+    protocol_ = std::make_unique<JsonOverHttp>(calls_, *stream_, std::move(origin));
   }
   protocol_->on_data(in);
   Bytes().swap(first_bytes_);
@@ -67,6 +71,7 @@ bool Connection::take_proxy_line(BytesView* in) {
     close();
     return false;
   }
+  is_proxied_ = true;
   if (!client->empty() && http::is_loopback(stream_->peer().host)) address_ = *client;
   return true;
 }
@@ -76,7 +81,7 @@ void Connection::close() {
 }
 
 void Connection::end(const api::Status& status) {
-  if (protocol_ != nullptr) protocol_->end_calls(status);
+  visit_calls([&](Call& call) { call.finish(status); });
   close();
 }
 

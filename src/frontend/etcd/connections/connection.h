@@ -19,6 +19,10 @@ class Connection final : env::StreamHandler, env::ClientHoldings {
 
   // False: it is to be dropped.
   bool on_tick(Instant now);
+  // `visit` may end the call.
+  void visit_calls(const std::function<void(Call&)>& visit) {
+    if (protocol_ != nullptr) protocol_->visit_calls(visit);
+  }
   // Ends its calls with this status, sends what is queued, and closes.
   void end(const api::Status& status);
 
@@ -39,6 +43,7 @@ class Connection final : env::StreamHandler, env::ClientHoldings {
   std::function<void()> closed_;
   const Instant began_;
   std::string address_;
+  bool is_proxied_ = false;
   Bytes first_bytes_;
   bool is_closing_ = false;
   std::unique_ptr<Protocol> protocol_;

@@ -41,7 +41,7 @@ void JsonOverHttp::read_on() {
 }
 
 void JsonOverHttp::read(BytesView* in) {
-  while (!is_closing_ && (!reader_.is_between_requests() || (is_free() && !in->empty()))) {
+  while (!is_closing_ && !waits_for_start_ && (!reader_.is_between_requests() || (is_free() && !in->empty()))) {
     if (!reading_since_ && reader_.is_between_requests()) reading_since_ = now();
     const auto piece = reader_.next(in);
     if (!piece) return refuse(piece.error().kind == ErrorKind::limit ? 431 : 400, piece.error().message);
@@ -59,16 +59,22 @@ void JsonOverHttp::on_head() {
   splitter_ = {};
   if (head.has_origin) return refuse(403, api::kNoWebPages);
   method_ = head.method == "POST" ? api::method_of_json(head.path) : std::nullopt;
-  if (head.expects_continue) write(Bytes(http::kContinue));
+  waits_for_start_ = method_ && !calls_.cell().is_ready() && !describes_replica(*method_);
+  if (!waits_for_start_) begin_request();
+}
+
+void JsonOverHttp::begin_request() {
+  if (reader_.head().expects_continue) write(Bytes(http::kContinue));
   if (!method_ || !is_stream(*method_)) return;
   reading_since_.reset();
   begin_call(*method_);
+  calls_.on_begun(*CallPtr(call_));
 }
 
 void JsonOverHttp::begin_call(api::Method method) {
   call_ =
-      calls_.begin(*this, {.method = method, .format = api::Format::json, .address = address_, .needs_leader = true},
-                   reader_.head().authorization);
+      calls_.begin(*this, {.method = method, .format = api::Format::json, .needs_leader = reader_.head().needs_leader},
+                   origin_, reader_.head().authorization);
 }
 
 void JsonOverHttp::on_body(BytesView piece) {
@@ -97,6 +103,7 @@ void JsonOverHttp::on_end() {
   if (!method_) return answer_without_call();
   if (!is_stream(*method_)) begin_call(*method_);
   const CallPtr call = call_;
+  if (!is_stream(*method_)) calls_.on_begun(*call);
   if (!is_stream(*method_) || !body.empty()) calls_.on_request(call, body);
   calls_.on_last_request(call);
 }
@@ -190,14 +197,19 @@ void JsonOverHttp::on_answered() {
 // --- time
 
 bool JsonOverHttp::on_tick(Instant now) {
+  if (waits_for_start_ && calls_.cell().is_ready() && !is_closing_) {
+    waits_for_start_ = false;
+    begin_request();
+    read_on();
+  }
   if (call_ != nullptr) end_if_late(*CallPtr(call_), now);
   if (!unread_.empty() && reader_.is_between_requests() && !reading_since_) read_on();
   if (reading_since_ && stream_.waits_for_memory()) reading_since_ = now;
   return !reading_since_ || now - *reading_since_ < settings().limits.patience;
 }
 
-void JsonOverHttp::end_calls(const api::Status& status) {
-  if (call_ != nullptr) CallPtr(call_)->finish(status);
+void JsonOverHttp::visit_calls(const std::function<void(Call&)>& visit) {
+  if (call_ != nullptr) visit(*CallPtr(call_));
 }
 
 }  // namespace conclave::frontend::etcd

@@ -19,7 +19,7 @@ class JsonOverHttp final : public Protocol {
   void on_data(BytesView bytes) override;
   bool on_data_end() override;
   bool on_tick(Instant now) override;
-  void end_calls(const api::Status& status) override;
+  void visit_calls(const std::function<void(Call&)>& visit) override;
   size_t held_bytes() const override { return unread_.size() + body_.size(); }
   std::optional<size_t> expected_bytes() const override { return held_bytes() + reader_.bytes_left(); }
 
@@ -32,6 +32,7 @@ class JsonOverHttp final : public Protocol {
   void read(BytesView* in);
   void read_on();
   void on_head();
+  void begin_request();
   void on_body(BytesView piece);
   void on_end();
   void begin_call(api::Method method);
@@ -52,7 +53,8 @@ class JsonOverHttp final : public Protocol {
   std::optional<api::Method> method_;  // of the request; nothing: it is no call
   std::optional<Instant> reading_since_;
   CallPtr call_;
-  bool has_answer_ = false;  // or a part of it
+  bool waits_for_start_ = false;  // of the replica, after the head of a call
+  bool has_answer_ = false;       // or a part of it
   bool is_within_message_ = false;
   bool is_closing_ = false;
   bool has_all_data_ = false;

@@ -1,6 +1,7 @@
 // What is spoken on a connection, once its first bytes have told. Loop thread only.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,16 +15,17 @@ namespace conclave::frontend::etcd {
 
 class Protocol : public Carrier {
  public:
-  // References outlive it. `address`: of the client.
-  Protocol(Calls& calls, env::ClientStream& stream, std::string address)
-      : calls_(calls), stream_(stream), address_(std::move(address)) {}
+  // References outlive it.
+  Protocol(Calls& calls, env::ClientStream& stream, Origin origin)
+      : calls_(calls), stream_(stream), origin_(std::move(origin)) {}
 
   virtual void on_data(BytesView bytes) = 0;
   // As env::StreamHandler has it.
   virtual bool on_data_end() { return false; }
-  // Ends the calls that have waited for too long, or all of them. False: the connection is to be dropped.
+  // Ends the calls that have waited for too long. False: the connection is to be dropped.
   virtual bool on_tick(Instant now) = 0;
-  virtual void end_calls(const api::Status& status) = 0;
+  // `visit` may end the call.
+  virtual void visit_calls(const std::function<void(Call&)>& visit) = 0;
   // As in env::ClientHoldings.
   virtual size_t held_bytes() const = 0;
   virtual std::optional<size_t> expected_bytes() const = 0;
@@ -51,7 +53,7 @@ class Protocol : public Carrier {
 
   Calls& calls_;
   env::ClientStream& stream_;
-  const std::string address_;
+  const Origin origin_;
 };
 
 }  // namespace conclave::frontend::etcd

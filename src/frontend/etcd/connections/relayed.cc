@@ -17,16 +17,37 @@ Relayed::~Relayed() {
 }
 
 void Relayed::on_data(BytesView bytes) {
+  take_early_frames();
   if (broken_) return;
   const auto fed = frames_.feed(bytes, [this](BytesView message) {
     const auto frame = api::read_frame(message);
-    broken_ = !frame || !take(*frame);
+    broken_ = !frame || (!hold_back(*frame) && !take(*frame));
     return !broken_;
   });
   if (fed && !broken_) return;
   broken_ = true;
-  log::info("etcd", "protocol error on a connection from a gRPC relay", {{"from", address_}});
+  log::info("etcd", "protocol error on a connection from a gRPC relay", {{"from", origin_.address}});
   stream_.close_after_writes();
+}
+
+// The HTTP/2 session sends its client nothing until its probe is answered, so gRPC clients choose another replica.
+bool Relayed::hold_back(const api::RelayFrame& frame) {
+  constexpr size_t kEarlyBytesMax = 64 << 10;
+  const bool is_page = frame.kind == FrameKind::begin && frame.bytes.starts_with("GET ");
+  if (calls_.cell().is_ready() || is_page || frame.kind == FrameKind::buffers) return false;
+  if (early_.empty()) early_since_ = calls_.cell().context().clock.now();
+  api::write_frame(frame, &early_);
+  if (early_.size() > kEarlyBytesMax) stream_.pause_reading();
+  return true;
+}
+
+void Relayed::take_early_frames() {
+  if (early_.empty() || !calls_.cell().is_ready()) return;
+  stream_.resume_reading();
+  static_cast<void>(FrameReader(INT32_MAX).feed(std::exchange(early_, {}), [this](BytesView message) {
+    broken_ = broken_ || !take(*api::read_frame(message));
+    return !broken_;
+  }));
 }
 
 bool Relayed::take(const api::RelayFrame& frame) {
@@ -74,12 +95,14 @@ void Relayed::begin(const api::RelayFrame& frame) {
   }
   memory_.add(kCallBytes);
   next_to_time_out_ = std::min(next_to_time_out_, frame.call);
-  Call::Start start{.number = frame.call,
-                    .method = *method,
-                    .format = is_grpc ? api::Format::protobuf : api::Format::json,
-                    .address = address_,
-                    .needs_leader = frame.needs_leader};
-  open_.emplace_hint(open_.end(), frame.call, Open{calls_.begin(*this, std::move(start), frame.token)});
+  const CallPtr call = calls_.begin(*this,
+                                    {.number = frame.call,
+                                     .method = *method,
+                                     .format = is_grpc ? api::Format::protobuf : api::Format::json,
+                                     .needs_leader = frame.needs_leader},
+                                    origin_, frame.token);
+  open_.emplace_hint(open_.end(), frame.call, Open{call});
+  calls_.on_begun(*call);
 }
 
 std::optional<api::Method> Relayed::route_http(const api::RelayFrame& frame) {
@@ -149,6 +172,8 @@ void Relayed::write_frame(const api::RelayFrame& frame, size_t omitted) {
 
 // Calls are numbered in the order in which they began, so idle streams are passed only once.
 bool Relayed::on_tick(Instant now) {
+  take_early_frames();
+  if (!early_.empty() && now - early_since_ > settings().limits.patience) return false;
   for (auto open = open_.lower_bound(next_to_time_out_); open != open_.end();) {
     next_to_time_out_ = open->first;
     const CallPtr call = (open++)->second.call;
@@ -158,8 +183,8 @@ bool Relayed::on_tick(Instant now) {
   return !broken_;
 }
 
-void Relayed::end_calls(const api::Status& status) {
-  while (!open_.empty()) CallPtr(open_.begin()->second.call)->finish(status);
+void Relayed::visit_calls(const std::function<void(Call&)>& visit) {
+  for (auto open = open_.begin(); open != open_.end();) visit(*CallPtr((open++)->second.call));
 }
 
 }  // namespace conclave::frontend::etcd

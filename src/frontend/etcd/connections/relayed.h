@@ -25,8 +25,8 @@ class Relayed final : public Protocol {
 
   void on_data(BytesView bytes) override;
   bool on_tick(Instant now) override;
-  void end_calls(const api::Status& status) override;
-  size_t held_bytes() const override { return frames_.pending_bytes() + partial_bytes_; }
+  void visit_calls(const std::function<void(Call&)>& visit) override;
+  size_t held_bytes() const override { return frames_.pending_bytes() + partial_bytes_ + early_.size(); }
   std::optional<size_t> expected_bytes() const override { return std::nullopt; }
   size_t queued_bytes() const override { return deferred_bytes + (assembly_ ? assembly_->size : 0); }
 
@@ -52,6 +52,9 @@ class Relayed final : public Protocol {
     std::vector<Bytes> parts;
   };
 
+  // Keeps the frame in early_ if it has to wait until the replica is ready.
+  bool hold_back(const api::RelayFrame& frame);
+  void take_early_frames();
   // False: it breaks the protocol.
   bool take(const api::RelayFrame& frame);
   void begin(const api::RelayFrame& frame);
@@ -66,6 +69,8 @@ class Relayed final : public Protocol {
   env::Reservation memory_{calls_.cell().context().executor.memory(), env::Use::connections};  // of the open calls
   uint64_t next_to_time_out_ = 0;  // open calls with lower numbers have no timeout
   std::optional<Assembly> assembly_;
+  Bytes early_;
+  Instant early_since_{0};
   // As the HTTP/2 layer has reported them.
   size_t stalled_bytes_ = 0;
   size_t partial_bytes_ = 0;

@@ -48,9 +48,10 @@ class Call {
     api::Format format = api::Format::protobuf;
     keys::Caller caller;
     std::string address;        // of the client
-    bool needs_leader = false;  // the client wants its streams to end with "no leader", rather than resume them
+    bool needs_leader = false;  // the client wants "no leader" while the replica does not serve, even on a stream
     Instant began{0};
     api::RequestSizes sizes = {};
+    bool is_certified = false;  // a client certificate has named the caller
   };
 
   Call(Carrier& carrier, Start start) : carrier_(&carrier), start_(std::move(start)) {}
@@ -89,6 +90,9 @@ class Call {
     finish(api::Status());
   }
   void finish(const api::Status& status) {
+    // A client without a token cannot get a better one, so its user does not exist.
+    if (start_.is_certified && status.code == api::StatusCode::unauthenticated)
+      return finish(keys::Code::permission_denied);
     if (defers_) take_deferred();
     if (is_open()) std::exchange(carrier_, nullptr)->finish(start_.number, status);
   }
@@ -105,6 +109,8 @@ class Call {
   bool has_all_requests = false;
   // Only a long answer remains to be sent, which may take longer than the request timeout.
   bool has_outcome = false;
+  // Its user was admitted while authentication was enabled, or has a certificate.
+  bool was_logged_in = false;
 
  private:
   static constexpr size_t kDeferredBytesMax = 64 << 10;

@@ -173,6 +173,13 @@ env::Progress Cell::run_due(Budget& budget) {
   return env::done_if(due_.empty());
 }
 
+keys::Caller Cell::lasting_caller(const Call& call) const {
+  keys::Caller caller = call.caller();
+  const keys::Users::User* const user = call.was_logged_in ? keyspace().users().find(caller.user) : nullptr;
+  if (user != nullptr) caller.mark = user->mark();
+  return caller;
+}
+
 bool Cell::admits(Call& call, bool as_root) const {
   const keys::Users& users = keyspace().users();
   keys::Code code = users.admit(call.caller());

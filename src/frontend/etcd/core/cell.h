@@ -15,6 +15,7 @@
 #include "env/clients/client_buffers.h"
 #include "env/jobs.h"
 #include "frontend/etcd/core/call.h"
+#include "frontend/etcd/core/compaction_origin.h"
 #include "frontend/etcd/core/context.h"
 #include "frontend/etcd/settings.h"
 #include "state/keys/keyspace.h"
@@ -42,12 +43,17 @@ class Cell {
   const Settings& settings() const { return settings_; }
   env::ClientBuffers& buffers() { return buffers_; }
   const keys::Keyspace& keyspace() const { return context_.replica.state().keyspace(); }
+  CompactionOrigin& compactions() { return compactions_; }
   keys::Header header(int64_t revision) const;
   keys::Header header() const { return header(keyspace().revision()); }
   // Why the local keyspace must not be read, however old it may be; ok: it may.
   api::Status why_unreadable() const;
   // Likewise for what needs the master.
   api::Status why_unavailable() const;
+
+  // False until this replica has served once. Calls wait until then, because clients take a refusal as final.
+  bool is_ready() const { return is_ready_; }
+  void set_ready() { is_ready_ = true; }
 
   // `request`: the bytes of a keys::Request. `done` is called when this replica has applied what the answer depends on,
   // and after a change before it applies anything else; maybe from inside.
@@ -59,6 +65,8 @@ class Cell {
   // or is ended for the lack of that. Those of one turn of the loop share a barrier.
   void after_sync(CallPtr call, size_t request_bytes, Task then);
 
+  // Returns the caller of a call that continues. If it has been logged in, a new password does not affect it.
+  keys::Caller lasting_caller(const Call& call) const;
   // Ends the call unless the local users admit its caller; `as_root`: with that role.
   bool admits(Call& call, bool as_root = false) const;
 
@@ -109,6 +117,8 @@ class Cell {
   std::deque<std::pair<size_t, Task>> due_;  // with their costs
   env::Job job_;
   size_t under_way_ = 0;
+  bool is_ready_ = false;
+  CompactionOrigin compactions_{keyspace()};
   Instant next_warning_{0};
   Alive alive_;
 };

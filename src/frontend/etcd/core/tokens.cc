@@ -1,5 +1,8 @@
 #include "frontend/etcd/core/tokens.h"
 
+#include <utility>
+
+#include "base/checksum.h"
 #include "base/codec/base64.h"
 #include "base/codec/codec.h"
 #include "base/crypto/hmac.h"
@@ -35,6 +38,20 @@ keys::Caller caller_of_token(BytesView secret, std::string_view token, int64_t n
   const BytesView claim = BytesView(bytes).substr(0, bytes.size() - in.rest().size());
   const bool is_ours = in.ok() && !secret.empty() && same_secret(in.rest(), signature_of(secret, claim));
   return is_ours && !has_expired ? caller : keys::Caller{.user = "unknown", .mark = 0};
+}
+
+keys::Caller TokenRenewals::use(BytesView secret, std::string_view token, int64_t now_ms) {
+  const uint64_t hash = xxh3_64(token);
+  const auto is_renewed = [&](const Expiries& expiries) {
+    const auto found = expiries.find(hash);
+    return found != expiries.end() && found->second >= now_ms;
+  };
+  keys::Caller caller =
+      caller_of_token(secret, token, is_renewed(recent_) || is_renewed(earlier_) ? INT64_MIN : now_ms);
+  if (caller.mark == 0) return caller;
+  if (recent_.size() == kRememberedMin) earlier_ = std::exchange(recent_, {});
+  recent_[hash] = now_ms + lifetime_.ms();
+  return caller;
 }
 
 }  // namespace conclave::frontend::etcd

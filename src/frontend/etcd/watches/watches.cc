@@ -47,6 +47,7 @@ Watches::Watches(Cell& cell)
       check_permissions_(
           cell.context().executor, "etcd watch permissions",
           [this](Budget& budget) {
+            if (!all_.empty() && !is_readable()) return env::Progress::blocked;
             return env::done_if(visit_all(&next_to_check_, budget, [this](Watch& watch) { is_permitted(watch); }));
           }),
       report_progress_(cell.context().executor, "etcd watch progress", [this](Budget& budget) {
@@ -63,9 +64,11 @@ Watches::Stream::Stream(Watches& all, CallPtr its_call)
 // --- requests
 
 void Watches::on_request(const CallPtr& call, api::WatchRequest request) {
-  if (const api::Status why = cell_.why_unavailable(); !why.ok()) {
+  const replica::ReplicaPort& replica = cell_.context().replica;
+  if (!is_readable() || (!replica.serving() && replica.status().outside)) {
     // Clients open the next stream at once, maybe here again.
-    const api::Status status = call->start().needs_leader ? why : status_of(api::Trouble::timed_out);
+    const api::Status status =
+        call->start().needs_leader ? cell_.why_unavailable() : status_of(api::Trouble::timed_out);
     call->has_all_requests = true;
     cell_.context().executor.schedule(Duration::millis(200), [call, status] { call->finish(status); });
     return;
@@ -85,16 +88,18 @@ void Watches::on_request(const CallPtr& call, api::WatchRequest request) {
   }
 }
 
-keys::Code Watches::check_right(const Call& call, keys::Span span) const {
+keys::Code Watches::check_right(const keys::Caller& caller, keys::Span span) const {
   const keys::Users& users = cell_.keyspace().users();
-  if (const keys::Code code = users.admit(call.caller()); code != keys::Code::ok) return code;
-  return users.permits(call.caller(), keys::Access::read, span) ? keys::Code::ok : keys::Code::permission_denied;
+  if (const keys::Code code = users.admit(caller); code != keys::Code::ok) return code;
+  return users.permits(caller, keys::Access::read, span) ? keys::Code::ok : keys::Code::permission_denied;
 }
 
 std::string Watches::why_refused(const Stream& stream, const api::WatchCreate& request) const {
   const keys::Span span = keys::span_of(request);
   if (request.start_revision < 0) return reason_of(keys::Code::compacted);
-  if (const keys::Code code = check_right(*stream.call, span); code != keys::Code::ok) return reason_of(code);
+  const Call& call = *stream.call;
+  const keys::Code code = check_right(call.start().is_certified ? cell_.lasting_caller(call) : call.caller(), span);
+  if (code != keys::Code::ok) return reason_of(code);
   if (span.is_empty()) return "mvcc: watcher range is empty";
   if (request.watch_id != 0 && stream.watches.contains(request.watch_id)) {
     return "mvcc: duplicate watch ID provided on the WatchStream";
@@ -159,20 +164,9 @@ void Watches::forget(const Call& call) {
   if (const auto stream = streams_.find(&call); stream != streams_.end()) stream->second.job.wake();
 }
 
-// Clients of etcd give up a stream that ends with "no leader", and resume one that ends otherwise.
-void Watches::end_all() {
-  std::map<uint64_t, Call*> in_order;
-  for (const auto& [call, stream] : streams_) {
-    if (!stream.watches.empty()) in_order.emplace(stream.number, stream.call.get());
-  }
-  for (const auto& [number, call] : in_order) {
-    call->finish(call->start().needs_leader ? api::Trouble::no_leader : api::Trouble::timed_out);
-  }
-}
-
 bool Watches::is_permitted(Watch& watch) {
   if (std::exchange(watch.users_changes, users_changes_) == users_changes_) return true;
-  const keys::Code code = check_right(watch.call, watch.span);
+  const keys::Code code = check_right(cell_.lasting_caller(watch.call), watch.span);
   if (code != keys::Code::ok) cancel(watch, {.header = cell_.header(), .cancel_reason = reason_of(code)});
   return code == keys::Code::ok;
 }
@@ -221,7 +215,7 @@ env::Progress Watches::distribute(Budget& budget) {
   const auto reset = [this](Watch& watch) {
     if (watch.is_level) fall_behind(watch, *reset_to_);
   };
-  if (!cell_.why_unreadable().ok()) return env::Progress::done;  // on_state_replaced() follows
+  if (!is_readable()) return all_.empty() ? env::Progress::done : env::Progress::blocked;
   if (reset_to_ && !visit_all(&next_to_reset_, budget, reset)) return env::Progress::more;
   reset_to_.reset();
   return env::done_if(distribution_.advance(budget));
@@ -284,7 +278,7 @@ env::Progress Watches::serve(Stream& stream, Budget& budget) {
   }
   for (; stream.catch_up || !stream.behind.empty(); budget.spend(2 * cost::kUpdate)) {
     if (budget.is_spent()) return env::Progress::more;
-    if (!stream.catch_up && (reset_to_ || call.is_blocked())) return env::Progress::blocked;
+    if (!stream.catch_up && (reset_to_ || call.is_blocked() || !is_readable())) return env::Progress::blocked;
     if (!stream.catch_up) begin_catch_up(stream);
     if (!stream.catch_up) continue;
     const auto progress = stream.catch_up->step(budget);
@@ -303,6 +297,9 @@ void Watches::begin_catch_up(Stream& stream) {
   Watch& watch = *next->second;
   if (!is_permitted(watch)) return;
   const bool is_pinned = watch.is_pinned && stream.pin.holds() && watch.next >= stream.pinned_from;
+  if (watch.next < compacted_ && !is_pinned && cell_.compactions().misses_nothing(watch.span, watch.next)) {
+    watch.next = compacted_;
+  }
   if (watch.next < compacted_ && !is_pinned) {  // W3
     CONCLAVE_PROBE("etcd.watch-compacted");
     return cancel(watch, {.header = cell_.header(0), .compact_revision = compacted_});

@@ -34,8 +34,6 @@ class Watches final : Distribution::Receiver {
   // After every transaction.
   void on_applied();
   void on_state_replaced();
-  // Ends all streams, so that their clients go on at a replica that hears of changes.
-  void end_all();
   // Call it a few times a second.
   void on_tick();
 
@@ -66,10 +64,12 @@ class Watches final : Distribution::Receiver {
   void create(Stream& stream, api::WatchCreate request);
   // For the client; empty: it may be created.
   std::string why_refused(const Stream& stream, const api::WatchCreate& request) const;
-  keys::Code check_right(const Call& call, keys::Span span) const;
+  keys::Code check_right(const keys::Caller& caller, keys::Span span) const;
   // `response`: with the reason.
   void cancel(Watch& watch, api::WatchResponse response);
   void remove(Watch& watch);
+  // False while the state is being replaced.
+  bool is_readable() const { return cell_.why_unreadable().ok(); }
   // Cancels the watch if not.
   bool is_permitted(Watch& watch);
   void recheck_permissions();

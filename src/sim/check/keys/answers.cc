@@ -129,7 +129,7 @@ void Checker::refused(const Asked& asked, const keys::TxnRequest& txn, Refusal w
 void Checker::compaction_answered(const Asked& asked, int64_t revision, std::optional<Refusal> refusal) {
   if (refusal == Refusal::unavailable) return;
   const bool is_done = revision <= model().mark();
-  const bool is_right = !refusal                     ? is_done && revision > asked.mark
+  const bool is_right = !refusal                     ? is_done && revision > std::min(asked.mark, asked.requested_mark)
                         : refusal == Refusal::future ? revision > asked.revision
                                                      : is_done && refusal == Refusal::compacted;
   if (!is_right) {
@@ -158,7 +158,10 @@ std::vector<KeyValue> Checker::due(const Watched& watch, int64_t through) const 
 void Checker::created(Watched& watch, int64_t revision) {
   if (!see(revision)) return;
   if (watch.next == 0) watch.next = revision + 1;
-  watch.is_compacted = watch.next < model().revisions().at(revision).mark;
+  const int64_t mark = model().revisions().at(revision).mark;
+  const bool may_skip =
+      watch.range.range_end.empty() && watch.next >= requested_mark(revision) && due(watch, mark - 1).empty();
+  watch.is_compacted = watch.next < mark && !may_skip;
 }
 
 void Checker::notified(Watched& watch, int64_t revision, const std::vector<wire::etcd::Event>& events) {

@@ -9,6 +9,7 @@
 //   K4  A watch gets, over all reconnections, exactly the events of its range, once and in order. The revision in the
 //       header of events or of progress says that it has all of them up to there: so no revision comes in halves.
 //   K5  "Compacted" is said only below the mark, and always there. The master compacts nothing that is too young.
+//       Its own compactions may go unnoticed by a watch of one key that misses nothing, and by a client's compaction.
 //   K6  The keys of a lease go with it, in one revision: not before its TTL since the last keep-alive that was granted,
 //       and soon after. It is not said to be gone before it is.
 //   K7  A replica holds what the log gives, after restarts and snapshots too. After a restore no revision comes again.
@@ -19,6 +20,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -39,6 +41,7 @@ struct Changed {
 };
 struct Compacted {
   int64_t revision = 0;
+  bool is_automatic = false;
 };
 struct Granted {
   int64_t lease = 0;
@@ -55,6 +58,7 @@ struct Asked {
   Instant at;
   int64_t revision = 1;
   int64_t mark = -1;
+  int64_t requested_mark = -1;  // of the log
 };
 
 // Why a request was not carried out.
@@ -95,7 +99,7 @@ class Checker {
   void check_state(ReplicaId replica, const Held& held);
 
   // --- keys. A range, put or deletion is a transaction of one operation.
-  Asked ask(Instant now) const { return {now, seen_revision_, seen_mark_}; }
+  Asked ask(Instant now) const { return {now, seen_revision_, seen_mark_, requested_mark(INT64_MAX)}; }
   void answered(const Asked& asked, const keys::TxnRequest& txn, const keys::TxnResponse& response);
   void refused(const Asked& asked, const keys::TxnRequest& txn, Refusal why);
   void asks_to_compact(int64_t revision) { wanted_marks_.insert(revision); }
@@ -135,6 +139,7 @@ class Checker {
     Model model;
     std::map<int64_t, Lease> leases;
     std::set<Bytes> values;
+    std::map<int64_t, int64_t> requested_marks = {{0, -1}};  // those that were not automatic, by the revision then
     std::map<Zxid, std::pair<int64_t, int64_t>> revision_and_mark = {{Zxid(), {1, -1}}};
   };
 
@@ -146,6 +151,10 @@ class Checker {
   // False: the log has no such revision.
   bool see(int64_t revision);
   bool has_reason(const Asked& asked, const keys::TxnRequest& txn, Refusal why) const;
+  // The last mark that was not automatic, when this revision was made.
+  int64_t requested_mark(int64_t revision) const {
+    return std::prev(log_.requested_marks.lower_bound(revision))->second;
+  }
   bool is_alive(int64_t lease) const;
   void check_promise(int64_t lease);
   // By a clock as fast as is allowed for.

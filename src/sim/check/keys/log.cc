@@ -50,6 +50,7 @@ void Checker::take(const Compacted& fact, const Entry& entry) {
   if (!wanted_marks_.contains(fact.revision) && age < at_least(options_.history_age_min)) {
     complain_(fmt::format("the master compacts to {}, which is {} ms old (K5)", fact.revision, age.ms()));
   }
+  if (!fact.is_automatic) log_.requested_marks[model().revision()] = fact.revision;
   log_.model.compact(fact.revision);
 }
 
@@ -91,6 +92,7 @@ void Checker::restored(Zxid saved, Zxid zxid, int64_t revision, Instant now) {
   if (revision <= former) {
     return complain_(fmt::format("the restored cell goes on at revision {}; it had come to {} (K7)", revision, former));
   }
+  log_.requested_marks[revision - 1] = revision;
   log_.model.compact(revision);
   log_.model.add(revision, {}, now);
   log_.revision_and_mark[zxid] = {revision, revision};

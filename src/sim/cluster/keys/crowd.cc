@@ -27,7 +27,7 @@ constexpr uint16_t kEtcdPort = 2379;
 constexpr uint32_t kFirstKeyClient = 50'000;  // behind the clients of all incarnations
 
 // Nothing: it is about no key and no lease.
-std::optional<check::etcd::Fact> for_checker(const keys::Fact& fact) {
+std::optional<check::etcd::Fact> for_checker(const keys::Fact& fact, bool is_automatic) {
   using Fact = std::optional<check::etcd::Fact>;
   const Overloaded operation_of{
       [](const keys::PutFact& put) {
@@ -41,7 +41,9 @@ std::optional<check::etcd::Fact> for_checker(const keys::Fact& fact) {
         for (const auto& write : change.writes) changed.writes.success.push_back(std::visit(operation_of, write));
         return changed;
       },
-      [](const keys::CompactRequest& compact) -> Fact { return check::etcd::Compacted{compact.revision}; },
+      [&](const keys::CompactRequest& compact) -> Fact {
+        return check::etcd::Compacted{compact.revision, is_automatic};
+      },
       [](const keys::GrantRequest& grant) -> Fact {
         return check::etcd::Granted{grant.lease, Duration::seconds(grant.ttl_seconds)};
       },
@@ -138,7 +140,8 @@ void KeyCrowd::committed(const consensus::Entry& entry) {
     if (of_keys == nullptr) continue;
     const auto fact = keys::decode_fact(of_keys->encoded);
     if (!fact) return impl_->complain(fmt::format("zxid {:#x} holds no fact (K1)", txn->zxid.value));
-    if (auto told = for_checker(*fact)) impl_->checker.committed(txn->zxid, *std::move(told), impl_->world.now());
+    if (auto told = for_checker(*fact, txn->origin.number == 0))
+      impl_->checker.committed(txn->zxid, *std::move(told), impl_->world.now());
   }
 }
 
