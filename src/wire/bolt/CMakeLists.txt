@@ -1,0 +1,1 @@
+conclave_module(wire/bolt DEPS base LIBS OpenSSL::Crypto fmt::fmt)
