@@ -45,8 +45,7 @@ Asked draw_call(Input& in, Format format, int64_t revision) {
   const BytesView bytes = in.bytes();
   survives<keys::TxnRequest>(format, bytes);
   survives<api::WatchRequest>(format, bytes);
-  return {static_cast<api::Method>(in.below(std::to_underlying(api::Method::role_revoke_permission) + 1)),
-          Bytes(bytes)};
+  return {static_cast<api::Method>(in.below(std::to_underlying(api::Method::resign) + 1)), Bytes(bytes)};
 }
 
 Bytes over_http(Input& in, int64_t revision) {

@@ -143,6 +143,64 @@ TEST_F(EtcdServerTest, AuthenticationNeedsARootWhoCanLogIn) {
   EXPECT_EQ(client.status(client.call(Method::auth_enable, api::Empty{})), "");
 }
 
+TEST(EtcdStart, CallsWaitUntilTheReplicaServesButProbesDoNot) {
+  World world({}, /*serves=*/false);
+  Client client(world);
+  const auto json = world.network.connect({"10.0.0.8", 999}), probe = world.network.connect({"10.0.0.8", 998});
+  const uint64_t call = client.call(Method::put, put("a"));
+  world.feed(*json, post("kv/put", R"({"key":"Yg=="})"));
+  world.feed(*probe, "GET /livez HTTP/1.1\r\n\r\nGET /health HTTP/1.1\r\n\r\n");
+  world.executor.advance(Duration::seconds(10));
+  EXPECT_EQ(client.pipe->received + json->received, "");
+  EXPECT_THAT(probe->received, ::testing::ContainsRegex("200 OK.*503 Refused"));
+  world.replica.set_serving(true);
+  world.executor.advance(Duration::seconds(1));
+  EXPECT_EQ(client.status(call), "");
+  EXPECT_THAT(json->received, StartsWith("HTTP/1.1 200"));
+}
+
+TEST_F(EtcdServerTest, ALivenessProbeNeedsNeitherAQuorumNorFreeMemory) {
+  world.replica.set_serving(false);
+  EXPECT_THAT(answer("GET /health?serializable=true HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 200"));
+  world.state_bytes_max = 100;
+  EXPECT_THAT(answer("GET /health?serializable=true HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 503"));
+  EXPECT_THAT(answer("GET /health?exclude=NOSPACE&serializable=true HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 200"));
+}
+
+TEST(EtcdLimits, RequestsAndTransactionsMayBeAsLargeAsConfigured) {
+  World world{{.limits = {.request_sizes = {4 << 20}, .txn_operations_max = 200}}};
+  Client client(world);
+  EXPECT_EQ(client.status(client.call(Method::put, put("a", Bytes(4'000'000, 'x')))), "");
+  EXPECT_EQ(client.status(client.call(Method::put, put("a", Bytes(4'300'000, 'x')))),
+            "etcdserver: request is too large");
+  keys::TxnRequest many;
+  for (int i = 0; i < 200; ++i) many.success.push_back({put(std::to_string(i))});
+  EXPECT_EQ(client.status(client.call(Method::txn, many)), "");
+  many.success.push_back({put("last")});
+  EXPECT_EQ(client.status(client.call(Method::txn, many)), "etcdserver: too many operations in txn request");
+}
+
+TEST_F(EtcdServerTest, TheMessagesOfAStreamedRangeAddUpToTheRange) {
+  for (int i = 0; i < 100; ++i) world.elsewhere(txn(put(fmt::format("k{:03}", i), Bytes(20'000, 'x'))));
+  for (const int64_t limit : {1, 90}) {
+    const keys::RangeRequest request{.key = "k", .range_end = "l", .limit = limit};
+    const uint64_t whole = client.call(Method::range, request), streamed = client.call(Method::range_stream, request);
+    world.elsewhere(txn(put("k089", "later")));
+    world.executor.advance(Duration::millis(100));
+    const auto chunks = client.responses<api::RangeStreamResponse>(streamed);
+    EXPECT_EQ(chunks.size() > 2, limit > 1);
+    keys::RangeResponse merged = chunks.back().range_response;
+    merged.kvs.clear();
+    for (const auto& [chunk] : chunks) {
+      EXPECT_EQ(chunk.count != 0 || chunk.header.revision != 0, &chunk == &chunks.back().range_response);
+      merged.kvs.insert(merged.kvs.end(), chunk.kvs.begin(), chunk.kvs.end());
+    }
+    const auto wanted = client.responses<keys::RangeResponse>(whole).at(0);
+    EXPECT_TRUE(api::encode(api::Format::protobuf, merged) == api::encode(api::Format::protobuf, wanted));
+    EXPECT_EQ(client.status(streamed), "");
+  }
+}
+
 TEST(TokensTest, NoChangedOneIsTaken) {
   const std::string token = make_token("secret", {"ann", 7}, 1000);
   EXPECT_EQ(caller_of_token("secret", "Bearer " + token, 1000).mark, 7U);

@@ -25,6 +25,10 @@ struct RevisionRequest {  // to compact, or to hash
   int64_t revision = 0;
 };
 
+struct RangeStreamResponse {
+  keys::RangeResponse range_response;
+};
+
 // --- watches
 
 enum class WatchFilter : int32_t { no_put, no_delete };
@@ -147,6 +151,11 @@ struct MoveLeaderRequest {
   uint64_t target_id = 0;
 };
 
+struct SnapshotResponse {
+  uint64_t remaining_bytes = 0;
+  Bytes blob;
+};
+
 // --- users and roles
 
 struct UserOptions {
@@ -208,6 +217,57 @@ struct RoleResponse {
   std::vector<keys::Permission> perm;
 };
 
+// --- locks and elections
+
+struct CampaignRequest {  // also for a lock, which has no value
+  Bytes name;
+  int64_t lease = 0;
+  Bytes value;
+};
+struct LockResponse {
+  Header header;
+  Bytes key;
+};
+struct UnlockRequest {
+  Bytes key;
+};
+struct LeaderKey {
+  Bytes name;
+  Bytes key;
+  int64_t rev = 0;
+  int64_t lease = 0;
+};
+struct CampaignResponse {
+  Header header;
+  LeaderKey leader;
+};
+struct ProclaimRequest {  // also to resign, without a value
+  std::optional<LeaderKey> leader;
+  Bytes value;
+};
+struct LeaderRequest {
+  Bytes name;
+};
+struct LeaderResponse {
+  Header header;
+  KeyValue kv;
+};
+
+// --- the records in etcd's snapshot files, besides KeyValue. They exist only as protobuf.
+
+struct StoredLease {
+  int64_t id = 0;
+  int64_t ttl = 0;
+};
+struct StoredUser {
+  std::string name;
+  std::vector<std::string> roles;
+};
+struct StoredRole {
+  std::string name;
+  std::vector<keys::Permission> permissions;
+};
+
 // Every message that travels by itself.
 // clang-format off
 #define CONCLAVE_ETCD_MESSAGES(X)                                                                                      \
@@ -218,7 +278,9 @@ struct RoleResponse {
   X(MemberListRequest) X(MemberListResponse) X(StatusResponse) X(AlarmRequest) X(AlarmResponse) X(HashResponse)        \
   X(MoveLeaderRequest) X(UserAddRequest) X(PasswordRequest) X(NameRequest) X(RoleRequest) X(GrantRoleRequest)          \
   X(RevokeRoleRequest) X(GrantPermissionRequest) X(RevokePermissionRequest) X(AuthenticateResponse)                    \
-  X(AuthStatusResponse) X(RolesResponse) X(UsersResponse) X(RoleResponse)
+  X(AuthStatusResponse) X(RolesResponse) X(UsersResponse) X(RoleResponse)                                              \
+  X(RangeStreamResponse) X(SnapshotResponse) X(CampaignRequest) X(LockResponse) X(UnlockRequest) X(CampaignResponse)   \
+  X(ProclaimRequest) X(LeaderRequest) X(LeaderResponse)
 // clang-format on
 
 }  // namespace conclave::wire::etcd

@@ -20,6 +20,7 @@ constexpr auto kPaths = std::to_array<Paths>({
     {"/etcdserverpb.KV/Txn", "/v3/kv/txn"},
     {"/etcdserverpb.KV/Compact", "/v3/kv/compaction"},
     {"/conclave.Keys/Import", "/v3/conclave/import"},
+    {"/etcdserverpb.KV/RangeStream", ""},
     {"/etcdserverpb.Watch/Watch", "/v3/watch"},
     {"/etcdserverpb.Lease/LeaseGrant", "/v3/lease/grant"},
     {"/etcdserverpb.Lease/LeaseRevoke", "/v3/lease/revoke"},
@@ -56,12 +57,20 @@ constexpr auto kPaths = std::to_array<Paths>({
     {"/etcdserverpb.Auth/RoleDelete", "/v3/auth/role/delete"},
     {"/etcdserverpb.Auth/RoleGrantPermission", "/v3/auth/role/grant"},
     {"/etcdserverpb.Auth/RoleRevokePermission", "/v3/auth/role/revoke"},
+    {"/v3lockpb.Lock/Lock", "/v3/lock/lock"},
+    {"/v3lockpb.Lock/Unlock", "/v3/lock/unlock"},
+    {"/v3electionpb.Election/Campaign", "/v3/election/campaign"},
+    {"/v3electionpb.Election/Proclaim", "/v3/election/proclaim"},
+    {"/v3electionpb.Election/Leader", "/v3/election/leader"},
+    {"/v3electionpb.Election/Observe", "/v3/election/observe"},
+    {"/v3electionpb.Election/Resign", "/v3/election/resign"},
 });
-static_assert(kPaths.size() == std::to_underlying(Method::role_revoke_permission) + 1);
+static_assert(kPaths.size() == std::to_underlying(Method::resign) + 1);
 
 std::optional<Method> method_at(std::string_view path, std::string_view Paths::* kind) {
   const auto* const found = std::ranges::find(kPaths, path, kind);
-  return found == kPaths.end() ? std::nullopt : std::optional(static_cast<Method>(found - kPaths.begin()));
+  return found == kPaths.end() || path.empty() ? std::nullopt
+                                               : std::optional(static_cast<Method>(found - kPaths.begin()));
 }
 
 }  // namespace

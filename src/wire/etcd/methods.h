@@ -14,6 +14,7 @@ enum class Method : uint8_t {
   txn,
   compact,
   import_keys,  // Conclave's own
+  range_stream,
   watch,
   lease_grant,
   lease_revoke,
@@ -50,6 +51,13 @@ enum class Method : uint8_t {
   role_delete,
   role_grant_permission,
   role_revoke_permission,
+  lock,
+  unlock,
+  campaign,
+  proclaim,
+  leader,
+  observe,
+  resign,
 };
 
 // Any number of requests and of responses, in place of one each.
@@ -58,12 +66,12 @@ constexpr bool is_stream(Method method) {
 }
 
 constexpr bool has_many_responses(Method method) {
-  return is_stream(method);
+  return is_stream(method) || method == Method::range_stream || method == Method::snapshot || method == Method::observe;
 }
 
 // The call waits for what other clients do, for as long as its own client stays.
 constexpr bool waits_for_others(Method method) {
-  return method == Method::watch;
+  return method == Method::watch || method == Method::lock || method == Method::campaign || method == Method::observe;
 }
 
 // The call is answered without the keyspace, and tells why a replica does not serve.

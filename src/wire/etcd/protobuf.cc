@@ -193,7 +193,12 @@ Result<Message> read_protobuf(BytesView in) {
   template void write_protobuf(const Message&, Bytes*); \
   template Result<Message> read_protobuf(BytesView);
 CONCLAVE_ETCD_MESSAGES(CONCLAVE_INSTANCES)
+CONCLAVE_INSTANCES(KeyValue)
+CONCLAVE_INSTANCES(StoredLease)
+CONCLAVE_INSTANCES(StoredUser)
+CONCLAVE_INSTANCES(StoredRole)
 #undef CONCLAVE_INSTANCES
+template void write_protobuf(const keys::Entry&, Bytes*);
 
 template <class Message>
 Bytes protobuf_with_gaps(const Message& message, std::span<Gap> gaps) {

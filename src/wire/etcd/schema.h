@@ -194,6 +194,22 @@ void fields(AuthStatusResponse& m, auto& f) {
 void fields(RolesResponse& m, auto& f) { f(1, "header", m.header); f(2, "roles", Text{m.roles}); }
 void fields(UsersResponse& m, auto& f) { f(1, "header", m.header); f(2, "users", Text{m.users}); }
 void fields(RoleResponse& m, auto& f) { f(1, "header", m.header); f(2, "perm", m.perm); }
+
+void fields(RangeStreamResponse& m, auto& f) { f(1, "range_response", m.range_response); }
+void fields(SnapshotResponse& m, auto& f) { f(2, "remaining_bytes", m.remaining_bytes); f(3, "blob", m.blob); }
+
+void fields(CampaignRequest& m, auto& f) { f(1, "name", m.name); f(2, "lease", m.lease); f(3, "value", m.value); }
+void fields(LockResponse& m, auto& f) { f(1, "header", m.header); f(2, "key", m.key); }
+void fields(UnlockRequest& m, auto& f) { f(1, "key", m.key); }
+void fields(LeaderKey& m, auto& f) { f(1, "name", m.name); f(2, "key", m.key); f(3, "rev", m.rev); f(4, "lease", m.lease); }
+void fields(CampaignResponse& m, auto& f) { f(1, "header", m.header); f(2, "leader", m.leader); }
+void fields(ProclaimRequest& m, auto& f) { f(1, "leader", m.leader); f(2, "value", m.value); }
+void fields(LeaderRequest& m, auto& f) { f(1, "name", m.name); }
+void fields(LeaderResponse& m, auto& f) { f(1, "header", m.header); f(2, "kv", m.kv); }
+
+void fields(StoredLease& m, auto& f) { f(1, "ID", m.id); f(2, "TTL", m.ttl); }
+void fields(StoredUser& m, auto& f) { f(1, "name", m.name); f(3, "roles", m.roles); }
+void fields(StoredRole& m, auto& f) { f(1, "name", m.name); f(2, "keyPermission", m.permissions); }
 // clang-format on
 
 // For writers, which change nothing.

@@ -13,6 +13,7 @@ namespace conclave::wire::etcd {
 
 enum class StatusCode : uint8_t {
   ok = 0,
+  unknown = 2,
   invalid_argument = 3,
   not_found = 5,
   permission_denied = 7,

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "frontend/etcd/calls/snapshot.h"
+
 namespace conclave::frontend::etcd {
 namespace {
 
@@ -62,6 +64,7 @@ void Calls::on_request(const CallPtr& call, BytesView request) {
   if (const api::Status why = cell_.why_unreadable(); !why.ok() && !describes_replica(method)) return call->finish(why);
   if (method < Method::watch) return on_keys(call, request);
   if (method < Method::member_list) return on_lease(call, request);
+  if (method >= Method::lock) return on_lock(call, request);
   is_of_cluster ? on_cluster(call, request) : on_auth(call, request);
 }
 
@@ -73,12 +76,14 @@ void Calls::on_last_request(const CallPtr& call) {
 
 void Calls::on_ended(const Call& call) {
   if (call.method() == Method::watch) watches_.forget(call);
+  if (call.method() >= Method::lock) locks_.on_ended(call);
 }
 
 // clang-format off
 void Calls::on_keys(const CallPtr& call, BytesView request) {
   switch (call->method()) {
     case Method::range:
+    case Method::range_stream:
       return with<keys::RangeRequest>(*call, request, [&](auto m, size_t n) { kv_.range(call, std::move(m), n); });
     case Method::put:
       return with<keys::PutRequest>(*call, request, [&](auto m, size_t n) { kv_.put(call, std::move(m), n); });
@@ -124,6 +129,8 @@ void Calls::on_cluster(const CallPtr& call, BytesView request) {
       return with<api::Empty>(*call, request, [&](auto) { cluster_.hash(call, {}); });
     case Method::hash_kv:
       return with<api::RevisionRequest>(*call, request, [&](auto m) { cluster_.hash(call, m); });
+    case Method::snapshot:
+      return with<api::Empty>(*call, request, [&](auto) { send_snapshot(cell_, long_answers_, call); });
     case Method::move_leader:
       return with<api::MoveLeaderRequest>(*call, request, [&](auto m) { cluster_.move_leader(call, m); });
     default:
@@ -180,6 +187,21 @@ void Calls::on_auth(const CallPtr& call, BytesView request) {
       return with<api::RoleRequest>(*call, request, [&](auto m) { auth_.look_up(call, std::move(m.role)); });
     default:
       return with<api::Empty>(*call, request, [&](auto) { auth_.look_up(call, {}); });
+  }
+}
+
+void Calls::on_lock(const CallPtr& call, BytesView request) {
+  switch (call->method()) {
+    case Method::lock:
+    case Method::campaign:
+      return with<api::CampaignRequest>(*call, request, [&](auto m) { locks_.acquire(call, std::move(m)); });
+    case Method::unlock:
+      return with<api::UnlockRequest>(*call, request, [&](auto m) { locks_.unlock(call, std::move(m.key)); });
+    case Method::proclaim:
+    case Method::resign:
+      return with<api::ProclaimRequest>(*call, request, [&](auto m) { locks_.change_as_leader(call, std::move(m)); });
+    default:
+      return with<api::LeaderRequest>(*call, request, [&](const auto& m) { locks_.show_leader(call, m.name); });
   }
 }
 // clang-format on

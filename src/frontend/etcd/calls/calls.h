@@ -8,6 +8,7 @@
 #include "frontend/etcd/calls/cluster_calls.h"
 #include "frontend/etcd/calls/kv_calls.h"
 #include "frontend/etcd/calls/lease_calls.h"
+#include "frontend/etcd/calls/lock_calls.h"
 #include "frontend/etcd/core/tokens.h"
 #include "frontend/etcd/watches/watches.h"
 
@@ -45,6 +46,7 @@ class Calls {
   void on_lease(const CallPtr& call, BytesView request);
   void on_cluster(const CallPtr& call, BytesView request);
   void on_auth(const CallPtr& call, BytesView request);
+  void on_lock(const CallPtr& call, BytesView request);
 
   Cell& cell_;
   Watches& watches_;
@@ -53,6 +55,7 @@ class Calls {
   LeaseCalls leases_{cell_, long_answers_};
   ClusterCalls cluster_{cell_, long_answers_};
   AuthCalls auth_{cell_};
+  LockCalls locks_{{cell_, kv_, leases_, watches_}};
   TokenRenewals tokens_{cell_.settings().token_lifetime};
   uint64_t requests_ = 0;
   Alive alive_;

@@ -11,8 +11,6 @@ namespace {
 
 std::string_view alternative_to(api::Method method) {
   switch (method) {
-    case api::Method::snapshot:
-      return "use `conclave backup`, which saves the etcd keys together with the ZooKeeper data tree";
     case api::Method::member_add:
       return "use `conclave member add 'ID=HOST:2888;HOST:2181'`, with --observer for a learner";
     case api::Method::member_promote:

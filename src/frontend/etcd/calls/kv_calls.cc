@@ -156,6 +156,8 @@ std::expected<keys::Response, keys::Code> KvCalls::respond(const Call& call, con
 void KvCalls::reply(const CallPtr& call, keys::Response&& response, keys::TxnRequest&& txn, size_t bytes,
                     const keys::Verdict& verdict) {
   const keys::Header header = cell_.header(verdict.revision);
+  if (call->method() == api::Method::range_stream)
+    return stream_range(call, std::move(response), std::move(txn), bytes);
   if (response.selections.empty()) {
     return with_message(*call, header, response.message, [&](const auto& message) { call->reply(message); });
   }
@@ -178,6 +180,32 @@ void KvCalls::reply(const CallPtr& call, keys::Response&& response, keys::TxnReq
                          });
   }
   long_answers_.send(call, std::move(answer));
+}
+
+// Only the last message has the header, `more` and `count`.
+void KvCalls::stream_range(const CallPtr& call, keys::Response&& response, keys::TxnRequest&& txn, size_t bytes) {
+  const auto kept = std::make_shared<std::pair<keys::TxnRequest, keys::Response>>(std::move(txn), std::move(response));
+  keys::Response& own = kept->second;
+  auto& last = std::get<keys::RangeResponse>(own.message.responses.front().response);
+  last.header = cell_.header(own.message.header.revision);
+  if (own.selections.empty()) return call->reply(api::RangeStreamResponse{std::move(last)});
+  keys::Selection& selection = *own.selections.front();
+  const auto send_next = [call, &last, &selection](Budget& budget) {
+    api::RangeStreamResponse chunk;
+    const bool is_last = selection.read(budget, [&](const keys::Entry& entry) {
+      chunk.range_response.kvs.push_back(entry.copy());
+      budget.spend(cost::kItem + 2 * (entry.key.size() + entry.value.size()) * cost::kByte);
+    });
+    if (is_last) chunk.range_response = {last.header, std::move(chunk.range_response.kvs), last.more, last.count};
+    if (is_last || !chunk.range_response.kvs.empty()) call->send(chunk);
+    return is_last;
+  };
+  long_answers_.send(call, {.name = "etcd range stream",
+                            .pin = std::move(own.pin),
+                            .bytes = bytes,
+                            .scratch_bytes = selection.scratch_bytes(),
+                            .prepare = [kept](Budget& budget) { return kept->second.prepare(budget); },
+                            .send_next = send_next});
 }
 
 // Without a course, since it was refused or is in doubt, all that the transaction might have done is recorded.

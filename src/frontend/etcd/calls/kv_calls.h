@@ -27,6 +27,7 @@ class KvCalls {
                                                     const keys::Verdict& verdict, bool is_pinned);
   void reply(const CallPtr& call, keys::Response&& response, keys::TxnRequest&& txn, size_t bytes,
              const keys::Verdict& verdict);
+  void stream_range(const CallPtr& call, keys::Response&& response, keys::TxnRequest&& txn, size_t bytes);
   void record(const Call& call, const keys::TxnRequest& txn, const Cell::Answer& answer) const;
 
   Cell& cell_;

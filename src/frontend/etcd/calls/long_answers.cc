@@ -69,7 +69,7 @@ env::Progress LongAnswers::step(uint64_t number, Budget& budget) {
   }
   const auto progress = advance(running, budget);
   if (progress && *progress != env::Progress::done) return *progress;
-  if (running.answer.message || !progress)
+  if (running.answer.message || running.answer.send_next || !progress)
     end_call(*running.call, progress ? api::Status() : progress.error(), running.answer);
   bytes_ -= running.answer.bytes;
   if (running.is_admitted) scratch_bytes_ -= running.answer.scratch_bytes;
@@ -92,8 +92,10 @@ std::expected<env::Progress, api::Status> LongAnswers::advance(Running& running,
     running.is_prepared = true;
     running.last_progress = now;
   }
-  if (!answer.message) return env::Progress::done;
-  const auto progress = answer.message->step(budget);
+  if (!answer.message && !answer.send_next) return env::Progress::done;
+  const auto progress = answer.message               ? answer.message->step(budget)
+                        : running.call->is_blocked() ? env::Progress::blocked
+                                                     : env::done_if(answer.send_next(budget));
   if (!progress) return std::unexpected(api::status_of(progress.error()));
   if (*progress != env::Progress::blocked || !running.call->is_blocked(0)) running.last_progress = now;
   const bool is_in_the_way = (answer.scratch_bytes > 0 && !waiting_.empty()) || bytes_ > bytes_max() / 2;

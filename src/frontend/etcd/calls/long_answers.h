@@ -24,8 +24,11 @@ struct LongAnswer {
   std::function<size_t()> grown_bytes;  // what `bytes` has become, if it can grow
   // Is called until it returns true, before the message is read. It owns what the message points to.
   std::move_only_function<std::expected<bool, keys::Code>(Budget&)> prepare;
-  std::optional<LongMessage> message;  // nothing: prepare answers the call, or passes it on
-  std::string note;                    // if the request has changed something; it is appended to the text of an error
+  // At most one of these two follows. With neither, prepare answers the call, or passes it on.
+  std::optional<LongMessage> message;
+  // Sends the next of several messages while the client reads. Returns true after the last one.
+  std::move_only_function<bool(Budget&)> send_next;
+  std::string note;  // if the request has changed something; it is appended to the text of an error
 };
 
 class LongAnswers {

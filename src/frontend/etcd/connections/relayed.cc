@@ -57,7 +57,8 @@ bool Relayed::take(const api::RelayFrame& frame) {
     return true;
   }
   if (frame.kind == FrameKind::buffers) {
-    if (!std::exchange(has_http2_layer_, true)) memory_.add(kHttp2Bytes);
+    has_http2_layer_ = true;
+    account_calls();
     stalled_bytes_ = frame.left;
     partial_bytes_ = std::min<size_t>(frame.partial, kPartialBytesMax);
     return true;
@@ -74,7 +75,7 @@ bool Relayed::take(const api::RelayFrame& frame) {
   } else if (frame.kind == FrameKind::cancel) {
     if (assembly_ && assembly_->call == frame.call) assembly_.reset();
     open_.erase(open);
-    memory_.remove(kCallBytes);
+    account_calls();
     abandon(*call);
   } else {
     open->second.paused = frame.kind == FrameKind::pause;
@@ -93,7 +94,6 @@ void Relayed::begin(const api::RelayFrame& frame) {
   if (open_.size() >= kCallsMax || (lasts && !has_room_for_stream())) {
     return finish(frame.call, status_of(api::Trouble::too_many_requests));
   }
-  memory_.add(kCallBytes);
   next_to_time_out_ = std::min(next_to_time_out_, frame.call);
   const CallPtr call = calls_.begin(*this,
                                     {.number = frame.call,
@@ -102,6 +102,7 @@ void Relayed::begin(const api::RelayFrame& frame) {
                                      .needs_leader = frame.needs_leader},
                                     origin_, frame.token);
   open_.emplace_hint(open_.end(), frame.call, Open{call});
+  account_calls();
   calls_.on_begun(*call);
 }
 
@@ -120,6 +121,10 @@ std::optional<api::Method> Relayed::route_http(const api::RelayFrame& frame) {
                .http_status = page.status,
                .type = page.type});
   return std::nullopt;
+}
+
+void Relayed::account_calls() {
+  memory_.set(open_.size() * kCallBytes + (has_http2_layer_ ? kHttp2Bytes + open_.size() * kHttp2CallBytes : 0));
 }
 
 // A client that leaks streams leaves room for the connections and streams of others.
@@ -158,7 +163,7 @@ void Relayed::finish(uint64_t call, const api::Status& status) {
   if (assembly_ && assembly_->call == call) assembly_.reset();
   write_frame({.kind = FrameKind::status, .call = call, .bytes = status.text, .code = status.code});
   if (auto open = open_.extract(call)) {
-    memory_.remove(kCallBytes);
+    account_calls();
     release(std::move(open.mapped().call));
   }
 }

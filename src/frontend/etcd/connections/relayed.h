@@ -38,8 +38,9 @@ class Relayed final : public Protocol {
   }
 
  private:
-  static constexpr size_t kCallBytes = 1536;       // with the state of a watch stream, and that of HTTP/2
-  static constexpr size_t kHttp2Bytes = 32 << 10;  // of a connection
+  static constexpr size_t kCallBytes = 768;  // with the state of a watch stream
+  // The state of this server's HTTP/2 layer, for a connection and for each call.
+  static constexpr size_t kHttp2Bytes = 32 << 10, kHttp2CallBytes = 768;
 
   struct Open {
     CallPtr call;
@@ -61,6 +62,7 @@ class Relayed final : public Protocol {
   // Returns the method of a JSON call. Any other HTTP request is answered here.
   std::optional<api::Method> route_http(const api::RelayFrame& frame);
   bool has_room_for_stream() const;
+  void account_calls();
   void assemble(uint64_t call, Part part);
   void write_frame(const api::RelayFrame& frame, size_t omitted = 0);
 

@@ -24,7 +24,8 @@ namespace api = wire::etcd;
 
 class World final : env::Worker {
  public:
-  explicit World(Settings settings = {}) {
+  explicit World(Settings settings = {}, bool serves = true) {
+    replica.is_serving = serves;
     settings.listen = {{"127.0.0.1", 2379}};
     settings.url = "http://a:2379";
     server = std::make_unique<Server>(Context{clock,
@@ -69,14 +70,19 @@ class World final : env::Worker {
 
 class Client {
  public:
-  explicit Client(World& world, bool accepts_parts = true)
+  explicit Client(World& world, bool accepts_parts = true, std::string subject = {}, std::string proxy_line = {})
       : pipe(world.network.connect({"10.0.0.9", 999})), world_(world) {
-    world.feed(*pipe, api::kRelayPreface);
+    pipe->subject = std::move(subject);
+    world.feed(*pipe, proxy_line.append(api::kRelayPreface));
     if (accepts_parts) write(api::kAcceptParts);
   }
 
   uint64_t begin(api::Method method) {
-    write({.kind = api::RelayFrame::Kind::begin, .call = ++last_, .bytes = grpc_path(method), .token = token});
+    write({.kind = api::RelayFrame::Kind::begin,
+           .call = ++last_,
+           .bytes = grpc_path(method),
+           .token = token,
+           .needs_leader = needs_leader});
     return last_;
   }
   template <class Message>
@@ -111,6 +117,7 @@ class Client {
 
   const std::shared_ptr<env::Pipe> pipe;
   std::string token;
+  bool needs_leader = false;
   size_t parts = 0;  // frames of that kind so far
 
  private:

@@ -274,14 +274,55 @@ TEST_F(WatchesTest, TheyEndWithTheRightToRead) {
   EXPECT_THAT(told(call), ElementsAre("a2 @2", ::testing::EndsWith("user name is empty")));
 }
 
-TEST_F(WatchesTest, AReplicaWithoutTheCellSendsItsWatchersAway) {
+TEST_F(WatchesTest, OnlyStreamsThatRequireALeaderEndWithoutAQuorum) {
+  const uint64_t plain = watch({.key = "a"});
+  client.needs_leader = true;
+  const uint64_t strict = watch({.key = "a"}), idle = client.begin(api::Method::lease_keep_alive);
+  world.replica.set_serving(false);
+  const uint64_t read = client.call(api::Method::range, keys::RangeRequest{.key = "a", .serializable = true});
+  for (const uint64_t call : {strict, idle, read}) EXPECT_EQ(client.status(call), "etcdserver: no leader");
+  client.needs_leader = false;
+  const uint64_t later = watch({.key = "a"});
+  world.executor.advance(Duration::seconds(60));
+  world.replica.set_serving(true);
+  world.elsewhere(txn(put("a")));
+  for (const uint64_t call : {plain, later}) EXPECT_THAT(told(call), ElementsAre("a2 @2"));
+}
+
+TEST_F(WatchesTest, ARemovedReplicaSendsItsWatchersAway) {
   const uint64_t call = watch({.key = "a"});
+  world.replica.waits_for = "it was removed";
   world.replica.set_serving(false);
   EXPECT_EQ(client.status(call), "etcdserver: request timed out");
   const uint64_t next = watch({.key = "a"});
   world.executor.advance(Duration::seconds(1));
   EXPECT_EQ(client.status(next), "etcdserver: request timed out");
   EXPECT_EQ(world.server->figures().watches, 0U);
+}
+
+TEST_F(WatchesTest, AnAutomaticCompactionCancelsOnlyWatchesThatMayHaveMissedSomething) {
+  world.elsewhere(txn(put("idle"), put("changed"), put("deleted")));
+  world.elsewhere(txn(put("changed"), keys::DeleteRequest{"deleted"}));
+  for (int i = 0; i < 2; ++i) world.elsewhere(txn(put("other")));
+  world.elsewhere(keys::CompactRequest{5});
+  const uint64_t idle = watch({.key = "idle", .start_revision = 3});
+  for (const char* key : {"changed", "deleted"}) {
+    EXPECT_THAT(told(watch({.key = key, .start_revision = 3})), ElementsAre("compacted 5"));
+  }
+  EXPECT_THAT(told(watch({.key = "idle", .range_end = "z", .start_revision = 3})), ElementsAre("compacted 5"));
+
+  EXPECT_EQ(client.status(client.call(api::Method::compact, api::RevisionRequest{4})), "");
+  EXPECT_THAT(client.status(client.call(api::Method::compact, api::RevisionRequest{4})),
+              ::testing::EndsWith("compacted"));
+  EXPECT_THAT(told(watch({.key = "idle", .start_revision = 3})), ElementsAre("compacted 5")) << "as a client has asked";
+  world.elsewhere(txn(keys::DeleteRequest{"idle"}));
+  EXPECT_THAT(told(idle), ElementsAre("-idle6 @6"));
+}
+
+TEST_F(WatchesTest, ARestoreCancelsEvenTheWatchOfAnUnchangedKey) {
+  world.elsewhere(txn(put("a")));
+  world.elsewhere(keys::RestoreRequest{});
+  EXPECT_THAT(told(watch({.key = "a", .start_revision = 3})), ElementsAre("compacted 1000000002"));
 }
 
 TEST(SpanIndexTest, FindsWhatAListWouldFind) {
