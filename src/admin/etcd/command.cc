@@ -19,6 +19,7 @@ struct StoreArguments {
   TlsFiles tls = {};
   std::string user = {};
   std::string password_file = {};
+  std::string file = {};
 };
 
 struct ImportArguments {
@@ -50,6 +51,10 @@ Result<std::string> password_of(const StoreArguments& arguments) {
 }
 
 Result<etcd_import::StoreOptions> read_store(const StoreArguments& arguments) {
+  if (!arguments.file.empty()) {
+    return etcd_import::StoreOptions{
+        .option = arguments.option, .option_prefix = arguments.prefix, .file = arguments.file};
+  }
   auto urls = etcd_import::parse_urls(arguments.urls);
   if (!urls) return std::unexpected(urls.error());
   auto tls = tls_of(arguments, urls->tls);
@@ -65,6 +70,10 @@ Result<etcd_import::StoreOptions> read_store(const StoreArguments& arguments) {
 }
 
 etcd_import::Exit start(const ImportArguments& arguments) {
+  if (arguments.source.urls.empty() && arguments.source.file.empty()) {
+    refuse("--from or --from-file is required");
+    return etcd_import::Exit::refused;
+  }
   etcd_import::Options options = arguments.options;
   for (const auto& [given, store] : {std::pair(&arguments.source, &options.source), {&arguments.cell, &options.cell}}) {
     auto read = read_store(*given);
@@ -82,7 +91,6 @@ void add_store_options(CommandLine* command, StoreArguments* store, const std::s
     return command->add_option(store->prefix + name, path, help)->value_name("FILE");
   };
   command->add_option(store->option, store->urls, fmt::format("client URLs of {} (port 2379 if omitted)", what))
-      ->required()
       ->value_name("URL,...");
   Option* user = command->add_option(store->prefix + "user", store->user, "user to log in as; prompts for the password")
                      ->value_name("NAME");
@@ -101,7 +109,7 @@ void declare_etcd(CommandLine* etcd) {
       "See docs/develop/etcd.md. Exit codes: 0 done; 1 failed; 2 bad arguments; 3 a server did not answer during an "
       "import; 4 the source changed during an import.";
   CommandLine* command =
-      etcd->add_subcommand("import", "copy the keys, leases, users and roles of a running etcd cluster");
+      etcd->add_subcommand("import", "copy the keys, leases, users and roles of an etcd cluster or snapshot");
   command->footer =
       "Stop the clients of the source etcd cluster before the import. Keys keep their revisions and versions, and "
       "leases keep their IDs and TTLs; passwords and history are not copied. The import does not modify the source. "
@@ -110,7 +118,12 @@ void declare_etcd(CommandLine* etcd) {
   auto* arguments = command->make<ImportArguments>();
   etcd_import::Options& options = arguments->options;
   add_store_options(command, &arguments->source, "the source");
+  Option* file =
+      command->add_option("--from-file", arguments->source.file, "file from `etcdctl snapshot save` to import instead")
+          ->value_name("FILE");
+  for (const char* name : {"--from", "--from-user", "--from-tls-ca"}) file->excludes(command->find(name));
   add_store_options(command, &arguments->cell, "the cell's etcd v3 API");
+  command->find("--to")->required();
   command->add_option("--prefix", options.prefix, "import only keys with this prefix, and their leases")
       ->value_name("TEXT");
   command->add_flag("--no-users", options.without_users, "do not import users and roles");

@@ -117,7 +117,10 @@ Outcome<> Import::look_at_source() {
   const auto census = count_keys(source_, range_of(options_.prefix));
   if (!census) return std::unexpected(census.error());
   of_source_ = *census;
-  say("source: {} at revision {}, with {} keys{}", source_.is_cell() ? "a cell" : "etcd " + source_.version(),
+  say("source: {} at revision {}, with {} keys{}",
+      source_.is_file()   ? "a snapshot"
+      : source_.is_cell() ? "a cell"
+                          : "etcd " + source_.version(),
       of_source_.revision, of_source_.keys, options_.prefix.empty() ? "" : " that begin with " + options_.prefix);
   if (of_source_.keys == 0 && !options_.prefix.empty())
     return end_with(Exit::refused, "no key begins with the prefix given with --prefix");

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/printing/printable.h"
 #include "cli/command/print_text.h"
 
 namespace conclave::cli::etcd_import {
@@ -80,10 +81,23 @@ Store::Store(Waiter& waiter, StoreOptions options, Duration patience)
     : waiter_(waiter), options_(std::move(options)), patience_(patience), network_(waiter.env(), options_.tls) {}
 
 std::string Store::name() const {
+  if (is_file()) return fmt::format("{}file {}", options_.option_prefix, printable(options_.file));
   return fmt::format("{} {}", options_.option, env::to_string(options_.servers[turn_ % options_.servers.size()]));
 }
 
+Outcome<> Store::open_file() {
+  auto opened = SnapshotFile::open(options_.file);
+  if (!opened) return end_with(Exit::refused, fmt::format("{}: {}", name(), opened.error().message));
+  file_ = *std::move(opened);
+  if (file_->has_checksum()) return {};
+  print_text(stderr,
+             "warning: the file has no checksum, so damaged values would go unnoticed. If it is a copy of etcd's "
+             "database file, it may also lack the last changes\n");
+  return {};
+}
+
 Outcome<> Store::identify() {
+  if (is_file()) return open_file();
   std::vector<env::Address> answering;
   std::vector<std::string> silent;
   for (turn_ = 0; turn_ < options_.servers.size(); ++turn_) {
@@ -203,6 +217,10 @@ Outcome<> Store::wait_until(const std::function<bool()>& condition, std::string_
 
 std::vector<Outcome<Bytes>> Store::exchange(api::Method method, std::span<const Bytes> bodies) {
   std::vector<Outcome<Bytes>> answers(bodies.size(), end_with(Exit::no_answer, {}));
+  if (is_file()) {
+    std::ranges::transform(bodies, answers.begin(), [&](const Bytes& body) { return file_->answer(method, body); });
+    return answers;
+  }
   const auto all_fail = [&](const Failure& failure) {
     return std::vector<Outcome<Bytes>>(bodies.size(), std::unexpected(failure));
   };

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "admin/etcd/failure.h"
+#include "admin/etcd/snapshot_file.h"
 #include "admin/session/cell_network.h"
 #include "os/world.h"
 #include "wire/etcd/codec.h"
@@ -24,6 +25,7 @@ struct StoreOptions {
   TlsContext tls;
   std::string user;  // empty: no login
   std::string password;
+  std::string file = {};  // a snapshot that stands in for the servers
 };
 
 // The loop of the command. SIGINT and SIGTERM end a wait, not the process.
@@ -52,6 +54,7 @@ class Store {
   // Finds out what the servers are. Those that do not answer are left out, if any other does.
   Outcome<> identify();
   bool is_cell() const { return is_cell_; }
+  bool is_file() const { return !options_.file.empty(); }
   const std::string& version() const { return version_; }
   // Logs in, and checks that all servers are of one cluster. REQUIRES: identify() has succeeded.
   Outcome<> open();
@@ -94,6 +97,7 @@ class Store {
 
   Outcome<http::Response> get(std::string path);
   Outcome<> identify_one();
+  Outcome<> open_file();
   Outcome<> log_in();
   std::vector<Outcome<Bytes>> exchange(api::Method method, std::span<const Bytes> bodies);
   // Sends the requests whose answers have the exit `no_answer`.
@@ -110,6 +114,7 @@ class Store {
   std::string version_;
   uint64_t cluster_id_ = 0;
   std::string token_;
+  std::unique_ptr<SnapshotFile> file_;
 };
 
 }  // namespace conclave::cli::etcd_import

@@ -1,0 +1,45 @@
+// An etcd snapshot file as the source of an import. It answers the calls that an import makes of a running etcd.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "admin/etcd/failure.h"
+#include "wire/bolt/reader.h"
+#include "wire/etcd/codec.h"
+#include "wire/etcd/methods.h"
+
+namespace conclave::cli::etcd_import {
+
+class SnapshotFile {
+ public:
+  // Checks the whole file, and indexes its keys. Their values stay in the file.
+  static Result<std::unique_ptr<SnapshotFile>> open(const std::string& path);
+  ~SnapshotFile();
+  SnapshotFile(const SnapshotFile&) = delete;
+  SnapshotFile& operator=(const SnapshotFile&) = delete;
+
+  // The request and the response are JSON.
+  Bytes answer(api::Method method, BytesView request) const;
+  // A copy of etcd's database file has none.
+  bool has_checksum() const { return has_checksum_; }
+
+ private:
+  explicit SnapshotFile(BytesView mapped) : mapped_(mapped) {}
+
+  Result<> load();
+  Result<> load_keys(const bolt::Reader& reader);
+  keys::RangeResponse range(const keys::RangeRequest& request) const;
+
+  const BytesView mapped_;
+  bool has_checksum_ = false;
+  int64_t revision_ = 1;
+  std::map<Bytes, BytesView> keys_;  // with the record of their newest version
+  std::map<int64_t, int64_t> ttls_;
+  std::map<std::string, std::vector<std::string>> users_;
+  std::map<std::string, std::vector<keys::Permission>> roles_;
+};
+
+}  // namespace conclave::cli::etcd_import
