@@ -32,7 +32,7 @@ def correct_cell() -> None:
         said = process.stdout.readline() + process.stdout.readline()  # the seed, and the first round
         process.terminate()
         said += process.stdout.read()
-        expect(process.wait() == 0 and re.search(r"operations: .*locks \d.*zookeeper \d", said), said)
+        expect(process.wait() == 0 and re.search(r"operations: .*etcd \d.*locks \d.*zookeeper \d", said), said)
 
 
 def planted_bug() -> None:

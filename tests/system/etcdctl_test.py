@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Unmodified etcdctl against a cell of three, through `conclave etcd grpc`.
+"""Unmodified etcdctl against a cell of three, directly or through `conclave etcd grpc`.
 
-    etcdctl_test.py [--only NAME]
+    etcdctl_test.py [--only NAME] [--relayed]
 
 ETCDCTL names another etcdctl than the one in PATH. Prints the cases and `N passed, M failed`.
 """
@@ -193,8 +193,12 @@ def case_members(cell: RelayedCell) -> None:
     expect(len(hashes) == 1, f"hashes: {hashes}")
     expect(ctl("defrag").count("Finished defragmenting") == 3, "defrag")
     ctl.says("alarm list", "")
-    Etcdctl(cell.endpoints(1)).refuses(f"snapshot save {cell.directory}/snapshot", "conclave backup")
-    ctl.refuses(f"member remove {ids[1]:x}", "conclave member")
+    Etcdctl(cell.endpoints(1))(f"snapshot save {cell.directory}/snapshot")
+    with urllib.request.urlopen(f"http://{cell.endpoints(1)}/metrics", timeout=DEADLINE_S) as metrics:
+        expect(b"\nconclave_etcd_revision " in metrics.read(), "the client port has no metrics")
+    expect(all(url.startswith("http://") for one in ctl.json("member list")["members"] for url in one["peerURLs"]),
+           "a peer URL has another scheme")
+    ctl.refuses(f"member remove {ids[1]:x}", "conclave member remove")
     follower = wait_for(cell.followers, DEADLINE_S, "a follower")[0]
     expect("Leadership transferred" in ctl(f"move-leader {ids[follower]:x}"), "move-leader")
     wait_for(lambda: cell.master() == follower, DEADLINE_S, f"replica {follower} as master")
@@ -263,7 +267,7 @@ def case_tls(cell: RelayedCell) -> None:
         Etcdctl(url, "--cacert", trusted, "--cert", own, "--key", own_key).says("put secure yes", "OK")
         expect(range_by_json(url, "secure", context("http/1.1")) == b"yes", "JSON within TLS")
         agreed = [shake_hands(*offer)[0] for offer in (["h2"], ["h2", "http/1.1"], ["other"])]
-        expect(agreed == ["h2", "http/1.1", None], f"ALPN: {agreed}")
+        expect(agreed == ["h2", "h2", None], f"ALPN: {agreed}")
         try:
             value = range_by_json(url, "secure", context("http/1.1", known=False))
         except OSError:
@@ -289,6 +293,31 @@ def case_tls_to_the_server(_: RelayedCell) -> None:
         with Relay(cell, f"{HOST}:{port}", relay_port) as relay:
             expect(not is_healthy(relay.address), "the server takes nothing without TLS")
             relay.wait_until_logged("--tls-ca")
+
+
+def case_certificate_users(_: RelayedCell) -> None:
+    """The steps by which Kamaji and Cilium set up etcd: no user has a password."""
+    port, relay_port = free_ports(2)
+    settings = {"conclave.etcd.address": HOST, "conclave.etcd.port": str(port), "conclave.etcd.tls": "true",
+                "conclave.etcd.certificate_users": "true"}
+    with SecureCell(settings=settings) as cell:
+        cell.begin()
+        url, trusted = f"https://{HOST}:{port}", cell.signer().files("authority")[0]
+        files = {name: cell.signer().sign(name) for name in ("root", "app")}
+        root, app = (Etcdctl(url, "--cacert", trusted, "--cert", own, "--key", key) for own, key in files.values())
+        for words in ("user add --no-password root", "role add root", "user grant-role root root", "auth enable",
+                      "user add --no-password app", "role add app", "user grant-role app app",
+                      "role grant-permission app --prefix readwrite app/"):
+            root(words)
+        app.says("put app/a 1", "OK")
+        app.refuses("put other 1", "permission denied")
+        curl = ["curl", "--silent", "--cacert", trusted, "--cert", files["app"][0], "--key", files["app"][1],
+                "--write-out", " HTTP/%{http_version}", "--data", '{"key":"YXBwL2E="}', f"{url}/v3/kv/range"]
+        said = subprocess.run(curl, capture_output=True, text=True, timeout=DEADLINE_S, check=False).stdout
+        expect('"value":"MQ=="' in said and said.endswith(" HTTP/2"), f"JSON over HTTP/2: {said}")
+        flags = ["--tls-ca", trusted, "--client-cert", files["root"][0], "--client-key", files["root"][1], "--insecure"]
+        with Relay(cell, f"{HOST}:{port}", relay_port, flags) as relay:
+            Etcdctl(relay.address).refuses("get app/a", "user name is empty")
 
 
 def put_somehow(ctl: Etcdctl, key: str) -> None:
@@ -342,14 +371,18 @@ CASES: dict[str, Callable[[RelayedCell], None]] = {
     "elect": case_elect, "members and maintenance": case_members, "JSON on the same port": case_json, "TLS": case_tls,
     "a relay that is stopped": case_stopped_relay, "watch and lock through kill -9": case_killed_master,
     "TLS to the server": case_tls_to_the_server, "large responses": case_streamed, "users": case_users,
+    "users from certificates": case_certificate_users,
 }
 
 
 def main() -> int:
-    only = options(CASES, __doc__).parse_args().only
-    with RelayedCell(settings=SETTINGS) as cell:
+    parser = options(CASES, __doc__)
+    parser.add_argument("--relayed", action="store_true", help="connect through `conclave etcd grpc`")
+    arguments = parser.parse_args()
+    with RelayedCell(relayed=arguments.relayed, settings=SETTINGS) as cell:
         cell.begin()
-        return run_cases({name: functools.partial(case, cell) for name, case in CASES.items()}, only, cell.evidence)
+        cases = {name: functools.partial(case, cell) for name, case in CASES.items()}
+        return run_cases(cases, arguments.only, cell.evidence)
 
 
 if __name__ == "__main__":

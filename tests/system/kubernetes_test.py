@@ -105,7 +105,7 @@ class Kubernetes:
 
 @contextlib.contextmanager
 def begun_cell() -> Iterator[RelayedCell]:
-    with RelayedCell() as cell:
+    with RelayedCell(relayed=False) as cell:
         cell.begin()
         yield cell
 

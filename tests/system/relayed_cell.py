@@ -1,4 +1,4 @@
-"""A cell with the etcd v3 API and a `conclave etcd grpc` beside each replica, for tests and benchmarks."""
+"""A cell with the etcd v3 API, and optionally a `conclave etcd grpc` beside each replica, for tests and benchmarks."""
 import json
 import pathlib
 import subprocess
@@ -46,9 +46,10 @@ class Relay:
 
 
 class RelayedCell(Cell):
-    def __init__(self, replicas: int = 3, **options: Any) -> None:
+    def __init__(self, replicas: int = 3, relayed: bool = True, **options: Any) -> None:
+        self.relayed = relayed
         self.json_ports = dict(enumerate(free_ports(replicas), 1))
-        self.grpc_ports = dict(enumerate(free_ports(replicas), 1))
+        self.grpc_ports = dict(enumerate(free_ports(replicas), 1)) if relayed else self.json_ports
         self.relays: dict[int, Relay] = {}
         super().__init__(replicas=replicas, **options)
 
@@ -62,12 +63,12 @@ class RelayedCell(Cell):
         return f"{HOST}:{self.json_ports[number]}"
 
     def endpoints(self, *numbers: int) -> str:
-        """HOST:PORT,... of the relays of the named replicas (of all when none is named)."""
+        """HOST:PORT,... for gRPC clients of the named replicas (of all when none is named)."""
         return ",".join(f"{HOST}:{self.grpc_ports[number]}" for number in numbers or self.grpc_ports)
 
     def begin(self) -> None:
         self.start()
-        for number, port in self.grpc_ports.items():
+        for number, port in self.grpc_ports.items() if self.relayed else ():
             self.relays[number] = Relay(self, self.json_address(number), port)
         self.wait_healthy()
 

@@ -9,8 +9,7 @@ memory    1,000,000 keys of 20 B with values of 100 B
 kill      the longest time without an acknowledged put when the leader is killed
 cost      ZooKeeper's protocol and the lock service, with the API off, idle, full, and under a stream of puts
 
-One program loads both systems, in turns, and checks every answer. Clients of the cell go through `conclave etcd grpc`
-with both protocols, and its CPU time and memory count as the servers'. Figures are medians of the rounds. Tables go to
+One program loads both systems, in turns, and checks every answer. Figures are medians of the rounds. Tables go to
 standard output as Markdown, progress to standard error. Exit codes: 0 done; 1 a run was invalid; 2 bad arguments.
 """
 import argparse
@@ -43,7 +42,7 @@ REST_S = 3.0
 def both(etcd_program: str) -> Iterator[list[Side]]:
     etcd = EtcdEnsemble()
     etcd.program = etcd_program
-    with etcd, RelayedCell() as cell:
+    with etcd, RelayedCell(relayed=False) as cell:
         etcd.start()
         cell.begin()
         etcd.wait_serving()

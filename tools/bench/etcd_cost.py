@@ -79,7 +79,7 @@ def steady_puts(side: Side, rate: int) -> Iterator[None]:
 
 
 def cost(sizes: Sizes) -> None:
-    with Cell() as off, RelayedCell() as idle, RelayedCell() as full:
+    with Cell() as off, RelayedCell(relayed=False) as idle, RelayedCell(relayed=False) as full:
         off.start()
         idle.begin()
         full.begin()

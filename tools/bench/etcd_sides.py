@@ -44,7 +44,7 @@ def figures_of(command: Sequence[object]) -> Figures:
 
 
 class Side:
-    """A cell with its relays, or an etcd."""
+    """A cell, or an etcd."""
 
     def __init__(self, title: str, servers: Ensemble) -> None:
         self.title, self.servers = title, servers
@@ -55,8 +55,7 @@ class Side:
         return str(self.servers.hosts(*numbers))
 
     def pids(self, number: int) -> list[int]:
-        relays = [self.servers.relays[number].process.pid] if isinstance(self.servers, RelayedCell) else []
-        return [self.servers.replicas[number].pid, *relays]
+        return [self.servers.replicas[number].pid]
 
     def command(self, *options: object) -> list[str]:
         pids = ",".join(str(pid) for number in self.servers.replicas for pid in self.pids(number))

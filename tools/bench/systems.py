@@ -227,12 +227,12 @@ class Etcd(EnsembleSystem):
 
 
 class ConclaveKeys(Etcd):
-    """Conclave's etcd v3 API under the same load as etcd. Each relay counts as part of its replica."""
+    """Conclave's etcd v3 API under the same load as etcd."""
 
     title = "Conclave, etcd API"
 
     def __init__(self) -> None:
-        EnsembleSystem.__init__(self, RelayedCell())
+        EnsembleSystem.__init__(self, RelayedCell(relayed=False))
 
     def start(self) -> None:
         self.servers.begin()
@@ -240,15 +240,8 @@ class ConclaveKeys(Etcd):
     def wait_serving(self) -> None:
         self.servers.wait_healthy()
 
-    def pids(self) -> list[int]:
-        return [*self.servers.pids(), *(relay.process.pid for relay in self.servers.relays.values())]
-
     def hosts(self) -> str:
         return self.servers.endpoints()
-
-    def memory_kib(self) -> float:
-        return statistics.median(resident_kib(self.servers.replicas[number].pid) + resident_kib(relay.process.pid)
-                                 for number, relay in self.servers.relays.items())
 
 
 class Roofline(System):

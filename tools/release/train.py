@@ -33,17 +33,12 @@ def drive(*command: object) -> None:
 
 
 def train(build: pathlib.Path, engine: str) -> None:
-    with RelayedCell(binary=build / "conclave", engine=engine) as cell:
+    with RelayedCell(binary=build / "conclave", engine=engine, relayed=False) as cell:
         cell.begin()
         for load in ZOOKEEPER_LOADS:
             drive(build / "src/measure/bench/conclave_bench", "--servers", cell.hosts(), "--workload", *load.split())
         for load in ETCD_LOADS:
-            servers = ",".join(map(cell.json_address, cell.replicas))
-            drive(build / "conclave_keys_load", "--servers", servers if "json" in load else cell.endpoints(),
-                  "--workload", *load.split())
-        for relay in cell.relays.values():  # a process that is killed writes no counts
-            relay.process.terminate()
-            relay.process.wait(30)
+            drive(build / "conclave_keys_load", "--servers", cell.endpoints(), "--workload", *load.split())
         cell.stop(*cell.replicas)
 
 

@@ -83,8 +83,8 @@ void declare_etcd_grpc(CommandLine* command) {
       ->range(8, 1 << 20);
   add_process_options(command, &program.process);
   command->footer =
-      "Run one `conclave etcd grpc` process per replica, and set the replica's etcd.url to the URL at which clients "
-      "reach that process.\n"
+      "A replica serves gRPC itself, so this relay is optional. If you use it, run one for each replica, and set the "
+      "replica's etcd.url to the URL at which clients reach the relay.\n"
       "Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 bad arguments.";
   command->example = "--server 127.0.0.1:2378 --listen 127.0.0.1:2379";
   command->run = [=] {

@@ -207,6 +207,33 @@ def leases(pair: Pair) -> None:
     pair.call("lease/grant", {"TTL": 1000}, own="ID")
 
 
+def locks(pair: Pair) -> None:
+    """etcd's Lock and Election services."""
+    for over, lease in (("json", 0x4a), ("grpc", 0x4b)):
+        pair.call("lease/grant", {"ID": lease, "TTL": 1000})
+        for _ in range(2):
+            pair.call("lock/lock", {"name": b"mutex", "lease": lease}, over)
+        pair.both_ways("kv/range", {"key": b"mutex/", "range_end": b"mutex0"})
+        for _ in range(2):
+            pair.call("lock/unlock", {"key": b"mutex/%x" % lease}, over)
+
+        pair.refused("election/leader", {"name": b"vote"}, "election: no leader")
+        pair.call("election/campaign", {"name": b"vote", "lease": lease, "value": b"one"}, over)
+        leader = {"name": b"vote", "key": b"vote/%x" % lease, "rev": pair.revision(), "lease": lease}
+        pair.both_ways("election/campaign", {"name": b"vote", "lease": lease, "value": b"one"})
+
+        def observe(side: Side) -> list[Json]:
+            with side.stream("election/observe", [{"name": b"vote"}], over) as answers:
+                first = next(answers)
+                proclaimed = side.call("election/proclaim", {"leader": leader, "value": b"two"}, over)
+                return [comparable(answer) for answer in (first, proclaimed, next(answers))]
+        pair.equal("an observer", observe)
+        pair.both_ways("election/leader", {"name": b"vote"})
+        pair.both_ways("election/resign", {"leader": leader})
+        pair.refused("election/proclaim", {"leader": leader, "value": b"late"}, "election: not leader")
+    pair.refused("election/resign", {}, "must be provided")
+
+
 def json_forms(pair: Pair) -> None:
     def posted(path: str, body: bytes, method: str = "POST") -> int:
         def ask(side: Side) -> tuple[int, object]:
@@ -339,13 +366,13 @@ def differences(pair: Pair) -> None:
     twice = codes("kv/txn", {"success": [{"request_delete_range": {"key": b"d", "range_end": b"\0"}},
                                          {"request_put": {"key": b"d1"}}]})
     expect(twice == [None, 3], f"a put in the range of a deletion without an end: {twice}")
-    for path in ("cluster/member/add", "cluster/member/remove", "maintenance/snapshot"):
+    for path in ("cluster/member/add", "cluster/member/remove"):
         answer = pair.sides[1].call(path, {})
         expect(answer["code"] == 12 and "`conclave " in answer["message"], f"{path}: {answer}")
 
 
 def main() -> int:
-    plain = (watch_edges, limits, leases, json_forms, cluster, users, differences)
+    plain = (watch_edges, limits, leases, locks, json_forms, cluster, users, differences)
     parser = options(["random", "watches", *(case.__name__ for case in plain)], __doc__)
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
     parser.add_argument("--requests", type=int, default=1500)

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import grpc
-from cell import HOST, Cell, conclave_binary, free_ports, wait_for
+from cell import HOST, Cell, free_ports, wait_for
 
 Json = dict[str, Any]
 DEADLINE_S = 60
@@ -41,6 +41,9 @@ MESSAGES = {
     "Role": "role:1 key:2 range_end:3",
     "Permission": "permType:1:READ,WRITE,READWRITE key:2 range_end:3",
     "RolePermission": "name:1 perm:2:Permission",
+    "Campaign": "name:1 lease:2:int value:3",
+    "LeaderKey": "name:1 key:2 rev:3:int lease:4:int",
+    "Proclaim": "leader:1:LeaderKey value:2",
     "Alarm": "action:1:GET,ACTIVATE,DEACTIVATE memberID:2:int alarm:3:NONE,NOSPACE",
 }
 CALLS = {
@@ -60,6 +63,10 @@ CALLS = {
     "auth/role/add": "Auth/RoleAdd User", "auth/role/get": "Auth/RoleGet Role", "auth/role/list": "Auth/RoleList Empty",
     "auth/role/delete": "Auth/RoleDelete Role", "auth/role/grant": "Auth/RoleGrantPermission RolePermission",
     "auth/role/revoke": "Auth/RoleRevokePermission Role",
+    "lock/lock": "v3lockpb.Lock/Lock Campaign", "lock/unlock": "v3lockpb.Lock/Unlock Put",
+    **{f"election/{name.lower()}": f"v3electionpb.Election/{name} {message}" for name, message in (
+        ("Campaign", "Campaign"), ("Leader", "Campaign"), ("Observe", "Campaign"), ("Proclaim", "Proclaim"),
+        ("Resign", "Proclaim"))},
 }
 
 
@@ -145,7 +152,7 @@ class Side:
             sent.put(protobuf(message, request))
         if path != "watch":
             sent.put(None)
-        call = self.channel.stream_stream(f"/etcdserverpb.{method}")(
+        call = self.channel.stream_stream(f"/{method}" if "." in method else f"/etcdserverpb.{method}")(
             iter(sent.get, None), timeout=DEADLINE_S, metadata=[("token", self.token)] if self.token else [])
 
         def answers() -> Iterator[Json]:
@@ -181,8 +188,8 @@ def served(command: list[str], port: int, log: pathlib.Path) -> Iterator[Side]:
 
 @contextlib.contextmanager
 def both_sides() -> Iterator[tuple[Side, Side]]:
-    """A fresh etcd, and a fresh cell of three, of which a follower is asked through `conclave etcd grpc`."""
-    theirs, peer, ours, *ports = free_ports(6)
+    """A fresh etcd, and a fresh cell of three, of which a follower is asked."""
+    theirs, peer, *ports = free_ports(5)
     with tempfile.TemporaryDirectory() as folder, Cell(3) as cell:
         for replica, port in zip(cell.replicas.values(), ports):
             with replica.config.open("a") as config:
@@ -194,7 +201,6 @@ def both_sides() -> Iterator[tuple[Side, Side]]:
                 f"default={peer_url}", "--unsafe-no-fsync", "--bcrypt-cost", "4"]
         with served(etcd, theirs, pathlib.Path(folder, "etcd.log")) as their_side:
             cell.wait_serving()
-            relay = [str(conclave_binary()), "etcd", "grpc", "--listen", f"{HOST}:{ours}", "--server",
-                     f"{HOST}:{ports[cell.followers()[0] - 1]}"]
-            with served(relay, ours, pathlib.Path(folder, "relay.log")) as our_side:
+            with contextlib.closing(Side(ports[cell.followers()[0] - 1])) as our_side:
+                wait_for(our_side.is_healthy, DEADLINE_S, cell.describe)
                 yield their_side, our_side

@@ -40,7 +40,8 @@ class ContainedCell(RelayedCell):
     """Only the main thread may start replicas or call wait(), because a replica dies with its parent thread."""
 
     def __init__(self, groups: dict[int, MemoryGroup]) -> None:
-        super().__init__(settings=SETTINGS, directory="/var/tmp")  # Files in a tmpfs would count as memory.
+        # Files in a tmpfs would count as memory.
+        super().__init__(relayed=False, settings=SETTINGS, directory="/var/tmp")
         self.groups = groups
         self.began = time.monotonic()
         self.phase, self.fault = "start", ""  # what the clients and the main thread are doing

@@ -68,7 +68,7 @@ class Cluster:
 class ObservedCell(RelayedCell):
     def __init__(self) -> None:
         self.http_ports = dict(enumerate(free_ports(3), 1))
-        super().__init__(settings=SESSION_TIMEOUT | {
+        super().__init__(relayed=False, settings=SESSION_TIMEOUT | {
             "conclave.tree.container_check_interval_ms": REAPER_INTERVAL_MS,
             # Like etcd, the cell keeps the history until a client compacts it.
             "conclave.etcd.history_ms": 0, "conclave.etcd.history_bytes": 8192 * MIB})
