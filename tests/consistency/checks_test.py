@@ -7,7 +7,7 @@ import unittest
 from typing import Any
 
 from checks import judge
-from history import FAILED, LOCKS, MISMATCH, OK, UNKNOWN, ZOOKEEPER, History, Op, load
+from history import ETCD, FAILED, LOCKS, MISMATCH, OK, UNKNOWN, ZOOKEEPER, History, Op, load
 
 PLAIN, CACHED = "/plain/0", "/cached/0"
 _sessions = itertools.count()
@@ -35,6 +35,26 @@ class CheckerTest(unittest.TestCase):
         found = judge(list(ops))
         self.assertEqual(list(found), [checker])
         self.assertIn(words, found[checker][0].what)
+
+
+class Streams(CheckerTest):
+    WRITES = [write(1, 2, "a", 5, front=ETCD), write(3, 4, "b", front=ETCD), write(5, 6, "c", 9, front=ETCD),
+              write(7, 8, "d", front=ETCD, outcome=FAILED)]
+
+    def events(self, *changes):
+        return [*self.WRITES, *(op("event", 9, 9, front=ETCD, session="w", value=value, mzxid=revision, version=version)
+                                for value, revision, version in changes)]
+
+    def test_a_watch_gets_each_change_once(self):
+        a, b, c = ("a", 5, 1), ("b", 7, 2), ("c", 9, 3)
+        self.accepts(*self.events(a, b, c))
+        self.rejects("streams", "missed a change", *self.events(a, c))
+        self.rejects("streams", "twice", *self.events(a, b, b))
+
+    def test_events_are_those_of_the_writes(self):
+        self.rejects("streams", "refused", *self.events(("d", 4, 1)))
+        self.rejects("streams", "differs", *self.events(("b", 5, 1)))
+        self.rejects("streams", "differs", *self.events(("a", 6, 1)))
 
 
 class Registers(CheckerTest):

@@ -25,6 +25,7 @@ from network import Network, Unavailable, address, run
 SERVERS = range(1, 7)        # machines for five replicas and one that joins
 CLIENTS = range(101, 104)    # machines with a gateway and clients of ZooKeeper's protocol
 PEER_PORT, CLIENT_PORT, LOCKS_PORT, GATEWAY_PORT = 2888, 2181, 2190, 2290
+ETCD_PORT = 2379
 LEASE_MS = 1500
 DISK_MIB = 48
 

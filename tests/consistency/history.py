@@ -14,7 +14,7 @@ MISMATCH = "mismatch"  # refused because of the state: another version, a node t
 FAILED = "failed"      # refused for another reason, and not done
 UNKNOWN = "unknown"    # no answer: it may have been done, or may still be
 
-ZOOKEEPER, LOCKS, HARNESS = "zookeeper", "locks", "harness"
+ZOOKEEPER, LOCKS, ETCD, HARNESS = "zookeeper", "locks", "etcd", "harness"
 CACHED = "/cached/"  # files that the lock service made: its clients answer reads of them from their caches
 REQUESTS = ("read", "write", "add", "list", "audit", "transfer", "hold", "verify", "appear", "census", "close")
 NOTICES = ("connected", "expired", "event", "protocol", "fault", "exit", "release", "healed")

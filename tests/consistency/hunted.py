@@ -21,4 +21,5 @@ HUNTED = {
     "missed_event_not_told": Hunt(),
     "leases_shortened_by_new_master": Hunt(),
     "evaluated_on_applied_state": Hunt(),
+    "range_without_barrier": Hunt(),
 }

@@ -3,6 +3,7 @@ import copy
 import dataclasses
 import pathlib
 import random
+import subprocess
 import threading
 import time
 import traceback
@@ -10,7 +11,8 @@ from collections.abc import Callable
 from functools import partial
 
 from checks import judge
-from cluster import CLIENTS, Cluster
+from cluster import CLIENTS, ETCD_PORT, Cluster
+from etcd_client import EtcdClient, EtcdWatcher
 from faults import UPGRADE, Nemesis, Stuck
 from history import History, Op
 from lock_client import LockClient
@@ -19,7 +21,7 @@ from report import Found
 from workload import SET_SIZE, Workload
 from zookeeper_client import ZooKeeperClient
 
-ZOOKEEPER_CLIENTS, LOCK_CLIENTS = 6, 6
+ZOOKEEPER_CLIENTS, LOCK_CLIENTS, ETCD_CLIENTS, ETCD_WATCHERS = 6, 6, 4, 2
 
 
 @dataclasses.dataclass
@@ -49,10 +51,14 @@ class Round:
                     "consensus.leases": self.rng.choice(["true", "true", "false"]),
                     "storage.snapshot_every": self.rng.choice(["100", "1000"]),
                     "storage.entries_kept_in_memory": self.rng.choice(["10", "1000"])}
+        self.has_etcd = not plan.old or b"etcd.port" in subprocess.run([plan.old, "server", "--settings"],
+                                                                       capture_output=True).stdout
+        if self.has_etcd:
+            settings |= {"etcd.port": str(ETCD_PORT), "etcd.address": '""'}
         about = {name: str(value) if isinstance(value, pathlib.Path) else value for name, value in vars(plan).items()}
         self.history = History(about | {"replicas": self.replicas, "settings": settings})
         sets = max(1, round(plan.seconds * plan.rate / 10 / SET_SIZE))
-        self.workload = Workload(self.history, sets, ZOOKEEPER_CLIENTS + LOCK_CLIENTS, plan.rate)
+        self.workload = Workload(self.history, sets, ZOOKEEPER_CLIENTS + LOCK_CLIENTS + ETCD_CLIENTS, plan.rate)
         self.cluster = Cluster(network, self.history, directory, plan.program, settings, plan.plant,
                                fake_clocks="clock" in plan.faults)
         self.stuck = ""
@@ -136,11 +142,20 @@ class Round:
         self.until(partial(first.prepare, 1), "the nodes cannot be made")
         first.close()
         self.until(LockClient("first", CLIENTS[0], self.workload, self.fork(), []).prepare, "the files cannot be made")
+        if self.has_etcd:
+            self.until(EtcdClient("first", self.workload, self.fork(), False, []).prepare, "the keys cannot be made")
 
     def start_clients(self) -> list[threading.Thread]:
         sequencers: list[tuple[str, int, str]] = []
         threads = [self.thread(ZooKeeperClient(f"z{n}", self.workload, self.fork()).work, CLIENTS[n % len(CLIENTS)])
                    for n in range(ZOOKEEPER_CLIENTS)]
+        lock_keys: list[tuple[int, str]] = []
+        for n in range(ETCD_CLIENTS if self.has_etcd else 0):
+            client = EtcdClient(f"e{n}", self.workload, self.fork(), n % 2 == 1, lock_keys)
+            threads.append(self.thread(client.work, CLIENTS[n % len(CLIENTS)]))
+        for n in range(ETCD_WATCHERS if self.has_etcd else 0):
+            watcher = EtcdWatcher(f"w{n}", self.workload, self.fork(), n % 2 == 1)
+            threads.append(self.thread(watcher.work, CLIENTS[n % len(CLIENTS)]))
         return threads + [
             self.thread(LockClient(f"l{n}", CLIENTS[n % len(CLIENTS)], self.workload, self.fork(), sequencers).work)
             for n in range(LOCK_CLIENTS)]

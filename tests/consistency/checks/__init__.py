@@ -3,7 +3,7 @@ from collections.abc import Callable, Iterator
 
 from history import Op, Violation
 
-from . import bank, locks, processes, registers, sessions, sets, watches
+from . import bank, locks, processes, registers, sessions, sets, streams, watches
 
 CHECKERS: dict[str, Callable[[list[Op]], Iterator[Violation]]] = {
     "registers": registers.check,
@@ -12,6 +12,7 @@ CHECKERS: dict[str, Callable[[list[Op]], Iterator[Violation]]] = {
     "bank": bank.check,
     "sessions": sessions.check,
     "watches": watches.check,
+    "streams": streams.check,
     "locks": locks.check,
     "processes": processes.check,
 }

@@ -1,13 +1,19 @@
 """A bank: transfers are transactions over two accounts, audits read all accounts at once. No money appears or goes."""
 from collections.abc import Iterator
 
-from history import OK, Op, Violation
+from history import OK, Op, Violation, grouped
 
 ACCOUNTS = 4
 OPENING_BALANCE = 100
 
 
 def check(ops: list[Op]) -> Iterator[Violation]:
+    """The tree and the etcd keyspace have a bank each."""
+    for bank in grouped(ops, lambda op: op.front).values():
+        yield from check_bank(bank)
+
+
+def check_bank(ops: list[Op]) -> Iterator[Violation]:
     """The value of an audit is a list of [balance, version]; that of a transfer, of [account, balance, version] with
     the versions that it requires."""
     balances: dict[tuple[int, int], tuple[int, Op]] = {}  # by account and version
