@@ -101,14 +101,21 @@ class Cluster:
             path = "/var/lib/containerd/opt"
             """))
 
-    def start_control_plane(self) -> None:
+    def start_store(self) -> list[str]:
+        """Returns the API server's flags for it."""
         self.start("etcd", "--data-dir=etcd", "--unsafe-no-fsync")
-        self.start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", f"--advertise-address={ADDRESS}",
+        return ["--etcd-servers=http://127.0.0.1:2379"]
+
+    def start_api_server(self, store: list[str]) -> None:
+        self.start("kube-apiserver", *store, f"--advertise-address={ADDRESS}",
                    "--tls-cert-file=api.pem", "--tls-private-key-file=api.key", "--token-auth-file=tokens",
                    "--authorization-mode=RBAC", f"--service-cluster-ip-range={SERVICES}",
                    "--service-account-issuer=test", "--service-account-key-file=api.pem",
                    "--service-account-signing-key-file=api.key", "--kubelet-preferred-address-types=InternalIP")
         until("the API server is ready", lambda: run("kubectl", "get", "--raw=/readyz"))
+
+    def start_control_plane(self) -> None:
+        self.start_api_server(self.start_store())
         alone = (f"--kubeconfig={self.access}", "--leader-elect=false", "--secure-port=0")
         self.start("kube-controller-manager", *alone, "--root-ca-file=api.pem", "--pvclaimbinder-sync-period=2s",
                    "--flex-volume-plugin-dir=/var/lib/kubelet/flex", "--controllers=*,-node-lifecycle-controller")

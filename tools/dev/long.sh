@@ -1,6 +1,6 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
-LONG_PARTS=(asan tsan threads races packages release image debian13 arm64 peers consistency memory)
+LONG_PARTS=(asan tsan threads races packages release image kubernetes debian13 arm64 peers consistency memory)
 RACE_TESTS=(threads tls secure_clients lock_tls peer_tls sasl client clients words manners etcdctl proxy failover)
 
 long_asan() { cmd_test --asan; }
@@ -23,6 +23,11 @@ long_races() {
   status=$?
   if grep -rh '' "$reports"; then echo "ThreadSanitizer wrote reports to $reports" && return 1; fi
   return $status
+}
+
+long_kubernetes() {
+  setup_groups build test image containers && need_programs kubectl kubelet coredns && build_preset release conclave &&
+    as_root env PATH="$PATH" "$PYTHON" -B -u "$ROOT/tests/containers/store_test.py"
 }
 
 long_peers() {
