@@ -110,7 +110,7 @@ void Session::begin_json(int32_t id, Call& call) {
 }
 
 void Session::begin_at_server(int32_t id, Call& call, std::string_view path) {
-  call.at_server = true;
+  set_at_server(call, true);
   api::write_frame({.kind = FrameKind::begin,
                     .call = static_cast<uint64_t>(id),
                     .bytes = path,
@@ -228,14 +228,14 @@ bool Session::on_server_frame(const api::RelayFrame& frame) {
   if (call == nullptr || !call->at_server) return true;  // it has ended here, or is a probe
   if (frame.kind == FrameKind::page) {
     if (!call->requests.is_json() || call->has_headers) return false;
-    call->at_server = false;
+    set_at_server(*call, false);
     send_page(id, *call, frame.http_status, frame.type, frame.bytes);
   } else if (frame.kind != FrameKind::status) {
     if (frame.left > api::kMessageBytesMax) return false;
     if (call->left != 0 && call->left != frame.bytes.size() + frame.left) return false;
     answer(id, *call, frame.bytes, frame.left);
   } else {
-    call->at_server = false;
+    set_at_server(*call, false);
     finish(id, *call, {frame.code, std::string(frame.bytes)});
   }
   return true;
@@ -366,7 +366,12 @@ void Session::probe_server() {
 }
 
 void Session::leave_server(int32_t id, Call& call) {
-  if (std::exchange(call.at_server, false)) tell_server(FrameKind::cancel, id);
+  if (call.at_server) tell_server(FrameKind::cancel, id);
+  set_at_server(call, false);
+}
+
+void Session::set_at_server(Call& call, bool at_server) {
+  if (std::exchange(call.at_server, at_server) != at_server) at_server ? ++calls_at_server_ : --calls_at_server_;
 }
 
 Bytes Session::take_for_server() {

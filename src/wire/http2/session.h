@@ -53,13 +53,16 @@ class Session {
   bool is_over() const;
   // Answers pile up because the client's window for the whole connection is shut.
   bool is_blocked() const;
-  size_t held_bytes() const { return unsent_bytes() + partial_bytes_; }
+  size_t held_bytes() const { return unsent_bytes() + partial_bytes(); }
   size_t unsent_bytes() const { return answer_bytes_ + frames_.pending_bytes(); }
   // Returns the part of that which only waits for the windows of single calls, and so holds up no other call.
   size_t stalled_bytes() const { return stalled_bytes_; }
-  size_t partial_bytes() const { return partial_bytes_; }
+  // Incomplete requests, and the streams that the server does not count: health calls, and calls that it has finished.
+  size_t partial_bytes() const { return partial_bytes_ + (calls_.size() - calls_at_server_) * kStreamBytes; }
 
  private:
+  static constexpr size_t kStreamBytes = 768;  // here and in libnghttp2
+
   enum class Kind : uint8_t { unary, stream, health_check, health_watch };
   struct Call {
     Kind kind = Kind::unary;
@@ -115,11 +118,13 @@ class Session {
   void finish_json(int32_t id, Call& call);
   void probe_server();
   void leave_server(int32_t id, Call& call);
+  void set_at_server(Call& call, bool at_server);
   void tell_server(api::RelayFrame::Kind kind, int32_t id, BytesView bytes = {});
   Call* find(int32_t id);
 
   const Limits limits_;
   std::unordered_map<int32_t, Call> calls_;  // by the number of their stream, which is their number at the server too
+  size_t calls_at_server_ = 0;
   Heading heading_;
   FrameReader frames_;
   Bytes for_server_;

@@ -101,6 +101,13 @@ TEST(EtcdHttp2, AStreamThatIsNotReadIsCountedAndHoldsUpNoOther) {
   EXPECT_EQ(api::read_protobuf<api::WatchResponse>(direct.messages[unread].back())->header.revision, 41);
 }
 
+TEST(EtcdHttp2, StreamsThatNeverReachTheLoopAreCounted) {
+  Direct direct;
+  for (int i = 0; i < 2000; ++i) direct.client.call("/grpc.health.v1.Health/Watch", "");
+  direct.exchange();
+  EXPECT_GT(direct.world.executor.memory().used(env::Use::requests), 2000U * 500);
+}
+
 TEST(EtcdHttp2, LargeRequestsOnOneConnectionTakeTurns) {
   Direct direct;
   for (int i = 0; i < 80; ++i) direct.call(Method::put, put("a", Bytes(1'000'000, 'x')));
