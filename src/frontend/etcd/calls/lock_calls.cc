@@ -18,6 +18,14 @@ api::Status not_leader() {
   return recipe_error("election: not leader");
 }
 
+bool is_transient(const api::Status& status) {
+  return status.code == api::StatusCode::unavailable || status == status_of(api::Trouble::too_many_requests);
+}
+
+api::Status key_is_gone(const Call& call) {
+  return call.method() == api::Method::lock ? recipe_error("mutex: session is expired") : not_leader();
+}
+
 keys::RangeRequest oldest_key(const Bytes& name) {
   return {.key = name + '/',
           .range_end = name + '0',
@@ -44,7 +52,12 @@ struct LockCalls::Recipe {
       : agent(services, std::move(call)),
         own{.name = std::move(name)},
         memory(services.cell.context().executor.memory(), env::Use::watches) {
-    memory.set(2 * (sizeof(Recipe) + own.name.size()));
+    set_value({});
+  }
+
+  void set_value(Bytes bytes) {
+    value = std::move(bytes);
+    memory.set(2 * (sizeof(Recipe) + own.name.size()) + value.size());
   }
 
   Call& call() const { return agent.client(); }
@@ -65,6 +78,8 @@ struct LockCalls::Recipe {
 
   Agent agent;
   api::LeaderKey own;  // `rev` is 0 until the key exists
+  Bytes value;
+  bool has_inherited_key = false;  // from an earlier call with the same lease
   env::Reservation memory;
 };
 
@@ -82,9 +97,7 @@ void LockCalls::end(Recipe& recipe, const api::Status& status) {
 
 // A call that waits survives an outage, as a watch does.
 void LockCalls::retry_or_end(Recipe& recipe, const api::Status& status, void (LockCalls::*step)(Recipe&)) {
-  const bool is_transient =
-      status.code == api::StatusCode::unavailable || status == status_of(api::Trouble::too_many_requests);
-  if (!is_transient || !recipe.call().has_outcome || !recipe.call().is_open()) return withdraw(recipe, status);
+  if (!is_transient(status) || !recipe.call().has_outcome || !recipe.call().is_open()) return withdraw(recipe, status);
   recipe.agent.pause(kRetryPause, [this, &recipe, step] { (this->*step)(recipe); });
 }
 
@@ -100,33 +113,48 @@ void LockCalls::on_ended(const Call& call) {
 void LockCalls::acquire(const CallPtr& call, api::CampaignRequest request) {
   Recipe& recipe = begin(call, request.name);
   recipe.own.lease = request.lease;
-  if (call->method() == api::Method::lock) request.value.clear();
-  if (request.lease != 0) return enqueue(recipe, request.value);
-  recipe.agent.grant(kDefaultLeaseSeconds, [this, &recipe, value = std::move(request.value)](const auto& lease) {
+  if (call->method() == api::Method::campaign) recipe.set_value(std::move(request.value));
+  if (request.lease != 0) return enqueue(recipe);
+  recipe.agent.grant(kDefaultLeaseSeconds, [this, &recipe](const auto& lease) {
     if (!lease || !recipe.call().is_open()) return end(recipe, lease ? api::Status() : lease.error());
     recipe.own.lease = lease->id;
-    enqueue(recipe, value);
+    enqueue(recipe);
   });
 }
 
 // A contender that asks again keeps its place. A candidate may bring another value.
-void LockCalls::enqueue(Recipe& recipe, const Bytes& value) {
+void LockCalls::enqueue(Recipe& recipe) {
   api::LeaderKey& own = recipe.own;
   own.key = fmt::format("{}/{:x}", own.name, own.lease);
-  const keys::PutRequest put{.key = own.key, .value = value, .lease = own.lease};
-  keys::TxnRequest txn{.compare = {created_in(own.key, 0)}, .success = {{put}}};
-  if (recipe.call().method() == api::Method::campaign) {
-    const keys::Compare is_same{.target = keys::CompareTarget::value, .key = own.key, .value = value};
-    txn.failure.push_back({keys::TxnRequest{.compare = {is_same}, .failure = {{put}}}});
-  }
+  own.rev = 0;
+  keys::TxnRequest txn{.compare = {created_in(own.key, 0)},
+                       .success = {{keys::PutRequest{.key = own.key, .value = recipe.value, .lease = own.lease}}},
+                       .failure = {{keys::RangeRequest{.key = own.key}}}};
   recipe.read_queue(&txn.success);
   recipe.read_queue(&txn.failure);
   recipe.agent.txn(std::move(txn), [this, &recipe](const Txn& response) {
-    if (!response) return end(recipe, response.error());
+    Call& call = recipe.call();
+    if (!response) {
+      const bool has_expired = call.has_outcome && response.error().code == api::StatusCode::not_found;
+      return end(recipe, has_expired ? key_is_gone(call) : response.error());
+    }
     recipe.own.rev = found_by(*response, 1)->create_revision;
-    recipe.call().has_outcome = true;
+    recipe.has_inherited_key = !response->succeeded;
+    call.has_outcome = true;
+    if (response->succeeded) recipe.set_value({});
+    if (!response->succeeded && call.method() == api::Method::campaign && found_by(*response, 2)->value != recipe.value)
+      return replace_value(recipe);
     found_by(*response, 0)->create_revision == recipe.own.rev ? on_queue(recipe, *response) : check_queue(recipe);
   });
+}
+
+void LockCalls::replace_value(Recipe& recipe) {
+  const api::LeaderKey& own = recipe.own;
+  recipe.agent.txn({.compare = {created_in(own.key, own.rev)},
+                    .success = {{keys::PutRequest{.key = own.key, .value = recipe.value, .ignore_lease = true}}}},
+                   [this, &recipe](const Txn& response) {
+                     response ? check_queue(recipe) : retry_or_end(recipe, response.error(), &LockCalls::replace_value);
+                   });
 }
 
 void LockCalls::check_queue(Recipe& recipe) {
@@ -144,7 +172,7 @@ void LockCalls::on_queue(Recipe& recipe, const keys::TxnResponse& response) {
   const bool is_lock = call.method() == api::Method::lock;
   const keys::KeyValue* const mine = found_by(response, 1);
   if (mine == nullptr || mine->create_revision != own.rev) {
-    return end(recipe, is_lock ? recipe_error("mutex: session is expired") : not_leader());
+    return recipe.has_inherited_key && call.is_open() ? enqueue(recipe) : end(recipe, key_is_gone(call));  // L3
   }
   const keys::KeyValue* const other = found_by(response, 0);
   if (other == nullptr || other->create_revision == own.rev) {  // L1
@@ -161,7 +189,7 @@ void LockCalls::on_queue(Recipe& recipe, const keys::TxnResponse& response) {
   });
 }
 
-// If this fails, the key stays until its lease ends.
+// The key would block the lock for as long as its lease is renewed, so the deletion is repeated during an outage.
 void LockCalls::withdraw(Recipe& recipe, const api::Status& status) {
   const api::LeaderKey& own = recipe.own;
   if (own.rev == 0) return end(recipe, status);
@@ -173,7 +201,10 @@ void LockCalls::withdraw(Recipe& recipe, const api::Status& status) {
   const keys::TxnRequest unless_oldest{.compare = {none_is_older},
                                        .failure = {{keys::DeleteRequest{.key = own.key}}}};  // L2
   recipe.agent.txn({.compare = {created_in(own.key, own.rev)}, .success = {{unless_oldest}}},
-                   [this, &recipe](const Txn&) { end(recipe); });
+                   [this, &recipe](const Txn& response) {
+                     if (response || !is_transient(response.error())) return end(recipe);
+                     recipe.agent.pause(kRetryPause, [this, &recipe] { withdraw(recipe, {}); });
+                   });
 }
 
 // --- holders

@@ -6,6 +6,8 @@
 //   L1  Success is reported only after a linearizable read has shown the caller's key as the oldest one.
 //   L2  The key of a waiter whose call has ended is deleted only while an older key exists. The client may have
 //       repeated its call at another replica, and must not lose the lock that it has been granted there.
+//   L3  A call that inherits the key of an earlier call queues again if that key is deleted: the earlier call may
+//       still be withdrawing it.
 #pragma once
 
 #include <memory>
@@ -38,7 +40,8 @@ class LockCalls {
   void end(Recipe& recipe, const api::Status& status = {});
   void retry_or_end(Recipe& recipe, const api::Status& status, void (LockCalls::*step)(Recipe&));
 
-  void enqueue(Recipe& recipe, const Bytes& value);
+  void enqueue(Recipe& recipe);
+  void replace_value(Recipe& recipe);
   void check_queue(Recipe& recipe);
   void on_queue(Recipe& recipe, const keys::TxnResponse& response);
   void withdraw(Recipe& recipe, const api::Status& status);

@@ -71,6 +71,38 @@ TEST_F(EtcdLockTest, ALateCancellationDoesNotTakeTheLockFromARepeatedCall) {
   EXPECT_TRUE(has("l/b"));
 }
 
+TEST_F(EtcdLockTest, ALateCancellationDoesNotEndARepeatedCallThatWaits) {
+  lock(10);
+  const uint64_t abandoned = lock(11), repeated = lock(11), expired = (lock(12), lock(12));
+  cancel(abandoned);
+  client.call(Method::lease_revoke, api::LeaseId{12});
+  EXPECT_EQ(client.status(expired), "mutex: session is expired");
+  EXPECT_EQ(client.status(repeated), "open");
+  unlock("l/a");
+  EXPECT_EQ(client.status(repeated), "");
+  EXPECT_TRUE(has("l/b"));
+}
+
+TEST_F(EtcdLockTest, AWaiterThatLeavesDuringAnOutageGivesUpItsPlaceAfterwards) {
+  lock(10);
+  const uint64_t waiter = lock(11);
+  world.replica.set_serving(false);
+  cancel(waiter);
+  world.executor.advance(Duration::seconds(60));
+  world.replica.set_serving(true);
+  world.executor.advance(Duration::seconds(1));
+  EXPECT_FALSE(has("l/b"));
+  EXPECT_EQ(world.executor.memory().used(env::Use::watches), 0U);
+}
+
+TEST_F(EtcdLockTest, ACandidateMayBringAndReplaceAValueAsLargeAsAnyOther) {
+  for (const char letter : {'x', 'y'}) {
+    const Bytes value(1'400'000, letter);
+    EXPECT_EQ(client.status(campaign(10, value.c_str())), "");
+    EXPECT_TRUE(world.replica.state().keyspace().find("e/a")->entry().value == value);
+  }
+}
+
 TEST_F(EtcdLockTest, AWaiterTriesAgainAfterAnOutage) {
   lock(10);
   const uint64_t waiter = lock(11);
