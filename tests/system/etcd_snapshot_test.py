@@ -94,6 +94,22 @@ def without_quorum():
         expect(other.api().keys() == keys, "the keys differ")
 
 
+def large_values():
+    """The import applies the destination's request limit, and checks it before --replace deletes a key."""
+    with KeysCell(1, settings={"conclave.etcd.request_bytes_max": "10MiB"}) as cell, KeysCell(1) as other:
+        for one in (cell, other):
+            one.start()
+            one.wait_open()
+            one.api().put(b"small")
+        cell.api().put(b"very large", bytes(3_000_000))
+        keys, others, file = cell.api().keys(), other.api().keys(), cell.directory / "snapshot.db"
+        Etcdctl(cell.api().url)(f"snapshot save {file}")
+        said = other.conclave("etcd", "import", "--from-file", file, "--to", other.api().url, "--replace", code=1)
+        expect("etcd.request_bytes_max" in said and other.api().keys() == others, said)
+        cell.conclave("etcd", "import", "--from-file", file, "--to", cell.api().url, "--replace")
+        expect(cell.api().keys() == keys, "the keys differ")
+
+
 def from_etcd():
     with both() as (source, cell):
         fill(source)
@@ -115,4 +131,5 @@ def from_etcd():
 
 
 if __name__ == "__main__":
-    sys.exit(run_chosen({case.__name__: case for case in (into_etcd, without_quorum, from_etcd)}, __doc__))
+    sys.exit(run_chosen({case.__name__: case for case in (into_etcd, without_quorum, large_values, from_etcd)},
+                        __doc__))

@@ -49,6 +49,8 @@ class Import {
   Outcome<> connect();
   Outcome<> look_at_source();
   Outcome<> look_at_cell();
+  Outcome<> check_sizes();
+  Outcome<> check_size(const keys::KeyValue& kv);
   Outcome<> empty_cell();
   Outcome<> begin();
   Outcome<> copy_keys();
@@ -74,6 +76,7 @@ class Import {
   bool has_written_ = false;
   std::vector<uint64_t> digests_;  // of the copied keys, in their order
   uint64_t bytes_ = 0;
+  size_t fitting_bytes_ = kBatchBytes;        // the cell accepts a key and a value of this size
   std::map<int64_t, int64_t> keys_by_lease_;  // copied or not
 };
 
@@ -83,8 +86,9 @@ Outcome<> Import::run() {
   if (options_.dry_run) {
     steps.push_back(&Import::copy_keys);
   } else {
-    steps.insert(steps.end(), {&Import::empty_cell, &Import::begin, &Import::copy_keys, &Import::finish,
-                               &Import::copy_users, &Import::check_copy, &Import::check_source, &Import::renew_leases});
+    steps.insert(steps.end(),
+                 {&Import::check_sizes, &Import::empty_cell, &Import::begin, &Import::copy_keys, &Import::finish,
+                  &Import::copy_users, &Import::check_copy, &Import::check_source, &Import::renew_leases});
   }
   for (const Step step : steps) {
     if (auto done = (this->*step)(); !done) return done;
@@ -162,6 +166,34 @@ Outcome<> Import::look_at_cell() {
                                              all->keys - inside->keys));
 }
 
+// No key is deleted for a file that cannot be imported. A running source is read only once, by copy_keys().
+Outcome<> Import::check_sizes() {
+  if (of_cell_.keys == 0 || !source_.is_file()) return {};
+  return for_each_page(source_, range_of(options_.prefix), [this](const keys::RangeResponse& page) -> Outcome<> {
+    for (const keys::KeyValue& kv : page.kvs) {
+      if (auto fits = check_size(kv); !fits) return fits;
+    }
+    return {};
+  });
+}
+
+// The limit is a setting of the cell. A put whose condition never holds tests it, and changes nothing.
+Outcome<> Import::check_size(const keys::KeyValue& kv) {
+  const size_t bytes = kv.key.size() + kv.value.size();
+  if (bytes <= fitting_bytes_) return {};
+  const keys::Compare never{.result = keys::CompareResult::less, .target = keys::CompareTarget::create, .key = "k"};
+  const keys::PutRequest put{.key = "k", .value = Bytes(bytes - kFieldBytes, 'v')};
+  const auto tried =
+      cell_.ask<keys::TxnResponse>(api::Method::txn, keys::TxnRequest{.compare = {never}, .success = {{put}}});
+  if (tried) return fitting_bytes_ = bytes, Outcome<>();
+  const api::Status& status = tried.error().status;
+  if (status != status_of(api::Trouble::too_large) && !status.text.contains("larger than max"))
+    return std::unexpected(tried.error());
+  return end_with(Exit::failed, fmt::format("key {} is too large: with its value it has {} bytes. Raise "
+                                            "etcd.request_bytes_max on the replicas",
+                                            shown(kv.key), bytes));
+}
+
 // --- the copy
 
 Outcome<> Import::empty_cell() {
@@ -226,12 +258,7 @@ Outcome<> Import::copy_page(std::vector<keys::KeyValue>& kvs) {
   for (keys::KeyValue& kv : kvs) {
     if (kv.lease != 0 && !leases_.is_copied(kv.lease)) continue;
     const size_t bytes = kv.key.size() + kv.value.size();
-    if (bytes > api::kWriteBytesMax) {
-      return end_with(
-          Exit::failed,
-          fmt::format("key {} is too large: with its value it has {} bytes, and a cell accepts at most {} bytes",
-                      shown(kv.key), bytes, api::kWriteBytesMax));
-    }
+    if (auto fits = check_size(kv); !fits) return fits;
     if (!batch.empty() && batch_bytes + bytes > kBatchBytes) {
       if (auto written = write(std::exchange(batch, {})); !written) return written;
       batch_bytes = 0;
