@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -72,6 +73,7 @@ class Server::Impl final : replica::ReplicaObserver {
  private:
   static constexpr Duration kTick = Duration::millis(100);
   static constexpr Duration kAnnouncePause = Duration::seconds(1);
+  static constexpr Duration kStartWaitMax = Duration::seconds(10);
 
   void on_applied(const state::Applied& applied) override {
     cell_.compactions().on_applied(/*is_for_client=*/applied.origin.number != 0);
@@ -97,8 +99,12 @@ class Server::Impl final : replica::ReplicaObserver {
     }
   }
 
+  // A replica that finds no quorum after a restart must still report its status, and save a snapshot.
   void note_readiness() {
-    if (context_.replica.serving() && cell_.keyspace().is_open()) cell_.set_ready();
+    if (!cell_.keyspace().is_open()) return;
+    const Instant now = context_.clock.now();
+    if (!has_data_since_) has_data_since_ = now;
+    if (context_.replica.serving() || now - *has_data_since_ >= kStartWaitMax) cell_.set_ready();
   }
 
   bool is_on() const { return !settings_.listen.empty(); }
@@ -162,6 +168,7 @@ class Server::Impl final : replica::ReplicaObserver {
   uint64_t last_connection_ = 0;
   env::TimerId timer_ = 0;
   Instant next_announcement_{INT64_MIN};
+  std::optional<Instant> has_data_since_;
   bool told_of_releases_ = false;
   bool told_of_connections_ = false;
 };

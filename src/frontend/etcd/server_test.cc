@@ -150,13 +150,24 @@ TEST(EtcdStart, CallsWaitUntilTheReplicaServesButProbesDoNot) {
   const uint64_t call = client.call(Method::put, put("a"));
   world.feed(*json, post("kv/put", R"({"key":"Yg=="})"));
   world.feed(*probe, "GET /livez HTTP/1.1\r\n\r\nGET /health HTTP/1.1\r\n\r\n");
-  world.executor.advance(Duration::seconds(10));
+  world.executor.advance(Duration::seconds(20));
   EXPECT_EQ(client.pipe->received + json->received, "");
   EXPECT_THAT(probe->received, ::testing::ContainsRegex("200 OK.*503 Refused"));
   world.replica.set_serving(true);
   world.executor.advance(Duration::seconds(1));
   EXPECT_EQ(client.status(call), "");
   EXPECT_THAT(json->received, StartsWith("HTTP/1.1 200"));
+}
+
+TEST(EtcdStart, AReplicaThatFindsNoQuorumAnswersLocalReadsAfterTenSeconds) {
+  World world({}, /*serves=*/false);
+  world.elsewhere(keys::AnnounceRequest{1, "http://a:2379"});
+  Client client(world);
+  const uint64_t call = client.call(Method::range, keys::RangeRequest{.key = "a", .serializable = true});
+  world.executor.advance(Duration::seconds(9));
+  EXPECT_EQ(client.status(call), "open");
+  world.executor.advance(Duration::seconds(2));
+  EXPECT_EQ(client.status(call), "");
 }
 
 TEST_F(EtcdServerTest, ALivenessProbeNeedsNeitherAQuorumNorFreeMemory) {

@@ -51,7 +51,7 @@ class Cell {
   // Likewise for what needs the master.
   api::Status why_unavailable() const;
 
-  // False until this replica has served once. Calls wait until then, because clients take a refusal as final.
+  // False while this replica starts. Calls wait until then, because clients take a refusal as final.
   bool is_ready() const { return is_ready_; }
   void set_ready() { is_ready_ = true; }
 
