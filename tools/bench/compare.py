@@ -17,6 +17,7 @@ from within_tls import SECURE_SYSTEMS
 
 INVALID = (InvalidRun, EnsembleError, subprocess.TimeoutExpired)
 SETTLED_CORES = 0.1  # what all servers may use together when nobody loads them
+IDLE_CORES = 0.02    # of each server, if there are so many that this is more
 SETTLE_S = 15        # at most so long for each run
 
 
@@ -30,7 +31,7 @@ def settle(pids, sleep=time.sleep):
         os.sync()
         before = cpu_seconds(pids)
         sleep(1)
-        if cpu_seconds(pids) - before < SETTLED_CORES:
+        if cpu_seconds(pids) - before < max(SETTLED_CORES, IDLE_CORES * len(pids)):
             return
 
 
