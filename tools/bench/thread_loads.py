@@ -1,4 +1,5 @@
 """The loads of threads.py. Each one returns what an operation costs the threads of the master."""
+import collections
 import concurrent.futures
 import contextlib
 import dataclasses
@@ -133,10 +134,32 @@ def handshakes(master: Master) -> Cost:
         return master.measure(lambda: sum(clients.map(one_client, [master.seconds] * HANDSHAKE_CLIENTS)))
 
 
+def abandoned_handshakes(master: Master) -> Cost:
+    """Small machines cannot complete HANDSHAKES_PER_S handshakes. A client that sends only its first message reaches
+    that rate, and causes the same work on the loop: one connection is accepted, and later closed."""
+    hello = crowd.first_message()
+
+    def connect() -> int:
+        waiting: collections.deque[socket.socket] = collections.deque()
+        count, began = 0, time.monotonic()
+        while (passed := time.monotonic() - began) < master.seconds:
+            time.sleep(max(0.0, count / HANDSHAKES_PER_S - passed))
+            waiting.append(crowd.connect(crowd.FROM[count % len(crowd.FROM)], master.tls_port, hello))
+            count += 1
+            if len(waiting) > HANDSHAKES_PER_S // 10:
+                waiting.popleft().close()
+        for connection in waiting:
+            connection.close()
+        return count
+
+    return master.measure(connect)
+
+
 LOADS: dict[str, tuple[str, Callable[[Master], Cost]]] = {
     "read": ("1 KiB read", functools.partial(requests, workload="read")),
     "tlsread": ("1 KiB read with TLS", functools.partial(requests, workload="read", tls=True)),
     "write": ("1 KiB write", functools.partial(requests, workload="write")),
     "watch": ("Watch notification", notifications),
     "handshake": ("TLS handshake", handshakes),
+    "hello": ("Abandoned TLS handshake", abandoned_handshakes),
 }
