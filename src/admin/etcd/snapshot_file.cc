@@ -70,9 +70,10 @@ Result<> SnapshotFile::load() {
   for (const Result<bool>& read :
        {reader->read_bucket("meta", take_compaction),
         read_records<api::StoredLease>(*reader, "lease", [this](auto lease) { ttls_[lease.id] = lease.ttl; }),
-        read_records<api::StoredUser>(*reader, "authUsers", [this](auto user) { users_[user.name] = user.roles; }),
+        read_records<api::StoredUser>(*reader, "authUsers",
+                                      [this](const auto& user) { users_[user.name] = user.roles; }),
         read_records<api::StoredRole>(*reader, "authRoles",
-                                      [this](auto role) { roles_[role.name] = role.permissions; })}) {
+                                      [this](const auto& role) { roles_[role.name] = role.permissions; })}) {
     if (!read) return std::unexpected(read.error());
   }
   return load_keys(*reader);

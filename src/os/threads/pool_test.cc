@@ -164,8 +164,8 @@ TEST(OutputQueueTest, ConnectionsTakeTurnsAndWaitForRoom) {
   env::FakeStream stream(pipe, {}), other_stream(other_pipe, {});
   bool is_empty = false;
   size_t written_before_other = 0;
-  OutputQueue busy(executor, stream, [&] { is_empty = true; });
-  OutputQueue other(executor, other_stream, [&] { written_before_other = stream.unsent_bytes(); });
+  OutputQueue busy(executor, stream, stream, [&] { is_empty = true; });
+  OutputQueue other(executor, other_stream, other_stream, [&] { written_before_other = stream.unsent_bytes(); });
   for (int i = 0; i < 100; ++i) busy.add(Bytes(OutputQueue::kShareBytes, 'x'));
   other.add("short");
   executor.run();

@@ -24,7 +24,7 @@ class EtcdLockTest : public ::testing::Test {
   uint64_t campaign(int64_t lease, const char* value) {
     return client.call(Method::campaign, api::CampaignRequest{"e", lease, value});
   }
-  bool has(const char* key) { return world.replica.state().keyspace().find(key) != nullptr; }
+  bool has(const char* key) const { return world.replica.state().keyspace().find(key) != nullptr; }
 
   World world;
   Client client{world};
