@@ -85,10 +85,11 @@ TEST(EtcdCodecTest, ObjectsOfAStreamEndWhereTheirBracesDo) {
 }
 
 TEST(EtcdCodecTest, EveryMethodIsFoundByItsPaths) {
-  for (uint8_t number = 0; number <= std::to_underlying(Method::role_revoke_permission); ++number) {
+  for (uint8_t number = 0; number <= std::to_underlying(Method::resign); ++number) {
     const auto method = static_cast<Method>(number);
     EXPECT_EQ(method_of_grpc(grpc_path(method)), method);
-    EXPECT_EQ(method_of_json(json_path(method)), method);
+    const bool is_grpc_only = method == Method::range_stream;
+    EXPECT_EQ(method_of_json(json_path(method)), is_grpc_only ? std::nullopt : std::optional(method));
   }
   EXPECT_EQ(method_of_json("/v3beta/kv/lease/revoke"), Method::lease_revoke);
 }
