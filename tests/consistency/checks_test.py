@@ -178,6 +178,11 @@ class Sessions(CheckerTest):
                      write(2, 9, "b", 4, key=CACHED, session="x"))
         self.rejects("sessions", "broke the protocol", op("protocol", 1, 1))
 
+    def test_only_a_serializable_etcd_read_may_go_back(self):
+        mine = write(1, 2, "a", 5, session="x", front=ETCD)
+        self.accepts(mine, read(3, 4, "", 1, session="x", front=ETCD, synced=False))
+        self.assertIn("sessions", judge([mine, read(3, 4, "", 1, session="x", front=ETCD)]))
+
     def test_a_write_in_doubt_is_done_before_the_session_goes_on_or_never(self) -> None:
         lost = write(1, 2, "a", session="x")
         late = [lost, read(3, 4, "", 1, zxid=4, session="x"), read(5, 6, "a", 5)]

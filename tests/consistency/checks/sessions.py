@@ -2,7 +2,7 @@
 import math
 from collections.abc import Iterator
 
-from history import OK, UNKNOWN, ZOOKEEPER, Op, Violation, grouped
+from history import ETCD, OK, UNKNOWN, ZOOKEEPER, Op, Violation, grouped
 
 
 def check(ops: list[Op]) -> Iterator[Violation]:
@@ -28,7 +28,8 @@ def check_monotonic(session: list[Op]) -> Iterator[Violation]:
     latest: dict[str, Op] = {}
     newest: Op | None = None  # with the highest mzxid
     for op in session:
-        if op.outcome != OK:
+        # etcd has no sessions, so a serializable read at another replica may show an older state.
+        if op.outcome != OK or (op.front == ETCD and op.kind == "read" and not op.synced):
             continue
         if op.kind in ("read", "write"):
             before = latest.get(op.key)
