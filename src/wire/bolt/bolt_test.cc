@@ -74,10 +74,13 @@ TEST(BoltTest, DamagedPagesYieldNoMoreThanTheFileHas) {
     Bytes file = intact;
     file[random.below(file.size() / Writer::kPageBytes) * Writer::kPageBytes + random.below(80)] =
         static_cast<char>(random.below(32));
-    const auto all = read_all(file);
-    refused += all ? 0 : 1;
-    size_t bytes = 0;
-    for (const auto& [key, value] : all.value_or(Records())) bytes += key.size() + value.size();
+    size_t bytes = 0;  // A record that is visited twice counts twice.
+    const auto count = [&](BytesView key, BytesView value) -> Result<> {
+      bytes += key.size() + value.size();
+      return {};
+    };
+    const auto reader = Reader::open(file);
+    refused += reader && reader->read_bucket("full", count) ? 0 : 1;
     ASSERT_LE(bytes, file.size());
   }
   EXPECT_GT(refused, 100);
