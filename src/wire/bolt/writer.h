@@ -22,7 +22,7 @@ class Writer {
   Bytes finish();
 
   Bytes take() { return std::exchange(out_, {}); }
-  // Of the file so far, with its head.
+  // Returns the size of the file so far in bytes, including its header pages.
   uint64_t size() const { return next_page_ * kPageBytes; }
 
  private:

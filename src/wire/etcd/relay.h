@@ -53,7 +53,7 @@ struct RelayFrame {
   bool needs_leader = false;
   StatusCode code = StatusCode::ok;
   uint64_t left = 0;     // of `buffers`: the unsent bytes that only wait for the windows of their own calls
-  uint64_t partial = 0;  // the bytes of incomplete requests
+  uint64_t partial = 0;  // the bytes of incomplete requests, and of streams that the server does not count
   uint64_t http_status = 0;
   BytesView type = {};
 };

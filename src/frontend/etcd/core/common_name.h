@@ -6,8 +6,8 @@
 
 namespace conclave::frontend::etcd {
 
-// Returns the most specific common name in a subject of RFC 2253, as env::Stream::certified_subject() has it. Empty:
-// there is none, or it is not plain text.
+// Returns the most specific common name in an RFC 2253 subject from env::Stream::certified_subject(). The result is
+// empty if the subject has no common name, or if that name is hex-encoded or contains a NUL byte.
 inline std::string common_name_in(std::string_view subject) {
   while (!subject.empty()) {
     const bool is_wanted = subject.starts_with("CN=");
