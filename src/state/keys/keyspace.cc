@@ -236,21 +236,21 @@ Key* Keyspace::key_named(BytesView name) {
   const auto next = keys_.lower_bound(name);
   if (next != keys_.end() && (*next)->name() == name) return *next;
   bytes_ += key_bytes(name.size());
-  Key* const key = make_with(name.size(), Key{.newest = nullptr, .size = name.size()});
+  Key* const key = make_with(name.size(), Key{.newest = nullptr, .size = static_cast<uint32_t>(name.size())});
   std::ranges::copy(name, reinterpret_cast<char*>(key + 1));
   keys_.insert(next, key);
-  census_.entered(name);
+  census_.entered(key, end_of_changes());
   return key;
 }
 
 Version* Keyspace::add_version(Key* key, const Entry& entry, uint32_t place) {
   const Version* const before = existing(key->newest);
-  if ((before == nullptr) != (entry.version == 0)) census_.changed(entry.key, before == nullptr);
   if (before != nullptr) {
     live_digest_ -= before->put().digest;
     --live_count_;
   }
   key->newest = make_version(key, entry, place);
+  census_.written(*key->newest);
   bytes_ += version_bytes(*key->newest);
   if (!key->newest->is_deletion()) {
     live_digest_ += key->newest->put().digest;
@@ -261,6 +261,7 @@ Version* Keyspace::add_version(Key* key, const Entry& entry, uint32_t place) {
 
 void Keyspace::add_to_history(Version* version) {
   if (end_of_changes() % kChangesPerSample == 0) deleted_before_.push_back(deleted_);
+  census_.logged(*version, end_of_changes());
   history_.push_back({version, totals_});
   bytes_ += kHistoryEntryBytes;
   totals_.digest += version->digest();
@@ -309,21 +310,6 @@ uint64_t Keyspace::first_change_of(int64_t revision) const {
   return swept_ + static_cast<uint64_t>(first - history_.begin());
 }
 
-std::optional<std::vector<int64_t>> Keyspace::revisions_in(Span span, int64_t first, size_t steps_max,
-                                                           Budget& budget) const {
-  std::vector<int64_t> revisions;
-  for (auto key = keys_.lower_bound(span.key); key != keys_.end() && !span.ends_before((*key)->name()); ++key) {
-    for (const Version* version = (*key)->newest; version != nullptr; version = version->previous) {
-      if (steps_max-- == 0) return std::nullopt;
-      budget.spend(cost::kStep);
-      if (version->mod_revision < first) break;
-      revisions.push_back(version->mod_revision);
-    }
-  }
-  std::ranges::sort(revisions);
-  return revisions;
-}
-
 void Keyspace::compact(int64_t revision) {
   first_kept_ = first_change_of(revision);
   compacted_ = revision;
@@ -361,7 +347,7 @@ size_t Keyspace::sweep(size_t versions) {
     free_from(std::exchange(version->previous, nullptr));
     if (Key* const key = version->key; version->is_deletion() && key->newest == version) {
       keys_.erase(key);
-      census_.left(key->name());
+      census_.left(*key);
       free_from(version);
       bytes_ -= key_bytes(key->size);
       ::operator delete(key);

@@ -111,9 +111,6 @@ class Keyspace {
   // Likewise, without the changes of a fact that is being applied.
   uint64_t end_of_revisions() const { return partial_ ? partial_->first_change : end_of_changes(); }
   const Version& change(uint64_t position) const { return *history_[position - swept_].version; }
-  // Returns the revisions from `first` on that changed a key of the span, in ascending order. It follows the versions
-  // of these keys instead of the history, and returns nothing if that takes more than `steps_max` steps.
-  std::optional<std::vector<int64_t>> revisions_in(Span span, int64_t first, size_t steps_max, Budget& budget) const;
   // REQUIRES: the position has not been swept.
   Pin pin(uint64_t position) const { return {pins_, position}; }
   // The memory of compacted versions that cannot be freed because of this pin, or because of the snapshot.
@@ -146,6 +143,7 @@ class Keyspace {
   friend class Loader;
   friend class Scan;
   friend class Scrub;
+  friend class StretchWalk;
 
   // Sums over the history, so that a compaction needs only a search.
   struct Totals {

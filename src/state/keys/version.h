@@ -35,7 +35,8 @@ struct Version;
 
 struct Key {
   Version* newest;
-  size_t size;
+  uint32_t size;
+  uint32_t stretch = 0;  // its number in the Census
 
   BytesView name() const { return {reinterpret_cast<const char*>(this + 1), size}; }
   // Null: the key did not exist then.

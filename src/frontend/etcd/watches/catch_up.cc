@@ -22,18 +22,37 @@ bool CatchUp::wants(const keys::Version& change) const {
   return watch_->wants(change) && watch_->span.contains(change.key->name());
 }
 
-// Otherwise each of many watches would scan all changes of other keys, and they might never catch up with a writer.
-void CatchUp::find_revisions(Budget& budget) {
-  constexpr uint64_t kStepsMax = 256;
-  const uint64_t steps = std::min(kStepsMax, (keyspace_.end_of_changes() - position_) / 4);
-  if (steps > 0) revisions_ = keyspace_.revisions_in(watch_->span, through_ + 1, steps, budget);
+// Without it, each of many watches would read all changes of other keys, and might never catch up with a writer.
+bool CatchUp::search(Budget& budget) {
+  constexpr size_t kFewRevisions = 256, kManyRevisions = 64 << 10, kRevisionBytes = 16;
+  std::unique_ptr<Missed>& missed = watch_->missed;
+  if (missed == nullptr || missed->through <= through_) {
+    const size_t steps = (keyspace_.end_of_changes() - position_) / 4;
+    if (steps == 0 || last_ <= through_) return missed.reset(), true;
+    missed = std::make_unique<Missed>(cell_.context().executor.memory());
+    missed->through = last_;
+    const size_t most =
+        std::min(steps, missed->memory.may_keep(kManyRevisions * kRevisionBytes) ? kManyRevisions : kFewRevisions);
+    missed->memory.set(most * kRevisionBytes);
+    search_.emplace(keyspace_, watch_->span, through_ + 1, keys::ChangeSearch::Limits{steps, most});
+  }
+  if (search_) {
+    if (!search_->advance(budget)) return false;
+    missed->revisions = search_->take_result();
+    missed->memory.set(missed->revisions ? missed->revisions->size() * kRevisionBytes : 0);
+    search_.reset();
+  }
+  if (!missed->revisions) return true;
+  revisions_ = &*missed->revisions;
+  last_ = std::min(last_, missed->through);
+  return true;
 }
 
 void CatchUp::advance(Budget& budget) {
   budget.spend(cost::kStep);
-  if (++position_ == keyspace_.end_of_changes() || !revisions_) return;
+  if (++position_ == keyspace_.end_of_changes() || revisions_ == nullptr) return;
   const int64_t revision = keyspace_.change(position_).mod_revision;
-  const auto next = std::ranges::lower_bound(*revisions_, revision);
+  const auto next = revisions_->lower_bound(revision);
   const int64_t wanted = next == revisions_->end() ? last_ + 1 : *next;
   if (wanted <= revision) return;
   position_ = keyspace_.first_change_of(wanted);
@@ -41,7 +60,8 @@ void CatchUp::advance(Budget& budget) {
 }
 
 std::expected<env::Progress, keys::Code> CatchUp::step(Budget& budget) {
-  if (!std::exchange(has_begun_, true)) find_revisions(budget);
+  has_searched_ = has_searched_ || search(budget);
+  if (!has_searched_) return env::Progress::more;
   if (!has_end_) {
     if (!find_end(budget)) return env::Progress::more;
     has_end_ = true;

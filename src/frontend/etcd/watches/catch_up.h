@@ -6,7 +6,6 @@
 #include <expected>
 #include <memory>
 #include <optional>
-#include <vector>
 
 #include "frontend/etcd/core/long_message.h"
 #include "frontend/etcd/watches/watch.h"
@@ -31,7 +30,8 @@ class CatchUp {
 
  private:
   bool wants(const keys::Version& change) const;
-  void find_revisions(Budget& budget);
+  // Returns true when the search has ended, or is not needed.
+  bool search(Budget& budget);
   // Moves to the next change that the watch may want.
   void advance(Budget& budget);
   bool find_end(Budget& budget);
@@ -41,16 +41,16 @@ class CatchUp {
   const Cell& cell_;
   const keys::Keyspace& keyspace_;
   const std::shared_ptr<Watch> watch_;
-  const int64_t last_;
+  int64_t last_;
   const int64_t compacted_;
   int64_t through_;
   uint64_t position_;  // of the pass that is running
   const keys::Pin pin_;
   size_t bytes_ = 0;  // of that pass
-  bool has_begun_ = false;
+  std::optional<keys::ChangeSearch> search_;
+  bool has_searched_ = false;
   bool has_end_ = false;
-  // The revisions that changed the watch's range, if they are few. The passes skip all others.
-  std::optional<std::vector<int64_t>> revisions_;
+  const keys::ChangeSearch::Revisions* revisions_ = nullptr;  // of Watch::missed. The passes skip all others.
   // From the first wanted change that is not sent to behind the last one.
   uint64_t begin_ = 0;
   uint64_t end_ = 0;

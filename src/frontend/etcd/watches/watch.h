@@ -3,15 +3,26 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "frontend/etcd/core/cell.h"
 #include "frontend/etcd/watches/span_index.h"
+#include "state/keys/read/change_search.h"
 #include "wire/etcd/long_fields.h"
 
 namespace conclave::frontend::etcd {
 
 inline constexpr size_t kWatchMessageBytes = 256 << 10;  // at which the next revision goes into the next message
+
+// The result of a search for the changes that a watch has missed.
+struct Missed {
+  explicit Missed(env::Memory& all) : memory(all, env::Use::watches) {}
+
+  int64_t through = 0;                                     // the last revision that was searched
+  std::optional<keys::ChangeSearch::Revisions> revisions;  // nothing: reading the history is cheaper
+  env::Reservation memory;
+};
 
 struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
   // `id` is the one in the request, or the one that was chosen for it.
@@ -32,12 +43,13 @@ struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
   const api::WatchCreate asked;
   const bool wants_puts;
   const bool wants_deletions;
-  int64_t next = 0;            // revision: none before it is wanted any more
-  uint64_t users_changes = 0;  // after which its permission was last checked
-  bool is_level = false;       // it is in the index; otherwise it catches up
-  bool is_pinned = false;      // it fell behind because of the amount of events, not because of its client
-  bool has_heard = false;      // of anything, since progress was last reported
-  std::vector<uint64_t> due;   // positions in the history, while they are distributed
+  int64_t next = 0;                // revision: none before it is wanted any more
+  uint64_t users_changes = 0;      // after which its permission was last checked
+  bool is_level = false;           // it is in the index; otherwise it catches up
+  bool is_pinned = false;          // it fell behind because of the amount of events, not because of its client
+  bool has_heard = false;          // of anything, since progress was last reported
+  std::vector<uint64_t> due;       // positions in the history, while they are distributed
+  std::unique_ptr<Missed> missed;  // null: no search covers `next`
 };
 
 }  // namespace conclave::frontend::etcd

@@ -319,6 +319,7 @@ void Watches::end_catch_up(Stream& stream, keys::Code code) {
   watch.next = done->through() + 1;
   if (watch.next < distribution_.next()) return;
   behind_ -= stream.behind.erase(watch.number);
+  watch.missed.reset();
   distribution_.add(watch);
 }
 

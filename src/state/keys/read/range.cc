@@ -59,14 +59,14 @@ Range::Range(const Keyspace& keyspace, const RangeRequest& request, Moment momen
 size_t Range::scratch_bytes() const {
   constexpr size_t kBytesInTree = 12;
   if (sorted_ == nullptr) return 0;
-  if (stage_ != Stage::select) return sorted_->versions.size() * kBytesInTree;
+  if (has_selected_) return sorted_->versions.size() * kBytesInTree;
   // A transaction may have thousands of ranges that have not begun, and an extent takes too long for that.
   const size_t keys = response_->count > 0 ? keyspace_.extent(span_of(request_)) : keyspace_.index_size();
   return std::min(limit_, keys) * kBytesInTree;
 }
 
 bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
-  if (stage_ != Stage::select) return count(budget, looked_at);
+  if (has_selected_) return counting_ == nullptr || count(budget, looked_at);
   const bool is_complete = scan_.advance(budget, looked_at, [&](const Version& version) {
     ++response_->count;
     if (request_.count_only || !passes_filters(version, request_)) return !has_enough();
@@ -81,9 +81,10 @@ bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
   if (!is_complete) return false;
   if (sorted_ != nullptr && selected != nullptr) selected->assign(sorted_->versions.begin(), sorted_->versions.end());
   response_->more = matches_ > limit_;
-  stage_ = Stage::count_changes;
+  has_selected_ = true;
   if (response_->count == 0 || !has_enough() || span_of(request_).is_one_key()) return true;
-  begin_count(budget, looked_at);
+  response_->count = 0;
+  counting_ = std::make_unique<StretchWalk>(keyspace_, span_of(request_));
   return count(budget, looked_at);
 }
 
@@ -100,33 +101,23 @@ void Range::sort_in(const Version& version, Budget& budget, size_t* looked_at) {
   budget.spend(cost::kUpdate);
 }
 
-// The scan has stopped at the limit, but the response counts the whole range. The census knows the present count, and
-// the changes since the moment correct it, unless they outnumber the keys.
-void Range::begin_count(Budget& budget, size_t* looked_at) {
-  const size_t before = *looked_at;
-  const Census::Counts present = keyspace_.count(span_of(request_), looked_at);
-  budget.spend((*looked_at - before) * cost::kStep / 4);
-  next_change_ = keyspace_.first_change_after(moment_);
-  end_of_changes_ = keyspace_.end_of_changes();
-  response_->count = static_cast<int64_t>(present.existing);
-  if (end_of_changes_ - next_change_ <= present.indexed) return;
-  stage_ = Stage::count_keys;
-  next_change_ = end_of_changes_;
-  response_->count = 0;
-}
-
+// The scan has stopped at the limit, but the response counts the whole range.
 bool Range::count(Budget& budget, size_t* looked_at) {
-  int64_t& total = response_->count;
-  if (stage_ == Stage::count_keys) {
-    if (!scan_.advance(budget, looked_at, [&total](const Version&) { return ++total != 0; })) return false;
-    stage_ = Stage::count_changes;
-  }
-  for (; next_change_ < end_of_changes_ && !budget.is_spent(); ++*looked_at, budget.spend(cost::kStep)) {
-    const Version& since = keyspace_.change(next_change_++);
-    const bool existed = since.previous != nullptr && !since.previous->is_deletion();
-    if (existed == since.is_deletion() && span_of(request_).contains(since.key->name())) total += existed ? 1 : -1;
-  }
-  return next_change_ == end_of_changes_;
+  const uint64_t position = keyspace_.first_change_after(moment_);
+  const auto add_stretch = [&](const Census::Stretch& stretch, bool is_whole) {
+    const std::optional<size_t> existing = is_whole ? stretch.existing_before(position) : std::nullopt;
+    response_->count += static_cast<int64_t>(existing.value_or(0));
+    return existing.has_value();
+  };
+  const auto add_key = [&](const Version& version) {
+    const bool is_old_enough = !version.is_deletion() && version.put().create_revision < moment_.revision;
+    if (version.is_after(moment_) && !is_old_enough) return true;
+    if (!version.is_deletion()) ++response_->count;
+    return false;
+  };
+  if (!counting_->advance(budget, looked_at, add_stretch, add_key)) return false;
+  counting_.reset();
+  return true;
 }
 
 bool Range::read(Budget& budget, Visit visit) {

@@ -9,6 +9,7 @@
 #include "absl/container/inlined_vector.h"
 #include "state/keys/read/scan.h"
 #include "state/keys/read/selection.h"
+#include "state/keys/read/stretch_walk.h"
 
 namespace conclave::keys {
 
@@ -28,7 +29,6 @@ class Range final : public Selection {
   bool read(Budget& budget, Visit visit) override;
 
  private:
-  enum class Stage : uint8_t { select, count_keys, count_changes };
   struct Order {
     const RangeRequest* request;
     bool operator()(const Version* a, const Version* b) const;
@@ -40,7 +40,6 @@ class Range final : public Selection {
 
   bool has_enough() const { return request_.count_only || (sorted_ == nullptr && matches_ > limit_); }
   void sort_in(const Version& version, Budget& budget, size_t* looked_at);
-  void begin_count(Budget& budget, size_t* looked_at);
   bool count(Budget& budget, size_t* looked_at);
 
   const Keyspace& keyspace_;
@@ -49,13 +48,11 @@ class Range final : public Selection {
   const size_t limit_;
   RangeResponse* const response_;
   Scan scan_;
-  std::unique_ptr<Sorted> sorted_;  // null: in the order of keys
-  Stage stage_ = Stage::select;
+  std::unique_ptr<Sorted> sorted_;         // null: in the order of keys
+  std::unique_ptr<StretchWalk> counting_;  // null: the count is not due, or is complete
+  bool has_selected_ = false;
   size_t matches_ = 0;  // keys that have passed the filters
   size_t read_ = 0;     // in this pass
-  // The changes since the moment, by which the count must still be corrected.
-  uint64_t next_change_ = 0;
-  uint64_t end_of_changes_ = 0;
 };
 
 }  // namespace conclave::keys

@@ -58,7 +58,7 @@ TEST(Reader, ManyKeysAndManyVersionsTakeManySlices) {
   for (int i = 0; i < 5000; ++i) master.run(txn(put("hot"), put(std::to_string(i))));
   for (const RangeRequest& range :
        {all_keys(), RangeRequest{.key = "hot", .revision = 2}, RangeRequest{"0", "z", 1, 0, SortOrder::descend},
-        RangeRequest{"0", "z", 1, 3000}}) {
+        RangeRequest{"0", "z", 1, 300}}) {
     int slices = 0;
     const TxnRequest request = txn(range);
     EXPECT_TRUE(whole_response(master.keyspace, request, master.run(request), 100 * cost::kStep, [&] { ++slices; }));
