@@ -52,6 +52,16 @@ class Reader {
     return chunk;
   }
 
+  // Continues at the chunk that begins at `offset`, and returns its header.
+  Result<ChunkHeader> seek(uint64_t offset) {
+    offset_ = offset;
+    const auto bytes = file_.read(offset_, kChunkHeaderSize);
+    if (!bytes) return std::unexpected(bytes.error());
+    const auto chunk = decode_chunk_header(*bytes, key_);
+    if (!chunk) return corrupt(offset_, "expected a snapshot chunk, but found invalid data");
+    return *chunk;
+  }
+
   // Past the chunk whose header next() gave; where its stored bytes begin.
   uint64_t skip(const ChunkHeader& chunk) {
     ++chunks_;
@@ -214,6 +224,14 @@ Result<std::optional<LastingChunks::Chunk>> LastingChunks::next() {
     if (!stored) return std::unexpected(stored.error());
     return Chunk{.encoding = (*chunk)->encoding, .raw_bytes = (*chunk)->raw_bytes, .stored = *stored};
   }
+}
+
+Result<LastingChunks::Chunk> LastingChunks::at(uint64_t offset) {
+  const auto chunk = impl_->seek(offset);
+  if (!chunk) return std::unexpected(chunk.error());
+  const auto stored = impl_->stored(*chunk);
+  if (!stored) return std::unexpected(stored.error());
+  return Chunk{.encoding = chunk->encoding, .raw_bytes = chunk->raw_bytes, .stored = *stored};
 }
 
 }  // namespace conclave::storage

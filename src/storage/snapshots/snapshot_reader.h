@@ -77,6 +77,8 @@ class LastingChunks {
   };
   // nullopt: no more.
   Result<std::optional<Chunk>> next();
+  // Returns the chunk that begins at this offset, lasting or not. next() must not be called afterwards.
+  Result<Chunk> at(uint64_t offset);
 
  private:
   class Impl;

@@ -33,7 +33,7 @@ struct SnapshotMeta {
 
 // Of the file's format. Earlier releases take chunks that they cannot read for damage, and put the file aside; a
 // version that they do not know stops them before they change anything.
-enum class SnapshotVersion : uint8_t { plain = 1, with_keyspace = 2 };
+enum class SnapshotVersion : uint8_t { plain = 1, with_keyspace = 2, with_checkpoints = 3 };
 
 struct SnapshotFile {
   SnapshotMeta meta;
@@ -49,6 +49,12 @@ struct TakenOver {
   bool more = false;
 };
 
+// Some consecutive chunks of a file, by their offsets.
+struct ChunkRange {
+  uint64_t begin = 0;
+  uint64_t end = 0;
+};
+
 // Writes one snapshot from chunks of state. Destroying it unfinished removes the partial file.
 class SnapshotWriter {
  public:
@@ -58,6 +64,10 @@ class SnapshotWriter {
   // Goes on to take over the lasting chunks of `from`, some at a time: again after `done` until there are no more. They
   // are verified; `corrupt` says that one is damaged, or that there is none.
   virtual void take_over(const SnapshotFile& from, std::move_only_function<void(Result<TakenOver>)> done) = 0;
+  // Appends these chunks of `from`, which is the same file in every call. They are verified, and are not lasting.
+  virtual void copy(const SnapshotFile& from, ChunkRange range, std::move_only_function<void(Result<>)> done) = 0;
+  // The offset behind the last chunk. REQUIRES: a chunk has been written, and no call is in progress.
+  virtual uint64_t size() const = 0;
   // Seals, syncs, renames, syncs the directory.
   virtual void commit(std::move_only_function<void(Result<SnapshotFile>)> done) = 0;
 };

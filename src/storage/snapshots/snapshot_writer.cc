@@ -46,12 +46,7 @@ class SnapshotOutput {
   Result<TakenOver> take_over(const std::string& from) {
     TakenOver taken;
     auto ok = guarded([&]() -> Result<> {
-      if (auto opened = open(); !opened) return opened;
-      if (!source_) {
-        auto source = LastingChunks::open(files_, directory_ + "/" + from);
-        if (!source) return std::unexpected(source.error());
-        source_.emplace(std::move(*source));
-      }
+      if (auto opened = open_with_source(from); !opened) return opened;
       buffer_.clear();
       while (source_ && buffer_.size() < kTakenOverAtOnce) {
         const auto chunk = source_->next();
@@ -60,9 +55,7 @@ class SnapshotOutput {
           source_.reset();
           continue;
         }
-        const size_t start = buffer_.size();
-        buffer_.append(kChunkHeaderSize, '\0').append((*chunk)->stored);
-        seal_chunk(start, (*chunk)->encoding, ChunkLife::lasting, (*chunk)->raw_bytes);
+        add_stored(**chunk, ChunkLife::lasting);
       }
       taken = {.bytes = buffer_.size(), .more = source_.has_value()};
       taken_over_ += taken.bytes;
@@ -75,6 +68,21 @@ class SnapshotOutput {
     return taken;
   }
 
+  Result<> copy(const std::string& from, ChunkRange range) {
+    return guarded([&]() -> Result<> {
+      if (auto opened = open_with_source(from); !opened) return opened;
+      buffer_.clear();
+      while (range.begin + buffer_.size() < range.end) {
+        const auto chunk = source_->at(range.begin + buffer_.size());
+        if (!chunk) return std::unexpected(chunk.error());
+        add_stored(*chunk, ChunkLife::once);
+      }
+      return write(buffer_);
+    });
+  }
+
+  uint64_t size() const { return offset_; }
+
   Result<SnapshotFile> commit() {
     const std::string name = snapshot_name(meta_);
     auto ok = guarded([&]() -> Result<> {
@@ -85,6 +93,7 @@ class SnapshotOutput {
       if (auto wrote = write(BytesView(encoded.data(), encoded.size())); !wrote) return wrote;
       if (auto synced = sync(); !synced) return synced;
       file_.reset();
+      source_.reset();
       return env::put_in_place(files_, partial_, directory_ + "/" + name);
     });
     if (!ok) return std::unexpected(ok.error());
@@ -122,6 +131,20 @@ class SnapshotOutput {
     key_ = snapshot_key(BytesView(header.data(), header.size()));
     digest_ = key_;
     return write(BytesView(header.data(), header.size()));
+  }
+
+  Result<> open_with_source(const std::string& from) {
+    if (auto opened = open(); !opened || source_) return opened;
+    auto source = LastingChunks::open(files_, directory_ + "/" + from);
+    if (!source) return std::unexpected(source.error());
+    source_.emplace(std::move(*source));
+    return {};
+  }
+
+  void add_stored(const LastingChunks::Chunk& chunk, ChunkLife life) {
+    const size_t start = buffer_.size();
+    buffer_.append(kChunkHeaderSize, '\0').append(chunk.stored);
+    seal_chunk(start, chunk.encoding, life, chunk.raw_bytes);
   }
 
   Result<> compress_chunk(BytesView raw, ChunkLife life) {
@@ -214,6 +237,16 @@ class SnapshotWriterImpl final : public SnapshotWriter {
                             if (!alive.expired()) done(std::move(*result));
                           });
   }
+
+  void copy(const SnapshotFile& from, ChunkRange range, std::move_only_function<void(Result<>)> done) override {
+    auto result = std::make_shared<Result<>>();
+    state_->worker.submit([output = output_, name = from.name, range, result] { *result = output->copy(name, range); },
+                          [alive = std::weak_ptr(alive_), result, done = std::move(done)]() mutable {
+                            if (!alive.expired()) done(std::move(*result));
+                          });
+  }
+
+  uint64_t size() const override { return output_->size(); }
 
   void commit(std::move_only_function<void(Result<SnapshotFile>)> done) override {
     auto result = std::make_shared<Result<SnapshotFile>>();
