@@ -87,6 +87,8 @@ struct Options {
   Duration rank_wait = Duration::seconds(5);
   DigestOptions digests;
   HistoryOptions history;
+  // A lease of the keyspace gets a checkpoint whenever it has run for this long without a renewal. 0: none does.
+  Duration lease_checkpoint_interval{0};
 
   EngineObserver* engine_observer = nullptr;  // null: nobody looks; outlives the replica
 };

@@ -61,7 +61,7 @@ inline std::vector<std::vector<settings::Setting>> sections_of(Configuration& c)
           registry_section(c.registry), log_section(c.log),
           audit_section(c.audit),       memory_section(c.memory),
           network_section(c.network),   tenants_section(c.tenants),
-          digests_section(c.replica),   etcd_section(c.etcd, c.replica.options.history)};
+          digests_section(c.replica),   etcd_section(c.etcd, c.replica.options)};
 }
 // What each needs of the machine, for `conclave server --check`. ports_of: those that several sections decide
 // on.

@@ -28,6 +28,14 @@ std::string_view doubt_about_subtree(std::string_view path) {
   return {};
 }
 
+std::string_view doubt_about_key_prefix(std::string_view prefix) {
+  if (contains_one_of(prefix, {",/", ", "}))
+    return "the value is read as one prefix: write each as a separate list item";
+  if (prefix.contains('*')) return "wildcards are not expanded: give only the beginning of the keys";
+  if (has_stray_space(prefix)) return "the prefix contains stray whitespace: remove the whitespace";
+  return {};
+}
+
 std::string_view doubt_about_user(std::string_view scheme, std::string_view id) {
   if (has_stray_space(id)) return "the user name contains stray whitespace: remove the whitespace";
   if (scheme == "x509") {  // CN=*.example.com is a real subject

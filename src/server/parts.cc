@@ -125,7 +125,8 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   auto& http = add<HttpPart>(c.http, world, replica, clients, all_figures,
                              [&page](const HttpRequest& request) { return page.answer(request); });
   add<EtcdPart>(
-      c.etcd, c.replica.data_directory, tree_bytes_max, [&http] { return http.metrics(); }, world, replica, audit, tls);
+      c.etcd, c.replica.data_directory, tree_bytes_max, [&http] { return http.metrics(); }, tenants, world, replica,
+      audit, tls);
 
   introduce_ = [&c, &world, &clients, &locks, &http] {
     log_start(c, clients, locks, http);

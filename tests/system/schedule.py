@@ -59,6 +59,7 @@ RUNS = {
     "identity": [Run(TOGETHER, 150)],
     "kerberos": [Run(TOGETHER, 100)],
     "keys_life": [Run(TOGETHER, 200)],
+    "keys_limits": [Run(TOGETHER, 200)],
     "lab": [Run(TOGETHER, 60)],
     "limits": [Run(TOGETHER, 200)],
     "lock_tls": [Run(TOGETHER, 120, threads=True)],

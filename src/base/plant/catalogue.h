@@ -316,6 +316,10 @@ namespace conclave::plant {
     "a restored cell goes on with the revisions of its backup (K7)", "keys")                                           \
   X(range_without_barrier, "", "frontend/etcd/calls/kv_calls.cc",                                                      \
     "a linearizable range is answered from the local state at once (K2)", "keys")                                      \
+  X(renewal_keeps_checkpoint, "", "state/keys/planner/planner.cc",                                                     \
+    "a renewed lease keeps its checkpoint, so the next master ends it early (K6)", "keys")                             \
+  X(watch_outlives_permission, "", "frontend/etcd/watches/watches.cc",                                                 \
+    "a watch continues after its user has lost the permission to read (K8)", "keys")                                   \
   X(deletion_ignores_budget, "", "state/keys/keyspace.cc",                                                             \
     "a range of keys is deleted in one turn, however large it is", "turns")                                            \
   X(log_for_peers_ignores_account, "", "replica/log/snapshot_keeper.cc",                                               \

@@ -125,6 +125,12 @@ std::vector<state::KeysRequest> Deadlines::ends_of_key_leases() {
   return ends;
 }
 
+std::optional<state::KeysRequest> Deadlines::lease_checkpoints() {
+  keys::CheckpointRequest due{key_leases_.due_for_checkpoint(options_.lease_checkpoint_interval)};
+  if (due.leases.empty()) return std::nullopt;
+  return state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(due)})};
+}
+
 std::optional<state::KeysRequest> Deadlines::look_at_history() {
   const Instant now = clock_.now();
   if (!history_.note(service_.keyspace(), now) || !running_) return std::nullopt;

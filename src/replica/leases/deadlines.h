@@ -52,6 +52,8 @@ class Deadlines {
 
   KeyLeases& key_leases() { return key_leases_; }
   std::vector<state::KeysRequest> ends_of_key_leases();
+  // Call it regularly, if checkpoints are enabled.
+  std::optional<state::KeysRequest> lease_checkpoints();
   // Call it at every tick, master or not. A request to compact the keyspace, if that is due and this is the master.
   std::optional<state::KeysRequest> look_at_history();
 

@@ -28,7 +28,12 @@ bool KeyLeases::catch_up(Budget& budget) {
     next_ = lease->first;
     if (budget.is_spent()) return false;
     budget.spend(cost::kUpdate);
-    if (!skipped_.contains(lease->first)) leases_.add(SessionId(lease->first), lease->second.ttl_seconds * 1000, now);
+    if (skipped_.contains(lease->first)) continue;
+    const int64_t ttl_seconds = lease->second.ttl_seconds;
+    leases_.add(SessionId(lease->first), ttl_seconds * 1000, now);
+    if (const int64_t seconds = seconds_recorded(lease->first, ttl_seconds); seconds < ttl_seconds) {
+      leases_.shorten(SessionId(lease->first), now + Duration::seconds(seconds));
+    }
   }
   next_.reset();
   skipped_.clear();
@@ -41,6 +46,11 @@ int64_t KeyLeases::waiting_ttl(int64_t lease) const {
   return found == keyspace_.leases().end() ? 0 : found->second.ttl_seconds;
 }
 
+int64_t KeyLeases::seconds_recorded(int64_t lease, int64_t ttl_seconds) const {
+  const auto checkpoint = keyspace_.checkpoints().find(lease);
+  return checkpoint == keyspace_.checkpoints().end() ? ttl_seconds : checkpoint->second;
+}
+
 void KeyLeases::granted(int64_t lease, int64_t ttl_seconds) {
   if (is_ahead(lease)) skipped_.insert(lease);
   leases_.add(SessionId(lease), ttl_seconds * 1000, clock_.now());
@@ -51,12 +61,15 @@ void KeyLeases::ended(int64_t lease) {
   leases_.remove(SessionId(lease));
 }
 
+// A timer that has not started starts now, because catch_up() might still find the checkpoint that this renewal
+// removes.
 bool KeyLeases::renew(int64_t lease) {
-  return leases_.touch(SessionId(lease), clock_.now()) || waiting_ttl(lease) != 0;
+  if (const int64_t ttl_seconds = waiting_ttl(lease); ttl_seconds != 0) granted(lease, ttl_seconds);
+  return leases_.touch(SessionId(lease), clock_.now());
 }
 
 int64_t KeyLeases::seconds_left(int64_t lease) const {
-  if (const int64_t ttl_seconds = waiting_ttl(lease); ttl_seconds != 0) return ttl_seconds;
+  if (const int64_t ttl_seconds = waiting_ttl(lease); ttl_seconds != 0) return seconds_recorded(lease, ttl_seconds);
   const auto deadline = leases_.deadline(SessionId(lease));
   return deadline ? (*deadline - clock_.now()).ms() / 1000 : -1;
 }
@@ -65,6 +78,23 @@ std::vector<int64_t> KeyLeases::expired() {
   std::vector<int64_t> ids;
   for (const SessionId lease : leases_.expire(clock_.now())) ids.push_back(lease.value);
   return ids;
+}
+
+std::vector<int64_t> KeyLeases::due_for_checkpoint(Duration interval) {
+  constexpr size_t kLeasesAtOnce = 500;
+  std::vector<int64_t> due;
+  if (next_ || clock_.now() < next_check_) return due;
+  auto lease = keyspace_.leases().lower_bound(next_to_check_);
+  for (size_t seen = 0; lease != keyspace_.leases().end() && seen < kLeasesAtOnce; ++lease, ++seen) {
+    const int64_t recorded = seconds_recorded(lease->first, lease->second.ttl_seconds);
+    if (Duration::seconds(recorded) <= interval) continue;
+    const int64_t left = seconds_left(lease->first);
+    if (left >= 0 && Duration::seconds(recorded - left - 1) >= interval) due.push_back(lease->first);
+  }
+  const bool is_complete = lease == keyspace_.leases().end();
+  next_to_check_ = is_complete ? INT64_MIN : lease->first;
+  if (is_complete) next_check_ = clock_.now() + interval / 4;
+  return due;
 }
 
 }  // namespace conclave::replica

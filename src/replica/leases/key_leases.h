@@ -1,6 +1,6 @@
-// The master's clock for the leases of the keyspace. They run as those of sessions do: a new master, and one whose
-// process was stopped, gives each its whole time again. A new master serves at once and starts the timers in the
-// background, which can only extend a lease. Loop thread only.
+// The master's clock for the leases of the keyspace. A new master gives each lease the time of its last checkpoint, or
+// else its whole TTL. It serves at once and starts the timers in the background, which can only extend a lease. While a
+// master's process is stopped, no time passes. Loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -35,11 +35,15 @@ class KeyLeases final : public keys::LeaseClock {
 
   // Each is given once. Call it regularly.
   std::vector<int64_t> expired();
+  // Looks at some leases, and returns those that have run for `interval` since their last renewal or checkpoint.
+  std::vector<int64_t> due_for_checkpoint(Duration interval);
 
  private:
   bool is_ahead(int64_t lease) const { return next_ && lease >= *next_; }
   // The TTL of a lease whose timer has yet to start, or 0.
   int64_t waiting_ttl(int64_t lease) const;
+  // The time that a new master would give the lease.
+  int64_t seconds_recorded(int64_t lease, int64_t ttl_seconds) const;
 
   const env::Clock& clock_;
   const keys::Keyspace& keyspace_;
@@ -47,6 +51,9 @@ class KeyLeases final : public keys::LeaseClock {
   std::optional<int64_t> next_;       // the lowest ID that catch_up() has not reached; nothing: it has reached all
   absl::btree_set<int64_t> skipped_;  // IDs from there on that this master has already granted or ended
   std::vector<SessionLeases> former_;
+  // The ID and the time at which due_for_checkpoint() continues.
+  int64_t next_to_check_ = INT64_MIN;
+  Instant next_check_{0};
 };
 
 }  // namespace conclave::replica

@@ -50,6 +50,46 @@ TEST_F(KeyLeasesTest, AKeepAliveCountsWhileItWaitsBehindOtherRequests) {
   EXPECT_TRUE(lives());
 }
 
+TEST_F(KeyLeasesTest, WithCheckpointsALeaseExpiresAlthoughMastersKeepChanging) {
+  options.lease_checkpoint_interval = Duration::seconds(1);
+  ask(keys::GrantRequest{8, 10});
+  uint32_t epoch = 3;
+  for (; epoch < 20 && (settle(), service.keyspace().leases().contains(8)); ++epoch) {
+    begin(epoch);
+    for (int n = 0; n < 40; ++n, settle()) pass(100);
+  }
+  EXPECT_GE(epoch, 3 + 3U) << "ten seconds have passed";
+  EXPECT_LE(epoch, 3 + 4U);
+}
+
+TEST_F(KeyLeasesTest, ARenewalRemovesTheCheckpoint) {
+  options.lease_checkpoint_interval = Duration::seconds(1);
+  ask(keys::GrantRequest{8, 10});
+  for (int n = 0; n < 80; ++n, settle()) pass(100);
+  EXPECT_EQ(service.snapshot_version(), 3);
+  ask(keys::RenewRequest{8});
+  settle();
+  EXPECT_EQ(service.snapshot_version(), 2);
+  begin(3);
+  for (int n = 0; n < 99; ++n, settle()) pass(100);
+  EXPECT_TRUE(service.keyspace().leases().contains(8));
+}
+
+TEST(KeyLeaseTimers, ARenewalBeforeTheTimerHasStartedOverridesTheCheckpoint) {
+  const env::FakeClock clock;
+  keys::Keyspace keyspace;
+  for (int64_t lease = 1; lease <= 3000; ++lease) keyspace.apply(keys::GrantRequest{lease, 50});
+  keyspace.apply(keys::CheckpointFact{{{2999, 5}, {3000, 5}}});
+  KeyLeases timers(clock, keyspace);
+  timers.begin();
+  EXPECT_EQ(timers.seconds_left(3000), 5);
+  EXPECT_TRUE(timers.renew(3000));
+  Budget all = Budget::unlimited();
+  timers.catch_up(all);
+  EXPECT_EQ(timers.seconds_left(2999), 5);
+  EXPECT_EQ(timers.seconds_left(3000), 50);
+}
+
 TEST(KeyLeaseTimers, ANewMasterServesLeasesBeforeItHasStartedAllTimers) {
   env::FakeClock clock;
   keys::Keyspace keyspace;

@@ -35,6 +35,12 @@ void SessionLeases::renegotiate(SessionId session, int64_t timeout_ms, Instant n
   if (lease.deadline < lease.due) reschedule(session, lease);
 }
 
+void SessionLeases::shorten(SessionId session, Instant deadline) {
+  Lease& lease = leases_.at(session);
+  lease.deadline = std::min(lease.deadline, deadline - gaps_);
+  reschedule(session, lease);
+}
+
 void SessionLeases::reschedule(SessionId session, Lease& lease) {
   due_.erase(Due{lease.due, session});
   due_.insert({lease.due = lease.deadline, session});

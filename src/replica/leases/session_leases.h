@@ -1,6 +1,6 @@
 // The master's view of which sessions are alive: a deadline per session, postponed by every sign of life of its client
-// that the session's owner reports. Only a new time-out brings a deadline nearer; expiry itself is a fact in the log,
-// made by the caller. Pure.
+// that the session's owner reports. Only a new time-out or shorten() brings a deadline nearer; expiry itself is a fact
+// in the log, made by the caller. Pure.
 //
 // A new master, and one whose process was stopped, gives every session its whole timeout again (B48), since no lease
 // could be renewed meanwhile.
@@ -31,6 +31,8 @@ class SessionLeases {
   // REQUIRES: not known. `by_word_only`: its requests are no signs of life. What waits for the client of a session to
   // act on what it was told must not wait for longer because it goes on asking (CH-69).
   void add(SessionId session, int64_t timeout_ms, Instant now, bool by_word_only = false);
+  // Brings the deadline forward, until the next sign of life. REQUIRES: the session is known.
+  void shorten(SessionId session, Instant deadline);
   void remove(SessionId session);
   // Its client came back and got another time-out. Nothing happens if there is no such session.
   void renegotiate(SessionId session, int64_t timeout_ms, Instant now);

@@ -44,8 +44,12 @@ struct SnapshotKeeper::Job {
   std::optional<storage::SnapshotFile> base;  // where nodes are still to be taken over from
   uint64_t written = 0;                       // bytes: of state, and as stored of what was taken over
   uint64_t taken_over = 0;                    // of those
-  uint64_t slice = 0;                         // written since the last pause
-  Duration worked;                            // for it
+  Pieces earlier;
+  Pieces pieces;
+  uint64_t reused = 0;      // of the written bytes, for pieces of the earlier file
+  bool is_reusing = false;  // such a piece is being copied
+  uint64_t slice = 0;       // written since the last pause
+  Duration worked;          // for it
 };
 
 SnapshotKeeper::SnapshotKeeper(env::World& world, const Options& options, state::Service& service,
@@ -175,8 +179,7 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
                .zxid = service_.last_zxid(),
                .taken_ms = world_.clock.wall_ms()};
   job->began = world_.clock.now();
-  auto writer = store_.begin(job->meta, service_.keyspace().is_open() ? storage::SnapshotVersion::with_keyspace
-                                                                      : storage::SnapshotVersion::plain);
+  auto writer = store_.begin(job->meta, storage::SnapshotVersion{service_.snapshot_version()});
   if (!writer) {
     log::error("replica", "cannot begin a snapshot", {{"reason", writer.error().message}});
     return failed(writer.error());
@@ -190,6 +193,8 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
   }
   job->cursor = service_.begin_snapshot(job->base ? state::SnapshotScope::changed : state::SnapshotScope::whole);
   base_.reset();  // until this one is there
+  job->earlier = std::exchange(pieces_, {});
+  job->cursor->leave_out([&places = job->earlier.places](uint64_t piece) { return places.contains(piece); });
   if (done) job->waiting.push_back(std::move(done));
   job_ = std::move(job);
   ++job_number_;
@@ -208,6 +213,9 @@ void SnapshotKeeper::step() {
   const uint64_t bytes = chunk.size();
   world_.executor.jobs().charge(bytes * 2 * cost::kByte);
   driver_.resume_applying();
+  const uint64_t piece = job_->cursor->piece();
+  if (bytes == 0 && piece != 0) return reuse(piece, began);
+  if (piece != 0) job_->pieces.places[piece].begin = job_->writer->size();
   if (bytes == 0 && more) {  // it has only passed over what is not due
     job_->pause = world_.executor.schedule(Duration{0}, [this] {
       job_->pause = 0;
@@ -216,9 +224,10 @@ void SnapshotKeeper::step() {
     return;
   }
   job_->writer->append(std::move(chunk), lasting ? storage::ChunkLife::lasting : storage::ChunkLife::once,
-                       [this, number = job_number_, more, bytes, began](Result<> written) {
+                       [this, number = job_number_, more, bytes, began, piece](Result<> written) {
                          if (!job_ || number != job_number_) return;
                          if (!written) return committed(std::unexpected(written.error()));
+                         if (piece != 0) job_->pieces.places[piece].end = job_->writer->size();
                          if (more) return this->written(bytes, world_.clock.now() - began);
                          if (!job_->cursor->intact() && !CONCLAVE_PLANT(damaged_snapshot_kept)) {
                            return committed(fail(ErrorKind::corrupt, "the state in memory does not match its digest"));
@@ -239,6 +248,22 @@ void SnapshotKeeper::take_over() {
                             job_->taken_over += taken->bytes;
                             written(taken->bytes, world_.clock.now() - began);
                           });
+}
+
+void SnapshotKeeper::reuse(uint64_t piece, Instant began) {
+  CONCLAVE_PROBE("replica.snapshot-reuses-keys");
+  world_.executor.jobs().charge(options_.snapshot_slice_bytes / 4);  // for finding its versions
+  const storage::ChunkRange range = job_->earlier.places.at(piece);
+  const uint64_t bytes = range.end - range.begin;
+  job_->pieces.places[piece] = {job_->writer->size(), job_->writer->size() + bytes};
+  job_->is_reusing = true;
+  job_->writer->copy(job_->earlier.file, range, [this, number = job_number_, bytes, began](Result<> copied) {
+    if (!job_ || number != job_number_) return;
+    if (!copied) return committed(std::unexpected(copied.error()));
+    job_->is_reusing = false;
+    job_->reused += bytes;
+    written(bytes, world_.clock.now() - began);
+  });
 }
 
 // Goes on at once when nobody else has work to do. Otherwise each byte of log pays for one written, so that what a
@@ -262,7 +287,7 @@ void SnapshotKeeper::written(uint64_t bytes, Duration worked) {
 
 void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
   const std::unique_ptr<Job> job = std::move(job_);
-  if (!file && job->base) {
+  if (!file && (job->base || job->is_reusing)) {
     log::warning("replica", "cannot reuse the previous snapshot: writing a full snapshot",
                  {{"reason", file.error().message}});
     job->cursor.reset();
@@ -281,11 +306,12 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
     log::info("replica", "snapshot taken",
               {{"index", to_string(file->meta.index)},
                {"bytes", file->size},
-               {"taken_over", job->taken_over},
+               {"taken_over", job->taken_over + job->reused},
                {"ms", (now - job->began).ms()}});
     newest_ = file->meta.index;
     base_ = *file;
-    if (job->taken_over > 0) repeated_ += job->written - job->taken_over;
+    pieces_ = {*file, std::move(job->pieces.places)};
+    if (job->taken_over > 0) repeated_ += job->written - job->taken_over - job->reused;
     if (options_.engine_observer != nullptr) options_.engine_observer->on_snapshot(newest_);
     covered_ = covered_by(newest_, options_);
     trim();
@@ -336,6 +362,7 @@ void SnapshotKeeper::abandon() {
 void SnapshotKeeper::adopted(const storage::SnapshotFile& file) {
   newest_ = file.meta.index;
   base_ = file;
+  pieces_ = {};
   if (std::exchange(abandoned_, false)) {
     retry_at_ = Instant{0};
     // The log is still there after healing, or if the engine has caught up while the snapshot was being loaded.

@@ -1,13 +1,14 @@
 // Takes snapshots of our own state while the replica serves: a chunk at a time, each on its own turn of the loop, as
-// fast as the log grows while there is other work. Nodes that did not change since the last one are reused from its
-// file. Afterwards it deletes older snapshots and the journal and log in memory that are no longer needed. Loop thread
-// only.
+// fast as the log grows while there is other work. Nodes and pieces of the keyspace that did not change since the last
+// one are reused from its file. Afterwards it deletes older snapshots and the journal and log in memory that are no
+// longer needed. Loop thread only.
 //
 // The journal is kept back to the oldest snapshot but one, so that a damaged newest snapshot costs nothing but time.
 #pragma once
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -70,6 +71,11 @@ class SnapshotKeeper {
 
  private:
   struct Job;
+  // Where a file has the pieces of the keyspace, by their names (state::SnapshotCursor::piece).
+  struct Pieces {
+    storage::SnapshotFile file;
+    std::map<uint64_t, storage::ChunkRange> places;
+  };
   struct Wanted {
     Index at_least;
     std::move_only_function<void(Result<storage::SnapshotFile>)> done;
@@ -89,6 +95,7 @@ class SnapshotKeeper {
   void give_back();
   void step();
   void take_over();
+  void reuse(uint64_t piece, Instant began);
   void written(uint64_t bytes, Duration worked);
   void committed(Result<storage::SnapshotFile> file);
   void failed(const Error& error);
@@ -106,6 +113,7 @@ class SnapshotKeeper {
   // Holds all nodes but those that changed since, as the service knows. Nothing: the next snapshot writes all.
   std::optional<storage::SnapshotFile> base_;
   uint64_t repeated_ = 0;  // bytes written of what changed, by all that took over the same nodes
+  Pieces pieces_;          // of the last snapshot that this process has written
   LogTail tail_;
   Index covered_;   // by a snapshot, and far enough behind it to be forgotten
   Index released_;  // by the engine

@@ -279,6 +279,9 @@ void Proposer::on_tick() {
     own_request(state::EndLockDelayRequest{std::move(lost.path), lost.holder.session, lost.holder.handle}, SessionId());
   }
   end_key_leases();
+  if (has_capacity() && ports_.may_checkpoint_leases()) {
+    if (auto checkpoints = deadlines_.lease_checkpoints()) own_request(*std::move(checkpoints), SessionId());
+  }
   if (compaction) own_request(*std::move(compaction), SessionId());
   refuse_who_waited_long();
   const int64_t granted = std::max<int64_t>(ports_.time_left() / 3, 1);

@@ -35,6 +35,8 @@ class ProposerPorts {
   virtual void ask_read_barrier(uint64_t token) = 0;
   // The zxids of this epoch are nearly used up: end this mastership and begin the next one at once.
   virtual void take_next_ballot() = 0;
+  // Checkpoints of leases are enabled, and every member can read them.
+  virtual bool may_checkpoint_leases() const = 0;
   // To the origin's forwarder, which may be our own.
   virtual void answer(ReplicaId origin, wire::peer::Answers answers) = 0;
   // Does the cell have the members that `request` wants? False: it waits until Proposer::release(ticket). Or why not.

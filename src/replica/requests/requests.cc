@@ -24,6 +24,7 @@ Requests::Requests(env::World& world, const Options& options, const state::Servi
                    std::function<void()> answered_last)
     : world_(world),
       self_(options.consensus.self),
+      checkpoints_leases_(options.lease_checkpoint_interval != Duration{0}),
       service_(service),
       driver_(driver),
       roster_(roster),
@@ -90,14 +91,21 @@ void Requests::end() {
 std::expected<bool, state::Code> Requests::reconfigured(const state::ReconfigRequest& request,
                                                         const state::RequestTag& tag, uint64_t ticket) {
   for (const state::ReconfigRequest::Joining& joining : request.joining) {
-    const bool reads_keys =
-        !world_.peers.connected(joining.id) || (world_.peers.features(joining.id) & env::kKeepsKeys) != 0;
+    const bool has_checkpoints = checkpoints_leases_ || !service_.keyspace().checkpoints().empty();
+    const env::PeerFeature needed = has_checkpoints ? env::kReadsCheckpoints : env::kKeepsKeys;
+    const bool reads_keys = !world_.peers.connected(joining.id) || (world_.peers.features(joining.id) & needed) != 0;
     if (reads_keys || joining.id == self_ || !service_.keyspace().is_open()) continue;
     log::warning("replica", "refused a member whose release cannot read the etcd keyspace of this cell: upgrade it",
                  {{"member", name_of(joining.id)}});
     return std::unexpected(state::Code::bad_arguments);
   }
   return reconfiguration_.judge(request, shown_.version(), tag, ticket, world_.clock.now());
+}
+
+// If a checkpoint exists, all members could read it, whichever of them are connected now.
+bool Requests::may_checkpoint_leases() const {
+  return checkpoints_leases_ &&
+         (!service_.keyspace().checkpoints().empty() || roster_.all_have(env::kReadsCheckpoints));
 }
 
 // --- what the log says

@@ -81,6 +81,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   }
   void ask_read_barrier(uint64_t token) override { driver_.feed(consensus::ReadBarrier{token}); }
   void take_next_ballot() override { driver_.feed(consensus::TransferLead{self_}); }
+  bool may_checkpoint_leases() const override;
   void answer(ReplicaId origin, wire::peer::Answers answers) override;
   std::expected<bool, state::Code> reconfigured(const state::ReconfigRequest& request, const state::RequestTag& tag,
                                                 uint64_t ticket) override;
@@ -108,6 +109,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
 
   env::World& world_;
   const ReplicaId self_;
+  const bool checkpoints_leases_;
   const state::Service& service_;
   Driver& driver_;
   const Roster& roster_;

@@ -56,6 +56,7 @@ class ProposerTest : public testing::Test, public ProposerPorts {
   }
   std::string member_config(std::string_view, Zxid) const override { return config; }
   void take_next_ballot() override { ++ballots_asked; }
+  bool may_checkpoint_leases() const override { return options.lease_checkpoint_interval != Duration{0}; }
   void answer(ReplicaId origin, Answers batch) override {
     for (auto& item : batch.items) answers.emplace_back(origin, std::move(item));
   }

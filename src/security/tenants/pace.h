@@ -20,6 +20,8 @@ class Pace {
   Instant use(uint64_t amount, Instant now);
   // Returns the time in which the limit allows `amount`; 0 without a limit.
   Duration time_for(uint64_t amount) const;
+  // Returns when the next use() would be given its turn, or an earlier time if that is now.
+  Instant used_until() const { return used_until_; }
   uint64_t per_second() const { return per_second_; }
 
  private:

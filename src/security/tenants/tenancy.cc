@@ -64,8 +64,7 @@ bool Tenancy::begin(const Demand& demand) {
 
 void Tenancy::sent(uint64_t bytes, Instant now) {
   if (last_ == nullptr) return;
-  last_->usage.traffic_bytes += bytes;
-  last_->traffic.use(bytes, now);
+  last_->count_sent(bytes, now);
   use_share(*last_, last_->traffic.time_for(bytes), now);
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "security/tenants/pace.h"
@@ -10,13 +11,15 @@
 
 namespace conclave::tenants {
 
+inline constexpr std::string_view kEtcdScheme = "etcd";  // of the users of the etcd API
+
 // 0: no limit.
 struct Limits {
   uint64_t operations_per_second = 0;
   uint64_t bytes_per_second = 0;  // of requests and answers
   uint64_t sessions = 0;
   uint64_t watches = 0;  // and handles of the lock service
-  uint64_t bytes = 0;    // stored in its subtrees, as state::SubtreeLimit counts them
+  uint64_t bytes = 0;    // stored, as state::SubtreeLimit counts them
   friend bool operator==(const Limits&, const Limits&) = default;
 };
 
@@ -25,6 +28,7 @@ struct Definition {
   state::Identities users = {};  // as in lists of rights
   std::vector<std::string> subtrees = {};
   Limits limits = {};
+  std::vector<std::string> key_prefixes = {};  // of the etcd API
   friend bool operator==(const Definition&, const Definition&) = default;
 };
 
@@ -46,6 +50,11 @@ struct Tenant {
   Pace traffic = Pace();
   uint32_t waiting = 0;  // sessions that wait for their turn
 
+  // Bytes went to a client, so the next turns are later.
+  void count_sent(uint64_t bytes, Instant now) {
+    usage.traffic_bytes += bytes;
+    traffic.use(bytes, now);
+  }
   bool has_room_for_watch() const {
     return definition.limits.watches == 0 || usage.watches < definition.limits.watches;
   }

@@ -31,6 +31,8 @@ void Tenants::define(std::vector<Definition> definitions) {
   ++version_;
   for (Tenant* const tenant : std::exchange(defined_, {})) tenant->definition = {.name = tenant->definition.name};
   by_subtree_ = {};
+  by_etcd_user_.clear();
+  std::map<Bytes, Tenant*> key_prefixes;
   for (Definition& definition : definitions) {
     const auto known =
         std::ranges::find_if(all_, [&](const Tenant& one) { return one.definition.name == definition.name; });
@@ -48,7 +50,12 @@ void Tenants::define(std::vector<Definition> definitions) {
       const bool is_new = by_subtree_.add(subtree, &tenant);
       CONCLAVE_ASSERT(is_new);
     }
+    for (const std::string& prefix : tenant.definition.key_prefixes) key_prefixes.emplace(prefix, &tenant);
+    for (const state::Identity& user : tenant.definition.users) {
+      if (user.scheme == kEtcdScheme) by_etcd_user_.emplace(user.id, &tenant);
+    }
   }
+  by_key_prefix_ = keys::PrefixMap<Tenant>(key_prefixes);
 }
 
 Tenant* Tenants::of_user(const state::Identities& who) const {
@@ -64,12 +71,20 @@ Tenant* Tenants::of_path(std::string_view path) const {
   return found == nullptr ? nullptr : *found;
 }
 
+Tenant* Tenants::of_etcd_request(std::string_view user, BytesView key) const {
+  if (const auto named = by_etcd_user_.find(user); named != by_etcd_user_.end()) return named->second;
+  return key.empty() ? nullptr : by_key_prefix_.covering(key);
+}
+
 std::vector<state::SubtreeLimit> Tenants::subtree_limits() const {
   std::vector<state::SubtreeLimit> limits;
   for (const Tenant* const tenant : defined_) {
     const Definition& definition = tenant->definition;
-    if (definition.subtrees.empty()) continue;
-    limits.push_back({.name = definition.name, .subtrees = definition.subtrees, .bytes_max = definition.limits.bytes});
+    if (definition.subtrees.empty() && definition.key_prefixes.empty()) continue;
+    limits.push_back({.name = definition.name,
+                      .subtrees = definition.subtrees,
+                      .bytes_max = definition.limits.bytes,
+                      .key_prefixes = definition.key_prefixes});
   }
   return limits;
 }

@@ -3,10 +3,14 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "security/tenants/tenant.h"
+#include "state/keys/prefix_map.h"
 #include "state/service/service.h"
 #include "state/tree/subtree_map.h"
 
@@ -15,7 +19,7 @@ namespace conclave::tenants {
 class Tenants {
  public:
   // Replaces the definitions. A tenant is known by its name and keeps its usage; pointers to it stay valid.
-  // REQUIRES: no name and no subtree is there twice; paths are valid.
+  // REQUIRES: no name, subtree or key prefix is there twice; paths are valid.
   void define(std::vector<Definition> definitions);
   // Changes with each define().
   uint64_t version() const { return version_; }
@@ -24,6 +28,10 @@ class Tenants {
   Tenant* of_user(const state::Identities& who) const;
   // The one with the deepest subtree that has this path; null: none.
   Tenant* of_path(std::string_view path) const;
+
+  // For the etcd API: the one that names this user, or else the one with the longest prefix of the key; null: none.
+  // The user or the key may be empty.
+  Tenant* of_etcd_request(std::string_view user, BytesView key) const;
 
   // In the order of their definitions.
   const std::vector<Tenant*>& defined() const { return defined_; }
@@ -34,6 +42,8 @@ class Tenants {
   std::deque<Tenant> all_;  // that were ever defined
   std::vector<Tenant*> defined_;
   state::SubtreeMap<Tenant*> by_subtree_;
+  keys::PrefixMap<Tenant> by_key_prefix_;
+  std::map<std::string, Tenant*, std::less<>> by_etcd_user_;
   uint64_t version_ = 0;
 };
 

@@ -24,7 +24,8 @@ Result<> EtcdPart::start() {
                               .audit_log = audit_.log(),
                               .state_bytes_max = state_bytes_max_,
                               .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); },
-                              .metrics = metrics_},
+                              .metrics = metrics_,
+                              .tenants = tenants_.get()},
       std::move(options));
   if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network());
       !listening)

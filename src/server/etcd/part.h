@@ -23,11 +23,13 @@ class EtcdPart final : public Part {
  public:
   // `state_bytes_max`: as the evaluator has it. References outlive *this.
   EtcdPart(const EtcdSettings& settings, std::string data_directory, std::function<uint64_t()> state_bytes_max,
-           std::function<std::string()> metrics, os::World& world, ReplicaPart& replica, AuditPart& audit, TlsPart& tls)
+           std::function<std::string()> metrics, std::shared_ptr<const tenants::Tenants> tenants, os::World& world,
+           ReplicaPart& replica, AuditPart& audit, TlsPart& tls)
       : settings_(settings),
         data_directory_(std::move(data_directory)),
         state_bytes_max_(std::move(state_bytes_max)),
         metrics_(std::move(metrics)),
+        tenants_(std::move(tenants)),
         world_(world),
         replica_(replica),
         audit_(audit),
@@ -42,6 +44,7 @@ class EtcdPart final : public Part {
   const std::string data_directory_;
   const std::function<uint64_t()> state_bytes_max_;
   const std::function<std::string()> metrics_;
+  const std::shared_ptr<const tenants::Tenants> tenants_;  // null: there are none
   os::World& world_;
   ReplicaPart& replica_;
   AuditPart& audit_;

@@ -22,10 +22,11 @@ bool is_member_url(std::string_view url) {
 
 }  // namespace
 
-std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOptions& history) {
+std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& replica) {
   using namespace settings;
   constexpr int64_t kBytesMax = int64_t{1} << 50;
   frontend::etcd::Limits& limits = s.options.limits;
+  replica::HistoryOptions& history = replica.history;
   return {
       {"etcd.port", "", &s.port, "port",
        "Port of the etcd v3 API, for gRPC and JSON (0 disables the API). Once the etcd "
@@ -51,6 +52,10 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOpt
        "Minimum age of key versions before automatic compaction. If versions below this age use half of "
        "`memory.tree_bytes_max`, puts are refused.",
        1'000, kDay},
+      {"etcd.lease_checkpoint_ms", "", &replica.lease_checkpoint_interval, "ms",
+       "Interval at which the master records the remaining time of leases that are not renewed, so that a change of "
+       "master does not reset them (0 disables checkpoints). Enabling them prevents a rollback to release e81863dc.",
+       0, kDay},
       {"etcd.progress_ms", "", &s.options.progress_interval, "ms",
        "Interval between progress notifications to idle watches that request them.", 100, kDay},
       {"etcd.request_timeout_ms", "", &s.options.request_timeout, "ms",

@@ -21,7 +21,7 @@ struct EtcdSettings {
 };
 
 // The bounds of the history are the replica's.
-std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::HistoryOptions& history);
+std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& replica);
 // `host`: by which others know this replica. `tls_only`: ZooKeeper's clients must use TLS.
 void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Report& report);
 Places places_of(const EtcdSettings& s);

@@ -26,8 +26,8 @@ namespace {
 using tenants::Definition;
 using tenants::Limits;
 
-constexpr std::string_view kKeys[] = {"users",   "subtrees", "operations_per_second", "bytes_per_second", "sessions",
-                                      "watches", "bytes"};
+constexpr std::string_view kKeys[] = {
+    "users", "subtrees", "key_prefixes", "operations_per_second", "bytes_per_second", "sessions", "watches", "bytes"};
 constexpr std::pair<std::string_view, uint64_t Limits::*> kLimits[] = {
     {"operations_per_second", &Limits::operations_per_second},
     {"bytes_per_second", &Limits::bytes_per_second},
@@ -58,9 +58,11 @@ std::string_view fault_of_user(std::string_view scheme, std::string_view id) {
     const bool hashed = colons == 1 && id.size() - id.find(':') - 1 == kHashLetters && id.ends_with('=');
     return hashed ? "" : "a digest user must be digest:NAME:HASH, as `conclave shell` shows it in an ACL";
   }
+  if (scheme == tenants::kEtcdScheme && id == "root") return "the etcd user root is exempt from tenant limits";
+  if (scheme == tenants::kEtcdScheme && !id.empty()) return {};
   const bool known = scheme == "sasl" || scheme == "x509" || scheme == "ip";
   if (known && !id.empty() && state::valid_acl_id(scheme, id)) return {};
-  return "a user must be sasl:NAME, x509:SUBJECT, digest:NAME:HASH, ip:ADDRESS or ip:ADDRESS/BITS";
+  return "a user must be sasl:NAME, x509:SUBJECT, digest:NAME:HASH, ip:ADDRESS, ip:ADDRESS/BITS or etcd:NAME";
 }
 
 class TenantsFile {
@@ -110,18 +112,25 @@ class TenantsFile {
       const auto* const limit = std::ranges::find_if(kLimits, [key](const auto& one) { return one.first == key; });
       if (limit != std::end(kLimits)) {
         tenant.limits.*limit->second = number(key, node);
-      } else if (key == "users" || key == "subtrees") {
+      } else if (key == "users" || key == "subtrees" || key == "key_prefixes") {
         take_list(key, node, &tenant);
       } else {
         wrong(node, fmt::format("unknown tenant key {}{}", printable(key), settings::hint_on_name(key, kKeys)));
       }
     }
     if (problems_.error_count() > errors_before) return tenant;
-    if (tenant.users.empty() && tenant.subtrees.empty()) {
-      wrong(table, fmt::format("tenant {} has neither users nor subtrees", name));
-    } else if (tenant.limits.bytes != 0 && tenant.subtrees.empty()) {
+    const bool has_data = !tenant.subtrees.empty() || !tenant.key_prefixes.empty();
+    const bool has_only_keys = tenant.subtrees.empty() && std::ranges::all_of(tenant.users, [](const auto& user) {
+                                 return user.scheme == tenants::kEtcdScheme;
+                               });
+    if (tenant.users.empty() && !has_data) {
+      wrong(table, fmt::format("tenant {} has neither users nor subtrees nor key_prefixes", name));
+    } else if (tenant.limits.bytes != 0 && !has_data) {
       wrong(*table.get("bytes"),
-            "the tenant has a bytes limit but no subtrees: storage is counted by subtree, not by user");
+            "the tenant has a bytes limit but no subtrees or key_prefixes: storage is not counted by user");
+    } else if (tenant.limits.sessions != 0 && has_only_keys) {
+      problems_.warn(line_of(*table.get("sessions")),
+                     "this limit has no effect, because etcd clients have no sessions");
     }
     return tenant;
   }
@@ -146,7 +155,11 @@ class TenantsFile {
     }
     for (const toml::node& item : *list) {
       const std::string& text = item.as_string()->get();
-      key == "users" ? take_user(text, item, tenant) : take_subtree(text, item, tenant);
+      if (key == "users") {
+        take_user(text, item, tenant);
+      } else {
+        key == "subtrees" ? take_subtree(text, item, tenant) : take_key_prefix(text, item, tenant);
+      }
     }
   }
 
@@ -201,6 +214,15 @@ class TenantsFile {
                      fmt::format("the subtree path '{}' probably matches no node; {}", printable(path), doubt));
     }
     if (is_first(path, item, *tenant)) tenant->subtrees.push_back(path);
+  }
+
+  void take_key_prefix(const std::string& prefix, const toml::node& item, Definition* tenant) {
+    if (prefix.contains('\0')) return wrong(item, "a key prefix must not contain a NUL character");
+    if (const std::string_view doubt = doubt_about_key_prefix(prefix); !doubt.empty()) {
+      problems_.warn(line_of(item),
+                     fmt::format("the key prefix '{}' probably matches no key; {}", printable(prefix), doubt));
+    }
+    if (is_first(fmt::format("the key prefix '{}'", prefix), item, *tenant)) tenant->key_prefixes.push_back(prefix);
   }
 
   bool is_first(const std::string& user_or_path, const toml::node& item, const Definition& tenant) {

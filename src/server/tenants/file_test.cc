@@ -32,6 +32,16 @@ bytes = '5 KiB'
   EXPECT_EQ(read, expected);
 }
 
+TEST(TenantsFile, ReadsTheUsersAndPrefixesOfTheEtcdApi) {
+  settings::Problems problems;
+  const auto read =
+      parse_tenants("[a]\nusers = ['etcd:ann']\nkey_prefixes = ['/registry/', '']\nbytes = 5\n", "t.toml", &problems);
+  EXPECT_TRUE(problems.sorted().empty());
+  const std::vector<tenants::Definition> expected = {
+      {.name = "a", .users = {{"etcd", "ann"}}, .limits = {.bytes = 5}, .key_prefixes = {"/registry/", ""}}};
+  EXPECT_EQ(read, expected);
+}
+
 TEST(TenantsFile, DoesNotWarnOfUnusualButPlausibleNames) {
   settings::Problems problems;
   parse_tenants(R"([narrow]
@@ -51,6 +61,11 @@ TEST(TenantsFile, NamesTheLineOfEachMistake) {
       {"[[a]]\nsubtrees = ['/a']", "t.toml:1: error: the key a is outside any tenant"},
       {"[tenants.a]\nsubtrees = ['/a']", "t.toml:1: error: unknown tenant key a"},
       {"['a\"b']\nsubtrees = ['/a']", "t.toml:1: error: a tenant name must consist of"},
+      {"[a]\nkey_prefixes = ['k']\n[b]\nkey_prefixes = ['k']",
+       "t.toml:4: error: the key prefix 'k' is already assigned"},
+      {"[a]\nkey_prefixes = ['k/*']", "t.toml:2: warning: the key prefix 'k/*' probably matches no key"},
+      {"[a]\nkey_prefixes = ['k']\nsessions = 1", "t.toml:3: warning: this limit has no effect"},
+      {"[a]\nusers = ['etcd:root']", "t.toml:2: error: the etcd user root is exempt"},
       {"[a]\nsessions = 1", "t.toml:1: error: tenant a has neither users nor subtrees"},
       {"[a]\nsubtree = ['/a']", "subtrees"},
       {"[a]\nsubtrees = '/a'", "t.toml:2: error: subtrees must be a list"},

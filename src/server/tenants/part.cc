@@ -87,13 +87,15 @@ std::vector<PartFigures> TenantsPart::figures() const {
       [](const Tenant& t) { return t.usage.watches; });
   add(gauge, "tenant_bytes", "Bytes stored in the tenant's subtrees",
       [this](const Tenant& t) { return replica_.replica().state().subtree_bytes(t.definition.name); });
+  add(gauge, "tenant_key_bytes", "Bytes stored under the tenant's etcd key prefixes",
+      [this](const Tenant& t) { return replica_.replica().state().key_prefix_bytes(t.definition.name); });
   add(counter, "tenant_operations", "Operations that the tenant requested on this replica",
       [](const Tenant& t) { return t.usage.operations; });
   add(counter, "tenant_traffic_bytes", "Bytes of the tenant's requests and responses",
       [](const Tenant& t) { return t.usage.traffic_bytes; });
   add(counter, "tenant_delayed", "Requests of the tenant that were delayed by a rate limit",
       [](const Tenant& t) { return t.usage.delayed; });
-  add(counter, "tenant_refused", "Requests of the tenant that were refused by a limit on sessions, watches or bytes",
+  add(counter, "tenant_refused", "Requests of the tenant that were refused by one of its limits",
       [this](const Tenant& t) { return t.usage.refused + refusals_->count(t.definition.name); });
   return all;
 }

@@ -1,4 +1,4 @@
-// The tenants of a server: read from their file at the start and when it changes, and given to the replica and to both
+// The tenants of a server: read from their file at the start and when it changes, and given to the replica and to the
 // front ends.
 #pragma once
 

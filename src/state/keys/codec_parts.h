@@ -46,6 +46,7 @@ auto fields(Is<UsersChange> auto& m) { return std::tie(m.kind, m.user, m.role, m
 auto fields(Is<AnnounceRequest> auto& m) { return std::tie(m.member, m.url); }
 auto fields(Is<ImportRequest> auto& m) { return std::tie(m.revision, m.kvs); }
 auto fields(Is<RestoreRequest> auto& m) { return std::tie(m.revision); }
+auto fields(Is<CheckpointRequest> auto& m) { return std::tie(m.leases); }
 auto fields(Is<Caller> auto& m) { return std::tie(m.user, m.mark, m.is_cell); }
 auto fields(Is<Request> auto& m) { return std::tie(m.caller, m.body); }
 auto fields(Is<Verdict> auto& m) {
@@ -57,6 +58,8 @@ auto fields(Is<PutFact> auto& m) {
 auto fields(Is<Span> auto& m) { return std::tie(m.key, m.end); }
 auto fields(Is<ChangeFact> auto& m) { return std::tie(m.revision, m.branches, m.writes); }
 auto fields(Is<LeaseEndFact> auto& m) { return std::tie(m.lease, m.revision); }
+auto fields(Is<Checkpoint> auto& m) { return std::tie(m.lease, m.seconds_left); }
+auto fields(Is<CheckpointFact> auto& m) { return std::tie(m.checkpoints); }
 // clang-format on
 
 template <class T>

@@ -47,6 +47,15 @@ struct FactWords {
   std::string operator()(const RestoreRequest& restore) const {
     return fmt::format("continue from revision {}", restore.revision);
   }
+  std::string operator()(const CheckpointFact& fact) const {
+    std::string words;
+    for (const auto& [lease, seconds] : fact.checkpoints) {
+      words += words.empty() ? "checkpoint: " : ", ";
+      words += seconds == 0 ? fmt::format("lease {:x} is renewed", lease)
+                            : fmt::format("lease {:x} has {} s left", lease, seconds);
+    }
+    return words;
+  }
 };
 
 }  // namespace

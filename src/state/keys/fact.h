@@ -33,10 +33,19 @@ struct LeaseEndFact {
   int64_t revision = 0;  // in which its keys go; the one before if it has none
 };
 
+// A lease has at most this much time left. 0 removes its checkpoint, because it was renewed.
+struct Checkpoint {
+  int64_t lease = 0;
+  int64_t seconds_left = 0;
+};
+struct CheckpointFact {
+  std::vector<Checkpoint> checkpoints;
+};
+
 // The place of an alternative is part of the format: add new ones at the end. Requests stand here with their final
 // numbers.
 using Fact = std::variant<ChangeFact, CompactRequest, GrantRequest, LeaseEndFact, UsersChange, AnnounceRequest,
-                          ImportRequest, RestoreRequest>;
+                          ImportRequest, RestoreRequest, CheckpointFact>;
 
 // Replaces `*out`.
 void encode_fact(const Fact& fact, Bytes* out);

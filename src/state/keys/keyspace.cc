@@ -72,6 +72,7 @@ void Keyspace::clear(Discarded& discarded) {
   pins_ = std::make_shared<Pin::Positions>();
   lease_walks_.clear();
   discarded.take(leases_);
+  checkpoints_.clear();
   discarded.take(keys_, [](Key* key, Discarded&) {
     while (key->newest != nullptr) ::operator delete(std::exchange(key->newest, key->newest->previous));
     ::operator delete(key);
@@ -86,7 +87,7 @@ void Keyspace::clear(Discarded& discarded) {
   revision_ = 1;
   compacted_ = -1;
   totals_ = {};
-  deleted_ = swept_ = first_kept_ = live_digest_ = live_count_ = leases_digest_ = bytes_ = 0;
+  deleted_ = swept_ = first_kept_ = live_digest_ = live_count_ = leases_digest_ = checkpoints_digest_ = bytes_ = 0;
 }
 
 // --- facts
@@ -190,6 +191,7 @@ bool Keyspace::apply_some(const LeaseEndFact& fact, Budget& budget) {
   tell_lease_walks(fact.lease, lease->second.ttl_seconds);
   leases_digest_ -= digest_of(fact.lease, lease->second.ttl_seconds);
   leases_.erase(lease);
+  remove_checkpoint(fact.lease);
   revision_ = fact.revision;
   return true;
 }
@@ -228,6 +230,24 @@ void Keyspace::apply_one(const RestoreRequest& fact, Verdict*) {
   CONCLAVE_ASSERT(fact.revision > revision_);
   revision_ = fact.revision;
   compact(revision_);
+  checkpoints_.clear();  // a backup lacks the renewals that came after it
+  checkpoints_digest_ = 0;
+}
+
+void Keyspace::apply_one(const CheckpointFact& fact, Verdict* verdict) {
+  for (const auto& [id, seconds_left] : fact.checkpoints) {
+    const auto lease = leases_.find(id);
+    CONCLAVE_ASSERT(lease != leases_.end());
+    verdict->ttl_seconds = lease->second.ttl_seconds;
+    remove_checkpoint(id);
+    if (seconds_left == 0) continue;
+    checkpoints_[id] = seconds_left;
+    checkpoints_digest_ += digest_of(id, -seconds_left);
+  }
+}
+
+void Keyspace::remove_checkpoint(int64_t lease) {
+  if (const auto removed = checkpoints_.extract(lease)) checkpoints_digest_ -= digest_of(lease, -removed.mapped());
 }
 
 // --- versions
@@ -397,7 +417,8 @@ uint64_t Keyspace::digest() const {
   for (const auto& [member, url] : urls_) urls += xxh3_64(url, member);
   const int64_t compacted = CONCLAVE_PLANT(snapshot_forgets_mark) ? 0 : compacted_;
   return digest_of_words({static_cast<uint64_t>(revision_), static_cast<uint64_t>(compacted), sums.live,
-                          sums.history - totals_at(first_kept_).digest, leases_digest_, users_.digest(), urls});
+                          sums.history - totals_at(first_kept_).digest, leases_digest_ + checkpoints_digest_,
+                          users_.digest(), urls});
 }
 
 uint64_t room_in(const Keyspace& keyspace, uint64_t state_bytes, uint64_t proposed, uint64_t bytes_max) {

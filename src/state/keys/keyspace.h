@@ -124,6 +124,8 @@ class Keyspace {
   int64_t compaction_for(uint64_t history_bytes) const;
 
   const absl::btree_map<int64_t, Lease>& leases() const { return leases_; }
+  // The seconds that leases had left at their last checkpoint, by ID. A renewal removes the checkpoint.
+  const absl::btree_map<int64_t, int64_t>& checkpoints() const { return checkpoints_; }
   const Users& users() const { return users_; }
   // Where clients reach the members, by replica; also those that have left.
   const std::map<uint8_t, std::string>& urls() const { return urls_; }
@@ -132,7 +134,8 @@ class Keyspace {
   uint64_t key_count() const { return live_count_; }
   size_t index_size() const { return keys_.size(); }  // with deleted keys that are still in the history
   uint64_t memory_bytes() const {
-    return bytes_ + reserved_bytes() + leases_.size() * kLeaseBytes + 4 * users_.bytes();
+    return bytes_ + reserved_bytes() + leases_.size() * kLeaseBytes + checkpoints_.size() * kCheckpointBytes +
+           4 * users_.bytes();
   }
   // The part of that which is set aside for deletions.
   uint64_t reserved_bytes() const { return live_count_ * kDeletionBytes; }
@@ -182,6 +185,8 @@ class Keyspace {
   void apply_one(const AnnounceRequest& fact, Verdict* verdict);
   void apply_one(const ImportRequest& fact, Verdict* verdict);
   void apply_one(const RestoreRequest& fact, Verdict* verdict);
+  void apply_one(const CheckpointFact& fact, Verdict* verdict);
+  void remove_checkpoint(int64_t lease);
   const Version& write(const PutFact& put, int64_t revision, uint32_t place);
   // Made without a version if it is not there.
   Key* key_named(BytesView name);
@@ -216,12 +221,14 @@ class Keyspace {
   std::deque<uint64_t> deleted_before_;
   std::optional<Partial> partial_;
   absl::btree_map<int64_t, Lease> leases_;
+  absl::btree_map<int64_t, int64_t> checkpoints_;
   Users users_;
   std::map<uint8_t, std::string> urls_;
 
   uint64_t live_digest_ = 0;  // the sum over the keys that exist
   uint64_t live_count_ = 0;
   uint64_t leases_digest_ = 0;
+  uint64_t checkpoints_digest_ = 0;
   uint64_t bytes_ = 0;
   uint32_t imports_ = 0;  // facts applied by this process
 

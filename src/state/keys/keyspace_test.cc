@@ -424,7 +424,9 @@ TEST(KeyspaceTest, AFlippedBitOfAnyVersionIsFoundByScrubAndSnapshot) {
     EXPECT_THAT(damage(), ::testing::HasSubstr("revision " + std::to_string(revision)));
     Bytes bytes;
     Cursor cursor(master.keyspace);
-    EXPECT_FALSE(cursor.next(1000, &bytes) || cursor.intact());
+    while (cursor.next(1000, &bytes)) {
+    }
+    EXPECT_FALSE(cursor.intact());
   }
 }
 

@@ -16,6 +16,7 @@ namespace conclave::keys {
 
 inline constexpr int64_t kTtlSecondsMin = 2;
 inline constexpr int64_t kTtlSecondsMax = 9'000'000'000;
+inline constexpr size_t kCheckpointsMax = 100'000;  // leases that have one
 inline constexpr int64_t kImportedRevisionMax = int64_t{1} << 60;
 
 struct CompactRequest {
@@ -28,7 +29,7 @@ struct GrantRequest {
 struct RevokeRequest {
   int64_t lease = 0;
 };
-// Only the master knows the time of leases, so these three go to it although they leave no fact.
+// Only the master knows the time of leases, so these three go to it although they usually leave no fact.
 struct RenewRequest {
   int64_t lease = 0;
 };
@@ -54,10 +55,16 @@ struct RestoreRequest {
   int64_t revision = 0;
 };
 
+// The master records how much time these leases have left, so that the next master does not start them over.
+struct CheckpointRequest {
+  std::vector<int64_t> leases;
+};
+
 struct Request {
   // The place of an alternative is part of the format: add new ones at the end.
-  using Body = std::variant<TxnRequest, CompactRequest, GrantRequest, RevokeRequest, RenewRequest, TimeLeftRequest,
-                            ListLeasesRequest, UsersChange, AnnounceRequest, ImportRequest, RestoreRequest>;
+  using Body =
+      std::variant<TxnRequest, CompactRequest, GrantRequest, RevokeRequest, RenewRequest, TimeLeftRequest,
+                   ListLeasesRequest, UsersChange, AnnounceRequest, ImportRequest, RestoreRequest, CheckpointRequest>;
   Caller caller;
   Body body;
 };

@@ -118,5 +118,6 @@ inline constexpr uint64_t kHistoryEntryBytes = 24;
 // What the deletion of a key will add. It counts as used while the key exists, so that deleting never takes more.
 inline constexpr uint64_t kDeletionBytes = sizeof(Version) + kHistoryEntryBytes;
 inline constexpr uint64_t kLeaseBytes = 192;  // with its clock at the master
+inline constexpr uint64_t kCheckpointBytes = 32;
 
 }  // namespace conclave::keys

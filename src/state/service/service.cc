@@ -324,13 +324,27 @@ uint64_t Service::memory_bytes() const {
 }
 
 void Service::limit_subtrees(std::vector<SubtreeLimit> limits) {
+  std::vector<keys::Quotas::Definition> quotas;
+  for (const SubtreeLimit& limit : limits) {
+    if (!limit.key_prefixes.empty()) quotas.push_back({limit.name, limit.key_prefixes, limit.bytes_max});
+  }
+  impl_->state.key_quotas.define(quotas);
   impl_->state.meter.limit(std::move(limits), impl_->state.tree);
+}
+uint64_t Service::key_prefix_bytes(std::string_view name) const {
+  const keys::Quotas::Account* const account = impl_->state.key_quotas.find(name);
+  size_t looked_at = 0;
+  return account == nullptr ? 0 : keys::Quotas::bytes_of(*account, keyspace(), &looked_at);
 }
 uint64_t Service::subtree_bytes(std::string_view name) const {
   const SubtreeMeter::Account* const account = impl_->state.meter.find(name);
   return account == nullptr ? 0 : static_cast<uint64_t>(account->bytes);
 }
 
+uint8_t Service::snapshot_version() const {
+  if (!keyspace().is_open()) return 1;
+  return keyspace().checkpoints().empty() ? 2 : 3;
+}
 bool Service::knows_changes() const {
   return impl_->state.changes.known();
 }

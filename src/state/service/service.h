@@ -19,6 +19,7 @@
 
 #include <absl/container/inlined_vector.h>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -107,7 +108,8 @@ struct SubtreeLimit {
   static constexpr int64_t kNodeBytes = 100;
   std::string name;
   std::vector<std::string> subtrees;
-  uint64_t bytes_max = 0;  // 0: they are only counted
+  uint64_t bytes_max = 0;                // 0: they are only counted
+  std::vector<Bytes> key_prefixes = {};  // the etcd keys under these may hold as much again (keys::Quotas)
   friend bool operator==(const SubtreeLimit&, const SubtreeLimit&) = default;
 };
 
@@ -239,11 +241,15 @@ class Service {
   void limit_subtrees(std::vector<SubtreeLimit> limits);
   // What the subtrees of the limit with this name hold; 0 if there is none.
   uint64_t subtree_bytes(std::string_view name) const;
+  // Likewise for its key prefixes.
+  uint64_t key_prefix_bytes(std::string_view name) const;
 
   // --- snapshots. A cursor emits the state exactly as it is when the cursor is made, chunk by chunk, while apply goes
   // on: a node that changes before its turn is emitted in its old form first. One cursor at a time.
   // REQUIRES for SnapshotScope::changed: knows_changes().
   std::unique_ptr<SnapshotCursor> begin_snapshot(SnapshotScope scope = SnapshotScope::whole);
+  // The lowest version of the snapshot format that can hold the state (docs/internals/formats/snapshot.md).
+  uint8_t snapshot_version() const;
   // Which nodes changed since the last whole snapshot began, or since that of the snapshot loaded, is known: they are
   // few enough.
   bool knows_changes() const;
@@ -272,6 +278,11 @@ class SnapshotCursor {
   virtual bool next(size_t size_hint, Bytes* out) = 0;
   // What next() appended last; never of both.
   virtual SnapshotPart part() const = 0;
+  // From now on next() leaves out the pieces of the keyspace whose names `is_stored` accepts. The caller must put the
+  // bytes of the earlier piece with that name in their place.
+  virtual void leave_out(std::function<bool(uint64_t name)> is_stored) = 0;
+  // The name of the piece that next() has just appended as a whole, or left out. 0: it was no such piece.
+  virtual uint64_t piece() const = 0;
   // True until next() has appended the last piece of the head.
   virtual bool is_in_head() const = 0;
   // The memory of old forms that next() has yet to append.

@@ -16,6 +16,7 @@
 
 #include "absl/container/btree_set.h"
 #include "state/keys/keyspace.h"
+#include "state/keys/quotas.h"
 #include "state/keys/scrub.h"
 #include "state/lock/lock_table.h"
 #include "state/service/acl/acl_rules.h"
@@ -68,6 +69,7 @@ struct ServiceState final : AclFiles {
   CopyOnUpdateCursor* cursor = nullptr;  // the snapshot under way, or null
   ChangeSet changes;                     // since a snapshot wrote all nodes
   SubtreeMeter meter;
+  keys::Quotas key_quotas;
   mutable FrozenNodes frozen;
   uint64_t listed_bytes = 0;        // of memory, for the nodes in the lists of C3
   uint64_t unchanged_sum = 0;       // of the digests of the nodes that are not among `changes`, if those are known

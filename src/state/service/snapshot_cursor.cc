@@ -5,6 +5,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "base/assert.h"
+#include "base/checksum.h"
 #include "state/service/snapshot_format.h"
 #include "state/tree/tree.h"
 
@@ -42,7 +43,7 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
     put_record(Record::changes, since, &pending_);
     pending_.append(changes.erased());
   }
-  if (state->keyspace.is_open()) keys_.emplace(state->keyspace);
+  if (state->keyspace.is_open()) keys_.emplace(state->keyspace, xxh3_64(secret_));
   state->cursor = this;
 }
 
@@ -83,22 +84,17 @@ Bytes CopyOnUpdateCursor::header() const {
   return all;
 }
 
-void CopyOnUpdateCursor::emit_keys(size_t size) {
-  constexpr size_t kRecordBytes = 32 << 10;  // a loader takes a record in one step
-  Bytes body;
-  if (keys_) {
-    bool more = true;
-    for (size_t done = 0; more && (done == 0 || done < size); done += kRecordBytes, body.clear()) {
-      more = keys_->next(std::min(size, kRecordBytes), &body);
-      if (!body.empty()) put_record(Record::keys, body, &pending_);
-      done += body.size() - std::min(body.size(), kRecordBytes);
-    }
-    if (more) return;
-    if (!keys_->intact()) state_->note_damage("an etcd key does not match its digest (checksum)");
-    keys_.reset();
-  }
+void CopyOnUpdateCursor::emit_keys(size_t size, Bytes* out) {
+  const bool more = keys_->next(size, [out](BytesView records) { put_record(Record::keys, records, out); }, is_stored_);
+  piece_ = keys_->piece();
+  if (more) return;
+  if (!keys_->intact()) state_->note_damage("an etcd key does not match its digest (checksum)");
+  keys_.reset();
+}
+
+void CopyOnUpdateCursor::emit_end() {
   intact_ = state_->damage.empty();
-  body.clear();
+  Bytes body;
   Encoder(&body).varint(nodes_total_);
   put_record(Record::end, body, &pending_);
   stage_ = Stage::done;
@@ -226,7 +222,11 @@ bool CopyOnUpdateCursor::next(size_t size_hint, Bytes* out) {
       stage_ = Stage::keys;
     }
   }
-  if (stage_ == Stage::keys && (!keys_ || pending_.size() - fetched_ <= size_hint)) emit_keys(size_hint);
+  if (keys_ && stage_ == Stage::keys && pending_.empty()) {  // a piece shares its call with nothing else
+    emit_keys(size_hint, out);
+    if (keys_) return true;
+  }
+  if (stage_ == Stage::keys && !keys_) emit_end();
   fetch(size_hint, out);
   return stage_ != Stage::done || !pending_.empty();
 }

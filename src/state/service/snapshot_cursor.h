@@ -13,8 +13,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/codec/codec.h"
 #include "state/keys/snapshot/cursor.h"
@@ -31,6 +33,8 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
 
   bool next(size_t size_hint, Bytes* out) override;
   SnapshotPart part() const override { return part_; }
+  void leave_out(std::function<bool(uint64_t)> is_stored) override { is_stored_ = std::move(is_stored); }
+  uint64_t piece() const override { return piece_; }
   bool is_in_head() const override { return stage_ == Stage::head; }
   size_t held_bytes() const override { return pending_.size() - fetched_ + (tables_ ? tables_->held_bytes() : 0); }
   uint64_t nodes_total() const override { return nodes_total_; }
@@ -66,8 +70,8 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   // Makes path_ that of `node`; how many of its first bytes stayed.
   size_t move_path_to(const Node* node);
   Bytes header() const;
-  // Some more of the keyspace; after the last of it, the end of the snapshot.
-  void emit_keys(size_t size);
+  void emit_keys(size_t size, Bytes* out);
+  void emit_end();
   void emit_bytes(snapshot::Record record, const Bytes& bytes);
 
   ServiceState* state_;
@@ -89,6 +93,8 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   Bytes secret_;
   Bytes membership_;
   std::optional<keys::Cursor> keys_;  // nothing: the keyspace is not open, or emitted
+  std::function<bool(uint64_t)> is_stored_ = [](uint64_t /*name*/) { return false; };
+  uint64_t piece_ = 0;
   // Records not yet fetched, the first `fetched_` bytes of which are gone already.
   Bytes pending_;
   size_t fetched_ = 0;

@@ -98,8 +98,7 @@ Result<storage::SnapshotFile> write_state(env::Files& files, const std::string& 
   env::Faults no_faults;
   auto store = storage::SnapshotStore::open(files, worker, no_faults, directory, at.cell);
   if (!store) return std::unexpected(store.error());
-  auto writer = (*store)->begin(
-      at, service.keyspace().is_open() ? storage::SnapshotVersion::with_keyspace : storage::SnapshotVersion::plain);
+  auto writer = (*store)->begin(at, storage::SnapshotVersion{service.snapshot_version()});
   if (!writer) return std::unexpected(writer.error());
   const auto cursor = service.begin_snapshot();
   for (bool more = true; more;) {

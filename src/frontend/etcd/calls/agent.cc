@@ -11,6 +11,7 @@ void Agent::begin(api::Method method, Done<Response> done) {
   Call::Start start = client_->start();
   start.method = method;
   start.format = api::Format::protobuf;
+  start.is_internal = true;
   start.caller = services_.cell.lasting_caller(*client_);
   inner_ = std::make_shared<Call>(static_cast<Carrier&>(*this), std::move(start));
   inner_->was_logged_in = client_->was_logged_in;

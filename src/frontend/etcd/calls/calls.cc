@@ -1,5 +1,6 @@
 #include "frontend/etcd/calls/calls.h"
 
+#include <functional>
 #include <utility>
 
 #include "frontend/etcd/calls/snapshot.h"
@@ -79,20 +80,26 @@ void Calls::on_ended(const Call& call) {
   if (call.method() >= Method::lock) locks_.on_ended(call);
 }
 
+template <class Message, class Serve>
+void Calls::in_turn(const CallPtr& call, BytesView request, Serve serve) {
+  with<Message>(*call, request, [&](Message message, size_t bytes) {
+    throttle_.take(call, std::move(message), bytes,
+                   [call, bytes, serve](Message&& due) { serve(call, std::move(due), bytes); });
+  });
+}
+
 // clang-format off
 void Calls::on_keys(const CallPtr& call, BytesView request) {
   switch (call->method()) {
     case Method::range:
     case Method::range_stream:
-      return with<keys::RangeRequest>(*call, request, [&](auto m, size_t n) { kv_.range(call, std::move(m), n); });
+      return in_turn<keys::RangeRequest>(call, request, std::bind_front(&KvCalls::range, &kv_));
     case Method::put:
-      return with<keys::PutRequest>(*call, request, [&](auto m, size_t n) { kv_.put(call, std::move(m), n); });
+      return in_turn<keys::PutRequest>(call, request, std::bind_front(&KvCalls::put, &kv_));
     case Method::delete_range:
-      return with<keys::DeleteRequest>(*call, request, [&](auto m, size_t n) {
-        kv_.delete_range(call, std::move(m), n);
-      });
+      return in_turn<keys::DeleteRequest>(call, request, std::bind_front(&KvCalls::delete_range, &kv_));
     case Method::txn:
-      return with<keys::TxnRequest>(*call, request, [&](auto m, size_t n) { kv_.txn(call, std::move(m), n); });
+      return in_turn<keys::TxnRequest>(call, request, std::bind_front(&KvCalls::txn, &kv_));
     case Method::compact:
       return with<api::RevisionRequest>(*call, request, [&](auto m) { kv_.compact(call, m); });
     default:
@@ -103,7 +110,9 @@ void Calls::on_keys(const CallPtr& call, BytesView request) {
 void Calls::on_lease(const CallPtr& call, BytesView request) {
   switch (call->method()) {
     case Method::lease_grant:
-      return with<api::LeaseGrantRequest>(*call, request, [&](auto m) { leases_.grant(call, m); });
+      return in_turn<api::LeaseGrantRequest>(call, request, [this](const CallPtr& due, auto m, size_t /*bytes*/) {
+        leases_.grant(due, m);
+      });
     case Method::lease_revoke:
       return with<api::LeaseId>(*call, request, [&](auto m) { leases_.revoke(call, m); });
     case Method::lease_keep_alive:
@@ -194,7 +203,9 @@ void Calls::on_lock(const CallPtr& call, BytesView request) {
   switch (call->method()) {
     case Method::lock:
     case Method::campaign:
-      return with<api::CampaignRequest>(*call, request, [&](auto m) { locks_.acquire(call, std::move(m)); });
+      return in_turn<api::CampaignRequest>(call, request, [this](const CallPtr& due, auto m, size_t /*bytes*/) {
+        locks_.acquire(due, std::move(m));
+      });
     case Method::unlock:
       return with<api::UnlockRequest>(*call, request, [&](auto m) { locks_.unlock(call, std::move(m.key)); });
     case Method::proclaim:

@@ -9,6 +9,7 @@
 #include "frontend/etcd/calls/kv_calls.h"
 #include "frontend/etcd/calls/lease_calls.h"
 #include "frontend/etcd/calls/lock_calls.h"
+#include "frontend/etcd/calls/throttle.h"
 #include "frontend/etcd/core/tokens.h"
 #include "frontend/etcd/watches/watches.h"
 
@@ -42,6 +43,9 @@ class Calls {
   uint64_t requests() const { return requests_; }
 
  private:
+  // Reads the request, and calls `serve(call, Message, bytes)` when its tenant has its turn.
+  template <class Message, class Serve>
+  void in_turn(const CallPtr& call, BytesView request, Serve serve);
   void on_keys(const CallPtr& call, BytesView request);
   void on_lease(const CallPtr& call, BytesView request);
   void on_cluster(const CallPtr& call, BytesView request);
@@ -56,6 +60,7 @@ class Calls {
   ClusterCalls cluster_{cell_, long_answers_};
   AuthCalls auth_{cell_};
   LockCalls locks_{{cell_, kv_, leases_, watches_}};
+  Throttle throttle_{cell_};
   TokenRenewals tokens_{cell_.settings().token_lifetime};
   uint64_t requests_ = 0;
   Alive alive_;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "security/tenants/tenant.h"
 #include "state/keys/users.h"
 #include "wire/etcd/codec.h"
 #include "wire/etcd/methods.h"
@@ -52,6 +53,7 @@ class Call {
     Instant began{0};
     api::RequestSizes sizes = {};
     bool is_certified = false;  // a client certificate has named the caller
+    bool is_internal = false;   // this replica makes it on behalf of another call
   };
 
   Call(Carrier& carrier, Start start) : carrier_(&carrier), start_(std::move(start)) {}
@@ -60,13 +62,17 @@ class Call {
   api::Method method() const { return start_.method; }
   const keys::Caller& caller() const { return start_.caller; }
   bool is_open() const { return carrier_ != nullptr; }
+  const Carrier* carrier() const { return carrier_; }
   // The client must read before another part is sent.
   bool is_blocked(size_t bytes = SIZE_MAX) const { return is_open() && carrier_->congested(start_.number, bytes); }
   // Likewise for another message.
   bool congested(size_t bytes) const { return deferred_bytes_ > kDeferredBytesMax || is_blocked(bytes); }
   // REQUIRES of both: the call is open.
   size_t message_bytes_max() const { return carrier_->message_bytes_max(); }
-  void send_part(Part part) { carrier_->send(start_.number, std::move(part)); }
+  void send_part(Part part) {
+    if (tenant != nullptr) tenant->count_sent(part.bytes.size(), start_.began);
+    carrier_->send(start_.number, std::move(part));
+  }
   // Between these two, send() only queues its messages (C2).
   void defer_messages() { defers_ = true; }
   void send_deferred() {
@@ -111,6 +117,7 @@ class Call {
   bool has_outcome = false;
   // Its user was admitted while authentication was enabled, or has a certificate.
   bool was_logged_in = false;
+  tenants::Tenant* tenant = nullptr;  // for which its responses count
 
  private:
   static constexpr size_t kDeferredBytesMax = 64 << 10;

@@ -180,6 +180,12 @@ keys::Caller Cell::lasting_caller(const Call& call) const {
   return caller;
 }
 
+tenants::Tenant* Cell::tenant_of(const Call& call, BytesView key) const {
+  if (context_.tenants == nullptr || call.start().is_internal) return nullptr;
+  const std::string_view user = call.caller().mark != 0 ? std::string_view(call.caller().user) : std::string_view();
+  return user == keys::kRoot ? nullptr : context_.tenants->of_etcd_request(user, key);
+}
+
 bool Cell::admits(Call& call, bool as_root) const {
   const keys::Users& users = keyspace().users();
   keys::Code code = users.admit(call.caller());

@@ -12,6 +12,7 @@
 #include "replica/replica_port.h"
 #include "security/audit/log.h"
 #include "security/login/password_hash.h"
+#include "security/tenants/tenants.h"
 
 namespace conclave::frontend::etcd {
 
@@ -27,6 +28,7 @@ struct Context {
   std::function<uint64_t()> state_bytes_max = [] { return std::numeric_limits<uint64_t>::max(); };
   std::function<Result<>(ReplicaId)> hand_over = nullptr;  // of the mastership; null: not offered
   std::function<std::string()> metrics = nullptr;          // in the format of Prometheus; null: not offered
+  const tenants::Tenants* tenants = nullptr;               // null: there are none
 };
 
 }  // namespace conclave::frontend::etcd

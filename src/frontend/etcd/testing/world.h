@@ -35,7 +35,10 @@ class World final : env::Worker {
                                               this,
                                               {.log_n = 1, .r = 1, .p = 1},
                                               &audit_log,
-                                              [this] { return state_bytes_max; }},
+                                              [this] { return state_bytes_max; },
+                                              nullptr,
+                                              nullptr,
+                                              &tenants},
                                       std::move(settings));
     static_cast<void>(server->listen(network));
     replica.begin_mastership(Epoch(2));
@@ -59,6 +62,7 @@ class World final : env::Worker {
   env::FakeNetwork network;
   replica::FakeReplica replica{&executor};
   audit::KeptLog audit_log;
+  tenants::Tenants tenants;
   std::unique_ptr<Server> server;
 
  private:

@@ -65,6 +65,7 @@ std::expected<env::Progress, keys::Code> CatchUp::step(Budget& budget) {
   if (!has_end_) {
     if (!find_end(budget)) return env::Progress::more;
     has_end_ = true;
+    if (watch_->tenant != nullptr) watch_->tenant->count_sent(event_bytes_, cell_.context().clock.now());
     position_ = begin_;
     bytes_ = 0;
     response_ = {.header = cell_.header(through_), .watch_id = watch_->asked.watch_id};
@@ -97,7 +98,9 @@ bool CatchUp::find_end(Budget& budget) {
       bytes_ += kSkippedBytes;
       continue;
     }
-    bytes_ += watch_->bytes_of(change);
+    const size_t bytes = watch_->bytes_of(change);
+    bytes_ += bytes;
+    event_bytes_ += bytes;
     if (begin_ == end_) begin_ = position_;
     end_ = position_ + 1;
   }

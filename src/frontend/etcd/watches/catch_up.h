@@ -46,7 +46,8 @@ class CatchUp {
   int64_t through_;
   uint64_t position_;  // of the pass that is running
   const keys::Pin pin_;
-  size_t bytes_ = 0;  // of that pass
+  size_t bytes_ = 0;        // of that pass
+  size_t event_bytes_ = 0;  // of all wanted changes
   std::optional<keys::ChangeSearch> search_;
   bool has_searched_ = false;
   bool has_end_ = false;

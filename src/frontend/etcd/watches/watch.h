@@ -50,6 +50,7 @@ struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
   bool has_heard = false;          // of anything, since progress was last reported
   std::vector<uint64_t> due;       // positions in the history, while they are distributed
   std::unique_ptr<Missed> missed;  // null: no search covers `next`
+  tenants::Tenant* tenant = nullptr;
 };
 
 }  // namespace conclave::frontend::etcd

@@ -104,6 +104,12 @@ std::string Watches::why_refused(const Stream& stream, const api::WatchCreate& r
   if (request.watch_id != 0 && stream.watches.contains(request.watch_id)) {
     return "mvcc: duplicate watch ID provided on the WatchStream";
   }
+  if (tenants::Tenant* const tenant = cell_.tenant_of(call, request.key);
+      tenant != nullptr && !tenant->has_room_for_watch()) {
+    ++tenant->usage.refused;
+    return fmt::format("conclave: the tenant {} has reached its limit of {} watches", tenant->definition.name,
+                       tenant->definition.limits.watches);
+  }
   const Limits& limits = cell_.settings().limits;
   const bool is_full = all_.size() >= limits.watches_max || memory_.bytes() >= limits.watch_bytes_max ||
                        !memory_.may_keep(sizeof(Watch));
@@ -136,6 +142,8 @@ void Watches::create(Stream& stream, api::WatchCreate request) {
   Watch& watch = *(stream.watches[response.watch_id] = std::move(made));
   all_.emplace(watch.number, &watch);
   memory_.add(watch.bytes());
+  watch.tenant = cell_.tenant_of(watch.call, watch.asked.key);
+  if (watch.tenant != nullptr) ++watch.tenant->usage.watches;
   watch.users_changes = users_changes_;
   const int64_t start = watch.asked.start_revision;
   if (start != 0) stream.starts.insert(start);
@@ -157,6 +165,7 @@ void Watches::remove(Watch& watch) {
   stream.starts.extract(watch.asked.start_revision);
   all_.erase(watch.number);
   memory_.remove(watch.bytes());
+  if (watch.tenant != nullptr) --watch.tenant->usage.watches;
   stream.watches.erase(stream.watches.find(watch.asked.watch_id));
 }
 
@@ -166,6 +175,7 @@ void Watches::forget(const Call& call) {
 
 bool Watches::is_permitted(Watch& watch) {
   if (std::exchange(watch.users_changes, users_changes_) == users_changes_) return true;
+  if (CONCLAVE_PLANT(watch_outlives_permission)) return true;
   const keys::Code code = check_right(cell_.lasting_caller(watch.call), watch.span);
   if (code != keys::Code::ok) cancel(watch, {.header = cell_.header(), .cancel_reason = reason_of(code)});
   return code == keys::Code::ok;
@@ -230,6 +240,7 @@ bool Watches::deliver(Watch& watch, std::span<const uint64_t> changes, int64_t t
   budget.spend(changes.size() * cost::kItem);
   if (bytes > std::min(kWatchMessageBytes, slice) || watch.call.congested(bytes)) return false;
   budget.spend(bytes * cost::kByte);
+  if (watch.tenant != nullptr) watch.tenant->count_sent(bytes, cell_.context().clock.now());
   watch.call.send_encoded(encoder_.encode(cell_, watch, changes, through));
   watch.has_heard = true;
   watch.next = through + 1;

@@ -21,8 +21,13 @@ bool fits_revision(const KeyValue& kv, int64_t revision) {
 
 }  // namespace
 
+Planner::Planner(const Keyspace& keyspace) : keyspace_(keyspace), overlay_(keyspace), open_(keyspace.is_open()) {
+  for (const auto& [lease, seconds] : keyspace.checkpoints()) checkpointed_.insert(checkpointed_.end(), lease);
+}
+
 std::expected<Planner::Plan, Verdict> Planner::plan(const Request& request, const Context& context) {
   is_unfinished_ = false;
+  exceeded_quota_ = {};
   if (!open_ && !std::holds_alternative<AnnounceRequest>(request.body)) return refuse(Code::not_open);
   if (const Code code = overlay_.users().admit(request.caller); code != Code::ok) return refuse(code);
   caller_ = &request.caller;
@@ -61,6 +66,12 @@ Planner::Planned Planner::plan(const TxnRequest& txn) {
   if (!*changes && !CONCLAVE_PLANT(revision_without_effect)) {
     return std::unexpected(Verdict{.revision = overlay_.revision(), .branches = std::move(course->branches)});
   }
+  QuotaLedger::Growth growth;
+  for (const Operation* const step : course->steps) {
+    const auto* const put = std::get_if<PutRequest>(&step->request);
+    if (put != nullptr && !put->ignore_value) note_growth(put->key, put->value.size(), &growth);
+  }
+  if (!charge(growth)) return refuse(Code::no_space);
 
   overlay_.set_revision(overlay_.revision() + 1);
   branches_ = std::move(course->branches);
@@ -111,6 +122,20 @@ std::expected<bool, Code> Planner::try_out(const Course& course) {
   return deletes || bytes_ > 0;
 }
 
+void Planner::note_growth(BytesView key, size_t value_size, QuotaLedger::Growth* growth) const {
+  const Quotas::Account* const account = context_.quotas == nullptr ? nullptr : context_.quotas->covering(key);
+  if (account == nullptr || account->bytes_max == 0) return;
+  const auto before = overlay_.find(key);
+  const auto bytes_with = [&](size_t size) { return static_cast<int64_t>(Quotas::kKeyBytes + key.size() + size); };
+  (*growth)[account] += bytes_with(value_size) - (before ? bytes_with(before->value.size()) : 0);
+}
+
+bool Planner::charge(const QuotaLedger::Growth& growth) {
+  if (growth.empty()) return true;
+  exceeded_quota_ = ledger_.charge(*context_.quotas, growth, context_.stamp, *context_.budget);
+  return exceeded_quota_.empty();
+}
+
 PutFact Planner::carry_out(const PutRequest& put) {
   const Entry before = overlay_.find(put.key).value_or(Entry{.create_revision = overlay_.revision()});
   const PutFact fact{.key = put.key,
@@ -127,11 +152,7 @@ PutFact Planner::carry_out(const PutRequest& put) {
 Planner::Planned Planner::plan(const CompactRequest& compact) {
   if (!is_root()) return refuse(Code::permission_denied);
   const bool ends_history = caller_->is_cell || overlay_.compacted() > overlay_.revision();
-  if (ends_history && compact.revision == overlay_.revision() + 1) {
-    overlay_.set_revision(compact.revision);
-    overlay_.set_compacted(compact.revision);
-    return RestoreRequest{compact.revision};
-  }
+  if (ends_history && compact.revision == overlay_.revision() + 1) return continue_at(compact.revision);
   if (compact.revision <= overlay_.compacted()) return refuse(Code::compacted);
   if (compact.revision > overlay_.revision()) return refuse(Code::future_revision);
   overlay_.set_compacted(compact.revision);
@@ -172,12 +193,17 @@ Planner::Planned Planner::plan(const RevokeRequest& revoke) {
   overlay_.end_lease(revoke.lease, *context_.budget);
   if (*has_keys) overlay_.set_revision(overlay_.revision() + 1);
   if (context_.clock != nullptr) context_.clock->ended(revoke.lease);
+  checkpointed_.erase(revoke.lease);
   return LeaseEndFact{revoke.lease, overlay_.revision()};
 }
 
 Planner::Planned Planner::plan(const RenewRequest& renew) {
   const int64_t ttl_seconds = overlay_.ttl_seconds(renew.lease);
   if (ttl_seconds != 0 && (context_.clock == nullptr || context_.clock->renew(renew.lease))) {
+    // The client is answered only when no later master can use the checkpoint any more.
+    if (checkpointed_.erase(renew.lease) > 0 && !CONCLAVE_PLANT(renewal_keeps_checkpoint)) {
+      return CheckpointFact{{{.lease = renew.lease, .seconds_left = 0}}};
+    }
     return std::unexpected(Verdict{.revision = overlay_.revision(), .ttl_seconds = ttl_seconds});
   }
   const auto applied = keyspace_.leases().find(renew.lease);
@@ -206,6 +232,21 @@ Planner::Planned Planner::plan(const ListLeasesRequest&) {
   return std::unexpected(std::move(verdict));
 }
 
+Planner::Planned Planner::plan(const CheckpointRequest& asked) {
+  if (!caller_->is_cell || context_.clock == nullptr) return refuse(Code::permission_denied);
+  CheckpointFact fact;
+  for (const int64_t lease : asked.leases) {
+    const int64_t seconds_left = context_.clock->seconds_left(lease) + 1;  // rounded up
+    const bool has_room = checkpointed_.size() < kCheckpointsMax || checkpointed_.contains(lease);
+    if (seconds_left <= 0 || seconds_left >= overlay_.ttl_seconds(lease) || !has_room) continue;
+    checkpointed_.insert(lease);
+    fact.checkpoints.push_back({lease, seconds_left});
+  }
+  context_.budget->spend(asked.leases.size() * cost::kUpdate);
+  if (fact.checkpoints.empty()) return refuse(Code::lease_not_found);
+  return fact;
+}
+
 // --- the rest
 
 Planner::Planned Planner::plan(const UsersChange& change) {
@@ -232,12 +273,14 @@ Planner::Planned Planner::plan(const ImportRequest& import) {
   if (!has_keys) return refuse(has_keys.error());
   if (!goes_on && (*has_keys || import.revision <= overlay_.revision())) return refuse(Code::import_not_first);
   if (import.revision > kImportedRevisionMax) return refuse(Code::import_invalid);
+  QuotaLedger::Growth growth;
   for (const KeyValue& kv : import.kvs) {
+    note_growth(kv.key, kv.value.size(), &growth);
     if (!fits_revision(kv, import.revision)) return refuse(Code::import_invalid);
     if (kv.lease != 0 && overlay_.ttl_seconds(kv.lease) == 0) return refuse(Code::lease_not_found);
     bytes_ += bytes_of_put(kv.key.size(), kv.value.size());
   }
-  if (bytes_ > context_.room) return refuse(Code::no_space);
+  if (bytes_ > context_.room || !charge(growth)) return refuse(Code::no_space);
   overlay_.set_revision(import.revision);
   overlay_.set_compacted(import.revision + 1);
   for (const KeyValue& kv : import.kvs) {
@@ -249,7 +292,11 @@ Planner::Planned Planner::plan(const ImportRequest& import) {
 Planner::Planned Planner::plan(const RestoreRequest& restore) {
   if (!caller_->is_cell) return refuse(Code::permission_denied);
   const int64_t leap = std::max(overlay_.revision() + kRestoreLeap, restore.revision);
-  const int64_t revision = CONCLAVE_PLANT(restore_repeats_revisions) ? overlay_.revision() + 1 : leap;
+  return continue_at(CONCLAVE_PLANT(restore_repeats_revisions) ? overlay_.revision() + 1 : leap);
+}
+
+Fact Planner::continue_at(int64_t revision) {
+  checkpointed_.clear();
   overlay_.set_revision(revision);
   overlay_.set_compacted(revision);
   return RestoreRequest{revision};

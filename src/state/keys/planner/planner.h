@@ -7,9 +7,11 @@
 #include <expected>
 #include <limits>
 
+#include "absl/container/btree_set.h"
 #include "state/keys/fact.h"
 #include "state/keys/lease_clock.h"
 #include "state/keys/planner/overlay.h"
+#include "state/keys/planner/quota_ledger.h"
 
 namespace conclave::keys {
 
@@ -24,21 +26,27 @@ class Planner {
     LeaseClock* clock = nullptr;                           // null: no time passes
     Budget* budget = nullptr;                              // null: it is unlimited
     bool continues = false;                                // the request is the one that was unfinished
+    const Quotas* quotas = nullptr;                        // null: there are none
   };
   struct Plan {
     BytesView fact;      // valid until the next plan
     uint64_t bytes = 0;  // of memory that it will take
   };
 
-  explicit Planner(const Keyspace& keyspace) : keyspace_(keyspace), overlay_(keyspace), open_(keyspace.is_open()) {}
+  explicit Planner(const Keyspace& keyspace);
 
   // A fact counts for later plans from now on, and must be proposed.
   std::expected<Plan, Verdict> plan(const Request& request, const Context& context);
   // The budget was not enough for the last request, whose verdict means nothing. It must be planned again, and before
   // that no other request that changes keys, leases or users.
   bool is_unfinished() const { return is_unfinished_; }
+  // The name of the quota for which the last request was refused. Empty: it was not.
+  std::string_view exceeded_quota() const { return exceeded_quota_; }
   // The facts up to this one are applied.
-  void on_applied(uint64_t stamp) { overlay_.drop_through(stamp); }
+  void on_applied(uint64_t stamp) {
+    overlay_.drop_through(stamp);
+    ledger_.drop_through(stamp);
+  }
 
  private:
   using Planned = std::expected<Fact, Verdict>;
@@ -54,9 +62,15 @@ class Planner {
   Planned plan(const AnnounceRequest& announce);
   Planned plan(const ImportRequest& import);
   Planned plan(const RestoreRequest& restore);
+  Planned plan(const CheckpointRequest& asked);
+  Fact continue_at(int64_t revision);
 
   // Whether the steps change anything, if they are possible. Adds to bytes_.
   std::expected<bool, Code> try_out(const Course& course);
+  // Adds what a put adds to its key to `*growth`, if the key has a quota.
+  void note_growth(BytesView key, size_t value_size, QuotaLedger::Growth* growth) const;
+  // Returns false, and charges nothing, if a quota would be exceeded.
+  bool charge(const QuotaLedger::Growth& growth);
   PutFact carry_out(const PutRequest& put);
   // Errors: permission_denied, too_much_work.
   Code check_keys_of(int64_t lease);
@@ -65,6 +79,8 @@ class Planner {
 
   const Keyspace& keyspace_;
   Overlay overlay_;
+  QuotaLedger ledger_{keyspace_};
+  absl::btree_set<int64_t> checkpointed_;  // the leases that have a checkpoint, once all facts are applied
   bool open_;
   std::optional<Searches> unfinished_;
   // Of the request at hand.
@@ -73,6 +89,7 @@ class Planner {
   Searches* searches_ = nullptr;
   bool is_unfinished_ = false;
   uint64_t bytes_ = 0;
+  std::string_view exceeded_quota_;
   Bytes branches_;
   Bytes fact_;
 };

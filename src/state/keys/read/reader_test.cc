@@ -56,9 +56,8 @@ TEST(Reader, AResponseInSlicesIsThatOfItsRevisionWhateverIsAppliedAndSweptMeanwh
 TEST(Reader, ManyKeysAndManyVersionsTakeManySlices) {
   Master master;
   for (int i = 0; i < 5000; ++i) master.run(txn(put("hot"), put(std::to_string(i))));
-  for (const RangeRequest& range :
-       {all_keys(), RangeRequest{.key = "hot", .revision = 2}, RangeRequest{"0", "z", 1, 0, SortOrder::descend},
-        RangeRequest{"0", "z", 1, 300}}) {
+  for (const RangeRequest& range : {all_keys(), RangeRequest{.key = "hot", .revision = 2},
+                                    RangeRequest{"0", "z", 1, 0, SortOrder::descend}, RangeRequest{"0", "z", 1, 300}}) {
     int slices = 0;
     const TxnRequest request = txn(range);
     EXPECT_TRUE(whole_response(master.keyspace, request, master.run(request), 100 * cost::kStep, [&] { ++slices; }));
@@ -73,7 +72,7 @@ TEST(Reader, TheSweepFollowsASnapshotThroughTheHistory) {
   master.run(CompactRequest{100});
   EXPECT_GT(master.keyspace.bytes_held_by_snapshot(), 100'000U);
   Bytes bytes;
-  ASSERT_TRUE(cursor.next(80'000, &bytes));
+  while (bytes.size() < 80'000) ASSERT_TRUE(cursor.next(1000, &bytes));
   master.keyspace.sweep(1000);
   EXPECT_LT(master.keyspace.memory_bytes(), 30'000U);
 }

@@ -3,12 +3,20 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/checksum.h"
 #include "state/keys/snapshot/record.h"
 
 namespace conclave::keys {
+namespace {
 
-Cursor::Cursor(Keyspace& keyspace)
+constexpr size_t kSinkBytes = 32 << 10;
+constexpr size_t kRecordBytes = 16;  // about, without key and value
+
+}  // namespace
+
+Cursor::Cursor(Keyspace& keyspace, uint64_t seed)
     : keyspace_(keyspace),
+      seed_(seed),
       base_revision_(keyspace.compacted() - 1),
       imports_(keyspace.imports_),
       change_turn_(keyspace.first_kept_),
@@ -16,7 +24,9 @@ Cursor::Cursor(Keyspace& keyspace)
   CONCLAVE_ASSERT(keyspace.is_open());
   CONCLAVE_ASSERT(!keyspace.snapshot_needs_);
   keyspace.snapshot_needs_ = change_turn_;
-  Encoder out(&head_);
+  checkpoints_.reserve(keyspace.checkpoints().size());
+  for (const auto& [lease, seconds_left] : keyspace.checkpoints()) checkpoints_.push_back({lease, seconds_left});
+  Encoder out(&records_);
   codec::put(out, Record::head);
   out.zigzag(keyspace.revision());
   out.zigzag(keyspace.compacted());
@@ -25,60 +35,117 @@ Cursor::Cursor(Keyspace& keyspace)
   for (const auto& [member, url] : keyspace.urls()) codec::put(out, AnnounceRequest{member, url});
 }
 
-bool Cursor::next(size_t size_hint, Bytes* out) {
-  const size_t end = out->size() + size_hint;
-  out->append(std::exchange(head_, {}));
-  if (!emit_leases(size_hint, out)) return true;
-  if (key_turn_) emit_base(end, out);
-  if (key_turn_) return true;
-  for (bool first = true; change_turn_ < end_of_changes_ && (first || out->size() < end); first = false) {
-    emit(false, keyspace_.change(change_turn_++), out);
-  }
-  keyspace_.snapshot_needs_ = change_turn_;
-  return change_turn_ < end_of_changes_;
+template <class Put>
+void Cursor::emit(Sink sink, Put put) {
+  Encoder encoder(&records_);
+  put(encoder);
+  if (records_.size() < kSinkBytes) return;
+  sink(records_);
+  records_.clear();
 }
 
-bool Cursor::emit_leases(size_t bytes, Bytes* out) {
-  constexpr size_t kLeaseRecordBytes = 16;
-  Encoder encoder(out);
-  for (size_t emitted = 0; emitted <= bytes; emitted += kLeaseRecordBytes) {
+bool Cursor::next(size_t size_hint, Sink sink, absl::FunctionRef<bool(uint64_t)> is_stored) {
+  const Record record = stage_ == Stage::base ? Record::base : Record::change;
+  versions_.clear();
+  bytes_ = 0;
+  name_ = std::to_underlying(record);
+  switch (stage_) {
+    case Stage::leases:
+      emit_leases(size_hint, sink);
+      break;
+    case Stage::base:
+      gather_base(size_hint);
+      break;
+    case Stage::changes:
+      gather_changes(size_hint);
+      break;
+    default:
+      emit_checkpoints(size_hint, sink);
+  }
+  name_ = versions_.empty() ? 0 : name_ | 1;
+  if (name_ != 0 && is_stored(name_)) return true;
+  for (const Version* const version : versions_) {
+    intact_ = intact_ && version->is_intact();
+    emit(sink, [&](Encoder& out) {
+      codec::put(out, record);
+      put_entry(out, version->entry());
+    });
+  }
+  if (!records_.empty()) sink(records_);
+  records_.clear();
+  return stage_ != Stage::done;
+}
+
+void Cursor::emit_leases(size_t bytes, Sink sink) {
+  for (size_t emitted = 0; emitted <= bytes; emitted += kRecordBytes) {
     const auto lease = leases_.next();
-    if (!lease) return true;
+    if (!lease) {
+      stage_ = Stage::base;
+      return;
+    }
     if (lease->ttl_seconds == 0) continue;
-    codec::put(encoder, Record::lease);
-    codec::put(encoder, *lease);
+    emit(sink, [&](Encoder& out) {
+      codec::put(out, Record::lease);
+      codec::put(out, *lease);
+    });
   }
-  return false;
 }
 
-void Cursor::emit_base(size_t end, Bytes* out) {
-  constexpr size_t kStepBytes = 16;  // a version that is passed over takes about the time of so many
+void Cursor::emit_checkpoints(size_t bytes, Sink sink) {
+  for (size_t emitted = 0; emitted <= bytes && checkpoint_turn_ < checkpoints_.size(); emitted += kRecordBytes) {
+    emit(sink, [&](Encoder& out) {
+      codec::put(out, Record::checkpoint);
+      codec::put(out, checkpoints_[checkpoint_turn_++]);
+    });
+  }
+  if (checkpoint_turn_ == checkpoints_.size()) stage_ = Stage::done;
+}
+
+// The digest of a version acts as a die that ends a piece after half of `size_hint` on average. Two snapshots that cut
+// at different places therefore soon cut at the same places again.
+bool Cursor::gather(const Version& version, size_t size_hint) {
+  const uint64_t digest = version.digest();
+  const uint64_t words[] = {name_, static_cast<uint64_t>(version.mod_revision), digest};
+  name_ = xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)}, seed_);
+  versions_.push_back(&version);
+  const size_t bytes = kRecordBytes + version.key->size + version.value_size();
+  bytes_ += bytes;
+  return bytes_ >= size_hint || (bytes_ >= size_hint / 4 && digest % (size_hint / 2 + 1) < bytes);
+}
+
+void Cursor::gather_base(size_t size_hint) {
   const auto is_later = [this](const Version& version) {
     return version.mod_revision > base_revision_ || version.place > (Version::kImported | imports_);
   };
-  size_t passed_over = 0;
-  auto key = keyspace_.keys_.lower_bound(BytesView(*key_turn_));
-  for (bool first = true; key != keyspace_.keys_.end() && (first || out->size() + passed_over < end); first = false) {
-    const Version* version = version_turn_ != nullptr ? std::exchange(version_turn_, nullptr) : (*key)->newest;
-    while (version != nullptr && is_later(*version)) {
-      version = version->previous;
-      passed_over += kStepBytes;
-      if (version == nullptr || out->size() + passed_over < end) continue;
-      version_turn_ = version;
+  size_t steps_left = size_hint / kRecordBytes + 1;  // for versions that are passed over
+  bool has_ended = false;
+  for (auto key = keyspace_.keys_.lower_bound(BytesView(key_turn_)); key != keyspace_.keys_.end(); ++key) {
+    if (has_ended) {
       key_turn_ = (*key)->name();
       return;
     }
-    ++key;
-    if (version != nullptr && !version->is_deletion()) emit(true, *version, out);
+    const Version* version = version_turn_ != nullptr ? std::exchange(version_turn_, nullptr) : (*key)->newest;
+    for (; version != nullptr && is_later(*version) && steps_left > 0; --steps_left) version = version->previous;
+    if (version != nullptr && is_later(*version)) {
+      if (version != (*key)->newest) version_turn_ = version;
+      key_turn_ = (*key)->name();
+      return;
+    }
+    if (version != nullptr && !version->is_deletion()) {
+      has_ended = gather(*version, size_hint);
+    } else if (steps_left > 0) {
+      --steps_left;
+    }
+    has_ended = has_ended || steps_left == 0;
   }
-  key_turn_ = key == keyspace_.keys_.end() ? std::nullopt : std::optional(Bytes((*key)->name()));
+  stage_ = Stage::changes;
 }
 
-void Cursor::emit(bool of_base, const Version& version, Bytes* out) {
-  intact_ = intact_ && version.is_intact();
-  Encoder encoder(out);
-  codec::put(encoder, of_base ? Record::base : Record::change);
-  put_entry(encoder, version.entry());
+void Cursor::gather_changes(size_t size_hint) {
+  while (change_turn_ < end_of_changes_ && !gather(keyspace_.change(change_turn_++), size_hint)) {
+  }
+  keyspace_.snapshot_needs_ = change_turn_;
+  if (change_turn_ == end_of_changes_) stage_ = Stage::checkpoints;
 }
 
 }  // namespace conclave::keys

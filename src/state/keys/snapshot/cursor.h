@@ -1,10 +1,15 @@
-// Emits the keyspace as it was when the cursor was made, while facts go on being applied. Nothing has to be copied for
-// that: versions never change, and none is freed before the cursor has passed it. Loop thread only.
+// Emits the keyspace as it was when the cursor was made, while facts go on being applied. No version has to be copied
+// for that: versions never change, and none is freed before the cursor has passed it. Loop thread only.
+//
+// Versions are emitted in pieces. The versions themselves decide where a piece ends, so the next snapshot has the same
+// pieces wherever nothing has changed, and its writer can copy them from the previous file.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "state/keys/keyspace.h"
 #include "state/keys/lease_walk.h"
 
@@ -12,33 +17,56 @@ namespace conclave::keys {
 
 class Cursor {
  public:
+  // Gets some whole records, few enough to be loaded in one step.
+  using Sink = absl::FunctionRef<void(BytesView records)>;
+
+  // `seed` is a secret, so that clients cannot make two pieces with one name.
   // REQUIRES: the keyspace is open, has no other cursor, and outlives this one.
-  explicit Cursor(Keyspace& keyspace);
+  explicit Cursor(Keyspace& keyspace, uint64_t seed = 0);
   ~Cursor() { keyspace_.snapshot_needs_.reset(); }
   Cursor(const Cursor&) = delete;
   Cursor& operator=(const Cursor&) = delete;
 
-  // Appends whole records of about `size_hint` bytes, or none. False: these were the last ones.
-  bool next(size_t size_hint, Bytes* out);
-  // Every version so far has matched its digest.
+  // Emits up to about `size_hint` bytes, or none. A piece is left out if `is_stored(name)`. False: the end is reached.
+  bool next(size_t size_hint, Sink sink, absl::FunctionRef<bool(uint64_t)> is_stored);
+  bool next(size_t size_hint, Bytes* out) {
+    return next(size_hint, [out](BytesView records) { out->append(records); }, [](uint64_t) { return false; });
+  }
+  // The name of the piece that next() has just emitted or left out. Equal names mean equal bytes. 0: it was no piece.
+  uint64_t piece() const { return name_; }
+  // Every emitted version has matched its digest.
   bool intact() const { return intact_; }
 
  private:
-  // True: all are emitted.
-  bool emit_leases(size_t bytes, Bytes* out);
-  void emit_base(size_t end, Bytes* out);
-  void emit(bool of_base, const Version& version, Bytes* out);
+  enum class Stage : uint8_t { leases, base, changes, checkpoints, done };
+
+  void emit_leases(size_t bytes, Sink sink);
+  void emit_checkpoints(size_t bytes, Sink sink);
+  void gather_base(size_t size_hint);
+  void gather_changes(size_t size_hint);
+  // Adds a version to the piece. Returns true if the piece ends with it.
+  bool gather(const Version& version, size_t size_hint);
+  template <class Put>
+  void emit(Sink sink, Put put);
 
   Keyspace& keyspace_;
-  Bytes head_;
+  const uint64_t seed_;
+  Stage stage_ = Stage::leases;
+  Bytes records_;  // that the sink has yet to get
   LeaseWalk leases_{keyspace_};
+  std::vector<Checkpoint> checkpoints_;
+  size_t checkpoint_turn_ = 0;
   const int64_t base_revision_;
   const uint32_t imports_;
-  std::optional<Bytes> key_turn_ = Bytes();  // nothing: the base is emitted
+  Bytes key_turn_;
   // Where the search among the versions of that key continues. A later version needs it, so it is not freed or moved.
   const Version* version_turn_ = nullptr;
   uint64_t change_turn_;
   const uint64_t end_of_changes_;
+  // Of the piece. The pointers are valid only within one call of next().
+  std::vector<const Version*> versions_;
+  size_t bytes_ = 0;
+  uint64_t name_ = 0;
   bool intact_ = true;
 };
 

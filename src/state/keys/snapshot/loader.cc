@@ -39,6 +39,9 @@ Result<> Loader::feed(BytesView records) {
       case Record::change:
         take_change(in);
         break;
+      case Record::checkpoint:
+        take_checkpoint(in);
+        break;
       default:
         in.fault();
     }
@@ -88,6 +91,16 @@ void Loader::take_change(Decoder& in) {
   }
   last_revision_ = entry.mod_revision;
   keyspace_.add_to_history(add(entry));
+}
+
+void Loader::take_checkpoint(Decoder& in) {
+  Checkpoint checkpoint;
+  codec::get(in, &checkpoint);
+  const auto lease = keyspace_.leases().find(checkpoint.lease);
+  const bool fits = lease != keyspace_.leases().end() && checkpoint.seconds_left > 0 &&
+                    checkpoint.seconds_left < lease->second.ttl_seconds;
+  if (!in.ok() || !fits || keyspace_.checkpoints().contains(checkpoint.lease)) return in.fault();
+  keyspace_.apply(CheckpointFact{{checkpoint}});
 }
 
 // Old versions may name leases that have ended.

@@ -23,6 +23,7 @@ class Loader {
   void take_lease(Decoder& in);
   void take_base(Decoder& in);
   void take_change(Decoder& in);
+  void take_checkpoint(Decoder& in);
   Version* add(const Entry& entry);
 
   Keyspace& keyspace_;

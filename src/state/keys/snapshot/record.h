@@ -9,7 +9,7 @@
 
 namespace conclave::keys {
 
-enum class Record : uint8_t { head = 1, lease = 2, base = 3, change = 4 };
+enum class Record : uint8_t { head = 1, lease = 2, base = 3, change = 4, checkpoint = 5 };
 
 inline void put_entry(Encoder& out, const Entry& e) {
   std::apply([&](const auto&... field) { (codec::put(out, field), ...); },

@@ -61,11 +61,12 @@ class Master {
     const auto request = decode_request(encode(Request{caller, std::move(body)}));
     if (!request) return {.code = Code::malformed};
     Budget budget(slice);
-    auto plan = planner_.plan(*request, {.stamp = ++stamp_, .room = room, .budget = &budget});
+    auto plan = planner_.plan(*request, {.stamp = ++stamp_, .room = room, .budget = &budget, .quotas = &quotas});
     for (; planner_.is_unfinished(); ++slices) {
       if (!proposed_.empty()) apply_slice();
       budget = Budget(slice);
-      plan = planner_.plan(*request, {.stamp = stamp_, .room = room, .budget = &budget, .continues = true});
+      plan = planner_.plan(*request,
+                           {.stamp = stamp_, .room = room, .budget = &budget, .continues = true, .quotas = &quotas});
     }
     said = plan ? Bytes(plan->fact) : encode(plan.error());
     if (!plan) return plan.error();
@@ -85,6 +86,7 @@ class Master {
   }
 
   Keyspace keyspace;
+  Quotas quotas;
   uint64_t room = UINT64_MAX;
   int64_t slice = INT64_MAX;              // the budget for planning and applying
   size_t slices = 0;                      // that were not the last one

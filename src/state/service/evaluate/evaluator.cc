@@ -167,6 +167,7 @@ struct Evaluator::Impl {
   const EvaluateContext* context = nullptr;  // for it
   Promises promises;
   keys::Planner keys_planner;
+  const keys::Quotas& key_quotas;
 
   Impl(const ServiceState& state, Epoch epoch_in, EvaluatorSettings settings_in)
       : settings(std::move(settings_in)),
@@ -176,7 +177,8 @@ struct Evaluator::Impl {
         last_proposed(state.last_zxid),
         last_time_ms(state.last_time_ms),
         promises(state, overlay),
-        keys_planner(state.keyspace) {}
+        keys_planner(state.keyspace),
+        key_quotas(state.key_quotas) {}
 
   Refusal refuse(Outcome outcome) const { return {std::move(outcome), last_proposed}; }
 
@@ -354,10 +356,12 @@ struct Evaluator::Impl {
                                                    .room = room,
                                                    .clock = context->lease_clock,
                                                    .budget = context->budget,
-                                                   .continues = context->continues});
+                                                   .continues = context->continues,
+                                                   .quotas = &key_quotas});
     if (keys_planner.is_unfinished()) return NotAdmitted{.is_unfinished = true};
     if (!plan) {
-      if (plan.error().code == keys::Code::no_space && settings.on_limit) settings.on_limit({});
+      if (plan.error().code == keys::Code::no_space && settings.on_limit)
+        settings.on_limit(keys_planner.exceeded_quota());
       return refuse({Code::ok, {{.kind = OpKind::keys, .path = encode(plan.error())}}});
     }
     overlay.begin();

@@ -1,0 +1,85 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "frontend/etcd/testing/world.h"
+#include "state/keys/testing/master.h"
+
+namespace conclave::frontend::etcd::testing::throttle_test {
+
+using keys::testing::put;
+using keys::testing::txn;
+using ::testing::HasSubstr;
+
+class EtcdThrottleTest : public ::testing::Test {
+ protected:
+  static std::vector<uint64_t> puts(Client& from, const Bytes& key, size_t count) {
+    std::vector<uint64_t> calls(count);
+    for (uint64_t& call : calls) call = from.call(api::Method::put, put(key));
+    return calls;
+  }
+  static int64_t count(Client& of, const std::vector<uint64_t>& calls, std::string_view status) {
+    return std::ranges::count_if(calls, [&](uint64_t call) { return of.status(call) == status; });
+  }
+  const tenants::Usage& usage() const { return world.tenants.defined().front()->usage; }
+
+  World world{{.certificate_users = true}};
+  Client client{world};
+};
+
+TEST_F(EtcdThrottleTest, CallsWaitForTheRateOfTheirPrefixAndDelayNoOthers) {
+  world.tenants.define({{.name = "t", .limits = {.operations_per_second = 10}, .key_prefixes = {"t/"}}});
+  const auto limited = puts(client, "t/a", 60), others = puts(client, "u", 60);
+  EXPECT_EQ(count(client, others, ""), 60);
+  EXPECT_EQ(count(client, limited, ""), 11);
+  world.executor.advance(Duration::seconds(2));
+  EXPECT_EQ(count(client, limited, ""), 31);
+  world.executor.advance(Duration::seconds(10));
+  EXPECT_EQ(count(client, limited, ""), 46);
+  EXPECT_EQ(count(client, limited, "etcdserver: too many requests"), 14) << "they would have waited too long";
+  EXPECT_EQ(world.replica.state().keyspace().find("t/a")->put().version, 46);
+  EXPECT_EQ(usage().refused, 14U);
+}
+
+TEST_F(EtcdThrottleTest, TheConnectionsOfAUserTakeTurnsAndRootIsExempt) {
+  world.tenants.define({{.name = "t", .users = {{"etcd", "ann"}}, .limits = {.operations_per_second = 10}},
+                        {.name = "others", .limits = {.operations_per_second = 1}, .key_prefixes = {""}}});
+  Client greedy(world, true, "CN=ann"), modest(world, true, "CN=ann"), root(world, true, "CN=root");
+  puts(greedy, "a", 40);
+  const auto few = puts(modest, "b", 5), exempt = puts(root, "c", 5);
+  EXPECT_EQ(count(root, exempt, ""), 5);
+  EXPECT_EQ(count(modest, few, ""), 0);
+  world.executor.advance(Duration::millis(1100));
+  EXPECT_EQ(count(modest, few, ""), 5);
+}
+
+TEST_F(EtcdThrottleTest, TheOperationsOfATransactionAndTheBytesOfResponsesCount) {
+  world.tenants.define({{.name = "t", .limits = {.bytes_per_second = 10'000}, .key_prefixes = {"t/"}}});
+  client.call(api::Method::txn, txn(put("t/a"), txn(put("t/b"), put("t/c"))));
+  EXPECT_EQ(usage().operations, 3U);
+  world.elsewhere(txn(put("t/large", Bytes(30'000, 'x'))));
+  EXPECT_EQ(client.status(client.call(api::Method::range, keys::RangeRequest{.key = "t/large"})), "");
+  const auto next = puts(client, "t/a", 1);
+  world.executor.advance(Duration::millis(1900));
+  EXPECT_EQ(count(client, next, "open"), 1);
+  world.executor.advance(Duration::millis(300));
+  EXPECT_EQ(count(client, next, ""), 1);
+}
+
+TEST_F(EtcdThrottleTest, WatchesAreLimitedAndTheirEventsCount) {
+  world.tenants.define({{.name = "t", .limits = {.watches = 1}, .key_prefixes = {"t/"}}});
+  const auto watch = [&](const Bytes& key) {
+    const uint64_t call = client.call(api::Method::watch, api::WatchRequest{api::WatchCreate{.key = key}});
+    return std::pair(call, client.responses<api::WatchResponse>(call).at(0).cancel_reason);
+  };
+  const uint64_t first = watch("t/a").first;
+  EXPECT_THAT(watch("t/b").second, HasSubstr("the tenant t has reached its limit of 1 watches"));
+  EXPECT_EQ(watch("u").second, "");
+  world.elsewhere(txn(put("t/a", Bytes(1000, 'x'))));
+  world.executor.advance(Duration::millis(10));
+  EXPECT_GT(usage().traffic_bytes, 1000U);
+  client.write({.kind = api::RelayFrame::Kind::cancel, .call = first});
+  world.executor.advance(Duration::millis(10));
+  EXPECT_EQ(watch("t/b").second, "");
+}
+
+}  // namespace conclave::frontend::etcd::testing::throttle_test
