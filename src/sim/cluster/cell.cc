@@ -196,6 +196,7 @@ replica::Options Cell::options_of(ReplicaId id) const {
   options.history = {.age_max = plan_.history_age_max,
                      .age_min = plan_.history_age_min,
                      .bytes_max = static_cast<uint64_t>(plan_.history_bytes)};
+  options.lease_checkpoint_interval = plan_.lease_checkpoints;
   options.digests.patience = Duration::seconds(10);
   options.digests.heals_window = Duration::seconds(20);
   for (const ReplicaId member : ids_) {

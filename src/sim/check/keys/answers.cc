@@ -63,6 +63,7 @@ void Checker::answered(const Asked& asked, const keys::TxnRequest& txn, const ke
                                  changed ? "a change" : "a linearizable answer", revision, asked.revision,
                                  changed ? "K1" : "K2"));
   }
+  if (revision == log_.import_revision) return;  // it may have only some parts of the import
   const Effect effect = effect_of(txn, model(), base);
   if (branches_of(response) != branches_of(effect.response)) {
     return complain_(fmt::format("a transaction on revision {} takes the branches {} instead of {} (K3)", base,

@@ -13,6 +13,8 @@
 //   K6  The keys of a lease go with it, in one revision: not before its TTL since the last keep-alive that was granted,
 //       and soon after. It is not said to be gone before it is.
 //   K7  A replica holds what the log gives, after restarts and snapshots too. After a restore no revision comes again.
+//       An import adds keys with their own revisions to a keyspace without keys, and compacts all before it.
+//   K8  While authentication is enabled, the guest gets no answer and no event unless its role has the permission.
 //
 // Required of the clients: values of puts and numbers of leases are unique, and a lease is used only after its grant
 // was answered.
@@ -31,6 +33,7 @@
 
 #include "base/ids.h"
 #include "sim/check/keys/model.h"
+#include "state/keys/users.h"
 #include "wire/etcd/messages.h"
 
 namespace conclave::sim::check::etcd {
@@ -51,7 +54,20 @@ struct Ended {
   int64_t lease = 0;
   int64_t revision = 0;
 };
-using Fact = std::variant<Changed, Compacted, Granted, Ended>;
+// One part of an import.
+struct Imported {
+  int64_t revision = 0;
+  std::vector<KeyValue> kvs;
+};
+// A revision without changes, and without history before it.
+struct Continued {
+  int64_t revision = 0;
+};
+// There is one role with permissions, the guest's. It has either all keys or none.
+struct UsersChanged {
+  keys::UsersChange::Kind kind = keys::UsersChange::Kind::enable;
+};
+using Fact = std::variant<Changed, Compacted, Granted, Ended, Imported, Continued, UsersChanged>;
 
 // When a request left its client, and what any client had been told by then.
 struct Asked {
@@ -105,6 +121,9 @@ class Checker {
   void asks_to_compact(int64_t revision) { wanted_marks_.insert(revision); }
   void compaction_answered(const Asked& asked, int64_t revision, std::optional<Refusal> refusal);
 
+  // --- users. The guest has been served at one of these revisions.
+  void served_guest(int64_t first, int64_t last);
+
   // --- leases
   void asks_to_revoke(int64_t lease) { revoked_.insert(lease); }
   // A grant or a keep-alive was answered with a TTL.
@@ -141,6 +160,11 @@ class Checker {
     std::set<Bytes> values;
     std::map<int64_t, int64_t> requested_marks = {{0, -1}};  // those that were not automatic, by the revision then
     std::map<Zxid, std::pair<int64_t, int64_t>> revision_and_mark = {{Zxid(), {1, -1}}};
+    int64_t import_revision = 0;
+    std::map<Bytes, Zxid> imported_by;  // the part with each key
+    bool authenticates = false;
+    bool guest_has_permission = false;
+    std::vector<std::pair<int64_t, bool>> guest_may = {{1, true}};  // each change of that, after which revision
   };
 
   void take(const Entry& entry);
@@ -148,6 +172,9 @@ class Checker {
   void take(const Compacted& fact, const Entry& entry);
   void take(const Granted& fact, const Entry& entry);
   void take(const Ended& fact, const Entry& entry);
+  void take(const Imported& fact, const Entry& entry);
+  void take(const Continued& fact, const Entry& entry);
+  void take(const UsersChanged& fact, const Entry& entry);
   // False: the log has no such revision.
   bool see(int64_t revision);
   bool has_reason(const Asked& asked, const keys::TxnRequest& txn, Refusal why) const;

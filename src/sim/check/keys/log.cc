@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "sim/check/keys/checker.h"
@@ -78,6 +79,49 @@ void Checker::take(const Ended& fact, const Entry& entry) {
   if (fact.revision > before) log_.model.add(fact.revision, std::move(deletions), entry.at);
 }
 
+void Checker::take(const Imported& fact, const Entry& entry) {
+  const bool continues = fact.revision == model().revision() && fact.revision == log_.import_revision;
+  if (!continues && (fact.revision <= model().revision() || !model().at(model().revision()).empty())) {
+    return complain_(fmt::format("the log imports revision {} into the keys of revision {} (K7)", fact.revision,
+                                 model().revision()));
+  }
+  std::vector<KeyValue> added;
+  for (const KeyValue& kv : fact.kvs) {
+    if (log_.imported_by.emplace(kv.key, entry.zxid).second) added.push_back(kv);
+  }
+  log_.import_revision = fact.revision;
+  log_.requested_marks[fact.revision - 1] = fact.revision + 1;
+  log_.model.compact(fact.revision + 1);
+  log_.model.add(fact.revision, std::move(added), entry.at);
+}
+
+void Checker::take(const Continued& fact, const Entry& entry) {
+  if (fact.revision != model().revision() + 1) {
+    return complain_(fmt::format("in the log revision {} follows {} (K1)", fact.revision, model().revision()));
+  }
+  log_.requested_marks[fact.revision - 1] = fact.revision;
+  log_.model.compact(fact.revision);
+  log_.model.add(fact.revision, {}, entry.at);
+}
+
+void Checker::take(const UsersChanged& fact, const Entry& /*entry*/) {
+  using enum keys::UsersChange::Kind;
+  if (fact.kind == enable || fact.kind == disable) log_.authenticates = fact.kind == enable;
+  if (fact.kind == grant_permission || fact.kind == revoke_permission) {
+    log_.guest_has_permission = fact.kind == grant_permission;
+  }
+  log_.guest_may.emplace_back(model().revision(), !log_.authenticates || log_.guest_has_permission);
+}
+
+void Checker::served_guest(int64_t first, int64_t last) {
+  int64_t until = INT64_MAX;
+  for (const auto& [from, may] : log_.guest_may | std::views::reverse) {
+    if (may && from <= last && until >= first) return;
+    until = from;
+  }
+  complain_(fmt::format("the guest is served at revision {}, when it had no permission (K8)", first));
+}
+
 void Checker::restored(Zxid saved, Zxid zxid, int64_t revision, Instant now) {
   const int64_t former = model().revision();
   std::erase_if(entries_, [saved](const Entry& entry) { return entry.zxid > saved; });
@@ -106,6 +150,7 @@ void Checker::check_state(ReplicaId replica, const Held& held) {
     if (lease.granted <= held.zxid && (!lease.ended || *lease.ended > held.zxid)) leases[id];
   }
   for (auto& [key, kv] : model().at(revision)) {
+    if (revision == log_.import_revision && log_.imported_by.at(key) > held.zxid) continue;
     if (kv.lease != 0) leases[kv.lease].push_back(key);
     kvs.push_back(std::move(kv));
   }

@@ -54,7 +54,8 @@ State Model::at(int64_t revision) const {
 
 void Model::add(int64_t revision, std::vector<KeyValue> versions, Instant now) {
   for (const KeyValue& kv : versions) versions_[kv.key].push_back(kv);
-  revisions_[revision] = {std::move(versions), mark_, now};
+  Revision& made = revisions_.try_emplace(revision, Revision{{}, mark_, now}).first->second;
+  std::ranges::move(versions, std::back_inserter(made.versions));
 }
 
 }  // namespace conclave::sim::check::etcd

@@ -36,7 +36,7 @@ class Model {
   State at(int64_t revision) const;
   std::optional<KeyValue> at(int64_t revision, const Bytes& key) const;
 
-  // REQUIRES: it is higher than revision().
+  // REQUIRES: it is higher than revision(), or that of an import which these keys continue.
   void add(int64_t revision, std::vector<KeyValue> versions, Instant now);
   void compact(int64_t revision) { mark_ = revision; }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "sim/check/keys/effect.h"
 
 namespace conclave::sim::etcd {
 namespace {
@@ -29,6 +30,7 @@ Message message_in(BytesView bytes) {
 Client::Client(const env::World& env, Stage& stage, uint32_t number)
     : env_(env),
       stage_(stage),
+      number_(number),
       checker_(stage.checker),
       random_(env.entropy.u64()),
       requests_(stage.plan, number, random_, checker_.model()),
@@ -39,6 +41,25 @@ Client::Client(const env::World& env, Stage& stage, uint32_t number)
 
 void Client::on_connected() {
   under_way_.clear();
+  has_logged_in_ = false;
+  if (!stage_.plan.key_users) return on_logged_in();
+  is_guest_ = number_ % 2 == 1 && stage_.mood == Mood::restless;
+  link_.token.clear();
+  under_way_[++last_ticket_] = now();
+  const uint64_t login = link_.begin(
+      Method::authenticate,
+      {[this](BytesView bytes) { link_.token = message_in<api::AuthenticateResponse>(bytes).token; },
+       [this](const api::Status& status) {
+         under_way_.clear();
+         status.ok() || status == api::status_of(api::Trouble::authentication_off) ? on_logged_in() : link_.move_on();
+       }});
+  link_.send(login, api::PasswordRequest{.name = std::string(is_guest_ ? kGuest : keys::kRoot),
+                                         .password = std::string(kPassword)});
+  link_.write({.kind = FrameKind::end, .call = login});
+}
+
+void Client::on_logged_in() {
+  has_logged_in_ = true;
   watch_call_ =
       link_.begin(Method::watch, {[this](BytesView bytes) { on_watch(message_in<api::WatchResponse>(bytes)); },
                                   [this](const api::Status& status) {
@@ -60,15 +81,19 @@ void Client::reconnect(bool forgets) {
 void Client::step() {
   after(up_to(stage_.plan.pause_between_operations * 2), [this] { step(); });
   if (!under_way_.empty() && now() - under_way_.begin()->second > kAnswerPatience) link_.move_on();
-  if (stage_.mood == Mood::restless && link_.is_connected()) misbehave();
+  if (stage_.mood == Mood::restless && is_ready()) misbehave();
+  if (number_ == 0 && stage_.mood == Mood::restless && is_ready()) administer();
   for (uint64_t n = random_.between(1, static_cast<uint64_t>(stage_.plan.pipelined)); n > 0; --n) {
-    if (link_.is_connected() && std::ssize(under_way_) < stage_.plan.pipelined) act();
+    if (is_ready() && std::ssize(under_way_) < stage_.plan.pipelined) act();
   }
 }
 
 void Client::act() {
   if (stage_.mood == Mood::reading) return read({.key = "a/0"});  // finds out if the replica is still there
   const uint64_t share = random_.below(100);
+  if (stage_.mood == Mood::restless && stage_.administrator.is_importing()) {
+    return share < 50 ? read(requests_.range()) : tend_watches();
+  }
   if (share < 25 || (stage_.mood == Mood::steady && share % 2 == 0)) return put();
   if (share < 50) return read(requests_.range());
   if (share < 72) return transact();
@@ -92,7 +117,28 @@ void Client::misbehave() {
   });
 }
 
+void Client::administer() {
+  Administrator& administrator = stage_.administrator;
+  if (!administrator.has_work() || now() < next_administration_) return;
+  next_administration_ = now() + up_to(Duration::millis(400));
+  const Administrator::Call next = administrator.next();
+  const auto on_status = [this, step = administrator.step()](const api::Status& status) {
+    if (status.code == api::StatusCode::unavailable || is_denial(status)) return link_.move_on();
+    stage_.administrator.complete(step);
+  };
+  const uint64_t number = link_.begin(next.method, {[](BytesView /*response*/) {}, on_status});
+  link_.write({.kind = FrameKind::message, .call = number, .bytes = next.request});
+  link_.write({.kind = FrameKind::end, .call = number});
+}
+
 // --- calls with one answer
+
+// Any client may have connected before authentication was enabled, but only the guest may lack a permission.
+bool Client::is_denial(const api::Status& status) const {
+  if (status == api::status_of(keys::Code::permission_denied)) return is_guest_;
+  return stage_.plan.key_users && (status.code == api::StatusCode::unauthenticated ||
+                                   (link_.token.empty() && status == api::status_of(keys::Code::no_user_given)));
+}
 
 std::optional<Client::Refusal> Client::refusal_of(const api::Status& status) const {
   using keys::Code;
@@ -101,7 +147,8 @@ std::optional<Client::Refusal> Client::refusal_of(const api::Status& status) con
   if (status == api::status_of(Code::key_not_found)) return Refusal::key_not_found;
   if (status == api::status_of(Code::lease_not_found)) return Refusal::lease_not_found;
   if (status == api::status_of(Code::duplicate_key)) return Refusal::duplicate_key;
-  if (status == api::status_of(Code::not_open) || status == api::status_of(api::Trouble::no_leader)) {
+  if (status == api::status_of(Code::not_open) || status == api::status_of(api::Trouble::no_leader) ||
+      is_denial(status)) {
     return Refusal::unavailable;
   }
   if (status != api::status_of(api::Trouble::timed_out)) {
@@ -126,7 +173,8 @@ void Client::call(Method method, const Request& request, std::function<void(cons
     const std::optional<Refusal> refusal = refusal_of(status);
     if (refusal && refused) refused(asked, *refusal);
     // Under faults it also stays, and reads what a replica without a master has.
-    if (status.code == api::StatusCode::unavailable && (stage_.mood != Mood::restless || one_in(3))) link_.move_on();
+    const bool is_in_vain = status.code == api::StatusCode::unavailable || is_denial(status);
+    if (is_in_vain && (stage_.mood != Mood::restless || one_in(3))) link_.move_on();
   };
   const uint64_t number = link_.begin(method, {std::move(on_message), std::move(on_status)});
   link_.send(number, request);
@@ -140,6 +188,7 @@ void Client::ask_alone(Method method, const Request& request, std::function<void
       method, request,
       [this, txn, then = std::move(then)](const Asked& asked, const Response& response) {
         checker_.answered(asked, txn, {.header = response.header, .succeeded = true, .responses = {{response}}});
+        if (is_guest_) checker_.served_guest(response.header.revision, response.header.revision);
         if (then) then(asked, response);
       },
       [this, txn](const Asked& asked, Refusal why) { checker_.refused(asked, txn, why); });
@@ -167,11 +216,16 @@ void Client::transact() {
   const keys::TxnRequest txn = requests_.txn(leases_);
   call<keys::TxnResponse>(
       Method::txn, txn,
-      [this, txn](const Asked& asked, const keys::TxnResponse& response) { checker_.answered(asked, txn, response); },
+      [this, txn](const Asked& asked, const keys::TxnResponse& response) {
+        checker_.answered(asked, txn, response);
+        const int64_t revision = response.header.revision;
+        if (is_guest_ && !check::etcd::operations_of(txn).empty()) checker_.served_guest(revision, revision);
+      },
       [this, txn](const Asked& asked, Refusal why) { checker_.refused(asked, txn, why); });
 }
 
 void Client::compact() {
+  if (checker_.model().mark() > checker_.model().revision()) return;  // this might end an import
   const int64_t revision = requests_.revision();
   checker_.asks_to_compact(revision);
   call<api::HeaderResponse>(
@@ -203,7 +257,7 @@ void Client::renewed(const Asked& asked, const api::LeaseResponse& response) {
 }
 
 void Client::keep_alive(int64_t lease) {
-  if (stage_.mood == Mood::reading || !link_.is_connected()) return;
+  if (stage_.mood == Mood::reading || !is_ready()) return;
   call<api::LeaseResponse>(
       Method::lease_keep_alive, api::LeaseId{lease},
       [this](const Asked& asked, const api::LeaseResponse& response) { renewed(asked, response); }, nullptr);
@@ -276,6 +330,8 @@ void Client::on_watch(const api::WatchResponse& response) {
     }
     return;
   }
+  if (stage_.plan.key_users && response.cancel_reason.starts_with("rpc error"))
+    return on_watch_denied(response.watch_id);
   const auto found = watches_.find(response.watch_id);
   if (found == watches_.end() || found->second.is_created == response.created || !response.cancel_reason.empty()) {
     return stage_.complain(
@@ -287,7 +343,16 @@ void Client::on_watch(const api::WatchResponse& response) {
   if (response.canceled) return on_canceled(response.watch_id, response.compact_revision);
   stage_.figures.events += response.events.size();
   if (response.events.empty()) ++stage_.figures.progress;
+  if (is_guest_ && !response.events.empty()) checker_.served_guest(response.events.back().kv.mod_revision, INT64_MAX);
   checker_.notified(watch.seen, revision, response.events);
+}
+
+// The next connection resumes the watch.
+void Client::on_watch_denied(int64_t id) {
+  if (const auto watch = watches_.find(id); watch != watches_.end()) watch->second.is_created = false;
+  after(up_to(Duration::seconds(1)), [this, call = watch_call_] {
+    if (call == watch_call_) link_.move_on();
+  });
 }
 
 // After a compaction it goes on with the oldest revision that is left.

@@ -1,6 +1,7 @@
 // A client of the etcd v3 API as a process of a virtual host. It reads, writes, compacts, holds leases and watches, and
 // shows every answer to the checker. At times it stops reading, pauses its watches, or moves to another replica and
-// resumes them there. Loop thread of its host only.
+// resumes them there. If the plan has users, every second client logs in as the guest until the faults end. Loop thread
+// of its host only.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "sim/check/keys/checker.h"
+#include "sim/cluster/keys/administrator.h"
 #include "sim/cluster/keys/figures.h"
 #include "sim/cluster/keys/link.h"
 #include "sim/cluster/keys/requests.h"
@@ -33,6 +35,7 @@ class Client {
     std::vector<env::Address> servers;
     Mood mood = Mood::restless;
     KeyFigures figures = {};
+    Administrator administrator{plan};  // the first client makes its calls
   };
 
   Client(const env::World& env, Stage& stage, uint32_t number);
@@ -57,7 +60,11 @@ class Client {
   Duration up_to(Duration most) { return {static_cast<int64_t>(random_.below(static_cast<uint64_t>(most.us) + 1))}; }
   Instant now() const { return stage_.scheduler.now(); }
   void after(Duration time, Task task) { env_.executor.schedule(time, alive_.guard(std::move(task))); }
+  bool is_ready() const { return link_.is_connected() && has_logged_in_; }
   void on_connected();
+  void on_logged_in();
+  void administer();
+  bool is_denial(const api::Status& status) const;
   void step();
   void act();
   void misbehave();
@@ -87,10 +94,12 @@ class Client {
   void create(int64_t id);
   void tend_watches();
   void on_watch(const api::WatchResponse& response);
+  void on_watch_denied(int64_t id);
   void on_canceled(int64_t id, int64_t compact_revision);
 
   const env::World env_;
   Stage& stage_;
+  const uint32_t number_;
   check::etcd::Checker& checker_;
   Random random_;
   Requests requests_;
@@ -101,6 +110,9 @@ class Client {
   std::vector<int64_t> leases_;
   std::map<int64_t, Watch> watches_;
   uint64_t watch_call_ = 0;
+  bool has_logged_in_ = false;  // or needs no login
+  bool is_guest_ = false;       // on this connection
+  Instant next_administration_{0};
   Alive alive_;
 };
 

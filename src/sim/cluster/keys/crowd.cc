@@ -26,7 +26,7 @@ namespace {
 constexpr uint16_t kEtcdPort = 2379;
 constexpr uint32_t kFirstKeyClient = 50'000;  // behind the clients of all incarnations
 
-// Nothing: it is about no key and no lease.
+// Nothing: the checker does not need it.
 std::optional<check::etcd::Fact> for_checker(const keys::Fact& fact, bool is_automatic) {
   using Fact = std::optional<check::etcd::Fact>;
   const Overloaded operation_of{
@@ -48,6 +48,9 @@ std::optional<check::etcd::Fact> for_checker(const keys::Fact& fact, bool is_aut
         return check::etcd::Granted{grant.lease, Duration::seconds(grant.ttl_seconds)};
       },
       [](const keys::LeaseEndFact& end) -> Fact { return check::etcd::Ended{end.lease, end.revision}; },
+      [](const keys::ImportRequest& import) -> Fact { return check::etcd::Imported{import.revision, import.kvs}; },
+      [](const keys::RestoreRequest& next) -> Fact { return check::etcd::Continued{next.revision}; },
+      [](const keys::UsersChange& change) -> Fact { return check::etcd::UsersChanged{change.kind}; },
       [](const auto&) -> Fact { return std::nullopt; }};
   return std::visit(translate, fact);
 }
@@ -124,7 +127,9 @@ std::shared_ptr<void> KeyCrowd::serve(const env::World& env, replica::Replica& r
     env.executor.jobs().set_slice(std::min(Duration::micros(1 + impl_->plan.congested_bytes / 500), env::Jobs::kSlice));
   }
   auto server = std::make_shared<frontend::etcd::Server>(
-      frontend::etcd::Context{env.clock, env.executor, env.entropy, replica}, std::move(settings));
+      frontend::etcd::Context{
+          env.clock, env.executor, env.entropy, replica, &env.snapshot_worker, {.log_n = 1, .r = 1, .p = 1}},
+      std::move(settings));
   const bool listens = server->listen(env.network).has_value();
   CONCLAVE_ASSERT(listens);
   impl_->served[replica.id()] = {impl_->world.host(replica.id()).lives(), &replica, server.get()};

@@ -51,7 +51,7 @@ void Link::set_reading(bool reads) {
 
 uint64_t Link::begin(api::Method method, Handlers handlers) {
   calls_[++last_call_] = std::move(handlers);
-  write({.kind = api::RelayFrame::Kind::begin, .call = last_call_, .bytes = api::grpc_path(method)});
+  write({.kind = api::RelayFrame::Kind::begin, .call = last_call_, .bytes = api::grpc_path(method), .token = token});
   return last_call_;
 }
 

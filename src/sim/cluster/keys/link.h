@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -47,6 +48,8 @@ class Link final : env::StreamHandler {
     write({.kind = api::RelayFrame::Kind::message, .call = call, .bytes = bytes});
   }
   void write(const api::RelayFrame& frame);
+
+  std::string token;  // for the calls that begin from now on
 
  private:
   void connect();

@@ -31,7 +31,7 @@ std::pair<Bytes, Bytes> Requests::span() {
 }
 
 int64_t Requests::revision() {
-  const int64_t oldest = std::max<int64_t>(model_.mark(), 1), newest = model_.revision();
+  const int64_t newest = model_.revision(), oldest = std::clamp<int64_t>(model_.mark(), 1, newest);
   const int64_t near = one_in(2) ? oldest : one_in(2) ? newest : oldest + below(newest - oldest + 1);
   return std::max<int64_t>(1, one_in(3) ? near + below(5) - 2 : near);
 }

@@ -48,7 +48,12 @@ Plan with_key_clients(Plan plan, bool is_bulk) {
   if (plan.epoch_counter_high < 300) plan.epoch_counter_high = Plan().epoch_counter_high;
   std::erase_if(plan.faults, [](const Fault& fault) { return fault.kind == FaultKind::clock_jump; });
   if (plan.backup_at <= Duration{0}) plan.backup_at = plan.disaster_at / 2;
-  return is_bulk ? with_bulk(std::move(plan)) : plan;
+  if (is_bulk) return with_bulk(std::move(plan));
+  plan.lease_checkpoints = Duration::millis(one_of({0, 1, 1000}));
+  plan.key_users = random.chance(1, 3);
+  plan.key_import = random.chance(1, 3);
+  if (plan.key_users) plan.key_clients = std::max<int64_t>(plan.key_clients, 2);
+  return plan;
 }
 
 }  // namespace conclave::sim

@@ -96,6 +96,9 @@ struct Plan {
   Duration history_age_min = Duration::seconds(60);  // replica::HistoryOptions
   Duration history_age_max = Duration::seconds(600);
   int64_t history_bytes = 256 << 20;
+  Duration lease_checkpoints{0};  // their interval; 0: there are none
+  bool key_users = false;         // clients log in, while one of them changes users and permissions
+  bool key_import = false;        // the first client begins with an import
 
   // Large states (checks/bounds.h).
   int64_t bulk_keys = 0;     // further keys, which clients put by the dozen
