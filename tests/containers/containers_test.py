@@ -376,6 +376,35 @@ def tls() -> None:
     uninstall("safe")
 
 
+def etcd_api() -> None:
+    """Keys survive a lost volume, the member list names the pods, and the port follows tls.enabled."""
+    cluster()
+    section("## The etcd API")()
+    service = get("service", "keys-conclave")["spec"]["clusterIP"]
+    plain = ("etcdctl", f"--endpoints=http://{service}:2379")
+    until("a put through the Service", lambda: run(*plain, "put", "greeting", "hello"))
+    urls = [member["clientURLs"] for member in json.loads(run(*plain, "member", "list", "-w=json"))["members"]]
+    expect(urls == [[f"http://keys-conclave-{n}.keys-conclave-headless.default.svc.cluster.local:2379"]
+                    for n in range(3)], f"the member list has {urls}")
+    run("kubectl", "delete", "pvc", "data-keys-conclave-1", "--wait=false")
+    run("kubectl", "delete", "pod", "keys-conclave-1")
+    wait_for_pods("keys-conclave", 3)
+    for address in addresses("keys-conclave"):
+        value = run("etcdctl", f"--endpoints=http://{address}:2379", "get", "greeting", "--print-value-only")
+        expect(value == "hello\n", f"the pod at {address} has {value}")
+    uninstall("keys")
+
+    values = {"replicas": 1, "etcd": {"enabled": True}, "tls": {"enabled": True}}
+    run("helm", "install", "secure-keys", CHART, "--wait", "--values=-", stdin=json.dumps(values))
+    authority = WORK / "secure-keys.crt"
+    authority.write_text(chart_cases.secret("secure-keys-conclave-tls")["ca.crt"])
+    address = addresses("secure-keys-conclave")[0]
+    until("the etcd port with TLS", lambda: '"true"' in run(
+        "curl", "-sS", "--noproxy", "*", "--cacert", authority, "--resolve", f"secure-keys-conclave:2379:{address}",
+        "https://secure-keys-conclave:2379/health"))
+    uninstall("secure-keys")
+
+
 def settings() -> str:
     """Wrong ones stop an upgrade at its first pod, and right ones go on. Then the running cell moves to TLS."""
     cluster()
@@ -427,8 +456,8 @@ def whole_page() -> None:
 
 CASES = {"image": image, "podman_cell": podman_cell, "small_memory": small_memory, "chart": chart,
          "rendering": chart_cases.rendering, "upgrades": upgrades, "openshift": openshift,
-         "mounted_secret": mounted_secret, "life": life, "plain": plain, "tls": tls, "settings": settings,
-         "take_over": take_over, "whole_page": whole_page}
+         "mounted_secret": mounted_secret, "life": life, "plain": plain, "tls": tls, "etcd_api": etcd_api,
+         "settings": settings, "take_over": take_over, "whole_page": whole_page}
 
 if __name__ == "__main__":
     only = options(CASES, __doc__).parse_args().only

@@ -37,7 +37,7 @@ def image_of(built: pathlib.Path) -> Image:
                  owned=("var/lib/conclave", "run/conclave", "etc/conclave/secrets"),
                  finish=functools.partial(install, built),
                  entrypoint=["conclave"], command=["server", "--config", "/etc/conclave/conclave.toml"],
-                 health=["conclave", "pod", "ready"], ports=(2181, 2190, 2888),
+                 health=["conclave", "pod", "ready"], ports=(2181, 2190, 2379, 2888),
                  labels={"org.opencontainers.image.title": "Conclave", "org.opencontainers.image.version": version,
                          "org.opencontainers.image.licenses": "Apache-2.0"})
 

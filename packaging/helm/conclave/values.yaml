@@ -32,6 +32,9 @@ tls:
   issuer: {}      # or a cert-manager issuerRef. If neither is set, the chart generates a certificate
   names: []       # additional DNS names and IP addresses for the certificate
 
+etcd:
+  enabled: false  # serves the etcd v3 API on port 2379, with TLS if tls.enabled
+
 storage:
   size: 8Gi
   class: ""  # empty: the cluster's default

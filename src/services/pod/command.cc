@@ -147,6 +147,8 @@ void add_run(CommandLine* pod) {
   command->add_option("--data", a->run.settings.data_directory, "data directory (default /var/lib/conclave/data)")
       ->value_name("DIR");
   command->add_flag("--own-address-only", a->run.pod.own_address_only, "listen only on this pod's own address");
+  command->add_flag("--etcd", a->run.settings.serves_etcd,
+                    "serve the etcd v3 API on port 2379, with TLS if --tls-ca is given");
   command->add_option("--stop-timeout", a->stop_timeout, "maximum wait for a safe shutdown after SIGTERM (default 45s)")
       ->unit(settings::kSeconds)
       ->range(0, 86'400);

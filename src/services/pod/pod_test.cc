@@ -153,6 +153,17 @@ TEST(PodConfig, AddsToTheUsersSettings) {
   EXPECT_TRUE(whole.self().client_listed) << "the other pods look for the master there";
 }
 
+TEST(PodConfig, ServesTheEtcdApiUnderThePodsName) {
+  PodSettings given{.file = "own.toml", .text = "[etcd]\nwatches_max = 5", .cell = "a", .data_directory = "/d"};
+  const auto etcd = [&] { return loaded(configure_pod(pod(0), given)->text + members_text(pod(0), 3, true)).etcd; };
+  given.serves_etcd = true;
+  EXPECT_EQ(etcd().options.url, "http://" + pod(0).host_of(0) + ":2379");
+  EXPECT_EQ(etcd().address, "");
+  EXPECT_EQ(etcd().options.limits.watches_max, 5U);
+  given.authorities = given.certificate = given.key = "/file";
+  EXPECT_THAT(etcd().options.url, HasSubstr("https://"));
+}
+
 TEST(PodConfig, RefusesWhatBelongsToThePod) {
   EXPECT_THAT(configured("\n[replica]\nid = 7\n").error().message,
               AllOf(HasSubstr("own.toml:3"), HasSubstr("set automatically by")));

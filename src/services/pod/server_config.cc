@@ -14,7 +14,7 @@
 namespace conclave::cli {
 namespace {
 
-constexpr uint16_t kPodLockPort = 2190, kPodTlsPort = 2281;
+constexpr uint16_t kPodLockPort = 2190, kPodTlsPort = 2281, kPodEtcdPort = 2379;
 
 using Values = std::map<std::string, std::string>;  // by the name of the setting, in TOML
 
@@ -38,6 +38,11 @@ Values default_values(const Pod& pod, const PodSettings& given) {
     values["http.address"] = values["chubby.address"] = listen;
   } else {
     values.emplace("replica.listen_on_all_addresses", "true");
+  }
+  if (given.serves_etcd) {
+    values.insert({{"etcd.port", std::to_string(kPodEtcdPort)},
+                   {"etcd.address", listen},
+                   {"etcd.tls", given.authorities.empty() ? "false" : "true"}});
   }
   if (given.authorities.empty()) return values;
   values.insert({{"tls.port", std::to_string(kPodTlsPort)},

@@ -15,6 +15,7 @@ struct PodSettings {
   std::string file, text;  // the user's, in TOML
   std::string cell, incarnation, data_directory, password;
   std::string authorities, certificate, key;  // empty: no TLS
+  bool serves_etcd = false;
 };
 
 struct PodConfig {

@@ -13,6 +13,9 @@ spec:
     - {name: client-tls, port: 2281}
     {{- end }}
     - {name: locks, port: 2190}
+    {{- if (.Values.etcd).enabled }}
+    - {name: etcd, port: 2379}
+    {{- end }}
 ---
 apiVersion: v1
 kind: Service

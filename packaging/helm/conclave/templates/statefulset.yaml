@@ -56,6 +56,9 @@ spec:
             - --config=/etc/conclave/settings/conclave.toml
             - --password-file=/etc/conclave/super/password
             - --stop-timeout={{ .Values.stopTimeoutSeconds }}
+            {{- if (.Values.etcd).enabled }}
+            - --etcd
+            {{- end }}
             {{- with .Values.incarnation }}
             - --incarnation={{ . }}
             - --data=/var/lib/conclave/{{ . }}
@@ -71,6 +74,9 @@ spec:
             {{- end }}
             - {name: locks, containerPort: 2190}
             - {name: locks-udp, containerPort: 2190, protocol: UDP}
+            {{- if (.Values.etcd).enabled }}
+            - {name: etcd, containerPort: 2379}
+            {{- end }}
             - {name: peer, containerPort: 2888}
             - {name: metrics, containerPort: 7000}
           startupProbe:  # a server answers when it has read its journal
