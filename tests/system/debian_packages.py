@@ -8,6 +8,7 @@ import tempfile
 from cell import ROOT
 
 KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
+PEER_SUITE = "trixie"  # Debian 13 has ZooKeeper 3.9 and etcd 3.5
 
 
 def debian_archive() -> str:
@@ -42,3 +43,8 @@ def unpack(folder: str, suite: str, packages: list[str], pattern: str) -> pathli
                 subprocess.run(["dpkg-deb", "--extract", package, work / "root"], check=True)
             shutil.move(work / "root", root)
     return root
+
+
+def etcd_program() -> str:
+    """Downloads etcd 3.5 on first use."""
+    return str(unpack("etcd", PEER_SUITE, ["etcd-server"], "etcd-server_*") / "usr/bin/etcd")

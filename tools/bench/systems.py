@@ -20,11 +20,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "system"))
 from cell import HOST, Ensemble, EnsembleError, conclave_binary, ensemble, wait_for  # noqa: E402
 from children import child  # noqa: E402
-from debian_packages import unpack  # noqa: E402
+from debian_packages import PEER_SUITE, etcd_program, unpack  # noqa: E402
 from relayed_cell import RelayedCell  # noqa: E402
 from zookeeper_39 import fetch  # noqa: E402
 
-PEER_SUITE = "trixie"  # Debian 13 has ZooKeeper 3.9 and etcd 3.5
 LOAD_TIMEOUT_S = 900  # a generator that counts operations takes as long as the servers do
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
 
@@ -36,11 +35,6 @@ class InvalidRun(Exception):
 def zookeeper_jars() -> pathlib.Path:
     """Downloads the ZooKeeper of the benchmarks on first use."""
     return fetch(PEER_SUITE)
-
-
-def etcd_program() -> str:
-    """Downloads the etcd of the benchmarks on first use."""
-    return str(unpack("etcd", PEER_SUITE, ["etcd-server"], "etcd-server_*") / "usr/bin/etcd")
 
 
 def cpu_seconds(pids):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The same requests to Debian's etcd and to a cell, as JSON and as gRPC: the answers are equal, field by field.
+"""The same requests to etcd 3.5 and to a cell, as JSON and as gRPC: the answers are equal, field by field.
 
     compare_test.py [--only NAME] [--seed N] [--requests N]
 
@@ -31,6 +31,8 @@ def comparable(answer: Json, own: str = "") -> Json:
     out = {name: "own" if name in own.split() else value for name, value in answer.items()}
     if "result" in out:
         return comparable(out["result"], own)
+    if "code" in out:  # the JSON form of errors is a case of `differences`
+        return {"code": out["code"], "message": out["message"], "status": out.get("status") if out["code"] != 9 else 0}
     if "header" in out:
         out["header"] = {name: value if name == "revision" else "own" for name, value in out["header"].items()}
     if "1" in out:
@@ -246,13 +248,13 @@ def json_forms(pair: Pair) -> None:
     for body in (b'{"key":"ag==","rangeEnd":"aw==","keysOnly":true,"limit":"1"}', b' {"key":"\\u0061g==","limit":1} x',
                  b'{"key":"ag==","other":[{"a":null},1.5e3],"range_end":null}', b'{"key":"ag==","sort_order":2}'):
         expect(posted("/v3/kv/range", body) == 200, f"both refuse {body!r}")
-    for body in (b"", b"{", b"[]", b'{"key":"j"}', b'{"key":"ag"}', b'{"key":5}', b'{"key":"ag==","limit":1.5}',
-                 b'{"key":"ag==","limit":"x"}', b'{"key":"ag==","sort_order":"UP"}', b'{"key":"ag==","keys_only":1}',
+    for body in (b"", b"{", b"[]", b'{"key":"j"}', b'{"key":5}', b'{"key":"ag==","limit":1.5}',
+                 b'{"key":"ag==","limit":"x"}', b'{"key":"ag==","keys_only":1}',
                  b'{"key":"ag==","limit":9223372036854775808}', b'{"Key":"ag=="}', b'{"key":"ag==",}'):
         expect(posted("/v3/kv/range", body) == 400, f"both take {body!r}")
     expect(posted("/v3beta/kv/range", as_json({"key": b"j"})) == 200, "/v3beta/")
     expect(posted("/v3/kv/lease/timetolive", b'{"ID":99}') == 200, "/v3/kv/lease/")
-    expect(posted("/v3/kv/range", b"", "GET") == 405 and posted("/v3/kv/nothing", b"{}") == 404, "405 and 404")
+    expect(pair.equal("an unknown path", lambda side: side.http("/v3/kv/nothing", b"{}")[0]) == 404, "404")
 
 
 def cluster(pair: Pair) -> None:
@@ -366,6 +368,14 @@ def differences(pair: Pair) -> None:
     twice = codes("kv/txn", {"success": [{"request_delete_range": {"key": b"d", "range_end": b"\0"}},
                                          {"request_put": {"key": b"d1"}}]})
     expect(twice == [None, 3], f"a put in the range of a deletion without an end: {twice}")
+    for body, method, wanted in ((b'{"key":"ag"}', "POST", [200, 400]), (b"", "GET", [501, 405]),
+                                 (b'{"key":"ag==","sort_order":"UP"}', "POST", [200, 400])):
+        statuses = [side.http("/v3/kv/range", body, method)[0] for side in pair.sides]
+        expect(statuses == wanted, f"{method} {body!r}: {statuses}")
+    exists = [side.call("auth/role/add", {"name": "root"}) for side in pair.sides]
+    text = "etcdserver: role name already exists"
+    expect(exists == [{"code": 9, "message": text, "status": 400},
+                      {"code": 9, "message": text, "status": 412, "error": text}], f"an error in JSON: {exists}")
     for path in ("cluster/member/add", "cluster/member/remove"):
         answer = pair.sides[1].call(path, {})
         expect(answer["code"] == 12 and "`conclave " in answer["message"], f"{path}: {answer}")

@@ -1,4 +1,4 @@
-"""The two sides of the comparison, Debian's etcd and a cell, and the two ways to call them: JSON and gRPC."""
+"""The two sides of the comparison, Debian's etcd 3.5 and a cell, and the two ways to call them: JSON and gRPC."""
 import base64
 import contextlib
 import http.client
@@ -12,6 +12,7 @@ from typing import Any
 
 import grpc
 from cell import HOST, Cell, free_ports, wait_for
+from debian_packages import etcd_program
 
 Json = dict[str, Any]
 DEADLINE_S = 60
@@ -169,7 +170,8 @@ class Side:
 
     def is_healthy(self) -> bool:
         try:
-            return self.http("/health", b"", "GET") == (200, b'{"health":"true"}')
+            status, body = self.http("/health", b"", "GET")
+            return status == 200 and json.loads(body)["health"] == "true"
         except (OSError, http.client.HTTPException):
             self.connection.close()
             return False
@@ -196,9 +198,9 @@ def both_sides() -> Iterator[tuple[Side, Side]]:
                 config.write(f"conclave.etcd.port={port}\nconclave.etcd.url=http://{HOST}:{port}\n")
         cell.start()
         url, peer_url = f"http://{HOST}:{theirs}", f"http://{HOST}:{peer}"
-        etcd = ["etcd", "--data-dir", f"{folder}/etcd", "--listen-client-urls", url, "--advertise-client-urls", url,
-                "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url, "--initial-cluster",
-                f"default={peer_url}", "--unsafe-no-fsync", "--bcrypt-cost", "4"]
+        etcd = [etcd_program(), "--data-dir", f"{folder}/etcd", "--listen-client-urls", url,
+                "--advertise-client-urls", url, "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls",
+                peer_url, "--initial-cluster", f"default={peer_url}", "--unsafe-no-fsync", "--bcrypt-cost", "4"]
         with served(etcd, theirs, pathlib.Path(folder, "etcd.log")) as their_side:
             cell.wait_serving()
             with contextlib.closing(Side(ports[cell.followers()[0] - 1])) as our_side:

@@ -77,7 +77,7 @@ void ClusterCalls::status(Call& call) const {
 void ClusterCalls::alarm(Call& call, const api::AlarmRequest& request) const {
   if (request.action != api::AlarmAction::get && request.action != api::AlarmAction::deactivate) return refuse(call);
   const bool is_asked_for = request.action == api::AlarmAction::get && request.alarm != api::AlarmType::corrupt;
-  if (!is_asked_for || !is_full()) return call.reply(api::Empty{});
+  if (!is_asked_for || !is_full()) return call.reply(api::HeaderResponse{cell_.header()});
   const keys::Header header = cell_.header();
   call.reply(api::AlarmResponse{header, {{.member_id = header.member_id, .alarm = api::AlarmType::no_space}}});
 }
