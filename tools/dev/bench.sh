@@ -33,6 +33,10 @@ cmd_bench() {
     setup_groups build bench && build_preset release conclave conclave_keys_load chubby_measure || return 1
     exec "$PYTHON" "$ROOT/tools/bench/etcd.py" "${@:2}"
   fi
+  if [[ ${1:-} == kubernetes ]]; then
+    setup_groups build bench && build_preset release conclave conclave_keys_load || return 1
+    exec "$PYTHON" "$ROOT/tools/bench/kubernetes.py" "${@:2}"
+  fi
   if [[ ${1:-} == stalls ]]; then
     setup_groups build bench && build_preset release conclave conclave-etcd conclave_lock_sessions || return 1
     exec "$PYTHON" "$ROOT/tools/bench/stalls/main.py" "${@:2}"

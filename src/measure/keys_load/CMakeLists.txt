@@ -1,6 +1,6 @@
-conclave_module(measure/keys_load WITHOUT main.cc link.cc load.cc DEPS base LIBS fmt::fmt)  # for the test of lane.h
+conclave_module(measure/keys_load WITHOUT main.cc link.cc load.cc kubernetes.cc DEPS base LIBS fmt::fmt)  # for the test of lane.h
 
-add_executable(conclave_keys_load EXCLUDE_FROM_ALL main.cc link.cc load.cc)
+add_executable(conclave_keys_load EXCLUDE_FROM_ALL main.cc link.cc load.cc kubernetes.cc)
 target_link_libraries(conclave_keys_load PRIVATE
   conclave_measure_bench conclave_wire_http2 conclave_wire_etcd conclave_wire_http conclave_os conclave::allocator)
 conclave_precompiled(conclave_keys_load)

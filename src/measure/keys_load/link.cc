@@ -33,6 +33,7 @@ class GrpcLink final : public StreamLink {
     };
     client_.on_end = [this](int32_t id, const http2::GrpcClient::Ending& ending) {
       const Call call = std::move(calls_.extract(id).mapped());
+      if (ending.code != 0 && call.on_failure) return call.on_failure(ending.text);
       if (ending.code != 0 || call.is_watch) {
         give_up(fmt::format("a call ended with status {}: {}", ending.code.value_or(-1), ending.text));
       }
@@ -40,18 +41,20 @@ class GrpcLink final : public StreamLink {
     };
   }
 
-  void call(api::Method method, BytesView request, OnAnswer on_answer) override {
+  void call(api::Method method, BytesView request, OnAnswer on_answer, OnFailure on_failure) override {
     const bool is_watch = method == api::Method::watch;
     const int32_t id = client_.begin(grpc_path(method));
     client_.send(id, request);
     if (!is_watch) client_.end(id);
-    calls_[id] = {.on_answer = std::move(on_answer), .is_watch = is_watch, .answer = {}};
+    calls_[id] = {
+        .on_answer = std::move(on_answer), .on_failure = std::move(on_failure), .is_watch = is_watch, .answer = {}};
     if (!std::exchange(will_send_, true)) executor_.post([this] { send(); });
   }
 
  private:
   struct Call {
     OnAnswer on_answer;
+    OnFailure on_failure;
     bool is_watch = false;
     Bytes answer;
   };
@@ -76,7 +79,7 @@ class JsonLink final : public StreamLink {
  public:
   explicit JsonLink(std::unique_ptr<env::Stream> stream) : StreamLink(std::move(stream)) {}
 
-  void call(api::Method method, BytesView request, OnAnswer on_answer) override {
+  void call(api::Method method, BytesView request, OnAnswer on_answer, OnFailure /*on_failure*/) override {
     is_watch_ = method == api::Method::watch;
     on_answer_ = std::move(on_answer);
     stream_->write(fmt::format("POST {} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{}", json_path(method),

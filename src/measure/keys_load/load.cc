@@ -118,11 +118,14 @@ class Load {
 
   template <class Response, class Request, class Take>
   void call(size_t link, api::Method method, const Request& request, Take take) {
-    links_[link]->call(method, api::encode(options_.format, request), [this, take](BytesView bytes) {
-      const auto response = api::decode<Response>(options_.format, bytes);
-      if (!response) give_up(response.error().message);
-      take(*response);
-    });
+    links_[link]->call(
+        method, api::encode(options_.format, request),
+        [this, take](BytesView bytes) {
+          const auto response = api::decode<Response>(options_.format, bytes);
+          if (!response) give_up(response.error().message);
+          take(*response);
+        },
+        nullptr);
   }
 
   // --- connections and watchers

@@ -21,6 +21,7 @@ enum class Workload : uint8_t {
   fill,               // `keys` new keys, in transactions of 100 puts
   watch_one,          // all watch one key; an operation is a put, and ends when the last has its event
   watch_own,          // each watches a prefix of its own; an operation is a put, and ends when its event has come
+  kubernetes,         // kubernetes.h
 };
 
 struct Options {
@@ -36,6 +37,7 @@ struct Options {
   uint64_t rate = 0;  // operations a second at most; 0: no limit
   Duration warm_up = Duration::millis(500);
   Duration measured = Duration::seconds(2);  // a fill takes as long as it must
+  size_t nodes = 100'000;                    // of Kubernetes
 };
 
 struct Figures {

@@ -7,6 +7,7 @@
 
 #include "base/codec/text.h"
 #include "env/address.h"
+#include "measure/keys_load/kubernetes.h"
 #include "measure/keys_load/load.h"
 #include "os/open_files.h"
 
@@ -15,18 +16,20 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: conclave_keys_load --servers HOST:PORT,... [OPTION VALUE]...\n"
-    "  --workload     put (default), read, serializable-read, mixed, create, fill, watch-one or watch-own\n"
+    "  --workload     put (default), read, serializable-read, mixed, create, fill, watch-one, watch-own or kubernetes\n"
     "  --protocol     grpc (default) or json\n"
     "  --connections  number of client connections (1), with --outstanding calls on each (1; always 1 with JSON)\n"
     "  --watchers     number of watch connections; calls in flight: 1 for watch-one, at most this number for "
     "watch-own\n"
     "  --keys (1000), --size of a value (256, at least 8), --rate of operations a second (0: no limit; not for fill)\n"
     "  --warmup-ms (500), --measured-ms (2000), --pids P,... of the processes whose CPU time is measured\n"
+    "  for kubernetes: --nodes (100000) leases, and --keys objects of --size bytes in --watchers "
+    "prefixes\n"
     "exit codes: 0 the run is valid; 1 an answer was wrong or a call failed; 2 bad arguments\n";
 
 // In the order of Workload.
 constexpr auto kWorkloads = std::to_array<std::string_view>(
-    {"put", "read", "serializable-read", "mixed", "create", "fill", "watch-one", "watch-own"});
+    {"put", "read", "serializable-read", "mixed", "create", "fill", "watch-one", "watch-own", "kubernetes"});
 
 template <class T, class Parse>
 bool take_list(std::string_view text, const Parse& parse, std::vector<T>* list) {
@@ -59,6 +62,7 @@ bool take_option(std::string_view name, std::string_view value, Options* options
   if (name == "--outstanding") return take_number<size_t>(value, 1, &options->outstanding);
   if (name == "--watchers") return take_number<size_t>(value, 1, &options->watchers);
   if (name == "--keys") return take_number<size_t>(value, 1, &options->keys);
+  if (name == "--nodes") return take_number<size_t>(value, 1, &options->nodes);
   if (name == "--size") return take_number<size_t>(value, 8, &options->value_bytes);
   if (name == "--rate") return take_number<uint64_t>(value, 0, &options->rate);
   if (name == "--warmup-ms") return take_millis(value, 0, &options->warm_up);
@@ -77,6 +81,10 @@ bool fit_together(const Options& options) {
   const size_t calls = options.connections * options.outstanding;
   if (options.servers.empty() || (options.format == api::Format::json && options.outstanding > 1)) return false;
   if (options.workload == Workload::fill && options.rate > 0) return false;
+  if (options.workload == Workload::kubernetes) {
+    return options.format == api::Format::protobuf && options.watchers >= 2 &&
+           calls <= std::min(options.nodes, options.keys);
+  }
   if (options.workload == Workload::watch_one) return calls == 1 && options.watchers > 0;
   return options.workload == Workload::watch_own ? calls <= options.watchers : options.watchers == 0;
 }
@@ -103,6 +111,7 @@ int run(std::span<char* const> words) {
   os::make_room_for_clients("load", static_cast<int64_t>(options.connections + options.watchers), "--watchers");
   const auto world = os::World::create({});
   if (!world) give_up(world.error().message);
+  if (options.workload == Workload::kubernetes) return run_kubernetes(**world, options), 0;
   const Figures figures = run_load(**world, options);
   if (figures.operations == 0) give_up("no operation ended within the measured time");
   print(figures);
