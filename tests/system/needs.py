@@ -14,7 +14,7 @@ DATABASES = "DATABASES /usr/lib/postgresql/*/bin/initdb /usr/sbin/mariadbd"
 CLIENTS = f"{ZOOKEEPER} javac gcc /usr/include/zookeeper/zookeeper.h node npm make"
 
 # A word in capitals is an optional part of the build, NAME.py a Python module, a path a pattern of files, and anything
-# else a program. PROGRAM=RELEASE is one release of a program, and `root` the right to create namespaces.
+# else a program. `root` is the right to create namespaces.
 NEEDS = {
     "clients": f"{CLIENTS} /usr/share/java/curator-recipes.jar",
     "secure_clients": f"{CLIENTS} stunnel4 puresasl.py /usr/include/sasl/sasl.h /usr/lib/*/sasl2/libdigestmd5.so",
@@ -57,12 +57,6 @@ def lack(need: str) -> str | None:
         return None if need in built else f"the build is without CONCLAVE_{need}"
     if need.endswith(".py"):
         return None if importlib.util.find_spec(need[:-3]) else f"the Python module {need[:-3]} is not installed"
-    if "=" in need:
-        program, release = need.split("=")
-        if reason := lack(program):
-            return reason
-        printed = subprocess.check_output([program, "--version"], text=True).splitlines()[0]
-        return None if f" {release}." in printed else f"it needs {program} {release}, and this system has {printed}"
     found = glob.glob(need) if need.startswith("/") else shutil.which(need, path=SEARCHED)
     return None if found else f"{need} is not installed"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "security/tenants/tenant.h"
-#include "state/keys/prefix_map.h"
+#include "state/keys/quotas/prefix_map.h"
 #include "state/service/service.h"
 #include "state/tree/subtree_map.h"
 

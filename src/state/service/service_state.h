@@ -16,7 +16,7 @@
 
 #include "absl/container/btree_set.h"
 #include "state/keys/keyspace.h"
-#include "state/keys/quotas.h"
+#include "state/keys/quotas/quotas.h"
 #include "state/keys/scrub.h"
 #include "state/lock/lock_table.h"
 #include "state/service/acl/acl_rules.h"

@@ -11,7 +11,7 @@
 #include "state/keys/fact.h"
 #include "state/keys/lease_clock.h"
 #include "state/keys/planner/overlay.h"
-#include "state/keys/planner/quota_ledger.h"
+#include "state/keys/quotas/ledger.h"
 
 namespace conclave::keys {
 

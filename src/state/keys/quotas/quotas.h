@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "state/keys/keyspace.h"
-#include "state/keys/prefix_map.h"
+#include "state/keys/quotas/prefix_map.h"
 
 namespace conclave::keys {
 

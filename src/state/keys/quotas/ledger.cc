@@ -1,4 +1,4 @@
-#include "state/keys/planner/quota_ledger.h"
+#include "state/keys/quotas/ledger.h"
 
 namespace conclave::keys {
 

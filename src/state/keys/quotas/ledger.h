@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/work/budget.h"
-#include "state/keys/quotas.h"
+#include "state/keys/quotas/quotas.h"
 
 namespace conclave::keys {
 

@@ -1,4 +1,4 @@
-#include "state/keys/quotas.h"
+#include "state/keys/quotas/quotas.h"
 
 namespace conclave::keys {
 
