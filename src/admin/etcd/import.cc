@@ -281,7 +281,9 @@ Outcome<> Import::write(std::vector<keys::KeyValue> kvs) {
     failure.message =
         "the cell's keys have changed during the import: a client is writing to the cell, or a lease has expired";
   } else if (failure.status == api::status_of(keys::Code::no_space)) {
-    failure.message += ": raise memory.bytes or memory.tree_bytes_max on the replicas";
+    failure.message +=
+        ": raise memory.bytes or memory.tree_bytes_max on the replicas, or the bytes limit of the tenant that their "
+        "log names";
   }
   return std::unexpected(std::move(failure));
 }

@@ -8,7 +8,7 @@
 namespace conclave::replica::snapshot_keeper_test {
 
 TEST(Cell, ASnapshotReusesTheKeysThatDidNotChangeUnlessTheirFileIsDamaged) {
-  for (const bool damaged : {false, true}) {
+  for (const std::string_view fault : {"none", "damaged", "replaced"}) {
     TestCell cell(33, 1, [](Options& options) {
       options.snapshot_entries = 100;
       options.snapshot_share_percent = 0;
@@ -23,6 +23,7 @@ TEST(Cell, ASnapshotReusesTheKeysThatDidNotChangeUnlessTheirFileIsDamaged) {
     Random random(1);
     Index newest;
     const uint64_t reuses = Probe::all().at("replica.snapshot-reuses-keys");
+    uint64_t reuses_before_last = 0;
     for (int round = 0; round < 3; ++round) {
       for (int i = 0; i < 100; ++i) {
         Bytes value(1000, '\0');
@@ -31,11 +32,20 @@ TEST(Cell, ASnapshotReusesTheKeysThatDidNotChangeUnlessTheirFileIsDamaged) {
       }
       ASSERT_TRUE(cell.world.run_until([&] { return cell.at(only).status().snapshot > newest; }, Duration::seconds(2)));
       newest = cell.at(only).status().snapshot;
-      if (!damaged || round != 1) continue;
-      sim::Inode& file = *cell.world.host(only).disk().root()->entries.at("snapshots")->entries.rbegin()->second;
-      file.content.write(file.content.size() / 2, "damage");
+      if (round != 1) continue;
+      const auto& files = cell.world.host(only).disk().root()->entries.at("snapshots")->entries;
+      auto &last = files.rbegin()->second->content, &first = files.begin()->second->content;
+      if (fault == "damaged") last.write(last.size() / 2, "damage");
+      if (fault == "replaced") last.write(0, first.read(0, first.size()));
+      reuses_before_last = Probe::all().at("replica.snapshot-reuses-keys");
     }
-    EXPECT_GT(Probe::all().at("replica.snapshot-reuses-keys"), reuses + 50);
+    const uint64_t last_reuses = Probe::all().at("replica.snapshot-reuses-keys") - reuses_before_last;
+    EXPECT_GT(reuses_before_last, reuses + 20);
+    if (fault == "none") {
+      EXPECT_GT(last_reuses, 40U);
+    } else if (fault == "replaced") {
+      EXPECT_EQ(last_reuses, 1U) << "the first attempt notices it";
+    }
     const uint64_t digest = cell.at(only).state().keyspace().digest();
     cell.world.host(only).crash(sim::Crash::kill);
     cell.world.host(only).restart();

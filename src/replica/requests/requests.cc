@@ -81,6 +81,11 @@ void Requests::lead(Epoch epoch) {
   proposer_.begin(epoch, std::move(secret));
   reconfiguration_.begin();
   members_to_publish_ = true;
+  if (checkpoints_leases_ && service_.keyspace().is_open() && !may_checkpoint_leases()) {
+    log::warning("replica",
+                 "lease checkpoints are paused until every member has connected to this master with a release that "
+                 "supports them");
+  }
 }
 
 void Requests::end() {

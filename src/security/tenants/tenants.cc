@@ -44,8 +44,6 @@ void Tenants::define(std::vector<Definition> definitions) {
     }
     Tenant& tenant = *defined_.back();
     tenant.definition = std::move(definition);
-    set_rate(tenant.definition.limits.operations_per_second, &tenant.operations);
-    set_rate(tenant.definition.limits.bytes_per_second, &tenant.traffic);
     for (const std::string& subtree : tenant.definition.subtrees) {
       const bool is_new = by_subtree_.add(subtree, &tenant);
       CONCLAVE_ASSERT(is_new);
@@ -54,6 +52,10 @@ void Tenants::define(std::vector<Definition> definitions) {
     for (const state::Identity& user : tenant.definition.users) {
       if (user.scheme == kEtcdScheme) by_etcd_user_.emplace(user.id, &tenant);
     }
+  }
+  for (Tenant& tenant : all_) {  // open watches still point to those that were removed
+    set_rate(tenant.definition.limits.operations_per_second, &tenant.operations);
+    set_rate(tenant.definition.limits.bytes_per_second, &tenant.traffic);
   }
   by_key_prefix_ = keys::PrefixMap<Tenant>(key_prefixes);
 }
@@ -71,9 +73,9 @@ Tenant* Tenants::of_path(std::string_view path) const {
   return found == nullptr ? nullptr : *found;
 }
 
-Tenant* Tenants::of_etcd_request(std::string_view user, BytesView key) const {
-  if (const auto named = by_etcd_user_.find(user); named != by_etcd_user_.end()) return named->second;
-  return key.empty() ? nullptr : by_key_prefix_.covering(key);
+Tenant* Tenants::of_etcd_user(std::string_view user) const {
+  const auto named = by_etcd_user_.find(user);
+  return named == by_etcd_user_.end() ? nullptr : named->second;
 }
 
 std::vector<state::SubtreeLimit> Tenants::subtree_limits() const {

@@ -29,9 +29,9 @@ class Tenants {
   // The one with the deepest subtree that has this path; null: none.
   Tenant* of_path(std::string_view path) const;
 
-  // For the etcd API: the one that names this user, or else the one with the longest prefix of the key; null: none.
-  // The user or the key may be empty.
-  Tenant* of_etcd_request(std::string_view user, BytesView key) const;
+  // For the etcd API: the one that names this user, and the one with the longest prefix of this key; null: none.
+  Tenant* of_etcd_user(std::string_view user) const;
+  Tenant* of_key(BytesView key) const { return by_key_prefix_.covering(key); }
 
   // In the order of their definitions.
   const std::vector<Tenant*>& defined() const { return defined_; }

@@ -160,6 +160,8 @@ TEST(PodConfig, ServesTheEtcdApiUnderThePodsName) {
   EXPECT_EQ(etcd().options.url, "http://" + pod(0).host_of(0) + ":2379");
   EXPECT_EQ(etcd().address, "");
   EXPECT_EQ(etcd().options.limits.watches_max, 5U);
+  given.text = "etcd.watches_max = 6";
+  EXPECT_EQ(etcd().options.limits.watches_max, 6U);
   given.authorities = given.certificate = given.key = "/file";
   EXPECT_THAT(etcd().options.url, HasSubstr("https://"));
 }

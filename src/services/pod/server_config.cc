@@ -62,7 +62,8 @@ std::string section_of(std::string_view line) {
   return header.starts_with('[') && header.ends_with(']') ? header.substr(1, header.size() - 2) : "";
 }
 
-// A section stands in a file once, so each value goes below its header where the text has one.
+// A section stands in a file once, so each value goes below its header, or beside its dotted keys, where the text has
+// these.
 std::string with_values(std::string_view text, const Values& values) {
   std::map<std::string, std::string> sections;
   for (const auto& [name, value] : values) {
@@ -70,8 +71,14 @@ std::string with_values(std::string_view text, const Values& values) {
     sections[name.substr(0, dot)] += fmt::format("{} = {}\n", name.substr(dot + 1), value);
   }
   std::string merged;
-  while (!text.empty()) {
+  for (bool is_at_top = true; !text.empty();) {
     const std::string_view line = take_line(&text);
+    is_at_top = is_at_top && section_of(line).empty();
+    if (const auto added =
+            sections.extract(is_at_top ? std::string(trimmed(line.substr(0, line.find('.')), " \t")) : "")) {
+      for (std::string_view rest = added.mapped(); !rest.empty();)
+        merged += fmt::format("{}.{}\n", added.key(), take_line(&rest));
+    }
     merged += fmt::format("{}\n", line);
     if (const auto added = sections.extract(section_of(line))) merged += added.mapped();
   }

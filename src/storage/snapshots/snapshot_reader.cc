@@ -207,7 +207,10 @@ LastingChunks::~LastingChunks() = default;
 Result<LastingChunks> LastingChunks::open(env::Files& files, const std::string& path) {
   auto reader = Reader::open(files, path);
   if (!reader) return std::unexpected(reader.error());
-  if (const auto meta = reader->header(); !meta) return std::unexpected(meta.error());
+  const auto meta = reader->header();
+  if (!meta) return std::unexpected(meta.error());
+  if (!path.ends_with(snapshot_name(*meta)))
+    return fail(ErrorKind::corrupt, path + ": the file holds another snapshot than its name says");
   return LastingChunks(std::make_unique<Impl>(std::move(*reader)));
 }
 

@@ -118,9 +118,11 @@ void Calls::on_lease(const CallPtr& call, BytesView request) {
     case Method::lease_keep_alive:
       return with<api::LeaseId>(*call, request, [&](auto m) { leases_.keep_alive(call, m); });
     case Method::lease_time_to_live:
-      return with<api::TimeToLiveRequest>(*call, request, [&](auto m) { leases_.time_to_live(call, m); });
+      return in_turn<api::TimeToLiveRequest>(call, request, [this](const CallPtr& due, auto m, size_t /*bytes*/) {
+        leases_.time_to_live(due, m);
+      });
     default:
-      return with<api::Empty>(*call, request, [&](auto) { leases_.list(call); });
+      return in_turn<api::Empty>(call, request, [this](const CallPtr& due, auto, size_t) { leases_.list(due); });
   }
 }
 
@@ -209,10 +211,15 @@ void Calls::on_lock(const CallPtr& call, BytesView request) {
     case Method::unlock:
       return with<api::UnlockRequest>(*call, request, [&](auto m) { locks_.unlock(call, std::move(m.key)); });
     case Method::proclaim:
+      return in_turn<api::ProclaimRequest>(call, request, [this](const CallPtr& due, auto m, size_t /*bytes*/) {
+        locks_.change_as_leader(due, std::move(m));
+      });
     case Method::resign:
       return with<api::ProclaimRequest>(*call, request, [&](auto m) { locks_.change_as_leader(call, std::move(m)); });
     default:
-      return with<api::LeaderRequest>(*call, request, [&](const auto& m) { locks_.show_leader(call, m.name); });
+      return in_turn<api::LeaderRequest>(call, request, [this](const CallPtr& due, const auto& m, size_t /*bytes*/) {
+        locks_.show_leader(due, m.name);
+      });
   }
 }
 // clang-format on

@@ -50,7 +50,13 @@ class Throttle {
   // The key that decides the tenant. For a transaction it is the first one.
   static BytesView key_of(const keys::TxnRequest& txn);
   static BytesView key_of(const api::CampaignRequest& campaign) { return campaign.name; }
+  static BytesView key_of(const api::LeaderRequest& leader) { return leader.name; }
+  static BytesView key_of(const api::ProclaimRequest& proclaim) {
+    return proclaim.leader ? BytesView(proclaim.leader->key) : BytesView();
+  }
   static BytesView key_of(const api::LeaseGrantRequest& /*grant*/) { return {}; }
+  static BytesView key_of(const api::TimeToLiveRequest& /*lease*/) { return {}; }
+  static BytesView key_of(const api::Empty& /*list*/) { return {}; }
   static BytesView key_of(const auto& request) { return request.key; }
   static uint64_t operations_of(const keys::TxnRequest& txn);
   static uint64_t operations_of(const auto& /*request*/) { return 1; }

@@ -82,4 +82,42 @@ TEST_F(EtcdThrottleTest, WatchesAreLimitedAndTheirEventsCount) {
   EXPECT_EQ(watch("t/b").second, "");
 }
 
+TEST_F(EtcdThrottleTest, EventsWaitForTheRateUntilTheTenantIsRemoved) {
+  world.tenants.define({{.name = "t", .limits = {.bytes_per_second = 100'000}, .key_prefixes = {"t/"}}});
+  const uint64_t call = client.call(api::Method::watch, api::WatchRequest{api::WatchCreate{.key = "t/a"}});
+  size_t events = 0;
+  const auto events_after = [&](int64_t ms) {
+    world.executor.advance(Duration::millis(ms));
+    for (const auto& response : client.responses<api::WatchResponse>(call)) events += response.events.size();
+    return events;
+  };
+  for (int n = 0; n < 20; ++n, events_after(1)) world.elsewhere(txn(put("t/a", Bytes(100'000, 'x'))));
+  EXPECT_LE(events, 3U);
+  EXPECT_THAT(events_after(6000), ::testing::AllOf(::testing::Ge(7U), ::testing::Le(11U)));
+  world.tenants.define({});
+  EXPECT_EQ(events_after(100), 20U);
+}
+
+TEST_F(EtcdThrottleTest, DeniedCallsCostTheOwnerOfThePrefixNothing) {
+  using enum keys::UsersChange::Kind;
+  for (const char* user : {"root", "bob"})
+    world.elsewhere(keys::UsersChange{.kind = add_user, .user = user, .password = "!"});
+  world.elsewhere(keys::UsersChange{.kind = grant_role, .user = "root", .role = "root"});
+  world.elsewhere(keys::UsersChange{.kind = enable});
+  world.tenants.define({{.name = "t", .limits = {.operations_per_second = 1}, .key_prefixes = {"t/"}}});
+  Client bob(world, true, "CN=bob");
+  EXPECT_EQ(count(client, puts(client, "t/a", 5), "etcdserver: user name is empty"), 5);
+  EXPECT_EQ(count(bob, puts(bob, "t/a", 5), "etcdserver: permission denied"), 5);
+  EXPECT_EQ(usage().operations, 0U);
+}
+
+TEST_F(EtcdThrottleTest, TheEmptyPrefixAlsoCoversLeasesAndElections) {
+  world.tenants.define({{.name = "t", .key_prefixes = {""}}});
+  client.call(api::Method::lease_grant, api::LeaseGrantRequest{.ttl = 10, .id = 7});
+  client.call(api::Method::lease_time_to_live, api::TimeToLiveRequest{.id = 7});
+  client.call(api::Method::proclaim, api::ProclaimRequest{.leader = api::LeaderKey{"e", "e/7"}});
+  client.call(api::Method::leader, api::LeaderRequest{"e"});
+  EXPECT_EQ(usage().operations, 4U);
+}
+
 }  // namespace conclave::frontend::etcd::testing::throttle_test

@@ -22,6 +22,11 @@ std::string reason_of(keys::Code code) {
   return name.empty() ? status.text : fmt::format("rpc error: code = {} desc = {}", name, status.text);
 }
 
+// Events may use the tenant's rate a second in advance, so that they do not starve behind its requests.
+bool is_throttled(const Watch& watch, const env::Clock& clock) {
+  return watch.tenant != nullptr && watch.tenant->traffic.used_until() > clock.now() + Duration::seconds(1);
+}
+
 }  // namespace
 
 template <class Visit>
@@ -234,7 +239,7 @@ env::Progress Watches::distribute(Budget& budget) {
 bool Watches::deliver(Watch& watch, std::span<const uint64_t> changes, int64_t through, Budget& budget) {
   if (!watch.call.is_open() || !is_permitted(watch)) return true;
   const auto slice = static_cast<size_t>(cell_.context().executor.jobs().slice());
-  if (changes.size() * cost::kItem > slice) return false;
+  if (changes.size() * cost::kItem > slice || is_throttled(watch, cell_.context().clock)) return false;
   size_t bytes = 0;
   for (const uint64_t position : changes) bytes += watch.bytes_of(cell_.keyspace().change(position));
   budget.spend(changes.size() * cost::kItem);
@@ -290,7 +295,7 @@ env::Progress Watches::serve(Stream& stream, Budget& budget) {
   for (; stream.catch_up || !stream.behind.empty(); budget.spend(2 * cost::kUpdate)) {
     if (budget.is_spent()) return env::Progress::more;
     if (!stream.catch_up && (reset_to_ || call.is_blocked() || !is_readable())) return env::Progress::blocked;
-    if (!stream.catch_up) begin_catch_up(stream);
+    if (!stream.catch_up && !begin_catch_up(stream)) return env::Progress::blocked;
     if (!stream.catch_up) continue;
     const auto progress = stream.catch_up->step(budget);
     if (progress && *progress != env::Progress::done) return *progress;
@@ -301,24 +306,27 @@ env::Progress Watches::serve(Stream& stream, Budget& budget) {
   return stream.wants_progress ? env::Progress::blocked : env::Progress::done;
 }
 
-void Watches::begin_catch_up(Stream& stream) {
+bool Watches::begin_catch_up(Stream& stream) {
   auto next = stream.behind.lower_bound(stream.turn);
   if (next == stream.behind.end()) next = stream.behind.begin();
   stream.turn = next->first + 1;
   Watch& watch = *next->second;
-  if (!is_permitted(watch)) return;
+  if (!is_permitted(watch)) return true;
+  if (is_throttled(watch, cell_.context().clock)) return false;
   const bool is_pinned = watch.is_pinned && stream.pin.holds() && watch.next >= stream.pinned_from;
   if (watch.next < compacted_ && !is_pinned && cell_.compactions().misses_nothing(watch.span, watch.next)) {
     watch.next = compacted_;
   }
   if (watch.next < compacted_ && !is_pinned) {  // W3
     CONCLAVE_PROBE("etcd.watch-compacted");
-    return cancel(watch, {.header = cell_.header(0), .compact_revision = compacted_});
+    cancel(watch, {.header = cell_.header(0), .compact_revision = compacted_});
+    return true;
   }
   stream.catch_up =
       std::make_unique<CatchUp>(cell_, watch.shared_from_this(), distribution_.next() - 1, is_pinned ? 0 : compacted_);
   stream.progress_min = std::max(stream.progress_min, distribution_.next() - 1);
   stream.call->defer_messages();
+  return true;
 }
 
 void Watches::end_catch_up(Stream& stream, keys::Code code) {

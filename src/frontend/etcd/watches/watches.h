@@ -84,7 +84,8 @@ class Watches final : Distribution::Receiver {
 
   // The job of a stream.
   env::Progress serve(Stream& stream, Budget& budget);
-  void begin_catch_up(Stream& stream);
+  // Returns false if the next watch has to wait for its tenant's rate limit.
+  bool begin_catch_up(Stream& stream);
   void end_catch_up(Stream& stream, keys::Code code);
   void answer_progress(Stream& stream);
   void report_progress(Watch& watch);
