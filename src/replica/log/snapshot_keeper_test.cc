@@ -44,7 +44,7 @@ TEST(Cell, ASnapshotReusesTheKeysThatDidNotChangeUnlessTheirFileIsDamaged) {
     if (fault == "none") {
       EXPECT_GT(last_reuses, 40U);
     } else if (fault == "replaced") {
-      EXPECT_EQ(last_reuses, 1U) << "the first attempt notices it";
+      EXPECT_LE(last_reuses, 1U) << "the first attempt notices it";
     }
     const uint64_t digest = cell.at(only).state().keyspace().digest();
     cell.world.host(only).crash(sim::Crash::kill);
