@@ -64,7 +64,12 @@ def answers(kind, replicas):
 
         wait_for(lambda: all(ensemble.mode(n) and ready(n) for n in ensemble.replicas), DEADLINE_S, ensemble.describe, 0.1)
         words = ("mntr", "conf", "envi", "srvr", "stat", "dirs", "gtmk", "isro", "ruok", "wchs", "crst", "srst", "cons", "wchc", "wchp", "dump")
-        return {ensemble.mode(n): {w: four_letter_word(r.client_port, w) for w in words} for n, r in ensemble.replicas.items()}
+
+        def ask(port, word):  # a server may still list the connection of an earlier word, which it is closing
+            return wait_for(lambda: [text for text in [four_letter_word(port, word)] if text.count("(queued=") <= 1],
+                            DEADLINE_S, f"{word} without other connections")[0]
+
+        return {ensemble.mode(n): {w: ask(r.client_port, w) for w in words} for n, r in ensemble.replicas.items()}
 
 
 def form(text):

@@ -242,7 +242,7 @@ class JsonPrinter final : public Printer {
 };
 
 // A batch that a running server was writing when it was read looks damaged. So damage counts when a second look finds
-// the same journal.
+// the same journal. If the journal never stops changing, it counts when the last two looks find it at the same place.
 constexpr int kLooksMax = 10;
 Result<> look_again(env::Files& files, const std::string& directory, storage::JournalSummary* summary,
                     std::vector<Problem>* problems) {
@@ -252,8 +252,16 @@ Result<> look_again(env::Files& files, const std::string& directory, storage::Jo
     if (!again) return std::unexpected(again.error());
     const bool is_same = *again == *summary;
     *summary = *std::move(again);
-    *problems = found.take();
+    const std::vector<Problem> earlier = std::exchange(*problems, found.take());
     if (is_same) break;
+    const auto is_same_place = [](const Problem& a, const Problem& b) {
+      return a.path == b.path && a.offset == b.offset;
+    };
+    if (looks + 1 == kLooksMax && std::ranges::find_first_of(*problems, earlier, is_same_place) == problems->end()) {
+      problems->clear();
+      summary->damaged.clear();
+      summary->problems = summary->fatal = 0;
+    }
   }
   return {};
 }

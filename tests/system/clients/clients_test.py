@@ -11,6 +11,7 @@ and reads GO when the killed replica serves again. Prints the cases of each clie
 """
 import argparse
 import contextlib
+import fcntl
 import os
 import pathlib
 import queue
@@ -71,12 +72,18 @@ def node(directory):
     source = HERE / "node"
     wanted = (source / "package-lock.json").read_bytes() + subprocess.check_output(["node", "--version"])
     installed = source / "node_modules" / ".installed-from"
+    with open(source / "package-lock.json") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another test program may be installing it too
+        install_node_client(source, installed, wanted)
+    return ["node", source / "client.js"]
+
+
+def install_node_client(source, installed, wanted):
     if not installed.is_file() or installed.read_bytes() != wanted:
         # Node's headers from Debian when they are there: node-gyp would fetch them from the network otherwise.
         headers = {"npm_config_nodedir": "/usr"} if pathlib.Path("/usr/include/node/node.h").is_file() else {}
         build(["npm", "ci", "--no-audit", "--no-fund"], source, "the node client", headers)
         installed.write_bytes(wanted)
-    return ["node", source / "client.js"]
 
 
 CLIENTS = {"kazoo": kazoo, "c": c, "shell": shell, "curator": curator, "node": node}

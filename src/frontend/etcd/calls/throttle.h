@@ -20,7 +20,7 @@ class Throttle {
 
   // Calls `serve(Request)` when the request has its turn, unless the call has ended by then.
   template <class Request, class Serve>
-  void take(const CallPtr& call, Request&& request, size_t bytes, Serve serve) {
+  void take(const CallPtr& call, Request&& request, size_t bytes, const Serve& serve) {
     if (cell_.context().tenants == nullptr) return serve(std::forward<Request>(request));
     const tenants::Demand demand{cell_.tenant_of(*call, key_of(request)), operations_of(request), bytes};
     if (demand.tenant == nullptr) return serve(std::forward<Request>(request));
