@@ -13,12 +13,13 @@ long_image() { cmd_image --test; }
 long_consistency() { cmd_consistency; }
 
 # System tests with four network threads under ThreadSanitizer. A server that is killed has no exit code to show a race,
-# so the reports go to files.
+# so the reports go to files. The servers are so slow that they would change their master with the default timeouts.
 long_races() {
   local reports="$ROOT/build/tsan/races" status
   setup_groups build test && build_preset release all && build_preset tsan conclave chubby_holder || return 1
   rm -rf "$reports" && mkdir "$reports" && cd "$ROOT" || return 1
   CONCLAVE="$ROOT/build/tsan/conclave" BUILD="$ROOT/build/release" CONCLAVE_NETWORK_THREADS=4 \
+    CONCLAVE_ELECTION_TIMEOUT_MS=1000 \
     TSAN_OPTIONS="log_path=\"$reports/report\" log_exe_name=1 suppressions=\"$ROOT/tools/dev/tsan.supp\"" \
     $(tsan_launcher) "$PYTHON" -m pytest -q --part=together -n 2 $(printf 'tests/system/%s ' "${RACE_TESTS[@]}")
   status=$?
