@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <fmt/format.h>
+#include <optional>
+#include <string>
 #include <thread>
 
 #include "admin/member/change.h"
@@ -62,7 +64,7 @@ Result<> transfer_mastership(const MemberOptions& options, int64_t id) {
   const auto names_it = [id](const ReplicaReport& replica) {
     return replica.serves() && replica.number("master") == id;
   };
-  bool asked = false;
+  std::optional<std::string> asked;  // the master's ballot at the last request
   do {
     const auto left = Duration::millis((deadline - std::chrono::steady_clock::now()) / std::chrono::milliseconds(1));
     const auto cell =
@@ -71,10 +73,12 @@ Result<> transfer_mastership(const MemberOptions& options, int64_t id) {
     const auto masters = cell->leaders();
     if (masters.empty() ? std::ranges::any_of(cell->replicas, names_it) : names_it(*masters.front())) {
       print_note("{} is master {}\n", id, asked ? "now" : "already");
-      print_json_result(JsonObject().number("master", id).boolean("changed", asked));
+      print_json_result(JsonObject().number("master", id).boolean("changed", asked.has_value()));
       return {};
     }
-    if (!masters.empty() && !std::exchange(asked, true)) {
+    // Another ballot means that the successor has lost its election, so the transfer is requested again.
+    if (!masters.empty() && asked != masters.front()->text("ballot")) {
+      asked = masters.front()->text("ballot");
       if (auto begun = ask_master(options, masters.front()->address, id); !begun) return begun;
     }
     std::this_thread::sleep_for(kTransferPoll);

@@ -113,21 +113,30 @@ void ClusterCalls::hash(const CallPtr& call, const api::RevisionRequest& request
 void ClusterCalls::move_leader(const CallPtr& call, const api::MoveLeaderRequest& request) {
   const Context& context = cell_.context();
   if (!cell_.admits(*call, true)) return;
-  if (context.replica.status().master != context.replica.id()) return call->finish(api::Trouble::not_leader);
+  const replica::Status status = context.replica.status();
+  if (status.master != status.self) return call->finish(api::Trouble::not_leader);
   const ReplicaId to(static_cast<uint8_t>(request.target_id));
   const bool is_replica = to.value == request.target_id;
   if (!is_replica || (to != context.replica.id() && (!context.hand_over || !context.hand_over(to)))) {
     return call->finish(api::Trouble::bad_transferee);
   }
-  wait_for_master(call, to);
+  wait_for_master(call, to, status.ballot);
 }
 
-// Until the call times out.
-void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId master) {
+// Polls until the call times out. The target can lose its election, for example to a slow disk. If this replica has won
+// instead, it repeats the transfer. If a third one has won, the client has to ask there.
+void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId target, std::string asked_in_ballot) {
   if (!call->is_open()) return;
-  if (cell_.context().replica.status().master == master) return call->reply(api::Empty{});
-  cell_.context().executor.schedule(Duration::millis(20),
-                                    alive_.guard([this, call, master] { wait_for_master(call, master); }));
+  const Context& context = cell_.context();
+  const replica::Status status = context.replica.status();
+  if (status.master == target) return call->reply(api::Empty{});
+  if (status.master != ReplicaId() && status.ballot != asked_in_ballot) {
+    if (status.master != status.self) return call->finish(api::Trouble::not_leader);
+    if (context.hand_over(target)) asked_in_ballot = status.ballot;
+  }
+  context.executor.schedule(Duration::millis(20), alive_.guard([this, call, target, asked_in_ballot] {
+    wait_for_master(call, target, asked_in_ballot);
+  }));
 }
 
 void ClusterCalls::refuse(Call& call) {

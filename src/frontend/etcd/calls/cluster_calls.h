@@ -1,6 +1,7 @@
 // Members, status and maintenance, as far as they have a meaning here. Loop thread only.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "frontend/etcd/calls/long_answers.h"
@@ -31,7 +32,7 @@ class ClusterCalls {
 
  private:
   void send_members(Call& call) const;
-  void wait_for_master(const CallPtr& call, ReplicaId master);
+  void wait_for_master(const CallPtr& call, ReplicaId target, std::string asked_in_ballot);
 
   Cell& cell_;
   LongAnswers& long_answers_;

@@ -36,7 +36,10 @@ class World final : env::Worker {
                                               {.log_n = 1, .r = 1, .p = 1},
                                               &audit_log,
                                               [this] { return state_bytes_max; },
-                                              nullptr,
+                                              [this](ReplicaId to) -> Result<> {
+                                                transfers.push_back(to);
+                                                return {};
+                                              },
                                               nullptr,
                                               &tenants},
                                       std::move(settings));
@@ -63,6 +66,7 @@ class World final : env::Worker {
   replica::FakeReplica replica{&executor};
   audit::KeptLog audit_log;
   tenants::Tenants tenants;
+  std::vector<ReplicaId> transfers;  // the targets of the leadership transfers that were started
   std::unique_ptr<Server> server;
 
  private:
