@@ -31,7 +31,7 @@ class SessionLeases {
   // REQUIRES: not known. `by_word_only`: its requests are no signs of life. What waits for the client of a session to
   // act on what it was told must not wait for longer because it goes on asking (CH-69).
   void add(SessionId session, int64_t timeout_ms, Instant now, bool by_word_only = false);
-  // Brings the deadline forward, until the next sign of life. REQUIRES: the session is known.
+  // Brings the deadline forward, until the next heartbeat. REQUIRES: the session is known.
   void shorten(SessionId session, Instant deadline);
   void remove(SessionId session);
   // Its client came back and got another time-out. Nothing happens if there is no such session.

@@ -44,7 +44,7 @@ class EtcdPart final : public Part {
   const std::string data_directory_;
   const std::function<uint64_t()> state_bytes_max_;
   const std::function<std::string()> metrics_;
-  const std::shared_ptr<const tenants::Tenants> tenants_;  // null: there are none
+  const std::shared_ptr<const tenants::Tenants> tenants_;  // null without a tenants file
   os::World& world_;
   ReplicaPart& replica_;
   AuditPart& audit_;

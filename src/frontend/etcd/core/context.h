@@ -28,7 +28,7 @@ struct Context {
   std::function<uint64_t()> state_bytes_max = [] { return std::numeric_limits<uint64_t>::max(); };
   std::function<Result<>(ReplicaId)> hand_over = nullptr;  // of the mastership; null: not offered
   std::function<std::string()> metrics = nullptr;          // in the format of Prometheus; null: not offered
-  const tenants::Tenants* tenants = nullptr;               // null: there are none
+  const tenants::Tenants* tenants = nullptr;               // null without a tenants file
 };
 
 }  // namespace conclave::frontend::etcd

@@ -26,7 +26,7 @@ class Planner {
     LeaseClock* clock = nullptr;                           // null: no time passes
     Budget* budget = nullptr;                              // null: it is unlimited
     bool continues = false;                                // the request is the one that was unfinished
-    const Quotas* quotas = nullptr;                        // null: there are none
+    const Quotas* quotas = nullptr;                        // null if no quotas apply
   };
   struct Plan {
     BytesView fact;      // valid until the next plan

@@ -41,7 +41,7 @@ class PrefixMap {
   }
 
  private:
-  // Returns the first key behind all that have the prefix, or an empty one if there is none.
+  // Returns the first key after all keys with the prefix, or an empty one if there is none.
   static Bytes end_of(Bytes prefix) {
     while (prefix.ends_with('\xff')) prefix.pop_back();
     if (!prefix.empty()) prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);

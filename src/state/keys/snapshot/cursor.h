@@ -63,7 +63,7 @@ class Cursor {
   const Version* version_turn_ = nullptr;
   uint64_t change_turn_;
   const uint64_t end_of_changes_;
-  // Of the piece. The pointers are valid only within one call of next().
+  // These describe the current piece. The pointers are valid only within one call of next().
   std::vector<const Version*> versions_;
   size_t bytes_ = 0;
   uint64_t name_ = 0;
