@@ -331,9 +331,9 @@ class Cell(Ensemble):
         addresses = {f"conclave.chubby.server.{r.number}": f"{HOST}:{r.chubby_port}" for r in self.replicas.values()}
         engine = {"conclave.consensus.engine": self.engine} if self.engine else {}
         timeout = int(os.environ.get("CONCLAVE_ELECTION_TIMEOUT_MS", 0))
-        patience = {"conclave.consensus.election_timeout_min_ms": timeout,
+        timeouts = {"conclave.consensus.election_timeout_min_ms": timeout,
                     "conclave.consensus.election_timeout_max_ms": 2 * timeout} if timeout else {}
-        return super().default_settings() | addresses | engine | patience
+        return super().default_settings() | addresses | engine | timeouts
 
     def chubby_hosts(self):
         """HOST:PORT,... of the lock service, as its clients take it."""

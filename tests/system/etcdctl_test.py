@@ -30,7 +30,9 @@ from tls_test import Authority, SecureCell
 ETCDCTL = os.environ.get("ETCDCTL", "etcdctl")
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("ETCDCTL")}
 DEADLINE_S = 60
-SETTINGS = {"conclave.etcd.request_timeout_ms": DEADLINE_S * 1000, "conclave.etcd.answer_bytes_max": 4 << 20}
+# The election timeout is long enough that a slow disk does not let a third replica win during `move-leader`.
+SETTINGS = {"conclave.etcd.request_timeout_ms": DEADLINE_S * 1000, "conclave.etcd.answer_bytes_max": 4 << 20,
+            "conclave.consensus.election_timeout_min_ms": 1000, "conclave.consensus.election_timeout_max_ms": 2000}
 
 
 class Running:
