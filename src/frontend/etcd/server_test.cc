@@ -200,10 +200,10 @@ TEST_F(EtcdServerTest, TheMessagesOfAStreamedRangeAddUpToTheRange) {
     world.executor.advance(Duration::millis(100));
     const auto chunks = client.responses<api::RangeStreamResponse>(streamed);
     EXPECT_EQ(chunks.size() > 2, limit > 1);
-    keys::RangeResponse merged = chunks.back().range_response;
-    merged.kvs.clear();
+    const api::RangeChunk& last = chunks.back().range_response;
+    keys::RangeResponse merged{last.header.value(), {}, last.more, last.count};
     for (const auto& [chunk] : chunks) {
-      EXPECT_EQ(chunk.count != 0 || chunk.header.revision != 0, &chunk == &chunks.back().range_response);
+      EXPECT_EQ(chunk.count != 0 || chunk.header.has_value(), &chunk == &last);
       merged.kvs.insert(merged.kvs.end(), chunk.kvs.begin(), chunk.kvs.end());
     }
     const auto wanted = client.responses<keys::RangeResponse>(whole).at(0);

@@ -25,8 +25,15 @@ struct RevisionRequest {  // to compact, or to hash
   int64_t revision = 0;
 };
 
+// A RangeResponse whose header can be absent. Kubernetes takes a list's revision from the first header that it gets.
+struct RangeChunk {
+  std::optional<Header> header;
+  std::vector<KeyValue> kvs;
+  bool more = false;
+  int64_t count = 0;
+};
 struct RangeStreamResponse {
-  keys::RangeResponse range_response;
+  RangeChunk range_response;
 };
 
 // --- watches

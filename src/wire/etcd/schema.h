@@ -79,7 +79,7 @@ void fields(keys::RangeRequest& m, auto& f) {
   f(10, "min_mod_revision", m.min_mod_revision); f(11, "max_mod_revision", m.max_mod_revision);
   f(12, "min_create_revision", m.min_create_revision); f(13, "max_create_revision", m.max_create_revision);
 }
-void fields(keys::RangeResponse& m, auto& f) {
+void fields(OneOf<keys::RangeResponse, RangeChunk> auto& m, auto& f) {
   f(1, "header", m.header); f(2, "kvs", m.kvs); f(3, "more", m.more); f(4, "count", m.count);
 }
 void fields(keys::PutRequest& m, auto& f) {

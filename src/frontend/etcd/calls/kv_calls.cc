@@ -188,7 +188,9 @@ void KvCalls::stream_range(const CallPtr& call, keys::Response&& response, keys:
   keys::Response& own = kept->second;
   auto& last = std::get<keys::RangeResponse>(own.message.responses.front().response);
   last.header = cell_.header(own.message.header.revision);
-  if (own.selections.empty()) return call->reply(api::RangeStreamResponse{std::move(last)});
+  if (own.selections.empty()) {
+    return call->reply(api::RangeStreamResponse{{last.header, std::move(last.kvs), last.more, last.count}});
+  }
   keys::Selection& selection = *own.selections.front();
   const auto send_next = [call, &last, &selection](Budget& budget) {
     api::RangeStreamResponse chunk;
