@@ -211,6 +211,20 @@ def secured() -> None:
             expect("permission denied" in copy.answer("kv/put", key=b"/many/0001")["message"], "the reader writes")
 
 
+def between_cells() -> None:
+    """Both cells have the default name, and so the same cluster ID."""
+    with KeysCell(1) as one, KeysCell(1) as other, KeysCell(1) as third:
+        for cell in (one, other, third):
+            cell.start()
+            cell.wait_open()
+        one.api().put(b"key", b"value")
+        said = one.conclave("etcd", "import", "--from", one.api().url, "--to", f"{other.api().url},{third.api().url}",
+                            code=2)
+        expect("servers of different clusters" in said, said)
+        imported(one.api().url, other)
+        expect(other.api().get(b"key") == b"value", "the key was not imported")
+
+
 def mistakes() -> None:
     with both(1, "--max-request-bytes", "3000000") as (source, cell):
         with running_etcd(cell.directory, "--enable-grpc-gateway=false") as closed:
@@ -275,4 +289,4 @@ def large() -> str:
 
 
 if __name__ == "__main__":
-    sys.exit(run_short_or_long([whole, changes, secured, mistakes], [short_leases, large], __doc__))
+    sys.exit(run_short_or_long([whole, changes, secured, between_cells, mistakes], [short_leases, large], __doc__))

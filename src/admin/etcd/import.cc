@@ -111,7 +111,7 @@ Outcome<> Import::connect() {
   for (Store* const store : {&source_, &cell_}) {
     if (auto opened = store->open(); !opened) return opened;
   }
-  if (source_.is_cell() && source_.cluster_id() == cell_.cluster_id()) {
+  if (source_.is_cell() && source_.is_same_cluster(cell_)) {
     return end_with(Exit::refused, "--from and --to name the same cell: the source and the destination must differ");
   }
   return {};

@@ -168,10 +168,16 @@ Outcome<> Store::open() {
     turn_ = server;
     const auto members = ask<api::MemberListResponse>(api::Method::member_list, api::MemberListRequest());
     if (!members) return std::unexpected(members.error());
-    if (server > 0 && members->header.cluster_id != cluster_id_) {
+    Cluster cluster{.id = members->header.cluster_id};
+    if (is_cell_) {
+      const auto page = get(std::string(api::kIdentityPath));
+      if (!page) return std::unexpected(page.error());
+      if (page->status == 200) cluster.identity = page->body;
+    }
+    if (server > 0 && !cluster.matches(cluster_)) {
       return end_with(Exit::refused, options_.option + " names servers of different clusters");
     }
-    cluster_id_ = members->header.cluster_id;
+    if (cluster_.identity.empty()) cluster_ = std::move(cluster);
   }
   turn_ = 0;
   return {};

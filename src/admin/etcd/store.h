@@ -58,7 +58,8 @@ class Store {
   const std::string& version() const { return version_; }
   // Logs in, and checks that all servers are of one cluster. REQUIRES: identify() has succeeded.
   Outcome<> open();
-  uint64_t cluster_id() const { return cluster_id_; }
+  // REQUIRES: both are open.
+  bool is_same_cluster(const Store& other) const { return cluster_.matches(other.cluster_); }
   // "--from host:2379".
   std::string name() const;
   env::World env() { return waiter_.env(); }
@@ -87,6 +88,15 @@ class Store {
   Outcome<> wait_until(const std::function<bool()>& condition, std::string_view otherwise);
 
  private:
+  struct Cluster {
+    bool matches(const Cluster& other) const {
+      return id == other.id && (identity == other.identity || identity.empty() || other.identity.empty());
+    }
+
+    uint64_t id = 0;
+    std::string identity = {};  // empty for etcd, and for replicas of release e81863dc
+  };
+
   template <class Response>
   Outcome<Response> read(const Outcome<Bytes>& body) const {
     if (!body) return std::unexpected(body.error());
@@ -112,7 +122,7 @@ class Store {
   size_t turn_ = 0;  // the server in use, modulo their number
   bool is_cell_ = false;
   std::string version_;
-  uint64_t cluster_id_ = 0;
+  Cluster cluster_;
   std::string token_;
   std::unique_ptr<SnapshotFile> file_;
 };

@@ -86,4 +86,7 @@ std::optional<Method> method_of_grpc(std::string_view path);
 // Also below /v3beta/, and those of leases below /v3/kv/.
 std::optional<Method> method_of_json(std::string_view path);
 
+// Conclave's own page, with the cell's identity. Cells with the same name have the same cluster ID.
+inline constexpr std::string_view kIdentityPath = "/conclave/identity";
+
 }  // namespace conclave::wire::etcd

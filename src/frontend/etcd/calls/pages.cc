@@ -22,6 +22,12 @@ Page health(const Calls& calls, std::string_view query) {
   return {is_healthy ? 200U : 503U, api::kJsonType, fmt::format(R"({{"health":"{}"}})", is_healthy)};
 }
 
+Page identity(const Calls& calls) {
+  const CellUid uid = calls.cell().context().replica.status().cell_uid;
+  if (uid == CellUid()) return {.status = 503, .body = "this replica has not joined a cell yet\n"};
+  return {.body = uid_text(uid) + "\n"};
+}
+
 }  // namespace
 
 Page page_at(const Calls& calls, std::string_view method, std::string_view path, std::string_view query) {
@@ -31,6 +37,7 @@ Page page_at(const Calls& calls, std::string_view method, std::string_view path,
       return {200, api::kJsonType,
               fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}"}})", kEtcdVersion, kEtcdClusterVersion)};
     }
+    if (path == api::kIdentityPath) return identity(calls);
     if (path == "/health" || path == "/readyz") return health(calls, query);
     if (path == "/livez") return {.body = "ok\n"};
     if (const auto& metrics = calls.cell().context().metrics; path == "/metrics" && metrics) {
