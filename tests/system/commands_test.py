@@ -3,9 +3,12 @@
 import contextlib
 import functools
 import json
+import os
 import re
+import signal
 import subprocess
 import sys
+import threading
 
 from kazoo.security import make_digest_acl_credential
 
@@ -80,6 +83,10 @@ def transfer(engine):
         expect(result(*command, wanted, *SUPER) == {"master": wanted, "changed": True}, "wrong result")
         expect(cell.master() == wanted, "the master is another replica")
         expect(not result(*command, wanted, *SUPER)["changed"], "a repeated transfer changes something")
+        os.kill(cell.replicas[other].pid, signal.SIGSTOP)  # for longer than the master tries
+        threading.Timer(4, os.kill, (cell.replicas[other].pid, signal.SIGCONT)).start()
+        result("member", "transfer", "--servers", cell.hosts(wanted), other, *SUPER)
+        expect(cell.master() == other, "the transfer to a paused replica was not repeated")
         cell.kill(first)
         run(*command, first, *SUPER, "--timeout", "3s", code=1)
 

@@ -181,6 +181,7 @@ void declare_member(CommandLine* command) {
   const auto [transfer, transfer_arguments] =
       add_part(command, "transfer", "transfer the mastership to another voting member");
   transfer->add_option("id", transfer_arguments->id, "ID of the new master")->required()->value_name("ID");
+  transfer->footer = "The command waits for 30 s at most, even with a longer --timeout.";
   transfer->example = "2 --auth digest:super:PASSWORD";
   transfer->run = [arguments = transfer_arguments] { return run_transfer(*arguments); };
 }

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <fmt/format.h>
 #include <optional>
-#include <string>
 #include <thread>
 
 #include "admin/member/change.h"
@@ -15,8 +14,9 @@ namespace conclave::cli {
 namespace {
 
 constexpr Duration kStatusTimeout = Duration::seconds(2);
-constexpr Duration kTransferTimeout = Duration::seconds(30);  // the master gives up much sooner
+constexpr Duration kTransferTimeout = Duration::seconds(30);
 constexpr std::chrono::milliseconds kTransferPoll{50};
+constexpr std::chrono::seconds kRepeatAfter{3};  // writes wait during a transfer
 
 Result<> check_successor(const MemberConfig& config, int64_t id) {
   const auto member = std::ranges::find(config.servers, id, &ServerLine::id);
@@ -64,7 +64,10 @@ Result<> transfer_mastership(const MemberOptions& options, int64_t id) {
   const auto names_it = [id](const ReplicaReport& replica) {
     return replica.serves() && replica.number("master") == id;
   };
-  std::optional<std::string> asked;  // the master's ballot at the last request
+  const auto is_it_serving = [id](const ReplicaReport& replica) {
+    return replica.serves() && replica.number("id") == id;
+  };
+  std::optional<std::chrono::steady_clock::time_point> asked;  // the time of the last request
   do {
     const auto left = Duration::millis((deadline - std::chrono::steady_clock::now()) / std::chrono::milliseconds(1));
     const auto cell =
@@ -76,16 +79,19 @@ Result<> transfer_mastership(const MemberOptions& options, int64_t id) {
       print_json_result(JsonObject().number("master", id).boolean("changed", asked.has_value()));
       return {};
     }
-    // Another ballot means that the successor has lost its election, so the transfer is requested again.
-    if (!masters.empty() && asked != masters.front()->text("ballot")) {
-      asked = masters.front()->text("ballot");
+    // The master gives a transfer up if the successor is slow, and the successor can lose its election.
+    const auto now = std::chrono::steady_clock::now();
+    const bool repeats = asked && now - *asked >= kRepeatAfter && std::ranges::any_of(cell->replicas, is_it_serving);
+    if (!masters.empty() && (!asked || repeats)) {
+      asked = now;
       if (auto begun = ask_master(options, masters.front()->address, id); !begun) return begun;
     }
     std::this_thread::sleep_for(kTransferPoll);
   } while (std::chrono::steady_clock::now() < deadline);
-  return fail(ErrorKind::unavailable,
-              asked ? fmt::format("replica {} has not become master before the timeout; run `conclave why master`", id)
-                    : "the master does not answer; add its address to --servers");
+  return fail(
+      ErrorKind::unavailable,
+      asked ? fmt::format("replica {} has not become master before the timeout; check it with `conclave status`", id)
+            : "the master does not answer; add its address to --servers");
 }
 
 }  // namespace conclave::cli

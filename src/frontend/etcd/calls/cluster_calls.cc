@@ -120,23 +120,25 @@ void ClusterCalls::move_leader(const CallPtr& call, const api::MoveLeaderRequest
   if (!is_replica || (to != context.replica.id() && (!context.hand_over || !context.hand_over(to)))) {
     return call->finish(api::Trouble::bad_transferee);
   }
-  wait_for_master(call, to, status.ballot);
+  wait_for_master(call, to, context.clock.now());
 }
 
-// Polls until the call times out. The target can lose its election, for example to a slow disk. If this replica has won
-// instead, it repeats the transfer. If a third one has won, the client has to ask there.
-void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId target, std::string asked_in_ballot) {
+// Polls until the call times out. The engine gives a transfer up if the target is slow, and the target can lose its
+// election, so the transfer is repeated while the target answers. If a third replica wins, the client has to ask there.
+void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId target, Instant started) {
+  constexpr Duration kRepeatAfter = Duration::seconds(3);  // writes wait during a transfer
   if (!call->is_open()) return;
   const Context& context = cell_.context();
   const replica::Status status = context.replica.status();
   if (status.master == target) return call->reply(api::Empty{});
-  if (status.master != ReplicaId() && status.ballot != asked_in_ballot) {
-    if (status.master != status.self) return call->finish(api::Trouble::not_leader);
-    if (context.hand_over(target)) asked_in_ballot = status.ballot;
+  if (status.master != ReplicaId() && status.master != status.self) return call->finish(api::Trouble::not_leader);
+  const auto peer = std::ranges::find(status.peers, target, &replica::PeerStatus::id);
+  const bool answers = peer != status.peers.end() && peer->synced;
+  if (answers && context.clock.now() - started >= kRepeatAfter && context.hand_over(target)) {
+    started = context.clock.now();
   }
-  context.executor.schedule(Duration::millis(20), alive_.guard([this, call, target, asked_in_ballot] {
-    wait_for_master(call, target, asked_in_ballot);
-  }));
+  context.executor.schedule(Duration::millis(20),
+                            alive_.guard([this, call, target, started] { wait_for_master(call, target, started); }));
 }
 
 void ClusterCalls::refuse(Call& call) {

@@ -1,7 +1,6 @@
 // Members, status and maintenance, as far as they have a meaning here. Loop thread only.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include "frontend/etcd/calls/long_answers.h"
@@ -32,7 +31,7 @@ class ClusterCalls {
 
  private:
   void send_members(Call& call) const;
-  void wait_for_master(const CallPtr& call, ReplicaId target, std::string asked_in_ballot);
+  void wait_for_master(const CallPtr& call, ReplicaId target, Instant started);
 
   Cell& cell_;
   LongAnswers& long_answers_;

@@ -12,9 +12,8 @@ constexpr ReplicaId kTarget{2};
 
 class EtcdMoveLeaderTest : public ::testing::Test {
  protected:
-  void elect(ReplicaId master, const char* ballot) {
+  void elect(ReplicaId master) {
     world.replica.master = master;
-    world.replica.ballot = ballot;
     world.executor.advance(Duration::millis(100));
   }
 
@@ -23,18 +22,22 @@ class EtcdMoveLeaderTest : public ::testing::Test {
   const uint64_t call = client.call(api::Method::move_leader, api::MoveLeaderRequest{kTarget.value});
 };
 
-TEST_F(EtcdMoveLeaderTest, RepeatsTheTransferOnceForEachElectionThatTheTargetLoses) {
-  elect(ReplicaId(), "2.0");
+TEST_F(EtcdMoveLeaderTest, RepeatsATransferThatFailedWhenTheTargetAnswers) {
+  world.replica.peers = {{.id = kTarget, .synced = false}};
+  elect(ReplicaId());
+  elect(world.replica.id());
+  world.executor.advance(Duration::seconds(3));
   EXPECT_THAT(world.transfers, ElementsAre(kTarget));
-  elect(world.replica.id(), "3.1");
+  world.replica.peers.front().synced = true;
+  world.executor.advance(Duration::seconds(2));
   EXPECT_THAT(world.transfers, ElementsAre(kTarget, kTarget));
   EXPECT_EQ(client.status(call), "open");
-  elect(kTarget, "4.2");
+  elect(kTarget);
   EXPECT_EQ(client.status(call), "");
 }
 
 TEST_F(EtcdMoveLeaderTest, FailsAtOnceIfAThirdReplicaWins) {
-  elect(ReplicaId(3), "2.3");
+  elect(ReplicaId(3));
   EXPECT_EQ(client.status(call), "etcdserver: not leader");
 }
 
