@@ -1,6 +1,7 @@
 // One tenant at one replica: its definition, and what its clients use there. Loop thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -49,11 +50,22 @@ struct Tenant {
   Pace operations = Pace();
   Pace traffic = Pace();
   uint32_t waiting = 0;  // sessions that wait for their turn
+  Instant event_share_used_until{0};
 
   // Bytes went to a client, so the next turns are later.
   void count_sent(uint64_t bytes, Instant now) {
     usage.traffic_bytes += bytes;
     traffic.use(bytes, now);
+  }
+  // Watch events of the etcd API use what requests leave of the byte rate. Requests can book it for seconds ahead, so
+  // events may always take half of it.
+  bool events_must_wait(Instant now) const {
+    return traffic.used_until() > now + Duration::seconds(1) && event_share_used_until > now;
+  }
+  void count_events(uint64_t bytes, Instant now) {
+    count_sent(bytes, now);
+    event_share_used_until =
+        std::clamp(event_share_used_until, now - Duration::seconds(1), now) + traffic.time_for(bytes) * 2;
   }
   bool has_room_for_watch() const {
     return definition.limits.watches == 0 || usage.watches < definition.limits.watches;

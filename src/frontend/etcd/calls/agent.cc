@@ -12,6 +12,7 @@ void Agent::begin(api::Method method, Done<Response> done) {
   start.method = method;
   start.format = api::Format::protobuf;
   start.is_internal = true;
+  start.tenant_of_events = tenant_of_events;
   start.caller = services_.cell.lasting_caller(*client_);
   inner_ = std::make_shared<Call>(static_cast<Carrier&>(*this), std::move(start));
   inner_->was_logged_in = client_->was_logged_in;

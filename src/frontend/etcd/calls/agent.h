@@ -44,6 +44,8 @@ class Agent final : private Carrier {
   // Only a watch or a pause is in progress, so stop() loses no result.
   bool is_waiting() const { return inner_ == nullptr || inner_->method() == api::Method::watch; }
 
+  tenants::Tenant* tenant_of_events = nullptr;  // whose byte rate limits the watches
+
  private:
   template <class Response>
   void begin(api::Method method, Done<Response> done);

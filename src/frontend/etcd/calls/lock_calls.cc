@@ -239,7 +239,9 @@ void LockCalls::change_as_leader(const CallPtr& call, api::ProclaimRequest reque
 
 void LockCalls::show_leader(const CallPtr& call, const Bytes& name) {
   call->has_outcome = call->method() == api::Method::observe;
-  find_leader(begin(call, name));
+  Recipe& recipe = begin(call, name);
+  if (call->method() == api::Method::observe) recipe.agent.tenant_of_events = std::exchange(call->tenant, nullptr);
+  find_leader(recipe);
 }
 
 void LockCalls::find_leader(Recipe& recipe) {
@@ -249,7 +251,11 @@ void LockCalls::find_leader(Recipe& recipe) {
     const keys::KeyValue* const leader = found_by(*response, 0);
     const int64_t revision = response->header.revision;
     if (recipe.call().method() == api::Method::observe && recipe.call().is_open()) {
-      return leader != nullptr ? follow_leader(recipe, *leader, revision) : await_leader(recipe, revision + 1);
+      if (leader == nullptr) return await_leader(recipe, revision + 1);
+      if (tenants::Tenant* const tenant = recipe.agent.tenant_of_events) {
+        tenant->count_events(leader->key.size() + leader->value.size(), services_.cell.context().clock.now());
+      }
+      return follow_leader(recipe, *leader, revision);
     }
     if (leader != nullptr) recipe.call().send(api::LeaderResponse{response->header, *leader});
     end(recipe, leader != nullptr ? api::Status() : recipe_error("election: no leader"));

@@ -15,16 +15,15 @@ void refuse(Call& call, tenants::Tenant& tenant) {
 
 }  // namespace
 
-BytesView Throttle::key_of(const keys::TxnRequest& txn) {
-  BytesView first;
-  const Overloaded key_in{[](const keys::TxnRequest& /*nested*/) { return BytesView(); },
-                          [](std::monostate) { return BytesView(); },
-                          [](const auto& request) { return BytesView(request.key); }};
+Throttle::Subject Throttle::subject_of(const keys::TxnRequest& txn) {
+  Subject first;
+  const Overloaded subject_in{[](const keys::TxnRequest& /*nested*/) { return Subject(); },
+                              [](const auto& request) { return subject_of(request); }};
   keys::all_operations(txn, [&](const keys::Operation& operation) {
-    first = std::visit(key_in, operation.request);
-    return first.empty();
+    first = std::visit(subject_in, operation.request);
+    return first.key.empty();
   });
-  return first.empty() && !txn.compare.empty() ? BytesView(txn.compare.front().key) : first;
+  return first.key.empty() && !txn.compare.empty() ? Subject{txn.compare.front().key} : first;
 }
 
 // Only one branch runs, so the longer one counts.

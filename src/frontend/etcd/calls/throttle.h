@@ -22,7 +22,8 @@ class Throttle {
   template <class Request, class Serve>
   void take(const CallPtr& call, Request&& request, size_t bytes, const Serve& serve) {
     if (cell_.context().tenants == nullptr) return serve(std::forward<Request>(request));
-    const tenants::Demand demand{cell_.tenant_of(*call, key_of(request)), operations_of(request), bytes};
+    const auto [key, access] = subject_of(request);
+    const tenants::Demand demand{cell_.tenant_of(*call, key, access), operations_of(request), bytes};
     if (demand.tenant == nullptr) return serve(std::forward<Request>(request));
     enqueue({call, demand, [request = std::forward<Request>(request), serve]() mutable { serve(std::move(request)); }});
   }
@@ -47,17 +48,22 @@ class Throttle {
   };
   using QueueId = std::pair<const Carrier*, const tenants::Tenant*>;
 
-  // The key that decides the tenant. For a transaction it is the first one.
-  static BytesView key_of(const keys::TxnRequest& txn);
-  static BytesView key_of(const api::CampaignRequest& campaign) { return campaign.name; }
-  static BytesView key_of(const api::LeaderRequest& leader) { return leader.name; }
-  static BytesView key_of(const api::ProclaimRequest& proclaim) {
-    return proclaim.leader ? BytesView(proclaim.leader->key) : BytesView();
+  // The key that decides the tenant, and the permission that the request needs on it.
+  struct Subject {
+    Bytes key;
+    keys::Access access = keys::Access::read;
+  };
+  // For a transaction it is that of the first operation.
+  static Subject subject_of(const keys::TxnRequest& txn);
+  static Subject subject_of(const keys::RangeRequest& range) { return {range.key}; }
+  static Subject subject_of(const keys::PutRequest& put) { return {put.key, keys::Access::write}; }
+  static Subject subject_of(const keys::DeleteRequest& deletion) { return {deletion.key, keys::Access::write}; }
+  static Subject subject_of(const api::CampaignRequest& campaign) { return {campaign.name + '/', keys::Access::write}; }
+  static Subject subject_of(const api::LeaderRequest& leader) { return {leader.name + '/'}; }
+  static Subject subject_of(const api::ProclaimRequest& proclaim) {
+    return {proclaim.leader ? proclaim.leader->key : Bytes(), keys::Access::write};
   }
-  static BytesView key_of(const api::LeaseGrantRequest& /*grant*/) { return {}; }
-  static BytesView key_of(const api::TimeToLiveRequest& /*lease*/) { return {}; }
-  static BytesView key_of(const api::Empty& /*list*/) { return {}; }
-  static BytesView key_of(const auto& request) { return request.key; }
+  static Subject subject_of(const auto& /*without_key*/) { return {}; }
   static uint64_t operations_of(const keys::TxnRequest& txn);
   static uint64_t operations_of(const auto& /*request*/) { return 1; }
 

@@ -52,8 +52,9 @@ class Call {
     bool needs_leader = false;  // the client wants "no leader" while the replica does not serve, even on a stream
     Instant began{0};
     api::RequestSizes sizes = {};
-    bool is_certified = false;  // a client certificate has named the caller
-    bool is_internal = false;   // this replica makes it on behalf of another call
+    bool is_certified = false;                    // a client certificate has named the caller
+    bool is_internal = false;                     // this replica makes it on behalf of another call
+    tenants::Tenant* tenant_of_events = nullptr;  // for an internal watch
   };
 
   Call(Carrier& carrier, Start start) : carrier_(&carrier), start_(std::move(start)) {}

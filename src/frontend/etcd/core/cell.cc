@@ -180,15 +180,14 @@ keys::Caller Cell::lasting_caller(const Call& call) const {
   return caller;
 }
 
-tenants::Tenant* Cell::tenant_of(const Call& call, BytesView key) const {
+tenants::Tenant* Cell::tenant_of(const Call& call, BytesView key, keys::Access access) const {
   if (context_.tenants == nullptr || call.start().is_internal) return nullptr;
   const std::string_view user = call.caller().mark != 0 ? std::string_view(call.caller().user) : std::string_view();
   const keys::Users& users = keyspace().users();
   if (user == keys::kRoot || users.admit(call.caller()) != keys::Code::ok) return nullptr;
   if (tenants::Tenant* const own = context_.tenants->of_etcd_user(user)) return own;
   // A client must not use up the limits of keys that it may not access.
-  const auto may = [&](keys::Access access) { return users.permits(call.caller(), access, {key, {}}); };
-  return key.empty() || may(keys::Access::read) || may(keys::Access::write) ? context_.tenants->of_key(key) : nullptr;
+  return key.empty() || users.permits(call.caller(), access, {key, {}}) ? context_.tenants->of_key(key) : nullptr;
 }
 
 bool Cell::admits(Call& call, bool as_root) const {

@@ -68,7 +68,7 @@ class Cell {
   // Returns the caller of a call that continues. If it has been logged in, a new password does not affect it.
   keys::Caller lasting_caller(const Call& call) const;
   // Returns null if the request has no tenant. `key` is empty for a request without one.
-  tenants::Tenant* tenant_of(const Call& call, BytesView key) const;
+  tenants::Tenant* tenant_of(const Call& call, BytesView key, keys::Access access) const;
   // Ends the call unless the local users admit its caller; `as_root`: with that role.
   bool admits(Call& call, bool as_root = false) const;
 

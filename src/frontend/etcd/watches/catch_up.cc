@@ -65,7 +65,7 @@ std::expected<env::Progress, keys::Code> CatchUp::step(Budget& budget) {
   if (!has_end_) {
     if (!find_end(budget)) return env::Progress::more;
     has_end_ = true;
-    if (watch_->tenant != nullptr) watch_->tenant->count_sent(event_bytes_, cell_.context().clock.now());
+    if (watch_->tenant != nullptr) watch_->tenant->count_events(event_bytes_, cell_.context().clock.now());
     position_ = begin_;
     bytes_ = 0;
     response_ = {.header = cell_.header(through_), .watch_id = watch_->asked.watch_id};
@@ -89,7 +89,7 @@ bool CatchUp::find_end(Budget& budget) {
     const keys::Version& change = keyspace_.change(position_);
     if (change.mod_revision > last_) break;
     if (budget.is_spent()) return false;
-    if (change.mod_revision > through_ ? bytes_ > kWatchMessageBytes
+    if (change.mod_revision > through_ ? bytes_ > kWatchMessageBytes || event_bytes_ > watch_->message_bytes()
                                        : begin_ < end_ && CONCLAVE_PLANT(batch_cut_in_revision)) {
       return true;
     }

@@ -1,6 +1,7 @@
 // One watch, and the events that tell it of changes. Loop thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -13,7 +14,7 @@
 
 namespace conclave::frontend::etcd {
 
-inline constexpr size_t kWatchMessageBytes = 256 << 10;  // at which the next revision goes into the next message
+inline constexpr size_t kWatchMessageBytes = 256 << 10;
 
 // The result of a search for the changes that a watch has missed.
 struct Missed {
@@ -33,6 +34,16 @@ struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
   // By its filters; the range is the caller's business.
   bool wants(const keys::Version& change) const { return change.is_deletion() ? wants_deletions : wants_puts; }
   size_t bytes() const { return sizeof(Watch) + 64 + asked.key.size() + asked.range_end.size(); }
+
+  bool is_throttled(const env::Clock& clock) const {
+    return tenant != nullptr && tenant->events_must_wait(clock.now());
+  }
+  // The size at which the next revision goes into the next message. The tenant's calls wait for each message to be
+  // paid for, so it takes a quarter of a second at most.
+  size_t message_bytes() const {
+    const uint64_t rate = tenant == nullptr ? 0 : tenant->traffic.per_second();
+    return rate == 0 ? kWatchMessageBytes : std::min<uint64_t>(kWatchMessageBytes, rate / 4);
+  }
 
   // What a change at or before `compacted` has replaced is left out.
   api::EventView event_of(const keys::Version& change, int64_t compacted) const;

@@ -22,11 +22,6 @@ std::string reason_of(keys::Code code) {
   return name.empty() ? status.text : fmt::format("rpc error: code = {} desc = {}", name, status.text);
 }
 
-// Events may use the tenant's rate a second in advance, so that they do not starve behind its requests.
-bool is_throttled(const Watch& watch, const env::Clock& clock) {
-  return watch.tenant != nullptr && watch.tenant->traffic.used_until() > clock.now() + Duration::seconds(1);
-}
-
 }  // namespace
 
 template <class Visit>
@@ -109,7 +104,7 @@ std::string Watches::why_refused(const Stream& stream, const api::WatchCreate& r
   if (request.watch_id != 0 && stream.watches.contains(request.watch_id)) {
     return "mvcc: duplicate watch ID provided on the WatchStream";
   }
-  if (tenants::Tenant* const tenant = cell_.tenant_of(call, request.key);
+  if (tenants::Tenant* const tenant = cell_.tenant_of(call, request.key, keys::Access::read);
       tenant != nullptr && !tenant->has_room_for_watch()) {
     ++tenant->usage.refused;
     return fmt::format("conclave: the tenant {} has reached its limit of {} watches", tenant->definition.name,
@@ -147,7 +142,8 @@ void Watches::create(Stream& stream, api::WatchCreate request) {
   Watch& watch = *(stream.watches[response.watch_id] = std::move(made));
   all_.emplace(watch.number, &watch);
   memory_.add(watch.bytes());
-  watch.tenant = cell_.tenant_of(watch.call, watch.asked.key);
+  watch.tenant = watch.call.start().is_internal ? watch.call.start().tenant_of_events
+                                                : cell_.tenant_of(watch.call, watch.asked.key, keys::Access::read);
   if (watch.tenant != nullptr) ++watch.tenant->usage.watches;
   watch.users_changes = users_changes_;
   const int64_t start = watch.asked.start_revision;
@@ -239,13 +235,13 @@ env::Progress Watches::distribute(Budget& budget) {
 bool Watches::deliver(Watch& watch, std::span<const uint64_t> changes, int64_t through, Budget& budget) {
   if (!watch.call.is_open() || !is_permitted(watch)) return true;
   const auto slice = static_cast<size_t>(cell_.context().executor.jobs().slice());
-  if (changes.size() * cost::kItem > slice || is_throttled(watch, cell_.context().clock)) return false;
+  if (changes.size() * cost::kItem > slice || watch.is_throttled(cell_.context().clock)) return false;
   size_t bytes = 0;
   for (const uint64_t position : changes) bytes += watch.bytes_of(cell_.keyspace().change(position));
   budget.spend(changes.size() * cost::kItem);
-  if (bytes > std::min(kWatchMessageBytes, slice) || watch.call.congested(bytes)) return false;
+  if (bytes > std::min(watch.message_bytes(), slice) || watch.call.congested(bytes)) return false;
   budget.spend(bytes * cost::kByte);
-  if (watch.tenant != nullptr) watch.tenant->count_sent(bytes, cell_.context().clock.now());
+  if (watch.tenant != nullptr) watch.tenant->count_events(bytes, cell_.context().clock.now());
   watch.call.send_encoded(encoder_.encode(cell_, watch, changes, through));
   watch.has_heard = true;
   watch.next = through + 1;
@@ -312,7 +308,12 @@ bool Watches::begin_catch_up(Stream& stream) {
   stream.turn = next->first + 1;
   Watch& watch = *next->second;
   if (!is_permitted(watch)) return true;
-  if (is_throttled(watch, cell_.context().clock)) return false;
+  if (watch.is_throttled(cell_.context().clock)) {
+    if (++stream.throttled_in_a_row < stream.behind.size()) return true;
+    stream.throttled_in_a_row = 0;
+    return false;
+  }
+  stream.throttled_in_a_row = 0;
   const bool is_pinned = watch.is_pinned && stream.pin.holds() && watch.next >= stream.pinned_from;
   if (watch.next < compacted_ && !is_pinned && cell_.compactions().misses_nothing(watch.span, watch.next)) {
     watch.next = compacted_;

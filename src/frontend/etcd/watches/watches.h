@@ -50,6 +50,7 @@ class Watches final : Distribution::Receiver {
     int64_t next_id = 0;
     std::map<uint64_t, Watch*> behind;  // by number
     uint64_t turn = 0;                  // the number at which the catching up goes on
+    size_t throttled_in_a_row = 0;      // the stream waits only when all that are behind are throttled
     std::unique_ptr<CatchUp> catch_up;
     // For a while, a compaction does not affect the watches with `is_pinned`.
     keys::Pin pin;
