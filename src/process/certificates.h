@@ -32,6 +32,7 @@ class Certificates {
 
   // REQUIRES for these: load() has succeeded.
   void reload();
+  const tls::Context& context() const { return *context_; }
   env::Network& encrypted() { return *encrypted_; }
   // Also accepts connections that do not use TLS.
   env::Network& either() { return *either_; }

@@ -5,6 +5,8 @@
 #include <system_error>
 #include <utility>
 
+#include "wire/http/server.h"
+
 namespace conclave::server {
 
 std::string to_string(const OpenPorts& ports) {
@@ -13,12 +15,22 @@ std::string to_string(const OpenPorts& ports) {
     out += fmt::format("{}{} {}", out.empty() ? "" : ", ", who, where);
   };
   using Listening = std::pair<std::string_view, const std::vector<env::Address>*>;
-  for (const auto& [who, addresses] :
-       {Listening{"clients", &ports.clients}, {"lock service", &ports.lock_service}, {"replicas", &ports.replicas}}) {
+  for (const auto& [who, addresses] : {Listening{"clients", &ports.clients},
+                                       {"lock service", &ports.lock_service},
+                                       {"etcd", &ports.etcd},
+                                       {"replicas", &ports.replicas}}) {
     for (const env::Address& address : *addresses) add(who, env::to_string(address));
   }
   if (ports.http != "off") add("HTTP", ports.http);
   return out.empty() ? "none" : out;
+}
+
+OpenPorts remote_ports(OpenPorts ports) {
+  for (auto* const addresses : {&ports.clients, &ports.lock_service, &ports.etcd, &ports.replicas}) {
+    std::erase_if(*addresses, [](const env::Address& address) { return http::is_loopback(address.host); });
+  }
+  ports.http = "off";
+  return ports;
 }
 
 std::string_view rights_of_anybody(const Configuration& configuration) {

@@ -13,10 +13,14 @@ namespace conclave::server {
 struct OpenPorts {
   std::vector<env::Address> clients, lock_service, replicas;
   std::string http;  // separated by spaces, or "off"
+  std::vector<env::Address> etcd = {};
 };
 
 // "clients 10.0.0.1:2181, replicas 10.0.0.1:2888"; "none".
 std::string to_string(const OpenPorts& ports);
+
+// Returns those that other machines can reach and that could use TLS, which the HTTP port cannot.
+OpenPorts remote_ports(OpenPorts ports);
 
 // What a client may do without authentication.
 std::string_view rights_of_anybody(const Configuration& configuration);

@@ -9,7 +9,6 @@
 #include "server/audit/part.h"
 #include "server/clients/part.h"
 #include "server/etcd/part.h"
-#include "server/exposure.h"
 #include "server/http/part.h"
 #include "server/locks/part.h"
 #include "server/login/part.h"
@@ -21,6 +20,7 @@
 #include "server/past/part.h"
 #include "server/registry/part.h"
 #include "server/replica/part.h"
+#include "server/shared_settings.h"
 #include "server/site/part.h"
 #include "server/stalls/part.h"
 #include "server/tenants/part.h"
@@ -60,6 +60,14 @@ PageHead page_head(const Configuration& c) {
   return {.cell = c.cell.name,
           .engine = std::string(consensus::to_string(c.replica.options.engine)),
           .self = std::to_string(c.replica.id)};
+}
+
+// For `conclave doctor`.
+std::vector<std::pair<std::string, std::string>> configured_facts(const Configuration& c) {
+  auto facts = changed_shared_settings(c);
+  for (auto& [name, value] : facts) name.insert(0, "setting.");
+  if (!c.replica.zone.empty()) facts.emplace_back("zone", c.replica.zone);
+  return facts;
 }
 
 void log_start(const Configuration& c, const ClientsPart& clients, const LocksPart& locks, const HttpPart& http) {
@@ -115,8 +123,14 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   add<StallsPart>(world, past);
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);
   auto& login = add<LoginPart>(c.login, replays_file(c.replica.data_directory), world);
-  auto& clients = add<ClientsPart>(with(tenants, front_end_settings(c)), secure_addresses(c), world, replica, past,
-                                   audit, tls, login, all_figures);
+  frontend::zookeeper::Settings client_settings = with(tenants, front_end_settings(c));
+  client_settings.other_facts = [this, configured = configured_facts(c)] {
+    auto facts = configured;
+    facts.emplace_back("without_tls", to_string(remote_ports(open_ports_())));
+    return facts;
+  };
+  auto& clients = add<ClientsPart>(std::move(client_settings), secure_addresses(c), world, replica, past, audit, tls,
+                                   login, all_figures);
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);
   const bool keys_open = c.etcd.port != 0 && !(c.etcd.tls && c.tls.client_certificates == "need");
@@ -124,17 +138,21 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   add<CellPart>(world, replica, memory, clients, past, page);
   auto& http = add<HttpPart>(c.http, world, replica, clients, all_figures,
                              [&page](const HttpRequest& request) { return page.answer(request); });
-  add<EtcdPart>(
+  auto& etcd = add<EtcdPart>(
       c.etcd, c.replica.data_directory, tree_bytes_max, [&http] { return http.metrics(); }, tenants, world, replica,
       audit, tls);
 
-  introduce_ = [&c, &world, &clients, &locks, &http] {
-    log_start(c, clients, locks, http);
+  open_ports_ = [&c, &world, &clients, &locks, &http, &etcd] {
     OpenPorts open{.clients = clients.plain_addresses(), .lock_service = {}, .replicas = {}, .http = http.addresses()};
     if (c.tls.lock_service != "only") open.lock_service = locks.addresses();
     const bool takes_plain_peers = !c.peer_tls.connect || c.peer_tls.plain_too;
     if (world.peers() != nullptr && takes_plain_peers) open.replicas = {world.peers()->local()};
-    log_exposure(c, open);
+    open.etcd = etcd.plain_addresses();
+    return open;
+  };
+  introduce_ = [this, &c, &clients, &locks, &http] {
+    log_start(c, clients, locks, http);
+    log_exposure(c, open_ports_());
   };
 }
 

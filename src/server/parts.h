@@ -9,6 +9,7 @@
 
 #include "os/world.h"
 #include "server/configuration.h"
+#include "server/exposure.h"
 #include "server/part.h"
 #include "server/process/service_manager.h"
 
@@ -43,6 +44,7 @@ class Parts {
   std::vector<PartFigures> figures() const;
 
   std::vector<std::unique_ptr<Part>> parts_;
+  std::function<OpenPorts()> open_ports_;
   std::function<void()> introduce_;
 };
 

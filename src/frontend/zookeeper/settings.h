@@ -114,6 +114,8 @@ struct Settings {
   std::function<Result<>(ReplicaId to)> hand_over;
   // What mntr and cell tell of the other front ends of this process; empty: nothing.
   std::function<std::vector<std::pair<std::string_view, uint64_t>>()> other_figures;
+  // Further lines of the word cell, whose values are texts without tabs or line breaks; empty: none.
+  std::function<std::vector<std::pair<std::string, std::string>>()> other_facts;
 };
 
 }  // namespace conclave::frontend::zookeeper

@@ -39,6 +39,11 @@ class EtcdPart final : public Part {
   void stop() override { server_->stop(); }
   std::vector<PartFigures> figures() const override;
 
+  // REQUIRES: started.
+  std::vector<env::Address> plain_addresses() const {
+    return settings_.tls || server_ == nullptr ? std::vector<env::Address>() : server_->addresses();
+  }
+
  private:
   const EtcdSettings& settings_;
   const std::string data_directory_;

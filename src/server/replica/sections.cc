@@ -53,6 +53,8 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        kDay,
        {},
        ticks},
+      {"replica.zone", "", &s.zone, "",
+       "Failure domain of this replica, such as a rack or an availability zone (empty means its host)."},
       {"replica.rank", "", &s.options.rank, "",
        "Priority for becoming master (0 is the lowest). The master transfers leadership to a voter that has a higher "
        "rank and has caught up.",

@@ -1,6 +1,7 @@
 #include "server/replica/settings.h"
 
 #include <algorithm>
+#include <cctype>
 #include <fmt/format.h>
 #include <map>
 #include <set>
@@ -21,6 +22,9 @@ constexpr int64_t kVotersMax = 64;  // what the engines count votes of
 void check_directories(const CellSettings& cell, ReplicaSettings& replica, Report& report) {
   if (replica.data_directory.empty()) report.error("replica.data_directory", "is required");
   if (replica.journal_directory == replica.data_directory) replica.journal_directory.clear();
+  const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-'; };
+  if (replica.zone.size() > 63 || !std::ranges::all_of(replica.zone, is_allowed))
+    report.error("replica.zone", "a zone has up to 63 letters, digits, dots, underscores and hyphens");
   if (cell.name.empty()) report.error("cell.name", "the cell name must not be empty");
   if (!cell.incarnation.empty() && !parse_incarnation(cell.incarnation))
     report.error("cell.incarnation",

@@ -31,6 +31,7 @@ struct ReplicaSettings {
   int64_t id = kNoId;  // as MemberSetting::id; kNoId: the only member of the cell
   std::string data_directory;
   std::string journal_directory;  // empty: the data directory
+  std::string zone;
   bool listen_on_all_addresses = false;
   bool ignore_zookeeper_data = false;
   bool core_files = false;

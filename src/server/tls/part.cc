@@ -3,11 +3,30 @@
 #include <utility>
 
 namespace conclave::server {
+namespace {
+
+uint64_t certificate_expiry(const tls::Context* context) {
+  return context == nullptr ? 0 : static_cast<uint64_t>(context->expires_s());
+}
+
+uint64_t crl_expiry(const tls::Context* context) {
+  return context == nullptr ? 0 : static_cast<uint64_t>(context->revocation_expires_s().value_or(0));
+}
+
+}  // namespace
 
 Result<> TlsPart::start() {
   if (!settings_.offered()) return {};
   certificates_ = make_certificates(settings_, hosts_, handshake_max_, world_.env());
   return certificates_->load();
+}
+
+std::vector<PartFigures> TlsPart::figures() const {
+  const tls::Context* const context = certificates_ == nullptr ? nullptr : &certificates_->context();
+  return {{.help = "Unix time at which the certificate presented to clients expires, or 0 without one",
+           .figures = {{"certificate_expiry_seconds", certificate_expiry(context)}}},
+          {.help = "Unix time at which the first revocation list for clients expires, or 0 without one",
+           .figures = {{"crl_expiry_seconds", crl_expiry(context)}}}};
 }
 
 env::Network& TlsPart::clients() {
@@ -29,6 +48,14 @@ Result<> PeerTlsPart::start() {
   if (auto loaded = tls_->load(); !loaded) return loaded;
   world_.peers()->protect(*tls_);
   return {};
+}
+
+std::vector<PartFigures> PeerTlsPart::figures() const {
+  const tls::Context* const context = tls_ == nullptr ? nullptr : &tls_->context();
+  return {{.help = "Unix time at which the certificate presented to other replicas expires, or 0 without one",
+           .figures = {{"peer_certificate_expiry_seconds", certificate_expiry(context)}}},
+          {.help = "Unix time at which the first revocation list for replicas expires, or 0 without one",
+           .figures = {{"peer_crl_expiry_seconds", crl_expiry(context)}}}};
 }
 
 }  // namespace conclave::server

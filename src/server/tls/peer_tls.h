@@ -33,6 +33,8 @@ class PeerTls final : public os::PeerGuard {
 
   // The first time, before any connection.
   Result<> load();
+  // REQUIRES: load() has succeeded.
+  const tls::Context& context() const { return *context_; }
 
   std::unique_ptr<env::Stream> accepted(std::unique_ptr<env::Stream> stream, std::vector<std::string> hosts,
                                         Refused refused) override;

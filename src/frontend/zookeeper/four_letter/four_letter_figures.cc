@@ -29,6 +29,16 @@ std::string member_list(const ServerView& view, const replica::Status& status) {
   return format_member_config(config);
 }
 
+// Returns "2=130 3=128": the members that answer the master, each with the last position that it has acknowledged.
+std::string followers_of(const replica::Status& status) {
+  std::string text;
+  for (const replica::PeerStatus& peer : status.peers) {
+    if (peer.id == status.self || !peer.synced) continue;
+    text += fmt::format("{}{}={}", text.empty() ? "" : " ", number_of(peer.id), peer.match.value);
+  }
+  return text.empty() ? "none" : text;
+}
+
 class Rows {
  public:
   Rows(std::string_view prefix, Bytes* out) : prefix_(prefix), out_(out) {}
@@ -189,6 +199,10 @@ void write_cell(const ServerView& view, Bytes* out) {
     row("id", name_of(view.hub.replica.id()));
     row("members", list);
   }
+  if (view.hub.settings.other_facts) {
+    for (const auto& [name, value] : view.hub.settings.other_facts()) row(name, value);
+  }
+  if (status.standing == replica::Standing::master && status.peers.size() > 1) row("followers", followers_of(status));
   const Rows members("zk_", out);
   members("member_version", status.member_version);
   members("waits_for", status.waits_for.empty() ? "nothing" : status.waits_for);
