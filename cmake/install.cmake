@@ -38,6 +38,7 @@ foreach(program ${programs})
     install_built(${program} RUNTIME DESTINATION libexec/conclave)  # where src/cli/programs.cc looks
   endif()
 endforeach()
+configure_file(packaging/prometheus/alerts.yml share/conclave/alerts.yml COPYONLY)
 # Man pages and completion, which the programs have written when they were built (src/cli/manual).
 install(DIRECTORY ${CMAKE_BINARY_DIR}/share/ DESTINATION ${CMAKE_INSTALL_DATADIR} OPTIONAL)
 install(FILES LICENSE TYPE DOC)

@@ -45,6 +45,11 @@ def unpack(folder: str, suite: str, packages: list[str], pattern: str) -> pathli
     return root
 
 
+def promtool_program() -> str:
+    """Downloads promtool on first use. Debian 12 has it only together with a Prometheus server."""
+    return str(unpack("promtool", PEER_SUITE, ["promtool"], "promtool_*") / "usr/bin/promtool")
+
+
 def etcd_program() -> str:
     """Downloads etcd 3.5 on first use."""
     return str(unpack("etcd", PEER_SUITE, ["etcd-server"], "etcd-server_*") / "usr/bin/etcd")

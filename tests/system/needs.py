@@ -20,6 +20,7 @@ NEEDS = {
     "secure_clients": f"{CLIENTS} stunnel4 puresasl.py /usr/include/sasl/sasl.h /usr/lib/*/sasl2/libdigestmd5.so",
     "kerberos": f"KERBEROS {ZOOKEEPER} krb5kdc kadmin.local kinit kerberos.py",
     "pages": f"root KERBEROS SWARM {GATEWAY} {ZOOKEEPER} ip curl jq dig etcdctl kadmin.local stunnel4",
+    "doctor": "root ip cc",
     "compare": "grpc.py",
     "etcd_import": "etcd",
     "etcdctl": "etcdctl",

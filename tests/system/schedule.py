@@ -22,6 +22,7 @@ class Run:
 DEFAULT = [Run(ALONE, 200)]
 
 RUNS = {
+    "alerts": [Run(TOGETHER, 200)],
     "audit": [Run(TOGETHER, 120)],
     "backup": [Run(TOGETHER, 150)],
     "bench": [Run(ALONE, 240)],
@@ -43,6 +44,7 @@ RUNS = {
                      Run(ALONE, 300, f"--operations 6000 {SEED}", engine="raft", threads=True)],
     "digests": [Run(TOGETHER, 200)],
     "dns": [Run(TOGETHER, 240)],
+    "doctor": [Run(TOGETHER, 300)],
     "engine": [Run(TOGETHER, 200)],
     "ensemble_kill": [Run(TOGETHER, 150, f"--cycles 2 {SEED}")],
     "etcd_import": [Run(TOGETHER, 200)],

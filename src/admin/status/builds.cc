@@ -1,12 +1,11 @@
 #include "admin/status/builds.h"
 
 #include <fmt/format.h>
-#include <map>
 
 namespace conclave::cli {
 
-std::string builds_text(const CellReport& cell) {
-  std::map<std::string, std::string, std::less<>> builds;  // who runs each
+std::map<std::string, std::string, std::less<>> builds_of(const CellReport& cell) {
+  std::map<std::string, std::string, std::less<>> builds;
   for (const ReplicaReport& replica : cell.replicas) {
     std::string_view build = replica.text("version");
     constexpr std::string_view kOurs = "-conclave-";  // between the release of ZooKeeper that it behaves like, and ours
@@ -16,6 +15,11 @@ std::string builds_text(const CellReport& cell) {
     std::string& who = builds[std::string(build)];
     who += (who.empty() ? "" : ", ") + env::to_string(replica.address);
   }
+  return builds;
+}
+
+std::string builds_text(const CellReport& cell) {
+  const auto builds = builds_of(cell);
   if (builds.empty()) return "";
   if (builds.size() == 1) return fmt::format("build {}\n", builds.begin()->first);
   std::string out = "builds differ:";

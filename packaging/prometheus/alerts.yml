@@ -1,0 +1,102 @@
+# Prometheus alerting rules for Conclave. Give each cell a job of its own, with "conclave" in its name.
+# Some metrics have ZooKeeper's names, so the rules can also match ZooKeeper servers.
+groups:
+  - name: conclave
+    rules:
+      - alert: ConclaveServerDown
+        expr: up{job=~".*conclave.*"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          description: Start the server, or check its HTTP port.
+      - alert: ConclaveNotServing
+        expr: conclave_serving + conclave_witness == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not serve clients."
+          description: Run `conclave doctor`.
+      - alert: ConclaveVoterMissing
+        expr: quorum_size - 1 > synced_followers
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A voter does not follow the master {{ $labels.instance }}."
+          description: Start or replace the voter that `conclave doctor` names.
+      - alert: ConclaveMasterChanged
+        expr: increase(election_time_count[5m]) > 0
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }} was without a master."
+          description: Run `conclave why master`.
+      - alert: ConclaveReplicaLagging
+        expr: conclave_peer_lag > 100000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replica {{ $labels.replica }} is falling behind."
+          description: Check its disk, its CPU and its network.
+      - alert: ConclaveMemoryNearlyFull
+        expr: conclave_tree_bytes > 0.8 * (conclave_tree_bytes_max > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The data of {{ $labels.instance }} takes over 80 % of its memory limit."
+          description: Delete data or add memory, before writes are refused.
+      - alert: ConclaveSlowDisk
+        expr: fsynctime{quantile="0.99"} > 100
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The 99th percentile of fsync on {{ $labels.instance }} is above 100 ms."
+          description: Put the journal on an SSD that no other program keeps busy.
+      - alert: ConclaveJournalDamaged
+        expr: conclave_damaged > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The journal of {{ $labels.instance }} is damaged, and no peer has repaired it."
+          description: Start all replicas, and check this one's disk.
+      - alert: ConclaveStateWasCorrupt
+        expr: increase(digest_mismatches_count[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The state of {{ $labels.instance }} was found corrupt."
+          description: Read its log, and test the machine's memory.
+      - alert: ConclaveStateNotRepaired
+        expr: conclave_state_wrong + conclave_state_disputed > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The state of {{ $labels.instance }} is corrupt or disputed."
+          description: Start all replicas, and enable digests.heal.
+      - alert: ConclaveAuditRecordsLost
+        expr: increase(conclave_audit_dropped[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped audit records."
+          description: Check where the audit log goes, or raise audit.queue_bytes_max.
+      - alert: ConclaveCertificateExpiring
+        expr: >-
+          (conclave_certificate_expiry_seconds > 0) - time() < 14 * 86400
+          or (conclave_peer_certificate_expiry_seconds > 0) - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within two weeks."
+          description: Replace its file. The server reloads it without a restart.
+      - alert: ConclaveRevocationListExpiring
+        expr: >-
+          (conclave_crl_expiry_seconds > 0) - time() < 86400
+          or (conclave_peer_crl_expiry_seconds > 0) - time() < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "A revocation list of {{ $labels.instance }} expires within a day."
+          description: Replace its file, or TLS connections will be refused.
+      - alert: ConclaveUpgradeUnfinished
+        expr: count by (job) (count by (job, build) (conclave_build_info)) > 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The servers of {{ $labels.job }} run different builds."
+          description: Finish the upgrade, or roll it back.

@@ -1,0 +1,84 @@
+// The conditions that tests/system/doctor_test.py does not produce in a real cell.
+#include "admin/doctor/checks.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace conclave::cli::doctor {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using ::testing::StartsWith;
+
+class DoctorTest : public ::testing::Test {
+ protected:
+  DoctorTest() {
+    for (const int id : {1, 2, 3}) {
+      seen.cell.replicas.push_back(read_report(
+          {fmt::format("h{}", id), 2181},
+          fmt::format("zk_version\t3.8.0-conclave-0.2.0\nzk_server_state\t{}\nid\t{}\nwaits_for\tnothing\n"
+                      "without_tls\tnone\nquorum_size\t3\nleader_uptime\t1\nsynced_followers\t2\ncommitted\t9\n"
+                      "followers\t2=9 3=9\nmembers\tserver.1=h1:1:2 server.2=h2:1:2 server.3=h3:1:2 version=1\n",
+                      id == 1 ? "leader" : "follower", id)));
+    }
+    seen.master_a_second_later = seen.cell.replicas.front();
+    seen.now_s = 1'000'000;
+  }
+
+  auto& figures(size_t id) { return seen.cell.replicas.at(id - 1).figures; }
+  std::vector<std::string> findings() const {
+    std::vector<std::string> all;
+    for (const Finding& one : diagnose(seen))
+      all.push_back(fmt::format("{}{}: {}", one.is_critical ? "critical " : "", one.check, one.problem));
+    return all;
+  }
+
+  Observations seen;
+};
+
+TEST_F(DoctorTest, AFollowerThatCatchesUpWithinTheSecondDoesNotLag) {
+  figures(1)["followers"] = "2=9 3=4";
+  EXPECT_THAT(findings(), IsEmpty());
+  seen.master_a_second_later->figures["followers"] = "2=20 3=8";
+  EXPECT_THAT(findings(), ElementsAre(StartsWith("lag: voter 3 (h3) is more than a second behind")));
+}
+
+TEST_F(DoctorTest, CriticalFindingsComeFirst) {
+  figures(1)["damaged"] = "2";
+  figures(2)["crl_expiry_seconds"] = "1003000";
+  figures(3)["peer_certificate_expiry_seconds"] = "1000000";
+  figures(3)["state"] = "wrong";
+  EXPECT_THAT(
+      findings(),
+      ElementsAre(StartsWith("critical corruption: the state of replica 3 (h3:2181) is wrong"),
+                  "critical certificate: the certificate for other replicas of replica 3 (h3:2181) has expired",
+                  "corruption: replica 1 (h1:2181) has 2 damaged log entries",
+                  "certificate: the revocation list for clients of replica 2 (h2:2181) expires in less than 1 h"));
+}
+
+TEST_F(DoctorTest, AnOlderReleaseIsNotTakenForHealthyOrForDifferentSettings) {
+  figures(3)["version"] = "3.8.0-conclave-0.1.0";
+  figures(3).erase("without_tls");
+  figures(1)["setting.cell.reconfig"] = figures(2)["setting.cell.reconfig"] = "true";
+  EXPECT_THAT(findings(),
+              ElementsAre(StartsWith("unchecked: replica 3"),
+                          "versions: the replicas run different builds: 0.1.0 on h3:2181; 0.2.0 on h1:2181, h2:2181"));
+}
+
+TEST_F(DoctorTest, AnOlderMasterStillShowsThatAVoterIsMissing) {
+  figures(1).erase("followers");
+  figures(1)["synced_followers"] = "1";
+  seen.cell.replicas.pop_back();
+  EXPECT_THAT(findings(), ElementsAre("member: only 2 of 3 voters are up"));
+}
+
+TEST_F(DoctorTest, ReplicasOfTwoCellsAreNotCompared) {
+  figures(1)["cell_identity"] = "a";
+  figures(2)["cell_identity"] = "b";
+  EXPECT_THAT(findings(), ElementsAre("critical master: the replicas belong to different cells"));
+}
+
+}  // namespace
+}  // namespace conclave::cli::doctor

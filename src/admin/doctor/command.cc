@@ -1,0 +1,103 @@
+#include <algorithm>
+#include <chrono>
+#include <fmt/format.h>
+#include <thread>
+
+#include "admin/doctor/checks.h"
+#include "admin/member/find_master.h"
+#include "admin/session/ask.h"
+#include "admin/session/named_servers.h"
+#include "base/printing/layout.h"
+#include "base/printing/printable.h"
+#include "cli/command/command_line.h"
+#include "cli/command/output.h"
+#include "cli/options/addresses.h"
+#include "cli/options/common_options.h"
+#include "cli/options/tls_files.h"
+
+namespace conclave::cli {
+namespace {
+
+using doctor::Finding;
+
+constexpr int kExitWarning = 1, kExitCritical = 3;
+
+struct DoctorArguments {
+  std::string servers;
+  TlsFiles tls;
+  Duration timeout = Duration::seconds(2);
+};
+
+Result<doctor::Observations> observe(const std::vector<env::Address>& servers, const TlsContext& tls,
+                                     Duration timeout) {
+  auto cell = ask_replicas(servers, tls, timeout);
+  if (!cell) return std::unexpected(cell.error());
+  find_members(tls, timeout, &*cell);
+  doctor::Observations seen{.cell = *std::move(cell), .master_a_second_later = {}};
+  if (const auto masters = seen.cell.leaders(); masters.size() == 1 && !masters.front()->text("followers").empty()) {
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    auto later = ask_replicas({masters.front()->address}, tls, timeout);
+    if (!later) return std::unexpected(later.error());
+    seen.master_a_second_later = std::move(later->replicas.front());
+  }
+  seen.now_s = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
+  return seen;
+}
+
+std::string_view severity_of(const Finding& finding) {
+  return finding.is_critical ? "critical" : "warning";
+}
+
+void print(const std::vector<Finding>& findings, size_t replicas) {
+  if (invocation().json) {
+    std::vector<JsonObject> objects(findings.size());
+    std::ranges::transform(findings, objects.begin(), [](const Finding& finding) {
+      return JsonObject()
+          .text("check", finding.check)
+          .text("severity", severity_of(finding))
+          .text("problem", printable(finding.problem))
+          .text("fix", finding.fix);
+    });
+    return print_json_result(JsonObject().number("replicas_checked", replicas).objects("findings", objects));
+  }
+  for (const Finding& finding : findings) {
+    print_text(stdout, wrapped(fmt::format("{:8}  {}\n    fix:  {}\n\n", severity_of(finding),
+                                           printable(finding.problem), finding.fix),
+                               kScreenWidth));
+  }
+  const auto counted = [](size_t count, std::string_view noun) {
+    return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+  };
+  print_text(stdout, fmt::format("checked {}: {}\n", counted(replicas, "replica"),
+                                 findings.empty() ? "nothing is wrong" : counted(findings.size(), "finding")));
+}
+
+int run(const DoctorArguments& arguments) {
+  const auto servers = zookeeper_servers(arguments.servers, arguments.tls);
+  if (!servers) return refuse(servers.error());
+  const auto tls = read_tls(arguments.tls);
+  if (!tls) return refuse(tls.error());
+  const auto seen = observe(*servers, *tls, arguments.timeout);
+  if (!seen) return refuse(seen.error(), kExitCritical);
+  const std::vector<Finding> findings = doctor::diagnose(*seen);
+  print(findings, static_cast<size_t>(std::ranges::count_if(seen->cell.replicas, &ReplicaReport::works)));
+  return findings.empty() ? 0 : findings.front().is_critical ? kExitCritical : kExitWarning;
+}
+
+}  // namespace
+
+void declare_doctor(CommandLine* command) {
+  auto* arguments = command->make<DoctorArguments>();
+  add_servers_option(command, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
+  command->add_option("--timeout", arguments->timeout, "time to wait for each server's reply (default 2s)")
+      ->unit(settings::kMilliseconds)
+      ->range(1, 600'000);
+  add_tls_options(command, &arguments->tls);
+  add_json_option(command);
+  command->footer =
+      "Exit codes: 0 nothing is wrong; 1 warnings; 2 bad arguments; 3 a critical finding, or no replica answers.";
+  command->example = "--servers 10.0.0.1";
+  command->run = [=] { return run(*arguments); };
+}
+
+}  // namespace conclave::cli

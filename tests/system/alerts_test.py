@@ -1,0 +1,104 @@
+#!/usr/bin/python3
+"""The alerting rules that ship: promtool evaluates them on the metrics of a real master, as they are and with faults.
+
+Prints the cases and `N passed, M failed`.
+"""
+import json
+import re
+import subprocess
+import sys
+import urllib.request
+
+from cases import expect, run_chosen
+from cell import HOST, ROOT, Cell, free_ports, wait_for
+from debian_packages import promtool_program
+
+RULES = ROOT / "packaging/prometheus/alerts.yml"
+ALERTS = re.findall(r"alert: (\w+)", RULES.read_text())
+DAY = 86_400
+# The values are in promtool's notation, with a sample each minute. Its clock starts at 0.
+RISING = "0+1x70"
+FAULTS = [
+    ("ConclaveServerDown", "up", 0),
+    ("ConclaveNotServing", "conclave_serving", 0),
+    ("ConclaveVoterMissing", "synced_followers", 1),
+    ("ConclaveMasterChanged", "election_time_count", RISING),
+    ("ConclaveReplicaLagging", "conclave_peer_lag", 200_000),
+    ("ConclaveMemoryNearlyFull", "conclave_tree_bytes_max", 1),
+    ("ConclaveSlowDisk", "fsynctime", 150),
+    ("ConclaveJournalDamaged", "conclave_damaged", 1),
+    ("ConclaveStateWasCorrupt", "digest_mismatches_count", RISING),
+    ("ConclaveStateNotRepaired", "conclave_state_wrong", 1),
+    ("ConclaveStateNotRepaired", "conclave_state_disputed", 1),
+    ("ConclaveAuditRecordsLost", "conclave_audit_dropped", RISING),
+    ("ConclaveCertificateExpiring", "conclave_certificate_expiry_seconds", 13 * DAY),
+    ("ConclaveCertificateExpiring", "conclave_peer_certificate_expiry_seconds", 13 * DAY),
+    ("ConclaveRevocationListExpiring", "conclave_crl_expiry_seconds", DAY // 2),
+    ("ConclaveRevocationListExpiring", "conclave_peer_crl_expiry_seconds", DAY // 2),
+]
+HARMLESS = [("conclave_tree_bytes_max", 0), ("conclave_certificate_expiry_seconds", 15 * DAY),
+            ("conclave_crl_expiry_seconds", 2 * DAY)]
+
+
+class ScrapedCell(Cell):
+    def __init__(self):
+        self.http_ports = free_ports(3)
+        super().__init__(3, {"audit.enable": "true"})
+
+    def configure(self, replica):
+        super().configure(replica)
+        with replica.config.open("a") as config:
+            config.write(f"admin.serverPort={self.http_ports[replica.number - 1]}\n")
+
+    def scrape(self, number):
+        """Returns (name, labels, value) for each sample."""
+        with urllib.request.urlopen(f"http://{HOST}:{self.http_ports[number - 1]}/metrics", timeout=20) as page:
+            found = re.findall(r"(?m)^(\w+)(?:\{(.*)\})? (\S+)$", page.read().decode())
+        return [("up", "", "1"), *(sample for sample in found if sample[0] in RULES.read_text())]
+
+
+def scenario(samples, firing, **changed):
+    expect(set(changed) <= {name for name, _, _ in samples}, f"the server has no metric {changed}")
+    changed = {"fsynctime": 1} | changed  # this machine's disk may really be slow
+    values = [str(changed.get(name, value)) for name, _, value in samples]
+    series = [{"series": f'{name}{{job="conclave",instance="a",{labels}}}',
+               "values": value if value == RISING else f"{value}+0x70"}
+              for (name, labels, _), value in zip(samples, values)]
+    wanted = [{"labels": f'{{alertname="{firing}"}}', "value": 1}] if firing else []
+    return {"name": f"{firing} {changed}", "interval": "1m", "input_series": series,
+            "promql_expr_test": [{"expr": 'group by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "65m",
+                                  "exp_samples": wanted}]}
+
+
+def promtool(*arguments):
+    done = subprocess.run([promtool_program(), *map(str, arguments)], capture_output=True, text=True, check=False)
+    expect(done.returncode == 0, done.stdout + done.stderr)
+
+
+def rules():
+    promtool("check", "rules", "--lint-fatal", RULES)
+    with ScrapedCell() as cell:
+        cell.start()
+        cell.wait_serving()
+
+        def healthy_master():
+            samples = cell.scrape(cell.wait_serving())
+            return ("synced_followers", "", "2") in samples and samples
+
+        samples = wait_for(healthy_master, 30, "a master with two followers")
+        scenarios = [scenario(samples, alert, **{name: value}) for alert, name, value in FAULTS]
+        scenarios += [scenario(samples, None), *(scenario(samples, None, **{name: value}) for name, value in HARMLESS)]
+        scenarios.append(scenario([*samples, ("conclave_build_info", 'build="other"', 1)], "ConclaveUpgradeUnfinished"))
+        tests = cell.directory / "tests.yml"
+        tests.write_text(json.dumps({"rule_files": [str(RULES)], "tests": scenarios}))
+        promtool("test", "rules", tests)
+    expect({alert for alert, _, _ in FAULTS} | {"ConclaveUpgradeUnfinished"} == set(ALERTS), "an alert has no test")
+
+
+def documented():
+    listed = re.findall(r"(?m)^\| `(Conclave\w+)` \|", (ROOT / "docs/operate/monitoring.md").read_text())
+    expect(listed == ALERTS, f"monitoring.md lists {listed}")
+
+
+if __name__ == "__main__":
+    sys.exit(run_chosen({"rules": rules, "documented": documented}, __doc__))
