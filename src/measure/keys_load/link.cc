@@ -39,6 +39,7 @@ class GrpcLink final : public StreamLink {
       }
       call.on_answer(call.answer);
     };
+    send();  // the preface, without which servers close an unused connection
   }
 
   void call(api::Method method, BytesView request, OnAnswer on_answer, OnFailure on_failure) override {
