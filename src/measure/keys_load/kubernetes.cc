@@ -232,13 +232,27 @@ class Cluster {
     world_.loop().schedule(kCompactionInterval, [this, revision] {
       if (!is_updating_) return;
       ++under_way_;
-      call<api::HeaderResponse>(links_.size() - 1, api::Method::compact, api::RevisionRequest{revision},
-                                [this](const auto&) {
-                                  ++phase_.compactions;
-                                  count_down();
-                                });
+      compact(revision);
       compact_later(revision_);
     });
+  }
+
+  // An overloaded store refuses some calls. An attempt that has failed may also have had its effect.
+  void compact(int64_t revision) {
+    const auto done = [this](const auto& /*response*/) {
+      ++phase_.compactions;
+      count_down();
+    };
+    call<api::HeaderResponse>(links_.size() - 1, api::Method::compact, api::RevisionRequest{revision}, done,
+                              [this, revision, done](const std::string& why) {
+                                if (why.ends_with("has been compacted")) return done(why);
+                                retry("a compaction", why, [this, revision] { compact(revision); });
+                              });
+  }
+
+  void retry(std::string_view what, const std::string& why, Task again) {
+    fmt::print(stderr, "conclave_keys_load: repeating {} that failed: {}\n", what, why);
+    world_.loop().schedule(Duration::seconds(1), std::move(again));
   }
 
   // One prefix after the other, with all pages of a prefix at the revision of its first page.
@@ -252,13 +266,18 @@ class Cluster {
                                      .range_end = end_of(at.prefix),
                                      .limit = kPageKeys,
                                      .revision = at.revision};
-    call<keys::RangeResponse>(links_.size() - 1, api::Method::range, request, [this, at, listed](const auto& page) {
+    const auto take = [this, at, listed](const keys::RangeResponse& page) {
       if (at.revision != 0 && page.count != at.left) give_up("a wrong count after " + at.next_key);
       if (!page.more) return list({.prefix = at.prefix + 1}, listed + page.kvs.size());
       list({at.prefix, page.kvs.back().key + '\0', at.revision != 0 ? at.revision : page.header.revision,
             page.count - kPageKeys},
            listed + page.kvs.size());
-    });
+    };
+    call<keys::RangeResponse>(links_.size() - 1, api::Method::range, request, take,
+                              [this, at, listed](const std::string& why) {
+                                if (why.ends_with("has been compacted")) give_up("a list outlasted the history");
+                                retry("a page of the list", why, [this, at, listed] { list(at, listed); });
+                              });
   }
 
   os::World& world_;
