@@ -171,6 +171,7 @@ class Checks {
       for (const ReplicaReport* replica : compared) holders[replica->text(key)].push_back(name_of(*replica));
       if (holders.size() == 1) continue;
       std::vector<std::string> values;
+      values.reserve(holders.size());
       for (const auto& [value, names] : holders) {
         values.push_back(fmt::format("{} on {}", value.empty() ? "the default" : value, fmt::join(names, ", ")));
       }

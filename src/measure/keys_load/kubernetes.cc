@@ -83,7 +83,8 @@ class Cluster {
   }
 
   template <class Response, class Request, class Take>
-  void call(size_t link, api::Method method, const Request& request, Take take, Link::OnFailure failed = nullptr) {
+  void call(size_t link, api::Method method, const Request& request, const Take& take,
+            Link::OnFailure failed = nullptr) {
     const auto on_answer = [this, take](BytesView bytes) {
       const auto response = api::decode<Response>(api::Format::protobuf, bytes);
       if (!response) give_up(response.error().message);
