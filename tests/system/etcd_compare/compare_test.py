@@ -129,7 +129,11 @@ def watch_edges(pair: Pair) -> None:
     def told(requests: list[Json], count: int, over: str) -> list[Json]:
         def ask(side: Side) -> list[Json]:
             with side.stream("watch", requests, over) as answers:
-                return [comparable(next(answers)) for _ in range(count)]
+                got = [comparable(next(answers)) for _ in range(count)]
+            if side is pair.sides[0] and "progress_request" in requests[-1]:
+                # In etcd 3.5, the progress can overtake the creation. Over gRPC, `created` is field 3.
+                got.sort(key=lambda one: "created" not in one and "3" not in one)
+            return got
         answers: list[Json] = pair.equal((requests, over), ask)
         return answers
 
