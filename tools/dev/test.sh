@@ -186,12 +186,23 @@ coverage_gate() {
 }
 
 # Prints the table and the closing line, and ends with its verdict.
+# Prints the end of pytest's failure report again, because CI services keep only the end of a long log.
+repeat_system_failures() {
+  local name
+  for name in $(awk '/^system-/ && $3 { print $1 }' "$RESULTS"); do
+    echo
+    sed -n '/^=* FAILURES =*$/,/^=* \(PASSES\|slowest.*\) =*$/p' "$ROOT/build/${name}_tests.log" | tail -n 40 | cut -c 1-200
+  done
+}
+
 finish_tests() {
   if [[ ${PHASE_LINES[*]} == *FAILED* ]] && awk '$3 { exit 1 }' "$RESULTS"; then record uncounted-failure 0 1 0; fi
   phase_table
   [[ ! -s $RESULTS.skipped ]] || { echo && cat "$RESULTS.skipped"; }
   printf '\n%-20s %7s %7s %7s\n' tests passed failed skipped
-  awk '{ printf "%-20s %7d %7d %7d\n", $1, $2, $3, $4; p += $2; f += $3; s += $4 }
+  awk '{ printf "%-20s %7d %7d %7d\n", $1, $2, $3, $4 }' "$RESULTS"
+  repeat_system_failures
+  awk '{ p += $2; f += $3; s += $4 }
        END { printf "\n%d passed, %d failed", p, f; if (s) printf ", %d skipped", s; print ""; exit f > 0 || p == 0 }' "$RESULTS"
 }
 

@@ -113,6 +113,7 @@ class Page:
             except Failed as error:
                 raise Failed(f"{self.name}:{block.line}: on {machine.host}: {command}\n{error}") from error
             if re.search(r"&\s*(#.*)?$", command):
+                machine.type("started $!")
                 time.sleep(TYPING_S)
             self.typed += 1
             said.append(printed)
