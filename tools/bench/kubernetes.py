@@ -139,7 +139,7 @@ def report(results: dict[str, Result], arguments: argparse.Namespace) -> bool:
 
 def main() -> int:
     sides = {"conclave": cell_side, "etcd": etcd_side}
-    memory_mib = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // MIB * 31 // 100
+    memory_mib = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // MIB * 45 // 100
     parser = argparse.ArgumentParser(prog="./dev bench kubernetes", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--minutes", type=float, default=20, help="of the mixed load on each system (20)")
@@ -147,7 +147,8 @@ def main() -> int:
     parser.add_argument("--objects", type=int, default=1_000_000, help="objects of 2 KiB (1,000,000)")
     parser.add_argument("--rate", type=int, default=0, help="updates per second (0: as many as possible)")
     parser.add_argument("--memory-mib", type=int, default=memory_mib,
-                        help="memory limit of each replica of the cell (31 %% of this machine's memory)")
+                        help="memory limit of each replica of the cell (45 %% of this machine's memory; the data and "
+                             "a minute of history must fit into half of it)")
     parser.add_argument("--threads", type=int, default=1,
                         help="network threads of each replica (1, so that the loop works as on a larger machine)")
     parser.add_argument("--only", choices=sides, help="run only this system")
