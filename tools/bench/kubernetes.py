@@ -105,7 +105,7 @@ def column(result: Result) -> dict[str, str]:
             "p50, p99 and longest update, ms": ", ".join(f"{mixed[name] / 1000:,.0f}"
                                                          for name in ("p50_us", "p99_us", "longest_us")),
             "CPU of all members per update, µs": f"{result.per_update_us('mixed', 'cpu_s'):,.0f}",
-            "time to list all keys, s": f"{mixed['relist_s']:,.1f}",
+            "time to list all keys, s": f"{mixed['relist_s']:,.1f}" if mixed["relist_s"] else "did not complete",
             "compactions by the client": f"{mixed['compactions']:.0f}",
             "resident memory after creating the keys, MiB": f"{fill['VmRSS']:,.0f}",
             "peak resident memory, MiB": f"{mixed['VmHWM']:,.0f}",
@@ -123,8 +123,10 @@ def report(results: dict[str, Result], arguments: argparse.Namespace) -> bool:
     targets = []
     if cell := results.get("conclave"):
         loop_us, troubles = cell.per_update_us("leases", "loop_s"), cell.total("elections") + cell.total("failed")
+        lost_lists = 0 if cell.phases["mixed"]["relist_s"] else 1
         targets += [("the master's loop per update of 400 B, µs", loop_us, "at most 8", loop_us <= 8),
-                    ("elections and failed updates", troubles, "0", troubles == 0)]
+                    ("elections and failed updates", troubles, "0", troubles == 0),
+                    ("lists that did not complete", lost_lists, "0", lost_lists == 0)]
         if etcd := results.get("etcd"):
             rate = cell.rate("mixed") / etcd.rate("mixed")
             memory = cell.phases["mixed"]["VmHWM"] / etcd.phases["mixed"]["VmHWM"]

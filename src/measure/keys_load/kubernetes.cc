@@ -56,7 +56,8 @@ class Cluster {
     Instant began;
     uint64_t updates = 0, failed = 0, compactions = 0;
     bench::Histogram latency_ns = {};
-    Duration longest, relist;
+    Duration longest;
+    Duration relist;  // 0: the list was so slow that its revision was compacted
   };
   struct Listing {
     size_t prefix = 0;
@@ -276,7 +277,7 @@ class Cluster {
     };
     call<keys::RangeResponse>(links_.size() - 1, api::Method::range, request, take,
                               [this, at, listed](const std::string& why) {
-                                if (why.ends_with("has been compacted")) give_up("a list outlasted the history");
+                                if (why.ends_with("has been compacted")) return count_down();  // relist stays 0
                                 retry("a page of the list", why, [this, at, listed] { list(at, listed); });
                               });
   }
