@@ -40,7 +40,6 @@ exec chroot "$1/root" bash --noprofile --norc
 """
 
 # What an installed machine has. `interrupted COMMAND` is one that ends when its user has seen enough.
-# `started PID` waits until the process is idle, which on a busy machine takes longer than typing the next command.
 INSTALL = """
 for program in {programs}/conclave {programs}/conclave-*; do [ -f $program ] && ln -sf $program /usr/bin; done
 ln -sf {here}/systemctl.py /usr/local/bin/systemctl
@@ -51,13 +50,6 @@ sudo() {{
   local user=root
   if [ "$1" = -u ]; then user=$2; shift 2; fi
   setpriv --reuid "$user" --regid "$user" --init-groups "$@"
-}}
-started() {{
-  local idle=0
-  while ((idle < 4)); do
-    if grep -qs '^State:.[RD]' /proc/"$1"/task/*/status; then idle=0; else idle=$((idle + 1)); fi
-    sleep 0.02
-  done
 }}
 interrupted() {{ timeout --signal INT 3 "$@" || [ $? -eq 124 ]; }}
 cd /root

@@ -8,6 +8,12 @@ from dataclasses import dataclass
 from machines import ROOT, Failed, Machine, at_once
 
 TYPING_S = 0.5  # until people have typed the next command: what they began beside it runs by then
+# On a busy machine, a background command needs longer than that to start.
+UNTIL_IDLE = """idle=0
+while ((idle < 4)); do
+  if grep -qs '^State:.[RD]' /proc/$!/task/*/status; then idle=0; else idle=$((idle + 1)); fi
+  sleep 0.02
+done"""
 BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
 Step = tuple[str, str]  # a command, and what the page shows of its output
 
@@ -113,7 +119,7 @@ class Page:
             except Failed as error:
                 raise Failed(f"{self.name}:{block.line}: on {machine.host}: {command}\n{error}") from error
             if re.search(r"&\s*(#.*)?$", command):
-                machine.type("started $!")
+                machine.type(UNTIL_IDLE)
                 time.sleep(TYPING_S)
             self.typed += 1
             said.append(printed)
