@@ -185,7 +185,6 @@ coverage_gate() {
   "$PYTHON" "$ROOT/tools/coverage_gate.py" --at-least 90 --gate consensus state storage wire -- "$dir/coverage.json"
 }
 
-# Prints the table and the closing line, and ends with its verdict.
 # Prints the end of pytest's failure report again, because CI services keep only the end of a long log.
 repeat_system_failures() {
   local name
@@ -195,6 +194,7 @@ repeat_system_failures() {
   done
 }
 
+# Prints the table and the closing line, and ends with its verdict.
 finish_tests() {
   if [[ ${PHASE_LINES[*]} == *FAILED* ]] && awk '$3 { exit 1 }' "$RESULTS"; then record uncounted-failure 0 1 0; fi
   phase_table
