@@ -12,6 +12,7 @@
 #include "admin/backup/history.h"
 #include "admin/backup/new_cell.h"
 #include "admin/backup/progress.h"
+#include "admin/backup/scheduled/retention.h"
 #include "admin/backup/source/source.h"
 #include "admin/backup/staleness.h"
 #include "base/codec/text.h"
@@ -180,21 +181,23 @@ Result<> verify(const std::string& file, bool json) {
   return {};
 }
 
-// Does it end as its beginning says? What is between is not read.
-bool has_its_end(env::Files& files, const std::string& name, uint64_t size) {
-  const auto file = files.open(name, env::Files::Open::read_only);
-  if (!file || size < storage::kSnapshotHeaderSize + storage::kSnapshotFooterSize) return false;
-  const auto header = (*file)->read_at(0, storage::kSnapshotHeaderSize);
-  const auto end = (*file)->read_at(size - storage::kSnapshotFooterSize, storage::kSnapshotFooterSize);
-  if (!header || !end) return false;
-  const auto footer = storage::decode_snapshot_footer(*end, storage::snapshot_key(*header));
-  return footer && footer->file_bytes == size;
+// With those in the subdirectories that scheduled backups make for each cell.
+Result<std::vector<std::string>> names_in(env::Files& files) {
+  const auto own = files.list("");
+  if (!own) return own;
+  std::vector<std::string> names = *own;
+  for (const std::string& cell : *own) {
+    for (const std::string& name : files.list(cell).value_or(std::vector<std::string>())) {
+      if (backup::parse_stored(name)) names.push_back(fmt::format("{}/{}", cell, name));
+    }
+  }
+  return names;
 }
 
 Result<> list(const std::string& directory, bool json) {
   const auto files = open_existing_directory(directory);
   if (!files) return std::unexpected(files.error());
-  const auto names = (*files)->list("");
+  const auto names = names_in(**files);
   if (!names) return std::unexpected(names.error());
   size_t backups = 0;
   for (const std::string& name : *names) {
@@ -203,7 +206,7 @@ Result<> list(const std::string& directory, bool json) {
     std::error_code error;
     const uint64_t bytes = fs::file_size(fs::path(directory) / name, error);
     if (error) continue;  // it has just been removed
-    const bool whole = has_its_end(**files, name, bytes);
+    const bool whole = backup::has_its_end(**files, name);
     if (json) {
       fmt::print("{}{{{},\"damaged\":{}}}", backups++ == 0 ? "[" : ",\n ", meta_json(name, *meta, bytes), !whole);
       continue;

@@ -5,6 +5,7 @@
 #include "admin/backup/archive.h"
 #include "admin/backup/backup.h"
 #include "admin/backup/recover.h"
+#include "admin/backup/scheduled/round.h"
 #include "admin/session/named_servers.h"
 #include "cli/command/command_line.h"
 #include "cli/options/addresses.h"
@@ -80,6 +81,28 @@ void add_archive(CommandLine* backup) {
   command->run = [=] { return run_archive(*options); };
 }
 
+// Only the server of the same build passes these options, so they are not an interface.
+void add_scheduled(CommandLine* backup) {
+  CommandLine* command = backup->add_subcommand("scheduled", "used by a server that has the setting backup.directory");
+  auto* options = command->make<ScheduledOptions>();
+  const auto add = [command](std::string_view name, auto& target) {
+    return command->add_option(name, target, "set by the server")->hidden();
+  };
+  add("--directory", options->directory);
+  add("--cell-identity", options->cell_identity);
+  add("--from", options->from);
+  add("--journal", options->journal);
+  add("--every", options->every);
+  add("--archive-every", options->archive_every);
+  add("--keep", options->keep)->range(1, INT32_MAX);
+  add("--replica", options->replica);
+  add("--log-bytes-max", options->log_bytes_max);
+  add("--own-backup", options->own_backup);
+  add("--state", options->state);
+  add("--parent", options->parent);
+  command->run = [=] { return run_scheduled_round(*options); };
+}
+
 void add_restore(CommandLine* backup) {
   CommandLine* command = backup->add_subcommand("restore", "create a new cell from a backup");
   auto* options = command->make<RestoreOptions>();
@@ -144,6 +167,7 @@ void declare_backup(CommandLine* command) {
   list->run = [=] { return run_backup_list(*directory, *json); };
 
   add_restore(command);
+  add_scheduled(command);
 }
 
 }  // namespace conclave::cli

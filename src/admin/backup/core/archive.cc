@@ -43,10 +43,10 @@ std::vector<storage::SnapshotFile> best_first(std::vector<storage::SnapshotFile>
 
 }  // namespace
 
-Result<ArchiveUpdate> Archive::update(const Directory& source) {
+Result<ArchiveUpdate> Archive::update(const Directory& source, Gaps gaps) {
   update_ = {};
   batch_.clear();
-  if (auto extended = extend(source); !extended) {
+  if (auto extended = extend(source, gaps); !extended) {
     archived_.reset();
     return std::unexpected(extended.error());
   }
@@ -89,7 +89,7 @@ Result<> Archive::load() {
   return {};
 }
 
-Result<> Archive::extend(const Directory& source) {
+Result<> Archive::extend(const Directory& source, Gaps gaps) {
   if (auto full = refuse_witness(source.journal); !full) return full;
   const bool is_first = !archived_;
   if (auto whole = is_first ? load() : check_no_file_is_missing(files_, archived_->snapshots.size()); !whole) {
@@ -120,6 +120,8 @@ Result<> Archive::extend(const Directory& source) {
     const auto resumes = copy_log(source);
     if (!resumes) return std::unexpected(resumes.error());
     if (*resumes == Index()) return {};
+    update_.stopped_at_gap = gaps == Gaps::avoid;
+    if (update_.stopped_at_gap) return {};
     const Index missing = end_.next();
     const auto snapshots = complete_snapshots(source.files);
     if (!snapshots) return std::unexpected(snapshots.error());

@@ -26,12 +26,15 @@ struct ArchiveUpdate {
   };
   uint64_t bytes = 0;  // written to the archive
   std::vector<Gap> gaps;
+  bool stopped_at_gap = false;  // with Gaps::avoid: the replica lacks the next entry
   bool source_removed = false;  // the replica's log says that it is no longer a member of the cell
 };
 
 class Archive {
  public:
   static constexpr uint64_t kSegmentBytes = 64 << 20;
+
+  enum class Gaps : uint8_t { allow, avoid };
 
   // No other process may write to `files` while this object lives.
   explicit Archive(env::Files& files, uint64_t segment_bytes = kSegmentBytes)
@@ -40,11 +43,11 @@ class Archive {
   // Appends what the replica has and the archive lacks. The replica may be running. It may then delete a file that is
   // being read, and the caller has to try again. Trying again does not help after invalid_argument (the replica does
   // not continue this archive, or the directory is no usable archive) or unsupported; the archive is unchanged then.
-  Result<ArchiveUpdate> update(const Directory& source);
+  Result<ArchiveUpdate> update(const Directory& source, Gaps gaps = Gaps::allow);
 
  private:
   Result<> load();
-  Result<> extend(const Directory& source);
+  Result<> extend(const Directory& source, Gaps gaps);
   // Returns the index of the first entry after a gap, or zero if the source has nothing more.
   Result<Index> copy_log(const Directory& source);
   // Copies the first of these snapshots that is intact and beyond the end. Returns false if there is none.

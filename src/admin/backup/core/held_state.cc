@@ -1,11 +1,11 @@
 #include "admin/backup/core/held_state.h"
 
 #include <algorithm>
+#include <optional>
 #include <ranges>
 #include <vector>
 
 #include "admin/backup/core/committed_log.h"
-#include "base/assert.h"
 #include "base/log.h"
 #include "base/plant.h"
 #include "consensus/api/membership.h"
@@ -28,7 +28,11 @@ class Replayer {
     if (ended_) return false;
     if (entry.kind == consensus::EntryKind::transaction) {
       const auto txn = state::decode_transaction(entry.payload.view());
-      CONCLAVE_ASSERT(txn.has_value());  // the journal has checked the bytes, and a master made them
+      if (!txn) {
+        unreadable_ = entry.index;
+        ended_ = true;
+        return false;
+      }
       const bool counts = takes_effect(txn->zxid, held_->service->last_zxid());
       ended_ = counts && !extent_.holds(txn->zxid, txn->time_ms);
       if (CONCLAVE_PLANT(log_left_out_of_backup)) ended_ = true;
@@ -43,6 +47,7 @@ class Replayer {
     return true;
   }
   bool ended() const { return ended_; }
+  std::optional<Index> unreadable() const { return unreadable_; }
 
  private:
   // As a replica does: one that cannot follow the membership in force is passed over.
@@ -57,6 +62,7 @@ class Replayer {
   const Extent extent_;
   HeldState* held_;
   bool ended_ = false;
+  std::optional<Index> unreadable_;
 };
 
 // The newest snapshot that is whole and not beyond the extent; none: the log begins at the beginning.
@@ -134,6 +140,22 @@ Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& p
   return read->meta;
 }
 
+bool has_its_end(env::Files& files, const std::string& path) {
+  const auto file = files.open(path, env::Files::Open::read_only);
+  const uint64_t size = file ? (*file)->size().value_or(0) : 0;
+  if (size < storage::kSnapshotHeaderSize + storage::kSnapshotFooterSize) return false;
+  const auto header = (*file)->read_at(0, storage::kSnapshotHeaderSize);
+  const auto end = (*file)->read_at(size - storage::kSnapshotFooterSize, storage::kSnapshotFooterSize);
+  if (!header || !end) return false;
+  const auto footer = storage::decode_snapshot_footer(*end, storage::snapshot_key(*header));
+  return footer && footer->file_bytes == size;
+}
+
+Error written_by_newer_release(Index index) {
+  return {ErrorKind::unsupported,
+          "log entry " + to_string(index) + " was written by a newer release: run this command with that release"};
+}
+
 Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const Extent& extent) {
   if (auto full = refuse_witness(journal); !full) return std::unexpected(full.error());
   HeldState held;
@@ -164,6 +186,7 @@ Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const 
       if (!replay(entry)) break;
     }
   }
+  if (const auto index = replayer.unreadable()) return std::unexpected(written_by_newer_release(*index));
   if (replayer.ended()) held.left_out = 0;
   held.whole = replayer.ended() || (held.at.index >= held.committed && held.left_out == 0);
   held.at.zxid = held.service->last_zxid();

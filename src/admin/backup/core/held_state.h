@@ -50,6 +50,11 @@ Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const 
 
 // Reads a snapshot, or a backup, which is one, from end to end into `service`.
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service);
+// Does that file end as its beginning says? What is between is not read.
+bool has_its_end(env::Files& files, const std::string& path);
+
+// For an entry with a valid checksum that this release cannot decode.
+Error written_by_newer_release(Index index);
 
 // The finished files in the snapshot directory, oldest first. They are not read, so their cell is not set.
 Result<std::vector<storage::SnapshotFile>> complete_snapshots(env::Files& files);

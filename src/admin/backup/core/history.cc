@@ -35,7 +35,7 @@ class HistoryReader {
     if (entry.index != at_.next()) return;
     if (entry.kind == consensus::EntryKind::transaction) {
       const auto txn = state::decode_transaction(entry.payload.view());
-      if (!txn) return history_.damage.push_back(fmt::format("index {}: {}", entry.index.value, txn.error().message));
+      if (!txn) return history_.damage.push_back(written_by_newer_release(entry.index).message);
       if (takes_effect(txn->zxid, last_)) add_point(txn->zxid, txn->time_ms);
     }
     at_ = entry.index;

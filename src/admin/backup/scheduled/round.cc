@@ -1,0 +1,335 @@
+#include "admin/backup/scheduled/round.h"
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <fstream>
+#include <iterator>
+#include <optional>
+#include <ranges>
+#include <set>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <thread>
+#include <unistd.h>
+#include <utility>
+
+#include "admin/backup/beside.h"
+#include "admin/backup/core/archive.h"
+#include "admin/backup/core/new_cell.h"
+#include "admin/backup/scheduled/retention.h"
+#include "admin/backup/source/source.h"
+#include "base/codec/text.h"
+#include "base/printing/printable.h"
+#include "cli/command/output.h"
+#include "os/clock.h"
+#include "os/error.h"
+#include "storage/identity.h"
+
+namespace conclave::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using backup::Archive;
+using backup::Stored;
+
+constexpr uint64_t kSegmentBytes = 8 << 20;  // every round reads the last segment
+constexpr int64_t kClockSkewMs = 300'000;    // between the machines that share the directory
+constexpr int64_t kRestartPauseMsMax = 3'600'000;
+constexpr int kAttemptsMax = 5;
+// Their modification times are those of the last update of the archive, and of its last gap.
+constexpr const char* kArchivedMark = "ARCHIVED";  // lists the replicas that have updated it
+constexpr const char* kGapMark = "GAP";
+
+struct LiveState {
+  Zxid zxid;
+  uint64_t digest = 0;
+};
+
+std::optional<LiveState> parse_state(std::string_view text) {
+  const auto zxid = parse_hex<uint64_t>(take_until(':', &text)), digest = parse_hex<uint64_t>(text);
+  return zxid && digest ? std::optional(LiveState{Zxid(*zxid), *digest}) : std::nullopt;
+}
+
+// Another attempt with the same archive would fail in the same way.
+bool is_damage(const Error& error) {
+  return error.kind == ErrorKind::corrupt || error.kind == ErrorKind::invalid_argument;
+}
+
+uint64_t bytes_in(const fs::path& directory) {
+  uint64_t bytes = 0;
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    if (const uint64_t size = at->file_size(error); !error) bytes += size;
+  }
+  return bytes;
+}
+
+class ScheduledRound {
+ public:
+  explicit ScheduledRound(const ScheduledOptions& options)
+      : options_(options), directory_(fs::path(options.directory) / options.cell_identity) {}
+
+  int run() {
+    if (const auto done = work(); !done) problem("archive_problem", done.error());
+    const auto newest_backup = newest(/*is_archive=*/false);
+    fmt::print("backup_ms\t{}\narchived_ms\t{}\ngap_ms\t{}\n{}", newest_backup ? newest_backup->time_ms : 0,
+               time_of(kArchivedMark), time_of(kGapMark), report_);
+    return has_failed_ ? kExitFailed : 0;
+  }
+
+ private:
+  Result<> work() {
+    if (const auto root = open_existing_directory(options_.directory); !root) return std::unexpected(root.error());
+    auto files = os::Files::open_directory(directory_);
+    if (!files) return std::unexpected(files.error());
+    files_ = *std::move(files);
+    if (const auto locked = files_->lock(); !locked) {
+      return locked.error().kind == ErrorKind::unavailable ? Result<>() : locked;  // another replica is at work
+    }
+    auto source = Source::open(options_.from, options_.journal);
+    if (!source) return std::unexpected(source.error());
+    source_.emplace(*std::move(source));
+    source_->unlock();
+    source_->yield_to_replica();
+    remove_leftovers();
+    if (auto removed = remove_expired(); !removed) return removed;  // lowering backup.keep frees a full disk
+
+    const auto live = is_backup_due() ? parse_state(options_.state) : std::nullopt;
+    if (live) source_->wait_until_written();
+    if (!newest(/*is_archive=*/true)) {
+      if (auto begun = begin_archive(next(/*is_archive=*/true), std::nullopt); !begun) return begun;
+    }
+    const Stored archive = *newest(/*is_archive=*/true);
+    // A replica that has just caught up by a snapshot lacks entries that the others still have, so they get their turn.
+    std::set<int64_t> archivers = read_archivers();
+    archivers.insert(options_.replica);
+    const bool others_archive =
+        archivers.size() > 1 && now_ms_ - time_of(kArchivedMark) < 3 * options_.archive_every.ms() + 5'000;
+    const auto is_whole = update(path_of(archive), others_archive ? Archive::Gaps::avoid : Archive::Gaps::allow);
+    if (!is_whole) return replace_if_damaged(archive, is_whole.error());
+    if (!*is_whole) return {};
+    std::ofstream(directory_ / kArchivedMark) << fmt::format("{}\n", fmt::join(archivers, " "));
+    if (!live) return is_long(archive) ? begin_archive(next(/*is_archive=*/true), archive) : Result<>();
+    if (const auto taken = take_backup(archive, *live); !taken) {
+      problem("backup_problem", replace_if_damaged(archive, taken.error()).error());
+    }
+    return {};
+  }
+
+  // --- the directory
+
+  std::string path_of(const Stored& stored) const { return directory_ / stored.name(); }
+
+  std::vector<std::string> names() const {
+    std::vector<std::string> found;
+    std::error_code error;
+    for (fs::directory_iterator at(directory_, error), end; !error && at != end; at.increment(error)) {
+      found.push_back(at->path().filename());
+    }
+    return found;
+  }
+
+  std::vector<Stored> list() const {
+    std::vector<Stored> stored;
+    for (const std::string& name : names()) {
+      if (const auto one = backup::parse_stored(name)) stored.push_back(*one);
+    }
+    std::ranges::sort(stored);
+    return stored;
+  }
+
+  std::optional<Stored> newest(bool is_archive) const {
+    const std::vector<Stored> stored = list();
+    for (const Stored& one : std::views::reverse(stored)) {
+      if (is_archive ? one.is_archive : is_whole_backup(one)) return one;
+    }
+    return std::nullopt;
+  }
+
+  // A backup that was cut short after its verification does not count.
+  bool is_whole_backup(const Stored& stored) const {
+    return !stored.is_archive && files_ != nullptr && backup::has_its_end(*files_, stored.name());
+  }
+
+  Stored next(bool is_archive) const {
+    const std::vector<Stored> stored = list();
+    return {.number = stored.empty() ? 1 : stored.back().number + 1, .is_archive = is_archive, .time_ms = now_ms_};
+  }
+
+  std::set<int64_t> read_archivers() const {
+    std::ifstream mark(directory_ / kArchivedMark);
+    return {std::istream_iterator<int64_t>(mark), {}};
+  }
+
+  int64_t time_of(const char* mark) const {
+    struct stat status{};
+    if (::stat((directory_ / mark).c_str(), &status) != 0) return 0;
+    return status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000;
+  }
+
+  bool is_older(const Stored& stored, int64_t age_ms) const {
+    return now_ms_ - stored.time_ms >= age_ms || stored.time_ms > now_ms_ + kClockSkewMs;
+  }
+
+  // If the clocks of two machines differ much, each finds the other's backup outdated. They must not take turns until
+  // the whole history has expired.
+  bool is_backup_due() const {
+    const auto own = backup::parse_stored(fs::path(options_.own_backup).filename().string());
+    if (own && is_whole_backup(*own)) return false;
+    const auto last = newest(/*is_archive=*/false);
+    return !last || is_older(*last, options_.every.ms());
+  }
+
+  void remove_leftovers() const {
+    for (const std::string& name : names()) {
+      std::error_code ignored;
+      if (name.ends_with(".unfinished") && backup::parse_stored(fs::path(name).stem().string())) {
+        fs::remove_all(directory_ / name, ignored);
+      }
+    }
+  }
+
+  // Each is renamed first, so that a crash leaves no half of an archive under its name.
+  Result<> remove_expired() const {
+    const std::vector<Stored> stored = list();
+    auto keep = static_cast<size_t>(options_.keep);
+    if (backup::expired(stored, keep).empty()) return {};
+    size_t seen = 0;
+    for (const Stored& one : std::views::reverse(stored)) {
+      if (!one.is_archive && seen++ < keep && !is_whole_backup(one)) ++keep;
+    }
+    for (const Stored& old : backup::expired(stored, keep)) {
+      std::error_code error;
+      fs::rename(path_of(old), path_of(old) + ".unfinished", error);
+      if (!error) fs::remove_all(path_of(old) + ".unfinished", error);
+      if (error) return os::errno_fail(error.value(), "remove", path_of(old));
+    }
+    return {};
+  }
+
+  // --- archives
+
+  // Returns false if it stopped at a gap.
+  Result<bool> update(const std::string& path, Archive::Gaps gaps) {
+    const auto files = os::Files::open_directory(path);
+    if (!files) return std::unexpected(files.error());
+    Archive archive(**files, kSegmentBytes);
+    auto done = archive.update({source_->data(), source_->journal()}, gaps);
+    // The replica may have deleted a file that was being read.
+    for (int attempt = 1; !done && attempt < kAttemptsMax; ++attempt) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(200));
+      done = archive.update({source_->data(), source_->journal()}, gaps);
+    }
+    if (!done) return fail(done.error().kind, path + ": " + done.error().message);
+    for (const auto& gap : done->gaps) report_ += fmt::format("gap\t{} to {}\n", gap.first.value, gap.last.value);
+    if (!done->gaps.empty()) std::ofstream(directory_ / kGapMark) << '\n';
+    return !done->stopped_at_gap;
+  }
+
+  // A new archive begins with a copy of a snapshot and the log since then, which may be as large as the snapshot.
+  bool is_long(const Stored& archive) const {
+    const fs::path path = path_of(archive);
+    return bytes_in(path / storage::kJournalDirectory) >
+           std::max(static_cast<uint64_t>(options_.log_bytes_max), 4 * bytes_in(path / backup::kSnapshotDirectory));
+  }
+
+  Result<> begin_archive(const Stored& archive, const std::optional<Stored>& previous) {
+    auto beside = Beside::begin(path_of(archive));
+    if (!beside) return std::unexpected(beside.error());
+    if (const auto begun = update(beside->directory(), Archive::Gaps::allow); !begun)
+      return std::unexpected(begun.error());
+    const auto overlaps = previous ? update(path_of(*previous), Archive::Gaps::avoid) : true;
+    if (!overlaps) return std::unexpected(overlaps.error());
+    return *overlaps ? beside->finish(beside->directory()) : Result<>();  // otherwise the previous one goes on
+  }
+
+  // Always returns the error. If the cause is the replica and not the archive, new archives must not fill the disk.
+  Result<> replace_if_damaged(const Stored& archive, Error error) {
+    if (is_damage(error) && is_older(archive, std::min(options_.every.ms(), kRestartPauseMsMax)) &&
+        begin_archive(next(/*is_archive=*/true), std::nullopt)) {
+      error.message += "; a new archive was started";
+    }
+    return std::unexpected(std::move(error));
+  }
+
+  // --- backups
+
+  // The backup is made from the archive, which proves that the archive can be restored too. Returns no file if the
+  // archive does not have that transaction yet, or begins after it.
+  Result<std::optional<storage::SnapshotFile>> write_backup(const Stored& archive, const LiveState& live,
+                                                            env::Files& target) const {
+    const auto from = Source::open(path_of(archive), "");
+    if (!from) return std::unexpected(from.error());
+    auto held = from->read_at({.zxid_max = live.zxid});
+    if (!held && held.error().kind == ErrorKind::limit) {
+      const auto history = from->history(backup::CheckSnapshots::needed);
+      if (history && history->complete && history->damage.empty()) return std::nullopt;
+      return fail(ErrorKind::corrupt, path_of(archive) + ": the archive is damaged (see conclave backup verify)");
+    }
+    if (!held) return std::unexpected(held.error());
+    if (held->service->digest() != live.digest) {
+      return fail(ErrorKind::corrupt, fmt::format("{}: the archive and the running replica have different digests at "
+                                                  "transaction {:#x}",
+                                                  path_of(archive), live.zxid.value));
+    }
+    held->at.taken_ms = now_ms_;
+    return backup::write_state(target, "state", held->at, *held->service, {});
+  }
+
+  Result<> take_backup(const Stored& archive, const LiveState& live) {
+    Stored stored = next(/*is_archive=*/false);
+    auto beside = Beside::begin(path_of(stored));
+    if (!beside) return std::unexpected(beside.error());
+    const auto files = os::Files::open_directory(beside->directory());
+    if (!files) return std::unexpected(files.error());
+    const auto written = write_backup(archive, live, **files);
+    if (!written || !*written) return written ? Result<>() : std::unexpected(written.error());
+    const std::string name = "state/" + (*written)->name, path = beside->directory() + "/" + name;
+    if (auto same = verify(**files, name, path, live); !same) return same;
+    if (auto named = beside->finish(path); !named) return named;
+    report_ += fmt::format("saved\t{}\n", printable(path_of(stored)));
+    stored.is_archive = true;
+    const auto begun = begin_archive(stored, archive);
+    const auto removed = remove_expired();  // also if the disk was too full for the new archive
+    return begun ? removed : begun;
+  }
+
+  static Result<> verify(env::Files& files, const std::string& name, const std::string& path, const LiveState& live) {
+    // It is read from the storage, not from the page cache.
+    posix_fadvise(os::Fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC)).get(), 0, 0, POSIX_FADV_DONTNEED);
+    state::Service service;
+    const auto loaded = backup::load_state(files, name, service);
+    if (loaded && service.digest() == live.digest) return {};
+    return fail(ErrorKind::io, fmt::format("the new backup could not be read back: {}",
+                                           loaded ? "it has another digest" : loaded.error().message));
+  }
+
+  void problem(std::string_view key, const Error& error) {
+    has_failed_ = true;
+    report_ += fmt::format("{}\t{}\n", key, printable(error.message));
+  }
+
+  const ScheduledOptions& options_;
+  const fs::path directory_;
+  const int64_t now_ms_ = os::Clock().wall_ms();
+  std::unique_ptr<os::Files> files_;  // of directory_
+  std::optional<Source> source_;
+  std::string report_;
+  bool has_failed_ = false;
+};
+
+}  // namespace
+
+int run_scheduled_round(const ScheduledOptions& options) {
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != options.parent) return refuse("only a server runs this command; set backup.directory instead");
+  std::ofstream("/proc/self/oom_score_adj") << 1000;  // the kernel kills this process before the replica
+  return ScheduledRound(options).run();
+}
+
+}  // namespace conclave::cli
