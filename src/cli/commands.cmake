@@ -19,8 +19,10 @@ conclave_command(pod services/pod PROGRAM "run and probe a replica in a containe
 set(group "Operate a cell")
 conclave_command(status admin/status FIRST "show the master and the state of each replica")
 conclave_command(doctor admin/doctor MAIN "check a running cell, and name the fix for each problem")
-conclave_command(why admin/why MAIN "explain why the master changed, a session ended or a lock was lost")
+conclave_command(why admin/why MAIN "explain elections, repairs, ended sessions and lost locks")
 conclave_command(member admin/member FIRST "list and change the members, or transfer the mastership")
+conclave_command(repair admin/maintenance MAIN "control automatic repair, and mark spares")
+conclave_command(upgrade admin/maintenance MAIN "finalize an upgrade")
 conclave_command(user admin/user MAIN "manage the users of the lock service and their passwords")
 conclave_command(cells admin/cells PROGRAM "operate several cells on the same machines")
 

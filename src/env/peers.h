@@ -33,7 +33,7 @@ enum PeerFeature : uint64_t {
   kComparesDigests = 128,      // listens on the channel `digests`
   kKnowsWitnesses = 256,       // takes members that vote and have no tree
   kKeepsKeys = 512,            // reads the requests, facts and snapshots of the keyspace
-  kReadsCheckpoints = 1024,    // reads the facts and snapshots with checkpoints of leases
+  kReadsFinalized = 1024,      // reads the data of a finalized cell: its record, and checkpoints of leases
 };
 
 // The listener on a channel.

@@ -85,9 +85,14 @@ struct Options {
   // A master hands over to a voter of a higher rank that has been in step for this long (ranks.h).
   size_t rank = 0;
   Duration rank_wait = Duration::seconds(5);
+  std::string zone;  // automatic repair prefers a spare in the zone of the voter that it replaces
+  // A cell that this replica bootstraps is finalized from the start, if all its replicas can be. Servers set it.
+  bool finalizes_new_cell = false;
+  bool may_repair = true;  // as the master; a server clears it if its settings forbid membership changes
   DigestOptions digests;
   HistoryOptions history;
   // A lease of the keyspace gets a checkpoint whenever it has run for this long without a renewal. 0: none does.
+  // Only a finalized cell writes them.
   Duration lease_checkpoint_interval{0};
 
   EngineObserver* engine_observer = nullptr;  // null: nobody looks; outlives the replica

@@ -54,9 +54,16 @@ Code code_of(const Error& error) {
 
 }  // namespace
 
-Reconfiguration::Reconfiguration(ReplicaId self, const Members& members, const Founding& met, Driver& driver,
-                                 Duration patience, std::function<void(uint64_t ticket)> release)
-    : self_(self), members_(members), met_(met), driver_(driver), patience_(patience), release_(std::move(release)) {}
+Reconfiguration::Reconfiguration(ReplicaId self, const Members& members, const Founding& met,
+                                 const Admission& admission, Driver& driver, Duration patience,
+                                 std::function<void(uint64_t ticket)> release)
+    : self_(self),
+      members_(members),
+      met_(met),
+      admission_(admission),
+      driver_(driver),
+      patience_(patience),
+      release_(std::move(release)) {}
 
 void Reconfiguration::end() {
   active_ = false;
@@ -91,6 +98,11 @@ std::expected<bool, Code> Reconfiguration::judge(const ReconfigRequest& request,
   if (request.version != state::kAnyVersion && (!shown || request.version != static_cast<int64_t>(*shown))) {
     return std::unexpected(Code::bad_version);
   }
+  for (const ReconfigRequest::Joining& joining : request.joining) {
+    const bool gains =
+        !members_.current().find(joining.id) || (joining.voter && !members_.current().is_voter(joining.id));
+    if (gains && give_up_if_too_old(joining.id)) return std::unexpected(Code::bad_arguments);
+  }
   const bool stays = std::ranges::any_of(wanted.members, [&](const Member& m) { return m.id == self_ && m.voter; });
   if (tag.replica == self_ && !stays && (!hand_over_ || hand_over_->tag != tag)) {
     if (const auto next = successor(wanted)) {
@@ -109,8 +121,15 @@ std::expected<bool, Code> Reconfiguration::judge(const ReconfigRequest& request,
 Result<> Reconfiguration::want(WantedMembers wanted, Instant now) {
   if (auto taken = change_.want(members_.all(), std::move(wanted)); !taken) return taken;
   failure_.clear();
+  changes_voters_ = false;
   progress_at_ = now;
   return {};
+}
+
+bool Reconfiguration::withdraw() {
+  if (!change_.wanted() || changes_voters_ || request_waits()) return false;
+  change_.forget();
+  return true;
 }
 
 std::optional<ReplicaId> Reconfiguration::successor(const WantedMembers& wanted) const {
@@ -151,9 +170,8 @@ void Reconfiguration::advance(Instant now) {
   const bool was_wanted = change_.wanted();
   const auto next = change_.next_step(members_.all(), met_);
   if (was_wanted && !change_.wanted()) settling_ = true;
-  if (next) {
-    driver_.feed(
-        consensus::Propose{.kind = consensus::EntryKind::membership, .payloads = {Blob(encode_members(*next))}});
+  if (next && driver_.propose({Blob(encode_members(*next))}, consensus::EntryKind::membership)) {
+    changes_voters_ = changes_voters_ || next->membership.joint();
   }
   if (settling_ && driver_.status().membership_firm) {
     settling_ = false;
@@ -163,9 +181,16 @@ void Reconfiguration::advance(Instant now) {
   if (change_.wanted()) watch_progress(now);
 }
 
+bool Reconfiguration::give_up_if_too_old(ReplicaId newcomer) {
+  if (!admission_.is_too_old(newcomer)) return false;
+  give_up(fmt::format("replica {} {}", number_of(newcomer), kTooOld), Code::bad_arguments);
+  return true;
+}
+
 void Reconfiguration::watch_progress(Instant now) {
   const std::vector<ReplicaId> newcomers = change_.newcomers(members_.current());
   for (const ReplicaId id : newcomers) {
+    if (give_up_if_too_old(id)) return;
     const Member* member = members_.current().find(id);
     if (member == nullptr || !met_.has_other_role(*member)) continue;
     return give_up(fmt::format("replica {} is {}: remove it, and add it again with the correct role", number_of(id),

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "replica/admission/admission.h"
 #include "replica/log/driver.h"
 #include "replica/members/member_change.h"
 #include "state/txn/outcome.h"
@@ -19,8 +20,8 @@ class Reconfiguration {
  public:
   // `patience`: for how long newcomers may make no progress. `release` has the proposer evaluate anew what waits under
   // a ticket.
-  Reconfiguration(ReplicaId self, const Members& members, const Founding& met, Driver& driver, Duration patience,
-                  std::function<void(uint64_t ticket)> release);
+  Reconfiguration(ReplicaId self, const Members& members, const Founding& met, const Admission& admission,
+                  Driver& driver, Duration patience, std::function<void(uint64_t ticket)> release);
 
   void begin() { active_ = true; }
   void end();
@@ -31,6 +32,8 @@ class Reconfiguration {
                                          const state::RequestTag& tag, uint64_t ticket, Instant now);
   // As MemberChange::want, for whoever does not wait for it.
   Result<> want(WantedMembers wanted, Instant now);
+  // Takes back what want() asked for, if the engine has not accepted the change of voters yet. False: it is too late.
+  bool withdraw();
   // Takes the next step, if there is one. Call it at every tick, and when a membership was applied.
   void advance(Instant now);
   // Gives the change up if it waits for this peer, which has the data of another cell.
@@ -54,12 +57,15 @@ class Reconfiguration {
   bool handing_over() const { return hand_over_ && hand_over_->state != HandOver::over; }
   void hand_over(Instant now);
   void finish(std::expected<bool, state::Code> verdict);
+  // Returns false if it is not too old.
+  bool give_up_if_too_old(ReplicaId newcomer);
   void watch_progress(Instant now);
   void give_up(std::string why, state::Code code);
 
   const ReplicaId self_;
   const Members& members_;
   const Founding& met_;
+  const Admission& admission_;
   Driver& driver_;
   const Duration patience_;
   const std::function<void(uint64_t)> release_;
@@ -74,8 +80,9 @@ class Reconfiguration {
     enum { wanted, begun, over } state = wanted;  // over: in vain
   };
   std::optional<HandOver> hand_over_;
-  bool settling_ = false;  // what was wanted is in force, and not firm yet
-  uint64_t progress_ = 0;  // whatever grows while a change gets on
+  bool changes_voters_ = false;  // the engine has accepted the joint membership of what is wanted
+  bool settling_ = false;        // what was wanted is in force, and not firm yet
+  uint64_t progress_ = 0;        // whatever grows while a change gets on
   Instant progress_at_{0};
   std::string failure_;
 };

@@ -102,8 +102,8 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
               recovered.log.snapshot_ballot, *this, options_.engine_observer,
               std::max<size_t>(2 * options_.transaction_bytes_in_flight_max, kBacklogBytesMin)),
       admission_(world_, options_.consensus.self, roster_, driver_, *this),
-      reconfiguration_(options_.consensus.self, roster_.members(), roster_.met(), driver_, options_.newcomer_patience,
-                       [this](uint64_t ticket) { release(ticket); }),
+      reconfiguration_(options_.consensus.self, roster_.members(), roster_.met(), admission_, driver_,
+                       options_.newcomer_patience, [this](uint64_t ticket) { release(ticket); }),
       deadlines_(world_.clock, options_, *service_),
       requests_(world_, options_, *service_, driver_, roster_, deadlines_, reconfiguration_, turns_,
                 [this] { serving_.review(); }),
@@ -130,6 +130,7 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
                                                 [this](const storage::SnapshotFile& file) { start_log_anew(file); });
   }
   roster_.on_rank([this](ReplicaId peer, uint32_t rank) { ranks_.heard(peer, rank, now()); });
+  roster_.on_healthy([this](ReplicaId peer, const std::string& zone) { repair_.on_healthy(peer, zone); });
   roster_.on_credentials([this](ReplicaId peer, const wire::peer::Credentials& credentials) {
     admission_.on_credentials(peer, credentials);
   });
@@ -218,6 +219,7 @@ void Replica::tick() {
   if (time >= next_ranking_) {
     next_ranking_ = time + Ranks::kInterval;
     mind_ranks();
+    if (!healing() && !departure_.begun()) repair_.on_tick(role_.master, is_fit());
   }
   requests_.on_tick();
   upkeep_.on_tick(driver_.backlog_bytes() + requests_.bytes_in_flight());
@@ -236,6 +238,10 @@ void Replica::tick() {
   turns_.end_now();
 }
 
+bool Replica::is_fit() const {
+  return serving_.serves() && !transfer_.receiving() && driver_.status().damaged == 0;
+}
+
 // The master hands over to a higher rank; a follower that is fit to lead tells the master its own.
 void Replica::mind_ranks() {
   if (departure_.begun()) return;
@@ -247,8 +253,7 @@ void Replica::mind_ranks() {
     return driver_.feed(consensus::TransferLead{*successor});
   }
   if (options_.rank == 0 || role_.role != consensus::Role::follower || role_.master == ReplicaId()) return;
-  const bool fit = serving_.serves() && !transfer_.receiving() && driver_.status().damaged == 0;
-  if (fit && (world_.peers.features(role_.master) & env::kHearsRanks) != 0) {
+  if (is_fit() && (world_.peers.features(role_.master) & env::kHearsRanks) != 0) {
     world_.peers.send(role_.master, encode(wire::peer::Rank{static_cast<uint32_t>(options_.rank)}));
   }
 }
@@ -256,11 +261,12 @@ void Replica::mind_ranks() {
 // --- the engine's outputs
 
 env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budget) {
-  if (witness_log_ != nullptr) return on_committed_at_witness(entry), env::Progress::done;
+  if (witness_log_ != nullptr) return on_committed_at_witness(entry);
   if (is_paused_ || loader_.active() || healing_.is_replacing()) return env::Progress::blocked;
   if (keeper_.holds_up_applying()) return turns_.end_soon(), env::Progress::blocked;
-  const auto txn = healing_.active() ? std::nullopt : transaction_of(entry);
-  if (txn) {
+  const auto txn = transaction_of(entry);
+  if (!txn && !is_readable_without_transaction(entry)) return stop_at_unreadable(entry);
+  if (txn && !healing_.active()) {
     // Each transaction may take a whole slice, so that only large ones are ever applied in part.
     const int64_t slice = world_.executor.jobs().slice();
     Budget own(slice);
@@ -284,6 +290,11 @@ env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budge
   }
   if (!healing_.active()) digests_.on_applied(entry.index);
   return env::Progress::done;
+}
+
+env::Progress Replica::stop_at_unreadable(const consensus::Entry& entry) {
+  on_foreign_data(written_by_newer_release(entry));
+  return env::Progress::blocked;
 }
 
 void Replica::apply(const state::Transaction& txn, const consensus::Entry& entry) {
@@ -450,30 +461,6 @@ void Replica::on_foreign_data(const Error& error) {
 void Replica::on_outdated_disk(const Error& error) {
   hear_nobody();
   roster_.mark_outdated([this, error] { on_foreign_data(error); });
-}
-
-// --- witnesses
-
-void Replica::on_committed_at_witness(const consensus::Entry& entry) {
-  if (entry.kind == consensus::EntryKind::membership) roster_.apply(entry);
-  witness_log_->on_applied(entry);
-  turns_.end_soon();
-}
-
-void Replica::start_log_anew(const storage::SnapshotFile& file) {
-  roster_.restored();
-  driver_.installed(file.meta.index, file.meta.ballot, roster_.current());
-}
-
-void Replica::on_snapshot_needed(const consensus::SnapshotNeeded& needed) {
-  if (loader_.active()) return;  // the engine asks again
-  if (witness_log_ == nullptr) {
-    if (roster_.current().is_witness(needed.to)) return witness_peers_.on_needed(needed.to, needed.at_least);
-    return transfer_.on_needed(needed.to, needed.at_least);
-  }
-  if (master_known_ || roster_.current().is_witness(needed.to) || !roster_.current().is_voter(needed.to)) return;
-  gap_.noticed(needed.to, id(), needed.at_least, now());
-  world_.peers.send(needed.to, encode(wire::peer::LogTooShort{needed.at_least}));
 }
 
 void Replica::copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) {

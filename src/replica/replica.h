@@ -29,6 +29,7 @@
 #include "replica/options.h"
 #include "replica/ranks.h"
 #include "replica/reconfiguration.h"
+#include "replica/repair/repair.h"
 #include "replica/replica_port.h"
 #include "replica/requests/requests.h"
 #include "replica/serving.h"
@@ -144,13 +145,15 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   void hear_nobody();
   void finish_turn();
   void tick();
+  bool is_fit() const;
   void mind_ranks();
   void install(const storage::SnapshotFile& file);
   void adopt(const storage::SnapshotFile& file);
   void apply(const state::Transaction& txn, const consensus::Entry& entry);
   void lead_if_ready();
   void end_mastership();
-  void on_committed_at_witness(const consensus::Entry& entry);
+  env::Progress on_committed_at_witness(const consensus::Entry& entry);
+  env::Progress stop_at_unreadable(const consensus::Entry& entry);
   void start_log_anew(const storage::SnapshotFile& file);
   Instant now() const { return world_.clock.now(); }
 
@@ -165,6 +168,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   Reconfiguration reconfiguration_;
   Deadlines deadlines_;
   Requests requests_;
+  Repair repair_{world_, options_, *service_, roster_, driver_, reconfiguration_, requests_};
   SnapshotKeeper keeper_;
   SnapshotCopies copies_;
   Laggards laggards_;

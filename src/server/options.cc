@@ -106,6 +106,9 @@ replica::Options replica_options(const Configuration& configuration, uint64_t se
   options.front_ends = options.addresses.at(options.consensus.self).front_ends;
   options.evaluator = evaluator_settings(configuration);
   options.member_lines = member_lines;
+  options.zone = configuration.replica.zone;
+  options.finalizes_new_cell = true;
+  options.may_repair = configuration.cell.reconfig;
   return options;
 }
 

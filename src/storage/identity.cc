@@ -17,7 +17,8 @@ namespace {
 constexpr BytesView kMagic = "CNCLIDNT";
 constexpr uint32_t kVersion = 2;
 constexpr uint32_t kVersionWithWitnesses = 3;  // only of a witness, or if one is among the founders
-constexpr size_t kCopyBytes = 4096;  // a copy each in a sector of its own, so that one damage leaves the other
+constexpr uint32_t kVersionFinalized = 4;  // has the fields of version 3, and makes earlier releases refuse the disk
+constexpr size_t kCopyBytes = 4096;        // a copy each in a sector of its own, so that one damage leaves the other
 constexpr size_t kHeaderBytes = 8 + 4 + 4 + 8;
 constexpr const char* kName = "identity";
 
@@ -53,10 +54,9 @@ Result<std::optional<Identity>> decode_copy(BytesView copy) {
   const auto checksum = header.fixed<uint64_t>();
   const BytesView body = header.raw(length);
   if (!header.ok() || xxh3_64(body, version) != checksum) return std::nullopt;
-  if (version != kVersion && version != kVersionWithWitnesses) {
-    return fail(ErrorKind::unsupported,
-                fmt::format("unsupported format version {}; this build reads versions {} and {}", version, kVersion,
-                            kVersionWithWitnesses));
+  if (version < kVersion || version > kVersionFinalized) {
+    return fail(ErrorKind::unsupported, fmt::format("unsupported format version {}; this build reads versions {} to {}",
+                                                    version, kVersion, kVersionFinalized));
   }
   Decoder in(body);
   Identity identity;
@@ -65,7 +65,8 @@ Result<std::optional<Identity>> decode_copy(BytesView copy) {
   identity.disk = consensus::DiskId(in.fixed<uint64_t>());
   const BytesView founders = in.bytes();
   identity.listed = in.boolean();
-  identity.witness = version == kVersionWithWitnesses && in.boolean();
+  identity.witness = version >= kVersionWithWitnesses && in.boolean();
+  identity.finalized = version == kVersionFinalized;
   if (!in.done() || identity.disk == consensus::DiskId()) return std::nullopt;
   if (!read_trailer(header.rest(), &identity)) return std::nullopt;
   if (!founders.empty()) {
@@ -95,8 +96,8 @@ Bytes encode_identity(const Identity& identity) {
                 : consensus::encode_membership({.version = 1, .members = identity.founders, .outgoing = {}}));
   out.boolean(identity.listed);
   const bool witnesses = identity.witness || std::ranges::any_of(identity.founders, &consensus::Member::witness);
-  if (witnesses) out.boolean(identity.witness);
-  const uint32_t version = witnesses ? kVersionWithWitnesses : kVersion;
+  const uint32_t version = identity.finalized ? kVersionFinalized : witnesses ? kVersionWithWitnesses : kVersion;
+  if (version >= kVersionWithWitnesses) out.boolean(identity.witness);
   Bytes copy(kMagic);
   Encoder header(&copy);
   header.fixed(version);

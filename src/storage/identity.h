@@ -32,6 +32,7 @@ struct Identity {
   bool witness = false;                     // the disk of a witness, for good
   CellUid uid;                              // of the cell whose data this is
   bool outdated = false;                    // a peer knew that this disk had held more than it does
+  bool finalized = false;                   // the data has what release e81863dc cannot read
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 

@@ -1,3 +1,3 @@
 conclave_module(admin/member COLD
-  DEPS admin/shell admin/session cli/options client/zookeeper cli/command settings wire/zookeeper env base base/printing
+  DEPS admin/shell admin/session cli/options client/zookeeper cli/command settings state/txn wire/zookeeper env base base/printing
   LIBS fmt::fmt Threads::Threads)

@@ -1,24 +1,21 @@
+#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <functional>
 #include <utility>
 
+#include "admin/member/arguments.h"
 #include "admin/member/run.h"
 #include "admin/member/transfer.h"
-#include "admin/session/named_servers.h"
+#include "admin/session/ask.h"
+#include "base/server_number.h"
 #include "cli/command/command_line.h"
-#include "cli/options/addresses.h"
-#include "cli/options/common_options.h"
-#include "cli/options/tls_files.h"
+#include "state/txn/cell_record.h"
 
 namespace conclave::cli {
 namespace {
 
-struct MemberArguments {
-  std::string servers;
-  std::vector<std::string> auth;
-  TlsFiles tls;
-  Duration timeout = Duration::seconds(600);
+struct MemberArguments : ConnectionArguments {
   bool observer = false;
   bool witness = false;
   std::string spec;
@@ -27,19 +24,6 @@ struct MemberArguments {
 };
 
 using Arguments = MemberArguments*;
-
-Result<MemberOptions> read_options(const MemberArguments& arguments) {
-  auto servers = zookeeper_servers(arguments.servers, arguments.tls);
-  if (!servers) return std::unexpected(servers.error());
-  if (auto good = check_auth(arguments.auth); !good) return std::unexpected(good.error());
-  auto tls = read_tls(arguments.tls);
-  if (!tls) return std::unexpected(tls.error());
-  return MemberOptions{.servers = *std::move(servers),
-                       .tls = *std::move(tls),
-                       .auth = arguments.auth,
-                       .timeout = arguments.timeout,
-                       .on_obstacle = [](const std::string& why) { refuse(why); }};
-}
 
 // What stands in the arguments is read before the cell is asked: a mistake in it is one of usage.
 Result<std::vector<int64_t>> read_ids(const MemberArguments& arguments) {
@@ -109,26 +93,46 @@ Result<MakePlan> promote_plan(const MemberArguments& arguments) {
   return [id = *id](const MemberConfig& config) { return plan_promote(config, id); };
 }
 
-Result<MakePlan> replace_plan(const MemberArguments& arguments) {
+// "spare", "learner" or nothing.
+std::string mark_of(const MemberOptions& options, int64_t id) {
+  const CellReport cell = ask_replicas(options.servers, options.tls, Duration::seconds(1)).value_or(CellReport());
+  const auto newest =
+      std::ranges::max_element(cell.replicas, {}, [](const auto& one) { return one.number("applied"); });
+  return newest == cell.replicas.end() ? "" : std::string(newest->mark_of(id));
+}
+
+Result<> mark_as_spare(const MemberOptions& options, int64_t id) {
+  MemberSession session(options);
+  const state::CellChange change{.marks = {{replica_id_of(id), state::Mark::spare}}};
+  if (session.open() && session.change_cell(encode(change))) return {};
+  return fail(ErrorKind::unavailable,
+              fmt::format("replica {0} is a member, but not a spare yet: run `conclave repair mark {0} spare`", id));
+}
+
+// Unless a role is given, the new member takes over what the old one was for: a learner was to be a voter.
+int run_replace(const MemberArguments& arguments) {
+  const auto options = read_options(arguments);
+  if (!options) return refuse(options.error());
   const auto old_id = read_id(arguments);
-  if (!old_id) return std::unexpected(old_id.error());
+  if (!old_id) return refuse(old_id.error());
   auto spec = read_spec(arguments);
-  if (!spec) return std::unexpected(spec.error());
-  return [old_id = *old_id, spec = *std::move(spec)](const MemberConfig& config) {
-    return plan_replace(config, old_id, spec);
-  };
+  if (!spec) return refuse(spec.error());
+  const std::string mark = spec->role_given ? "" : mark_of(*options, *old_id);
+  const int code = change_members(*options, invocation().json, [&](const MemberConfig& config) {
+    const auto old = std::ranges::find(config.servers, *old_id, &ServerLine::id);
+    spec->role_given |= mark == "learner" && old != config.servers.end() && !old->witness;
+    return plan_replace(config, *old_id, *spec);
+  });
+  if (code != 0 || mark != "spare") return code;
+  const auto marked = mark_as_spare(*options, spec->server.id);
+  if (marked && !invocation().json) print_note("{} is a spare\n", spec->server.id);
+  return exit_status(marked);
 }
 
 std::pair<CommandLine*, Arguments> add_part(CommandLine* parent, const char* name, const char* help) {
   CommandLine* part = parent->add_subcommand(name, help);
   auto* arguments = part->make<MemberArguments>();
-  add_servers_option(part, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
-  add_auth_option(part, &arguments->auth);
-  add_tls_options(part, &arguments->tls);
-  part->add_option("--timeout", arguments->timeout, "timeout for the whole command (default 10m)")
-      ->unit(settings::kSeconds)
-      ->range(1, 86'400);
-  add_json_option(part);
+  add_connection_options(part, arguments, Duration::seconds(600), "10m");
   return {part, arguments};
 }
 
@@ -176,7 +180,7 @@ void declare_member(CommandLine* command) {
                  "add a witness, which votes but stores only recent log entries")
       ->excludes(replace->find("--observer"));
   replace->example = "3 '4=10.0.0.4:2888;2181' --auth digest:super:PASSWORD";
-  add_change(replace, replace_arguments, replace_plan);
+  replace->run = [arguments = replace_arguments] { return run_replace(*arguments); };
 
   const auto [transfer, transfer_arguments] =
       add_part(command, "transfer", "transfer the mastership to another voting member");

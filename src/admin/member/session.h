@@ -47,6 +47,8 @@ class MemberSession final : public MemberCell {
   bool pause() override;
   // REQUIRES: open() has succeeded.
   Outcome<void> transfer_mastership(int64_t to) { return access_->transfer_mastership(to); }
+  // REQUIRES: open() has succeeded.
+  Outcome<void> change_cell(BytesView change) { return access_->change_cell(change); }
 
  private:
   Duration left() const;

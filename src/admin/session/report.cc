@@ -113,6 +113,9 @@ std::vector<std::string> warnings_of(const ReplicaReport& replica) {
   if (count("damaged") > 0) {
     warnings.push_back(fmt::format("the replica's journal is damaged; entries not repaired yet: {}", count("damaged")));
   }
+  if (const std::string_view problem = replica.text("backup_problem"); !problem.empty()) {
+    warnings.push_back(fmt::format("the scheduled backup failed: {}", problem));
+  }
   std::erase(warnings, "");
   return warnings;
 }

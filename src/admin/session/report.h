@@ -28,6 +28,8 @@ struct ReplicaReport {
   bool leads() const { return serves() && (mode == "leader" || mode == "standalone"); }
   std::string_view text(std::string_view key) const;
   std::optional<int64_t> number(std::string_view key) const;
+  // "spare", "learner" or nothing.
+  std::string_view mark_of(int64_t member) const { return text("mark." + std::to_string(member)); }
 };
 
 // From the answer to mntr, or from what went wrong. `tls`: it was asked for within TLS.

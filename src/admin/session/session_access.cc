@@ -116,6 +116,10 @@ SessionAccess::Outcome<client::Stat> SessionAccess::set_acl(std::string_view pat
                                                             int32_t version) {
   return wait<client::Stat>([&](auto done) { client_->set_acl(path, acl, version, std::move(done)); });
 }
+SessionAccess::Outcome<void> SessionAccess::change_cell(BytesView change) {
+  return wait<void>([&](auto done) { client_->change_cell(change, std::move(done)); });
+}
+
 SessionAccess::Outcome<void> SessionAccess::transfer_mastership(int64_t to) {
   return wait<void>([&](auto done) { client_->transfer_mastership(to, std::move(done)); });
 }

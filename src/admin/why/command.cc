@@ -80,6 +80,10 @@ void declare_why(CommandLine* command) {
   const auto [master, master_arguments] = add_part(command, "master", "explain the recent changes of master");
   master->run = [=, arguments = master_arguments] { return explain(*arguments, "a master"); };
 
+  const auto [repair, repair_arguments] = add_part(command, "repair", "explain the recent actions of automatic repair");
+  repair_arguments->name = "repair";
+  repair->run = [=, arguments = repair_arguments] { return explain(*arguments, "automatic repair"); };
+
   const auto [session, session_arguments] = add_part(command, "session", "explain why a session ended");
   session->add_option("id", session_arguments->name, "session ID in hexadecimal")->required()->value_name("ID");
   session->example = "0x1000a3c5";

@@ -119,6 +119,13 @@ namespace conclave::plant {
     "what a last replica had accepted is left out unless it knew that it was decided", "disaster")                     \
   X(new_disk_overwrites_archive, "", "admin/backup/core/archive.cc",                                                   \
     "the journal of a replaced disk begins at the first segment, and overwrites that of the archive", "archive")       \
+  X(unhealthy_spare_promoted, "", "replica/repair/plan.cc", "a spare gets a vote although it is down or behind",       \
+    "repair")                                                                                                          \
+  X(silent_voter_removed_without_spare, "", "replica/repair/plan.cc",                                                  \
+    "a voter that does not answer is removed as if it had lost its disk", "repair")                                    \
+  X(voter_replaced_early, "", "replica/repair/plan.cc", "a voter is replaced as soon as it stops answering", "repair") \
+  X(all_spares_promoted_at_once, "", "replica/repair/repair.cc", "one repair gives a vote to every healthy spare",     \
+    "repair")                                                                                                          \
   X(archive_gap_ignored, "", "admin/backup/core/archive.cc",                                                           \
     "after a catch-up by snapshot the archive continues with the log alone", "archive")                                \
   X(earlier_state_restored, "", "admin/backup/core/history.cc",                                                        \

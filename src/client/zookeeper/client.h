@@ -76,6 +76,8 @@ class Client {
   void read_backup(int64_t offset, int32_t size, Completion<BackupPart> done);
   // Asks the master of a Conclave cell, which must be the server of this session, to hand over to another voter.
   void transfer_mastership(int64_t to, Completion<void> done);
+  // Finalizes a Conclave cell or controls its automatic repair. `change` is an encoded state::CellChange.
+  void change_cell(BytesView change, Completion<void> done);
   // Has a server of Conclave report every transaction that changes a node at or below `path`, in order with the
   // replies. That ends with the connection. Answers which cell it is; ZooKeeper and earlier releases answer
   // `unimplemented` and close the connection.

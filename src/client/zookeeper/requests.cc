@@ -232,6 +232,10 @@ void Client::transfer_mastership(int64_t to, Completion<void> done) {
   submit(OpCode::transfer, TransferRequest{.to = to}, reading<void>(std::move(done), [](Reader*) {}));
 }
 
+void Client::change_cell(BytesView change, Completion<void> done) {
+  submit(OpCode::change_cell, ChangeCellRequest{.change = change}, reading<void>(std::move(done), [](Reader*) {}));
+}
+
 void Client::begin_backup(Completion<void> done) {
   submit(OpCode::backup, BackupRequest{},
          reading<void>(std::move(done), [](Reader* in) { in->get<BackupResponse>(); }));

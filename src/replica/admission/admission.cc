@@ -75,10 +75,13 @@ std::string Admission::objection_to(ReplicaId peer, BytesView credentials) {
   if (!stopping_.empty()) return stopping_;
   const auto message = wire::peer::decode_member_message(credentials);
   const auto* const theirs = message ? std::get_if<Credentials>(&*message) : nullptr;
+  too_old_.erase(peer);
   if (theirs != nullptr) return judge(peer, *theirs);
   admitted_.erase(peer);
   refused_.erase(peer);
-  return {};
+  if (!credentials.empty() || !roster_.is_finalized()) return {};
+  too_old_[peer] = world_.clock.now();
+  return fmt::format("replica {} {}", name_of(peer), kTooOld);
 }
 
 void Admission::on_credentials(ReplicaId peer, const Credentials& credentials) {
@@ -144,6 +147,7 @@ std::string Admission::check_own_disk(ReplicaId peer, const Credentials& theirs)
 void Admission::on_tick() {
   const Instant now = world_.clock.now();
   std::erase_if(refused_, [&](const auto& one) { return now - one.second.at > kRefusalLasts; });
+  std::erase_if(too_old_, [&](const auto& one) { return now - one.second > kRefusalLasts; });
   if (admitted_.empty()) return;
   const consensus::EngineStatus engine = driver_.status();
   note_acknowledgements(engine);

@@ -7,7 +7,8 @@
 //   A2  A replica stops if a majority of the voters in its configuration belongs to one other cell, and no member of
 //       its own cell is connected. A replica that has a voter's number but another address is not that voter.
 //   A3  A replica stops for good if a peer knows that its disk has held more of the committed log than it holds now.
-// A peer of a release without credentials is admitted unchecked.
+//   A4  A finalized cell admits no peer of a release without credentials, which could not read its data. Other cells
+//       admit such a peer unchecked.
 #pragma once
 
 #include <functional>
@@ -22,6 +23,9 @@
 #include "wire/peer/introduction.h"
 
 namespace conclave::replica {
+
+inline constexpr const char* kTooOld =
+    "runs an older release, which cannot read the data of this finalized cell: upgrade the replica";
 
 // Each is called in a task of its own.
 class AdmissionHandler {
@@ -52,6 +56,8 @@ class Admission final : public env::PeerAdmission {
 
   // Returns the identity that a connected peer has reported, or 0.
   CellUid uid_of(ReplicaId peer) const;
+  // A4: the peer was refused a moment ago.
+  bool is_too_old(ReplicaId peer) const { return too_old_.contains(peer); }
   // Explains to an operator why this replica is alone, if it only meets replicas of another cell. Empty otherwise.
   std::string waits_for() const;
 
@@ -84,6 +90,7 @@ class Admission final : public env::PeerAdmission {
   PeerMarks marks_;
   std::map<ReplicaId, Admitted> admitted_;
   std::map<ReplicaId, Refused> refused_;  // recently
+  std::map<ReplicaId, Instant> too_old_;  // likewise
   std::string stopping_;                  // the reason, once A2 or A3 has struck
   Instant next_report_{0};
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

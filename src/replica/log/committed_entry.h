@@ -4,19 +4,33 @@
 #include <optional>
 #include <utility>
 
-#include "base/assert.h"
+#include "base/result.h"
 #include "consensus/api/entry.h"
+#include "replica/cell_members.h"
 #include "state/txn/transaction.h"
 
 namespace conclave::replica {
 
-// nullopt: nothing. What the state tells of applying it points into the transaction, which has to outlive that.
+// nullopt: there is none, or it cannot be read. What the state tells of applying it points into the transaction, which
+// has to outlive that.
 inline std::optional<state::Transaction> transaction_of(const consensus::Entry& entry) {
   if (entry.kind != consensus::EntryKind::transaction) return std::nullopt;
   auto txn = state::decode_transaction(entry.payload.view());
-  // The bytes were checked by the journal or the transport and were made by a master: anything else is a broken build.
-  CONCLAVE_ASSERT(txn.has_value());
+  if (!txn) return std::nullopt;
   return *std::move(txn);
+}
+
+// Whether an entry without a transaction_of() can be applied. If not, the replica must stop.
+inline bool is_readable_without_transaction(const consensus::Entry& entry) {
+  if (entry.kind == consensus::EntryKind::membership) return decode_members(entry.payload.view()).has_value();
+  return entry.kind != consensus::EntryKind::transaction;
+}
+
+// The journal or the transport has checked the bytes, and a master made them, so they are not damaged.
+inline Error written_by_newer_release(const consensus::Entry& entry) {
+  return {ErrorKind::invalid_argument,
+          "log entry " + to_string(entry.index) +
+              " was written by a newer release, and this release cannot read it: upgrade this replica"};
 }
 
 }  // namespace conclave::replica

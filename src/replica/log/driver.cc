@@ -57,11 +57,10 @@ void Driver::drain() {
   draining_ = false;
 }
 
-bool Driver::propose(std::vector<Blob> transactions) {
+bool Driver::propose(std::vector<Blob> payloads, consensus::EntryKind kind) {
   CONCLAVE_ASSERT(!draining_);
   proposal_taken_ = true;
-  feed(consensus::Propose{
-      .cookie = ++last_cookie_, .kind = consensus::EntryKind::transaction, .payloads = std::move(transactions)});
+  feed(consensus::Propose{.cookie = ++last_cookie_, .kind = kind, .payloads = std::move(payloads)});
   return proposal_taken_;
 }
 

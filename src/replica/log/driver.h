@@ -50,9 +50,9 @@ class Driver final : public env::PeerReceiver {
 
   // Steps the engine with `body` now, or right after the event being performed.
   void feed(consensus::EventBody body);
-  // Offers transactions to the engine now. False: it did not take them. REQUIRES: the engine is not being stepped: what
+  // Offers entries to the engine now. False: it did not take them. REQUIRES: the engine is not being stepped: what
   // is asked for from inside a call of the handler comes behind others, and nobody could say what became of it.
-  bool propose(std::vector<Blob> transactions);
+  bool propose(std::vector<Blob> payloads, consensus::EntryKind kind = consensus::EntryKind::transaction);
 
   Index applied() const { return applied_; }
   consensus::Ballot applied_ballot() const { return applied_ballot_; }

@@ -157,15 +157,18 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
     return self != nullptr && self->disk == recovered.identity.disk;
   };
   bool was_listed = recovered.identity.listed;
+  std::optional<Error> unreadable;
   const auto replay = [&](const consensus::Entry& entry) {
-    if (options.consensus.witness) return false;  // its whole log stays in memory
+    if (options.consensus.witness || unreadable) return false;  // a witness's whole log stays in memory
+    const auto txn = transaction_of(entry);
+    if (!txn && !is_readable_without_transaction(entry)) return unreadable = written_by_newer_release(entry), false;
     if (entry.kind == consensus::EntryKind::membership) {
       was_listed = was_listed || lists_this_disk();
       members.apply(entry);
       was_listed = was_listed || lists_this_disk();
     }
     if (options.engine_observer != nullptr) options.engine_observer->on_replayed(entry);
-    if (const auto txn = transaction_of(entry)) recovered.service->apply(*txn);
+    if (txn) recovered.service->apply(*txn);
     recovered.applied_bytes += entry.payload.size();
     recovered.log.snapshot_index = entry.index;
     recovered.log.snapshot_ballot = entry.ballot;
@@ -181,6 +184,7 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
                                         .slow_sync = options.slow_sync},
                                        recovered.snapshot, {.take = replay, .bytes_kept = options.log_bytes_in_memory});
   if (!opened) return std::unexpected(opened.error());
+  if (unreadable) return std::unexpected(*unreadable);
   // The engine sees only the last of the replayed memberships, but must know whether any has listed this disk.
   if (std::exchange(recovered.identity.listed, was_listed) != was_listed) {
     const auto saved = storage::save_identity(world.journal_files, storage::kJournalDirectory, recovered.identity);

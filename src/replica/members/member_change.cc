@@ -55,16 +55,16 @@ bool is_listed_with_former_disk(const Member& listed, const WantedMembers& wante
 }
 
 // Empty: nothing is wrong with the witnesses among these.
-std::string fault_of_witnesses(const Membership& now, const std::vector<Member>& wanted) {
-  if (consensus::witnesses_decide_alone(wanted))
+std::string fault_of_witnesses(const Membership& now, const WantedMembers& wanted) {
+  if (consensus::witnesses_decide_alone(wanted.members))
     return "witnesses alone would be a majority of the voters, but every quorum must include a full replica";
-  for (const Member& member : wanted) {
+  for (const Member& member : wanted.members) {
     const Member* known = now.find(member.id);
     if (known != nullptr && known->witness != member.witness) {
       return "replica " + name_of(member.id) + " would change between witness and full replica";
     }
     // One that is left over from a change that failed may stay.
-    if (member.witness && !member.voter && (known == nullptr || known->voter)) {
+    if (member.witness && !member.voter && (known == nullptr ? !wanted.promotes_later : known->voter)) {
       return "witness " + name_of(member.id) + " would not vote";
     }
   }
@@ -86,7 +86,7 @@ Result<> MemberChange::want(const CellMembers& now, WantedMembers wanted) {
   if (voters + now.membership.voters().size() > Membership::kVotersMax) {
     return fail(ErrorKind::invalid_argument, std::to_string(voters) + " voters exceed the limit");
   }
-  if (std::string fault = fault_of_witnesses(now.membership, wanted.members); !fault.empty()) {
+  if (std::string fault = fault_of_witnesses(now.membership, wanted); !fault.empty()) {
     return fail(ErrorKind::invalid_argument, std::move(fault));
   }
   if (encode_members(merged(now, wanted)).size() > kMembersBytesMax) {

@@ -23,6 +23,7 @@ namespace conclave::replica {
 struct WantedMembers {
   std::vector<consensus::Member> members;  // sorted by id; disk 0: whatever the member says
   MemberAddresses addresses;               // of them; without: as it is
+  bool promotes_later = false;             // a new witness may be without a vote for now
 };
 
 class MemberChange {

@@ -19,7 +19,7 @@ class Members {
   const consensus::Membership& current() const { return current_.membership; }
   const CellMembers& all() const { return current_; }
   // Applies an entry of kind membership. False: it cannot follow the one in force, and every replica passes it over.
-  // Asserts that its payload can be read: the journal or the transport checked the bytes, and a master made them.
+  // REQUIRES: its payload can be read.
   bool apply(const consensus::Entry& entry);
   // The whole state was replaced by a snapshot.
   void restored();

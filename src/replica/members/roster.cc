@@ -34,6 +34,7 @@ Roster::Roster(const env::World& world, Turns& turns, const Options& options, st
     : world_(world),
       turns_(turns),
       options_(options),
+      service_(service),
       self_(options.consensus.self),
       identity_(std::move(identity)),
       founding_(std::move(founding)),
@@ -46,6 +47,7 @@ Roster::~Roster() {
 }
 
 bool Roster::all_have(env::PeerFeature feature) const {
+  if (is_finalized() && feature <= env::kReadsFinalized) return true;
   return std::ranges::all_of(current().members, [&](const consensus::Member& member) {
     return member.id == self_ || (world_.peers.features(member.id) & feature) != 0;
   });
@@ -102,6 +104,7 @@ void Roster::restored() {
 }
 
 void Roster::on_tick() {
+  if (is_finalized() && !std::exchange(identity_.finalized, true)) save_identity([] {});
   const Instant time = world_.clock.now();
   if (std::ranges::any_of(leavers_, [&](const auto& leaver) { return leaver.second <= time; })) renew_peers();
 }
@@ -114,6 +117,7 @@ void Roster::on_peer_frame(ReplicaId from, BytesView frame) {
   const auto message = heard(from, wire::peer::decode_member_message(frame));
   if (!message) return;
   if (const auto* rank = std::get_if<wire::peer::Rank>(&*message)) return on_rank_(from, rank->rank);
+  if (const auto* healthy = std::get_if<wire::peer::Healthy>(&*message)) return on_healthy_(from, healthy->zone);
   if (const auto* credentials = std::get_if<wire::peer::Credentials>(&*message)) {
     return on_credentials_(from, *credentials);
   }

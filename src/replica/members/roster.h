@@ -31,6 +31,9 @@ class Roster final : public env::PeerReceiver {
   // Receives the ranks that peers send.
   void on_rank(std::function<void(ReplicaId, uint32_t)> listener) { on_rank_ = std::move(listener); }
 
+  // Receives the reports of healthy peers, with their zones.
+  void on_healthy(std::function<void(ReplicaId, const std::string&)> listener) { on_healthy_ = std::move(listener); }
+
   // Receives the credentials that peers send.
   void on_credentials(std::function<void(ReplicaId, const wire::peer::Credentials&)> listener) {
     on_credentials_ = std::move(listener);
@@ -53,6 +56,8 @@ class Roster final : public env::PeerReceiver {
   void log_begins() { founding_.log_begins(); }
   // It knows its cell, which does not list it.
   bool left_out() const { return cell_known() && !current().concerns(self_); }
+  // The cell writes the data format of this release, and admits no replica of an earlier one.
+  bool is_finalized() const { return identity_.finalized || !service_.cell_record().empty(); }
   // Do all members of the cell understand it?
   bool all_have(env::PeerFeature feature) const;
   // In its cell, or in the configuration while it knows none.
@@ -70,7 +75,7 @@ class Roster final : public env::PeerReceiver {
   // As Members::apply and Members::restored.
   bool apply(const consensus::Entry& entry);
   void restored();
-  // Parts from those whose time is over.
+  // Parts from those whose time is over, and records on the disk that the cell is finalized.
   void on_tick();
   // Says again who this replica is, if the members do not tell. Call it a few times a second.
   void remind();
@@ -93,6 +98,7 @@ class Roster final : public env::PeerReceiver {
   const env::World& world_;
   Turns& turns_;
   const Options& options_;
+  const state::Service& service_;
   const ReplicaId self_;
   storage::Identity identity_;  // as the disk has it, or will when what is under way is done
   Founding founding_;
@@ -103,6 +109,7 @@ class Roster final : public env::PeerReceiver {
   const std::function<void(const std::vector<consensus::Member>&)> on_founded_;
   const std::function<void(const Error&)> on_failure_;
   std::function<void(ReplicaId, uint32_t)> on_rank_;
+  std::function<void(ReplicaId, const std::string&)> on_healthy_;
   std::function<void(ReplicaId, const wire::peer::Credentials&)> on_credentials_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -38,12 +38,12 @@ int64_t cost_of(const state::Service& service, const state::Request& request, co
 
 }  // namespace
 
-void Proposer::begin(Epoch epoch, Bytes secret) {
+void Proposer::begin(Epoch epoch, Bytes secret, Bytes record) {
   end();
   epoch_ = epoch;
   evaluator_ = std::make_unique<state::Evaluator>(service_, epoch, options_.evaluator);
   deadlines_.begin();
-  own_request(state::EpochStartRequest{std::move(secret)}, SessionId());
+  own_request(state::EpochStartRequest{std::move(secret), std::move(record)}, SessionId());
   close_ending_sessions();
 }
 

@@ -35,7 +35,7 @@ class ProposerPorts {
   virtual void ask_read_barrier(uint64_t token) = 0;
   // The zxids of this epoch are nearly used up: end this mastership and begin the next one at once.
   virtual void take_next_ballot() = 0;
-  // Checkpoints of leases are enabled, and every member can read them.
+  // Checkpoints of leases are enabled, and the cell is finalized.
   virtual bool may_checkpoint_leases() const = 0;
   // To the origin's forwarder, which may be our own.
   virtual void answer(ReplicaId origin, wire::peer::Answers answers) = 0;
@@ -67,9 +67,9 @@ class Proposer final : private state::Admission {
            ProposerPorts& ports)
       : clock_(clock), options_(options), service_(service), deadlines_(deadlines), ports_(ports) {}
 
-  // A mastership begins on top of everything applied; `secret` becomes the cell's if it has none. REQUIRES: every
-  // earlier choice is applied (E4).
-  void begin(Epoch epoch, Bytes secret);
+  // A mastership begins on top of everything applied; `secret` becomes the cell's if it has none, and `record` its
+  // record if that is not empty. REQUIRES: every earlier choice is applied (E4).
+  void begin(Epoch epoch, Bytes secret, Bytes record = {});
   void end();
   bool active() const { return evaluator_ != nullptr; }
   Epoch epoch() const { return epoch_; }
@@ -81,6 +81,9 @@ class Proposer final : private state::Admission {
 
   // Writes /zookeeper/config if it does not say what it should. REQUIRES: active().
   void publish_members();
+
+  // Changes the cell record in the cell's own name. Nobody is answered. REQUIRES: active().
+  void change_cell(state::CellRequest request) { own_request_first(std::move(request), SessionId()); }
 
   // Evaluates what was held under this ticket, and what came behind it.
   void release(uint64_t ticket);

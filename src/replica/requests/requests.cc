@@ -25,6 +25,7 @@ Requests::Requests(env::World& world, const Options& options, const state::Servi
     : world_(world),
       self_(options.consensus.self),
       checkpoints_leases_(options.lease_checkpoint_interval != Duration{0}),
+      finalizes_new_cell_(options.finalizes_new_cell),
       service_(service),
       driver_(driver),
       roster_(roster),
@@ -41,29 +42,57 @@ void Requests::submit(state::Request request, Completion done) {
       resume != nullptr && !roster_.all_have(env::kSessionTimeoutsChange)) {
     resume->timeout_ms = 0;  // the next master might go by the old one
   }
+  if (const state::Code code = objection_to(request); code != state::Code::ok) {
+    return world_.executor.post([done = std::move(done), code, zxid = service_.last_zxid()]() mutable {
+      done({.outcome = {.code = code, .ops = {}}, .zxid = zxid});
+    });
+  }
+  forwarder_.submit(std::move(request), std::move(done), world_.clock.now());
+  turns_.end_soon();
+}
+
+// Refuses requests that a member of an earlier release could not read.
+state::Code Requests::objection_to(const state::Request& request) const {
   // Every possible next master has to support promises and to read these requests: one that cannot would accept nothing
   // after them. If promises exist already, all replicas did: then it does not matter which are connected now.
   const bool prepares = std::holds_alternative<state::PrepareRequest>(request.body);
   if ((prepares || std::holds_alternative<state::DecideRequest>(request.body)) &&
       !service_.exists(commit::kHeldDirectory) && !roster_.all_have(env::kKeepsPromises)) {
-    const state::Code code = prepares ? state::Code::unimplemented : state::Code::no_node;
-    return world_.executor.post([done = std::move(done), code, zxid = service_.last_zxid()]() mutable {
-      done({.outcome = {.code = code, .ops = {}}, .zxid = zxid});
-    });
+    return prepares ? state::Code::unimplemented : state::Code::no_node;
   }
   // Every member has to read a membership with a witness, and the facts of the keyspace. If there are some, all did.
-  const auto* const change = std::get_if<state::ReconfigRequest>(&request.body);
-  const bool first_witness = change != nullptr && !roster_.has_witnesses() &&
-                             std::ranges::any_of(change->joining, &state::ReconfigRequest::Joining::witness);
+  const auto* const reconfig = std::get_if<state::ReconfigRequest>(&request.body);
+  const bool first_witness = reconfig != nullptr && !roster_.has_witnesses() &&
+                             std::ranges::any_of(reconfig->joining, &state::ReconfigRequest::Joining::witness);
   const bool opens_keys = std::holds_alternative<state::KeysRequest>(request.body) && !service_.keyspace().is_open();
   if ((first_witness && !roster_.all_have(env::kKnowsWitnesses)) ||
       (opens_keys && !roster_.all_have(env::kKeepsKeys))) {
-    return world_.executor.post([done = std::move(done), zxid = service_.last_zxid()]() mutable {
-      done({.outcome = {.code = state::Code::unimplemented, .ops = {}}, .zxid = zxid});
-    });
+    return state::Code::unimplemented;
   }
-  forwarder_.submit(std::move(request), std::move(done), world_.clock.now());
-  turns_.end_soon();
+  const auto* const asked = std::get_if<state::CellRequest>(&request.body);
+  if (asked == nullptr) return state::Code::ok;
+  const auto change = state::decode_cell_change(asked->encoded);
+  return change ? objection_to(*change) : state::Code::bad_arguments;
+}
+
+state::Code Requests::objection_to(const state::CellChange& change) const {
+  const consensus::Membership& members = roster_.current();
+  for (const auto& [id, mark] : change.marks) {
+    const bool is_observer = members.find(id) != nullptr && !members.is_voter(id) && !members.is_witness(id);
+    if (!is_observer) return state::Code::bad_arguments;
+  }
+  if (roster_.is_finalized()) return state::Code::ok;
+  if (!change.finalizes) return state::Code::bad_version;
+  // A member that is down may have been rolled back since it last connected.
+  const auto is_upgraded = [this](const consensus::Member& member) {
+    return reads_finalized(member.id) && (member.id == self_ || world_.peers.connected(member.id));
+  };
+  if (members.joint()) return state::Code::reconfig_in_progress;
+  return std::ranges::all_of(members.members, is_upgraded) ? state::Code::ok : state::Code::unimplemented;
+}
+
+bool Requests::reads_finalized(ReplicaId member) const {
+  return member == self_ || (world_.peers.features(member) & env::kReadsFinalized) != 0;
 }
 
 void Requests::sync(Completion done) {
@@ -78,14 +107,23 @@ void Requests::release(uint64_t ticket) {
 
 void Requests::lead(Epoch epoch) {
   Bytes secret = service_.cell_secret().empty() ? world_.entropy.bytes(state::kCellSecretBytes) : Bytes();
-  proposer_.begin(epoch, std::move(secret));
+  // All voters have met to bootstrap the cell. Observers were not waited for.
+  const auto is_current = [this](const consensus::Member& member) {
+    return reads_finalized(member.id) || (!member.voter && !world_.peers.connected(member.id));
+  };
+  const bool finalizes = finalizes_new_cell_ && service_.last_zxid() == Zxid() &&
+                         std::ranges::all_of(roster_.current().members, is_current);
+  proposer_.begin(epoch, std::move(secret), finalizes ? encode(state::CellRecord()) : Bytes());
   reconfiguration_.begin();
   members_to_publish_ = true;
-  if (checkpoints_leases_ && service_.keyspace().is_open() && !may_checkpoint_leases()) {
-    log::warning("replica",
-                 "lease checkpoints are paused until every member has connected to this master with a release that "
-                 "supports them");
+  if (checkpoints_leases_ && !finalizes && !roster_.is_finalized()) {
+    log::warning("replica", "lease checkpoints are not written until you run conclave upgrade finalize");
   }
+}
+
+void Requests::change_cell(const state::CellChange& change) {
+  proposer_.change_cell({encode(change)});
+  turns_.end_soon();
 }
 
 void Requests::end() {
@@ -96,9 +134,8 @@ void Requests::end() {
 std::expected<bool, state::Code> Requests::reconfigured(const state::ReconfigRequest& request,
                                                         const state::RequestTag& tag, uint64_t ticket) {
   for (const state::ReconfigRequest::Joining& joining : request.joining) {
-    const bool has_checkpoints = checkpoints_leases_ || !service_.keyspace().checkpoints().empty();
-    const env::PeerFeature needed = has_checkpoints ? env::kReadsCheckpoints : env::kKeepsKeys;
-    const bool reads_keys = !world_.peers.connected(joining.id) || (world_.peers.features(joining.id) & needed) != 0;
+    const bool reads_keys =
+        !world_.peers.connected(joining.id) || (world_.peers.features(joining.id) & env::kKeepsKeys) != 0;
     if (reads_keys || joining.id == self_ || !service_.keyspace().is_open()) continue;
     log::warning("replica", "refused a member whose release cannot read the etcd keyspace of this cell: upgrade it",
                  {{"member", name_of(joining.id)}});
@@ -107,10 +144,8 @@ std::expected<bool, state::Code> Requests::reconfigured(const state::ReconfigReq
   return reconfiguration_.judge(request, shown_.version(), tag, ticket, world_.clock.now());
 }
 
-// If a checkpoint exists, all members could read it, whichever of them are connected now.
 bool Requests::may_checkpoint_leases() const {
-  return checkpoints_leases_ &&
-         (!service_.keyspace().checkpoints().empty() || roster_.all_have(env::kReadsCheckpoints));
+  return checkpoints_leases_ && roster_.is_finalized();
 }
 
 // --- what the log says

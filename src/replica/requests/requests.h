@@ -18,6 +18,7 @@
 #include "replica/requests/forwarder.h"
 #include "replica/requests/proposer.h"
 #include "replica/turns.h"
+#include "state/txn/cell_record.h"
 
 namespace conclave::replica {
 
@@ -49,6 +50,8 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   void lead(Epoch epoch);
   void end();
   bool leads() const { return proposer_.active(); }
+  // As Proposer::change_cell. REQUIRES: leads().
+  void change_cell(const state::CellChange& change);
 
   // `txn_bytes`: of the transaction, as the log has it.
   void on_applied(const state::Applied& applied, Index index, size_t txn_bytes);
@@ -102,6 +105,9 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   void forward(ReplicaId master, wire::peer::Forward forward) override;
   void take_own(wire::peer::ForwardKind kind, uint64_t number, const state::Request& request) override;
 
+  state::Code objection_to(const state::Request& request) const;
+  state::Code objection_to(const state::CellChange& change) const;
+  bool reads_finalized(ReplicaId member) const;
   void on_answers(wire::peer::Answers answers);
   void answer_who_left(const state::Applied& applied, Index index);
   void publish_members();
@@ -110,6 +116,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   env::World& world_;
   const ReplicaId self_;
   const bool checkpoints_leases_;
+  const bool finalizes_new_cell_;
   const state::Service& service_;
   Driver& driver_;
   const Roster& roster_;

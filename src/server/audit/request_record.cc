@@ -55,6 +55,9 @@ Change part_of(const state::SetAclRequest& request) {
 Change part_of(const state::ReconfigRequest&) {
   return {.operation = Operation::reconfig, .node = "/zookeeper/config"};
 }
+Change part_of(const state::CellRequest&) {
+  return {.operation = Operation::reconfig, .node = "/zookeeper/config"};
+}
 Change part_of(const state::AcquireLockRequest& request) {
   return {.operation = Operation::acquire_lock, .node = request.path};
 }

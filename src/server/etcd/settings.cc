@@ -54,7 +54,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
        1'000, kDay},
       {"etcd.lease_checkpoint_ms", "", &replica.lease_checkpoint_interval, "ms",
        "Interval at which the master records the remaining time of leases that are not renewed, so that a change of "
-       "master does not reset them (0 disables checkpoints). Enabling them prevents a rollback to release e81863dc.",
+       "master does not reset them (0 disables checkpoints). Only a finalized cell writes them.",
        0, kDay},
       {"etcd.progress_ms", "", &s.options.progress_interval, "ms",
        "Interval between progress notifications to idle watches that request them.", 100, kDay},

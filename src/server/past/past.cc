@@ -10,6 +10,7 @@
 #include "base/codec/text.h"
 #include "base/server_number.h"
 #include "server/past/sentences.h"
+#include "server/replica/record_facts.h"
 
 namespace conclave::server {
 namespace {
@@ -123,6 +124,7 @@ std::string Past::answer(std::string_view question) const {
   if (question.starts_with(' ')) question.remove_prefix(1);
   if (question.ends_with('\n')) question.remove_suffix(1);  // as typed into nc
   if (question.empty()) return answer_masters();
+  if (question == "repair") return answer_repair();
   if (question.starts_with('/')) return answer_lock(question);
   if (question.starts_with("0x")) question.remove_prefix(2);
   const auto session = parse_hex<uint64_t>(question);
@@ -144,6 +146,18 @@ std::string Past::answer_masters() const {
           name_of(change.from), stall->time.ms(), stall->cpu.ms(), stall->job));
     }
   }
+  return out.text();
+}
+
+std::string Past::answer_repair() const {
+  const replica::Status status = replica_.status();
+  const state::CellRecord record = state::record_of(replica_.state().cell_record());
+  Answer out(status, record.events.empty() ? 0 : record.events.front().at_ms);
+  if (replica_.serving() && !status.witness) {
+    out.state(fmt::format("Automatic repair is {}.", repair_summary(record, clock_.wall_ms())));
+  }
+  for (const state::RepairEvent& event : record.events)
+    out.add(event.at_ms, fmt::format("{:020}", event.number), event.text);
   return out.text();
 }
 

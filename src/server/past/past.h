@@ -23,8 +23,9 @@ class Past final : public replica::ReplicaObserver {
   Past(const Past&) = delete;
   Past& operator=(const Past&) = delete;
 
-  // The answer to `past`: one object of JSON. `question` is what came with the word: nothing for the masters, the id of
-  // a session in hexadecimal, or the path of a lock. Whoever asks for a session or a lock has to know its name.
+  // The answer to `past`: one object of JSON. `question` is what came with the word: nothing for the masters, `repair`,
+  // the id of a session in hexadecimal, or the path of a lock. Whoever asks for a session or a lock has to know its
+  // name.
   std::string answer(std::string_view question) const;
 
   void on_connection_ended(SessionId session, std::string client, std::string_view why) {
@@ -57,6 +58,7 @@ class Past final : public replica::ReplicaObserver {
   // Null: this replica did not stall just before it lost the mastership in this change.
   const Stall* stall_before(const MasterChange& change) const;
   std::string answer_masters() const;
+  std::string answer_repair() const;
   std::string answer_session(SessionId id) const;
   std::string answer_lock(std::string_view path) const;
 

@@ -19,6 +19,7 @@ struct Subjects {
 inline Subjects subjects_of(const state::Transaction& txn) {
   Subjects subjects;
   const Overloaded note{[](const state::EpochStartTxn&) {},
+                        [](const state::CellTxn&) {},
                         [](const state::CreateSessionTxn&) {},
                         [](const state::MoveSessionTxn&) {},
                         [](const state::CloseSessionTxn&) {},  // its description only counts the nodes

@@ -4,6 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/server_number.h"
+#include "replica/repair/plan.h"
+
 namespace conclave::cli {
 namespace {
 
@@ -45,6 +48,17 @@ PodStep take_role(const Pod& pod, bool observer, std::string done, std::string w
           .waits_for = std::move(waits_for)};
 }
 
+// A pod judges only itself, and acts at once, because Kubernetes waits for it. It is a learner if it is to vote.
+std::optional<state::RepairAction::Kind> repair_of(const Pod& pod, const ServerLine& self, const PodView& view) {
+  const replica::MemberHealth health{
+      .id = replica_id_of(self.id),
+      .voter = !self.observer,
+      .mark = pod.votes(pod.ordinal) ? state::Mark::learner : state::Mark::none,
+      .condition = view.lost_disk ? replica::Condition::lost_disk : replica::Condition::healthy};
+  const auto action = replica::next_repair({&health, 1}, {.stable_for = Duration{0}});
+  return action ? std::optional(action->kind) : std::nullopt;
+}
+
 PodStep wait_for(std::string what) {
   return {.change = std::nullopt, .waits_for = std::move(what)};
 }
@@ -75,7 +89,8 @@ PodStep next_step(const Pod& pod, const PodView& view) {
   }
   if (!view.serves || !view.knows_members || !view.in_step)
     return wait_for("the replica is catching up with the master");
-  if (view.lost_disk) {
+  const auto repair = repair_of(pod, *self, view);
+  if (repair == state::RepairAction::Kind::readmit) {
     return {.change =
                 MemberStep{
                     .joining = {},
@@ -83,7 +98,7 @@ PodStep next_step(const Pod& pod, const PodView& view) {
                     .done = "removed this pod's replica from the cell's membership because its data volume was lost"},
             .waits_for = "the pod's volume was lost, and the pod is being added to the cell again"};
   }
-  if (self->observer && pod.votes(pod.ordinal)) {
+  if (repair == state::RepairAction::Kind::promote) {
     return take_role(pod, /*observer=*/false, "this pod is a voter now", "the pod is being promoted to voter");
   }
   if (!self->observer && !pod.votes(pod.ordinal)) {

@@ -1,5 +1,6 @@
 // What a pod does next so that the members of the cell are the pods of its StatefulSet. Each step follows from what the
-// pod sees now, so a step may be refused, lost or taken by another pod. Pure.
+// pod sees now, so a step may be refused, lost or taken by another pod. Promotions and lost disks are decided by the
+// same rules as the cell's automatic repair (replica/repair/plan.h). Pure.
 //
 // Invariants:
 //   K1  A pod becomes a voter only from an observer that is in step.

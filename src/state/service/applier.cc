@@ -36,6 +36,12 @@ void Applier::event(NodeEventKind kind, std::string_view path, const Node& node)
 void Applier::apply(const EpochStartTxn& fact) {
   CONCLAVE_ASSERT(fact.secret.empty() || state_.secret.empty());
   if (!fact.secret.empty()) state_.secret = fact.secret;
+  if (!fact.record.empty()) state_.cell_record = fact.record;
+  outcome(OpKind::none, {});
+}
+
+void Applier::apply(const CellTxn& fact) {
+  state_.cell_record = fact.record;
   outcome(OpKind::none, {});
 }
 

@@ -35,6 +35,7 @@ class Applier {
   void apply(const AcquireLockTxn& fact);
   void apply(const ReleaseLockTxn& fact);
   void apply(const KeysTxn& fact);
+  void apply(const CellTxn& fact);
 
   void remove(const DeleteTxn& fact);
   void release_lock(std::string_view path, LockHolder holder);

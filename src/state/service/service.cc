@@ -98,6 +98,9 @@ void Service::set_membership(BytesView payload) {
   impl_->state.membership = Bytes(payload);
 }
 
+BytesView Service::cell_record() const {
+  return impl_->state.cell_record;
+}
 BytesView Service::cell_secret() const {
   return impl_->state.secret;
 }
@@ -342,8 +345,8 @@ uint64_t Service::subtree_bytes(std::string_view name) const {
 }
 
 uint8_t Service::snapshot_version() const {
-  if (!keyspace().is_open()) return 1;
-  return keyspace().checkpoints().empty() ? 2 : 3;
+  if (!cell_record().empty() || !keyspace().checkpoints().empty()) return 3;
+  return keyspace().is_open() ? 2 : 1;
 }
 bool Service::knows_changes() const {
   return impl_->state.changes.known();

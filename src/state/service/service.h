@@ -139,6 +139,9 @@ class Service {
   // The secret of the cell: the same on every replica and under every master, never sent to clients. Empty until the
   // first fact that sets one. Valid until the next apply.
   BytesView cell_secret() const;
+  // The bytes of the CellRecord (state/txn/cell_record.h). Empty: the cell is not finalized. Valid until the next
+  // apply.
+  BytesView cell_record() const;
   // Payload of the last membership entry that was applied (consensus/api/membership.h); opaque here, in snapshots, and
   // not in the digest: it has no zxid. Empty: the founding membership is in force. Valid until the next one.
   BytesView membership() const;

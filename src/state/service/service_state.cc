@@ -32,8 +32,9 @@ uint64_t ServiceState::memory_bytes() const {
 
 uint64_t ServiceState::digest() const {
   const uint64_t secret_digest = secret.empty() ? 0 : xxh3_64(secret, /*seed=*/0x5EC4E7);
+  const uint64_t record_digest = cell_record.empty() ? 0 : xxh3_64(cell_record, /*seed=*/0xCE11);
   const uint64_t words[] = {digest_sum + locks.digest() + keyspace.digest(),
-                            sessions.digest() + calls.digest() + secret_digest, last_zxid.value,
+                            sessions.digest() + calls.digest() + secret_digest + record_digest, last_zxid.value,
                             static_cast<uint64_t>(last_time_ms)};
   return xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)});
 }
@@ -80,6 +81,7 @@ void ServiceState::clear(Discarded& discarded) {
   keyspace.clear(discarded);
   for (auto* const paths : {&containers, &ttls, &live_while_open}) discarded.take(*paths);
   secret.clear();
+  cell_record.clear();
   membership.clear();
   last_zxid = Zxid();
   last_time_ms = 0;

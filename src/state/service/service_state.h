@@ -60,8 +60,9 @@ struct ServiceState final : AclFiles {
   absl::btree_set<std::string, std::less<>> containers;
   absl::btree_set<std::string, std::less<>> ttls;
   absl::btree_set<std::string, std::less<>> live_while_open;
-  Bytes secret;      // of the cell; empty: none yet
-  Bytes membership;  // payload of the last membership entry; empty: the founding one is in force
+  Bytes secret;       // of the cell; empty: none yet
+  Bytes cell_record;  // empty: the cell is not finalized
+  Bytes membership;   // payload of the last membership entry; empty: the founding one is in force
   Zxid last_zxid;
   int64_t last_time_ms = 0;
   int64_t turned_back_ms = 0;  // the stamp with which the clock of the cell last went back, or one since

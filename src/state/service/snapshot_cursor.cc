@@ -28,7 +28,8 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
       header_(header()),
       tables_(std::in_place, *state, /*encodes=*/true),
       secret_(state->secret),
-      membership_(state->membership) {
+      membership_(state->membership),
+      cell_record_(state->cell_record) {
   CONCLAVE_ASSERT(state->cursor == nullptr);
   CONCLAVE_ASSERT(!state->keyspace.is_applying());
   ChangeSet& changes = state->changes;
@@ -219,6 +220,7 @@ bool CopyOnUpdateCursor::next(size_t size_hint, Bytes* out) {
     if (tables_->has_read(TablesWalk::kTables)) {
       emit_bytes(Record::secret, secret_);
       emit_bytes(Record::membership, membership_);
+      emit_bytes(Record::cell, cell_record_);
       stage_ = Stage::keys;
     }
   }

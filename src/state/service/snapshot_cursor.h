@@ -92,6 +92,7 @@ class CopyOnUpdateCursor final : public SnapshotCursor {
   std::optional<TablesWalk> tables_;
   Bytes secret_;
   Bytes membership_;
+  Bytes cell_record_;
   std::optional<keys::Cursor> keys_;  // nothing: the keyspace is not open, or emitted
   std::function<bool(uint64_t)> is_stored_ = [](uint64_t /*name*/) { return false; };
   uint64_t piece_ = 0;

@@ -28,10 +28,12 @@ enum class Record : uint8_t {
   erased = 10,   // among the nodes, as is the next
   changes = 11,  // the nodes before it were taken over from an earlier snapshot
   keys = 12,     // some records of the keyspace
+  cell = 13,     // beside the membership
   end = 5
 };
 inline int place_of(Record type) {
   if (type == Record::erased || type == Record::changes) type = Record::node;
+  if (type == Record::cell) type = Record::membership;
   return type == Record::end ? 100 : static_cast<int>(type);
 }
 

@@ -8,6 +8,7 @@
 #include "base/crypto/secret.h"
 #include "state/tree/node_digest.h"
 #include "state/tree/path.h"
+#include "state/txn/cell_record.h"
 
 namespace conclave::state {
 
@@ -110,6 +111,9 @@ Result<> SnapshotLoader::take(Record type, BytesView body) {
       break;
     case Record::membership:
       result = take_membership(in);
+      break;
+    case Record::cell:
+      result = take_cell_record(in);
       break;
     case Record::keys:
       if (auto fed = keys_.feed(body); !fed) return reject(fed.error().message);
@@ -356,6 +360,13 @@ Result<> SnapshotLoader::take_secret(Decoder& in) {
   if (!state_->secret.empty()) return reject("duplicate cell secret");
   state_->secret = in.string();
   if (!in.done() || state_->secret.size() != kCellSecretBytes) return reject("malformed secret");
+  return {};
+}
+
+Result<> SnapshotLoader::take_cell_record(Decoder& in) {
+  if (!state_->cell_record.empty()) return reject("duplicate cell record");
+  state_->cell_record = in.string();
+  if (!in.done() || !decode_cell_record(state_->cell_record)) return reject("malformed cell record");
   return {};
 }
 

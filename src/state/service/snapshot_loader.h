@@ -46,6 +46,7 @@ class SnapshotLoader final : public Service::Loader {
   Result<> take_lock(Decoder& in);
   Result<> take_calls(Decoder& in);
   Result<> take_secret(Decoder& in);
+  Result<> take_cell_record(Decoder& in);
   Result<> take_membership(Decoder& in);
   Result<> take_end(Decoder& in);
   // Forgets everything and remembers why.

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/codec/text.h"
+#include "state/txn/cell_record.h"
 
 namespace conclave::state::codec {
 
@@ -41,9 +42,20 @@ CallNumber get_call(Decoder& in) {
   return call;
 }
 
-void put_epoch_start(Encoder& out, BytesView secret) {
+void put_epoch_start(Encoder& out, BytesView secret, BytesView record) {
+  if (!record.empty()) {
+    put(out, Tag::epoch_start_record);
+    out.bytes(secret);
+    return out.bytes(record);
+  }
   put(out, secret.empty() ? Tag::epoch_start : Tag::epoch_start_secret);
   if (!secret.empty()) out.bytes(secret);
+}
+
+Bytes get_record(Decoder& in) {
+  Bytes record = in.string();
+  if (!decode_cell_record(record)) in.fault();
+  return record;
 }
 
 Bytes get_secret(Decoder& in) {

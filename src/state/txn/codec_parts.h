@@ -48,6 +48,8 @@ enum class Tag : uint8_t {
   prepare = 25,   // requests only
   decide = 26,    // requests only
   keys = 27,
+  epoch_start_record = 28,  // epoch_start that brings a cell record, and perhaps a secret
+  cell = 29,
 };
 
 void put(Encoder& out, const Acl& acl);
@@ -66,8 +68,10 @@ inline SessionId get_session(Decoder& in) {
 void put(Encoder& out, const CallNumber& call);
 // Faults the decoder on the number 0: what is not numbered has no such part.
 CallNumber get_call(Decoder& in);
-// An epoch start, with its tag: without a secret it has no body.
-void put_epoch_start(Encoder& out, BytesView secret);
+// An epoch start, with its tag: without a secret and a record it has no body.
+void put_epoch_start(Encoder& out, BytesView secret, BytesView record);
+// Faults the decoder on a cell record that this release cannot read.
+Bytes get_record(Decoder& in);
 // Faults the decoder on an empty one.
 Bytes get_secret(Decoder& in);
 // Faults the decoder on a number that is no NodeKind.

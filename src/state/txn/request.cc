@@ -101,7 +101,7 @@ struct Writer {
     out.fixed(r.instance.value);
     out.fixed(r.epoch.value);
   }
-  void operator()(const EpochStartRequest& r) { codec::put_epoch_start(out, r.secret); }
+  void operator()(const EpochStartRequest& r) { codec::put_epoch_start(out, r.secret, r.record); }
   void operator()(const ReconfigRequest& r) {
     codec::put(out, Tag::reconfig);
     out.boolean(r.whole);
@@ -129,6 +129,10 @@ struct Writer {
   }
   void operator()(const KeysRequest& r) {
     codec::put(out, Tag::keys);
+    out.bytes(r.encoded);
+  }
+  void operator()(const CellRequest& r) {
+    codec::put(out, Tag::cell);
     out.bytes(r.encoded);
   }
 };
@@ -327,6 +331,10 @@ RequestBody get_body(Decoder& in) {
       return get_decide(in);
     case Tag::keys:
       return KeysRequest{in.string()};
+    case Tag::epoch_start_record:
+      return EpochStartRequest{in.string(), codec::get_record(in)};
+    case Tag::cell:
+      return CellRequest{in.string()};
     case Tag::close_session_locks:
       break;
   }

@@ -143,7 +143,8 @@ struct ReapUnopenedRequest {
 // if it has none: from that the check digits of handles are made (CH-30), under every master the same.
 constexpr size_t kCellSecretBytes = 16;
 struct EpochStartRequest {
-  Bytes secret;  // drawn by the master; empty: it knows that there is one
+  Bytes secret;       // drawn by the master; empty: it knows that there is one
+  Bytes record = {};  // the CellRecord of a new cell; empty: it stays as it is
 };
 // Changes the members of the cell (ZooKeeper's reconfig). Needs kWrite on the node that shows them. It takes effect
 // when the cell has these members, and is the writing of that node. Refused with reconfig_in_progress, bad_version,
@@ -169,11 +170,16 @@ struct KeysRequest {
   Bytes encoded;
 };
 
+// Changes the cell record: the bytes of a CellChange (cell_record.h). Needs kWrite on the node that shows the members.
+struct CellRequest {
+  Bytes encoded;
+};
+
 using RequestBody =
     std::variant<CreateRequest, DeleteRequest, SetDataRequest, SetAclRequest, CheckRequest, MultiRequest,
                  CreateSessionRequest, ResumeSessionRequest, CloseSessionRequest, AcquireLockRequest,
                  ReleaseLockRequest, EndLockDelayRequest, ReapRequest, ReapUnopenedRequest, EpochStartRequest,
-                 ReconfigRequest, PrepareRequest, DecideRequest, KeysRequest>;
+                 ReconfigRequest, PrepareRequest, DecideRequest, KeysRequest, CellRequest>;
 
 // What must hold, by the state as it will be, for a request to be looked at: its handle is that of one instance of a
 // node (CH-31), and a compare-and-swap of one content (CH-48).

@@ -72,6 +72,7 @@ struct FactText {
   std::string operator()(const ReleaseLockTxn& fact) const {
     return fmt::format("release lock {} of session {:#x} handle {}", fact.path, bits(fact.session), fact.handle);
   }
+  std::string operator()(const CellTxn&) const { return "cell record"; }
   std::string operator()(const KeysTxn& fact) const { return keys::fact_text(fact.encoded); }
 };
 

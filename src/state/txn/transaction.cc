@@ -14,7 +14,7 @@ using codec::Tag;
 struct Writer {
   Encoder& out;
 
-  void operator()(const EpochStartTxn& t) { codec::put_epoch_start(out, t.secret); }
+  void operator()(const EpochStartTxn& t) { codec::put_epoch_start(out, t.secret, t.record); }
   void operator()(const CreateTxn& t) {
     codec::put(out, t.data_is_null ? Tag::create_null : Tag::create);
     out.bytes(t.path);
@@ -88,6 +88,10 @@ struct Writer {
   void operator()(const KeysTxn& t) {
     codec::put(out, Tag::keys);
     out.bytes(t.encoded);
+  }
+  void operator()(const CellTxn& t) {
+    codec::put(out, Tag::cell);
+    out.bytes(t.record);
   }
   void put_delete(const DeleteTxn& t) {
     out.bytes(t.path);
@@ -224,6 +228,12 @@ void get_fact(Decoder& in, FactBody* fact) {
       break;
     case Tag::keys:
       *fact = KeysTxn{in.bytes()};
+      break;
+    case Tag::epoch_start_record:
+      *fact = EpochStartTxn{in.string(), codec::get_record(in)};
+      break;
+    case Tag::cell:
+      *fact = CellTxn{codec::get_record(in)};
       break;
     default:
       in.fault();

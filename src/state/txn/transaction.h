@@ -91,14 +91,18 @@ struct CloseSessionTxn {
   std::vector<Lock> locks;  // sorted by path and handle
 };
 struct EpochStartTxn {
-  Bytes secret;  // the cell's, from now on; empty: it has one, or gets none
+  Bytes secret;       // the cell's, from now on; empty: it has one, or gets none
+  Bytes record = {};  // the CellRecord from now on; empty: it stays as it is
 };
 struct KeysTxn {
   BytesView encoded;  // a keys::Fact
 };
+struct CellTxn {
+  Bytes record;  // the whole CellRecord
+};
 
 using FactBody = std::variant<EpochStartTxn, CreateTxn, DeleteTxn, SetDataTxn, SetAclTxn, CheckTxn, CreateSessionTxn,
-                              MoveSessionTxn, CloseSessionTxn, AcquireLockTxn, ReleaseLockTxn, KeysTxn>;
+                              MoveSessionTxn, CloseSessionTxn, AcquireLockTxn, ReleaseLockTxn, KeysTxn, CellTxn>;
 
 struct Transaction {
   Zxid zxid;

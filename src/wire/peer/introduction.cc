@@ -6,7 +6,7 @@
 
 namespace conclave::wire::peer {
 
-using MemberMessages = Vocabulary<env::Channel::members, 2, Introduction, Rank, Credentials>;
+using MemberMessages = Vocabulary<env::Channel::members, 2, Introduction, Rank, Credentials, Healthy>;
 
 static void put(Encoder& out, const Introduction& introduction) {
   out.fixed(introduction.call);
@@ -97,6 +97,17 @@ static void get(Decoder& in, Credentials& credentials) {
   credentials.address = in.fixed<uint64_t>();
 }
 
+static void put(Encoder& out, const Healthy& healthy) {
+  out.bytes(healthy.zone);
+}
+static void get(Decoder& in, Healthy& healthy) {
+  healthy.zone = in.string();
+  if (healthy.zone.size() > Healthy::kZoneBytesMax) in.fault();
+}
+
+Bytes encode(const Healthy& message) {
+  return MemberMessages::encode(message);
+}
 Bytes encode(const Credentials& message) {
   return MemberMessages::encode(message);
 }

@@ -51,11 +51,19 @@ struct Credentials {
   friend bool operator==(const Credentials&, const Credentials&) = default;
 };
 
-using MemberMessage = std::variant<Introduction, Rank, Credentials>;
+// The sender is fit to vote. Full replicas repeat it to the master while automatic repair is enabled.
+struct Healthy {
+  static constexpr uint8_t kType = 18;
+  static constexpr size_t kZoneBytesMax = 63;
+  std::string zone;
+};
+
+using MemberMessage = std::variant<Introduction, Rank, Credentials, Healthy>;
 
 Bytes encode(const Introduction& message);
 Bytes encode(const Rank& message);
 Bytes encode(const Credentials& message);
+Bytes encode(const Healthy& message);
 // Errors: unsupported (version), corrupt (anything else that is not a whole message of the channel).
 Result<MemberMessage> decode_member_message(BytesView frame);
 

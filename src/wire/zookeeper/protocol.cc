@@ -74,6 +74,8 @@ std::string_view to_string(OpCode op) {
       return "backup";
     case OpCode::transfer:
       return "transfer";
+    case OpCode::change_cell:
+      return "changeCell";
     case OpCode::follow:
       return "follow";
   }

@@ -45,8 +45,9 @@ enum class OpCode : int32_t {
   error = -1,
   // Conclave's own: "BCKP" as a number. ZooKeeper counts its opcodes up from 1 and 100, and others add theirs from 500.
   backup = 0x4243'4B50,
-  follow = 0x464C'4C57,    // likewise: "FLLW"
-  transfer = 0x5846'4552,  // likewise: "XFER"
+  follow = 0x464C'4C57,       // likewise: "FLLW"
+  transfer = 0x5846'4552,     // likewise: "XFER"
+  change_cell = 0x4345'4C4C,  // likewise: "CELL"
 };
 
 // ZooKeeper's name of the opcode, "createTTL" for instance; "unknown" for any other number.

@@ -21,6 +21,7 @@
 //   reconfig                                      ReconfigRequest
 //   backup                                        BackupRequest
 //   transfer                                      TransferRequest
+//   changeCell                                    ChangeCellRequest
 //   ping, closeSession, whoAmI                    none
 #pragma once
 
@@ -166,6 +167,11 @@ struct BackupRequest {
   int32_t size = 0;  // no more than so many bytes
   static constexpr auto kFields = std::tuple(&BackupRequest::offset, &BackupRequest::size);
   friend bool operator==(const BackupRequest&, const BackupRequest&) = default;
+};
+
+struct ChangeCellRequest {
+  BytesView change;  // a state::CellChange
+  static constexpr auto kFields = std::tuple(&ChangeCellRequest::change);
 };
 
 struct TransferRequest {

@@ -13,6 +13,7 @@
 #include "env/faults.h"
 #include "state/keys/keyspace.h"
 #include "state/service/evaluate/evaluator.h"
+#include "state/txn/cell_record.h"
 #include "storage/identity.h"
 #include "storage/journal/journal.h"
 
@@ -66,7 +67,11 @@ Result<NewCell> begin_incarnation(state::Service& service, const storage::Snapsh
 
   Closer closer(service, ballot.epoch(), clock);
   const bool has_secret = !service.cell_secret().empty();
-  closer.run(SessionId(), state::EpochStartRequest{has_secret ? Bytes() : entropy.bytes(state::kCellSecretBytes)});
+  // A state without a secret comes from ZooKeeper. The repair settings of a former cell are about its former members.
+  const bool is_finalized = !has_secret || !service.cell_record().empty();
+  closer.run(SessionId(),
+             state::EpochStartRequest{.secret = has_secret ? Bytes() : entropy.bytes(state::kCellSecretBytes),
+                                      .record = is_finalized ? encode(state::CellRecord()) : Bytes()});
   for (const state::SessionView& session : service.sessions()) {
     const SessionId id = session.id;
     if (CONCLAVE_PLANT(former_sessions_go_on)) break;

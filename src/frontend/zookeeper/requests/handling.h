@@ -20,6 +20,7 @@ enum class Handling : uint8_t {
   write,  // a request to the cell
   sync,
   reconfig,
+  change_cell,
   backup,
   transfer,  // of the mastership; begun at once and answered in order
   close_session,
@@ -56,6 +57,8 @@ constexpr OpcodeRow row_of(wire::OpCode op) {
       return {Handling::sync, false, "SYNC"};
     case reconfig:
       return {Handling::reconfig, false, "RECO"};
+    case change_cell:
+      return {Handling::change_cell, false, "CELL"};
     case backup:
       return {Handling::backup, false, "BCKP"};
     case transfer:
@@ -112,7 +115,8 @@ constexpr OpcodeRow row_of(wire::OpCode op) {
 
 // Goes through the log, unless it is refused before.
 constexpr bool is_update(Handling handling) {
-  return handling == Handling::write || handling == Handling::reconfig || handling == Handling::close_session;
+  return handling == Handling::write || handling == Handling::reconfig || handling == Handling::change_cell ||
+         handling == Handling::close_session;
 }
 
 }  // namespace conclave::frontend::zookeeper

@@ -130,6 +130,8 @@ void Pipeline::on_request(BytesView message, Instant received, ErrorCode refused
         return answer_or_queue(header, ErrorCode::reconfig_disabled, {}, received);
       }
       return start_reconfig(header, body, received);
+    case Handling::change_cell:
+      return start_cell_change(header, body, received);
     case Handling::backup:
       return start_backup(header, body, received);
     case Handling::transfer:

@@ -132,6 +132,7 @@ class Pipeline final : private WatchPort {
   void answer_or_queue(const wire::RequestHeader& header, wire::ErrorCode refused, BytesView body, Instant received);
   // reconfig.cc: other members, this replica perhaps not among them.
   void start_reconfig(const wire::RequestHeader& header, BytesView body, Instant received);
+  void start_cell_change(const wire::RequestHeader& header, BytesView body, Instant received);
   wire::ErrorCode first_fault(wire::ErrorCode refused, BytesView body) const;
   void answer_last(const PendingRequest& pending);
   bool answer_parting(const PendingRequest& pending, BytesView body);

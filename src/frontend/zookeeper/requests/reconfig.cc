@@ -8,6 +8,7 @@
 #include "frontend/zookeeper/requests/record.h"
 #include "frontend/zookeeper/watches/event_frame.h"
 #include "state/tree/path.h"
+#include "state/txn/cell_record.h"
 #include "wire/zookeeper/server_line.h"
 
 namespace conclave::frontend::zookeeper {
@@ -32,6 +33,24 @@ void Pipeline::start_reconfig(const wire::RequestHeader& header, BytesView body,
   pending.body = Bytes(body);
   submit(std::move(pending),
          {.session = client_->session, .identities = client_->identities, .body = *std::move(request)});
+}
+
+// Automatic repair changes the members, so it needs the setting that allows that. Stopping it does not.
+void Pipeline::start_cell_change(const wire::RequestHeader& header, BytesView body, Instant received) {
+  wire::Reader in(body);
+  const BytesView encoded = in.get<wire::ChangeCellRequest>().change;
+  const auto change = state::decode_cell_change(encoded);
+  if (!in.done() || !change) return answer_or_queue(header, ErrorCode::marshalling_error, {}, received);
+  if (change->may_change_members() && !hub_->settings.reconfig_enabled) {
+    return answer_or_queue(header, ErrorCode::reconfig_disabled, {}, received);
+  }
+  PendingRequest pending = pending_of(header, body, received);
+  pending.ready = false;
+  state::Request request{.session = client_->local ? SessionId() : client_->session,
+                         .identities = client_->identities,
+                         .body = state::CellRequest{Bytes(encoded)}};
+  if (client_->local) name_local_session(client_->session, &request.identities);
+  submit(std::move(pending), std::move(request));
 }
 
 // ZooKeeper looks at the version first, and at the rights last.

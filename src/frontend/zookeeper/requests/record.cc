@@ -30,6 +30,7 @@ std::optional<Operation> operation_of(OpCode op) {
     case OpCode::multi:
       return Operation::multi;
     case OpCode::reconfig:
+    case OpCode::change_cell:
       return Operation::reconfig;
     case OpCode::exists:
       return Operation::exists;

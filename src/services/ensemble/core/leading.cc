@@ -469,7 +469,8 @@ void Leading::submit(state::Request request, replica::Completion done) {
     own_.emplace(change_servers(asker, std::move(request)), std::move(done));
     return settle_soon();
   }
-  if (std::holds_alternative<state::CheckRequest>(request.body)) {
+  if (std::holds_alternative<state::CheckRequest>(request.body) ||
+      std::holds_alternative<state::CellRequest>(request.body)) {
     return answer_later(std::move(done), state::Code::unimplemented);
   }
   const bool is_multi = std::holds_alternative<state::MultiRequest>(request.body);

@@ -32,7 +32,8 @@ check::Change change_of(const state::FactBody& fact, const std::set<std::string>
         } else if constexpr (std::is_same_v<T, state::CreateSessionTxn>) {
           if (f.caching) return check::Other{};  // of the lock service, as above
           return check::SessionOpened{.session = f.id, .timeout = Duration::millis(f.timeout_ms)};
-        } else if constexpr (std::is_same_v<T, state::MoveSessionTxn> || std::is_same_v<T, state::KeysTxn>) {
+        } else if constexpr (std::is_same_v<T, state::MoveSessionTxn> || std::is_same_v<T, state::KeysTxn> ||
+                             std::is_same_v<T, state::CellTxn>) {
           return check::Other{};
         } else if constexpr (std::is_same_v<T, state::AcquireLockTxn> || std::is_same_v<T, state::ReleaseLockTxn>) {
           return check::Other{.path = f.path};

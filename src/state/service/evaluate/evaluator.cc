@@ -14,6 +14,7 @@
 #include "state/service/evaluate/promises.h"
 #include "state/service/service_impl.h"
 #include "state/tree/path.h"
+#include "state/txn/cell_record.h"
 
 namespace conclave::state {
 namespace {
@@ -67,6 +68,9 @@ OpKind kind_of(const PrepareRequest&) {
   return OpKind::none;
 }
 OpKind kind_of(const DecideRequest&) {
+  return OpKind::none;
+}
+OpKind kind_of(const CellRequest&) {
   return OpKind::none;
 }
 OpKind kind_of(const KeysRequest&) {
@@ -168,6 +172,7 @@ struct Evaluator::Impl {
   Promises promises;
   keys::Planner keys_planner;
   const keys::Quotas& key_quotas;
+  Bytes cell_record;  // as it will be
 
   Impl(const ServiceState& state, Epoch epoch_in, EvaluatorSettings settings_in)
       : settings(std::move(settings_in)),
@@ -178,7 +183,8 @@ struct Evaluator::Impl {
         last_time_ms(state.last_time_ms),
         promises(state, overlay),
         keys_planner(state.keyspace),
-        key_quotas(state.key_quotas) {}
+        key_quotas(state.key_quotas),
+        cell_record(state.cell_record) {}
 
   Refusal refuse(Outcome outcome) const { return {std::move(outcome), last_proposed}; }
 
@@ -367,6 +373,28 @@ struct Evaluator::Impl {
     overlay.begin();
     overlay.growth().add_keys(plan->bytes);
     txn.facts.push_back(KeysTxn{plan->fact});
+    return accept(std::move(txn));
+  }
+
+  Result evaluate_one(const EpochStartRequest& start, Planner& planner, Transaction txn) {
+    if (!start.record.empty()) cell_record = start.record;
+    return evaluate_one<EpochStartRequest>(start, planner, std::move(txn));
+  }
+
+  // A full cell accepts it too, since it may need repair.
+  Result evaluate_one(const CellRequest& asked, Planner& planner, Transaction txn) {
+    const auto refused = [this](Code code) { return refuse(failed(OpKind::none, code)); };
+    if (const Code code = planner.check_session(); code != Code::ok) return refused(code);
+    NodeState scratch;
+    if (const auto node = planner.need(kConfigPath, kWrite, &scratch); !node) return refused(node.error());
+    const auto change = decode_cell_change(asked.encoded);
+    if (!change) return refused(Code::bad_arguments);
+    auto record = change_record(cell_record, *change, /*is_from_master=*/txn.origin.number == 0, txn.time_ms);
+    if (!record) return refused(record.error());
+    if (*record == cell_record) return refused(Code::ok);  // it changes nothing: no log entry
+    cell_record = *record;
+    overlay.begin();
+    txn.facts.push_back(CellTxn{*std::move(record)});
     return accept(std::move(txn));
   }
 

@@ -347,7 +347,7 @@ std::expected<FactBody, Code> Planner::plan(const ReapUnopenedRequest& op) {
 
 std::expected<FactBody, Code> Planner::plan(const EpochStartRequest& op) {
   if (!op.secret.empty() && op.secret.size() != kCellSecretBytes) return refuse(Code::bad_arguments);
-  return EpochStartTxn{overlay_.has_secret() ? Bytes() : op.secret};
+  return EpochStartTxn{overlay_.has_secret() ? Bytes() : op.secret, op.record};
 }
 
 Code Planner::check_quota(std::string_view path, int64_t bytes, int64_t nodes) const {

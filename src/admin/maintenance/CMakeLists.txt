@@ -1,0 +1,3 @@
+conclave_module(admin/maintenance COLD
+  DEPS admin/member admin/session client/zookeeper cli/command settings state/txn wire/zookeeper base
+  LIBS fmt::fmt)

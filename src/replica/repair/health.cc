@@ -1,0 +1,72 @@
+#include "replica/repair/health.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "replica/log/catch_up_count.h"
+
+namespace conclave::replica {
+namespace {
+
+constexpr Duration kLagMax = Duration::seconds(1);
+
+}  // namespace
+
+void Health::forget() {
+  peers_.clear();
+  goal_moved_at_.reset();
+}
+
+void Health::on_healthy(ReplicaId peer, const std::string& zone) {
+  const auto known = peers_.find(peer);
+  if (known == peers_.end()) return;
+  known->second.reported_at = world_.clock.now();
+  known->second.zone = zone;
+}
+
+Condition Health::condition_of(const consensus::Member& member, const Peer& peer,
+                               const consensus::EngineStatus& engine) const {
+  if (member.id == options_.consensus.self) return Condition::healthy;
+  const consensus::DiskId disk = roster_.met().disk_of(member.id);
+  if (disk != consensus::DiskId() && member.disk != consensus::DiskId() && disk != member.disk) {
+    return Condition::lost_disk;
+  }
+  const Duration patience = longest_silence(options_.consensus.election_timeout_max);
+  const auto follower = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);
+  if (follower == engine.peers.end() || follower->since_heard < Duration{0} || follower->since_heard > patience) {
+    return Condition::silent;
+  }
+  const bool is_fit = member.witness || (peer.reported_at && world_.clock.now() - *peer.reported_at <= patience);
+  const bool keeps_up = world_.peers.connected(member.id) && follower->match >= goal_;
+  return is_fit && keeps_up && member.disk != consensus::DiskId() ? Condition::healthy : Condition::unknown;
+}
+
+std::vector<MemberHealth> Health::look(const consensus::EngineStatus& engine, const state::CellRecord& record) {
+  const Instant now = world_.clock.now();
+  // If this process has stalled, it does not know what the others did meanwhile.
+  if (now - std::exchange(looked_at_, now) > longest_silence(options_.consensus.election_timeout_max)) forget();
+  if (!goal_moved_at_ || now - *goal_moved_at_ >= kLagMax) {
+    goal_ = goal_moved_at_ ? next_goal_ : engine.committed;
+    next_goal_ = engine.committed;
+    goal_moved_at_ = now;
+  }
+  std::erase_if(peers_, [this](const auto& peer) { return roster_.current().find(peer.first) == nullptr; });
+  std::vector<MemberHealth> members;
+  for (const consensus::Member& member : roster_.current().members) {
+    Peer& peer = peers_.try_emplace(member.id, Peer{.since = now}).first->second;
+    const Condition condition = condition_of(member, peer, engine);
+    if (std::exchange(peer.condition, condition) != condition) peer.since = now;
+    members.push_back({.id = member.id,
+                       .voter = member.voter,
+                       .witness = member.witness,
+                       .mark = record.mark_of(member.id),
+                       .zone = member.id == options_.consensus.self ? options_.zone
+                               : peer.reported_at                   ? peer.zone
+                                                                    : record.zone_of(member.id),
+                       .condition = condition,
+                       .since = now - peer.since});
+  }
+  return members;
+}
+
+}  // namespace conclave::replica

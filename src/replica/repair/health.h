@@ -1,0 +1,49 @@
+// The master's view of each member's condition, and how long it has lasted. Times begin anew with each mastership, so
+// a new master acts later and never earlier. Loop thread only.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "consensus/api/engine.h"
+#include "env/world.h"
+#include "replica/members/roster.h"
+#include "replica/options.h"
+#include "replica/repair/plan.h"
+
+namespace conclave::replica {
+
+class Health {
+ public:
+  Health(const env::World& world, const Options& options, const Roster& roster)
+      : world_(world), options_(options), roster_(roster) {}
+
+  void forget();
+  void on_healthy(ReplicaId peer, const std::string& zone);
+  // Returns all members, in the order of the membership. Call it several times a second.
+  std::vector<MemberHealth> look(const consensus::EngineStatus& engine, const state::CellRecord& record);
+
+ private:
+  struct Peer {
+    Condition condition = Condition::unknown;
+    Instant since{0};
+    std::optional<Instant> reported_at;
+    std::string zone;  // of that report
+  };
+
+  Condition condition_of(const consensus::Member& member, const Peer& peer,
+                         const consensus::EngineStatus& engine) const;
+
+  const env::World& world_;
+  const Options& options_;
+  const Roster& roster_;
+  std::map<ReplicaId, Peer> peers_;
+  // A member keeps up if it has `goal_`, which was committed one to two seconds ago.
+  Index goal_, next_goal_;
+  std::optional<Instant> goal_moved_at_;
+  Instant looked_at_{0};
+};
+
+}  // namespace conclave::replica

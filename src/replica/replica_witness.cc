@@ -1,0 +1,33 @@
+// What a replica does differently if it is a witness, or has one as a peer.
+#include "replica/log/committed_entry.h"
+#include "replica/replica.h"
+
+namespace conclave::replica {
+
+env::Progress Replica::on_committed_at_witness(const consensus::Entry& entry) {
+  if (entry.kind == consensus::EntryKind::membership) {
+    if (!is_readable_without_transaction(entry)) return stop_at_unreadable(entry);
+    roster_.apply(entry);
+  }
+  witness_log_->on_applied(entry);
+  turns_.end_soon();
+  return env::Progress::done;
+}
+
+void Replica::start_log_anew(const storage::SnapshotFile& file) {
+  roster_.restored();
+  driver_.installed(file.meta.index, file.meta.ballot, roster_.current());
+}
+
+void Replica::on_snapshot_needed(const consensus::SnapshotNeeded& needed) {
+  if (loader_.active()) return;  // the engine asks again
+  if (witness_log_ == nullptr) {
+    if (roster_.current().is_witness(needed.to)) return witness_peers_.on_needed(needed.to, needed.at_least);
+    return transfer_.on_needed(needed.to, needed.at_least);
+  }
+  if (master_known_ || roster_.current().is_witness(needed.to) || !roster_.current().is_voter(needed.to)) return;
+  gap_.noticed(needed.to, id(), needed.at_least, now());
+  world_.peers.send(needed.to, encode(wire::peer::LogTooShort{needed.at_least}));
+}
+
+}  // namespace conclave::replica

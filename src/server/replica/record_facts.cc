@@ -1,0 +1,44 @@
+#include "server/replica/record_facts.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/server_number.h"
+#include "os/log/log_line.h"
+
+namespace conclave::server {
+namespace {
+
+std::string marked(const state::CellRecord& record, state::Mark mark) {
+  std::vector<std::string> names;
+  for (const auto& [id, own] : record.marks) {
+    if (own == mark) names.push_back(name_of(id));
+  }
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+}  // namespace
+
+std::string repair_summary(const state::CellRecord& record, int64_t now_ms, bool may_reconfigure) {
+  std::string text = !record.policy.enabled      ? "disabled"
+                     : !may_reconfigure          ? "blocked, because cell.reconfig is not set"
+                     : record.repairs_at(now_ms) ? "enabled"
+                                                 : "paused until " + os::format_utc(record.paused_until_ms);
+  const std::string spares = marked(record, state::Mark::spare), learners = marked(record, state::Mark::learner);
+  if (record.policy.enabled || !spares.empty()) text += "; spares: " + (spares.empty() ? "none" : spares);
+  if (!learners.empty()) text += "; learners: " + learners;
+  if (record.pending) text += "; repairing replica " + name_of(record.pending->action.member);
+  return text;
+}
+
+std::vector<std::pair<std::string, std::string>> record_facts(BytesView bytes, int64_t now_ms, bool may_reconfigure) {
+  const state::CellRecord record = state::record_of(bytes);
+  std::vector<std::pair<std::string, std::string>> facts{{"finalized", bytes.empty() ? "0" : "1"},
+                                                         {"repair", repair_summary(record, now_ms, may_reconfigure)}};
+  for (const auto& [id, mark] : record.marks) {
+    facts.emplace_back("mark." + name_of(id), mark == state::Mark::spare ? "spare" : "learner");
+  }
+  return facts;
+}
+
+}  // namespace conclave::server

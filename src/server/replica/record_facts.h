@@ -1,0 +1,19 @@
+// Describes the cell record for `conclave status`, `conclave doctor` and `conclave why repair`. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "state/txn/cell_record.h"
+
+namespace conclave::server {
+
+// "disabled", or for example "enabled; spares: 4, 5". `may_reconfigure` is the setting cell.reconfig.
+std::string repair_summary(const state::CellRecord& record, int64_t now_ms, bool may_reconfigure = true);
+
+// Rows of the four-letter word `cell`.
+std::vector<std::pair<std::string, std::string>> record_facts(BytesView record, int64_t now_ms, bool may_reconfigure);
+
+}  // namespace conclave::server
