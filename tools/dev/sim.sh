@@ -12,6 +12,7 @@ DISASTER_SEEDS=1..20    # of both: cells that lose their disks, and their next i
 ARCHIVE_SEEDS=1..8      # of each engine: archives of the log, and restores from them
 TRANSACTION_SEEDS=1..20 # transactions over several databases, which several cells decide
 DIGEST_SEEDS=1..12      # of each engine: replicas whose states become wrong
+REPAIR_SEEDS=1..8       # of each engine: automatic repair under outages and lost disks
 KEYS_SEEDS=1..8         # of each engine: clients of the etcd v3 API
 BULK_SEEDS=1..4         # of each engine: large states, with bounds on turns and memory
 GOSSIP_SEEDS=1..2000    # of groups of members that gossip, which take milliseconds each
@@ -38,6 +39,14 @@ archived_cells() {
   for engine in paxos raft zab; do
     nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile archives --seeds "$ARCHIVE_SEEDS" --safety 30s --repeat 25 \
       --jobs "$JOBS" --no-shrink --failures "$1/failures" --json "$1/archives-$engine.json" | tail -n 4 || return 1
+  done
+}
+
+repaired_cells() {
+  local engine
+  for engine in paxos raft zab; do
+    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile repair --seeds "$REPAIR_SEEDS" --safety 60s --repeat 15 \
+      --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 3 || return 1
   done
 }
 
@@ -84,6 +93,7 @@ simulation() {
     nice "$ROOT/build/release/conclave" sim --profile transactions --seeds "$TRANSACTION_SEEDS" --safety 20s --repeat 12 --jobs "$JOBS" \
       --no-shrink --failures "$out/failures" --json "$out/transactions.json" | tail -n 6 &&
     archived_cells "$out" &&
+    repaired_cells "$out" &&
     wrong_states "$out" &&
     keyspaces "$out" &&
     nice "$ROOT/build/release/conclave" sim --profile gossip --seeds "$GOSSIP_SEEDS" --repeat 10 | tail -n 2 &&

@@ -13,7 +13,7 @@
 #include "sim/campaign/one_run.h"
 #include "sim/campaign/summary.h"
 #include "sim/campaign/workers.h"
-#include "sim/cluster/plan/shrink.h"
+#include "sim/cluster/shrink/shrink.h"
 
 namespace conclave::cli {
 namespace {

@@ -66,6 +66,7 @@ int run(SimArguments& arguments, CommandLine& command) {
                     : arguments.profile == "keys"         ? sim::Profile::keys
                     : arguments.profile == "bulk"         ? sim::Profile::bulk
                     : arguments.profile == "archives"     ? sim::Profile::archives
+                    : arguments.profile == "repair"       ? sim::Profile::repair
                     : arguments.profile == "busy"         ? sim::Profile::busy
                     : arguments.profile == "disasters"    ? sim::Profile::disasters
                     : arguments.profile == "transactions" ? sim::Profile::transactions
@@ -122,10 +123,10 @@ void declare_sim(CommandLine* command) {
                    "busy (overloaded machines), disasters (loss of most or all disks), transactions (across databases "
                    "and cells), standard (five ordinary replicas), gossip (without a cell), flows, groups (process "
                    "groups), mirrors, spread (several cells as one namespace), rollouts, digests (corrupted replica "
-                   "state), keys (the etcd v3 API), archives (log archiving and restore)")
-      ->choices({"swarm",        "locks",    "proxies", "members", "meetings", "busy",    "disasters",
-                 "transactions", "standard", "gossip",  "flows",   "groups",   "mirrors", "spread",
-                 "rollouts",     "tenants",  "digests", "keys",    "bulk",     "archives"})
+                   "state), keys (the etcd v3 API), archives (log archiving and restore), repair (automatic repair)")
+      ->choices({"swarm",        "locks",    "proxies", "members", "meetings", "busy",     "disasters",
+                 "transactions", "standard", "gossip",  "flows",   "groups",   "mirrors",  "spread",
+                 "rollouts",     "tenants",  "digests", "keys",    "bulk",     "archives", "repair"})
       ->show_default();
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->choices(consensus::engine_names())

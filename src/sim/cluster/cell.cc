@@ -197,6 +197,7 @@ replica::Options Cell::options_of(ReplicaId id) const {
                      .age_min = plan_.history_age_min,
                      .bytes_max = static_cast<uint64_t>(plan_.history_bytes)};
   options.lease_checkpoint_interval = plan_.lease_checkpoints;
+  options.finalizes_new_cell = plan_.lease_checkpoints > Duration{0} || plan_.repair_after > Duration{0};
   options.digests.patience = Duration::seconds(10);
   options.digests.heals_window = Duration::seconds(20);
   for (const ReplicaId member : ids_) {
@@ -260,11 +261,12 @@ std::shared_ptr<ReplicaProcess> Cell::boot(ReplicaId id, const env::World& env) 
   replica::Options options = options_of(id);
   set_bounds(plan_, env, &options);
   options.engine_observer = engine_checks_.begin_life(id);
-  if (observer_ != nullptr) {
-    engine_observers_.push_back(
-        std::make_unique<TwoEngineObservers>(*options.engine_observer, observer_->begin_life(id)));
+  const auto add_observer = [&](replica::EngineObserver& observer) {
+    engine_observers_.push_back(std::make_unique<TwoEngineObservers>(*options.engine_observer, observer));
     options.engine_observer = engine_observers_.back().get();
-  }
+  };
+  if (make_engine_observer_) add_observer(make_engine_observer_(id));
+  if (observer_ != nullptr) add_observer(observer_->begin_life(id));
   frontend::zookeeper::Settings settings;
   settings.listen = {World::address(id.value, kClientPort)};
   settings.read_only_mode_enabled = plan_.read_only_percent > 0;

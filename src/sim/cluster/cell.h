@@ -80,6 +80,11 @@ class Cell {
   // By CellObserver::watch.
   void set_observer(CellObserver& observer) { observer_ = &observer; }
 
+  // Makes a further observer for each life of each engine. It outlives the replica.
+  void watch_engines(std::function<replica::EngineObserver&(ReplicaId)> make) {
+    make_engine_observer_ = std::move(make);
+  }
+
   // --- replicas
   const std::vector<ReplicaId>& replicas() const { return ids_; }
   // By the plan, for all its lives.
@@ -162,6 +167,7 @@ class Cell {
   const std::unique_ptr<KeyCrowd> own_key_crowd_;
   KeyCrowd* const key_crowd_;
   CellObserver* observer_ = nullptr;
+  std::function<replica::EngineObserver&(ReplicaId)> make_engine_observer_;
   // Of all lives: a dead replica may still refer to its own.
   std::vector<std::unique_ptr<StateChecks::Seat>> seats_;
   std::vector<std::unique_ptr<TwoEngineObservers>> engine_observers_;

@@ -13,6 +13,7 @@
 #include "sim/cluster/disaster/disaster.h"
 #include "sim/cluster/keys/crowd.h"
 #include "sim/cluster/lock_waits.h"
+#include "sim/cluster/repair/supervisor.h"
 #include "sim/cluster/resource_checks.h"
 #include "sim/cluster/transactions/transaction_run.h"
 #include "sim/cluster/witness_checks.h"
@@ -40,6 +41,7 @@ class Run {
   RunResult execute() {
     if (options_.listener) cell_.world().trace().listen(options_.listener);
     if (options_.observer != nullptr) options_.observer->watch(cell_);
+    if (plan_.repair_after > Duration{0}) repair_.emplace(cell_);
     if (keys_ != nullptr) keys_->start(findings_);
     cell_.start_all();
     for (uint32_t number = 0; number < cell_.clients(); ++number) cell_.start_client(number);
@@ -81,6 +83,7 @@ class Run {
       resources_.observe();
       lock_waits_.observe();
       check_witnesses(cell_);
+      if (repair_) repair_->observe();
       if (keys_ != nullptr) keys_->observe(cell_.master().has_value());
       if (clocks_are_steady_) cell_.lock_crowd().check_leases(cell_.log().ended_lock_sessions());
     }
@@ -120,6 +123,7 @@ class Run {
     }
     for (size_t i = candidates.size(); i > 1; --i) std::swap(candidates[i - 1], candidates[random.below(i)]);
     candidates.resize(random.between(least_of(candidates), candidates.size()));
+    if (repair_) candidates = cell_.replicas();  // the master may be about to change the voters
     for (const ReplicaId id : cell_.replicas()) {
       const bool in_core = std::ranges::find(candidates, id) != candidates.end();
       if (!in_core) nemesis_.hold_down(id);
@@ -228,7 +232,7 @@ class Run {
 
   // Every member that can run does, has repaired its damage, and is where the log is; no change is under way.
   bool alike() {
-    if (cell_.membership().joint()) return false;
+    if (cell_.membership().joint() || (repair_ && !repair_->is_cell_whole())) return false;
     for (const ReplicaId id : members()) {
       if (!cell_.up(id)) return false;
       const replica::Replica& replica = cell_.at(id);
@@ -322,6 +326,7 @@ class Run {
   RunOptions options_;
   Findings findings_;
   FaultPoints points_;
+  std::optional<RepairSupervisor> repair_;  // outlives the replicas
   Cell cell_;
   KeyCrowd* const keys_ = cell_.key_crowd();
   Nemesis nemesis_;

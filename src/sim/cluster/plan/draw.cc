@@ -12,6 +12,7 @@
 #include "sim/cluster/plan/memory_faults.h"
 #include "sim/cluster/plan/pauses.h"
 #include "sim/cluster/plan/removal.h"
+#include "sim/cluster/plan/repair.h"
 #include "sim/cluster/plan/site_faults.h"
 #include "sim/cluster/plan/witnesses.h"
 
@@ -479,6 +480,8 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
       return with_key_clients(seed % 4 == 0 ? drawing.disasters() : drawing.swarm(), profile == Profile::bulk);
     case Profile::archives:
       return with_archive(seed % 4 == 0 ? drawing.disasters() : seed % 4 == 1 ? drawing.swarm() : drawing.members());
+    case Profile::repair:
+      return with_repair(drawing.swarm());
     case Profile::standard:
       break;
   }

@@ -23,6 +23,7 @@ enum class Profile : uint8_t {
   keys,          // as swarm or disasters, with clients of the etcd v3 API
   bulk,          // as keys, with large states, and bounds on the length of turns and on memory
   archives,      // as swarm, members or disasters, while the log is archived
+  repair,        // as swarm, with spares and automatic repair, under long outages and lost disks
   standard,      // five replicas with the settings that ship; faults are drawn. For measuring speed
 };
 

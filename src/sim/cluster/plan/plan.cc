@@ -109,6 +109,7 @@ constexpr std::array kSettings = {
     Setting{"backup-at", &Plan::backup_at, 0, 1'000'000 * kSecond},
     Setting{"backup-until", &Plan::backup_until, 0, 2},
     Setting{"archive-every", &Plan::archive_every, 0, 3600 * kSecond},
+    Setting{"repair-after", &Plan::repair_after, 0, 3600 * kSecond},
     Setting{"undecided", &Plan::undecided},
     Setting{"founders", &Plan::founders, 1, 7},
     Setting{"other-engine", &Plan::other_engine},
@@ -233,6 +234,10 @@ Result<> validate(const Plan& plan) {
   }
   if (plan.key_clients > 0 && (transactions || (plan.disaster_at > Duration{0} && plan.backup_at == Duration{0}))) {
     return fail(ErrorKind::invalid_argument, "key-clients go with no databases, and with no disaster without a backup");
+  }
+  if (plan.repair_after > Duration{0} && (plan.repair_after < Duration::seconds(1) || plan.disaster_at > Duration{0})) {
+    return fail(ErrorKind::invalid_argument,
+                "repair-after must be at least 1s, and cannot be combined with a disaster");
   }
   if (plan.archive_every > Duration{0} && (transactions || plan.backup_at > Duration{0})) {
     return fail(ErrorKind::invalid_argument, "archive-every goes with neither databases nor backup-at");

@@ -136,6 +136,9 @@ struct Plan {
   // disaster the next incarnation is restored from it.
   Duration archive_every{0};
 
+  // Automatic repair replaces a voter after this time, and the observers are its spares; 0: it is disabled.
+  Duration repair_after{0};
+
   std::vector<Fault> faults;  // by time
 
   bool has_lock_service() const { return lock_service || lock_clients > 0 || databases > 0 || onlooker; }

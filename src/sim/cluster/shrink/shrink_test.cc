@@ -1,4 +1,4 @@
-#include "sim/cluster/plan/shrink.h"
+#include "sim/cluster/shrink/shrink.h"
 
 #include <algorithm>
 #include <gtest/gtest.h>
