@@ -93,6 +93,27 @@ groups:
         annotations:
           summary: "A revocation list of {{ $labels.instance }} expires within a day."
           description: Replace its file, or TLS connections will be refused.
+      - alert: ConclaveBackupOverdue
+        expr: min by (job) (time() - conclave_backup_time_seconds - conclave_backup_interval_seconds) > 1800
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has no recent verified backup."
+          description: Run conclave doctor, which shows why the backups fail.
+      - alert: ConclaveArchiveStalled
+        expr: min by (job) (time() - conclave_backup_archive_time_seconds) > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The log of {{ $labels.job }} is not being archived."
+          description: Run conclave doctor, and check that backup.directory is mounted and has free space.
+      - alert: ConclaveArchiveGap
+        expr: min by (job) (conclave_backup_gap_time_seconds - conclave_backup_time_seconds) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} has missed log entries since the last backup."
+          description: Some points in time cannot be restored. Run conclave doctor.
       - alert: ConclaveUpgradeUnfinished
         expr: count by (job) (count by (job, build) (conclave_build_info)) > 1
         for: 1h

@@ -28,6 +28,7 @@ void check_all(Configuration& c, const settings::FileReader& read, settings::Rep
   const bool has_peers =
       std::ranges::any_of(members, [](const settings::MemberSetting& m) { return !m.peer_addresses.empty(); });
   if (self != nullptr && self->witness) c.etcd.port = 0;  // one file may serve all members
+  if (self != nullptr && self->witness) c.backup.directory.clear();
   c.tls.for_etcd = c.etcd.tls && c.etcd.port != 0;
   check(c.tls, c.peer_tls, self, report);
   check_client_address(c, report);
@@ -39,6 +40,7 @@ void check_all(Configuration& c, const settings::FileReader& read, settings::Rep
   const bool has_host = self != nullptr && !self->peer_addresses.empty();
   check(c.etcd, has_host ? self->peer_addresses.front().host : "127.0.0.1", c.tls.only, report);
   check(c.audit, report);
+  check(c.backup, c.replica, report);
   check(c.memory, read, report);
   check(c.network, c.memory.bytes, read, report);
   check_across(c, report);

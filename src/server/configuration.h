@@ -8,6 +8,7 @@
 
 #include "env/network.h"
 #include "server/audit/settings.h"
+#include "server/backup/settings.h"
 #include "server/clients/settings.h"
 #include "server/etcd/settings.h"
 #include "server/http/settings.h"
@@ -40,6 +41,7 @@ struct Configuration {
   NetworkSettings network;
   TenantsSettings tenants;
   EtcdSettings etcd;
+  BackupSettings backup;
 
   // The member that this replica is. REQUIRES: checked.
   const settings::MemberSetting& self() const;
@@ -61,14 +63,15 @@ inline std::vector<std::vector<settings::Setting>> sections_of(Configuration& c)
           registry_section(c.registry), log_section(c.log),
           audit_section(c.audit),       memory_section(c.memory),
           network_section(c.network),   tenants_section(c.tenants),
-          digests_section(c.replica),   etcd_section(c.etcd, c.replica.options)};
+          digests_section(c.replica),   etcd_section(c.etcd, c.replica.options),
+          backup_section(c.backup)};
 }
 // What each needs of the machine, for `conclave server --check`. ports_of: those that several sections decide
 // on.
 inline std::vector<Places> places_of(const Configuration& c) {
-  return {places_of(c.replica), places_of(c.log),  places_of(c.audit),
-          ports_of(c),          places_of(c.http), places_of(c.registry, c.self()),
-          places_of(c.etcd)};
+  return {places_of(c.replica), places_of(c.log),   places_of(c.audit),
+          ports_of(c),          places_of(c.http),  places_of(c.registry, c.self()),
+          places_of(c.etcd),    places_of(c.backup)};
 }
 
 // The configuration outlives the table.

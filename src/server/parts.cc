@@ -1,5 +1,7 @@
 #include "server/parts.h"
 
+#include <algorithm>
+#include <iterator>
 #include <string>
 #include <unistd.h>
 
@@ -7,6 +9,7 @@
 #include "base/version/version.h"
 #include "os/read_file.h"
 #include "server/audit/part.h"
+#include "server/backup/part.h"
 #include "server/clients/part.h"
 #include "server/etcd/part.h"
 #include "server/http/part.h"
@@ -20,6 +23,7 @@
 #include "server/past/part.h"
 #include "server/registry/part.h"
 #include "server/replica/part.h"
+#include "server/replica/record_facts.h"
 #include "server/shared_settings.h"
 #include "server/site/part.h"
 #include "server/stalls/part.h"
@@ -124,8 +128,15 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);
   auto& login = add<LoginPart>(c.login, replays_file(c.replica.data_directory), world);
   frontend::zookeeper::Settings client_settings = with(tenants, front_end_settings(c));
-  client_settings.other_facts = [this, configured = configured_facts(c)] {
+  auto& backup = add<BackupPart>(c.backup, c.replica, world, replica);
+  client_settings.other_facts = [this, &c, &world, &replica, &backup, configured = configured_facts(c)] {
     auto facts = configured;
+    if (replica.replica().serving()) {
+      std::ranges::move(
+          record_facts(replica.replica().state().cell_record(), world.env().clock.wall_ms(), c.cell.reconfig),
+          std::back_inserter(facts));
+    }
+    if (!backup.problem().empty()) facts.emplace_back("backup_problem", backup.problem());
     facts.emplace_back("without_tls", to_string(remote_ports(open_ports_())));
     return facts;
   };

@@ -12,8 +12,9 @@ namespace conclave::server {
 
 struct Place {
   enum class Kind : uint8_t {
-    directory,  // made if it is missing
-    file,       // written to
+    directory,           // made if it is missing
+    existing_directory,  // written to
+    file,                // written to
     port,
     datagrams,  // a UDP port
   };

@@ -8,6 +8,8 @@ namespace conclave::server {
 namespace {
 
 constexpr std::string_view kSharedSettings[] = {
+    "backup.interval_ms",
+    "backup.keep",
     "cell.reconfig",
     "chubby.enabled",
     "chubby.lease_ms",

@@ -9,6 +9,7 @@ TOPICS = {
     "etcd API": ("conclave_etcd_",),
     "Memory": ("conclave_memory_", "conclave_tree_"),
     "Tenants": ("conclave_tenant_",),
+    "Backups": ("conclave_backup_",),
     "Audit log": ("conclave_audit_",),
     "Process": ("process_", "conclave_loop_", "conclave_network_", "conclave_build_"),
     "Replica": ("conclave_",),

@@ -28,6 +28,7 @@ replica = {{ id = {id}, data_directory = "data-{id}" }}
 http.port = {http}
 etcd.port = {etcd}
 audit.enabled = true
+backup = {{ directory = ".", archive_interval_ms = 200 }}
 tenants.file = "tenants.toml"
 storage.segment_bytes = "4MiB"
 """
@@ -97,7 +98,8 @@ def scrape_all(program: Path) -> tuple[str, str, dict[str, str]]:
         replicas = start_cell(processes)
         ports = [replica["http"] for replica in replicas]
         master = processes.scrape("the master", ports, lambda text: "\nleader_uptime " in text)
-        follower = processes.scrape("a follower", ports, lambda text: "\nleader_uptime " not in text)
+        follower = processes.scrape("a follower", ports,
+                                    lambda text: "\nleader_uptime " not in text and "_backup_age_" in text)
         addresses = {use: f"{HOST}:{replicas[0][use]}" for use in ("locks", "etcd")}
         services = {}
         for title, command in SERVICES.items():

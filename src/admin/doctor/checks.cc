@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "admin/status/builds.h"
+#include "admin/status/upkeep.h"
 #include "base/codec/text.h"
 #include "wire/zookeeper/server_line.h"
 
@@ -17,6 +18,7 @@ namespace {
 using wire::zookeeper::ServerLine;
 
 constexpr int64_t kDaySeconds = 86'400;
+constexpr int64_t kBackupDelaySecondsMax = 3600, kArchiveAgeSecondsMax = 900;
 constexpr int64_t kSlowSyncUs = 100'000;
 constexpr int64_t kMemoryWarningPercent = 80, kMemoryFullPercent = 95;
 constexpr std::string_view kSettingPrefix = "setting.";
@@ -63,6 +65,7 @@ class Checks {
     }
     check_settings();
     check_versions();
+    check_backups();
     std::ranges::stable_partition(findings_, &Finding::is_critical);
     return std::move(findings_);
   }
@@ -110,6 +113,20 @@ class Checks {
       if (member.id != master.number("id")) check_follower(member, master);
     }
     check_zones(members);
+    check_repair(members, master);
+  }
+
+  void check_repair(const std::vector<ServerLine>& members, const ReplicaReport& master) {
+    const std::string_view repair = master.text("repair");
+    if (repair.starts_with("blocked")) {
+      add("repair", false, fmt::format("automatic repair is {}", repair),
+          "Set cell.reconfig = true on every replica, or run `conclave repair disable`.");
+    }
+    for (const ServerLine& member : members) {
+      if (!repair.starts_with("disabled") || master.mark_of(member.id) != "learner") continue;
+      add("repair", false, fmt::format("learner {} gets no vote, because automatic repair is disabled", member.id),
+          fmt::format("Run `conclave member promote {}`, or `conclave repair enable`.", member.id));
+    }
   }
 
   void check_follower(const ServerLine& member, const ReplicaReport& master) {
@@ -128,6 +145,10 @@ class Checks {
                              "`conclave member replace {} NEW`.",
                              member.id));
     }
+    if (later && !has_later) {
+      add("unchecked", false, fmt::format("the master changed while the lag of {} was measured", name),
+          "Run the check again. `conclave why master` explains the change.");
+    }
     if (const int64_t lag = master.number("committed").value_or(0) - *acknowledged; has_later && lag > 0) {
       add("lag", false,
           fmt::format("{} is more than a second behind the master, by at least {} log entries", name, lag),
@@ -139,20 +160,28 @@ class Checks {
     }
   }
 
+  // With only two zones, one of them must have the majority.
   void check_zones(const std::vector<ServerLine>& members) {
-    std::set<std::string> places;
+    std::map<std::string, size_t> voters_in;  // has the places of observers too
     size_t voters = 0;
     for (const ServerLine& member : members) {
-      if (member.observer) continue;
       const ReplicaReport* const report = report_of(member.id);
-      if (report == nullptr || !report->works()) return;  // its zone is unknown
+      if (report == nullptr || !report->works()) {
+        if (member.observer) continue;
+        return;  // its zone is unknown
+      }
       const std::string_view zone = report->text("zone");
-      places.insert(zone.empty() ? "on the host " + member.peers.front().host : fmt::format("in the zone {}", zone));
-      ++voters;
+      voters_in[zone.empty() ? "on the host " + member.peers.front().host : fmt::format("in the zone {}", zone)] +=
+          member.observer ? 0 : 1;
+      voters += member.observer ? 0 : 1;
     }
-    if (voters < 2 || places.size() > 1) return;
-    add("zone", false, fmt::format("all {} voters are {}, so one failure can stop the cell", voters, *places.begin()),
-        "Move voters to other machines and zones with `conclave member replace`, and set replica.zone on each.");
+    for (const auto& [place, count] : voters_in) {
+      if (voters < 2 || count < (voters_in.size() > 2 ? voters / 2 + 1 : voters)) continue;
+      add("zone", false,
+          fmt::format("{} {} voters are {}, so one failure can stop the cell",
+                      count == voters ? "all" : fmt::format("{} of", count), voters, place),
+          "Move voters to other machines and zones with `conclave member`, and set replica.zone on each.");
+    }
   }
 
   // A witness serves no clients and is never the master, so its settings do not matter.
@@ -186,6 +215,38 @@ class Checks {
     if (builds.size() < 2) return;
     add("versions", false, fmt::format("the replicas run different builds: {}", fmt::join(builds, "; ")),
         "Finish the upgrade, or roll it back.");
+  }
+
+  void check_backups() {
+    const auto could_back_up = [](const ReplicaReport& one) { return one.serves() && reports_everything(one); };
+    if (std::ranges::none_of(cell_.replicas, could_back_up)) return;
+    const ReplicaReport* const newest = newest_backup(cell_);
+    if (newest == nullptr) {
+      return add("backup", false, "no replica takes scheduled backups", "Set backup.directory on every replica.");
+    }
+    const std::string fix =
+        "Check that backup.directory is mounted and writable and has free space, and read the replicas' logs.";
+    int64_t archived_s = 0;
+    for (const ReplicaReport& replica : cell_.replicas) {
+      archived_s = std::max(archived_s, replica.number("backup_archive_time_seconds").value_or(0));
+      if (const std::string_view problem = replica.text("backup_problem"); !problem.empty()) {
+        add("backup", false, fmt::format("the scheduled backup of {} failed: {}", name_of(replica), problem), fix);
+      }
+    }
+    if (has_new_gap(*newest)) {
+      add("backup", false, "the archive has missed log entries since the last backup, so some times cannot be restored",
+          "Share backup.directory between the replicas, and check its speed. To keep the log longer, raise "
+          "storage.snapshot_every and storage.snapshot_bytes.");
+    }
+    const auto age = newest->number("backup_age_seconds");
+    if (!age) {
+      add("backup", false, "there is no verified backup yet", fix);
+    } else if (*age > newest->number("backup_interval_seconds").value_or(0) + kBackupDelaySecondsMax) {
+      add("backup", false, fmt::format("the last verified backup is {} old", age_text(*age)), fix);
+    } else if (seen_.now_s - archived_s > kArchiveAgeSecondsMax) {
+      add("backup", false, fmt::format("the log has not been archived for {}", age_text(seen_.now_s - archived_s)),
+          fix);
+    }
   }
 
   // --- one replica

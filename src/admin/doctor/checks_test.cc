@@ -20,7 +20,9 @@ class DoctorTest : public ::testing::Test {
           {fmt::format("h{}", id), 2181},
           fmt::format("zk_version\t3.8.0-conclave-0.2.0\nzk_server_state\t{}\nid\t{}\nwaits_for\tnothing\n"
                       "without_tls\tnone\nquorum_size\t3\nleader_uptime\t1\nsynced_followers\t2\ncommitted\t9\n"
-                      "followers\t2=9 3=9\nmembers\tserver.1=h1:1:2 server.2=h2:1:2 server.3=h3:1:2 version=1\n",
+                      "backup_time_seconds\t999000\nbackup_age_seconds\t1000\nbackup_interval_seconds\t3600\n"
+                      "backup_archive_time_seconds\t999990\nfollowers\t2=9 3=9\nmembers\tserver.1=h1:1:2 "
+                      "server.2=h2:1:2 server.3=h3:1:2 version=1\n",
                       id == 1 ? "leader" : "follower", id)));
     }
     seen.master_a_second_later = seen.cell.replicas.front();
@@ -43,6 +45,58 @@ TEST_F(DoctorTest, AFollowerThatCatchesUpWithinTheSecondDoesNotLag) {
   EXPECT_THAT(findings(), IsEmpty());
   seen.master_a_second_later->figures["followers"] = "2=20 3=8";
   EXPECT_THAT(findings(), ElementsAre(StartsWith("lag: voter 3 (h3) is more than a second behind")));
+}
+
+TEST_F(DoctorTest, OneReplicaWithRecentBackupsIsEnough) {
+  for (const size_t id : {1U, 2U, 3U}) {
+    EXPECT_THAT(findings(), IsEmpty());
+    figures(id)["backup_archive_time_seconds"] = "999000";
+  }
+  EXPECT_THAT(findings(), ElementsAre("backup: the log has not been archived for 16 min"));
+  figures(2)["backup_time_seconds"] = "999001";
+  figures(2)["backup_age_seconds"] = "7201";
+  EXPECT_THAT(findings(), ElementsAre("backup: the last verified backup is 2 h old"));
+}
+
+TEST_F(DoctorTest, AGapInTheArchiveCountsUntilTheNextBackup) {
+  figures(1)["backup_gap_time_seconds"] = "999500";
+  EXPECT_THAT(findings(), ElementsAre(StartsWith("backup: the archive has missed log entries")));
+  figures(1)["backup_time_seconds"] = "999600";
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
+class WithAnObserver : public DoctorTest {
+ protected:
+  WithAnObserver() {
+    ReplicaReport observer = seen.cell.replicas.back();
+    observer.mode = "observer";
+    observer.figures["id"] = "4";
+    seen.cell.replicas.push_back(observer);
+    figures(1)["members"] = "server.1=h1:1:2 server.2=h2:1:2 server.3=h3:1:2 server.4=h4:1:2:observer version=1";
+    figures(1)["followers"] = "2=9 3=9 4=9";
+    seen.master_a_second_later = seen.cell.replicas.front();
+  }
+};
+
+TEST_F(WithAnObserver, AMajorityInOneZoneIsAFindingIfThereAreThreeZones) {
+  figures(1)["zone"] = figures(2)["zone"] = "a";
+  figures(3)["zone"] = figures(4)["zone"] = "b";
+  EXPECT_THAT(findings(), IsEmpty());
+  figures(4)["zone"] = "c";
+  EXPECT_THAT(findings(), ElementsAre(StartsWith("zone: 2 of 3 voters are in the zone a")));
+}
+
+TEST_F(WithAnObserver, ALearnerNeedsAutomaticRepair) {
+  figures(1)["mark.4"] = "learner";
+  figures(1)["repair"] = "enabled; learners: 4";
+  EXPECT_THAT(findings(), IsEmpty());
+  figures(1)["repair"] = "disabled; learners: 4";
+  EXPECT_THAT(findings(), ElementsAre(StartsWith("repair: learner 4 gets no vote")));
+}
+
+TEST_F(DoctorTest, SaysThatItCouldNotMeasureTheLagIfTheMasterChanged) {
+  seen.master_a_second_later->mode = "follower";
+  EXPECT_THAT(findings(), ElementsAre(StartsWith("unchecked: the master changed"), StartsWith("unchecked: ")));
 }
 
 TEST_F(DoctorTest, CriticalFindingsComeFirst) {

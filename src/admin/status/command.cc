@@ -6,6 +6,7 @@
 #include "admin/session/named_servers.h"
 #include "admin/session/report.h"
 #include "admin/status/builds.h"
+#include "admin/status/upkeep.h"
 #include "cli/command/command_line.h"
 #include "cli/command/print_text.h"
 #include "cli/options/addresses.h"
@@ -38,7 +39,7 @@ int run(const StatusArguments& arguments) {
   if (!cell) return refuse(cell.error(), 1);
   find_members(*tls, timeout, &*cell);
   print_text(stdout, arguments.json ? json_text(*cell) : table_text(*cell, arguments.wide));
-  if (!arguments.json) print_text(stdout, builds_text(*cell));
+  if (!arguments.json) print_text(stdout, builds_text(*cell) + upkeep_text(*cell));
   if (const ReplicaReport& named = cell->replicas.front();
       servers->size() == 1 && named.works() && named.text("members").empty()) {
     print_text(stderr,

@@ -51,6 +51,13 @@ class Check {
         case Place::Kind::directory:
           directory(place.setting, place.path);
           break;
+        case Place::Kind::existing_directory:
+          if (std::error_code ignored; std::filesystem::is_directory(place.path, ignored)) {
+            directory(place.setting, place.path);
+          } else {
+            wrong(place.setting, fmt::format("{} is not a directory: create it, or mount its file system", place.path));
+          }
+          break;
         case Place::Kind::file:
           file_to_write(place.setting, place.path);
           break;
