@@ -35,9 +35,13 @@ FAULTS = [
     ("ConclaveCertificateExpiring", "conclave_peer_certificate_expiry_seconds", 13 * DAY),
     ("ConclaveRevocationListExpiring", "conclave_crl_expiry_seconds", DAY // 2),
     ("ConclaveRevocationListExpiring", "conclave_peer_crl_expiry_seconds", DAY // 2),
+    ("ConclaveBackupOverdue", "conclave_backup_time_seconds", -DAY),
+    ("ConclaveArchiveStalled", "conclave_backup_archive_time_seconds", 0),
+    ("ConclaveArchiveGap", "conclave_backup_gap_time_seconds", 100 * 365 * DAY),
 ]
 HARMLESS = [("conclave_tree_bytes_max", 0), ("conclave_certificate_expiry_seconds", 15 * DAY),
-            ("conclave_crl_expiry_seconds", 2 * DAY)]
+            ("conclave_crl_expiry_seconds", 2 * DAY), ("conclave_backup_time_seconds", -DAY // 2),
+            ("conclave_backup_archive_time_seconds", 3600)]
 
 
 class ScrapedCell(Cell):
@@ -49,6 +53,7 @@ class ScrapedCell(Cell):
         super().configure(replica)
         with replica.config.open("a") as config:
             config.write(f"admin.serverPort={self.http_ports[replica.number - 1]}\n")
+            config.write(f"conclave.backup.directory={self.directory}\n")
 
     def scrape(self, number):
         """Returns (name, labels, value) for each sample."""
@@ -83,9 +88,10 @@ def rules():
 
         def healthy_master():
             samples = cell.scrape(cell.wait_serving())
-            return ("synced_followers", "", "2") in samples and samples
+            is_backed_up = ("conclave_backup_time_seconds", "", "0") not in samples
+            return ("synced_followers", "", "2") in samples and is_backed_up and samples
 
-        samples = wait_for(healthy_master, 30, "a master with two followers")
+        samples = wait_for(healthy_master, 30, "a master with two followers and a backup")
         scenarios = [scenario(samples, alert, **{name: value}) for alert, name, value in FAULTS]
         scenarios += [scenario(samples, None), *(scenario(samples, None, **{name: value}) for name, value in HARMLESS)]
         scenarios.append(scenario([*samples, ("conclave_build_info", 'build="other"', 1)], "ConclaveUpgradeUnfinished"))

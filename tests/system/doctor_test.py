@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 
 from kazoo.client import KazooClient
 
@@ -43,7 +44,8 @@ class ZonedCell(ListedCell):
 
     def configure(self, replica):
         super().configure(replica)
-        settings = {"conclave.replica.zone": f"zone-{replica.number}"} | self.own.get(replica.number, {})
+        settings = {"conclave.replica.zone": f"zone-{replica.number}", "conclave.backup.directory": self.directory}
+        settings |= self.own.get(replica.number, {})
         with replica.config.open("a") as config:
             config.writelines(f"{key}={value}\n" for key, value in settings.items() if value is not None)
 
@@ -121,7 +123,8 @@ def layout():
             for number in cell.replicas:
                 cell.restart(number, {"conclave.replica.zone": zone})
             finds(cell, "zone", f"all 3 voters are {says}")
-    with WitnessCell(settings={"conclave.replica.zone": "a"}) as cell:
+    with tempfile.TemporaryDirectory() as backups, WitnessCell(
+            settings={"conclave.replica.zone": "a", "conclave.backup.directory": backups}) as cell:
         cell.start()
         cell.wait_in_step(1, 2, 3)
         finds(cell, "zone", "all 3 voters")
@@ -167,6 +170,20 @@ def settings():
         finds(cell, "unchecked", "voter 2")
 
 
+def backups():
+    with ZonedCell() as cell:
+        for number, replica in cell.replicas.items():
+            cell.own[number] = {"conclave.backup.directory": None}
+            cell.configure(replica)
+        cell.start()
+        finds(cell, "backup", "no replica takes scheduled backups")
+        directory = cell.directory / "not mounted"
+        cell.restart(1, {"conclave.backup.directory": directory, "conclave.backup.archive_interval_ms": 200})
+        expect("no verified backup yet" in finds(cell, "backup", "there is no such directory"), "a backup is claimed")
+        directory.mkdir()
+        finds(cell, None)
+
+
 def security():
     with serving() as cell:
         etcd_port, tls_port = free_ports(2)
@@ -185,7 +202,7 @@ def security():
         finds(cell, None)
 
 
-CASES = {case.__name__: case for case in (members, layout, disk, memory, settings, security)}
+CASES = {case.__name__: case for case in (members, layout, disk, memory, settings, backups, security)}
 
 if __name__ == "__main__":
     if "CONCLAVE_IN_NAMESPACE" not in os.environ:  # one case listens on every interface

@@ -111,8 +111,11 @@ def reused_snapshots():
     """The format is unchanged, so the last release reads them."""
     settings = {"snapCount": 20, "conclave.storage.snapshot_share_percent": 0}
     with KeysCell(replicas=1, settings=settings) as cell:
-        cell.start()
-        cell.wait_open()
+        new, old = cell.binary, unpack("e81863dc", cell.directory / "conclave")
+        for cell.binary in (old, new):  # a cell that the new release bootstraps is finalized
+            cell.stop()
+            cell.start()
+            cell.wait_open()
         api, draw = cell.api(), random.Random(1)
         api.put_many({b"/key/%04d" % number: draw.randbytes(2000) for number in range(2000)})
 
@@ -124,7 +127,7 @@ def reused_snapshots():
         wait_for(is_mostly_reused, DEADLINE_S, cell.describe)
         keys = api.keys()
         cell.kill()
-        cell.binary = unpack("e81863dc", cell.directory / "conclave")
+        cell.binary = old
         cell.start()
         expect(api.keys() == keys, "the keys differ after a restart")
         expect(not list(cell.replicas[1].data_dir.glob("snapshots/*.corrupt")), "a snapshot was put aside")

@@ -39,6 +39,7 @@ NEEDS = {
     "views": "chromedriver ip",
     "pod": "root ip curl",
     "cells": "root ip",
+    "repair": "root ip",
     "replace": "gcc /usr/include/zookeeper/zookeeper.h",
     "monitoring": f"{ZOOKEEPER} /usr/share/java/jetty9-server.jar /usr/share/java/jackson-databind.jar",
     **dict.fromkeys(("dns", "registry"), "dig"),

@@ -1,6 +1,6 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
-LONG_PARTS=(asan tsan threads races packages release image kubernetes debian13 arm64 peers consistency memory)
+LONG_PARTS=(asan tsan threads races packages release image kubernetes debian13 arm64 peers consistency memory backups)
 RACE_TESTS=({threads,tls,secure_clients,lock_tls,peer_tls,sasl,client,clients/clients,words,manners,etcdctl,proxy}_test.py
   failover)
 
@@ -41,6 +41,11 @@ long_peers() {
 long_memory() {
   setup_groups build test && build_preset release conclave &&
     as_root "$PYTHON" -B -u "$ROOT/tests/system/memory_limit_test.py"
+}
+
+long_backups() {
+  setup_groups build test && build_preset release conclave &&
+    "$PYTHON" -B -u "$ROOT/tests/system/scheduled_backup_test.py" --only under_faults --seconds 600 --points 20
 }
 
 # The README's two commands, in a Debian 13 that has nothing but apt.

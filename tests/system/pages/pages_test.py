@@ -41,8 +41,32 @@ def systemd(page: Page, machines: list[Machine]) -> None:
 
 def upgrades(page: Page, machines: list[Machine]) -> None:
     one, *others = machines
-    start_cell(machines)
+    start_cell(machines, super_digest_on(one))
     page.type(*others, one)
+    one.type("export CONCLAVE_AUTH=digest:super:secret")
+    page.type(one, asks="conclave upgrade finalize")
+
+
+def super_digest_on(machine: Machine) -> str:
+    hash_of_super = machine.type("printf super:secret | openssl dgst -sha1 -binary | base64")
+    return f'[clients]\nsuper_digest = "super:{hash_of_super}"'
+
+
+def repair(page: Page, machines: list[Machine]) -> None:
+    one, _, three, four = machines
+    settings = (super_digest_on(one), "[cell]\nreconfig = true")
+    start_cell(machines[:3], *settings)
+    one.type("export CONCLAVE_AUTH=digest:super:secret")
+    membership_page = Page("operate/membership.md")
+    membership_page.skip_to("toml")
+    member_settings(four, *settings, membership_page.take("toml").text)
+    four.type("systemctl start conclave &")
+    page.type(one)
+    page.type(one, instead={"--replace-after 5m": "--replace-after 2s --stable-for 1s"})
+    three.type("systemctl stop conclave")
+    one.type("until conclave why repair | grep -q 'is now a voter'; do sleep 0.1; done")
+    page.take("")  # what it has printed; repair_test.py reads that
+    page.type(one)
 
 
 def troubleshooting(page: Page, machines: list[Machine]) -> None:
@@ -54,16 +78,14 @@ def troubleshooting(page: Page, machines: list[Machine]) -> None:
 
 def backup(page: Page, machines: list[Machine]) -> None:
     one = machines[0]
-    hash_of_super = one.type("printf super:secret | openssl dgst -sha1 -binary | base64")
-    start_cell(machines, f'[clients]\nsuper_digest = "super:{hash_of_super}"')
-    one.type("mkdir -m 777 /mnt/backups /mnt/elsewhere && conclave put /before here")
+    for machine in machines:
+        machine.type("mkdir -p -m 777 /mnt/backups /mnt/backups/conclave /mnt/elsewhere")
+    start_cell(machines, super_digest_on(one), page.take("toml").text)
+    one.type("conclave put /before here && until [ -d /mnt/backups/conclave/*/000002-*.archive ]; do sleep 0.1; done")
+    one.type("until conclave status | grep -q ' s ago'; do sleep 0.1; done")
     page.type(one)
     page.type(one)
-    service = page.take("ini").text
-    for command in re.findall(r"^ExecStart\w*=(.*)", service, re.MULTILINE):
-        one.type(command.replace("$$", "$").replace("%%", "%"))  # as systemd reads it
-    page.take("ini")  # the timer
-    page.take("")  # its begin
+    page.type(one)
     page.type(one, endless="conclave backup archive")
     newest = page.type(one).split()[-1]
     page.type(one, instead={"2026-12-21T04:05:06Z": newest})
@@ -269,6 +291,7 @@ PAGES: dict[str, tuple[int, Callable[[Page, list[Machine]], None]]] = {
     "operate/troubleshooting.md": (3, troubleshooting),
     "operate/backup.md": (3, backup),
     "operate/membership.md": (4, membership),
+    "operate/repair.md": (4, repair),
     "addons/registry.md": (2, registry),
     "addons/dns.md": (3, dns),
     "addons/mirrors.md": (4, mirrors),

@@ -1,0 +1,171 @@
+#!/usr/bin/python3
+"""Automatic repair: a cell replaces destroyed machines and readmits emptied disks without a command.
+
+Prints the cases and `N passed, M failed`.
+"""
+import json
+import os
+import pathlib
+import shutil
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "pages"))
+
+from machines import network  # noqa: E402
+
+from backup_test import SUPER_DIGEST  # noqa: E402
+from cases import expect, run_chosen  # noqa: E402
+from cell import wait_for  # noqa: E402
+from commands_test import SUPER, run  # noqa: E402
+from witness_cell import WitnessCell  # noqa: E402
+
+DEADLINE_S = 60
+REPLACE_AFTER_S = 3
+# Creates /w/0, /w/1 ... until the file `stop` exists, and prints what was acknowledged and is missing.
+WRITER = """
+import json, logging, os, sys, time
+from kazoo.client import KazooClient
+from kazoo.exceptions import KazooException
+logging.disable(logging.CRITICAL)
+client = KazooClient(sys.argv[1], timeout=4)
+client.start(30)
+client.ensure_path("/w")
+written, number, last, longest = set(), 0, time.monotonic(), 0
+while not os.path.exists("stop"):
+    number += 1
+    try:
+        client.create(f"/w/{number}")
+    except KazooException:
+        time.sleep(0.05)
+        continue
+    written.add(str(number))
+    longest, last = max(longest, time.monotonic() - last), time.monotonic()
+    time.sleep(0.005)
+client.sync("/w")
+print(json.dumps({"written": len(written), "lost": len(written - set(client.get_children("/w"))), "pause": longest}))
+"""
+
+
+def machines_destroyed():
+    """Machine 1 has the client and the switch. The voters are 2, 3 and 4, and the spares 5 and 6."""
+    zones = {2: "a", 3: "b", 4: "c", 5: "a", 6: "b"}
+    members = "".join(f'[[cell.members]]\nid = {n}\npeer = "10.0.0.{n}:2888"\nclient = "10.0.0.{n}:2181"\n'
+                      + ('voter = false\n' if n > 4 else "") for n in zones)
+    servers = ",".join(f"10.0.0.{n}" for n in zones)
+    engine = os.environ.get("CONCLAVE_ENGINE", "paxos")
+    with network(6) as (client, *others):
+        replicas = {machine.number: machine for machine in others}
+        for number, machine in replicas.items():
+            machine.write("cell.toml", f'[replica]\nid = {number}\ndata_directory = "data"\nzone = "{zones[number]}"\n'
+                          f'[clients]\nsuper_digest = "{SUPER_DIGEST}"\n[consensus]\nengine = "{engine}"\n'
+                          f"[cell]\nreconfig = true\n{members}")
+            machine.type("conclave server --config cell.toml >log 2>&1 &")
+        client.type(f"export CONCLAVE_SERVERS={servers} CONCLAVE_AUTH=digest:super:secret")
+
+        def status():
+            return json.loads(client.type("conclave status --json --timeout 200ms 2>/dev/null || true"))
+
+        def with_mode(*modes):
+            return {int(one["figures"]["id"]) for one in status()["replicas"] if one["mode"] in modes}
+
+        wait_for(lambda: len(with_mode("leader", "follower", "observer")) == 5, DEADLINE_S, "five replicas")
+        client.type("conclave repair mark 5 spare && conclave repair mark 6 spare && "
+                    f"conclave repair enable --replace-after {REPLACE_AFTER_S}s --stable-for 1s")
+        client.type("conclave member transfer 3")
+        client.write("writer.py", WRITER)
+        client.type(f"/usr/bin/python3 writer.py {servers} >written & writer=$!; sleep 2")
+
+        times = []
+        for destroyed, voters in ((3, {2, 4, 6}), (2, {4, 5, 6})):  # the first one is the master
+            replicas[destroyed].type("ip link set card down")
+            began = time.monotonic()
+            replicas[destroyed].close()
+            wait_for(lambda: with_mode("leader", "follower") == voters and status()["voters_up"] == 3, DEADLINE_S,
+                     lambda: f"the voters {voters}:\n{client.type('conclave why repair')}")
+            times.append(time.monotonic() - began)
+            expect(times[-1] > REPLACE_AFTER_S, f"replica {destroyed} was replaced after {times[-1]:.1f} s")
+        found = json.loads(client.type("sleep 4; touch stop; wait $writer; cat written"))
+        expect(found["written"] > 100 and found["lost"] == 0, str(found))
+        why = client.type("conclave why repair")
+        for said in (f"replaces replica 3 with spare 6 in the same zone, because replica 3 has not answered for "
+                     f"{REPLACE_AFTER_S} s", "Replica 5 is now a voter, and replica 2 is a spare", "spares: 2, 3"):
+            expect(said in why, why)
+        return (f"three healthy voters after {times[0]:.1f} s and {times[1]:.1f} s with --replace-after "
+                f"{REPLACE_AFTER_S}s; 0 of {found['written']} writes lost; longest pause {found['pause']:.1f} s")
+
+
+def emptied_disks():
+    settings = {"reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest": SUPER_DIGEST}
+    with WitnessCell(witnesses=[3], listed=[1, 2, 3], replicas=4, settings=settings) as cell:
+        cell.start()
+        cell.wait_in_step(1, 2, 3)
+        servers = ("--servers", cell.hosts(1, 2))
+
+        def why():
+            return run("why", "repair", *servers, code=None).stdout
+
+        def empty(number):
+            cell.kill(number)
+            shutil.rmtree(cell.replicas[number].data_dir)
+            cell.replicas[number].data_dir.mkdir()
+            cell.configure(cell.replicas[number])
+            cell.start(number)
+
+        def votes_again(number):
+            wait_for(lambda: f"Replica {number} is now a voter" in why(), DEADLINE_S, why, 0.2)
+
+        expect("Automatic repair is disabled" in why(), why)
+        expect("super user" in run("repair", "enable", *servers, code=1).stderr, "anyone may enable it")
+        expect("not enabled" in run("repair", "pause", *servers, *SUPER, code=1).stderr, "a pause does nothing")
+        expect("only an observer" in run("repair", "mark", 1, "spare", *servers, *SUPER, code=1).stderr, "a voter")
+        run("repair", "enable", "--stable-for", "1s", *servers, *SUPER)
+        run("repair", "pause", "--for", "10m", *servers, *SUPER)
+        expect("stays paused" in run("repair", "enable", *servers, *SUPER).stdout, "enable hides the pause")
+        empty(2)
+        wait_for(lambda: "lost its disk" in cell.figure(2, "zk_waits_for"), DEADLINE_S, cell.describe)
+        time.sleep(2)
+        expect("readmits" not in why(), why)
+        expect("automatic repair: paused until" in run("status", *servers).stdout, "status does not show the pause")
+        run("repair", "resume", *servers, *SUPER)
+        votes_again(2)
+        empty(3)
+        votes_again(3)
+
+        run("member", "add", "--observer", cell.spec(4), *servers, *SUPER)
+        expect("not a member" in run("repair", "mark", 259, "learner", *servers, *SUPER, code=1).stderr, "4 + 255")
+        run("repair", "mark", 4, "spare", *servers, *SUPER)
+        expect("4 is a spare" in run("member", "replace", 4, cell.spec(4), *servers, *SUPER).stdout, "the mark is lost")
+        run("repair", "mark", 4, "learner", *servers, *SUPER)
+        votes_again(4)
+        cell.kill(1)  # the three that were repaired or promoted are the quorum of four
+        cell.wait_serving(2, 4)
+        run("shell", cell.hosts(2), "create", "/written")
+
+
+def without_reconfig():
+    """The setting stops a repair that was enabled before, which can then still be disabled."""
+    with WitnessCell(witnesses=[], replicas=3, settings={"skipACL": "yes", "reconfigEnabled": "true"}) as cell:
+        cell.start()
+        cell.wait_serving()
+        servers = ("--servers", cell.hosts(1, 2))
+        run("repair", "enable", "--stable-for", "1s", *servers)
+        cell.stop()
+        cell.settings["reconfigEnabled"] = "false"
+        shutil.rmtree(cell.replicas[3].data_dir)
+        cell.replicas[3].data_dir.mkdir()
+        for replica in cell.replicas.values():
+            cell.configure(replica)
+        cell.start()
+        cell.wait_serving(1, 2)
+        wait_for(lambda: "lost its disk" in cell.figure(3, "zk_waits_for"), DEADLINE_S, cell.describe)
+        time.sleep(2)
+        expect("readmits" not in run("why", "repair", *servers).stdout, "the membership was changed")
+        expect("automatic repair is blocked" in run("doctor", *servers, code=1).stdout, "doctor does not say so")
+        run("repair", "disable", *servers)
+        expect("cell.reconfig" in run("repair", "enable", *servers, code=1).stderr, "it is enabled")
+
+
+if __name__ == "__main__":
+    sys.exit(run_chosen({case.__name__: case for case in (machines_destroyed, emptied_disks, without_reconfig)},
+                        __doc__))

@@ -1,0 +1,284 @@
+#!/usr/bin/python3
+"""A cell takes its own backups (CH-83), and they restore to what clients saw.
+
+Prints the cases and `N passed, M failed`. `./dev test --long backups` runs `under_faults` for ten minutes.
+"""
+import base64
+import contextlib
+import datetime
+import fcntl
+import functools
+import random
+import shutil
+import sys
+import threading
+import time
+
+from kazoo.client import KazooClient
+from kazoo.exceptions import BadVersionError, KazooException
+from kazoo.retry import KazooRetry
+
+from backup_test import SUPER_DIGEST, incarnation_in
+from cases import expect, options, run_cases
+from cell import wait_for
+from commands_test import SUPER, ListedCell, run
+from keys_cell import DEADLINE_S, KeysCell
+
+SHORT_LOG = {"snapCount": 100, "conclave.storage.snapshot_share_percent": 0, "commitLogCount": 10,
+             "conclave.storage.log_bytes_in_memory": 1 << 20}
+NAMES = 40
+BY_SNAPSHOT = "state replaced by a snapshot"
+
+
+class BackedUpCell(KeysCell, ListedCell):
+    """All replicas share one directory."""
+
+    def __init__(self, replicas=3, interval_s=2, keep=2):
+        super().__init__(replicas, settings=SHORT_LOG | {
+            "reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
+            "conclave.backup.interval_ms": interval_s * 1000, "conclave.backup.keep": keep,
+            "conclave.backup.archive_interval_ms": 500})
+
+    def configure(self, replica):
+        (self.directory / "backups").mkdir(exist_ok=True)
+        self.settings["conclave.backup.directory"] = self.directory / "backups"
+        super().configure(replica)
+
+    def stored(self, kind):
+        return sorted(self.directory.glob(f"backups/*/*.{kind}"))
+
+    def wait_for_backup(self):
+        known = set(self.stored("backup"))
+        return wait_for(lambda: set(self.stored("backup")) - known, DEADLINE_S, self.describe).pop()
+
+    def logs(self):
+        return "".join(replica.log.read_text(errors="replace") for replica in self.replicas.values())
+
+
+def restored(backup):
+    """Starts a cell from the backup, and returns the children of /t and the keys, both as {name: value}."""
+    with KeysCell(replicas=1) as cell:
+        cell.replicas[1].data_dir = cell.directory / "restored"
+        said = cell.conclave("backup", "restore", backup, "--data", cell.replicas[1].data_dir)
+        cell.settings["conclave.cell.incarnation"] = incarnation_in(said)
+        cell.configure(cell.replicas[1])
+        cell.start()
+        keys = {base64.b64decode(one["key"]).decode(): base64.b64decode(one.get("value", ""))
+                for one in cell.api().keys()}
+        client = KazooClient(cell.hosts())
+        client.start(DEADLINE_S)
+        tree = {name: client.get(f"/t/{name}")[0] for name in client.get_children("/t")}
+        client.stop()
+        return tree, keys
+
+
+def retention():
+    with BackedUpCell() as cell:
+        cell.start()
+        cell.wait_open()
+        run("shell", cell.hosts(), "create", "/t")
+        first = cell.wait_for_backup()
+        foreign = first.with_name("mine.backup.unfinished")
+        foreign.write_text("not the cell's")
+        cell.api().put(b"key", b"value")
+        wait_for(lambda: not first.exists(), DEADLINE_S, "the first backup expires")
+        expect("last verified backup: " in run("status", cell.hosts(1)).stdout, "status has no backup")
+        expect(int(cell.mntr(1)["zk_conclave_backup_age_seconds"]) < 30, "the metric is wrong")
+        cell.wait_for_backup()
+        wait_for(lambda: len(cell.stored("backup")) == len(cell.stored("archive")) == 2, DEADLINE_S, "two of each")
+        cell.stop()
+        expect(foreign.exists(), "a file of the operator was deleted")
+        expect(restored(cell.stored("backup")[-1]) == ({}, {"key": b"value"}), "the backup has other data")
+
+        # A restored cell has another identity, and deletes nothing of the former one.
+        former = set(cell.stored("backup"))
+        cell.replicas[1].data_dir = cell.directory / "restored"
+        said = cell.conclave("backup", "restore", max(former), "--data", cell.replicas[1].data_dir)
+        cell.settings["conclave.cell.incarnation"] = incarnation_in(said)
+        cell.configure(cell.replicas[1])
+        cell.start(1)
+        for _ in range(3):
+            cell.wait_for_backup()
+        expect(former < set(cell.stored("backup")), "the former cell's backups were deleted")
+
+
+def damaged_archive():
+    """No backup is deleted until another one is good, and the cell gets there by itself."""
+    with BackedUpCell(replicas=1, interval_s=5, keep=1) as cell:
+        cell.start()
+        cell.wait_open()
+        for number in range(300):
+            cell.api().put(b"%d" % number)
+        good = cell.wait_for_backup()
+        wait_for(lambda: cell.stored("archive") == [good.with_suffix(".archive")], DEADLINE_S, "its archive")
+        cell.stop()
+        snapshot, = good.with_suffix(".archive").glob("snapshots/*")
+        snapshot.write_bytes(snapshot.read_bytes()[:200] + b"damage" + snapshot.read_bytes()[206:])
+        cell.start()
+
+        def fails():
+            had_backups = cell.stored("backup")
+            return "the scheduled backup failed" in run("status", cell.hosts(), code=None).stdout and had_backups
+
+        expect(wait_for(fails, DEADLINE_S, cell.describe, 0.1) == [good], "the good backup was replaced")
+        expect("a new archive was started" in cell.logs(), cell.describe)
+        run("backup", "verify", cell.wait_for_backup())
+        wait_for(lambda: not fails() and not good.exists(), DEADLINE_S, cell.describe, 0.1)
+
+
+def cut_backup_and_lower_keep():
+    """A backup that was cut short does not count, and a lower backup.keep takes effect without a new backup."""
+    with BackedUpCell(replicas=1, interval_s=1, keep=5) as cell:
+        cell.start()
+        cell.wait_open()
+        wait_for(lambda: len(cell.stored("backup")) >= 3, DEADLINE_S, cell.describe)
+        cell.stop()
+        *_, good, newest = cell.stored("backup")
+        expect(newest.name in run("backup", "list", cell.directory / "backups").stdout, "list omits it")
+        newest.write_bytes(b"")
+        cell.settings |= {"conclave.backup.interval_ms": 3_600_000, "conclave.backup.keep": 1}
+        cell.configure(cell.replicas[1])
+        cell.start()
+        wait_for(lambda: cell.stored("backup") == [good, newest], DEADLINE_S, lambda: str(cell.stored("backup")))
+        taken = datetime.datetime.strptime(good.stem[7:], "%Y%m%dT%H%M%S%z").timestamp()
+        wait_for(lambda: cell.mntr(1).get("zk_conclave_backup_time_seconds") == f"{taken:.0f}", DEADLINE_S, "its time")
+
+
+def long_log():
+    """A long archive is followed by a new one, and a gap is reported."""
+    with BackedUpCell(replicas=1, interval_s=3600) as cell:
+        cell.settings |= {"snapSizeLimitInKb": 1024, "conclave.storage.segment_bytes": 1 << 20}
+        cell.configure(cell.replicas[1])
+        cell.start()
+        cell.wait_open()
+        api, backup = cell.api(), cell.wait_for_backup()
+        with contextlib.closing(KazooClient(cell.hosts())) as client:
+            client.start(DEADLINE_S)
+            wait_for(lambda: client.set("/", random.randbytes(200_000)) and cell.stored("archive")[1:], DEADLINE_S,
+                     cell.describe, 0.05)
+            client.stop()
+        expect(cell.stored("backup") == [backup], "a backup has started the archive")
+        with (backup.parent / "LOCK").open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            for _ in range(2):
+                newest = max(cell.replicas[1].data_dir.glob("journal/segment-*"))
+                wait_for(lambda: api.put(b"key", random.randbytes(100_000)) and not newest.exists(), DEADLINE_S,
+                         "the replica deletes its log")
+        wait_for(lambda: "has missed log entries" in run("status", cell.hosts()).stdout, DEADLINE_S, cell.describe, 0.2)
+
+
+class Client(threading.Thread):
+    """Changes the tree and the keys in turns, and notes a time at which each state held. A step that is sent again is
+    conditional on the step before it, so it takes effect once."""
+
+    def __init__(self, cell, seed):
+        super().__init__(daemon=True)
+        self.cell, self.draw, self.stopped = cell, random.Random(seed), False
+        self.tree, self.keys, self.states = {}, {"step": b"0"}, []
+        self.zookeeper = KazooClient(cell.hosts(), connection_retry=KazooRetry(max_tries=-1, max_delay=0.2))
+        self.zookeeper.start(DEADLINE_S)
+        self.zookeeper.create("/t")
+        cell.api().put(b"step", b"0")
+
+    def change_tree(self, step, name, value):
+        change = self.zookeeper.transaction()
+        change.set_data("/t", b"", version=step)
+        if value is None:
+            change.delete(f"/t/{name}")
+        else:
+            (change.set_data if name in self.tree else change.create)(f"/t/{name}", value)
+        with contextlib.suppress(KazooException):
+            first = change.commit()[0]
+            return isinstance(first, BadVersionError) or not isinstance(first, Exception)
+
+    def change_keys(self, step, name, value):
+        change = ({"request_delete_range": {"key": name.encode()}} if value is None
+                  else {"request_put": {"key": name.encode(), "value": value}})
+        self.keys["step"] = b"%d" % (step + 1)
+        return "code" not in self.cell.api(random.choice((1, 2, 3))).attempt(
+            "kv/txn", compare=[{"key": b"step", "target": "VALUE", "value": b"%d" % step}],
+            success=[{"request_put": {"key": b"step", "value": self.keys["step"]}}, change])
+
+    def run(self):
+        step = 0
+        while not self.stopped:
+            for model, change in ((self.tree, self.change_tree), (self.keys, self.change_keys)):
+                name = str(self.draw.randrange(NAMES))
+                value = None if name in model and self.draw.random() < 0.3 else self.draw.randbytes(1000)
+                wait_for(functools.partial(change, step, name, value), DEADLINE_S, "a write")
+                if value is None:
+                    del model[name]
+                else:
+                    model[name] = value
+                time.sleep(0.002)
+                self.states.append((time.time(), dict(self.tree), dict(self.keys)))
+                time.sleep(0.002)
+            step += 1
+
+
+def under_faults(seconds, points, seed):
+    draw = random.Random(seed)
+    with BackedUpCell(interval_s=max(10, seconds // 10), keep=100) as cell:
+        cell.start()
+        cell.wait_open()
+        run("repair", "enable", "--stable-for", "1s", "--servers", cell.hosts(), *SUPER)
+        cell.wait_for_backup()
+        client = Client(cell, seed)
+        client.start()
+
+        def is_whole():
+            answers = [cell.mntr(number) for number in cell.replicas]
+            return all(one.get("zk_server_state") in ("leader", "follower") and one.get("zk_quorum_size") == "3"
+                       and one.get("zk_waits_for") == "nothing" for one in answers)
+
+        faults = {"kills": 0, "replaced disks": 0, "long absences": 0}
+        until = time.monotonic() + seconds
+        while time.monotonic() < until or not all(faults.values()) or BY_SNAPSHOT not in cell.logs():
+            fault, number = min(faults, key=faults.get), draw.choice((1, 2, 3))
+            faults[fault] += 1
+            cell.kill(number)
+            if fault == "replaced disks":
+                shutil.rmtree(cell.replicas[number].data_dir)
+                cell.replicas[number].data_dir.mkdir()
+                cell.configure(cell.replicas[number])
+            steps = len(client.states) + (1500 if fault == "long absences" else draw.randrange(100))
+            wait_for(lambda: len(client.states) > steps, 2 * DEADLINE_S, cell.describe)
+            cell.start(number)
+            wait_for(is_whole, DEADLINE_S, cell.describe, 0.2)
+            time.sleep(draw.uniform(0, 2))
+        client.stopped = True
+        client.join()
+        client.zookeeper.stop()  # the end of its session is later than all noted times
+        written = time.time() + 2  # a replica records within a second what is committed
+        wait_for(lambda: int(cell.mntr(1)["zk_conclave_backup_archive_time_seconds"]) > written, DEADLINE_S,
+                 cell.describe, 0.2)
+        cell.stop()
+        by_snapshot = cell.logs().count(BY_SNAPSHOT)
+
+        for at, *state in draw.sample(client.states, points):
+            moment = datetime.datetime.fromtimestamp(at, datetime.UTC).isoformat(timespec="milliseconds")[:-6] + "Z"
+            backup = cell.directory / f"{moment}.backup"
+            expect(any(run("backup", "save", backup, "--from", archive, "--until", moment, code=None).returncode == 0
+                       for archive in cell.stored("archive")), f"no archive has {moment}")
+            expect(list(restored(backup)) == state, f"the state at {moment} is not what the client saw")
+        for stored in cell.stored("backup") + cell.stored("archive"):
+            run("backup", "verify", stored)
+        return (f"{points} of {points} random times restored exactly; {len(client.states)} writes, "
+                + "".join(f"{count} {fault}, " for fault, count in faults.items())
+                + f"{by_snapshot} catch-ups by snapshot, {len(cell.stored('backup'))} backups, "
+                f"{cell.logs().count('has a gap')} gaps")
+
+
+def main():
+    cases = {case.__name__: case for case in (retention, damaged_archive, cut_backup_and_lower_keep, long_log)}
+    parser = options([*cases, "under_faults"], __doc__)
+    parser.add_argument("--seconds", type=int, default=15, help="of faults (%(default)s)")
+    parser.add_argument("--points", type=int, default=4, help="random times to restore (%(default)s)")
+    parser.add_argument("--seed", type=int, default=1)
+    arguments = parser.parse_args()
+    cases["under_faults"] = lambda: under_faults(arguments.seconds, arguments.points, arguments.seed)
+    return run_cases(cases, arguments.only)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

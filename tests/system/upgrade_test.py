@@ -1,0 +1,160 @@
+#!/usr/bin/python3
+"""An upgrade from release e81863dc can be rolled back until it is finalized.
+
+Prints the cases and `N passed, M failed`.
+"""
+import base64
+import contextlib
+import itertools
+import shutil
+import sys
+import threading
+import time
+
+from kazoo.client import KazooClient
+from kazoo.exceptions import KazooException
+from kazoo.retry import KazooRetry
+
+from backup_test import SUPER_DIGEST
+from cases import expect, run_chosen
+from cell import HOST, conclave_binary, wait_for
+from commands_test import SUPER, ListedCell, run
+from keys_cell import DEADLINE_S, KeysCell
+from released import unpack
+
+SETTINGS = {"reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest": SUPER_DIGEST, "snapCount": 100,
+            "conclave.storage.snapshot_share_percent": 0}
+
+
+class MixedCell(KeysCell, ListedCell):
+    """The new release has lease checkpoints and backups enabled, which the old one does not know."""
+
+    def __init__(self):
+        super().__init__(settings=SETTINGS)
+        self.old, self.new = unpack("e81863dc", self.directory / "old"), conclave_binary()
+
+    def launch(self, number, program):
+        self.stop(number)
+        self.configure(self.replicas[number])
+        if program == self.new:
+            with self.replicas[number].config.open("a") as config:
+                config.write(f"conclave.etcd.lease_checkpoint_ms=200\nconclave.backup.directory={self.directory}\n")
+        self.binary = program
+        self.start(number)
+
+    def roll(self, program, numbers=(1, 2, 3)):
+        for number in numbers:
+            self.launch(number, program)
+            self.wait_serving()
+            time.sleep(0.5)
+
+    def status(self):
+        return run("status", self.hosts()).stdout
+
+    def finalize(self, *more, code=0):
+        return run("upgrade", "finalize", "--servers", self.hosts(1, 2), *SUPER, *more, code=code).stderr
+
+
+class Writer(threading.Thread):
+    """Calls `write` with one number after the other, which tells whether the write was acknowledged."""
+
+    def __init__(self, write):
+        super().__init__(daemon=True)
+        self.write, self.written, self.longest_pause, self.stopped = write, set(), 0.0, False
+
+    def run(self):
+        last = time.monotonic()
+        for number in itertools.takewhile(lambda _: not self.stopped, itertools.count()):
+            if self.write(number):
+                self.written.add(number)
+                self.longest_pause, last = max(self.longest_pause, time.monotonic() - last), time.monotonic()
+            time.sleep(0.005)
+
+
+def there_and_back():
+    with MixedCell() as cell, contextlib.ExitStack() as cleanup:
+        for number in cell.replicas:
+            cell.launch(number, cell.old)
+        cell.wait_open()
+        client = KazooClient(cell.hosts(), connection_retry=KazooRetry(max_tries=-1, delay=0.01, max_delay=0.05))
+        client.start(DEADLINE_S)
+        cleanup.callback(client.stop)
+        client.create("/w")
+        client.create("/session", ephemeral=True)
+        cell.api().call("lease/grant", ID=1, TTL=600)
+
+        def create(number):
+            with contextlib.suppress(KazooException):
+                return client.create(f"/w/{number}")
+
+        writers = [Writer(create),
+                   Writer(lambda n: "code" not in cell.api(n % 3 + 1).attempt("kv/put", key=b"%d" % n, lease=1))]
+        for writer in writers:
+            writer.start()
+            cleanup.callback(setattr, writer, "stopped", True)
+
+        cell.roll(cell.new, (1, 2))
+        expect(f"{cell.hosts(3)} runs an older release" in cell.finalize("--yes", code=1), "a mixed cell is finalized")
+        cell.roll(cell.new, (3,))
+        expect("rollback: possible" in cell.status(), cell.status)
+        said = run("repair", "enable", "--servers", cell.hosts(), *SUPER, code=1).stderr
+        expect("upgrade finalize" in said, said)
+        cell.stop(3)
+        expect("not reachable" in cell.finalize("--yes", code=1), "it is finalized while a member is down")
+        cell.roll(cell.new, (3,))
+        time.sleep(2)  # a checkpoint is due
+        cell.roll(cell.old)
+        cell.roll(cell.new)
+        expect("nothing was changed" in cell.finalize(code=1) and "rollback: possible" in cell.status(), "not asked")
+        cell.finalize("--yes")
+        cell.finalize("--yes")
+        expect("rollback: not possible" in cell.status(), cell.status)
+        for writer in writers:
+            writer.stopped = True
+            writer.join()
+
+        client.sync("/w")
+        expect(writers[0].written <= set(map(int, client.get_children("/w"))), "nodes are lost")
+        expect(client.exists("/session"), "the session has ended")
+        expect(writers[1].written <= {int(base64.b64decode(one["key"])) for one in cell.api().keys()}, "keys are lost")
+
+        def left():
+            return int(cell.api().call("lease/timetolive", ID=1)["TTL"])
+
+        wait_for(lambda: left() <= 595, DEADLINE_S, "four seconds", 0.2)
+        cell.kill()
+        cell.start()
+        cell.wait_open()
+        expect(left() <= 597, "the finalized cell writes no checkpoints")
+        return ", ".join(f"{len(writer.written)} {what} with pauses of up to {writer.longest_pause * 1000:.0f} ms"
+                         for writer, what in zip(writers, ("ZooKeeper writes", "etcd writes"))) + "; none lost"
+
+
+def new_cell_refuses_the_old_release():
+    with MixedCell() as cell:
+        for number in cell.replicas:
+            cell.launch(number, cell.new)
+        cell.wait_open()
+        expect("rollback: not possible" in cell.status(), cell.status)
+        third = cell.replicas[3]
+        cell.launch(3, cell.old)
+        expect(third.process.wait(DEADLINE_S) == 1 and "format version" in third.log_tail(), third.log_tail)
+        cell.roll(cell.new, (3,))
+
+        servers = ("--servers", cell.hosts(1, 2), *SUPER)
+        run("member", "remove", 3, *servers)
+        cell.stop(3)
+        shutil.rmtree(third.data_dir)
+        third.data_dir.mkdir()
+        cell.launch(3, cell.old)
+        wait_for(lambda: "finalized cell: upgrade the replica" in third.log_tail(), DEADLINE_S, third.log_tail)
+        add = ("member", "add", f"3={HOST}:{third.peer_ports[0]};{third.address}", *servers)
+        for role in ((), ("--observer",)):
+            expect("replica 3 runs an older release" in run(*add, *role, code=1).stderr, "it is refused for no reason")
+        expect(third.running(), "the old release was sent data that it cannot read")
+        cell.launch(3, cell.new)
+        wait_for(lambda: run(*add, code=None).returncode == 0, DEADLINE_S, "it is added after its upgrade", 0.5)
+
+
+if __name__ == "__main__":
+    sys.exit(run_chosen({case.__name__: case for case in (there_and_back, new_cell_refuses_the_old_release)}, __doc__))
