@@ -91,7 +91,11 @@ Status Replica::status() const {
     if (known != engine.peers.end()) {
       peer.match = known->match;
       peer.since_heard = known->since_heard;
-      peer.synced = peer.connected && peer.since_heard >= Duration{0} &&
+      // A replica with another disk than the listed one follows the log, but cannot vote.
+      const consensus::DiskId disk = roster_.met().disk_of(member.id);
+      const bool has_lost_disk =
+          disk != consensus::DiskId() && member.disk != consensus::DiskId() && disk != member.disk;
+      peer.synced = peer.connected && !(member.voter && has_lost_disk) && peer.since_heard >= Duration{0} &&
                     peer.since_heard <= longest_silence(options_.consensus.election_timeout_max);
     }
     status.peers.push_back(std::move(peer));

@@ -126,6 +126,7 @@ def emptied_disks():
         wait_for(lambda: "lost its disk" in cell.figure(2, "zk_waits_for"), DEADLINE_S, cell.describe)
         time.sleep(2)
         expect("readmits" not in why(), why)
+        expect(cell.mntr(1)["zk_synced_followers"] == "1", "the alert takes the emptied replica for a voter")
         expect("automatic repair: paused until" in run("status", *servers).stdout, "status does not show the pause")
         run("repair", "resume", *servers, *SUPER)
         votes_again(2)

@@ -147,7 +147,7 @@ def cut_backup_and_lower_keep():
 def long_log():
     """A long archive is followed by a new one, and a gap is reported."""
     with BackedUpCell(replicas=1, interval_s=3600) as cell:
-        cell.settings |= {"snapSizeLimitInKb": 1024, "conclave.storage.segment_bytes": 1 << 20}
+        cell.settings |= {"snapSizeLimitInKb": 1024, "preAllocSize": 1024}
         cell.configure(cell.replicas[1])
         cell.start()
         cell.wait_open()

@@ -244,7 +244,9 @@ class Checks {
     } else if (*age > newest->number("backup_interval_seconds").value_or(0) + kBackupDelaySecondsMax) {
       add("backup", false, fmt::format("the last verified backup is {} old", age_text(*age)), fix);
     } else if (seen_.now_s - archived_s > kArchiveAgeSecondsMax) {
-      add("backup", false, fmt::format("the log has not been archived for {}", age_text(seen_.now_s - archived_s)),
+      add("backup", false,
+          archived_s == 0 ? "the log is not being archived"
+                          : fmt::format("the log has not been archived for {}", age_text(seen_.now_s - archived_s)),
           fix);
     }
   }

@@ -82,7 +82,8 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
   if (std::string said = may_know ? cell.progress() : ""; said.starts_with("failed: ")) {
     return unavailable(std::move(said));
   }
-  return unavailable(reconfig_error_text(answer.error()));
+  return unavailable(std::string(reconfig_error_text(answer.error())) +
+                     (may_know ? " (a finalized cell also refuses a replica of an older release)" : ""));
 }
 
 }  // namespace

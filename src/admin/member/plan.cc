@@ -45,7 +45,7 @@ ServerLine settled(ServerLine server) {
 // ZooKeeper shows the addresses of a member in an order of its own.
 ServerLine in_order(ServerLine server) {
   server = settled(std::move(server));
-  std::ranges::sort(server.peers, {}, [](const HostPort& peer) { return std::tie(peer.host, peer.port); });
+  std::ranges::sort(server.peers, {}, [](const auto& peer) { return std::tie(peer.host, peer.port); });
   return server;
 }
 
@@ -57,7 +57,7 @@ bool same(const ServerLine& a, const ServerLine& b) {
 std::string address_taken(const MemberConfig& config, const ServerLine& server, std::optional<int64_t> leaving) {
   for (const ServerLine& other : config.servers) {
     if (other.id == server.id || other.id == leaving) continue;
-    for (const HostPort& peer : server.peers) {
+    for (const auto& peer : server.peers) {
       if (std::ranges::find(other.peers, peer) == other.peers.end()) continue;
       return fmt::format("{} is already the peer address of member {}; each member needs its own peer address",
                          format_host_port(peer), other.id);

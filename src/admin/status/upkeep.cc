@@ -35,7 +35,7 @@ std::string upkeep_text(const CellReport& cell) {
   if (best->text("repair") != "disabled") out += fmt::format("automatic repair: {}\n", best->text("repair"));
   if (const ReplicaReport* const newest = newest_backup(cell)) {
     const auto age = newest->number("backup_age_seconds");
-    out += fmt::format("last verified backup: {}{}\n", age ? age_text(*age) + " ago" : "none yet",
+    out += fmt::format("last verified backup: {}{}\n", age ? age_text(*age) + " ago" : "none found",
                        has_new_gap(*newest) ? "; since then, the archive has missed log entries" : "");
   }
   return out;
