@@ -28,7 +28,7 @@ std::string_view to_string(Look look) {
 }
 
 std::string_view to_string(Mark mark) {
-  constexpr std::string_view kNames[] = {"kill", "start", "chosen", "refused", "saved", "suspect"};
+  constexpr std::string_view kNames[] = {"kill", "start", "chosen", "refused", "saved", "suspect", "request"};
   return kNames[static_cast<size_t>(mark)];
 }
 
@@ -141,6 +141,14 @@ void Recording::link(Instant now, std::string_view from, std::string_view to, bo
 
 void Recording::say(Instant now, std::string_view title, std::string_view text) {
   add(now, fmt::format("\"say\":{}{}", quoted(title), member("text", text)), Weight::story);
+}
+
+void Recording::note(Instant now, std::string_view title, std::string_view text) {
+  add(now, fmt::format("\"note_title\":{}{}", quoted(title), member("text", text)), Weight::story);
+}
+
+void Recording::story_ends(Instant now, std::string_view why) {
+  add(now, fmt::format("\"story_ends\":{}", quoted(why)), Weight::story);
 }
 
 void Recording::found(Instant now, std::string_view text) {

@@ -65,6 +65,7 @@ enum class Mark : uint8_t {
   refused,
   saved,    // a checkpoint
   suspect,  // it takes somebody for dead
+  request,  // of a client
 };
 
 struct Lock {
@@ -121,6 +122,10 @@ class Recording {
   void link(Instant now, std::string_view from, std::string_view to, bool cut);
   // A sentence of the story, and what explains it.
   void say(Instant now, std::string_view title, std::string_view text);
+  // Likewise of an event that is not part of the story.
+  void note(Instant now, std::string_view title, std::string_view text);
+  // What follows has no story. `why` is empty if the story was told to its end.
+  void story_ends(Instant now, std::string_view why);
   // Something is wrong, or what was waited for has not come.
   void found(Instant now, std::string_view text);
   // Of a curve beside the drawing.

@@ -1,5 +1,5 @@
 conclave_module(sim/lab COLD
-  DEPS sim/scenario server sim/recording sim/cluster cli/command consensus/factory os wire/http env page/recording base
+  DEPS sim/scenario server sim/recording sim/cluster cli/command consensus/factory settings os wire/http env page/recording base
        base/printing base/version
   LIBS fmt::fmt Threads::Threads)
 set(stories ${CMAKE_BINARY_DIR}/generated/sim/lab/story_files.cc)

@@ -51,7 +51,10 @@ HttpAnswer Answers::operator()(const HttpRequest& request) const {
                    "Open the laboratory by the address of this machine, or as localhost: another name may "
                    "lead here from elsewhere.");
   }
-  if (request.method == "POST" && !origin.empty() && origin != fmt::format("http://{}", host)) {
+  // A proxy may change the scheme and the host, but browsers say whether the page is of the origin that they ask.
+  const bool is_own_page =
+      origin == fmt::format("http://{}", host) || request.header("Sec-Fetch-Site") == "same-origin";
+  if (request.method == "POST" && !origin.empty() && !is_own_page) {
     return refusal(kForbidden, "Pages of others begin no runs here.");
   }
   if (request.path == "/" && request.method == "GET") return server::page_file(request);

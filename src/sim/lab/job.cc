@@ -6,6 +6,7 @@
 #include "base/codec/text.h"
 #include "base/printing/json.h"
 #include "consensus/factory/factory.h"
+#include "settings/spelling/text_encoding.h"
 
 namespace conclave::cli::lab {
 
@@ -15,7 +16,9 @@ Result<Job> parse_job(std::string_view text) {
   if (!json.is_object()) return wrong("send an object of JSON: {\"script\": TEXT, \"seed\": NUMBER, \"engine\": NAME}");
   const auto script = json.find("script");
   if (script == json.end() || !script->is_string()) return wrong("there is no script");
-  Job job{.script = script->get<std::string>()};
+  auto decoded = settings::decode_text(script->get<std::string>());
+  if (!decoded) return wrong("the script " + decoded.error().message);
+  Job job{.script = *std::move(decoded)};
   if (job.script.size() > Job::kScriptMax) {
     return wrong(fmt::format("the script has {} bytes, and {} are allowed", job.script.size(), Job::kScriptMax));
   }

@@ -11,6 +11,7 @@
 #include "base/codec/utf8.h"
 #include "os/read_file.h"
 #include "server/http/http_server.h"
+#include "settings/spelling/text_encoding.h"
 #include "sim/lab/answers.h"
 #include "sim/lab/stories.h"
 #include "sim/lab/worker.h"
@@ -24,11 +25,12 @@ constexpr size_t kBodyMax = 4 * Job::kScriptMax;  // its signs may be written as
 
 Result<Story> read_file(const std::string& path) {
   auto script = os::read_whole_file(path);
+  if (script) script = settings::decode_text(*script);
   if (!script) return fail(script.error().kind, fmt::format("{} {}", path, script.error().message));
   const auto refuse = [&](std::string_view why) {
     return fail(ErrorKind::invalid_argument, fmt::format("{} {}", path, why));
   };
-  if (!is_utf8(*script)) return refuse("is no text");
+  if (!is_utf8(*script)) return refuse("is neither UTF-8 nor UTF-16: save it as UTF-8");
   if (script->size() > Job::kScriptMax) return refuse(fmt::format("has more than {} bytes", Job::kScriptMax));
   Story story = read_story(kFileId, "Opened", *std::move(script));
   if (story.title == kFileId) story.title = path.substr(path.rfind('/') + 1);

@@ -84,7 +84,8 @@ int simulate() {
   }
   const auto parsed = sim::scenario::parse_script(script, sim::scenario::Outputs::optional);
   const auto ran =
-      parsed ? sim::scenario::run(*parsed, {.more_seed = more_seed, .engine = engine, .recording = &recording})
+      parsed ? sim::scenario::run(*parsed,
+                                  {.more_seed = more_seed, .engine = engine, .recording = &recording, .goes_on = true})
              : parsed;
   if (!ran) return end_with(SimulationExit::wrong_script, ran.error().message);
   return end_with(SimulationExit::recorded, recording.text());

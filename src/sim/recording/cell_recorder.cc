@@ -51,7 +51,7 @@ class CellRecorder::Seat final : public replica::EngineObserver, public replica:
     }
     if (output.persist.number != 0) write(output.persist);
     if (!output.committed.empty()) out().applied(now(), name_, output.committed.back().index.value);
-    if (output.role) recorder_.places_.becomes(now(), id_.value, state_of(*output.role));
+    if (output.role) recorder_.places_.becomes(now(), id_.value, state_of(recorder_.engine_, *output.role));
   }
 
   void on_applied(const state::Applied&) override { recorder_.locks_.changed(now(), port_->state()); }
@@ -93,10 +93,10 @@ CellRecorder::~CellRecorder() = default;
 void CellRecorder::watch(Cell& cell) {
   if (std::exchange(world_, &cell.world()) == nullptr) listen();
   cells_.push_back(&cell);
-  const auto engine = static_cast<consensus::EngineKind>(cell.plan().engine);
-  out_.set("engine", std::string(consensus::row_of(engine).title));
+  engine_ = static_cast<consensus::EngineKind>(cell.plan().engine);
+  name_engine(engine_, out_);
   out_.set("seed", std::to_string(cell.plan().seed));
-  engine_messages_.emplace(out_, engine);
+  engine_messages_.emplace(out_, engine_);
   for (const ReplicaId id : cell.replicas()) {
     places_.add_replica(id);
     if (auto& seat = seats_[id]; seat == nullptr) seat = std::make_unique<Seat>(*this, id);

@@ -53,6 +53,7 @@ class CellRecorder final : public CellObserver {
   ProgramMessages program_messages_;
   World* world_ = nullptr;    // null: nothing to watch yet
   std::vector<Cell*> cells_;  // none: no run is recorded
+  consensus::EngineKind engine_ = consensus::kDefaultEngine;
   std::optional<EngineMessages> engine_messages_;
   std::map<ReplicaId, std::unique_ptr<Seat>> seats_;
 };

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/printing/printable.h"
+#include "consensus/api/membership.h"
 #include "state/txn/text.h"
 
 namespace conclave::sim {
@@ -27,7 +28,14 @@ bool is_refusal(std::string_view type, std::string_view text) {
 
 }  // namespace
 
-recording::State state_of(const consensus::RoleChange& role) {
+void name_engine(consensus::EngineKind engine, recording::Recording& recording) {
+  recording.set("engine", std::string(consensus::row_of(engine).title));
+  recording.set("round", consensus::keeps_primary_order(engine) ? "epoch"
+                         : consensus::copies_a_log(engine)      ? "term"
+                                                                : "");
+}
+
+recording::State state_of(consensus::EngineKind engine, const consensus::RoleChange& role) {
   recording::State state{.is = "follower", .ballot = role.ballot ? to_string(role.ballot) : "", .why = role.reason};
   switch (role.role) {
     case Role::follower:
@@ -45,12 +53,23 @@ recording::State state_of(const consensus::RoleChange& role) {
       state.is = "master", state.look = Look::lead;
       break;
   }
+  if (!consensus::copies_a_log(engine)) return state;
+  constexpr std::string_view kMaster = "master";
+  for (std::string* const text : {&state.is, &state.why}) {
+    if (const size_t at = text->find(kMaster); at != std::string::npos) text->replace(at, kMaster.size(), "leader");
+  }
   return state;
 }
 
 std::string entry_text(const consensus::Entry& entry) {
   if (entry.kind == consensus::EntryKind::noop) return "no-op";
-  if (entry.kind == consensus::EntryKind::membership) return "members";
+  if (entry.kind == consensus::EntryKind::membership) {
+    const auto decoded = consensus::decode_membership(entry.payload.view());
+    if (!decoded) return "members";
+    std::string text = "voters";
+    for (const ReplicaId id : decoded->membership.voters()) text += " " + to_string(id);
+    return text;
+  }
   const auto transaction = state::decode_transaction(entry.payload.view());
   return shortened(transaction ? state::facts_text(*transaction) : printable(entry.payload.view()), kEntryMax);
 }

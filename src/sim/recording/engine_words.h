@@ -10,8 +10,11 @@
 
 namespace conclave::sim {
 
-// How a replica is drawn that has this role.
-recording::State state_of(const consensus::RoleChange& role);
+// Puts the engine into the head, with its word for a ballot: "term" or "epoch".
+void name_engine(consensus::EngineKind engine, recording::Recording& recording);
+
+// How a replica is drawn that has this role, in the words of its algorithm.
+recording::State state_of(consensus::EngineKind engine, const consensus::RoleChange& role);
 
 // Not whether it is one of many that say the same.
 recording::Message message_of(consensus::EngineKind engine, ReplicaId from, ReplicaId to,

@@ -66,7 +66,7 @@ void Places::show(Instant now, One& place) {
   if (place.down) {
     state = {.is = "down", .look = Look::off};
   } else if (place.still && state.look != Look::belief) {
-    state = {.is = "stands still", .look = Look::still, .ballot = state.ballot};
+    state = {.is = "paused", .look = Look::still, .ballot = state.ballot};
   }
   if (state == place.shown) return;
   place.shown = std::move(state);

@@ -13,7 +13,8 @@ namespace conclave::sim::scenario {
 namespace {
 
 constexpr Duration kPatience = Duration::seconds(20);
-constexpr Duration kBoot = Duration::millis(20);  // replicas have met
+constexpr Duration kAftermath = Duration::seconds(8);  // enough for a lease and a lock-delay
+constexpr Duration kBoot = Duration::millis(20);       // replicas have met
 
 std::string in_one_line(std::string text) {
   std::ranges::replace(text, '\n', ' ');
@@ -31,7 +32,7 @@ bool is_taken(std::string_view name) {
       "cell",   "engine", "engines", "for",  "quiet",    "program", "at",  "say",  "title"};
   const bool is_condition =
       name == "serving" || name == "agreed" || name == "answered" || name == "ended" || name == "free";
-  return is_condition || std::ranges::find(kTaken, name) != kTaken.end() || Machines::knows(name);
+  return is_condition || std::ranges::find(kTaken, name) != kTaken.end() || (Machines::knows(name) && name != "drop");
 }
 
 // "Program a", "Store".
@@ -56,7 +57,7 @@ Result<std::unique_ptr<CellStage>> CellStage::make(Command& command, const Varia
   plan.seed += variant.more_seed;
   if (auto valid = validate(plan); !valid) return std::unexpected(valid.error());
   if (auto finished = command.finished(); !finished) return std::unexpected(finished.error());
-  std::unique_ptr<CellStage> stage(new CellStage(plan, variant.recording));
+  std::unique_ptr<CellStage> stage(new CellStage(plan, variant));
   if (auto started = stage->start(first); !started) return std::unexpected(started.error());
   stage->ready_ = stage->now();
   if (variant.recording != nullptr) variant.recording->begin(stage->ready_);
@@ -65,14 +66,16 @@ Result<std::unique_ptr<CellStage>> CellStage::make(Command& command, const Varia
   return stage;
 }
 
-CellStage::CellStage(const Plan& plan, recording::Recording* recording)
+CellStage::CellStage(const Plan& plan, const Variant& variant)
     : plan_(plan),
+      variant_(variant),
       cell_(std::make_unique<Cell>(plan_, findings_)),
       hosts_(*cell_),
-      machines_(*cell_, hosts_, plan.seed) {
-  if (recording != nullptr) {
-    recording->next_world();
-    recorder_.emplace(*recording).watch(*cell_);
+      machines_(*cell_, hosts_, plan.seed),
+      operator_(*cell_, hosts_, variant.recording, told_) {
+  if (variant.recording != nullptr) {
+    variant.recording->next_world();
+    recorder_.emplace(*variant.recording).watch(*cell_);
   }
   cell_->when_exited([this](ReplicaId id) {
     const Cell::Exit exit = *cell_->exited(id);
@@ -82,6 +85,7 @@ CellStage::CellStage(const Plan& plan, recording::Recording* recording)
 }
 
 CellStage::~CellStage() {
+  operator_.close();
   if (recorder_) recorder_->finish();
   for (const auto* const hosts : {&clients_, &programs_}) {
     for (const auto& [name, number] : *hosts) cell_->world().client(number).crash(Crash::kill);
@@ -147,16 +151,22 @@ Result<> CellStage::dispatch(Command& command) {
     request.word();
     cell_->log().leave_out(request.word());  // the file of a lock
     if (auto asked = program(number).ask(command); !asked) return asked;
-    if (waits) wait([&] { return program(number).is_done(); }, kPatience, name + " answered");
+    if (waits) wait([this, n = number] { return running(n) && program(n).is_done(); }, kPatience, name + " answered");
     return {};
   }
-  const auto done = machines_.perform(command, told_);
+  const auto done = act(command);
   if (!done && done.error().kind == ErrorKind::unavailable) {
     tell_impossible(command, done.error().message);
     return {};
   }
   if (!done) return std::unexpected(done.error());
   return *done ? Result<>() : wrong(fmt::format("cells know no command \"{}\"", command.word()));
+}
+
+Result<bool> CellStage::act(Command& command) {
+  if (!Operator::knows(Command(command).word())) return machines_.perform(command, told_);
+  const auto done = operator_.perform(command);
+  return done ? Result<bool>(true) : std::unexpected(done.error());
 }
 
 // What follows may still show why.
@@ -181,16 +191,18 @@ Result<> CellStage::open_client(Command& command) {
     recorder_->add_program(World::kFirstClient + *number, {.name = name, .title = "Client " + name},
                            ProgramMessages::Protocol::zookeeper);
   }
-  cell_->world().client(*number).boot([&, name](const env::World& env) {
-    client::Options options{.servers = servers, .session_timeout = *timeout, .seed = *number + 1};
-    options.read_only = read_only;
-    return std::make_shared<Session>(env, std::move(options), name, cell_->recorder(), cell_->world().scheduler(),
-                                     told_, data_given_);
+  client::Options options{.servers = servers, .session_timeout = *timeout, .seed = *number + 1};
+  options.read_only = read_only;
+  cell_->world().client(*number).boot([this, name, options](const env::World& env) {
+    return std::make_shared<Session>(env, options, name, cell_->recorder(), cell_->world().scheduler(), told_,
+                                     data_given_);
   });
   const bool waits = !command.take("later");
   if (waits) {
-    wait([&] { return session(*number).state() == client::SessionState::connected; }, kPatience, name + " connected");
-    names_[session(*number).id()] = name;
+    const auto is_connected = [&] {
+      return running(*number) && session(*number).state() == client::SessionState::connected;
+    };
+    if (wait(is_connected, kPatience, name + " connected")) names_[session(*number).id()] = name;
   }
   return {};
 }
@@ -222,7 +234,7 @@ Result<> CellStage::start_program(Command& command) {
   }
   chubby::Options options{.grace = plan_.lock_grace};
   for (const ReplicaId id : cell_->replicas()) options.replicas.push_back(World::address(id.value, Cell::kLockPort));
-  cell_->world().client(*number).boot([&, this](const env::World& env) {
+  cell_->world().client(*number).boot([this, options, name, behind, n = *number](const env::World& env) {
     const auto host_of = [this](const std::string& other) {
       const auto found = programs_.find(other);
       return found == programs_.end() ? "" : World::address(World::kFirstClient + found->second, 0).host;
@@ -230,7 +242,7 @@ Result<> CellStage::start_program(Command& command) {
     return std::make_shared<Program>(
         env, options,
         Program::Surroundings{
-            .name = name, .behind = behind, .told = told_, .host_of = host_of, .on_change = [this, n = *number] {
+            .name = name, .behind = behind, .told = told_, .host_of = host_of, .on_change = [this, n] {
               show_stance(n);
             }});
   });
@@ -239,7 +251,7 @@ Result<> CellStage::start_program(Command& command) {
 }
 
 void CellStage::show_stance(uint32_t number) {
-  if (!recorder_) return;
+  if (!recorder_ || !running(number)) return;
   using recording::Look;
   const Program& it = program(number);
   LockView::Belief belief;
@@ -265,9 +277,9 @@ void CellStage::show_stance(uint32_t number) {
 
 Result<> CellStage::ask(const std::string& name, Command& command, bool waits) {
   const uint32_t number = clients_.at(name);
-  if (!running(number)) return wrong(fmt::format("client {} is gone", name));
+  if (!running(number)) return tell_impossible(command, fmt::format("{} is gone", name)), Result<>();
   if (auto asked = session(number).ask(command); !asked) return asked;
-  if (waits) wait([&] { return session(number).is_done(); }, kPatience, name + " answered");
+  if (waits) wait([&] { return running(number) && session(number).is_done(); }, kPatience, name + " answered");
   return {};
 }
 
@@ -349,7 +361,7 @@ Result<std::function<bool()>> CellStage::session_condition(const std::string& na
   if (wanted == client::SessionState::expired && word != "expired") {
     return wrong("sessions are connected, disconnected or expired");
   }
-  return [this, number, wanted] { return session(number).state() == wanted; };
+  return [this, number, wanted] { return running(number) && session(number).state() == wanted; };
 }
 
 Result<std::function<bool()>> CellStage::program_condition(const std::string& name, Command& command) {
@@ -363,22 +375,35 @@ Result<std::function<bool()>> CellStage::program_condition(const std::string& na
 // ---------------------------------------------------------------- faults at their time
 
 Result<> CellStage::at(Duration time, const std::string& fault) {
-  if (!Machines::knows(Command(fault).word())) return wrong("at TIME: what is done to a machine, such as \"kill 2\"");
+  const std::string what = Command(fault).word();
+  if (!Machines::knows(what) && !Operator::knows(what))
+    return wrong("at TIME: what is done to a machine, such as \"kill 2\"");
   const Instant when = ready_ + time;
-  if (when <= now()) {
+  if (when <= now() && now() > ready_) {
     return wrong(fmt::format("at {}: that time has passed here; write it right below \"cell\"", to_text(time)));
   }
   const auto line = later_.emplace(when, fault);
+  last_fault_ = std::max(last_fault_, when);
   cell_->world().scheduler().at(when, [this, line, fault] {
     later_.erase(line);
     Command command(fault);
-    auto done = machines_.perform(command, told_);
+    auto done = act(command);
     if (done) {
       if (auto finished = command.finished(); !finished) done = std::unexpected(finished.error());
     }
-    if (!done) tell_impossible(command, done.error().message);
+    if (done) return;
+    if (!variant_.goes_on) return tell_impossible(command, done.error().message);
+    variant_.recording->note(now(), "Not possible: " + fault, done.error().message);
   });
   return {};
+}
+
+void CellStage::go_on(bool is_derailed, Output& out) {
+  const Instant end = std::max(last_fault_, is_derailed ? now() : Instant()) + kAftermath;
+  if (end > now()) cell_->world().run_for(end - now());
+  check();
+  tell_findings();
+  std::ranges::move(std::exchange(told_, {}), std::back_inserter(out));
 }
 
 std::string CellStage::value(std::string_view name) const {
@@ -429,8 +454,10 @@ void CellStage::tell_findings() {
 }
 
 void CellStage::check() {
-  for (const auto& [when, fault] : later_)
-    told_.push_back(fmt::format("{}possible: {}: the scenario ends before", kNot, fault));
+  for (const auto& [when, fault] : later_) {
+    if (!variant_.goes_on) told_.push_back(fmt::format("{}possible: {}: the scenario ends before", kNot, fault));
+  }
+  operator_.check();
   for (const auto& [name, number] : clients_) {
     if (running(number)) session(number).note_contact();
   }

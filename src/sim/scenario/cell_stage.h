@@ -12,7 +12,8 @@
 //   NAME REQUEST                  session.h, program.h; waits for the answer
 //   ask NAME REQUEST              does not wait
 //   run TIME
-//   at TIME FAULT                 strikes when so much time has passed since the cell was ready, whatever the script
+//   at TIME FAULT                 or a request of operator.h: when so much time has passed since the cell was ready,
+//   whatever the script
 //                                 waits for then. Up to there the run is the same as without it
 //   until serving | agreed | answered | master [not] N | ended N | NAME connected|disconnected|expired   [within=20s]
 //   until NAME waits|holds|over   of a program, as it thinks
@@ -20,9 +21,9 @@
 //   status, tree, sessions        cell_view.h
 //   check                         all checkers over all that clients saw. Every scenario of a cell ends with it
 //
-// and what is done to machines: machines.h. What happens meanwhile is told as it happens. A story may name $master and
-// its $ballot, and of the first lock $holder and $generation. Clients whose number is a setting of the plan work at
-// random as in `conclave sim`, until
+// and what is done to machines (machines.h) and asked of replicas (operator.h). What happens meanwhile is told as it
+// happens. A story may name $master and its $ballot, and of the first lock $holder and $generation. Clients whose
+// number is a setting of the plan work at random as in `conclave sim`, until
 //
 //   load ends                     and what they had under way is answered
 #pragma once
@@ -33,6 +34,7 @@
 #include <string>
 
 #include "sim/recording/cell_recorder.h"
+#include "sim/scenario/cell/operator.h"
 #include "sim/scenario/cell_view.h"
 #include "sim/scenario/hosts.h"
 #include "sim/scenario/machines.h"
@@ -52,12 +54,15 @@ class CellStage final : public Stage {
   Result<> end() override;
   Instant now() const override { return cell_->world().now(); }
   Result<> at(Duration time, const std::string& fault) override;
+  void go_on(bool is_derailed, Output& out) override;
   std::string value(std::string_view name) const override;
 
  private:
-  CellStage(const Plan& plan, recording::Recording* recording);
+  CellStage(const Plan& plan, const Variant& variant);
 
   Result<> dispatch(Command& command);
+  // False: it is neither for machines nor for the operator.
+  Result<bool> act(Command& command);
   Result<> start(const std::string& first);
   Result<> open_client(Command& command);
   Result<> start_program(Command& command);
@@ -81,6 +86,7 @@ class CellStage final : public Stage {
   bool running(uint32_t number) { return cell_->world().client(number).running(); }
 
   Plan plan_;
+  const Variant variant_;
   Findings findings_;
   size_t findings_told_ = 0;
   Output told_;
@@ -90,9 +96,11 @@ class CellStage final : public Stage {
   std::unique_ptr<Cell> cell_;
   Hosts hosts_;
   Machines machines_;
+  Operator operator_;
   std::map<std::string, uint32_t> clients_;  // numbers of their hosts, by name
   std::map<std::string, uint32_t> programs_;
   Instant ready_;
+  Instant last_fault_;
   std::multimap<Instant, std::string> later_;  // faults to come
   std::map<SessionId, std::string> names_;
 };

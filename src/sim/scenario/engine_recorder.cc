@@ -15,11 +15,12 @@ std::string name_of(ReplicaId id) {
 }  // namespace
 
 void EngineRecorder::begin(Instant now, const explore::World& world, uint8_t replicas) {
+  name_engine(engine_, recording_);
   for (uint8_t i = 0; i < replicas; ++i) {
     const explore::ReplicaState& replica = cell_.replicas()[world.replicas[i]];
     const std::string name = name_of(replica.id);
-    recording_.add_place({.name = name, .title = "Replica " + name});
-    recording_.becomes(now, name, state_of(replica.role));
+    recording_.add_place({.name = name, .title = "Replica " + name, .may_suffer = "kill isolate"});
+    recording_.becomes(now, name, state_of(engine_, replica.role));
   }
 }
 
@@ -35,7 +36,7 @@ void EngineRecorder::act(Instant now, const explore::Action& action, const explo
   if (action.kind == ActionKind::restart) recording_.mark(now, name, recording::Mark::start);
   const bool is_new = before.engine == nullptr || before.role.role != after.role.role;
   if (after.engine != nullptr && (is_new || before.role.ballot != after.role.ballot)) {
-    recording_.becomes(now, name, state_of(after.role));
+    recording_.becomes(now, name, state_of(engine_, after.role));
   }
   log(now, before, after);
   for (const explore::MessageId id : cell_.happened().sent) send(now, id);

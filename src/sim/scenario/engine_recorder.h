@@ -15,13 +15,16 @@ class EngineRecorder {
  public:
   // Both outlive it.
   EngineRecorder(recording::Recording& recording, const explore::Cell& cell, consensus::EngineKind engine)
-      : recording_(recording), cell_(cell), messages_(recording, engine) {}
+      : recording_(recording), cell_(cell), engine_(engine), messages_(recording, engine) {}
 
   // The replicas as they begin.
   void begin(Instant now, const explore::World& world, uint8_t replicas);
   // The action changed the replica that acted, if it changed anything, from `before` to `after`.
   void act(Instant now, const explore::Action& action, const explore::ReplicaState& before,
            const explore::ReplicaState& after);
+  void link(Instant now, uint8_t from_place, uint8_t to_place, bool is_cut) {
+    recording_.link(now, std::to_string(from_place + 1), std::to_string(to_place + 1), is_cut);
+  }
 
  private:
   void arrive(Instant now, const explore::Action& action);
@@ -30,6 +33,7 @@ class EngineRecorder {
 
   recording::Recording& recording_;
   const explore::Cell& cell_;
+  const consensus::EngineKind engine_;
   EngineMessages messages_;
   std::map<explore::MessageId, std::deque<uint64_t>> in_flight_;  // equal messages have one id there
 };

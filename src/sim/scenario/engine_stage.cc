@@ -83,6 +83,11 @@ Result<std::unique_ptr<EngineStage>> EngineStage::make(Command& command, recordi
 }
 
 Result<> EngineStage::perform(Command& command, Output& out) {
+  strike_due(out);
+  return dispatch(command, out);
+}
+
+Result<> EngineStage::dispatch(Command& command, Output& out) {
   static const std::vector<std::pair<std::string_view, ActionKind>> kMoves = {
       {"deliver", ActionKind::deliver}, {"duplicate", ActionKind::duplicate}, {"drop", ActionKind::drop}};
   static const std::vector<std::pair<std::string_view, ActionKind>> kActions = {
@@ -125,6 +130,10 @@ Result<> EngineStage::move_messages(ActionKind kind, Command& command, Output& o
   }
   if (chosen.empty()) return impossible(fmt::format("nothing in flight fits {} {}", link, type), out);
   for (const explore::MessageId id : chosen) {
+    if (has_struck_ && (std::ranges::find(world_.network, id) == world_.network.end() ||
+                        replica_at(static_cast<uint8_t>(cell_.messages()[id].to.value - 1)).engine == nullptr)) {
+      continue;
+    }
     const Action action{kind, static_cast<uint8_t>(cell_.messages()[id].to.value - 1), id};
     out.push_back(without_times(cell_.describe(action, world_)));
     act(action, out);
@@ -171,7 +180,7 @@ Result<> EngineStage::written(Command& command, Output& out) {
     if (!number) return std::unexpected(number.error());
     count = std::min(count, static_cast<size_t>(*number));
   }
-  for (; count > 0; --count) act({ActionKind::written, *replica, 0}, out);
+  for (; count > 0 && !replica_at(*replica).writing.empty(); --count) act({ActionKind::written, *replica, 0}, out);
   return {};
 }
 
@@ -196,6 +205,12 @@ void EngineStage::settle(Output& out) {
 }
 
 void EngineStage::act(Action action, Output& out) {
+  if (action.kind == ActionKind::deliver && is_cut(action.argument)) action.kind = ActionKind::drop;
+  act_alone(action, out);
+  strike_due(out);
+}
+
+void EngineStage::act_alone(Action action, Output& out) {
   const explore::ReplicaState before = replica_at(action.replica);
   now_ = now_ + Duration::millis(1);
   const bool changed = cell_.act(action, &world_);

@@ -15,11 +15,16 @@
 //   settle              delivers and writes until nothing is left
 //   state               of every replica
 //   network             what is in flight
+//   at TIME FAULT       kill N, start N, isolate N or heal. Each action takes 1 ms, counted from the first `say`. The
+//                       script schedules single messages, so a story ends there
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/explore/cell.h"
@@ -35,6 +40,10 @@ class EngineStage final : public Stage {
   Result<> perform(Command& command, Output& out) override;
   Result<> end() override { return {}; }
   Instant now() const override { return now_; }
+  Result<> at(Duration time, const std::string& fault) override;
+  void begin_story() override { origin_ = origin_.value_or(now_); }
+  bool has_left_script() const override { return has_struck_; }
+  void go_on(bool is_derailed, Output& out) override;
 
  private:
   EngineStage(const explore::ExploreOptions& options, recording::Recording* recording)
@@ -46,13 +55,26 @@ class EngineStage final : public Stage {
     recorder_->begin(now_, world_, size_);
   }
 
+  struct Fault {
+    std::string what;
+    uint8_t place = 0;
+  };
+
+  Result<> dispatch(Command& command, Output& out);
+  void strike_due(Output& out);
+  void strike(const Fault& fault, Output& out);
+  bool is_cut(explore::MessageId id) const;
+  // One round without a script: a master writes, or a replica's election timeout passes.
+  void run_round(size_t round, Output& out);
   Result<> move_messages(explore::ActionKind kind, Command& command, Output& out);
   Result<> at_replica(explore::ActionKind kind, Command& command, Output& out);
   Result<> written(Command& command, Output& out);
   void settle(Output& out);
   void state(Output& out) const;
   void network(Output& out) const;
+  // Faults that are due strike after it.
   void act(explore::Action action, Output& out);
+  void act_alone(explore::Action action, Output& out);
   // What changed at the replica that acted.
   void tell_changes(uint8_t place, const explore::ReplicaState& before, Output& out) const;
   Result<uint8_t> place(const std::string& word) const;
@@ -61,7 +83,11 @@ class EngineStage final : public Stage {
   explore::Cell cell_;
   uint8_t size_;
   explore::World world_;
-  Instant now_;  // counts actions: a millisecond each
+  Instant now_;                    // counts actions: a millisecond each
+  std::optional<Instant> origin_;  // of the times of faults
+  std::multimap<Duration, Fault> faults_;
+  std::set<std::pair<uint8_t, uint8_t>> cut_;  // links between places, both ways
+  bool has_struck_ = false;
   std::optional<EngineRecorder> recorder_;
 };
 

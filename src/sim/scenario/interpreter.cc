@@ -20,12 +20,12 @@ std::unexpected<Error> at_line(size_t number, const Error& error) {
 
 class Interpreter {
  public:
-  explicit Interpreter(Variant variant) : variant_(variant) {}
+  Interpreter(Variant variant, bool has_steps) : variant_(variant), has_steps_(has_steps) {}
 
   Result<> perform(std::span<const Line> lines, Output& out) {
     for (size_t i = 0; i < lines.size() && !story_is_over_; ++i) {
-      if (lines[i].text.starts_with('#')) continue;
-      Command command(lines[i].text);
+      Command command(lines[i].words());
+      if (command.line().starts_with('#')) continue;
       if (command.take("title") || command.take("say")) {
         tell_story(lines.subspan(i));
         continue;
@@ -35,7 +35,7 @@ class Interpreter {
         continue;
       }
       const size_t begin = i + 1;
-      while (i < lines.size() && lines[i].text != "end") ++i;
+      while (i < lines.size() && lines[i].words() != "end") ++i;
       if (i == lines.size()) return at_line(lines[begin - 1].number, Error{.message = "for without end"});
       if (auto done = repeat(command, lines[begin - 1].number, lines.subspan(begin, i - begin), out); !done)
         return done;
@@ -45,14 +45,23 @@ class Interpreter {
 
   // Whoever watches a run may leave it unfinished.
   Result<> end() {
+    if (stage_ && variant_.goes_on && (story_is_over_ || has_faults_)) {
+      if (!story_is_over_) variant_.recording->story_ends(stage_->now(), "");
+      Output said;
+      stage_->go_on(story_is_over_, said);
+      std::erase_if(said, [](const std::string& line) { return !line.starts_with(kFound); });
+      record_findings(said);
+      variant_.recording->end(stage_->now());
+    }
     const auto ended = stage_ ? stage_->end() : Result<>();
     return variant_.recording == nullptr && !story_is_over_ ? ended : Result<>();
   }
 
  private:
   void tell_story(std::span<const Line> lines) {
-    const bool is_title = lines.front().text.starts_with("title");
+    const bool is_title = lines.front().words().starts_with("title");
     is_story_ |= is_title;
+    if (!is_title && stage_) stage_->begin_story();
     if (variant_.recording == nullptr) return;
     Told told = told_by(lines);
     if (is_title) {
@@ -77,6 +86,8 @@ class Interpreter {
     Output said;
     const bool quiet = command.take("quiet");
     if (auto done = dispatch(command, said); !done) return done;
+    if (is_story_ && stage_ && stage_->has_left_script())
+      end_story("The injected fault has changed what happens next.");
     record_findings(said);
     if (quiet)
       std::erase_if(said, [](const auto& line) { return !line.starts_with(kFound) && !line.starts_with(kNot); });
@@ -90,12 +101,21 @@ class Interpreter {
     for (const std::string& line : said) {
       const bool is_missed = line.starts_with(kNot);
       if (!is_missed && !line.starts_with(kFound)) continue;
+      if (is_missed && is_story_ && variant_.goes_on) {
+        end_story(fmt::format("Its next step did not happen (not {}).", line.substr(kNot.size())));
+        continue;
+      }
       story_is_over_ |= is_story_ && is_missed;
       if (variant_.recording == nullptr || !stage_) continue;
       variant_.recording->found(stage_->now(), is_missed ? fmt::format("not {}{}", line.substr(kNot.size()),
                                                                        is_story_ ? ": the story ends here" : "")
                                                          : line.substr(kFound.size()));
     }
+  }
+
+  void end_story(const std::string& why) {
+    if (std::exchange(story_is_over_, true) || variant_.recording == nullptr || !stage_) return;
+    variant_.recording->story_ends(stage_->now(), why + (variant_.goes_on ? " The simulation continues." : ""));
   }
 
   Result<> dispatch(Command& command, Output& out) {
@@ -118,6 +138,7 @@ class Interpreter {
     take_until(' ', &rest);
     if (rest.empty()) return wrong("at TIME COMMAND");
     command.drop_rest();
+    has_faults_ = true;
     return stage_->at(*time, std::string(rest));
   }
 
@@ -136,6 +157,8 @@ class Interpreter {
     if (!stage) return std::unexpected(stage.error());
     if (auto ended = end(); !ended) return ended;
     stage_ = *std::move(stage);
+    has_faults_ = false;
+    if (!has_steps_) stage_->begin_story();
     return {};
   }
 
@@ -148,7 +171,7 @@ class Interpreter {
     std::vector<std::pair<std::string, Output>> told;  // values, and what came of them
     for (const int64_t value : *values) {
       Output said;
-      Interpreter inner(variant_);
+      Interpreter inner(variant_, has_steps_);
       if (auto done = inner.perform(substituted(body, name, value), said); !done) return done;
       if (auto ended = inner.end(); !ended) return at_line(number, ended.error());
       const std::string text = std::to_string(value);
@@ -181,8 +204,10 @@ class Interpreter {
   }
 
   const Variant variant_;
+  const bool has_steps_;  // the script has a `say`
   std::unique_ptr<Stage> stage_;
-  bool is_story_ = false;  // it has a title
+  bool has_faults_ = false;  // the stage has had an `at`
+  bool is_story_ = false;    // it has a title
   bool story_is_over_ = false;
 };
 
@@ -190,7 +215,10 @@ class Interpreter {
 
 Result<Script> run(const Script& script, Variant variant) {
   Script result = script;
-  Interpreter interpreter(variant);
+  const auto has_say = [](const Step& step) {
+    return std::ranges::any_of(step.commands, [](const Line& line) { return line.words().starts_with("say "); });
+  };
+  Interpreter interpreter(variant, std::ranges::any_of(script.steps, has_say));
   size_t last = 0;
   for (Step& step : result.steps) {
     step.output.clear();
@@ -206,7 +234,7 @@ bool is_for(const Script& script, consensus::EngineKind engine) {
   bool has_open_cell = false;
   for (const Step& step : script.steps) {
     for (const Line& line : step.commands) {
-      Command command(line.text);
+      Command command(line.words());
       if (command.take("engines")) {
         bool named = false;
         while (command.has_word()) named |= command.word() == to_string(engine);

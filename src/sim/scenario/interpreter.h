@@ -5,7 +5,8 @@
 //   engine ...   begins a stage of bare consensus engines (engine_stage.h)
 //   commit, synod, flooding, checkpoints, gossip ...   begins a protocol by itself (protocols/)
 //   title TEXT              of the recording; comments right below it are the question that the run answers. A script
-//                           with a title ends with the first thing that it waits for and that does not come
+//                           with a title ends with the first thing that it waits for and that does not come. In the
+//                           laboratory, time then goes on without it
 //   say TEXT                a step of its story; comments right below it explain it. $master and the like are what the
 //                           stage knows by that name. The drawing begins with the first one, or where the stage says
 //   at TIME COMMAND         after so much time of the stage, whatever other commands wait for then

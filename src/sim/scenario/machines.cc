@@ -10,7 +10,7 @@ namespace conclave::sim::scenario {
 namespace {
 
 constexpr std::array<std::string_view, 7> kProcess = {"kill", "power-cut", "start", "stop", "pause", "resume", "slow"};
-constexpr std::array<std::string_view, 5> kLink = {"cut", "clog", "reset", "half-open", "isolate"};
+constexpr std::array<std::string_view, 6> kLink = {"cut", "clog", "drop", "reset", "half-open", "isolate"};
 
 template <class Words>
 bool is_among(const Words& words, std::string_view word) {
@@ -71,8 +71,7 @@ Result<> Machines::on_process(const std::string& what, Command& command) {
     if (word == "*" && host.running() == (what == "start")) continue;
     if (what == "start") {
       if (host.running()) return not_now(fmt::format("{} runs", number));
-      if (number >= World::kFirstClient) return wrong("a client that is gone stays so: name a new one");
-      cell_.start(ReplicaId(static_cast<uint8_t>(number)));
+      number >= World::kFirstClient ? host.restart() : cell_.start(ReplicaId(static_cast<uint8_t>(number)));
       continue;
     }
     const bool is_ended = number < World::kFirstClient && cell_.exited(ReplicaId(static_cast<uint8_t>(number)));
@@ -162,7 +161,7 @@ Result<> Machines::on_link(const std::string& what, Command& command) {
   const auto chosen = links(command.word());
   if (!chosen) return std::unexpected(chosen.error());
   Duration time{0};
-  if (what == "clog") {
+  if (what == "clog" || what == "drop") {
     const auto clogged = parse_duration(command.word());
     if (!clogged) return std::unexpected(clogged.error());
     time = *clogged;
@@ -170,6 +169,15 @@ Result<> Machines::on_link(const std::string& what, Command& command) {
   for (const auto& [from, to] : *chosen) {
     if (what == "cut") world_.cut(from, to);
     if (what == "clog") world_.clog(from, to, time);
+    if (what == "drop") {
+      const auto set_loss = [this, link = Link(from, to)](uint32_t per_million) {
+        LinkOptions options = world_.link(link.first, link.second);
+        options.frame_loss_per_million = per_million;
+        world_.set_link(link.first, link.second, options);
+      };
+      set_loss(1'000'000);
+      world_.scheduler().after(time, [set_loss] { set_loss(0); });
+    }
     if (what == "reset") world_.reset_connections(from, to);
   }
   if (what == "half-open") world_.half_open(chosen->front().first, chosen->front().second);

@@ -7,6 +7,7 @@
 //   slow N TIME                 each turn of its loop takes up to so much longer
 //   die N call=C [how=kill]     by a power cut, in the middle of its Cth call from now that changes the disk
 //   cut A-B | A->B, heal [A-B | A->B], isolate A, clog A->B TIME, reset A-B, half-open A-B (A forgets, B does not)
+//   drop A->B TIME              frames between replicas that are sent in this time are lost; 1us drops one message
 //   latency TIME                of every message from now on
 //   clock N ppm=RATE | jump=TIME | wall=TIME (back: wall=-TIME)
 //   disk N ...                  disks.h

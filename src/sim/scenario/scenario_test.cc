@@ -38,6 +38,15 @@ TEST(Script, IsWrittenAsItWasRead) {
   EXPECT_EQ(to_text(*script), text);
 }
 
+TEST(Script, MayHaveTabsIndentationAndComments) {
+  const auto plain = outputs("cell\nclient a\na create /x #1\nat 1s kill 2\nrun 2s\ncheck\n----\n");
+  EXPECT_THAT(plain.at(0), testing::Contains(HasSubstr("create /x \"#1\"")));
+  EXPECT_EQ(outputs("  cell\t\n\t# why\n\tclient\ta #one\n a create /x #1 # data\nat  1s\tkill 2 # at=once\nrun "
+                    "2s\ncheck\n ----\n"),
+            plain);
+  EXPECT_EQ(headline(*parse_script("  title\tIssue #5\n  # Why?\n", Outputs::optional)).text, "Why?");
+}
+
 TEST(Script, ErrorsNameTheLine) {
   EXPECT_EQ(parse_script("----\n").error().message, "line 1: ---- without a command");
   EXPECT_EQ(parse_script("engine\n\nstate\n----\n").error().message, "line 2: the commands before it have no ----");
@@ -220,6 +229,37 @@ TEST(Faults, ThoseThatCannotStrikeAreTold) {
   EXPECT_EQ(told("start 2"), "NOT possible: start 2: 2 runs");
   EXPECT_THAT(error_of("cell\nat 1s status\ncheck\n----\n"), HasSubstr("what is done to a machine"));
   EXPECT_THAT(error_of("cell\nrun 1s\nat 1s kill 1\ncheck\n----\n"), HasSubstr("line 3: at 1s: that time has passed"));
+}
+
+std::string in_laboratory(std::string_view text) {
+  recording::Recording recording;
+  const auto ran = run(*parse_script(text, Outputs::optional), {.recording = &recording, .goes_on = true});
+  return ran ? recording.text() : "error: " + ran.error().message;
+}
+
+TEST(Faults, OneThatDerailsAStoryDoesNotStopTheClock) {
+  const std::string text = in_laboratory(
+      "title T\ncell lock-service=on\nat 0us pause 3\nat 100ms kill a\nprogram a\nprogram b\na acquire /x\nask b "
+      "acquire /x\n"
+      "run 200ms\na release /x\nsay Never\n");
+  EXPECT_THAT(text, testing::ContainsRegex("story_ends.*\"holder\":\"b\""));
+  EXPECT_THAT(text, testing::Not(testing::AnyOf(HasSubstr("Never"), HasSubstr("\"found\""))));
+}
+
+TEST(Faults, BareEnginesElectAnotherLeaderWithoutTheScript) {
+  for (const std::string fault : {"kill", "isolate"}) {
+    const std::string text = in_laboratory("title T\nengine raft\nat 0us " + fault +
+                                           " 1\ntimeout 1\nsettle\nsay Led\npropose 1\nsay Never\n");
+    EXPECT_THAT(text, testing::ContainsRegex("story_ends.*\"at\":\"[23]\",\"is\":\"leader\"")) << fault;
+    EXPECT_THAT(text, testing::Not(HasSubstr("Never")));
+  }
+}
+
+TEST(Operator, WritesAndChangesTheMembers) {
+  const auto out = outputs(
+      "cell spares=1\nadd 4\nrun 1s\nremove 3\nrun 1s\nkill 2,3\nwrite 4\nrun 1s\ndrop 1->4 1s\nwrite 1\nrun "
+      "100ms\ncheck\n----\n");
+  EXPECT_THAT(out.at(0), ElementsAre("4: v1 committed", HasSubstr("ok: ")));
 }
 
 TEST(Programs, AStoreTakesWritesUnderItsLockAlone) {

@@ -11,15 +11,14 @@ namespace {
 constexpr std::string_view kRule = "----";
 
 bool is_filling(std::string_view line) {
-  return line.empty() || line.starts_with('#');
+  return line.empty() || trimmed(line).starts_with('#');
 }
 
 std::vector<Line> lines_of(std::string_view text) {
   std::vector<Line> lines;
   for (size_t number = 1; !text.empty(); ++number) {
-    std::string_view line = take_until('\n', &text);
-    while (!line.empty() && (line.back() == ' ' || line.back() == '\r')) line.remove_suffix(1);
-    lines.push_back({.number = number, .text = std::string(line)});
+    const std::string_view line = take_until('\n', &text);
+    lines.push_back({.number = number, .text = std::string(line.substr(0, line.find_last_not_of(" \t\r") + 1))});
   }
   return lines;
 }
@@ -49,6 +48,17 @@ std::vector<std::string> line_difference(const std::vector<std::string>& a, cons
 
 }  // namespace
 
+std::string Line::words() const {
+  std::string out;
+  for (const char c : trimmed(text)) {
+    const bool is_space = c == ' ' || c == '\t';
+    if (!is_space || !out.ends_with(' ')) out.push_back(is_space ? ' ' : c);
+  }
+  if (out.starts_with('#') || out.starts_with("title ") || out.starts_with("say ")) return out;
+  const bool has_data = out.contains(" set ") || out.contains(" create ");  // which may be "#1"
+  return out.substr(0, out.find(has_data ? " # " : " #"));
+}
+
 Result<Script> parse_script(std::string_view text, Outputs outputs) {
   Script script;
   Step step;
@@ -63,7 +73,7 @@ Result<Script> parse_script(std::string_view text, Outputs outputs) {
       script.steps.push_back(std::exchange(step, {}));
       continue;
     }
-    if (line.text == kRule) {
+    if (trimmed(line.text) == kRule) {
       if (step.commands.empty()) {
         return fail(ErrorKind::invalid_argument, fmt::format("line {}: ---- without a command", line.number));
       }
@@ -94,12 +104,14 @@ Result<Script> parse_script(std::string_view text, Outputs outputs) {
 }
 
 Told told_by(std::span<const Line> lines) {
-  std::string_view title = lines.front().text;
+  const std::string first = lines.front().words();
+  std::string_view title = first;
   take_until(' ', &title);
   Told told{.title = std::string(title), .text = {}};
   for (const Line& line : lines.subspan(1)) {
-    if (!line.text.starts_with("# ")) break;
-    told.text.append(told.text.empty() ? "" : " ").append(line.text, 2);
+    const std::string comment = line.words();
+    if (!comment.starts_with("# ")) break;
+    told.text.append(told.text.empty() ? "" : " ").append(comment, 2);
   }
   return told;
 }
@@ -107,7 +119,7 @@ Told told_by(std::span<const Line> lines) {
 Told headline(const Script& script) {
   for (const Step& step : script.steps) {
     for (size_t i = 0; i < step.commands.size(); ++i) {
-      if (step.commands[i].text.starts_with("title ")) return told_by(std::span(step.commands).subspan(i));
+      if (step.commands[i].words().starts_with("title ")) return told_by(std::span(step.commands).subspan(i));
     }
   }
   return {};

@@ -22,6 +22,9 @@ namespace conclave::sim::scenario {
 struct Line {
   size_t number = 0;  // in the file, from 1
   std::string text;
+
+  // Without its indentation and a comment after the command, and with one space between any two words.
+  std::string words() const;
 };
 
 struct Step {

@@ -28,12 +28,14 @@ class Stage {
 
   // Its own time, for the recording.
   virtual Instant now() const = 0;
-  // Carries the command out when `time` has gone by since the stage was ready. Errors: it means nothing here, or the
-  // stage has no time that passes by itself.
-  virtual Result<> at(Duration time, const std::string& command) {
-    static_cast<void>(time);
-    return wrong("at ... " + command + ": here every step is a command of the script");
-  }
+  // Carries the command out when `time` has gone by since the stage was ready. Errors: it means nothing here.
+  virtual Result<> at(Duration time, const std::string& command) = 0;
+  // The first step of the story, or the first command if there is no story.
+  virtual void begin_story() {}
+  // A fault has made the rest of the script untrue, although every command may still be possible.
+  virtual bool has_left_script() const { return false; }
+  // Runs without the script until some time after the last `at`, and after now if `is_derailed`. Then it checks.
+  virtual void go_on(bool is_derailed, Output& out) = 0;
   // What `$name` stands for in the story: "master". Empty: nothing.
   virtual std::string value(std::string_view name) const {
     static_cast<void>(name);

@@ -13,6 +13,7 @@ namespace conclave::sim::scenario {
 namespace {
 
 constexpr Duration kLimit = Duration::seconds(5);
+constexpr Duration kProtocolAftermath = Duration::millis(500);
 
 }  // namespace
 
@@ -67,7 +68,14 @@ Result<> ProtocolStage::at(Duration time, const std::string& command) {
   if (!act) return std::unexpected(act.error());
   if (auto finished = later.finished(); !finished) return finished;
   world_.at(when, [this, command, act = *act] { carry_out(command, act); });
+  last_fault_ = std::max(last_fault_, when);
   return {};
+}
+
+void ProtocolStage::go_on(bool is_derailed, Output& out) {
+  const Instant end = std::max(last_fault_, is_derailed ? now() : Instant()) + kProtocolAftermath;
+  if (end > now()) world_.run_for(end - now());
+  std::ranges::move(world_.take_told(), std::back_inserter(out));
 }
 
 // ---------------------------------------------------------------- what happens to places and links

@@ -40,6 +40,7 @@ class ProtocolStage : public Stage {
   Result<> end() override;
   Instant now() const override { return world_.now(); }
   Result<> at(Duration time, const std::string& command) override;
+  void go_on(bool is_derailed, Output& out) override;
 
  protected:
   ProtocolStage(int64_t seed, const Run& run) : world_(seed + run.more_seed, run.recording) {
@@ -75,6 +76,8 @@ class ProtocolStage : public Stage {
   Result<Links> links(const std::string& word) const;
   Result<> until(Command& command);
   Result<std::function<bool()>> condition(Command& command);
+
+  Instant last_fault_;
 };
 
 }  // namespace conclave::sim::scenario

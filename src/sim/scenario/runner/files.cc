@@ -6,6 +6,7 @@
 #include <iterator>
 #include <system_error>
 
+#include "settings/spelling/text_encoding.h"
 #include "sim/scenario/interpreter.h"
 
 namespace conclave::cli {
@@ -31,7 +32,8 @@ std::string found_in(const std::string& name, const Script& script) {
 Result<std::string> read(const fs::path& file) {
   std::ifstream in(file, std::ios::binary);
   if (!in) return fail(ErrorKind::not_found, file.string() + ": cannot be read");
-  return std::string{std::istreambuf_iterator<char>(in), {}};
+  auto text = settings::decode_text(std::string{std::istreambuf_iterator<char>(in), {}});
+  return text ? text : fail(text.error().kind, fmt::format("{} {}", file.string(), text.error().message));
 }
 
 // Errors begin with the name of the file.
