@@ -20,6 +20,7 @@
 #include "server/options.h"
 #include "server/page/cell_part.h"
 #include "server/page/part.h"
+#include "server/page_keys/keys.h"
 #include "server/past/part.h"
 #include "server/registry/part.h"
 #include "server/replica/part.h"
@@ -105,7 +106,7 @@ void log_exposure(const Configuration& c, const OpenPorts& open) {
 
 }  // namespace
 
-Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
+Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, Diagnose diagnose,
              std::function<void(const Error&)> failed, std::function<void(const std::string& why)> superseded) {
   const auto all_figures = [this] { return figures(); };
   auto& audit = add<AuditPart>(c.audit, c.replica.id);
@@ -121,7 +122,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   options.evaluator.state_bytes_max_now = tree_bytes_max;
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
   auto& network = add<NetworkPart>(c.network, world);
-  auto& memory = add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
+  add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
   const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
   auto& past = add<PastPart>(world, replica);
   add<StallsPart>(world, past);
@@ -146,12 +147,14 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);
   const bool keys_open = c.etcd.port != 0 && !(c.etcd.tls && c.tls.client_certificates == "need");
   auto& page = add<PagePart>(c.http, page_head(c), keys_open, world, replica, clients, locks, login, registry);
-  add<CellPart>(world, replica, memory, clients, past, page);
-  auto& http = add<HttpPart>(c.http, world, replica, clients, all_figures,
+  add<KeysPagePart>(page);
+  add<CellPart>(c.cell, world, replica, all_figures, clients, past, page, diagnose);
+  auto& http = add<HttpPart>(c.http, c.tls, world, replica, clients, tls, all_figures,
                              [&page](const HttpRequest& request) { return page.answer(request); });
   auto& etcd = add<EtcdPart>(
       c.etcd, c.replica.data_directory, tree_bytes_max, [&http] { return http.metrics(); }, tenants, world, replica,
       audit, tls);
+  page.show_keys_of([&etcd] { return etcd.server(); });
 
   open_ports_ = [&c, &world, &clients, &locks, &http, &etcd] {
     OpenPorts open{.clients = clients.plain_addresses(), .lock_service = {}, .replicas = {}, .http = http.addresses()};

@@ -10,6 +10,7 @@
 #include "os/world.h"
 #include "server/configuration.h"
 #include "server/exposure.h"
+#include "server/page_health/diagnose.h"
 #include "server/part.h"
 #include "server/process/service_manager.h"
 
@@ -19,7 +20,7 @@ class Parts {
  public:
   // `failed`: the disk does, and the server has to stop. `superseded`: the cell goes on elsewhere, with the same
   // effect. References outlive *this.
-  Parts(const Configuration& configuration, os::World& world, ServiceManager& manager,
+  Parts(const Configuration& configuration, os::World& world, ServiceManager& manager, Diagnose diagnose,
         std::function<void(const Error&)> failed, std::function<void(const std::string& why)> superseded);
   // Backwards: each may use those before it.
   ~Parts();

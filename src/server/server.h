@@ -3,6 +3,7 @@
 
 #include "process/process.h"
 #include "server/configuration.h"
+#include "server/page_health/diagnose.h"
 
 namespace conclave::server {
 
@@ -17,6 +18,6 @@ enum class ServerExit : int {
 };
 
 // Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. It starts `process`.
-ServerExit run_server(const Configuration& configuration, process::Process& process);
+ServerExit run_server(const Configuration& configuration, process::Process& process, Diagnose diagnose);
 
 }  // namespace conclave::server

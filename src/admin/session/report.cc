@@ -42,6 +42,14 @@ std::string lag(const ReplicaReport& replica, const CellReport& cell) {
   return std::to_string(std::max<int64_t>(0, *ahead - *own));
 }
 
+// Of all three protocols.
+std::string clients(const ReplicaReport& replica, const CellReport&) {
+  const auto zookeeper = replica.number("num_alive_connections");
+  if (!zookeeper) return "-";
+  const auto of = [&](std::string_view key) { return replica.number(key).value_or(0); };
+  return std::to_string(*zookeeper + of("lock_connections") + of("etcd_connections"));
+}
+
 template <size_t N>
 struct Key {
   char text[N];
@@ -65,7 +73,7 @@ constexpr Column kColumns[] = {
     {"SNAPSHOT", figure<"snapshot">, true},
     {"NODES", figure<"znode_count">},
     {"SESSIONS", figure<"global_sessions">, true},
-    {"CLIENTS", figure<"num_alive_connections">},
+    {"CLIENTS", clients},
     {"CELL", figure<"cell_identity">, true},
 };
 

@@ -84,6 +84,7 @@ PastAnswer read_past(const env::Address& address, const Result<std::string>& pas
                              .knows = degree_of(member_or(event, "knows", std::string())),
                              .text = member_or(event, "text", std::string()),
                              .cause = member_or(event, "cause", std::string())});
+    if (event.contains("outage")) answer.events.back().outage = member_or(event, "outage", std::string());
   }
   if (const auto servers = told.find("servers"); servers != told.end()) {
     for (const OrderedJson& server : *servers) {
@@ -105,17 +106,19 @@ bool PastReport::known() const {
 
 std::vector<PastEvent> PastReport::events() const {
   std::map<std::string_view, const PastEvent*> best;
-  std::map<std::string_view, std::string> causes;
+  std::map<std::string_view, std::string> causes, outages;
   for (const PastAnswer& answer : answers) {
     for (const PastEvent& event : answer.events) {
       const PastEvent*& known = best[event.key];
       if (known == nullptr || event.knows > known->knows) known = &event;
       if (!event.cause.empty()) causes[event.key] = " " + event.cause;
+      if (!event.outage.value_or("").empty()) outages[event.key] = *event.outage;
     }
   }
   std::vector<PastEvent> out;
   out.reserve(best.size());
-  for (const auto& [key, event] : best) out.emplace_back(*event).text += causes[key];
+  for (const auto& [key, event] : best)
+    out.emplace_back(*event).text += (event->outage == "" ? outages[key] : "") + causes[key];
   std::ranges::stable_sort(out, {}, &PastEvent::at_ms);
   return out;
 }

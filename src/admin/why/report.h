@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,7 +17,8 @@ struct PastEvent {
   std::string key;  // the same at every replica
   int knows = 0;    // how much its replica knows of the reason
   std::string text;
-  std::string cause;  // a further sentence that only one replica knows
+  std::string cause;                       // a further sentence that only one replica knows
+  std::optional<std::string> outage = {};  // the end of `text`, or empty if unknown; older releases do not say
 };
 
 // One replica's answer to the four-letter word past.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "frontend/etcd/calls/inner_call.h"
 #include "frontend/etcd/connections/connection.h"
 
 namespace conclave::frontend::etcd {
@@ -56,6 +57,37 @@ class Server::Impl final : replica::ReplicaObserver {
                 }
                 done({});
               });
+  }
+
+  void check_password(std::string user, std::string password, std::string address, std::function<void(Result<>)> done) {
+    const api::PasswordRequest request{.name = std::move(user), .password = std::move(password), .hashed_password = {}};
+    inner_calls_.push_back(std::make_unique<InnerCall>(
+        calls_, api::Method::authenticate, api::encode(api::Format::protobuf, request), std::move(address),
+        [done = std::move(done)](const api::Status& status) {
+          if (status.ok()) return done({});
+          done(fail(status == status_of(api::Trouble::authentication_failed) ? ErrorKind::invalid_argument
+                    : status == status_of(api::Trouble::too_many_requests)   ? ErrorKind::limit
+                                                                             : ErrorKind::unavailable,
+                    status.text));
+        }));
+  }
+
+  void seconds_left(int64_t lease, std::function<void(std::optional<int64_t>)> done) {
+    cell_.ask(encode(keys::Request{keys::Caller::cell(), keys::TimeLeftRequest{lease}}),
+              [done = std::move(done)](const Cell::Answer& answer) {
+                done(status_of(answer).ok() ? std::optional(answer->seconds_left) : std::nullopt);
+              });
+  }
+
+  std::optional<SeenWatch> watch_after(uint64_t number) const {
+    const Watch* const watch = watches_.after(number);
+    if (watch == nullptr) return std::nullopt;
+    return SeenWatch{.number = watch->number,
+                     .key = Bytes(watch->span.key),
+                     .range_end = Bytes(watch->span.end),
+                     .client = watch->call.start().address,
+                     .user = watch->call.caller().user,
+                     .is_behind = !watch->is_level};
   }
 
   std::vector<env::Address> addresses() const {
@@ -131,6 +163,7 @@ class Server::Impl final : replica::ReplicaObserver {
     announce(now);
     note_readiness();
     watches_.on_tick();
+    std::erase_if(inner_calls_, [now](const auto& call) { return !call->on_tick(now); });
     std::erase_if(connections_, [now](const auto& one) { return !one.second->on_tick(now); });
   }
 
@@ -164,6 +197,7 @@ class Server::Impl final : replica::ReplicaObserver {
   Watches watches_{cell_};
   Calls calls_{cell_, watches_};
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
+  std::vector<std::unique_ptr<InnerCall>> inner_calls_;
   std::vector<std::unique_ptr<env::Listener>> listeners_;
   uint64_t last_connection_ = 0;
   env::TimerId timer_ = 0;
@@ -185,6 +219,16 @@ void Server::stop() {
 }
 void Server::reset_root_password(std::string hash, std::function<void(Result<>)> done) {
   impl_->reset_root_password(std::move(hash), std::move(done));
+}
+void Server::check_password(std::string user, std::string password, std::string address,
+                            std::function<void(Result<>)> done) {
+  impl_->check_password(std::move(user), std::move(password), std::move(address), std::move(done));
+}
+void Server::seconds_left(int64_t lease, std::function<void(std::optional<int64_t>)> done) {
+  impl_->seconds_left(lease, std::move(done));
+}
+std::optional<SeenWatch> Server::watch_after(uint64_t number) const {
+  return impl_->watch_after(number);
 }
 
 std::vector<env::Address> Server::addresses() const {

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/result.h"
 #include "frontend/etcd/core/context.h"
 #include "frontend/etcd/settings.h"
@@ -19,6 +21,14 @@ struct ServerFigures {
   size_t watches = 0;
   size_t watches_behind = 0;
   uint64_t requests = 0;  // since the start
+};
+
+// A watch, as the console lists it.
+struct SeenWatch {
+  uint64_t number = 0;
+  Bytes key, range_end;
+  std::string client, user;
+  bool is_behind = false;
 };
 
 class Server {
@@ -38,6 +48,14 @@ class Server {
   // `done` is called once, maybe from inside. Errors: unavailable (try again), invalid_argument (the master refused
   // it).
   void reset_root_password(std::string hash, std::function<void(Result<>)> done);
+
+  // Checks a password as a client's login does. `done` is called once, maybe from inside. Errors: invalid_argument (it
+  // is wrong), limit (too many attempts), unavailable.
+  void check_password(std::string user, std::string password, std::string address, std::function<void(Result<>)> done);
+  // Asks the master. `done` gets nothing if the lease has ended, or the master does not answer.
+  void seconds_left(int64_t lease, std::function<void(std::optional<int64_t>)> done);
+  // The watch with the lowest number above `number`.
+  std::optional<SeenWatch> watch_after(uint64_t number) const;
 
   std::vector<env::Address> addresses() const;
   ServerFigures figures() const;

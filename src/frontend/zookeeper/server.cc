@@ -303,6 +303,14 @@ bool Server::read_only_mode() const {
   return (!status.outside || status.bootstrapping) && !status.witness;
 }
 
+Bytes Server::report(std::string_view word) {
+  return report_of(word, {.hub = hub_,
+                          .connections = connections_,
+                          .addresses = addresses(),
+                          .started = started_,
+                          .read_only = read_only_mode()});
+}
+
 std::unique_ptr<LongAnswer> Server::four_letter_word(std::string_view word, BytesView argument,
                                                      const Connection& asked) {
   return answer_four_letter_word(word, ServerView{.hub = hub_,

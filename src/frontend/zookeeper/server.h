@@ -80,6 +80,8 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   // Nothing: it is not connected here.
   std::optional<SeenClient> client_of(SessionId session) const;
   const Settings& settings() const { return hub_.settings; }
+  // The answer to `mntr` or to `cell`, whether clients may ask for it or not.
+  Bytes report(std::string_view word);
 
  private:
   // ConnectionHost

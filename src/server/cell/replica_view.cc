@@ -57,7 +57,9 @@ ReplicaView view_of(const Figures& figures, std::string_view role) {
                    .reads = figures.reads.count,
                    .lease_valid = status.lease_valid,
                    .followers = {},
-                   .memory_warning = figures.memory_warning()};
+                   .memory_warning = figures.memory_warning(),
+                   .lock_connections = figures.of_part("lock_connections"),
+                   .etcd_connections = figures.of_part("etcd_connections")};
   if (status.standing != replica::Standing::master) return view;
   for (const replica::PeerStatus& peer : status.peers) {
     if (peer.id == status.self) continue;
@@ -96,7 +98,9 @@ OrderedJson to_json(const ReplicaView& view) {
           {"reads", view.reads},
           {"lease_valid", view.lease_valid},
           {"followers", std::move(followers)},
-          {"memory_warning", view.memory_warning}};
+          {"memory_warning", view.memory_warning},
+          {"lock_connections", view.lock_connections},
+          {"etcd_connections", view.etcd_connections}};
 }
 
 ReplicaView read_view(const OrderedJson& json) {
@@ -117,7 +121,9 @@ ReplicaView read_view(const OrderedJson& json) {
                    .reads = count("reads"),
                    .lease_valid = member_or(json, "lease_valid", false),
                    .followers = {},
-                   .memory_warning = text("memory_warning")};
+                   .memory_warning = text("memory_warning"),
+                   .lock_connections = count("lock_connections"),
+                   .etcd_connections = count("etcd_connections")};
   const auto followers = json.find("followers");
   if (followers == json.end()) return view;
   for (const OrderedJson& follower : *followers) {

@@ -32,12 +32,13 @@ struct ReplicaView {
   std::string waits_for;
   uint64_t applied = 0, last = 0;
   Quantiles sync, read, write;
-  uint64_t connections = 0;
+  uint64_t connections = 0;  // of ZooKeeper clients
   std::string build;
   uint64_t reads = 0;  // since its start
   bool lease_valid = false;
   std::vector<Follower> followers;  // of a master
   std::string memory_warning = {};  // empty: its tree has room
+  uint64_t lock_connections = 0, etcd_connections = 0;
 };
 
 // `role`: as the engine reports it.

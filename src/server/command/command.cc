@@ -13,6 +13,7 @@
 #include "process/process.h"
 #include "server/check/check_files.h"
 #include "server/check/check_places.h"
+#include "server/command/diagnose.h"
 #include "server/command/tree_size.h"
 #include "server/configuration.h"
 #include "server/replica/zookeeper_data.h"
@@ -115,7 +116,7 @@ int run(const ServerArguments& arguments) {
   for (const settings::Problem& problem : problems.sorted()) {
     log::warning("config", problem.reason, {{"file", problem.where.file}, {"line", problem.where.line}});
   }
-  return static_cast<int>(server::run_server(configuration, process));
+  return static_cast<int>(server::run_server(configuration, process, diagnose_words));
 }
 
 }  // namespace

@@ -39,6 +39,8 @@ class EtcdPart final : public Part {
   void stop() override { server_->stop(); }
   std::vector<PartFigures> figures() const override;
 
+  // Null before the start.
+  frontend::etcd::Server* server() const { return server_.get(); }
   // REQUIRES: started.
   std::vector<env::Address> plain_addresses() const {
     return settings_.tls || server_ == nullptr ? std::vector<env::Address>() : server_->addresses();

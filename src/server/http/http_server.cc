@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/log.h"
 #include "os/network/socket.h"
 
 namespace conclave::server {
@@ -109,6 +110,7 @@ struct HttpServer::Callbacks {
     }
     HttpRequest request{.method = posts ? "POST" : "GET", .path = path, .body = body};
     request.connection = connection;
+    request.is_encrypted = ours.tls_.has_value();
     put_addresses(connection, &request);
     return answer(connection, ours.handler_(request));
   }
@@ -133,24 +135,25 @@ struct HttpServer::Callbacks {
   }
 };
 
-Result<std::unique_ptr<HttpServer>> HttpServer::listen(const env::Address& address, Handler handler,
-                                                       HttpLimits limits) {
+Result<std::unique_ptr<HttpServer>> HttpServer::listen(const env::Address& address, Handler handler, HttpLimits limits,
+                                                       std::optional<HttpTls> tls) {
   auto listener = os::listen_on(address);
   if (!listener) return std::unexpected(listener.error());
-  std::unique_ptr<HttpServer> server(new HttpServer(*std::move(listener), std::move(handler), limits));
+  std::unique_ptr<HttpServer> server(new HttpServer(*std::move(listener), std::move(handler), limits, std::move(tls)));
   if (auto started = server->start(); !started) return std::unexpected(started.error());
   return server;
 }
 
-HttpServer::HttpServer(os::Fd listener, Handler handler, HttpLimits limits)
+HttpServer::HttpServer(os::Fd listener, Handler handler, HttpLimits limits, std::optional<HttpTls> tls)
     : handler_(std::move(handler)),
       limits_(limits),
       listener_(std::move(listener)),
       address_(os::local_address(listener_.get())),
-      wake_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+      wake_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      tls_(std::move(tls)) {}
 
-Result<> HttpServer::start() {
-  const MHD_OptionItem options[] = {
+bool HttpServer::start_daemon() {
+  std::vector<MHD_OptionItem> options{
       {MHD_OPTION_LISTEN_SOCKET, listener_.get(), nullptr},
       {MHD_OPTION_CONNECTION_LIMIT, limits_.connections_max, nullptr},
       {MHD_OPTION_PER_IP_CONNECTION_LIMIT, limits_.connections_per_address_max, nullptr},
@@ -159,13 +162,32 @@ Result<> HttpServer::start() {
       {MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, nullptr},
       {MHD_OPTION_NOTIFY_CONNECTION, reinterpret_cast<intptr_t>(&Callbacks::on_connection), this},
       {MHD_OPTION_NOTIFY_COMPLETED, reinterpret_cast<intptr_t>(&Callbacks::on_answered), this},
-      {MHD_OPTION_END, 0, nullptr},
   };
-  if (wake_) {
-    daemon_ = MHD_start_daemon(MHD_USE_EPOLL, 0, nullptr, nullptr, &Callbacks::on_request, this, MHD_OPTION_ARRAY,
-                               options, MHD_OPTION_END);
+  std::string priorities = "NORMAL:-VERS-ALL";  // in the syntax of GnuTLS
+  if (tls_) {
+    for (const std::string& version : tls_->versions)
+      priorities += ":+VERS-TLS" + version.substr(version.find('v') + 1);
+    options.insert(options.end(), {{MHD_OPTION_HTTPS_MEM_CERT, 0, tls_->certificate.data()},
+                                   {MHD_OPTION_HTTPS_MEM_KEY, 0, tls_->key.data()},
+                                   {MHD_OPTION_HTTPS_PRIORITIES, 0, priorities.data()}});
   }
-  if (daemon_ == nullptr) return fail(ErrorKind::io, fmt::format("HTTP: {}", std::strerror(errno)));
+  options.push_back({MHD_OPTION_END, 0, nullptr});
+  daemon_ = MHD_start_daemon(tls_ ? MHD_USE_EPOLL | MHD_USE_TLS : MHD_USE_EPOLL, 0, nullptr, nullptr,
+                             &Callbacks::on_request, this, MHD_OPTION_ARRAY, options.data(), MHD_OPTION_END);
+  return daemon_ != nullptr;
+}
+
+void HttpServer::stop_daemon() {
+  if (daemon_ == nullptr) return;
+  MHD_quiesce_daemon(daemon_);  // or it would close our listener
+  MHD_stop_daemon(std::exchange(daemon_, nullptr));
+}
+
+Result<> HttpServer::start() {
+  if (!wake_ || !start_daemon()) {
+    return fail(ErrorKind::io, tls_ ? "HTTPS: libmicrohttpd cannot use the certificate, or was built without TLS"
+                                    : fmt::format("HTTP: {}", std::strerror(errno)));
+  }
   try {
     thread_ = std::thread([this] { run(); });
   } catch (const std::system_error& error) {
@@ -182,17 +204,33 @@ HttpServer::~HttpServer() {
     [[maybe_unused]] const ssize_t n = write(wake_.get(), &one, sizeof one);
     thread_.join();
   }
-  if (daemon_ == nullptr) return;
-  MHD_quiesce_daemon(daemon_);  // or it would close our listener
-  MHD_stop_daemon(daemon_);
+  stop_daemon();
+}
+
+void HttpServer::renew(HttpTls tls) {
+  const std::lock_guard lock(mutex_);
+  renewal_ = std::move(tls);
+}
+
+void HttpServer::take_renewal() {
+  std::unique_lock lock(mutex_);
+  std::optional<HttpTls> other = std::exchange(renewal_, std::nullopt);
+  lock.unlock();
+  if (!other) return;
+  stop_daemon();
+  std::swap(tls_, other);
+  if (start_daemon()) return;
+  log::error("http", "cannot use the new certificate for the console, which keeps the previous one");
+  tls_ = std::move(other);
+  start_daemon();
 }
 
 void HttpServer::run() {
-  pollfd ready[] = {{MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd, POLLIN, 0},
-                    {wake_.get(), POLLIN, 0}};
-  while (!stopping_) {
+  for (; !stopping_ && daemon_ != nullptr; take_renewal()) {
+    pollfd ready[] = {{MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd, POLLIN, 0},
+                      {wake_.get(), POLLIN, 0}};
     MHD_UNSIGNED_LONG_LONG due_ms = 0;
-    int wait_ms = connections_.empty() ? -1 : kLookAtDeadlinesMs;
+    int wait_ms = connections_.empty() && !tls_ ? -1 : kLookAtDeadlinesMs;
     if (MHD_get_timeout(daemon_, &due_ms) == MHD_YES) {
       wait_ms = static_cast<int>(std::min<MHD_UNSIGNED_LONG_LONG>(due_ms, kLookAtDeadlinesMs));
     }

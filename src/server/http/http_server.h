@@ -10,6 +10,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,6 +35,7 @@ class HttpRequest {
   std::string_view body = {};       // of a POST
   env::Address from = {};
   env::Address at = {};  // ours, to which it came
+  bool is_encrypted = false;
 
   // Of the query, unescaped; of the head, whatever the case of its name. "": there is none.
   std::string_view query(const char* name) const;
@@ -61,6 +63,12 @@ struct HttpLimits {
   std::chrono::milliseconds answer_max{30'000};
 };
 
+struct HttpTls {
+  std::string certificate, key;       // PEM
+  std::vector<std::string> versions;  // "TLSv1.3"
+  friend bool operator==(const HttpTls&, const HttpTls&) = default;
+};
+
 class HttpServer {
  public:
   // Called on the thread of the server.
@@ -68,13 +76,15 @@ class HttpServer {
 
   // Errors: the address cannot be listened on, or the machine has no thread for us.
   static Result<std::unique_ptr<HttpServer>> listen(const env::Address& address, Handler handler,
-                                                    HttpLimits limits = {});
+                                                    HttpLimits limits = {}, std::optional<HttpTls> tls = {});
   // Waits until the handler has returned.
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
   const env::Address& address() const { return address_; }
+  // Closes all connections, and goes on with this certificate. Any thread. REQUIRES: it was made with one.
+  void renew(HttpTls tls);
 
  private:
   struct Callbacks;
@@ -83,8 +93,11 @@ class HttpServer {
     std::chrono::steady_clock::time_point since;  // accepted, or last answered
   };
 
-  HttpServer(os::Fd listener, Handler handler, HttpLimits limits);
+  HttpServer(os::Fd listener, Handler handler, HttpLimits limits, std::optional<HttpTls> tls);
   Result<> start();
+  bool start_daemon();
+  void stop_daemon();
+  void take_renewal();
   void run();
   void close_slow();
 
@@ -93,6 +106,9 @@ class HttpServer {
   os::Fd listener_;
   const env::Address address_;
   os::Fd wake_;
+  std::optional<HttpTls> tls_;  // the thread's
+  std::mutex mutex_;
+  std::optional<HttpTls> renewal_;  // under the mutex
   MHD_Daemon* daemon_ = nullptr;
   std::list<Connection> connections_;  // the thread's
   std::atomic<bool> stopping_{false};

@@ -3,27 +3,34 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "os/world.h"
 #include "server/clients/part.h"
 #include "server/http/monitoring.h"
+#include "server/http/secure_console.h"
 #include "server/http/settings.h"
 #include "server/part.h"
 #include "server/replica/part.h"
+#include "server/tls/part.h"
+#include "server/tls/pem.h"
 
 namespace conclave::server {
 
 class HttpPart final : public Part {
  public:
   // `figures`: of all parts. References outlive *this.
-  HttpPart(const HttpSettings& settings, os::World& world, ReplicaPart& replica, const ClientsPart& clients,
-           std::function<std::vector<PartFigures>()> figures, HttpServer::Handler page)
+  HttpPart(const HttpSettings& settings, const TlsSettings& tls_settings, os::World& world, ReplicaPart& replica,
+           const ClientsPart& clients, const TlsPart& tls, std::function<std::vector<PartFigures>()> figures,
+           HttpServer::Handler page)
       : settings_(settings),
+        tls_settings_(tls_settings),
         world_(world),
         replica_(replica),
         clients_(clients),
+        tls_(tls),
         figures_(std::move(figures)),
         page_(std::move(page)) {}
 
@@ -31,7 +38,11 @@ class HttpPart final : public Part {
     monitoring_ = std::make_unique<Monitoring>(world_.env(), replica_.replica(), clients_.server(), clients_.settings(),
                                                figures_, page_);
     monitoring_->listen(settings_);
-    return {};
+    if (settings_.tls_port == 0) return {};
+    secure_.emplace(world_.loop(), [this] {
+      return HttpTls{certificate_pem(tls_.context()), key_pem(tls_.context()), tls_settings_.versions};
+    });
+    return secure_->listen({settings_.tls_address, static_cast<uint16_t>(settings_.tls_port)}, page_);
   }
 
   // REQUIRES: started.
@@ -40,12 +51,15 @@ class HttpPart final : public Part {
 
  private:
   const HttpSettings& settings_;
+  const TlsSettings& tls_settings_;
   os::World& world_;
   ReplicaPart& replica_;
   const ClientsPart& clients_;
+  const TlsPart& tls_;
   std::function<std::vector<PartFigures>()> figures_;
   HttpServer::Handler page_;
   std::unique_ptr<Monitoring> monitoring_;
+  std::optional<SecureConsole> secure_;
 };
 
 }  // namespace conclave::server

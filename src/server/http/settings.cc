@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include <string_view>
 
+#include "base/printing/printable.h"
 #include "settings/ranges.h"
+#include "state/service/acl/ip_range.h"
 
 namespace conclave::server {
 
@@ -19,6 +21,14 @@ std::vector<settings::Setting> http_section(HttpSettings& s) {
       {"http.port", "admin.serverPort", &s.port, "port", "HTTP port to listen on.", 1, 65'535},
       {"http.hosts", "", &s.hosts, "names",
        "Host names by which browsers may open the console, in addition to `localhost` and IP addresses."},
+      {"http.tls_address", "", &s.tls_address, "host",
+       "Listen address for `http.tls_port` (empty means every interface)."},
+      {"http.tls_port", "", &s.tls_port, "port",
+       "Port on which the console is served over HTTPS, with `tls.certificate`, to users who log in (0 means none).", 0,
+       65'535},
+      {"http.proxies", "", &s.proxies, "addresses",
+       "IP addresses or CIDR ranges of reverse proxies. If one of them reports HTTPS in `X-Forwarded-Proto`, its users "
+       "can log in to the console."},
       {"http.exporter", "metricsProvider.className", &s.exporter, "",
        "Also serve `/metrics` on a separate port. In zoo.cfg, naming ZooKeeper's PrometheusMetricsProvider enables "
        "this exporter."},
@@ -38,12 +48,20 @@ Places places_of(const HttpSettings& http) {
                       .required = false});
   };
   if (http.enabled) add("http.port", http.address, http.port);
+  if (http.tls_port != 0) add("http.tls_port", http.tls_address, http.tls_port);
   if (http.exporter) add("http.exporter_port", http.exporter_address, http.exporter_port);
   return places;
 }
 
-// ZooKeeper offers both on every interface.
 void check(const HttpSettings& http, settings::Report& report) {
+  for (const std::string& proxy : http.proxies) {
+    if (state::parse_ip_range(proxy)) continue;
+    report.error("http.proxies", fmt::format("\"{}\" is neither an IP address nor a CIDR range", printable(proxy)));
+  }
+  if (http.tls_port == 0 && !http.tls_address.empty()) {
+    report.warn("http.tls_address", "this setting has no effect unless " + report.name("http.tls_port") + " is set");
+  }
+  // ZooKeeper offers both ports on every interface.
   if (!report.is_zoo_cfg()) return;
   const auto warn_of_loopback = [&report](std::string_view setting, std::string_view address) {
     if (!report.given(setting) || report.given(address)) return;

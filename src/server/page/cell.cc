@@ -1,13 +1,15 @@
 #include "server/page/cell.h"
 
 #include <algorithm>
-#include <charconv>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/codec/text.h"
 #include "base/server_number.h"
 #include "commit/names.h"
 #include "server/cell/verdict.h"
+#include "server/page_health/upkeep.h"
 #include "server/past/json_member.h"
 #include "server/past/sentences.h"
 
@@ -19,10 +21,10 @@ using OrderedJson = nlohmann::ordered_json;
 constexpr Duration kFresh = Duration::seconds(5);      // what was heard before is not shown
 constexpr Duration kRateOver = Duration::millis(500);  // at least
 constexpr size_t kLocksCounted = 10'000;               // beyond it the loop would stand still for too long
-constexpr size_t kIncidentsMax = 200;
+constexpr size_t kIncidentsMax = 200, kStallsMax = 5;
 // Questions to other replicas.
 constexpr std::string_view kFigures = "figures", kFiguresAndMasters = "figures, masters", kWaiters = "waiters";
-constexpr unsigned kAccepted = 202, kGone = 410, kBusy = 503;
+constexpr unsigned kAccepted = 202, kBadRequest = 400, kGone = 410, kBusy = 503;
 constexpr std::string_view kNoLoop = "the server is not responding: it is busy or shutting down";
 
 OrderedJson master_json(const MasterChange& change) {
@@ -112,6 +114,7 @@ OrderedJson replica_json(const CellPage::Look& look, const replica::PeerStatus& 
   const auto told = look.others.find(peer.id);
   const ReplicaView* const view = is_self ? &look.self : told == look.others.end() ? nullptr : &told->second.view;
   const auto known = [&](auto field) { return view == nullptr ? OrderedJson() : OrderedJson(field(*view)); };
+  const state::Mark mark = look.record.mark_of(peer.id);
   std::string part;
   for (Point::Replica& one : parts_of(look.figures, look.self.part)) {
     if (one.id == name_of(peer.id)) part = std::move(one.part);
@@ -128,7 +131,14 @@ OrderedJson replica_json(const CellPage::Look& look, const replica::PeerStatus& 
           {"sync_ms", known([](const ReplicaView& v) { return to_json(v.sync); })},
           {"read_ms", known([](const ReplicaView& v) { return to_json(v.read); })},
           {"write_ms", known([](const ReplicaView& v) { return to_json(v.write); })},
-          {"connections", known([](const ReplicaView& v) { return v.connections; })},
+          {"connections",
+           known([](const ReplicaView& v) { return v.connections + v.lock_connections + v.etcd_connections; })},
+          {"clients", known([](const ReplicaView& v) {
+             return OrderedJson{
+                 {"zookeeper", v.connections}, {"locks", v.lock_connections}, {"etcd", v.etcd_connections}};
+           })},
+          {"mark",
+           mark == state::Mark::none ? OrderedJson() : OrderedJson(mark == state::Mark::spare ? "spare" : "learner")},
           {"build", known([](const ReplicaView& v) { return v.build; })},
           {"age_ms", is_self                     ? OrderedJson(0)
                      : told == look.others.end() ? OrderedJson()
@@ -181,10 +191,9 @@ HttpAnswer following(uint64_t number) {
   return answer;
 }
 
-uint64_t number_in(std::string_view text) {
-  uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+// A parameter that is left out is 0.
+std::optional<uint64_t> number_in(std::string_view text) {
+  return text.empty() ? 0 : parse_number<uint64_t>(text);
 }
 
 }  // namespace
@@ -196,6 +205,7 @@ CellPage::CellPage(const env::World& world, const replica::ReplicaPort& replica,
       waiters_(waiters),
       sources_(std::move(sources)),
       told_(world.peers, [this](std::string_view what) { return answer(what); }),
+      findings_(world.clock, replica, told_, sources_.findings),
       follow_(world.clock, world.executor, replica, watch, told_),
       points_(
           world.clock, world.executor, sources_.figures, [this] { return past_.role(); },
@@ -231,7 +241,11 @@ CellPage::Look CellPage::look() {
             .others = {},
             .locks_held = count_held(past_.state()),
             .machines = sources_.machines(),
-            .transactions = transactions ? transactions->num_children : 0};
+            .transactions = transactions ? transactions->num_children : 0,
+            .record = state::record_of(past_.state().cell_record()),
+            .repair = sources_.repair()};
+  const auto& stalls = past_.stalls().rows();
+  look.stalls.assign(stalls.end() - static_cast<ptrdiff_t>(std::min(stalls.size(), kStallsMax)), stalls.end());
   look.self = view_of(look.figures, past_.role());
   std::erase_if(heard_, [&](const auto& heard) { return now - heard.second.at > kFresh; });
   look.writes_s = writes_.update(now, look.self.applied);
@@ -241,7 +255,9 @@ CellPage::Look CellPage::look() {
     look.reads_s += reads_[id].update(heard.at, heard.view.reads);
   }
   const auto& masters = past_.masters().changes().rows();
-  const bool knows_why = !heard_.empty() && (masters.empty() || masters.back().knows == Knows::all);
+  const bool knows_why =
+      !heard_.empty() &&
+      (masters.empty() || (masters.back().knows == Knows::all && masters.back().silent >= Duration{0}));
   for (const replica::PeerStatus& peer : look.figures.replica.peers) {
     if (peer.id == look.figures.replica.self) continue;
     told_.ask(peer.id, knows_why ? kFigures : kFiguresAndMasters,
@@ -256,19 +272,22 @@ CellPage::History CellPage::history() const {
           .points = points_.points(),
           .masters = {masters.begin(), masters.end()},
           .sessions = incidents(past_.endings().sessions(), [](const SessionEnding& ending) { return ending.expired; }),
-          .locks = incidents(past_.endings().losses(), [](const LockChange& change) {
-            return change.what == LockChange::What::lost || change.what == LockChange::What::removed;
-          })};
+          .locks = incidents(past_.endings().losses(),
+                             [](const LockChange& change) {
+                               return change.what == LockChange::What::lost || change.what == LockChange::What::removed;
+                             }),
+          .leases = incidents(past_.endings().leases(), [](const LeaseExpiry&) { return true; })};
 }
 
 OrderedJson CellPage::answer(std::string_view what) const {
   if (what == kWaiters) return waiters_.tell();
+  if (what == Findings::kQuestion) return findings_.tell();
   if (what != kFigures && what != kFiguresAndMasters) return follow_.answer(what);
   OrderedJson json = to_json(view_of(sources_.figures(), past_.role()));
   if (what == kFigures) return json;
   OrderedJson& masters = json["masters"] = OrderedJson::array();
   for (const MasterChange& change : past_.masters().changes().rows()) {
-    if (change.knows == Knows::all) masters.push_back(master_json(change));
+    if (change.knows == Knows::all || change.silent >= Duration{0}) masters.push_back(master_json(change));
   }
   return json;
 }
@@ -298,11 +317,19 @@ OrderedJson CellPage::cell_json(const Look& look) {
        {{"writes_s", look.writes_s},
         {"reads_s", look.reads_s},
         {"nodes", look.figures.nodes},
-        {"tree_bytes", look.figures.data_bytes},
+        {"tree_bytes", look.figures.of_part("tree_bytes")},
+        {"tree_bytes_max", look.figures.of_part("tree_bytes_max")},
+        {"keys",
+         look.figures.of_part("etcd_revision") == 0 ? OrderedJson() : OrderedJson(look.figures.of_part("etcd_keys"))},
+        {"leases", look.figures.of_part("etcd_leases")},
         {"sessions", status.sessions_global},
         {"locks", look.locks_held ? OrderedJson(*look.locks_held) : OrderedJson()},
         {"machines", look.machines ? OrderedJson(*look.machines) : OrderedJson()},
-        {"transactions", look.transactions}}}};
+        {"transactions", look.transactions}}},
+      {"memory", memory_json(look.figures)},
+      {"stalls", stalls_json(look.figures, look.stalls)},
+      {"backups", backups_json(look.figures)},
+      {"repair", repair_json(look.record, look.repair)}};
 }
 
 OrderedJson CellPage::history_json(const History& history, uint64_t after) {
@@ -318,35 +345,40 @@ OrderedJson CellPage::history_json(const History& history, uint64_t after) {
   for (const LockChange& change : history.locks) {
     add(all, change.n, [&] { return incident_json(change, "lock", change.path); });
   }
+  for (const LeaseExpiry& expiry : history.leases) {
+    add(all, expiry.n,
+        [&] { return incident_json(expiry, "lease", fmt::format("{:x}", static_cast<uint64_t>(expiry.lease))); });
+  }
   return {{"points", std::move(points)},
           {"masters", std::move(masters)},
           {"incidents", std::move(all)},
           {"next", history.last_n}};
 }
 
-// Only readers learn of sessions and locks.
+// Only readers learn of sessions, locks and leases.
 HttpAnswer CellPage::answer_history(PageClient& page, const Question& question) {
   const auto kept = histories_.get();
   if (kept == nullptr) return refusal(kBusy, kNoLoop);
-  const uint64_t after = number_in(question.http.query("after"));
+  const auto after = number_in(question.http.query("after"));
+  if (!after) return refusal(kBadRequest, "the parameter `after` must be a whole number");
   History shown = *kept;
   if (!question.viewer) shown.sessions.clear();
-  std::erase_if(shown.locks, [&](const LockChange& change) { return !question.viewer || change.n <= after; });
-  if (!shown.locks.empty()) {
-    auto locks = page.ask_loop<std::vector<LockChange>>(
-        [&page, who = question.viewer->who, changes = shown.locks](const auto& reply) mutable {
-          const Permissions permissions = page.permissions(who);
-          for (LockChange& change : changes) change.path = permissions.path(change.path);
-          reply(std::move(changes));
-        });
-    if (!locks) return locks.error();
-    shown.locks = *std::move(locks);
-  }
-  return json_answer(history_json(shown, after));
+  const auto is_left_out = [&](const auto& row) { return !question.viewer || row.n <= *after; };
+  std::erase_if(shown.locks, is_left_out);
+  std::erase_if(shown.leases, is_left_out);
+  if (shown.locks.empty() && shown.leases.empty()) return json_answer(history_json(shown, *after));
+  const auto permitted = page.ask_loop<History>(
+      [&page, who = question.viewer->who, history = std::move(shown)](const auto& reply) mutable {
+        const Permissions permissions = page.permissions(who);
+        for (LockChange& change : history.locks) change.path = permissions.path(change.path);
+        if (!permissions.may_use_keys()) history.leases.clear();
+        reply(std::move(history));
+      });
+  return permitted ? json_answer(history_json(*permitted, *after)) : permitted.error();
 }
 
 HttpAnswer CellPage::answer_followed(PageClient& page, const Question& question) {
-  const uint64_t number = number_in(question.http.query("follow"));
+  const uint64_t number = number_in(question.http.query("follow")).value_or(0);
   FollowedWrite followed;
   const Follow::State state = follow_.ask(number, &followed);
   if (state == Follow::State::waits) return following(number);
@@ -370,6 +402,8 @@ Paths CellPage::paths(PageClient& page) {
   return {{"GET", "/v1/cell", Access::anybody, cell},
           {"GET", "/v1/history", Access::anybody,
            [this, &page](const Question& question) { return answer_history(page, question); }},
+          {"GET", "/v1/doctor", Access::reader,
+           [this, &page](const Question& question) { return findings_.answer(page, question); }},
           {"POST", "/v1/follow", Access::reader, [this](const Question&) { return following(follow_.begin()); }},
           {"GET", "/v1/follow", Access::reader,
            [this, &page](const Question& question) { return answer_followed(page, question); }}};

@@ -21,7 +21,9 @@
 #include "server/locks/waiters.h"
 #include "server/page/paths.h"
 #include "server/page_client/client.h"
+#include "server/page_health/findings.h"
 #include "server/past/past.h"
+#include "state/txn/cell_record.h"
 
 namespace conclave::server {
 
@@ -31,6 +33,8 @@ class CellPage {
   struct Sources {
     std::function<Figures()> figures;                 // of this server
     std::function<std::optional<size_t>()> machines;  // of the registry; nothing: this replica is no member
+    std::function<std::string()> repair;              // as `conclave status` shows it
+    Findings::Sources findings;
   };
   // References outlive it.
   CellPage(const env::World& world, const replica::ReplicaPort& replica, WriteWatch& watch, Past& past,
@@ -53,6 +57,9 @@ class CellPage {
     std::optional<size_t> locks_held, machines;
     int32_t transactions = 0;  // that have a record
     double writes_s = 0, reads_s = 0;
+    state::CellRecord record;
+    std::string repair;
+    std::vector<Stall> stalls;  // the latest
   };
   static nlohmann::ordered_json cell_json(const Look& look);
 
@@ -62,6 +69,7 @@ class CellPage {
     std::vector<MasterChange> masters;
     std::vector<SessionEnding> sessions;  // that expired
     std::vector<LockChange> locks;        // that were lost
+    std::vector<LeaseExpiry> leases;
   };
   // What is newer than `after`.
   static nlohmann::ordered_json history_json(const History& history, uint64_t after);
@@ -92,6 +100,7 @@ class CellPage {
   Waiters& waiters_;
   const Sources sources_;
   ToldFigures told_;
+  Findings findings_;
   Follow follow_;
   Points points_;
   std::map<ReplicaId, Heard> heard_;

@@ -1,36 +1,56 @@
 // The page's paths that tell of the whole cell, and the answers to other replicas that ask for theirs.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "os/world.h"
 #include "server/clients/part.h"
-#include "server/memory/part.h"
 #include "server/page/cell.h"
 #include "server/page/part.h"
 #include "server/part.h"
 #include "server/past/part.h"
 #include "server/replica/part.h"
+#include "server/replica/record_facts.h"
 
 namespace conclave::server {
 
 class CellPart final : public Part {
  public:
   // References outlive *this.
-  CellPart(os::World& world, ReplicaPart& replica, const MemoryPart& memory, const ClientsPart& clients, PastPart& past,
-           PagePart& page)
-      : world_(world), replica_(replica), memory_(memory), clients_(clients), past_(past), page_(page) {}
+  CellPart(const CellSettings& settings, os::World& world, ReplicaPart& replica,
+           std::function<std::vector<PartFigures>()> figures, ClientsPart& clients, PastPart& past, PagePart& page,
+           Diagnose diagnose)
+      : settings_(settings),
+        world_(world),
+        replica_(replica),
+        figures_(std::move(figures)),
+        clients_(clients),
+        past_(past),
+        page_(page),
+        diagnose_(diagnose) {}
 
   Result<> start() override {
     const env::World env = world_.env();
     const auto figures = [this, &clock = env.clock] {
       Figures taken = take_figures(replica_.replica(), clients_.server(), clients_.settings(), clock.now());
-      taken.parts = memory_.figures();
+      taken.parts = figures_();
       return taken;
     };
-    cell_ = std::make_unique<CellPage>(
-        env, replica_.replica(), replica_.watch(), past_.past(), page_.waiters(),
-        CellPage::Sources{.figures = figures, .machines = [this] { return page_.count_machines(); }});
+    const auto repair = [this, &clock = env.clock] {
+      return repair_summary(state::record_of(replica_.replica().state().cell_record()), clock.wall_ms(),
+                            settings_.reconfig);
+    };
+    const auto own_words = [this] {
+      return ReplicaWords{{}, clients_.server().report("mntr"), clients_.server().report("cell")};
+    };
+    cell_ = std::make_unique<CellPage>(env, replica_.replica(), replica_.watch(), past_.past(), page_.waiters(),
+                                       CellPage::Sources{.figures = figures,
+                                                         .machines = [this] { return page_.count_machines(); },
+                                                         .repair = repair,
+                                                         .findings = {own_words, diagnose_}});
     page_.offer(cell_->paths(page_.client()));
     return {};
   }
@@ -40,12 +60,14 @@ class CellPart final : public Part {
   }
 
  private:
+  const CellSettings& settings_;
   os::World& world_;
   ReplicaPart& replica_;
-  const MemoryPart& memory_;
-  const ClientsPart& clients_;
+  const std::function<std::vector<PartFigures>()> figures_;
+  ClientsPart& clients_;
   PastPart& past_;
   PagePart& page_;
+  const Diagnose diagnose_;
   std::unique_ptr<CellPage> cell_;
 };
 

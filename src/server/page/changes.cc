@@ -19,12 +19,21 @@ using Changed = client::Outcome<int32_t>;  // the node's version
 
 constexpr std::string_view kMembersNode = "/zookeeper/config";
 
-// What the body of a request says. Fields that it does not have, or as something else, are empty.
+// What the body of a request says. Fields that it does not have are empty.
 class Body {
  public:
   explicit Body(std::string_view text) : fields_(Json::parse(text, nullptr, /*allow_exceptions=*/false)) {}
 
-  bool ok() const { return fields_.is_object(); }
+  // A field of another type must not count as missing: that would write no data, or remove any version.
+  std::optional<HttpAnswer> refuse() const {
+    if (!fields_.is_object()) return refusal(400, "the request body must be a JSON object");
+    for (const char* name : {"user", "password", "as", "what", "path", "data"}) {
+      if (has(name) && !fields_[name].is_string())
+        return refusal(400, fmt::format("the field `{}` must be a string", name));
+    }
+    if (has("version") && !number("version")) return refusal(400, "the field `version` must be a 32-bit integer");
+    return std::nullopt;
+  }
   std::string text(const char* name) const {
     const auto found = fields_.find(name);
     return found != fields_.end() && found->is_string() ? found->get<std::string>() : "";
@@ -32,24 +41,28 @@ class Body {
   std::optional<int32_t> number(const char* name) const {
     const auto found = fields_.find(name);
     if (found == fields_.end() || !found->is_number_integer()) return std::nullopt;
-    return found->get<int32_t>();
+    const auto value = found->get<double>();
+    return value < INT32_MIN || value > INT32_MAX ? std::nullopt : std::optional(found->get<int32_t>());
   }
 
  private:
+  bool has(const char* name) const { return fields_.contains(name) && !fields_[name].is_null(); }
+
   const Json fields_;
 };
 
-HttpAnswer no_object() {
-  return refusal(400, "the request body must be a JSON object");
-}
-
 HttpAnswer log_in(PageClient& page, const Question& question) {
   const Body body(question.http.body);
-  if (!body.ok()) return no_object();
+  if (auto refused = body.refuse()) return *std::move(refused);
+  const std::string as = body.text("as");
+  if (!as.empty() && as != "etcd") return refusal(400, "the field `as` must be etcd, or left out");
+  const PageLogins::Attempt attempt{.user = body.text("user"),
+                                    .password = body.text("password"),
+                                    .host = question.from.host,
+                                    .is_remote = question.is_remote,
+                                    .is_etcd_user = !as.empty()};
   const auto login = page.ask_loop<PageSessions::LoggedIn>(
-      [&page, user = body.text("user"), password = body.text("password"), host = question.http.from.host](auto answer) {
-        page.sessions().log_in(user, password, host, std::move(answer));
-      });
+      [&page, attempt](auto answer) { page.sessions().log_in(attempt, std::move(answer)); });
   if (!login) return login.error();
   return json_answer({{"token", login->token}, {"user", login->user}});
 }
@@ -125,7 +138,7 @@ HttpAnswer hand_over(PageClient& page, const Question& question, const HandOver&
 
 HttpAnswer change(PageClient& page, const Question& question, const HandOver& hand) {
   const Body body(question.http.body);
-  if (!body.ok()) return no_object();
+  if (auto refused = body.refuse()) return *std::move(refused);
   const std::string what = body.text("what");
   if (what == "hand_over") return hand_over(page, question, hand, body.text("path"));
   if (what == "create" || what == "set" || what == "remove") return change_node(page, question, what, body);

@@ -6,6 +6,7 @@
 
 #include "base/codec/text.h"
 #include "security/login/identities.h"
+#include "state/service/acl/ip_range.h"
 #include "wire/http/own_host.h"
 #include "wire/http/server.h"
 
@@ -23,9 +24,37 @@ std::string_view host_name(std::string_view host) {
 std::string way_in(const HttpRequest& request, const PageDoor& door) {
   const std::string at = door.address.empty() ? "127.0.0.1" : door.address;
   return fmt::format(
-      "remote browsers see only metrics, because this port is not encrypted. For the full console, run "
+      "remote browsers see only metrics, because this port is not encrypted. For the full console, set http.tls_port, "
+      "or run "
       "`ssh -L {0}:{1}:{0} {2}`, and open http://127.0.0.1:{0}/",
       door.port, at.contains(':') ? "[" + at + "]" : at, host_name(request.header("Host")));
+}
+
+bool is_from_proxy(const HttpRequest& request, const PageDoor& door) {
+  const std::string from = login::ip_id(request.from.host);
+  return std::ranges::any_of(door.proxies, [&](const std::string& range) { return state::ip_matches(from, range); });
+}
+
+// A proxy appends to what the client has sent.
+std::string_view last_of(std::string_view list) {
+  return trimmed(list.substr(list.rfind(',') + 1));
+}
+
+bool is_over_tls(const HttpRequest& request, const PageDoor& door) {
+  return request.is_encrypted ||
+         (is_from_proxy(request, door) && last_of(request.header("X-Forwarded-Proto")) == "https");
+}
+
+// If a proxy does not name the browser, `ip` access lists must not take the proxy for it.
+env::Address browser_of(const HttpRequest& request, const PageDoor& door) {
+  if (!is_from_proxy(request, door)) return request.from;
+  const std::string_view named = last_of(request.header("X-Forwarded-For"));
+  return {std::string(state::parse_ip(named) ? named : "0.0.0.0"), request.from.port};
+}
+
+std::string_view token_of(const HttpRequest& request) {
+  const std::string_view own = request.header("X-Conclave-Token"), standard = request.header("Authorization");
+  return own.empty() && standard.starts_with(kBearer) ? standard.substr(kBearer.size()) : own;
 }
 
 bool is_json(std::string_view type) {
@@ -41,7 +70,7 @@ bool is_from_here(const HttpRequest& request) {
 
 std::optional<HttpAnswer> refuse_host(const HttpRequest& request, const PageDoor& door) {
   const std::string_view host = request.header("Host");
-  if (http::is_own_host(host, door.hosts)) return std::nullopt;
+  if (http::is_own_host(host, door.hosts) || is_over_tls(request, door)) return std::nullopt;
   return refusal(403, fmt::format("the host name \"{}\" is not allowed: use the server's IP address or localhost, or "
                                   "add the name to http.hosts in its configuration",
                                   host_name(host)));
@@ -57,23 +86,26 @@ HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, cons
     if (other == paths.end()) return refusal(404, fmt::format("no such endpoint: {}", request.path));
     return refusal(405, fmt::format("{} accepts only {}", request.path, other->method));
   }
-  const bool from_here = is_from_here(request);
-  if (found->access != Access::anybody && !from_here) return refusal(403, way_in(request, door));
+  const bool is_remote = is_over_tls(request, door);
+  const bool from_here = !is_remote && is_from_here(request) && !is_from_proxy(request, door);
+  const bool may_log_in = from_here || is_remote;
+  if (found->access != Access::anybody && !may_log_in) return refusal(403, way_in(request, door));
   if (request.method == "POST" && !is_json(request.header("Content-Type"))) {
     return refusal(415, fmt::format("{} accepts only application/json", request.path));
   }
-  std::string_view token = request.header("Authorization");
-  if (!token.empty() && !token.starts_with(kBearer)) {
-    return refusal(401, "invalid Authorization header: expected \"Bearer TOKEN\", with a token from /v1/login");
-  }
-  if (!token.empty()) token.remove_prefix(kBearer.size());
-  Question question{.http = request, .token = from_here ? token : "", .from_here = from_here};
-  if (found->access == Access::user && token.empty()) return refusal(401, "log in to make changes");
+  Question question{.http = request,
+                    .token = may_log_in ? token_of(request) : "",
+                    .from_here = from_here,
+                    .is_remote = is_remote,
+                    .from = browser_of(request, door)};
+  if (found->access == Access::user && question.token.empty()) return refusal(401, "log in to make changes");
   std::expected<Viewer, HttpAnswer> viewer = std::unexpected(refusal(403, "authentication is not configured"));
-  if (from_here && identify && found->access != Access::local) viewer = identify(token, request.from);
+  if (may_log_in && identify && found->access != Access::local) viewer = identify(question.token, question.from);
+  if (is_remote && viewer && !viewer->is_verified) viewer = std::unexpected(refusal(401, "log in to use the console"));
+  const bool leads_to_login = found->access == Access::local || found->path == "/v1/page";
   if (viewer) {
     question.viewer = *std::move(viewer);
-  } else if (found->access >= Access::reader) {
+  } else if (found->access >= Access::reader || (is_remote && !leads_to_login)) {
     return viewer.error();
   }
   return found->answer(question);

@@ -28,8 +28,8 @@ class GuardsTest : public testing::Test {
       HttpRequest seen = request;
       if (!from.empty()) seen.from.host = from;
       if (auto refused = refuse_host(seen, door)) return *std::move(refused);
-      return answer_guarded(seen, door, paths, [this](auto, const auto&) -> std::expected<Viewer, HttpAnswer> {
-        if (admits) return Viewer();
+      return answer_guarded(seen, door, paths, [this](auto token, const auto&) -> std::expected<Viewer, HttpAnswer> {
+        if (admits) return Viewer{.user = {}, .who = {}, .is_verified = token == "verified"};
         return std::unexpected(refusal(401, "not admitted"));
       });
     });
@@ -93,7 +93,24 @@ TEST_F(GuardsTest, AUserWhomTheCellDoesNotAdmitGetsOnlyMetricsAndTheLogin) {
 TEST_F(GuardsTest, ALoginIsShownByItsToken) {
   EXPECT_THAT(ask("GET /v1/nodes", "Authorization: Bearer secret\r\n"), EndsWith("token=secret"));
   EXPECT_THAT(ask("GET /v1/nodes", "Cookie: token=secret\r\n"), EndsWith("token="));
-  EXPECT_THAT(ask("GET /v1/nodes", "Authorization: Basic YTpi\r\n"), StartsWith("HTTP/1.1 401 "));
+  const std::string of_proxy = "Authorization: Basic YTpi\r\n";
+  EXPECT_THAT(ask("GET /v1/nodes", of_proxy), EndsWith("token="));
+  EXPECT_THAT(ask("GET /v1/nodes", of_proxy + "X-Conclave-Token: secret\r\n"), EndsWith("token=secret"));
+}
+
+TEST_F(GuardsTest, BehindAProxyWithTlsOnlyAVerifiedLoginSeesAnything) {
+  const std::string https = "Host: console.example\r\nX-Forwarded-Proto: https\r\nContent-Type: application/json\r\n";
+  from = "10.0.0.9";
+  door.proxies = {"10.1.0.0/16"};
+  EXPECT_THAT(ask("POST /v1/login", https, "{}"), StartsWith("HTTP/1.1 403 ")) << "anybody can send the header";
+  from = "10.1.2.3";
+  EXPECT_THAT(ask("POST /v1/login", https, "{}"), StartsWith("HTTP/1.1 200 "));
+  for (const char* line : {"GET /v1/nodes", "GET /v1/cell"}) {
+    EXPECT_THAT(ask(line, https + "X-Conclave-Token: digest\r\n"), StartsWith("HTTP/1.1 401 ")) << line;
+    EXPECT_THAT(ask(line, https + "X-Conclave-Token: verified\r\n"), StartsWith("HTTP/1.1 200 ")) << line;
+  }
+  from = door.proxies.front() = "127.0.0.1";
+  EXPECT_THAT(ask("GET /v1/nodes", "X-Forwarded-Proto: https, http\r\n"), StartsWith("HTTP/1.1 403 "));
 }
 
 }  // namespace

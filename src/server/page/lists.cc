@@ -5,6 +5,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "base/codec/utf8.h"
 #include "server/page/clients.h"
 #include "wire/chubby/waits.h"
 
@@ -108,7 +109,14 @@ struct LockRow {
   uint64_t generation = 0;
   std::optional<int64_t> free_at;
   std::map<SessionId, std::string> clients;  // of those in the line
+  std::string holder_id = {};
 };
+
+// `conclave elect` writes its --id into the lock's file once it holds the lock.
+std::string id_in(BytesView data) {
+  constexpr size_t kIdBytesMax = 200;
+  return data.size() <= kIdBytesMax && is_utf8(data) && !data.contains('\n') ? std::string(data) : "";
+}
 
 // Lists the locks that somebody waits for first, and then the others.
 class LockList {
@@ -181,6 +189,9 @@ class LockList {
     LockRow row{.line = std::move(line), .generation = 0, .free_at = {}, .clients = {}};
     if (const state::Lock* const lock = from.state.lock(last_)) row.generation = lock->generation().value;
     row.free_at = from.delays.of(last_);
+    if (row.line.holders.size() == 1 && !row.line.holders.front().shared) {
+      row.holder_id = id_in(from.permissions.data_since(last_, Zxid(row.generation)).value_or(""));
+    }
     row.line.path = from.permissions.path(last_);
     for (auto* const some : {&row.line.holders, &row.line.waiters}) {
       some->resize(std::min(some->size(), kListedOfOne));
@@ -213,9 +224,11 @@ Json lock_json(const LockRow& row, bool knows_waiters) {
   const auto& first = row.line.holders.empty() ? row.line.waiters : row.line.holders;
   Json waiting = places_json(row.line.waiters, row);
   for (Json& place : waiting) place["since"] = nullptr;
+  Json holders = places_json(row.line.holders, row);
+  for (Json& place : holders) place["id"] = text_or_null(row.holder_id);
   return {{"path", row.line.path},
           {"mode", !first.empty() && first.front().shared ? "shared" : "exclusive"},
-          {"holders", places_json(row.line.holders, row)},
+          {"holders", std::move(holders)},
           {"waiting", knows_waiters ? std::move(waiting) : Json()},
           {"generation", fmt::format("{:#x}", row.generation)},
           {"free_at", row.free_at ? Json(*row.free_at) : Json()}};

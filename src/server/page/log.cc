@@ -61,6 +61,8 @@ bool finish_rows(const Clients& clients, const Permissions& permissions, LogRows
 HttpAnswer log(PageClient& page, const Question& question, const RecentLog& recent,
                const frontend::chubby::Server& locks) {
   const auto after = parse_number<uint64_t>(question.http.query("after"));
+  if (!after && !question.http.query("after").empty())
+    return refusal(400, "the parameter `after` must be a whole number");
   using Entries = std::vector<consensus::Entry>;
   const auto chosen = page.ask<Entries>(question, [&recent, after](const auto&, const auto& answer) {
     const auto& entries = recent.entries();

@@ -11,13 +11,14 @@
 #include "server/page/registry.h"
 #include "server/page/transactions.h"
 #include "server/page/tree.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::server {
 
 PagePart::PagePart(const HttpSettings& settings, PageHead head, bool keys_open, os::World& world, ReplicaPart& replica,
                    ClientsPart& clients, LocksPart& locks, LoginPart& login, const RegistryPart& registry)
     : head_(std::move(head)),
-      door_{.hosts = settings.hosts, .address = settings.address, .port = settings.port},
+      door_{.hosts = settings.hosts, .address = settings.address, .port = settings.port, .proxies = settings.proxies},
       keys_open_(keys_open),
       world_(world),
       replica_(replica),
@@ -34,6 +35,7 @@ Result<> PagePart::start() {
                           .locks = {},
                           .audit_log = clients.settings().audit_log};
   login_.offer(&rules.locks);
+  if (keys_open_) rules.etcd = std::bind_front(&PagePart::prove_etcd_user, this);
   lock_delays_ = std::make_unique<LockDelayEnds>(env.clock, replica_.port());
   waiters_ = std::make_unique<Waiters>(env.clock, replica_.port(), locks_.server());
   sessions_ = std::make_unique<PageSessions>(env.clock, env.executor, env.entropy, std::move(rules),
@@ -51,6 +53,16 @@ Result<> PagePart::start() {
   offer(transaction_paths(*client_));
   offer(change_paths(*client_, [this](ReplicaId to) { return replica_.replica().hand_over(to); }));
   return {};
+}
+
+// The mark is taken first, so that a password which changes during the check is not accepted.
+void PagePart::prove_etcd_user(const std::string& user, const std::string& password, const std::string& host,
+                               PageLogins::Rules::EtcdDone done) {
+  const keys::Users::User* const known = replica_.port().state().keyspace().users().find(user);
+  const state::Identity identity = etcd_identity({.user = user, .mark = known == nullptr ? 0 : known->mark()});
+  etcd_()->check_password(user, password, host, [identity, done = std::move(done)](const Result<>& checked) {
+    done(checked ? Result<state::Identity>(identity) : std::unexpected(checked.error()));
+  });
 }
 
 void PagePart::leave(const std::function<void()>& done) {
@@ -81,7 +93,9 @@ HttpAnswer PagePart::head(const Question& question) const {
                       {"build", build_name()},
                       {"self", head_.self},
                       {"user", question.viewer ? question.viewer->user : ""},
-                      {"figures_only", !question.from_here}});
+                      {"figures_only", !question.from_here && !question.is_remote},
+                      {"needs_login", question.is_remote && !question.viewer},
+                      {"has_etcd", keys_open_}});
 }
 
 }  // namespace conclave::server

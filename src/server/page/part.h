@@ -5,7 +5,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
+#include "frontend/etcd/server.h"
 #include "os/world.h"
 #include "server/clients/part.h"
 #include "server/http/settings.h"
@@ -27,6 +29,8 @@ struct PageHead {
   std::string self;  // the replica
 };
 
+using EtcdServer = std::function<frontend::etcd::Server*()>;
+
 class PagePart final : public Part {
  public:
   // `keys_open`: as for Permissions. References outlive *this.
@@ -38,6 +42,9 @@ class PagePart final : public Part {
   void stop() override { client_->close(); }
   void abandon(bool started) override;
 
+  // Before the start. `etcd` is called on the loop, once all parts have started.
+  void show_keys_of(EtcdServer etcd) { etcd_ = std::move(etcd); }
+  const EtcdServer& etcd() const { return etcd_; }
   // More paths. Before anybody asks.
   void offer(Paths paths) { paths_.insert(paths_.end(), paths.begin(), paths.end()); }
 
@@ -52,6 +59,8 @@ class PagePart final : public Part {
 
  private:
   HttpAnswer head(const Question& question) const;
+  void prove_etcd_user(const std::string& user, const std::string& password, const std::string& host,
+                       PageLogins::Rules::EtcdDone done);
 
   const PageHead head_;
   const PageDoor door_;
@@ -62,6 +71,7 @@ class PagePart final : public Part {
   LocksPart& locks_;
   LoginPart& login_;
   const RegistryPart& registry_;
+  EtcdServer etcd_;
   std::unique_ptr<LockDelayEnds> lock_delays_;
   std::unique_ptr<Waiters> waiters_;
   std::unique_ptr<PageSessions> sessions_;

@@ -12,7 +12,7 @@
 
 namespace conclave::server {
 
-// Who may use a route. answer_guarded (guards.h) enforces it.
+// Who may use a route. answer_guarded (guards.h) enforces it. A verified login over TLS counts as this machine.
 enum class Access : uint8_t {
   anybody,  // other machines too: metrics, and no names unless Question::viewer is set
   local,    // this machine, before any login

@@ -92,7 +92,8 @@ HttpAnswer nodes(PageClient& page, const Question& question) {
 
 // Rights are told as the cell tells them to this reader; data that it may not read is null.
 HttpAnswer node(PageClient& page, const Question& question) {
-  const std::string path = path_of(question);
+  const std::string path(question.http.query("path"));
+  if (path.empty()) return refusal(400, "the parameter `path` is required");
   struct Seen {
     client::Outcome<client::Stat> stat;
     client::Outcome<client::NodeData> data;

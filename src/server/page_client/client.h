@@ -53,7 +53,7 @@ class PageClient {
   // The same for a client's question: with the one who asks, and an Asking::Answer<T>.
   template <class T, class How>
   Outcome<T> ask(const Question& question, How how) {
-    return ask_loop<T>([this, token = std::string(question.token), from = question.http.from,
+    return ask_loop<T>([this, token = std::string(question.token), from = question.from,
                         how = std::move(how)](const Asking::Answer<Outcome<T>>& answer) mutable {
       if (auto refused = refuse_idle()) return answer(std::unexpected(*std::move(refused)));
       const auto asker = sessions_.find(token, from);

@@ -5,12 +5,18 @@
 #include "base/crypto/secret.h"
 #include "base/log.h"
 #include "security/login/identities.h"
+#include "wire/http/server.h"
 
 namespace conclave::server {
 namespace {
 
-// Logins come only from this machine, which has many loopback addresses: all of them share one limit.
+// This machine has many loopback addresses: all of them share one limit.
 constexpr char kThisMachine[] = "localhost";
+
+std::string guesser_of(const PageLogins::Attempt& attempt) {
+  const std::string address = login::ip_id(attempt.host);
+  return attempt.is_remote && !http::is_loopback(address) ? address : kThisMachine;
+}
 
 HttpAnswer too_many_guesses() {
   return refusal(429, "too many failed logins from your address: wait a minute");
@@ -25,12 +31,20 @@ bool is_password_of(const sasl::Secret& secret, const std::string& user, const s
 
 }  // namespace
 
-void PageLogins::prove(const std::string& user, const std::string& password, const std::string& host, Done done) {
+void PageLogins::prove(const Attempt& attempt, Done done) {
+  if (attempt.is_etcd_user) return prove_etcd_user(attempt, std::move(done));
+  const std::string &user = attempt.user, &password = attempt.password;
+  const std::string guesser = guesser_of(attempt);
   if (user.empty() || user.contains(':')) {
     return done(std::unexpected(refusal(400, "the user name must not be empty or contain a colon")));
   }
-  if (!checks_.guesses().allows(kThisMachine, user, clock_.now())) return done(std::unexpected(too_many_guesses()));
-  Claim claim{.user = user, .host = login::ip_id(host), .who = {}, .done = std::move(done)};
+  if (!checks_.guesses().allows(guesser, user, clock_.now())) return done(std::unexpected(too_many_guesses()));
+  Claim claim{.user = user,
+              .host = login::ip_id(attempt.host),
+              .guesser = guesser,
+              .is_remote = attempt.is_remote,
+              .who = {},
+              .done = std::move(done)};
   login::add_digest(user + ":" + password, rules_.super_digest, &claim.who);
 
   const auto users = rules_.zookeeper.users ? rules_.zookeeper.users() : nullptr;
@@ -38,7 +52,7 @@ void PageLogins::prove(const std::string& user, const std::string& password, con
   if (secret != nullptr && is_password_of(*secret, user, password)) return accept(std::move(claim), "sasl");
   const auto accounts = rules_.locks.accounts ? rules_.locks.accounts() : nullptr;
   if (accounts != nullptr && !accounts->mark_of(user).empty()) {
-    return checks_.check(++last_asker_, {.user = user, .password = password, .address = kThisMachine}, accounts,
+    return checks_.check(++last_asker_, {.user = user, .password = password, .address = guesser}, accounts,
                          [this, claim = std::move(claim)](login::PasswordChecks::Verdict verdict) mutable {
                            using enum login::PasswordChecks::Verdict;
                            if (verdict == later) return claim.done(std::unexpected(too_many_guesses()));
@@ -48,10 +62,28 @@ void PageLogins::prove(const std::string& user, const std::string& password, con
   const bool is_super = !rules_.super_digest.empty() && rules_.super_digest.starts_with(user + ":");
   const bool is_proved = claim.who.front().scheme == "super";
   if (secret != nullptr || (is_super && !is_proved)) {
-    checks_.guesses().note_wrong(kThisMachine, user, clock_.now());
+    checks_.guesses().note_wrong(guesser, user, clock_.now());
     return refuse(claim);
   }
   accept(std::move(claim), "digest");
+}
+
+void PageLogins::prove_etcd_user(const Attempt& attempt, Done done) const {
+  if (!rules_.etcd || !lets_in({})) {
+    return done(std::unexpected(
+        refusal(403,
+                "etcd users cannot log in here, because this replica does not offer the etcd API without client "
+                "certificates, or the cell requires a login of its own (login.schemes)")));
+  }
+  rules_.etcd(
+      attempt.user, attempt.password, guesser_of(attempt),
+      [name = "etcd:" + attempt.user, done = std::move(done)](const Result<state::Identity>& identity) {
+        if (identity) return done(Proved{.name = name, .who = {*identity}});
+        const Error& error = identity.error();
+        done(std::unexpected(error.kind == ErrorKind::limit              ? too_many_guesses()
+                             : error.kind == ErrorKind::invalid_argument ? refusal(401, "wrong user or password")
+                                                                         : refusal(503, error.message)));
+      });
 }
 
 bool PageLogins::lets_in(const state::Identities& who) const {
@@ -60,8 +92,10 @@ bool PageLogins::lets_in(const state::Identities& who) const {
 
 void PageLogins::accept(Claim claim, std::string_view scheme) {
   if (scheme == "sasl") login::add_user(claim.user, rules_.zookeeper.super_users, &claim.who);
-  if (!lets_in(claim.who)) {  // counts too, or the limit would show which users exist
-    checks_.guesses().note_wrong(kThisMachine, claim.user, clock_.now());
+  const bool is_verified = scheme == "sasl" || claim.who.front().scheme == "super";
+  if (!lets_in(claim.who) ||
+      (claim.is_remote && !is_verified)) {  // counts too, or the limit would show which users exist
+    checks_.guesses().note_wrong(claim.guesser, claim.user, clock_.now());
     return refuse(claim);
   }
   claim.done(Proved{.name = std::string(scheme) + ":" + claim.user, .who = std::move(claim.who)});

@@ -2,7 +2,8 @@
 // nothing else. Loop thread only.
 //
 //   a user of login.users or login.lock_users   this user, if the password is right
-//   anybody else                                a digest, as any client may choose one
+//   anybody else                                a digest, as any client may choose one; not from another machine
+//   on request, a user of the etcd v3 API       this user, if that API accepts the password
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "base/result.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/executor.h"
@@ -30,6 +32,16 @@ class PageLogins {
     std::string super_digest;
     frontend::chubby::Login locks;
     audit::Log* audit_log = nullptr;  // gets refused logins; null: nobody wants to know
+    // Returns the identity of an etcd user. Errors: as frontend::etcd::Server::check_password.
+    using EtcdDone = std::function<void(Result<state::Identity>)>;
+    std::function<void(const std::string& user, const std::string& password, const std::string& host, EtcdDone)> etcd =
+        nullptr;
+  };
+  struct Attempt {
+    std::string user, password;
+    std::string host;  // where the user is
+    bool is_remote = false;
+    bool is_etcd_user = false;
   };
   PageLogins(const env::Clock& clock, env::Executor& executor, env::Entropy& entropy, Rules rules)
       : clock_(clock), rules_(std::move(rules)), checks_(clock, executor, entropy, rules_.locks.worker) {}
@@ -39,8 +51,8 @@ class PageLogins {
     state::Identities who;
   };
   using Done = std::function<void(std::expected<Proved, HttpAnswer>)>;
-  // `host`: where the user is. `done` is called once, now or later.
-  void prove(const std::string& user, const std::string& password, const std::string& host, Done done);
+  // `done` is called once, now or later.
+  void prove(const Attempt& attempt, Done done);
 
   // May one who has proved this ask for anything?
   bool lets_in(const state::Identities& who) const;
@@ -48,9 +60,12 @@ class PageLogins {
  private:
   struct Claim {
     std::string user, host;
+    std::string guesser;  // for the limit of wrong passwords
+    bool is_remote = false;
     state::Identities who;  // proved already: a digest
     Done done;
   };
+  void prove_etcd_user(const Attempt& attempt, Done done) const;
   // `scheme`: of the identity that the password proves.
   void accept(Claim claim, std::string_view scheme);
   void refuse(const Claim& claim) const;

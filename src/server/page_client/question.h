@@ -11,16 +11,19 @@
 
 namespace conclave::server {
 
-// Who sent a request from this machine, once the cell admits it.
+// Who sent a request, once the cell admits it.
 struct Viewer {
-  std::string user;       // "sasl:alice"; empty: nobody has logged in
-  state::Identities who;  // including the address
+  std::string user;          // "sasl:alice"; empty: nobody has logged in
+  state::Identities who;     // including the address
+  bool is_verified = false;  // the server has checked a password; anybody can make a digest login
 };
 
 struct Question {
   const HttpRequest& http;
   std::string_view token;             // of a login; empty: nobody has logged in
   bool from_here = true;              // asked from this machine
+  bool is_remote = false;             // asked over TLS, directly or through a proxy, so a verified login is needed
+  env::Address from = http.from;      // the browser, also behind a proxy
   std::optional<Viewer> viewer = {};  // always set for routes of Access::reader and Access::user
 };
 

@@ -38,22 +38,20 @@ PageSessions::~PageSessions() {
   executor_.cancel(timer_);
 }
 
-void PageSessions::log_in(const std::string& user, const std::string& password, const std::string& host,
+void PageSessions::log_in(const PageLogins::Attempt& attempt,
                           std::function<void(std::expected<LoggedIn, HttpAnswer>)> done) {
-  logins_.prove(
-      user, password, host, [this, done = std::move(done)](std::expected<PageLogins::Proved, HttpAnswer> proved) {
-        if (!proved) return done(std::unexpected(std::move(proved.error())));
-        if (!make_room(*proved)) {
-          return done(std::unexpected(refusal(
-              429,
-              "too many console logins on this server: wait until a user logs out or has been idle for ten minutes")));
-        }
-        const Session& made = add({.token = base64_encode(entropy_.bytes(kTokenBytes)),
-                                   .user = std::move(proved->name),
-                                   .who = std::move(proved->who),
-                                   .used = clock_.now()});
-        done(LoggedIn{.token = made.token, .user = made.user});
-      });
+  logins_.prove(attempt, [this, done = std::move(done)](std::expected<PageLogins::Proved, HttpAnswer> proved) {
+    if (!proved) return done(std::unexpected(std::move(proved.error())));
+    if (!make_room(*proved)) {
+      return done(std::unexpected(refusal(
+          429, "too many console logins on this server: wait until a user logs out or has been idle for ten minutes")));
+    }
+    const Session& made = add({.token = base64_encode(entropy_.bytes(kTokenBytes)),
+                               .user = std::move(proved->name),
+                               .who = std::move(proved->who),
+                               .used = clock_.now()});
+    done(LoggedIn{.token = made.token, .user = made.user});
+  });
 }
 
 void PageSessions::log_out(std::string_view token) {
@@ -65,7 +63,7 @@ std::expected<Viewer, HttpAnswer> PageSessions::identify(std::string_view token,
   if (!token.empty()) {
     const auto found = place_of(token);
     if (found == sessions_.end()) return std::unexpected(refusal(401, "your console session has ended: log in again"));
-    viewer = {.user = (*found)->user, .who = (*found)->who};
+    viewer = {.user = (*found)->user, .who = (*found)->who, .is_verified = is_verified((*found)->who)};
   }
   if (!logins_.lets_in(viewer.who)) {
     return std::unexpected(refusal(401, "this cell requires a login (login.schemes)"));

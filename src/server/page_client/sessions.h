@@ -37,9 +37,8 @@ class PageSessions {
   struct LoggedIn {
     std::string token, user;
   };
-  // `host`: where the user is. `done` is called once, now or later: with the login, or with why there is none.
-  void log_in(const std::string& user, const std::string& password, const std::string& host,
-              std::function<void(std::expected<LoggedIn, HttpAnswer>)> done);
+  // `done` is called once, now or later: with the login, or with why there is none.
+  void log_in(const PageLogins::Attempt& attempt, std::function<void(std::expected<LoggedIn, HttpAnswer>)> done);
   void log_out(std::string_view token);
   // `from`: where the question comes from. Refused: the login has ended, or one is needed.
   std::expected<Viewer, HttpAnswer> identify(std::string_view token, const env::Address& from);

@@ -2,7 +2,21 @@
 
 #include <utility>
 
+#include "state/keys/keyspace.h"
+
 namespace conclave::server {
+namespace {
+
+// A lease without keys ends without a revision of its own.
+uint64_t keys_deleted_with(int64_t lease, const keys::Keyspace& keyspace) {
+  const uint64_t first = keyspace.first_change_of(keyspace.revision());
+  if (first == keyspace.end_of_changes()) return 0;
+  const keys::Version& change = keyspace.change(first);
+  const bool is_its = change.is_deletion() && change.previous != nullptr && change.previous->lease() == lease;
+  return is_its ? keyspace.end_of_changes() - first : 0;
+}
+
+}  // namespace
 
 void Endings::on_state_replaced(int64_t now_ms) {
   sessions_.gap(now_ms);
@@ -14,6 +28,9 @@ void Endings::keep(const state::Applied& applied, const state::Service& state, u
   using What = LockChange::What;
   const int64_t at_ms = state.last_time_ms();
   const bool by_cell = applied.origin == state::RequestTag();
+  if (const int64_t lease = applied.ended_lease; lease != 0 && by_cell) {
+    leases_.add({.n = ++*last_n, .at_ms = at_ms, .lease = lease, .keys = keys_deleted_with(lease, state.keyspace())});
+  }
   const bool session_ended = applied.ending_session != SessionId();
   const auto ending = session_ended ? state.session(applied.ending_session) : std::nullopt;
   const bool expired =

@@ -1,7 +1,7 @@
-// Why sessions ended, why locks changed hands, and how connections of sessions were lost. The log tells the first two,
-// so every replica that is up knows them; of connections each knows its own. Loop thread only.
+// Why sessions and leases ended, why locks changed hands, and how connections of sessions were lost. The log tells the
+// first two, so every replica that is up knows them; of connections each knows its own. Loop thread only.
 //
-// A write that ends nothing costs four comparisons.
+// A write that ends nothing costs five comparisons.
 #pragma once
 
 #include <cstdint>
@@ -50,17 +50,30 @@ struct LockChange {
   SessionId by = {};     // who deleted the node; 0: the cell
 };
 
+// Of the etcd v3 API.
+struct LeaseExpiry {
+  uint64_t n = 0;
+  int64_t at_ms = 0;
+  int64_t lease = 0;
+  uint64_t keys = 0;
+};
+
 class Endings {
  public:
   static constexpr size_t kMax = 10'000;  // of each kind
+  static constexpr size_t kLeasesMax = 200;
 
   explicit Endings(int64_t now_ms)
-      : sessions_(kMax, now_ms), connections_(kMax, now_ms), losses_(kMax, now_ms), usual_(kMax, now_ms) {}
+      : sessions_(kMax, now_ms),
+        connections_(kMax, now_ms),
+        losses_(kMax, now_ms),
+        usual_(kMax, now_ms),
+        leases_(kLeasesMax, now_ms) {}
 
   // `last_n` counts what is kept. `state` has had the transaction.
   void on_applied(const state::Applied& applied, const state::Service& state, uint64_t* last_n) {
     if (applied.ending_session == SessionId() && applied.acquired_locks.empty() && applied.released_locks.empty() &&
-        applied.removed_locks.empty()) {
+        applied.removed_locks.empty() && applied.ended_lease == 0) {
       return;
     }
     keep(applied, state, last_n);
@@ -76,6 +89,7 @@ class Endings {
   // Nobody asked for these: lost, free again, removed.
   const Latest<LockChange>& losses() const { return losses_; }
   const Latest<LockChange>& usual() const { return usual_; }
+  const Latest<LeaseExpiry>& leases() const { return leases_; }
 
  private:
   void keep(const state::Applied& applied, const state::Service& state, uint64_t* last_n);
@@ -83,6 +97,7 @@ class Endings {
   Latest<SessionEnding> sessions_;
   Latest<ConnectionEnding> connections_;
   Latest<LockChange> losses_, usual_;
+  Latest<LeaseExpiry> leases_;
 };
 
 }  // namespace conclave::server

@@ -51,9 +51,18 @@ MasterChange* MasterChanges::on_new_epoch(Epoch epoch, Instant now) {
 MasterChange* MasterChanges::learn(MasterChange change) {
   MasterChange* const known = changes_.find([&](const MasterChange& one) { return one.ballot == change.ballot; });
   if (known == nullptr) return changes_.insert(std::move(change));
-  if (known->knows >= change.knows) return nullptr;
+  const bool knows_more = change.knows > known->knows;
+  const bool only_it_measured = known->silent < Duration{0} && change.silent >= Duration{0};
+  if (!knows_more && !only_it_measured) return nullptr;
   change.at_ms = known->at_ms;  // by our clock, as all others
-  *known = std::move(change);
+  if (knows_more) std::swap(*known, change);
+  // A master that has just restarted knows why it was elected, but not for how long there was none.
+  if (known->silent < Duration{0}) known->silent = change.silent;
+  if (known->from == ReplicaId() && change.from != ReplicaId()) {
+    known->from = change.from;
+    known->why += fmt::format(" The previous master was replica {}, and an election needs a majority of the voters.",
+                              name_of(change.from));
+  }
   return known;
 }
 

@@ -42,7 +42,7 @@ class MasterChanges {
   // The first transaction of a new master is applied: writes go on. Null: that changes nothing here.
   MasterChange* on_new_epoch(Epoch epoch, Instant now);
 
-  // What another replica tells of a change. Null: it knows no more of it than this one.
+  // What another replica tells of a change. Null: it knows no more of its reason or its duration than this one.
   MasterChange* learn(MasterChange change);
 
   const Latest<MasterChange>& changes() const { return changes_; }

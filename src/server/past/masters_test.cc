@@ -105,6 +105,26 @@ TEST_F(Masters, LearnsFromAReplicaThatKnowsMore) {
   EXPECT_EQ(masters.changes().rows()[1].ballot, "6.2");
 }
 
+TEST_F(Masters, AnOutageIsKeptWhenARestartedReplicaEndsIt) {
+  follows_1();
+  role(100, "follower", 0, 5, "heard nothing from the master", Duration::millis(100));
+  role(17'900, "follower", 3, 9, "heard from a master");
+  masters.on_new_epoch(Epoch(9), now);
+  const MasterChange seen = masters.changes().rows().back();
+  ASSERT_NE(masters.learn({.ballot = "9.3", .to = ReplicaId(3), .why = "It started.", .knows = Knows::all}), nullptr);
+  const std::string expected =
+      "Replica 3 became the master, with ballot (election term) 9.3. It started. The previous master was replica 1, "
+      "and "
+      "an election needs a majority of the voters. Writes were unavailable for 18 s.";
+  EXPECT_EQ(told(), expected);
+
+  MasterChanges restarted(ReplicaId(3), 0);
+  restarted.learn({.ballot = "9.3", .to = ReplicaId(3), .why = "It started.", .knows = Knows::all});
+  ASSERT_NE(restarted.learn(seen), nullptr);
+  EXPECT_EQ(sentence(restarted.changes().rows().back()), expected);
+  EXPECT_EQ(restarted.learn(seen), nullptr);
+}
+
 TEST_F(Masters, TheOldestGoFirst) {
   for (uint32_t epoch = 1; epoch <= 120; ++epoch) {
     role(1, "follower", epoch % 2 == 0 ? 1 : 3, epoch, "heard from a master");

@@ -44,6 +44,8 @@ class Answer {
   }
   // Adds to the last event what only this replica knows of it.
   void add_cause(std::string sentence) { out_["events"].back()["cause"] = std::move(sentence); }
+  // The end of the last event's text, which a replica that knows its reason better may lack.
+  void add_outage(std::string sentence) { out_["events"].back()["outage"] = std::move(sentence); }
   std::string text() const {
     return out_.dump(-1, ' ', /*ensure_ascii=*/false, OrderedJson::error_handler_t::replace) + "\n";
   }
@@ -140,6 +142,7 @@ std::string Past::answer_masters() const {
                                                        name_of(status.master), status.ballot));
   for (const MasterChange& change : masters_.changes().rows()) {
     out.add(change.at_ms, change.ballot, sentence(change), change.knows);
+    out.add_outage(outage_text(change));
     if (const Stall* const stall = stall_before(change)) {
       out.add_cause(fmt::format(
           "The event loop of replica {} had stalled for {} ms ({} ms of CPU time) while running this task: {}.",

@@ -47,6 +47,7 @@ class Past final : public replica::ReplicaObserver {
   const state::Service& state() const { return replica_.state(); }
   const MasterChanges& masters() const { return masters_; }
   const Endings& endings() const { return endings_; }
+  const Latest<Stall>& stalls() const { return stalls_; }
 
   // replica::ReplicaObserver
   void on_applied(const state::Applied& applied) override;

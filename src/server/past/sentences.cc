@@ -17,10 +17,20 @@ std::string time_text(Duration time) {
 }
 
 std::string sentence(const MasterChange& change) {
-  std::string out = fmt::format("Replica {} became the master, with ballot (election term) {}. {}", name_of(change.to),
-                                change.ballot, change.why);
-  if (change.silent >= Duration{0}) out += fmt::format(" Writes were unavailable for {}.", time_text(change.silent));
-  return out;
+  const std::string out = fmt::format("Replica {} became the master, with ballot (election term) {}. {}",
+                                      name_of(change.to), change.ballot, change.why);
+  return out + outage_text(change);
+}
+
+std::string outage_text(const MasterChange& change) {
+  return change.silent < Duration{0} ? "" : fmt::format(" Writes were unavailable for {}.", time_text(change.silent));
+}
+
+std::string sentence(const LeaseExpiry& expiry) {
+  return fmt::format("The etcd lease expired, because no client renewed it within its TTL. {}",
+                     expiry.keys == 0   ? "It had no keys."
+                     : expiry.keys == 1 ? "Its key was deleted."
+                                        : fmt::format("Its {} keys were deleted.", expiry.keys));
 }
 
 std::string sentence(const SessionEnding& ending) {

@@ -15,6 +15,9 @@ std::string name_of(SessionId session);
 std::string time_text(Duration time);
 
 std::string sentence(const MasterChange& change);
+// The end of that sentence; empty if the duration is unknown.
+std::string outage_text(const MasterChange& change);
+std::string sentence(const LeaseExpiry& expiry);
 std::string sentence(const SessionEnding& ending);
 // `replica`: the one that it was a connection to.
 std::string sentence(const ConnectionEnding& ending, ReplicaId replica);

@@ -28,6 +28,8 @@ class TlsPart final : public Part {
   env::Network& clients();
   env::Network* encrypted();
   env::Network& lock_service();
+  // REQUIRES: TLS is offered.
+  const tls::Context& context() const { return certificates_->context(); }
 
  private:
   const TlsSettings& settings_;

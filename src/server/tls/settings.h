@@ -19,7 +19,8 @@ struct TlsSettings {
   bool only = false;
   bool on_client_port = false;
   std::string lock_service = "none";
-  bool for_etcd = false;  // as etcd.tls says
+  bool for_etcd = false;     // as etcd.tls says
+  bool for_console = false;  // as http.tls_port says
   std::string certificate;
   std::string key;  // empty: in the file of the certificate
   std::string password, password_file;
@@ -31,7 +32,7 @@ struct TlsSettings {
   std::vector<std::string> versions = {"TLSv1.2", "TLSv1.3"};
   std::vector<std::string> ciphers;  // empty: OpenSSL's default
 
-  bool offered() const { return port != 0 || on_client_port || lock_service != "none" || for_etcd; }
+  bool offered() const { return port != 0 || on_client_port || lock_service != "none" || for_etcd || for_console; }
 };
 
 // Between replicas. What connects and what is taken are two questions while a cell moves to TLS.

@@ -70,6 +70,14 @@ Result<Fact> decode_fact(BytesView in) {
   return codec::decoded<Fact>(in, "malformed change record of the etcd keyspace");
 }
 
+std::optional<LeaseEndFact> lease_end_of(BytesView encoded) {
+  constexpr char kPlace = 3;
+  static_assert(std::is_same_v<std::variant_alternative_t<kPlace, Fact>, LeaseEndFact>);
+  if (!encoded.starts_with(kPlace)) return std::nullopt;
+  const auto fact = decode_fact(encoded);
+  return fact ? std::optional(std::get<LeaseEndFact>(*fact)) : std::nullopt;
+}
+
 std::string fact_text(BytesView encoded) {
   const auto fact = decode_fact(encoded);
   return fact ? "keys: " + std::visit(FactWords(), *fact) : fact.error().message;

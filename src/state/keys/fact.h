@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -51,6 +52,8 @@ using Fact = std::variant<ChangeFact, CompactRequest, GrantRequest, LeaseEndFact
 void encode_fact(const Fact& fact, Bytes* out);
 // Errors: corrupt.
 Result<Fact> decode_fact(BytesView in);
+// Returns nothing for any other fact, without decoding it.
+std::optional<LeaseEndFact> lease_end_of(BytesView encoded);
 // In words, without values and passwords: "revision 7: put a (3 bytes, version 2)". Keys may be any bytes.
 std::string fact_text(BytesView encoded);
 

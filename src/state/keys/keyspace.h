@@ -102,6 +102,11 @@ class Keyspace {
   }
   // Null: there is no such key. Versions are valid until the next sweep.
   const Version* find(BytesView key, Moment moment = {}) const;
+  // Likewise, but it may be a deletion, or part of a fact that is being applied.
+  const Version* newest_version(BytesView key) const {
+    const auto found = keys_.find(key);
+    return found == keys_.end() ? nullptr : (*found)->newest;
+  }
 
   // --- the history, by positions that stay until the keyspace is cleared. What an apply has compacted can be read
   // until the next sweep.

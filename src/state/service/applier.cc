@@ -232,6 +232,7 @@ void Applier::apply(const KeysTxn& fact) {
   if (Budget all = Budget::unlimited(); !state_.keys_verdict) prepare(state_, fact, all);
   outcome(OpKind::keys, encode(*state_.keys_verdict));
   state_.keys_verdict.reset();
+  if (const auto end = keys::lease_end_of(fact.encoded)) applied_.ended_lease = end->lease;
 }
 
 // Sessions that wait for the lock may try again.

@@ -73,6 +73,7 @@ struct Applied {
   std::vector<std::string> released_locks;  // a holder let go, or a lock-delay is over; not of deleted nodes
   std::vector<LockClaim> lost_locks;        // their lock-delay begins
   std::vector<LockClaim> removed_locks;     // held until their node was deleted
+  int64_t ended_lease = 0;                  // of the keyspace
 };
 
 constexpr ReplicaId kNobody{};  // owns a session that is ending

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/crypto/secret.h"
+#include "state/keys/fact.h"
 #include "state/txn/codec_parts.h"
 
 namespace conclave::state {
@@ -226,9 +227,13 @@ void get_fact(Decoder& in, FactBody* fact) {
     case Tag::release_lock:
       *fact = get_release_lock(in);
       break;
-    case Tag::keys:
-      *fact = KeysTxn{in.bytes()};
+    case Tag::keys: {
+      const BytesView encoded = in.bytes();
+      // The first byte is its kind, which may be one of a later release.
+      if (!encoded.empty() && static_cast<uint8_t>(encoded.front()) >= std::variant_size_v<keys::Fact>) in.fault();
+      *fact = KeysTxn{encoded};
       break;
+    }
     case Tag::epoch_start_record:
       *fact = EpochStartTxn{in.string(), codec::get_record(in)};
       break;

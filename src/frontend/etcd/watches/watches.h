@@ -39,6 +39,11 @@ class Watches final : Distribution::Receiver {
 
   size_t size() const { return all_.size(); }
   size_t behind() const { return behind_; }
+  // The watch with the lowest number above this one, or null.
+  const Watch* after(uint64_t number) const {
+    const auto next = all_.upper_bound(number);
+    return next == all_.end() ? nullptr : next->second;
+  }
 
  private:
   struct Stream {

@@ -287,6 +287,12 @@ constexpr Word kWords[] = {
 
 }  // namespace
 
+Bytes report_of(std::string_view word, const ServerView& view) {
+  Bytes text;
+  word == "mntr" ? mntr(view, &text) : write_cell(view, &text);
+  return text;
+}
+
 bool word_allowed(std::string_view word, const Settings& settings) {
   // mntr told what cell does in the first release, and past is about as harmless: one must know what to ask for.
   if ((word == "cell" || word == "past") && word_allowed("mntr", settings)) return true;

@@ -28,6 +28,9 @@ struct ServerView {
 // without TLS: ZooKeeper has a port for each, and lists those of the port.
 std::unique_ptr<Listing> answer_four_letter_word(std::string_view word, const ServerView& view);
 
+// The answer to mntr or to cell, regardless of Settings::four_letter_words.
+Bytes report_of(std::string_view word, const ServerView& view);
+
 // Settings::four_letter_words lets clients ask it.
 bool word_allowed(std::string_view word, const Settings& settings);
 

@@ -1,0 +1,28 @@
+// The checks of `conclave doctor`, which the command that runs the server hands down to its console.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "env/network.h"
+
+namespace conclave::server {
+
+// A replica's answers to two four-letter words.
+struct ReplicaWords {
+  env::Address address;
+  std::string mntr;  // empty: it is not connected to this replica
+  std::string cell;
+};
+
+struct DoctorFinding {
+  std::string check;
+  bool is_critical = false;
+  std::string problem, fix;
+};
+
+// `has_master`: this replica knows one, which may be missing from `replicas`. Any thread may call it.
+using Diagnose = std::vector<DoctorFinding> (*)(const std::vector<ReplicaWords>& replicas, bool has_master);
+
+}  // namespace conclave::server
