@@ -9,7 +9,9 @@ export interface Page {
   build: string;
   self: string; // the replica that answers
   user: string; // "": nobody has logged in
-  figures_only: boolean; // asked from another machine
+  figures_only: boolean; // asked from another machine without TLS
+  needs_login?: boolean; // asked over TLS, where nothing else is shown without one
+  has_etcd?: boolean; // etcd users may log in
   elsewhere?: string; // address of the use that this program does not have, if it was told
 }
 
@@ -30,7 +32,9 @@ export interface Replica {
   sync_ms: Times | null;
   read_ms: Times | null;
   write_ms: Times | null;
-  connections: number | null;
+  connections: number | null; // of all protocols
+  clients: { zookeeper: number; locks: number; etcd: number } | null;
+  mark: "spare" | "learner" | null;
   build: string | null;
   age_ms: number | null; // of these figures
 }
@@ -44,12 +48,33 @@ export interface Cell {
     writes_s: number;
     reads_s: number;
     nodes: number;
-    tree_bytes: number;
+    tree_bytes: number; // all data, as the limit counts it
+    tree_bytes_max: number; // 0: there is no limit
+    keys: number | null; // of the etcd v3 API, if the cell uses it
+    leases: number;
     sessions: number;
     locks: number | null;
     machines: number | null; // of the registry
     transactions: number | null; // open ones
   };
+  // These three are of the replica that answers. Limits are 0 if there is none.
+  memory: {
+    data: Record<string, number>;
+    data_max: number;
+    buffers: Record<string, number>;
+    buffers_max: number;
+    resident: number;
+    resident_max: number;
+    refusals: number; // of writes, while it was the master
+  };
+  stalls: { count: number; latest: { at: number; ms: number; cpu_ms: number; job: string }[] };
+  backups: { backup_at: number | null; archived_at: number | null; interval_ms: number; failures: number } | null;
+  repair: { summary: string; events: { at: number; text: string }[] } | null;
+}
+
+// GET /v1/doctor. The first answer is null, because the other replicas have to be asked.
+export interface Doctor {
+  findings: { check: string; severity: "warning" | "critical"; problem: string; fix: string }[] | null;
 }
 
 export interface Point {
@@ -72,12 +97,12 @@ export interface MasterChange {
   silent_ms: number | null; // for how long nothing was written
 }
 
-// What ended though nobody asked for it: a session expired, a lock was lost.
+// What ended though nobody asked for it: a session or an etcd lease expired, a lock was lost.
 export interface Incident {
   n: number;
   at: number;
-  what: "session" | "lock";
-  name: string; // the session's id, the lock's path
+  what: "session" | "lock" | "lease";
+  name: string; // the id of the session or lease, the lock's path
   why: string; // a sentence
 }
 
@@ -137,7 +162,7 @@ export interface Session {
 export interface Lock {
   path: string;
   mode: "exclusive" | "shared";
-  holders: { session: string; client: string | null }[];
+  holders: { session: string; client: string | null; id?: string | null }[]; // id: as `conclave elect` published it
   waiting: { session: string; client: string | null; since: number | null }[] | null; // the master has not told yet
   generation: string;
   free_at: number | null; // the lock-delay ends
@@ -181,9 +206,9 @@ export interface Following {
   follow: number;
 }
 
-// POST /v1/login {user, password}. POST /v1/logout ends it.
+// POST /v1/login {user, password}, with {as: "etcd"} for a user of the etcd v3 API. POST /v1/logout ends it.
 export interface Login {
-  token: string; // sent as "Authorization: Bearer TOKEN"
+  token: string; // sent as "X-Conclave-Token: TOKEN" or "Authorization: Bearer TOKEN"
   user: string;
 }
 

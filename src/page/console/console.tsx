@@ -11,21 +11,30 @@ import { LocksView, RegistryView, SessionsView, TransactionsView } from "./lists
 import { LogView } from "./log";
 import { LoginView, logOut } from "./login";
 import { Overview } from "./overview";
+import { KeysView } from "../keys/keys";
+import { LeasesView } from "../keys/leases";
 import { Tree } from "../nodes/tree";
 
 type Figures = Cell["figures"];
 
-const VIEWS: { view: string; name: string; count?: (figures: Figures) => number | null }[] = [
+// A view that `isUsed` denies has no link, but keeps its address.
+const VIEWS: {
+  view: string; name: string; count?: (figures: Figures) => number | null; isUsed?: (figures: Figures) => boolean;
+}[] = [
   { view: "console", name: "Overview" },
   { view: "tree", name: "Tree", count: ({ nodes }) => nodes },
+  { view: "keys", name: "Keys", count: ({ keys }) => keys, isUsed: ({ keys }) => keys !== null },
+  { view: "leases", name: "Leases", count: ({ leases }) => leases, isUsed: ({ keys }) => keys !== null },
   { view: "sessions", name: "Sessions", count: ({ sessions }) => sessions },
-  { view: "locks", name: "Locks", count: ({ locks }) => locks },
+  { view: "locks", name: "Locks", count: ({ locks }) => locks, isUsed: ({ locks }) => locks !== 0 },
   { view: "log", name: "Log" },
-  { view: "registry", name: "Registry", count: ({ machines }) => machines },
-  { view: "transactions", name: "Transactions", count: ({ transactions }) => transactions }];
+  { view: "registry", name: "Registry", count: ({ machines }) => machines, isUsed: ({ machines }) => machines !== null },
+  { view: "transactions", name: "Transactions", count: ({ transactions }) => transactions,
+    isUsed: ({ transactions }) => !!transactions }];
 
 function Views({ view, figures }: { view: string; figures?: Figures }): JSX.Element {
-  return <nav class="sub" aria-label="Views">{VIEWS.map((one) => {
+  const linked = VIEWS.filter((one) => one.view === view || !one.isUsed || (figures && one.isUsed(figures)));
+  return <nav class="sub" aria-label="Views">{linked.map((one) => {
     const value = figures && one.count?.(figures);
     return <a href={`#${one.view}`} aria-current={one.view === view ? "page" : null}>{one.name}
       {typeof value === "number" && <span class="n">{number(value)}</span>}</a>;
@@ -74,19 +83,22 @@ class View extends Component<Props, {}> {
     if (page.figures_only) return <div><WayIn /><Overview page={page} cell={cell} /></div>;
     switch (view) {
       case "tree": return <Tree path={`/${rest}`} user={page.user} />;
+      case "keys": return <KeysView key={page.user} chosen={rest} />;
+      case "leases": return <LeasesView key={page.user} chosen={rest} />;
       case "sessions": return <SessionsView find={rest} />;
       case "locks": return <LocksView />;
       case "log": return <LogView />;
-      case "registry": return <RegistryView />;
+      case "registry": return <RegistryView isOn={cell.figures.machines !== null} />;
       case "transactions": return <TransactionsView />;
-      case "login": return <LoginView />;
+      case "login": return <LoginView page={page} />;
       default: return <Overview page={page} cell={cell} />;
     }
   }
 }
 
-export const Console = ({ page, route }: { page: Page; route: Route }): JSX.Element =>
-  <Asked<Cell | null> path="/v1/cell" first={null} show={(cell) => <Frame use="console" end={<End page={page} />}
+export const Console = ({ page, route }: { page: Page; route: Route }): JSX.Element => page.needs_login
+  ? <Frame use="console"><LoginView page={page} /></Frame>
+  : <Asked<Cell | null> path="/v1/cell" first={null} show={(cell) => <Frame use="console" end={<End page={page} />}
     views={page.figures_only ? undefined : <Views view={route.view || "console"} figures={cell?.figures} />}>
     {cell && <View page={page} route={route} cell={cell} />}
   </Frame>} />;

@@ -13,14 +13,18 @@ export interface Stretch {
   ballot: string;
 }
 
-const share = (at: number, now: number): number => Math.max(0, Math.min(1, 1 - (now - at) / SHOWN_MS));
+// The axis is as long as there is data, in whole minutes.
+export const shownMs = (points: Point[], now: number): number =>
+  Math.min(Math.max(Math.ceil((now - (points[0]?.at ?? now)) / 60_000), 1) * 60_000, SHOWN_MS);
+
+const share = (at: number, now: number, shown: number): number => Math.max(0, Math.min(1, 1 - (now - at) / shown));
 
 export function lane(points: Point[], id: string, now: number): Stretch[] {
-  const stretches: Stretch[] = [];
+  const stretches: Stretch[] = [], shown = shownMs(points, now);
   points.forEach((point, i) => {
     const replica = point.replicas.find((one) => one.id === id);
     const next = points[i + 1]?.at ?? now;
-    const from = share(point.at, now), to = share(Math.min(next, point.at + SILENCE_MS), now);
+    const from = share(point.at, now, shown), to = share(Math.min(next, point.at + SILENCE_MS), now, shown);
     if (!replica || to <= from) return;
     const last = stretches[stretches.length - 1];
     if (last && last.part === replica.part && last.ballot === replica.ballot && from - last.to < 1e-6) last.to = to;
@@ -34,8 +38,10 @@ export const losses = (stretches: Stretch[]): number[] =>
   stretches.filter(({ part }, i) => part === "master" && stretches[i + 1]?.part === "unreachable").map(({ to }) => to);
 
 // Changes of the master as shares of the width.
-export const changes = (history: History, now: number): { at: number; ms: number }[] =>
-  history.masters.filter(({ at }) => now - at < SHOWN_MS).map(({ at }) => ({ at: share(at, now), ms: at }));
+export function changes({ points, masters }: History, now: number): { at: number; ms: number }[] {
+  const shown = shownMs(points, now);
+  return masters.filter(({ at }) => now - at < shown).map(({ at }) => ({ at: share(at, now, shown), ms: at }));
+}
 
 // A change comes again when another replica has told more of its reason.
 const mended = (known: MasterChange[], next: MasterChange[]): MasterChange[] =>

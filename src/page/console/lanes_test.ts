@@ -28,7 +28,11 @@ test("a time that nobody saw is no stretch", () => {
 test("only the last half hour is shown", () => {
   equal(lane([point(1850, "master"), point(1840, "master")], "1", NOW).length, 0);
   const masters = [NOW - SHOWN_MS - 1, NOW - SHOWN_MS / 4].map((at) => ({ at }) as History["masters"][0]);
-  deepEqual(changes({ ...history([], 0), masters }, NOW).map(({ at }) => at), [0.75]);
+  deepEqual(changes({ ...history([point(1800, "master")], 0), masters }, NOW).map(({ at }) => at), [0.75]);
+});
+
+test("the axis fits the data", () => {
+  deepEqual(lane([point(120, "master"), point(60, "follower")], "1", NOW).map(({ from }) => from), [0, 0.5]);
 });
 
 test("new points join the known ones, and a server that begins anew is asked for all", () => {

@@ -20,7 +20,7 @@ interface ListProps<T> {
 }
 
 // Draws more rows when they are asked for: thousands would make the browser slow.
-class List<T> extends Component<ListProps<T>, { shown: number }> {
+export class List<T> extends Component<ListProps<T>, { shown: number }> {
   state = { shown: ROWS };
 
   render({ rows, head, empty, row }: ListProps<T>, { shown }: { shown: number }): JSX.Element {
@@ -66,10 +66,12 @@ const MachineRow = (one: Machine): JSX.Element => <tr key={one.name}><td><b>{vis
   <td>{one.services.map(({ name, port, well, why }) => <span class={`badge ${well ? "" : "bad"}`}>
     {visible(name)}:{port}{!well && `, ${visible(why)}`}</span>)}</td></tr>;
 
-export const RegistryView = (): JSX.Element => <Card title="Registry" note="machines and their services" wide={12}>
-  <Asked<Machine[]> path="/v1/registry" show={(machines) => <List rows={machines} empty="No machines found."
-    head={["Machine", "Address", "State", "Last seen", "Services"]} row={MachineRow} />} />
-</Card>;
+export const RegistryView = ({ isOn }: { isOn: boolean }): JSX.Element =>
+  <Card title="Registry" note="machines and their services" wide={12}>
+    {isOn ? <Asked<Machine[]> path="/v1/registry" show={(machines) => <List rows={machines} empty="No machines found."
+      head={["Machine", "Address", "State", "Last seen", "Services"]} row={MachineRow} />} />
+      : <p class="soft">The registry is disabled on this server. Set <code>registry.enabled</code> to turn it on.</p>}
+  </Card>;
 
 const TransactionRow = (one: Transaction): JSX.Element => <tr key={one.name}><td class="mono">{visible(one.name)}</td>
   <td>{visible(one.databases.join(", "))}</td><td>{visible(one.state)}</td>

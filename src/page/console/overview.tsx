@@ -5,6 +5,7 @@ import { Caution, Tick } from "../parts/icons";
 import { bytes, number, span } from "../parts/words";
 import type { Cell, History, Page, Times } from "./api";
 import { Follow } from "./follow";
+import { Backups, Findings, Memory, Repair, Stalls } from "./health";
 import { Colours, joined } from "./lanes";
 import { Reasons } from "./reasons";
 import { Replicas } from "./replicas";
@@ -32,7 +33,8 @@ function Verdict({ cell: { verdict, figures, replicas } }: { cell: Cell }): JSX.
       <Figure value={`${number(Math.round(figures.reads_s))} /s`} name="reads" />
       {write && <Figure value={write} name="write, p99" />}
       {sync && <Figure value={sync} name="disk sync, p99" />}
-      <Figure value={bytes(figures.tree_bytes)} name="tree in memory" />
+      <Figure value={bytes(figures.tree_bytes)}
+        name={figures.tree_bytes_max ? `of ${bytes(figures.tree_bytes_max)} for data` : "data in memory"} />
     </div>
   </div>;
 }
@@ -41,18 +43,23 @@ export class Overview extends Component<{ cell: Cell; page: Page }, {}> {
   private readonly colours = new Colours();
 
   render({ cell, page }: { cell: Cell; page: Page }): JSX.Element {
-    const all = !page.figures_only, { figures } = cell;
+    const all = !page.figures_only, { figures, stalls, backups, repair } = cell;
     return <div><Verdict cell={cell} />
       <Asked<History> first={NOTHING} path={(known) => `/v1/history?after=${known!.next}`} join={joined}
-        show={(history) => <div class="grid">
+        show={(history) => <div class="grid overview">
           <Replicas cell={cell} history={history} colours={this.colours} page={page} />
           <Reasons history={history} />
+          {all && <Findings />}
+          <Memory memory={cell.memory} self={page.self} />
           {all && <Follow colours={this.colours} />}
-          <TimesCard history={history} wide={all ? 4 : 12} />
-          {all && <ShortLocks figures={figures} />}
+          <TimesCard history={history} />
+          {stalls.latest.length > 0 && <Stalls stalls={stalls} self={page.self} />}
+          {backups && <Backups backups={backups} />}
+          {repair && <Repair repair={repair} />}
+          {all && figures.locks !== 0 && <ShortLocks figures={figures} />}
           {all && <ShortTree />}
-          {all && <ShortRegistry figures={figures} />}
-          {all && <ShortTransactions figures={figures} />}
+          {all && figures.machines !== null && <ShortRegistry machines={figures.machines} />}
+          {all && !!figures.transactions && <ShortTransactions open={figures.transactions} />}
           {all && <ShortLog />}
         </div>} />
     </div>;

@@ -4,7 +4,7 @@ import { number, span, visible } from "../parts/words";
 import type { Cell, History, Page, Replica } from "./api";
 import { Card } from "./card";
 import { HandOver } from "./hand_over";
-import { changes, Colours, lane, losses, SHOWN_MS } from "./lanes";
+import { changes, Colours, lane, losses, shownMs } from "./lanes";
 import { clock } from "./text";
 
 const percent = (share: number): string => `${Math.round(share * 1000) / 10}%`;
@@ -13,7 +13,7 @@ function Lane({ replica, history, now, colours }: {
   replica: Replica; history: History; now: number; colours: Colours;
 }): JSX.Element {
   const stretches = lane(history.points, replica.id, now);
-  const told = stretches.map(({ part, from }) => `${part} since ${clock(now - (1 - from) * SHOWN_MS)}`).join(", ");
+  const told = stretches.map(({ part, from }) => `${part} since ${clock(now - (1 - from) * shownMs(history.points, now))}`).join(", ");
   return <svg class="lane" height="20" width="100%" role="img" aria-label={told || "no data yet"}>
     {stretches.map(({ part, ballot, from, to }) => <line class={`${part} s${colours.of(ballot)}`} y1="10" y2="10"
       x1={percent(from)} x2={percent(to)}><title>{`${part}${ballot && `, ballot ${ballot}`}`}</title></line>)}
@@ -21,12 +21,12 @@ function Lane({ replica, history, now, colours }: {
   </svg>;
 }
 
-// When the half hour began, when the master changed last, and now: without those that would cover it.
+// When the axis begins, when the master changed last, and now: without those that would cover it.
 function Axis({ history, now }: { history: History; now: number }): JSX.Element {
   const last = changes(history, now).pop(), at = last ? last.at : 0.5;
   const side = at < 0.2 ? "start" : at > 0.75 ? "end" : "";
   return <svg class="axis" height="16" width="100%">
-    {at > 0.35 && <text x="0" y="12">{clock(now - SHOWN_MS)}</text>}
+    {at > 0.35 && <text x="0" y="12">{clock(now - shownMs(history.points, now))}</text>}
     {last && <text class={`change ${side}`} x={percent(at)} y="12">{clock(last.ms)}
       <tspan class="wide"> new master</tspan></text>}
     {at < 0.7 && <text class="now" x="100%" y="12">now</text>}
@@ -46,6 +46,14 @@ function Position({ replica, cell }: { replica: Replica; cell: Cell }): JSX.Elem
     {behind > 2 * since && <span class="faint small"> −{number(behind)}</span>}</span>;
 }
 
+const PROTOCOLS: Record<string, string> = { zookeeper: "ZooKeeper", locks: "locks", etcd: "etcd" };
+
+function Clients({ replica: { connections, clients } }: { replica: Replica }): JSX.Element {
+  const used = Object.entries(clients ?? {}).filter(([, count]) => count > 0);
+  return <span>{used.length === 0 ? connections !== null && number(connections) : used.map(([protocol, count]) =>
+    <span class="build">{number(count)} <span class="small faint">{PROTOCOLS[protocol]}</span></span>)}</span>;
+}
+
 interface Props {
   cell: Cell;
   history: History;
@@ -55,7 +63,7 @@ interface Props {
 
 export function Replicas({ cell, history, colours, page }: Props): JSX.Element {
   const now = Date.now();
-  return <Card title="Replicas" note="last 30 minutes" wide={8}>
+  return <Card title="Replicas" note={`last ${span(shownMs(history.points, now) * 1000)}`} wide={8}>
     <table class="replicas">
       <thead><tr><th>Replica</th><th class="time"><Axis history={history} now={now} /></th>
         <th class="num">Log index</th><th class="num wide">Sync, p99</th><th class="num wide">Clients</th></tr></thead>
@@ -64,12 +72,13 @@ export function Replicas({ cell, history, colours, page }: Props): JSX.Element {
           {replica.part === "master" ? <span class={`badge k${colours.of(cell.ballot)}`}>master</span>
             : replica.part === "unreachable" ? <span class="badge bad">down</span>
             : replica.part !== "follower" && <span class="badge">{replica.part}</span>}
+          {replica.mark && <span class="badge">{replica.mark}</span>}
           {replica.build && replica.build !== page.build
             && <span class="small faint build">build {visible(replica.build)}</span>}</td>
         <td><Lane replica={replica} history={history} now={now} colours={colours} /></td>
         <td class="num"><Position replica={replica} cell={cell} /></td>
         <td class="num wide">{replica.sync_ms && span(replica.sync_ms.p99 * 1000)}</td>
-        <td class="num wide">{replica.connections !== null && number(replica.connections)}</td>
+        <td class="num wide"><Clients replica={replica} /></td>
       </tr>)}</tbody>
     </table>
     {page.user && cell.master && <HandOver cell={cell} />}

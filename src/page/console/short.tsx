@@ -34,26 +34,21 @@ export const ShortTree = (): JSX.Element =>
           {node.children ? number(node.children) : node.bytes !== undefined && bytes(node.bytes)}</span></a>)}</div>} />
   </Card>;
 
-export const ShortRegistry = ({ figures }: { figures: Figures }): JSX.Element =>
-  <Card title="Registry" wide={4}
-    more={figures.machines !== null ? <a href="#registry">{number(figures.machines)} machines</a> : null}>
-    {figures.machines === null ? <p class="soft">The registry is disabled on this server. Set
-      <code> registry.enabled</code> to turn it on.</p>
-      : <Asked<Machine[]> path="/v1/registry" every={2000} show={(machines) => <ul class="lines">
-        {services(machines).slice(0, 4).map(({ name, well, all, ill }) => <li key={name}>
-          {ill && <Caution />} <b>{visible(name)} </b>
-          <span class="soft">{well} of {all} healthy{ill && `: ${visible(ill)}`}</span>
-        </li>)}</ul>} />}
+export const ShortRegistry = ({ machines }: { machines: number }): JSX.Element =>
+  <Card title="Registry" wide={4} more={<a href="#registry">{number(machines)} machines</a>}>
+    <Asked<Machine[]> path="/v1/registry" every={2000} show={(all) => <ul class="lines">
+      {services(all).slice(0, 4).map(({ name, well, all, ill }) => <li key={name}>
+        {ill && <Caution />} <b>{visible(name)} </b>
+        <span class="soft">{well} of {all} healthy{ill && `: ${visible(ill)}`}</span>
+      </li>)}</ul>} />
   </Card>;
 
-export const ShortTransactions = ({ figures }: { figures: Figures }): JSX.Element =>
-  <Card title="Transactions" wide={4} more={figures.transactions
-    ? <a href="#transactions">{number(figures.transactions)} open</a> : null}>
-    {figures.transactions === 0 ? <p class="soft">No open transactions.</p>
-      : <Asked<Transaction[]> path="/v1/transactions" every={2000} show={(rows) => <ul class="lines">
-        {rows.length === 0 && <li class="soft">No open transactions.</li>}
-        {rows.slice(0, 3).map(({ name, databases, state }) => <li key={name}><code>{visible(name)}</code>{" "}
-          <span class="soft">{visible(databases.join(", "))}: {visible(state)}</span></li>)}</ul>} />}
+export const ShortTransactions = ({ open }: { open: number }): JSX.Element =>
+  <Card title="Transactions" wide={4} more={<a href="#transactions">{number(open)} open</a>}>
+    <Asked<Transaction[]> path="/v1/transactions" every={2000} show={(rows) => <ul class="lines">
+      {rows.length === 0 && <li class="soft">No open transactions.</li>}
+      {rows.slice(0, 3).map(({ name, databases, state }) => <li key={name}><code>{visible(name)}</code>{" "}
+        <span class="soft">{visible(databases.join(", "))}: {visible(state)}</span></li>)}</ul>} />
   </Card>;
 
 export const ShortLog = (): JSX.Element =>

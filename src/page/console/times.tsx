@@ -1,10 +1,10 @@
-// How long writes and the disks took, and how many writes there were, over the last half hour.
+// How long writes and the disks took, and how many writes there were, over up to half an hour.
 import { Component, h } from "preact";
 import { number, span } from "../parts/words";
 import type { History, Point } from "./api";
 import { Card } from "./card";
 import { ceiling, curve } from "../parts/curve";
-import { changes, SHOWN_MS } from "./lanes";
+import { changes, shownMs } from "./lanes";
 import { clock } from "./text";
 
 interface Line {
@@ -30,7 +30,7 @@ class Chart extends Component<Props, { at: number | null }> {
   };
 
   render({ title, lines, unit, history, now }: Props, { at }: { at: number | null }): JSX.Element {
-    const { points } = history, places = points.map((point) => 1 - (now - point.at) / SHOWN_MS);
+    const { points } = history, shown = shownMs(points, now), places = points.map((point) => 1 - (now - point.at) / shown);
     const values = lines.map(({ value }) => points.map(value)), top = ceiling(values.flat());
     const nearest = at === null ? points.length - 1
       : places.reduce((best, place, i) => Math.abs(place - at) < Math.abs(places[best] - at) ? i : best, 0);
@@ -53,9 +53,9 @@ class Chart extends Component<Props, { at: number | null }> {
 
 const ms = (value: number): string => span(value * 1000);
 
-export function TimesCard({ history, wide }: { history: History; wide: 4 | 12 }): JSX.Element {
+export function TimesCard({ history }: { history: History }): JSX.Element {
   const shared = { history, now: Date.now() };
-  return <Card title="Latency and load" note="last 30 minutes" wide={wide}>
+  return <Card title="Latency and load" note={`last ${span(shownMs(history.points, shared.now) * 1000)}`} wide={4}>
     <Chart {...shared} title="Write" unit={ms} lines={[
       { name: "p50", value: ({ write_ms }) => write_ms && write_ms.p50 },
       { name: "p99", value: ({ write_ms }) => write_ms && write_ms.p99 }]} />

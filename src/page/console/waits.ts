@@ -4,16 +4,18 @@ import type { Lock, Locks } from "./api";
 interface Waiter {
   session: string;
   client: string | null;
+  id?: string | null;
 }
 
 export function nameOf(who: Waiter): string {
-  return who.client ?? `session ${who.session}`;
+  return who.id ?? who.client ?? `session ${who.session}`;
 }
 
 // Not every place in the locks tells where the client is.
 function find(session: string, locks: Lock[]): Waiter {
   const places = locks.flatMap((lock): Waiter[] => [...lock.holders, ...lock.waiting ?? []]);
-  return places.find((one) => one.session === session && one.client !== null) ?? { session, client: null };
+  const own = places.filter((one) => one.session === session);
+  return own.find(({ id }) => id) ?? own.find(({ client }) => client !== null) ?? { session, client: null };
 }
 
 // "a and b wait for each other", "a waits for b, b for c, and c for a".

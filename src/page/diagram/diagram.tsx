@@ -1,6 +1,7 @@
 // The drawing of a run: a card's width of it, the rest by scrolling. What is after `now` is pale.
 import { Component, h } from "preact";
 import { number } from "../parts/words";
+import { periodOf } from "./choice";
 import type { Dot } from "./dots";
 import type { Shape } from "./glyphs";
 import { draw, Drawing } from "./layout";
@@ -13,7 +14,8 @@ interface Props {
   run: Run;
   now?: number; // by default all of it has happened
   linear?: boolean; // true to scale
-  every?: boolean; // heartbeats, too
+  every?: boolean; // heartbeats, too; otherwise, a story shows only the messages of the current step
+  beside?: boolean; // there are other diagrams, so this one does not scroll the window
   message?: number; // these are chosen
   place?: number;
   onPick?: (what: Pick) => void;
@@ -98,7 +100,7 @@ export class Diagram extends Component<Props, State> {
     if (shownNow === now && shownDrawing === drawing) return;
     if (drawing.vertical) {
       const y = scroller.getBoundingClientRect().top + at, isSeen = y > innerHeight * 0.3 && y < innerHeight * 0.85;
-      if (shownDrawing === drawing && !isSeen) scrollBy(0, y - innerHeight * 0.6);
+      if (shownDrawing && !isSeen && shownNow !== now && !this.props.beside) scrollBy(0, y - innerHeight * 0.6);
     } else {
       const room = scroller.clientWidth, page = room * 0.7; // from page to page: the same moment, the same picture
       scroller.scrollLeft = page * Math.max(Math.ceil((at - room + 80) / page), 0);
@@ -106,10 +108,11 @@ export class Diagram extends Component<Props, State> {
   }
 
   private make(width: number, vertical: boolean): Drawing {
-    const { run, linear = false, every = false } = this.props, { type } = this.state;
-    const made = [run, width, vertical, linear, every, type];
+    const { run, now, linear = false, every = false } = this.props, { type } = this.state;
+    const during = every || linear || now === undefined || run.steps.length === 0 ? undefined : periodOf(run, now);
+    const made = [run, width, vertical, linear, every, type, String(during)];
     if (!this.drawing || made.some((it, n) => it !== this.made[n])) {
-      this.drawing = draw(run, { width, vertical, linear, every, type, measure: this.measure });
+      this.drawing = draw(run, { width, vertical, linear, every, type, during, measure: this.measure });
       this.made = made;
     }
     return this.drawing;

@@ -38,6 +38,7 @@ const MARKS: Record<string, string> = {
   chosen: "m0 -6.5l6.5 6.5l-6.5 6.5l-6.5 -6.5z",
   refused: "m-6 0a6 6 0 1 1 12 0a6 6 0 1 1 -12 0zm3 -1v2h6v-2z",
   saved: "m-4.5 -4.5h9v9h-9z",
+  request: "m0 6l6.5 -11h-13z",
   suspect: "m0 -6l6.5 11h-13z",
 };
 

@@ -1,6 +1,6 @@
 // The words in a drawing whose time goes to the right. Pure.
 import { span as timeText } from "../parts/words";
-import { colour, Look, Mark, Message, Run, Span, Write } from "./recording";
+import { ballotText, colour, Look, Mark, Message, Run, Span, Write } from "./recording";
 import { Box, cut, Measure, Room } from "./words";
 
 const AGAIN = 130; // px after which the same word is of use again
@@ -17,7 +17,7 @@ export type Point = (t: number, place: number) => [number, number];
 const at = (x: number, y: number) => [{ x: x + 1, y: y + ABOVE }, { x: x + 1, y: y + BELOW }];
 
 export function labelMarks(marks: Mark[], point: Point, room: Room): void {
-  const looks: Record<string, string> = { chosen: "good", start: "soft", saved: "soft" };
+  const looks: Record<string, string> = { chosen: "good", start: "soft", saved: "soft", request: "soft" };
   for (const it of marks) {
     const [x, y] = point(it.at, it.place);
     const before = [{ x: x - 9, y: y - 8, ends: true }, { x: x - 9, y: y + 17, ends: true }];
@@ -38,7 +38,7 @@ export function labelSpans(run: Run, spans: Span[], point: Point, room: Room): v
     placed.set(key, [...before, x]);
     const name = look.replace("ballot", `t${colour(run, it.ballot)}`);
     const isNew = name !== look && it.ballot && !ballots.has(it.ballot);
-    if (isNew && room.put(`${it.is}, ballot ${it.ballot}`, name, when, at(x, y))) ballots.add(it.ballot);
+    if (isNew && room.put(`${it.is}, ${ballotText(run, it.ballot)}`, name, when, at(x, y))) ballots.add(it.ballot);
     else room.put(it.is, name, when, at(x, y));
   }
 }

@@ -1,7 +1,7 @@
 // From a recording to shapes: places are lines, messages are arrows, and words stand where there is room. Pure: equal
 // recordings give equal drawings, whatever moment is looked at.
-import { span as timeText } from "../parts/words";
-import { choose } from "./choice";
+import { clockText, span as timeText } from "../parts/words";
+import { choose, Period } from "./choice";
 import { Dot, dotsAbove, dotsBeside } from "./dots";
 import { arrow, bar, line, mark, Shape } from "./glyphs";
 import { labelMarks, labelMessages, labelSpans, labelWrites, Point } from "./labels";
@@ -15,6 +15,7 @@ export interface Options {
   linear: boolean; // true to scale, with an axis
   every: boolean; // heartbeats and the like, too
   type: string; // of the messages to draw, if there are too many
+  during?: Period; // only its messages are drawn; the scale is that of the whole run
   measure: Measure;
 }
 
@@ -72,7 +73,7 @@ function axis(run: Run, scale: Scale, high: number, ground: Shape[], room: Room,
   const about = (run.end - run.begin) / 4, ten = 10 ** Math.floor(Math.log10(about || 1));
   const step = [1, 2, 5, 10].map((times) => times * ten).find((each) => each >= about) ?? ten;
   for (let t = 0; run.begin + t <= run.end; t += step) {
-    const x = scale.place(run.begin + t), text = timeText(t);
+    const x = scale.place(run.begin + t), text = run.origin < run.begin ? clockText(run.begin - run.origin + t) : timeText(t);
     ground.push({ tag: "path", at: { class: "axis", d: `M${Math.round(x)}.5 10V${high - 20}` } });
     room.put(text, "faint", -Infinity, [{ x: Math.max(x - measure(text, false) / 2, 4), y: high - 6 }]);
   }
@@ -82,7 +83,7 @@ const foldText = (us: number): string => (us >= 95e3 && us < 1e6 ? `${(us / 1e6)
 
 export function draw(run: Run, options: Options): Drawing {
   const { width, vertical, linear, every, measure } = options;
-  const [messages, leftOut] = choose(run, every, options.type);
+  const [all] = choose(run, every, options.type), [messages, leftOut] = choose(run, every, options.type, options.during);
   const spans = run.spans.filter((it) => it.to > run.begin && it.from < run.end);
   const writes = linear || every ? run.writes.filter((it) => it.to >= run.begin) : [];
   const steps = linear ? [] : run.steps;
@@ -92,7 +93,7 @@ export function draw(run: Run, options: Options): Drawing {
   const lanes = lanesOf(run, vertical ? 24 : top, options), last = lanes[lanes.length - 1] ?? top;
   const [from, to] = vertical ? [top, top + Math.max(400, 56 * steps.length)] : [10, width - 16];
   const scale = linear ? trueToScale(run.begin, run.end, from, to)
-    : scaleOf(momentsOf(run, spans, messages, writes), messages, from, to);
+    : scaleOf(momentsOf(run, spans, all, writes), all, from, to);
   const dots = vertical ? dotsBeside(steps, scale, last + 33, width, measure) : dotsAbove(steps, scale);
   const below = Math.max(scale.end, dots[dots.length - 1]?.y ?? 0);
   const [wide, high] = vertical ? [width, below + 24] : [scale.end + 16, last + 40];

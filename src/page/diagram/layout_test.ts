@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { test } from "node:test";
-import { choose } from "./choice";
+import { choose, periodOf } from "./choice";
 import { draw, Options } from "./layout";
 import { parse, Run } from "./recording";
 
@@ -81,6 +81,13 @@ test("at most 500 messages are drawn, the rare types first", () => {
   equal(leftOut.reduce((sum, [, count]) => sum + count, drawn.length), run.messages.length);
   const [only] = choose(run, true, leftOut[0][0]);
   ok(only.length > 0 && only.every((it) => it.type === leftOut[0][0]));
+});
+
+test("each message is drawn with a step, and no step has them all", () => {
+  const run = random(7, 100), [all] = choose(run, false, "");
+  const bySteps = [...run.steps.map(({ at }) => at), run.end].map((now) => choose(run, false, "", periodOf(run, now))[0]);
+  deepEqual(new Set(bySteps.flat()), new Set(all));
+  ok(bySteps.every((some) => some.length < all.length / 2));
 });
 
 test("what a later format adds is passed over", () => {

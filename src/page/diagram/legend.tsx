@@ -5,11 +5,13 @@ import { colour, Look, Run } from "./recording";
 
 const MARKS: Record<string, string> = {
   kill: "crash", chosen: "decided", refused: "refused", saved: "checkpoint", suspect: "suspects a failure",
+  request: "request",
 };
 
 interface Props {
   run: Run;
   every: boolean; // heartbeats and writes to disk are drawn
+  linear?: boolean; // no time is skipped
 }
 
 export class Legend extends Component<Props, {}> {
@@ -17,8 +19,8 @@ export class Legend extends Component<Props, {}> {
     return run !== this.props.run || every !== this.props.every;
   }
 
-  render({ run, every }: Props): JSX.Element {
-    return <div class="legend">{rowsOf(run, every).map(([shape, text]) => <span>
+  render({ run, every, linear }: Props): JSX.Element {
+    return <div class="legend">{rowsOf(run, every).slice(0, linear ? -1 : undefined).map(([shape, text]) => <span>
       <svg class="swatch" width="24" height="14" aria-hidden="true">{h(shape.tag, shape.at)}</svg>{text}
     </span>)}</div>;
   }

@@ -83,6 +83,7 @@ export interface Run {
   title: string;
   question: string;
   head: Record<string, string>; // "engine", "seed", "script" ...
+  origin: number; // the time that is shown as 0; it is before `begin` in a part of a run
   begin: number;
   end: number;
   leftOut: number;
@@ -99,14 +100,16 @@ export interface Run {
   rounds: string[]; // of ballots, in order of their first use in what is drawn
 }
 
-export function parse(text: string): Run {
+const UNTOLD_MAX = 200;
+
+export function parse(text: string, untoldMax = UNTOLD_MAX): Run {
   const lines = text.split("\n").filter((line) => line.trim());
   const head = JSON.parse(lines[0] ?? "null");
   if (head?.recording !== 1) throw new Error("The format of this recording is not supported.");
   const shown = (value?: string) => visible(value ?? "");
   const { begin = 0, end = 0, places = [] } = head;
   const run: Run = {
-    title: shown(head.title), question: shown(head.question), head, begin, end, leftOut: head.left_out ?? 0,
+    title: shown(head.title), question: shown(head.question), head, origin: begin, begin, end, leftOut: head.left_out ?? 0,
     places: places.map((it: Place) => ({ ...it, title: shown(it.title), note: shown(it.note) })),
     messages: [], spans: [], marks: [], writes: [], steps: [], log: [], locks: [], cuts: [], curves: new Map(), rounds: [],
   };
@@ -116,6 +119,8 @@ export function parse(text: string): Run {
   const now = new Map<number, Span>(); // of each place
   const writing = new Map<number, (Write & { number: number })[]>();
   const cut = new Map<string, Cut>();
+  const notes: Step[] = [];
+  let storyEnds = false;
 
   for (const line of lines.slice(1)) {
     const event = JSON.parse(line), t: number = event.t;
@@ -143,6 +148,11 @@ export function parse(text: string): Run {
     } else if ("say" in event || "found" in event) {
       const wrong = "found" in event, title = shown(event.say ?? event.found);
       run.steps.push({ at: Math.max(t, begin), title, text: shown(event.text), wrong });
+    } else if ("note_title" in event) {
+      notes.push({ at: Math.max(t, begin), title: shown(event.note_title), text: shown(event.text), wrong: false });
+    } else if ("story_ends" in event) {
+      storyEnds = true;
+      if (event.story_ends) notes.push({ at: t, title: "The story ends here", text: shown(event.story_ends), wrong: false });
     } else if ("lock" in event) {
       run.locks.push({ at: t, lock: shown(event.lock), holder: shown(event.holder), waiting: (event.waiting ?? []).map(shown),
         generation: shown(event.generation), note: shown(event.note) });
@@ -174,7 +184,9 @@ export function parse(text: string): Run {
       run.log.push({ ...event, text: shown(event.text), ballot: ballotOf(event), at: t, place });
     }
   }
-  if (run.steps.every((step) => step.wrong)) run.steps = [...untold(run), ...run.steps].sort((a, b) => a.at - b.at);
+  const lastTold = run.steps.filter((step) => !step.wrong).pop()?.at;
+  const after = lastTold === undefined || storyEnds ? untold(run).filter(({ at }) => at >= (lastTold ?? 0)) : [];
+  run.steps = [...run.steps, ...after.slice(0, untoldMax), ...notes].sort((a, b) => a.at - b.at);
   // Those of lines come first, since there are three colours. What is over before the story begins is not drawn.
   const seen = [...run.spans.filter((span) => span.to > begin), ...run.log, ...run.messages];
   run.rounds = [...new Set(seen.map((each) => ("ballot" in each ? roundOf(each.ballot) : "")))].filter(Boolean);
@@ -183,6 +195,21 @@ export function parse(text: string): Run {
 
 // "2" of "2.5": the term or epoch, in which one replica at most leads.
 export const roundOf = (ballot: string) => ballot.split(".")[0];
+
+// "ballot 2.5", or in the algorithm's own word "term 2" or "epoch 2".
+export const ballotText = (run: Run, ballot: string): string =>
+  run.head.round ? `${visible(run.head.round)} ${roundOf(ballot)}` : `ballot ${ballot}`;
+
+// The part of a run between two moments, to be drawn by itself.
+export function partOf(run: Run, begin: number, end: number): Run {
+  const within = (at: number) => begin <= at && at < end;
+  // A message that a partition holds back beyond this part is drawn as lost.
+  const isHeld = ({ from, to, sent, ended }: Message) =>
+    ended >= end && run.cuts.some((it) => it.from === from && it.to === to && it.since <= sent && sent < it.until);
+  const shown = (it: Message): Message => (isHeld(it) ? { ...it, fate: "lost", ended: it.sent + (end - begin) / 40 } : it);
+  return { ...run, begin, end, writes: [], messages: run.messages.filter((it) => within(it.sent)).map(shown),
+    marks: run.marks.filter((it) => within(it.at)) };
+}
 
 // The colour of a ballot: 1, 2, 3 in turn by its round, 0 without one.
 export function colour(run: Run, ballot: string): number {

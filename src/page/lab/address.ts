@@ -7,6 +7,8 @@ export interface Wish {
   engine: string; // "": as the script says
 }
 
+export const ALL_ENGINES = "all";
+
 // Not yet known to TypeScript 4.8.
 declare const CompressionStream: new (format: string) => GenericTransformStream;
 declare const DecompressionStream: new (format: string) => GenericTransformStream;

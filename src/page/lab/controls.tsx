@@ -7,7 +7,8 @@ export type Move = "first" | "back" | "play" | "on";
 
 interface Props {
   at: number; // since the run began
-  next: number | null; // µs until it stops again
+  clock?: string; // replaces that time
+  next?: number | null; // µs until it stops again; null at its end
   playing: boolean;
   every: boolean;
   move: (what: Move) => void;
@@ -20,7 +21,7 @@ export const pressed = (act: () => void) => (event: MouseEvent): void => {
   if (event.detail > 0) (event.currentTarget as HTMLElement).blur();
 };
 
-export function Controls({ at, next, playing, every, move, toggle }: Props): JSX.Element {
+export function Controls({ at, clock, next, playing, every, move, toggle }: Props): JSX.Element {
   const button = (what: Move, name: string) => {
     const kind = what === "play" && playing ? "pause" : what;
     return <button class={what} aria-label={name} title={name} onClick={pressed(() => move(what))}><Button kind={kind} /></button>;
@@ -28,8 +29,8 @@ export function Controls({ at, next, playing, every, move, toggle }: Props): JSX
   return <div class="controls">
     {button("first", "To the start")}{button("back", "Step back")}
     {button("play", playing ? "Pause" : "Play")}{button("on", "Step forward")}
-    <span class="clock">{span(at)}</span>
-    <span class="small soft">{next === null ? "end of run" : `next step in ${span(next)}`}</span>
+    <span class="clock">{clock ?? span(at)}</span>
+    {next !== undefined && <span class="small soft">{next === null ? "end of run" : `next step in ${span(next)}`}</span>}
     <span class="hints">
       <span><kbd>←</kbd> <kbd>→</kbd> step</span><span><kbd>Space</kbd> play</span>
       <button aria-pressed={String(every)} onClick={pressed(toggle)}><kbd>M</kbd> all messages</button>

@@ -32,6 +32,12 @@ export function logs(run: Run, now: number): Log[] {
   return [...out.values()].sort((a, b) => a.place - b.place);
 }
 
+// The names of the voters by the last membership that a replica has applied; undefined before the first change.
+export function voters(run: Run, now: number): string[] | undefined {
+  const applied = logs(run, now).flatMap((log) => [...log.entries].filter(([index]) => index <= log.applied));
+  return applied.filter(([, { text }]) => text.startsWith("voters ")).sort((a, b) => a[0] - b[0]).pop()?.[1].text.split(" ").slice(1);
+}
+
 // The places that a place cannot reach, or that cannot reach it.
 export function cutFrom(run: Run, now: number, place: number): number[] {
   const cuts = run.cuts.filter(({ from, to, since, until }) => (from === place || to === place) && since <= now && now < until);

@@ -1,7 +1,7 @@
 // What is so at the moment: logs, locks, and what each place is.
 import { h } from "preact";
 import { PLACES_MAX } from "../diagram/circle";
-import { colour, LockEvent, Look, Message, Run, Span } from "../diagram/recording";
+import { ballotText, colour, LockEvent, Look, Message, Run, Span } from "../diagram/recording";
 import { span } from "../parts/words";
 import { cutFrom, locks, Log, logs, states } from "./moment";
 
@@ -72,7 +72,7 @@ function Places({ run, now, place }: Props): JSX.Element | null {
   };
   const row = ({ place: n, look, is, ballot, from, why }: Span) => [
     <dt class={n === place ? "on" : ""}>{run.places[n].title}</dt>,
-    <dd class={TONES[look] ?? ""}>{is}{ballot && `, ballot ${ballot}`}{cut(n)}
+    <dd class={TONES[look] ?? ""}>{is}{ballot && `, ${ballotText(run, ballot)}`}{cut(n)}
       <span class="soft">, since {span(Math.max(from - run.begin, 0))}{why && `: ${why}`}</span></dd>];
   return <section class="card texts">
     <header><h2>Participants</h2><span class="small faint">at {span(now - run.begin)}</span></header>
@@ -80,7 +80,7 @@ function Places({ run, now, place }: Props): JSX.Element | null {
   </section>;
 }
 
-function Logs({ run, now }: { run: Run; now: number }): JSX.Element | null {
+export function Logs({ run, now }: { run: Run; now: number }): JSX.Element | null {
   const all = logs(run, now), is = states(run, now);
   if (all.length === 0) return null;
   const last = Math.max(1, ...all.flatMap((log) => [...log.entries.keys()])), first = Math.max(1, last - ENTRIES + 1);
@@ -90,14 +90,14 @@ function Logs({ run, now }: { run: Run; now: number }): JSX.Element | null {
   // Few and short entries are shown as they are.
   const withText = last < 8 && seen.every(({ text }) => text && text.length < 7), long = withText ? " long" : "";
   const entry = ({ entries, applied }: Log, index: number) => {
-    const it = entries.get(index);
+    const it = entries.get(index), write = it?.text.match(/^create \/(v\d+) /)?.[1];
     if (!it) return <span class={`entry none${long}`} />;
     const look = (index <= applied ? "k" : "open b") + colour(run, it.ballot);
-    return <span class={`entry ${look}${long}`} title={it.text}>{withText ? `${index}: ${it.text}` : index}</span>;
+    return <span class={`entry ${look}${long}`} title={it.text}>{withText ? `${index}: ${it.text}` : write ?? index}</span>;
   };
   return <section class="card wider">
-    <header><h2>Logs</h2><span class="small faint">at {span(now - run.begin)}</span>
-      {ballots.map((ballot) => <span class="small soft"><i class={`key k${colour(run, ballot)}`} />ballot {ballot}</span>)}</header>
+    <header class="wraps"><h2>Logs</h2><span class="small faint">outlined: not known to be committed</span>
+      {ballots.map((ballot) => <span class="small soft"><i class={`key k${colour(run, ballot)}`} />{ballotText(run, ballot)}</span>)}</header>
     <div class="logs">{all.flatMap((log) => [
       <b>{run.places[log.place].title}</b>,
       <div class={`log${is[log.place]?.look === "off" ? " down-now" : ""}`}>{shown.map((index) => entry(log, index))}</div>,

@@ -8,6 +8,9 @@ import type { Pick } from "../diagram/pick";
 import { Run, stepAt } from "../diagram/recording";
 import { Frame } from "../parts/frame";
 import { number, visible } from "../parts/words";
+import { ALL_ENGINES } from "./address";
+import { Beside } from "./beside";
+import { Checks } from "./checks";
 import { Controls, Move } from "./controls";
 import { lastArrived, stops } from "./moment";
 import { Moment } from "./panels";
@@ -16,6 +19,7 @@ import { Bench, Faults, ScriptEditor, Share } from "./tools";
 
 interface Props {
   run: Run;
+  engines?: Run[]; // shown side by side; `run` is then all of them together
   bench: Bench | null; // none in a file, where nothing can be run again
 }
 
@@ -29,7 +33,7 @@ interface State {
 }
 
 export class RunView extends Component<Props, State> {
-  state: State = { now: this.props.run.end, playing: false, every: false, open: "" };
+  state: State = { now: this.props.run.begin, playing: false, every: false, open: "" };
   private timer = 0;
 
   componentDidMount(): void {
@@ -51,8 +55,8 @@ export class RunView extends Component<Props, State> {
   componentWillReceiveProps({ run }: Props): void {
     const before = this.props.run;
     if (run === before) return;
-    const kept = run.title === before.title && this.state.now < before.end;
-    this.setState({ now: kept ? Math.min(this.state.now, run.end) : run.end, message: undefined, place: undefined });
+    const since = run.title === before.title ? this.state.now - before.begin : 0;
+    this.setState({ now: Math.min(run.begin + since, run.end), message: undefined, place: undefined });
   }
 
   private go(now: number, more: Partial<State> = {}): void {
@@ -119,20 +123,25 @@ export class RunView extends Component<Props, State> {
   };
 
   private tools(): JSX.Element {
-    const { open } = this.state, canBreak = this.props.run.places.some((it) => it.may_suffer);
+    const { bench, engines } = this.props, { open } = this.state, canBreak = this.props.run.places.some((it) => it.may_suffer);
     const opener = (what: State["open"], look: string, text: JSX.Element | string) =>
       <button class={`btn ${look}`} data-opens={what} aria-expanded={String(open === what)} onClick={() => this.toggle(what)}>
         {text}</button>;
     return <div class="tools">
       <a class="btn" href="#lab">Other runs</a>
+      {bench!.engines.length > 1 && <button class="btn" aria-pressed={String(!!engines)}
+        onClick={() => bench!.go({ engine: engines ? "" : ALL_ENGINES })}>Side by side</button>}
       {opener("share", "", "Share")}{opener("script", "", "Script")}
       {canBreak && opener("faults", "main", <span>Inject a fault <kbd>F</kbd></span>)}
     </div>;
   }
 
-  render({ run, bench }: Props, { now, playing, every, open, message, place }: State): JSX.Element {
+  render({ run, engines, bench }: Props, { now, playing, every, open, message, place }: State): JSX.Element {
     const { engine, seed } = run.head, next = stops(run, every).find((t) => t > now), isCrowd = run.places.length > PLACES_MAX;
-    const about = [engine, seed && `seed ${seed}`].filter(Boolean).join(" · ");
+    const goSince = (since: number) => this.pick({ at: run.begin + since });
+    const controls = <Controls at={now - run.begin} next={next === undefined ? null : next - now} {...{ playing, every }}
+      move={this.move} toggle={this.toggleEvery} />;
+    const about = [!engines && engine, seed && `seed ${seed}`].filter(Boolean).join(" · ");
     return <Frame use="lab" alone={!bench} end={visible(about)}>
       <div class="headline">
         <div><h1>{run.title || "A run"}</h1><p>{run.question}</p></div>
@@ -141,19 +150,22 @@ export class RunView extends Component<Props, State> {
         {open === "share" && <Share />}
       </div>
       {bench?.error && open !== "script" && <p class="notice bad" role="alert">{visible(bench.error)}</p>}
-      <div class={`run${bench?.busy ? " busy" : ""}${run.steps.length > 0 ? "" : " untold"}`}>
+      <Checks runs={engines ?? [run]} go={goSince} />
+      {engines ? <div class={bench?.busy ? "busy" : ""}>
+        <section class="card shared">{controls}<p aria-live="polite">{run.steps[stepAt(run, now)]?.text}</p></section>
+        <Beside runs={engines} since={now - run.begin} every={every} go={goSince} />
+      </div> : <div class={`run${bench?.busy ? " busy" : ""}${run.steps.length > 0 ? "" : " untold"}`}>
         <section class="card" aria-label="Diagram">
           {isCrowd ? <Crowd {...{ run, now, place }} onPick={this.pick} />
             : <Diagram {...{ run, now, every, message, place }} onPick={this.pick} />}
           {run.leftOut > 0 && <p class="others">The run was too long: {number(run.leftOut)} of its events are missing.</p>}
-          <Controls at={now - run.begin} next={next === undefined ? null : next - now} {...{ playing, every }} move={this.move}
-            toggle={this.toggleEvery} />
+          {controls}
           {!isCrowd && <Legend run={run} every={every} />}
         </section>
         {run.steps.length > 0 && <StoryList run={run} now={now} go={(at) => this.pick({ at })} />}
-      </div>
+      </div>}
       {bench && open === "script" && <ScriptEditor bench={bench} />}
-      <Moment {...{ run, now, place, message }} />
+      {!engines && <Moment {...{ run, now, place, message }} />}
     </Frame>;
   }
 }

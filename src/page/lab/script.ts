@@ -7,16 +7,27 @@ export function timeInScript(us: number): string {
   return us < 1e6 ? `${us / 1e3}ms` : `${us / 1e6}s`;
 }
 
-const BEFORE_THE_STAGE = /^\s*($|#|title |engines )/;
+const BEFORE_THE_STAGE = /^\s*($|#|(title|engines)\s)/;
 
 // A line `at TIME COMMAND` stands right below the one that begins the stage: times count from there.
 export function withFault(script: string, line: string): string {
   const lines = script.split("\n");
   let stage = lines.findIndex((each) => !BEFORE_THE_STAGE.test(each));
   if (stage < 0) stage = lines.length - 1;
-  while (/^at /.test(lines[stage + 1] ?? "")) ++stage;
+  while (/^\s*at\s/.test(lines[stage + 1] ?? "")) ++stage;
   lines.splice(stage + 1, 0, line);
   return lines.join("\n");
+}
+
+const timeOf = (line: string): number => {
+  const [, amount, unit] = /^\s*at\s+([\d.]+)(us|ms|s)\s/.exec(line) ?? [];
+  return amount ? Math.round(Number(amount) * ({ us: 1, ms: 1e3, s: 1e6 }[unit] ?? 0)) : -1;
+};
+
+// Takes another course from `us` on: what the script did later is left out.
+export function branched(script: string, us: number, command: string): string {
+  const kept = script.split("\n").filter((line) => timeOf(line) <= us).join("\n");
+  return withFault(kept, `at ${timeInScript(us)} ${command}`);
 }
 
 // Commands that end what another one began.

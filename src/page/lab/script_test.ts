@@ -2,13 +2,27 @@ import { deepEqual, equal, rejects } from "node:assert/strict";
 import { test } from "node:test";
 import { parse } from "../diagram/recording";
 import { addressOf, wishOf } from "./address";
-import { faults, timeInScript, withFault } from "./script";
+import { branched, faults, timeInScript, withFault } from "./script";
 
 test("a fault stands below the line that begins the stage, in order", () => {
   const script = "title A lock\n# Who has it?\n\nengines paxos\ncell replicas=3\nuntil serving\n";
   const once = withFault(script, "at 1s kill 2");
   equal(once, "title A lock\n# Who has it?\n\nengines paxos\ncell replicas=3\nat 1s kill 2\nuntil serving\n");
   equal(withFault(once, "at 2s start 2"), once.replace("kill 2\n", "kill 2\nat 2s start 2\n"));
+});
+
+test("another course replaces what came later", () => {
+  const script = "cell\nat 900ms kill 1\nat 1.1s write 2\nat 12s start 1\n";
+  equal(branched(script, 1100000, "pause 3"), "cell\nat 900ms kill 1\nat 1.1s write 2\nat 1.1s pause 3\n");
+});
+
+test("after its story, a run is told by its events", () => {
+  const run = parse(`{"recording":1,"begin":0,"end":99,"places":[{"name":"1","title":"One"}]}
+{"t":1,"at":"1","mark":"kill"}
+{"t":2,"say":"Told"}
+{"t":5,"at":"1","mark":"start"}
+{"t":9,"story_ends":"Why."}`);
+  deepEqual(run.steps.map(({ title }) => title), ["Told", "One restarts", "The story ends here"]);
 });
 
 test("times in scripts are exact", () => {

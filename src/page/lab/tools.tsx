@@ -2,7 +2,7 @@
 import { Component, h } from "preact";
 import { Run } from "../diagram/recording";
 import { span, visible } from "../parts/words";
-import type { Wish } from "./address";
+import { ALL_ENGINES, Wish } from "./address";
 import { faults, timeInScript, withFault } from "./script";
 
 // Where a run comes from, and the way to another one.
@@ -129,7 +129,8 @@ export class ScriptEditor extends Component<{ bench: Bench }, {}> {
         <button class="btn main" disabled={busy} onClick={this.run}>Run <kbd>Ctrl Enter</kbd></button>
         <label class="small soft">seed <input class="field" name="seed" inputMode="numeric" value={String(wish.seed)} /></label>
         {engines.length > 1 && <label class="small soft">engine <select class="field" name="engine" value={wish.engine}>
-          {engines.map((engine, index) => <option value={index ? engine : ""}>{engine}</option>)}</select></label>}
+          {engines.map((engine, index) => <option value={index ? engine : ""}>{engine}</option>)}
+          <option value={ALL_ENGINES}>side by side</option></select></label>}
       </div>
     </section>;
   }

@@ -7,6 +7,8 @@ export class Refused extends Error {
 }
 
 const PATIENCE_MS = 10_000;
+// A proxy may serve the page below a path.
+const BASE = location.origin + location.pathname.replace(/\/$/, "");
 
 // All that is shown is asked for again at once.
 export const refresh = (): boolean => dispatchEvent(new Event("refresh"));
@@ -30,12 +32,12 @@ function heard(something: boolean): void {
 // The answer to a GET, or to a POST of `body`. Throws what went wrong, in words for the reader.
 export async function ask(path: string, body?: object): Promise<Response> {
   const headers: Record<string, string> = {};
-  if (token) headers.Authorization = `Bearer ${token}`;
+  if (token) headers["X-Conclave-Token"] = token; // a proxy may use Authorization itself
   if (body) headers["Content-Type"] = "application/json";
   const patience = new AbortController(), timer = setTimeout(() => patience.abort(), PATIENCE_MS);
   let response: Response;
   try {
-    response = await fetch(path, {
+    response = await fetch(BASE + path, {
       method: body ? "POST" : "GET", headers, body: body && JSON.stringify(body), signal: patience.signal });
   } catch {
     heard(false);

@@ -22,6 +22,9 @@ export function span(us: number): string {
   return `${Math.round(seconds / 86400)} days`;
 }
 
+// The time of a simulation that runs for long: "12.50 s".
+export const clockText = (us: number): string => `${(us / 1e6).toFixed(2)} s`;
+
 const pad = (value: number): string => String(value).padStart(2, "0");
 
 // A moment, in milliseconds since 1970, on the reader's clock: "14:02:11", with the date if it is of another day.
