@@ -34,6 +34,7 @@ def replica(number: int, part: str = "follower", **more: Any) -> dict[str, Any]:
     known = {"id": str(number), "host": f"zoo{number}.example", "part": part, "voter": part != "observer",
              "applied": 918204, "last": 918204, "heard_ms": 40, "sync_ms": times(0.4, 0.9 + number / 10),
              "read_ms": times(0.05, 0.2), "write_ms": times(0.5, 1.6), "connections": 60 + number,
+             "clients": {"zookeeper": 60, "locks": 0, "etcd": number}, "mark": None,
              "build": "0.1.0-735ed470", "age_ms": 300}
     return known | more
 
@@ -41,7 +42,7 @@ def replica(number: int, part: str = "follower", **more: Any) -> dict[str, Any]:
 def unreachable(number: int) -> dict[str, Any]:
     known = replica(number, "unreachable", heard_ms=41000)
     return known | {name: None for name in ("applied", "last", "sync_ms", "read_ms", "write_ms", "connections", "build",
-                                            "age_ms")}
+                                            "age_ms", "clients")}
 
 
 def history(now: int, ids: list[str], *, change: bool = True) -> dict[str, Any]:
@@ -102,7 +103,8 @@ class Cell:
     verdict = {"ok": True, "text": "Serving. All three replicas are caught up.", "may_fail": 1,
                "more": "One of the voters can fail without stopping the cell. Replica 2 has been master since 14:02."}
     figures: dict[str, Any] = {"writes_s": 1240, "reads_s": 18300, "nodes": 51204, "tree_bytes": 38 << 20,
-                               "sessions": 214, "locks": 38, "machines": 41, "transactions": 3}
+                               "sessions": 214, "locks": 38, "machines": 41, "transactions": 3,
+                               "tree_bytes_max": 1 << 30, "keys": None, "leases": 0}
 
     def page(self) -> dict[str, Any]:
         return {"uses": ["console"], "cell": "orders", "engine": "paxos", "build": "0.1.0-735ed470", "self": "2",
@@ -111,7 +113,12 @@ class Cell:
     def cell(self) -> dict[str, Any]:
         master = next((one["id"] for one in self.replicas if one["part"] == "master"), None)
         return {"verdict": self.verdict, "master": master, "ballot": "2.2", "replicas": self.replicas,
-                "figures": self.figures}
+                "figures": self.figures, "stalls": {"count": 0, "latest": []}, "backups": None, "repair": None,
+                "memory": {"data": {"tree": 38 << 20}, "data_max": 1 << 30, "buffers": {"log": 9 << 20},
+                           "buffers_max": 1 << 29, "resident": 70 << 20, "resident_max": 2 << 30, "refusals": 0}}
+
+    def doctor(self) -> dict[str, Any]:
+        return {"findings": []}
 
     def history(self) -> dict[str, Any]:
         return history(self.now, [one["id"] for one in self.replicas])
@@ -183,7 +190,7 @@ class Cell:
         if what == "follow":
             self.asked += 1
             return (200, (Path(__file__).parent / "write.jsonl").read_text()) if self.asked > 1 else (202, {})
-        if what in ("page", "cell", "history", "locks", "log", "transactions"):
+        if what in ("page", "cell", "history", "locks", "log", "transactions", "doctor"):
             return 200, getattr(self, what)()
         return 404, {"error": f"There is no {path}."}
 
@@ -249,7 +256,7 @@ class Empty(Cell):
     """A cell that was made a moment ago, and has nothing in it."""
 
     figures = {"writes_s": 0, "reads_s": 0, "nodes": 1, "tree_bytes": 0, "sessions": 0, "locks": 0, "machines": None,
-               "transactions": 0}
+               "transactions": 0, "tree_bytes_max": 0, "keys": None, "leases": 0}
 
     def __init__(self) -> None:
         super().__init__()
@@ -278,7 +285,8 @@ class Unknown(Cell):
     """Whatever may be null is."""
 
     replicas = [{"id": "1", "host": "", "part": "master", "voter": True} | {name: None for name in (
-        "applied", "last", "heard_ms", "sync_ms", "read_ms", "write_ms", "connections", "build", "age_ms")}]
+        "applied", "last", "heard_ms", "sync_ms", "read_ms", "write_ms", "connections", "build", "age_ms", "clients",
+        "mark")}]
     figures = Cell.figures | {"locks": None, "machines": None, "transactions": None}
 
     def history(self) -> dict[str, Any]:

@@ -73,7 +73,7 @@ class Page:
                 "return document.querySelector('main').outerHTML + [at, scrollY]"
         for width in (1280, 390):
             self.open(f"#lab/{RUN}", width)
-            self.browser.press("Left", "Left")
+            self.browser.press("End", "Left", "Left")
             before = self.browser.run(shown)
             self.browser.press("Left", "Left", "Left")
             expect(self.browser.run(shown) != before, "three steps back change nothing")

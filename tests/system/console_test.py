@@ -10,6 +10,7 @@ import functools
 import gzip
 import http.client
 import json
+import ssl
 import subprocess
 import sys
 from typing import Any
@@ -45,12 +46,13 @@ class ShownCell(Cell):
 class Page:
     """One who has the page of a replica open."""
 
-    def __init__(self, port: int) -> None:
-        self.port = port
+    def __init__(self, port: int, tls: ssl.SSLContext | None = None) -> None:
+        self.port, self.tls = port, tls
         self.token = ""
 
     def ask(self, method: str, path: str, body: object = None, **headers: str) -> tuple[int, dict[str, str], bytes]:
-        connection = http.client.HTTPConnection(HOST, self.port, timeout=SOON_S)
+        connection = (http.client.HTTPSConnection(HOST, self.port, timeout=SOON_S, context=self.tls) if self.tls
+                      else http.client.HTTPConnection(HOST, self.port, timeout=SOON_S))
         if self.token:
             headers["Authorization"] = f"Bearer {self.token}"
         if body is not None:
@@ -73,8 +75,8 @@ class Page:
         status, _, content = self.ask("POST", "/v1/change", what)
         return status, json.loads(content)
 
-    def log_in(self, user: str, password: str) -> str:
-        status, _, content = self.ask("POST", "/v1/login", {"user": user, "password": password})
+    def log_in(self, user: str, password: str, **more: str) -> str:
+        status, _, content = self.ask("POST", "/v1/login", {"user": user, "password": password, **more})
         expect(status == 200, f"login of {user}: {status} {content!r}")
         answer = json.loads(content)
         self.token = answer["token"]
@@ -84,7 +86,7 @@ class Page:
 def page_itself(cell: ShownCell) -> None:
     page = Page(cell.ports[1])
     status, headers, content = page.ask("GET", "/")
-    expect(status == 200 and b'<a href="/metrics">' in content, "no page with links for browsers without scripts")
+    expect(status == 200 and b'<a href="metrics">' in content, "no page with links for browsers without scripts")
     expect("default-src 'none'" in headers["Content-Security-Policy"], f"{headers}")
     _, packed_headers, packed = page.ask("GET", "/", **{"Accept-Encoding": "gzip, deflate"})
     expect(packed_headers["Content-Encoding"] == "gzip" and gzip.decompress(packed) == content, "another page as gzip")
@@ -197,6 +199,11 @@ def changes(cell: ShownCell) -> None:
     expect(page.change(what="create", path="/made", data=data) == (200, {"ok": True, "version": 0}), "create")
     expect(page.change(what="set", path="/made", data="", version=0) == (200, {"ok": True, "version": 1}), "set")
     expect(page.change(what="set", path="/made", data="", version=0)[0] == 409, "sets what another one has changed")
+    expect(page.change(what="set", path="/made", data=7, version=1)[0] == 400, "a number is taken for no data")
+    for version in "0", 1 << 32 | 1:
+        expect(page.change(what="remove", path="/made", version=version)[0] == 400, f"the version {version!r}")
+    for path in "/v1/node", "/v1/log?after=x", "/v1/history?after=-1":
+        expect(page.refused(path) == 400, f"{path} is answered")
     expect(page.change(what="remove", path="/made", version=1)[0] == 200, "remove")
 
 

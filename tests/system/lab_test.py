@@ -126,6 +126,9 @@ def files() -> None:
             file.write_text(CELL.replace("One", "Another"))
             first = json.loads(lab.ask("v1/runs")[1])[0]
             expect(first["title"] == "Another cell" and first["script"] == file.read_text(), f"{first}")
+            for saved in CELL.encode("utf-16"), CELL.encode("utf-8-sig"), CELL.replace("\n", "\r").encode():
+                file.write_bytes(saved)
+                expect(json.loads(lab.ask("v1/runs")[1])[0]["script"] == CELL, f"{saved!r} is read otherwise")
             for arguments, code, words in (([str(file) + "x"], 2, "--list"),
                                            (["--port", lab.url.strip("/").rpartition(":")[2]], 1, "--port 0")):
                 done = subprocess.run([conclave_binary(), "lab", *arguments], capture_output=True, text=True,

@@ -34,7 +34,7 @@ NEEDS = {
     "manners": f"{GATEWAY} zsh fish mandoc",
     "consistency": f"root {GATEWAY} ip nft /usr/lib/*/faketime",
     "two_sites": f"root {GATEWAY} ip nft",
-    "page": "chromedriver",
+    **dict.fromkeys(("page", "faults", "live"), "chromedriver"),
     "site": "chromedriver mkdocs",
     "views": "chromedriver ip",
     "pod": "root ip curl",

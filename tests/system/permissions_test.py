@@ -32,6 +32,8 @@ ROUTES: dict[Route, list[str]] = {
     ("GET", "/v1/nodes"): ["path=/vault", "path=/vault&prefix=pay"], ("GET", "/v1/node"): ["path=/vault"],
     ("GET", "/v1/sessions"): ["find=pay"], ("GET", "/v1/locks"): [], ("GET", "/v1/log"): ["after=0"],
     ("GET", "/v1/registry"): [], ("GET", "/v1/transactions"): [], ("GET", "/v1/follow"): ["follow={follow}"],
+    ("GET", "/v1/doctor"): [], ("GET", "/v1/keys"): ["find=pay"], ("GET", "/v1/key"): ["key=L2tleQ%3D%3D"],
+    ("GET", "/v1/leases"): [], ("GET", "/v1/lease"): ["id=7"], ("GET", "/v1/watches"): [],
     ("POST", "/v1/follow"): [], ("POST", "/v1/change"): [], ("POST", "/v1/login"): [], ("POST", "/v1/logout"): [],
 }
 

@@ -1,6 +1,7 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
-LONG_PARTS=(asan tsan threads races packages release image kubernetes debian13 arm64 peers consistency memory backups)
+LONG_PARTS=(asan tsan threads races packages release image kubernetes debian13 arm64 peers consistency memory backups
+  lab)
 RACE_TESTS=({threads,tls,secure_clients,lock_tls,peer_tls,sasl,client,clients/clients,words,manners,etcdctl,proxy}_test.py
   failover)
 
@@ -46,6 +47,11 @@ long_memory() {
 long_backups() {
   setup_groups build test && build_preset release conclave &&
     "$PYTHON" -B -u "$ROOT/tests/system/scheduled_backup_test.py" --only under_faults --seconds 600 --points 20
+}
+
+long_lab() {
+  setup_groups build test && build_preset release conclave conclave-lab &&
+    "$PYTHON" -B -u "$ROOT/tests/page/faults_test.py" --long
 }
 
 # The README's two commands, in a Debian 13 that has nothing but apt.

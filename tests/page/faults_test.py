@@ -1,0 +1,165 @@
+#!/usr/bin/python3
+"""Breaks the runs of the laboratory and its sandbox in a browser: time goes on, and the checkers report.
+
+Without --long, a few faults are tried. With it, every fault of the menu is tried at five random moments of every run.
+Pictures are left in build/page/pictures. Prints the cases and `N passed, M failed`.
+"""
+import json
+import random
+import sys
+import urllib.request
+
+from page_test import DRAWN, PICTURES, Page, laboratory
+
+from browser import Browser
+from cases import expect, options, run_cases
+
+CLOCK = "document.querySelector('.clock').textContent"
+GREEN = "The checkers find no violation"
+# These protocols are in the laboratory because they can fail.
+UNSAFE = {"3pc", "flood"}
+
+
+def all_of(selector):
+    return f"[...document.querySelectorAll({json.dumps(selector)})]"
+
+
+class Breaker(Page):
+    def __init__(self, browser, url, is_long):
+        super().__init__(browser, url)
+        self.is_long, self.draw = is_long, random.Random(1)
+
+    def settled(self, action):
+        """Does something that changes the address, and waits for the new run."""
+        self.browser.run("window.before = location.hash; window.wasBusy = false; new MutationObserver(() => {"
+                         "wasBusy ||= !!document.querySelector('.busy'); })"
+                         ".observe(document.body, { subtree: true, attributes: true });" + action)
+        self.browser.until(f"location.hash !== before && wasBusy && {DRAWN}")
+
+    def verdict(self, what, may_break=False):
+        error, checks = self.browser.run("return ['[role=alert]', '.checks'].map((it) => "
+                                         "document.querySelector(it)?.textContent)")
+        expect(not error and (GREEN in checks or (may_break and "A check failed: " in checks)),
+               f"{what}: {error or checks}")
+        return GREEN in checks
+
+    def inject(self, address, moment, fault):
+        """Returns nothing if no participant can suffer it then, and otherwise whether the checkers are green."""
+        browser = self.browser
+        browser.run("await new Promise((next) => setTimeout(next));")
+        browser.press("Home", *["Right"] * moment, "f")
+        browser.until("document.querySelector('[role=dialog]')")
+        buttons = f"{all_of('[role=dialog] td button')}.filter((it) => it.textContent === {fault!r})"
+        if not (count := browser.run(f"return {buttons}.length")):
+            browser.press("Escape")
+            return None
+        before = browser.run(f"return {CLOCK}")
+        self.settled(f"{buttons}[{self.draw.randrange(count)}].click()")
+        what = f"{address}, {fault} at {before}"
+        is_green = self.verdict(what, address.split("/")[1] in UNSAFE)
+        expect("end of run" not in browser.run("return document.querySelector('.controls').textContent"),
+               f"{what}: time stops")
+        self.settled("history.back()")
+        return is_green
+
+    def runs(self):
+        with urllib.request.urlopen(f"{self.url}v1/runs") as answer:
+            addresses = [f"#lab/{story['id']}" for story in json.load(answer)] + ["#lab/crash/engine=all"]
+        results = []
+        for address in addresses if self.is_long else ["#lab/failover", "#lab/raft", addresses[-1]]:
+            self.open(address)
+            expect(self.browser.run(f"return {CLOCK}") == "0", f"{address} does not open at its start")
+            self.browser.press("m")
+            for _ in range(5 if self.is_long else 1):
+                moment = self.draw.randrange(self.draw.choice((30, 400)))
+                for fault in ("kill", "power-cut", "pause", "isolate", "start", "resume", "heal"):
+                    results.append(self.inject(address, moment, fault))
+            self.check(address)
+        return f"{results.count(True)} faults with green checkers, {results.count(False)} with a reported violation"
+
+    def act(self, command):
+        """Presses a button whose command begins so, if there is one."""
+        buttons = f"{all_of('.act')}.filter((it) => it.dataset.command.startsWith({command!r}))"
+        if count := self.browser.run(f"return {buttons}.length"):
+            self.settled(f"{buttons}[{self.draw.randrange(count)}].click()")
+        return count > 0
+
+    def step(self, until):
+        """Steps forward until an expression holds."""
+        self.browser.run("for (let n = 0; n < 2000; ++n) { document.querySelector('.controls .on').click();"
+                         "await new Promise((next) => setTimeout(next));"
+                         f"if ({until}) return; }} throw new Error('it does not come')")
+
+    def sandbox(self):
+        done = 0
+        for engine in ("raft", "paxos", "zab") if self.is_long else ("zab",):
+            self.open(f"#lab/sandbox/engine={engine}")
+            self.browser.until(f"{CLOCK} !== '0.00 s'")
+            self.browser.press("Home")
+            self.browser.run("document.querySelector('[type=checkbox]').click()")
+            for _ in range(5 if self.is_long else 1):
+                for command in ("write", "pause", "resume", "kill", "start", "isolate", "heal", "cut", "heal", "add",
+                                "remove", "drop", "clog"):
+                    self.step(f"n >= {self.draw.randrange(20)}")
+                    done += self.act(command)
+                    self.verdict(f"{engine}, {command}")
+            before = self.browser.run(f"return {CLOCK}")
+            self.browser.press("Space")
+            self.browser.until(f"{CLOCK} !== {before!r}")
+            self.check(f"the sandbox with {engine}")
+        return f"{done} actions"
+
+    def old_leader(self):
+        """A leader that is cut off does not commit. After a step back, another course replaces that one."""
+        events = "document.querySelector('.events').textContent"
+        self.open("#lab/sandbox")
+        self.browser.press("Home")
+        self.step(f"/Replica \\d: leader/.test({events})")
+        leader = self.browser.run(f"return /Replica (\\d): leader/.exec({events})[1]")
+        self.step("n >= 10")
+        expect(self.act(f"isolate {leader}") and self.act(f"write {leader}"), "the buttons are missing")
+        self.step(f"/Replica [^{leader}]: leader/.test({events})")
+        self.step("n >= 6")
+        expect("v1 committed" not in self.browser.run(f"return {events}"), "a minority has committed")
+        self.pictures("sandbox")
+        self.browser.press("Home", "Right")
+        self.step(f"/leader/.test({events})")
+        expect(self.act("add 4"), "the replica that is no member cannot be added")
+        self.step("document.querySelector('[data-command=\"remove 4\"]') && n >= 100")
+        expect("partition" not in self.browser.run(f"return {events}"), "the former course goes on")
+
+    def beside(self):
+        self.open("#lab/cut_off/engine=all")
+        self.browser.press(*["Right"] * 8)
+        titles = self.browser.run(f"return {all_of('.beside > div > :first-child h2')}.map((it) => it.textContent)")
+        expect(titles == ["Multi-Paxos", "Raft", "Zab"], str(titles))
+        self.pictures("beside")
+        self.open("#lab/first_raft")
+        self.browser.press("Right", "Right", "Right", "Right", "Right")
+        said = self.browser.run("return document.querySelector('main').textContent")
+        expect("leader, term 1" in said and "ballot" not in said and "master" not in said, said)
+        expect(self.browser.run(f"return {all_of('.diagram .arrow')}.length") == 2, "messages of other steps are drawn")
+        self.pictures("lesson")
+
+    def pictures(self, name):
+        for width in 1280, 390:
+            for theme in "light", "dark":
+                self.browser.look(width, theme)
+                self.browser.run("await new Promise((next) => setTimeout(next, 200));")
+                self.browser.picture(PICTURES / f"{name}-{width}-{theme}.png")
+                self.check(f"{name} at {width} px")
+
+
+def main():
+    names = ["runs", "sandbox", "old_leader", "beside"]
+    parser = options(names, __doc__)
+    parser.add_argument("--long", action="store_true", help="every fault at five moments of every run")
+    arguments = parser.parse_args()
+    PICTURES.mkdir(parents=True, exist_ok=True)
+    with laboratory() as url, Browser() as browser:
+        breaker = Breaker(browser, url, arguments.long)
+        return run_cases({name: getattr(breaker, name) for name in names}, arguments.only)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

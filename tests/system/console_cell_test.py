@@ -1,0 +1,168 @@
+#!/usr/bin/python3
+"""What the console shows of etcd keys and of a cell's health, and the console over HTTPS.
+
+Prints the cases and `N passed, M failed`.
+"""
+import base64
+import ssl
+import subprocess
+import sys
+import time
+import urllib.parse
+
+from cases import expect, run_chosen
+from cell import HOST, free_ports, wait_for
+from console_test import Page
+from permissions_test import SOON_S, SUPER, ConsoleCell
+
+
+def asked(path, **keys):
+    return f"{path}?{urllib.parse.urlencode({name: base64.b64encode(key) for name, key in keys.items()})}"
+
+
+def names(page, query=""):
+    return [base64.b64decode(row["key"]) for row in page.get(f"/v1/keys?{query}")["keys"]]
+
+
+def login_status(page, user, password, **more):
+    return page.ask("POST", "/v1/login", {"user": user, "password": password, **more})[0]
+
+
+def keys():
+    with ConsoleCell(3) as cell:
+        cell.start()
+        cell.wait_open()
+        number = cell.followers()[0]
+        api, page = cell.api(number), cell.page(number)
+        many = [b"/many/%03d" % n for n in range(250)]
+        api.put_many(dict.fromkeys(many, b"x" * 10_000))
+        api.call("lease/grant", ID=7, TTL=600)
+        api.put(b"/app/\xff", b"first")
+        api.call("kv/deleterange", key=b"/app/\xff")
+        api.put(b"/app/\xff", b"second", lease=7)
+        api.put(b"/secret", b"hidden", lease=7)
+
+        first = page.get("/v1/keys?prefix=/many/")
+        expect(names(page, "prefix=/many/") + names(page, f"prefix=/many/&from={first['next']}") == many, "two pages")
+        expect(names(page, "find=y/24") == many[240:], "a search by text")
+        versions = page.get(asked("/v1/key", key=b"/app/\xff"))["versions"]
+        expect([(base64.b64decode(one["value"]), one["version"], one["lease"]) for one in versions]
+               == [(b"second", 1, "7"), (b"", 0, None), (b"first", 1, None)], str(versions))
+        api.call("kv/compaction", revision=versions[1]["revision"])
+        expect(len(page.get(asked("/v1/key", key=b"/app/\xff"))["versions"]) == 2, "a compacted version is shown")
+        expect(page.get("/v1/leases")["leases"] == [{"id": "7", "ttl_s": 600, "keys": 2}], "the leases")
+        expect(500 < page.get("/v1/lease?id=7")["left_s"] <= 600, "the time that the lease has left")
+        shown = page.get("/v1/cell")
+        expect(shown["figures"]["tree_bytes"] > shown["memory"]["data"]["keys"] > 2_500_000, str(shown["memory"]))
+
+        with api.watch(0):
+            expect(len(page.get(asked("/v1/watches", key=b"/secret"))["watches"]) == 1, "the watcher")
+            master = cell.page(cell.master())
+            wait_for(lambda: (master.get("/v1/cell")["replicas"][number - 1]["clients"] or {}).get("etcd"), SOON_S,
+                     "the etcd client of another replica", 0.2)
+            api.add_user("app", "pw", "apps", {"key": b"/app/", "range_end": b"/app0", "permType": "READ"})
+            api.enable_authentication("root")
+            for path in "/v1/keys", asked("/v1/key", key=b"/secret"), "/v1/leases", "/v1/lease?id=7", "/v1/watches":
+                expect(page.refused(path) == 403, f"{path} without a login")
+        page.log_in("app", "pw")
+        expect(page.refused("/v1/keys") == 403, "a digest login of the same name reads keys")
+        expect(login_status(page, "app", "wrong", **{"as": "etcd"}) == 401, "a wrong password")
+        page.log_in("app", "pw", **{"as": "etcd"})
+        with api.watch(0):
+            expect(page.get("/v1/watches")["watches"] == [], "a watch of keys that the user may not read")
+        expect(names(page) == [b"/app/\xff"], "keys that the user may not read")
+        expect(page.refused(asked("/v1/key", key=b"/secret")) == 403, "a value that the user may not read")
+        expect(page.get("/v1/lease?id=7")["names"] == [base64.b64encode(b"/app/\xff").decode()], "the lease's keys")
+        api.call("auth/user/changepw", name="app", password="new")
+        expect(page.refused("/v1/keys") == 403, "the login outlives its password")
+        expect(names(cell.page(number, *SUPER), "prefix=/s") == [b"/secret"], "the super user")
+
+
+def incidents():
+    """A lost quorum that restarted replicas end, an expired lease, and a primary by its --id."""
+    with ConsoleCell(3) as cell:
+        cell.settings |= {"conclave.consensus.election_timeout_min_ms": 15_000,
+                          "conclave.consensus.election_timeout_max_ms": 16_000}
+        cell.configure(cell.replicas[3])  # it is never elected
+        cell.start()
+        cell.wait_open()
+        page = cell.page(3)
+
+        def findings():
+            return {one["check"]: one["severity"] for one in page.get("/v1/doctor")["findings"] or []}
+
+        wait_for(lambda: findings().keys() == {"zone", "backup", "settings"}, SOON_S, findings, 0.2)
+        cell.api(3).call("lease/grant", ID=0xabc, TTL=2)
+        cell.api(3).put(b"key", lease=0xabc)
+        expired, = wait_for(lambda: page.get("/v1/history")["incidents"], SOON_S, "the expired lease", 0.2)
+        expect(expired["name"] == "abc" and "Its key was deleted" in expired["why"], str(expired))
+        with subprocess.Popen([cell.binary, "elect", "--servers", cell.chubby_hosts(), "/primary", "--id", "web1:80",
+                               "--", "sh", "-c", "echo elected; exec cat"], stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE) as primary:
+            primary.stdout.readline()
+            wait_for(lambda: [lock["holders"][0]["id"] for lock in page.get("/v1/locks")["locks"]] == ["web1:80"],
+                     SOON_S, "the holder's --id", 0.1)
+
+        cell.kill(1)
+        cell.kill(2)
+        wait_for(lambda: findings().get("master") == "critical", SOON_S, findings, 0.2)
+        time.sleep(2)
+        cell.start(1, 2)
+        cell.wait_serving()
+
+        def shows_outage(of):
+            of.get("/v1/cell")
+            masters = of.get("/v1/history")["masters"]
+            last = max(masters, key=lambda change: change["at"])
+            return (last["silent_ms"] or 0) > 2000 and "needs a majority" in last["why"]
+
+        said = cell.conclave("why", "master", "--servers", cell.hosts())
+        expect(" s." in said.splitlines()[-2].partition("Writes were unavailable for")[2], said)
+        for number in cell.replicas:
+            wait_for(lambda: shows_outage(cell.page(number)), SOON_S, f"the outage at replica {number}", 0.2)
+
+
+def https():
+    port, = free_ports(1)
+    with ConsoleCell(1) as cell:
+        pem = cell.directory / "server.pem"
+
+        def renew():
+            made = subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=console",
+                                   "-addext", f"subjectAltName=IP:{HOST}", "-keyout", "-"], capture_output=True,
+                                  check=True)
+            pem.with_suffix(".new").touch(0o600)
+            pem.with_suffix(".new").write_bytes(made.stdout)
+            pem.with_suffix(".new").rename(pem)
+            return ssl.create_default_context(cafile=pem)
+
+        page = Page(port, renew())
+        cell.settings |= {"conclave.http.tls_port": port, "conclave.http.tls_address": HOST,
+                          "conclave.tls.certificate": pem}
+        cell.configure(cell.replicas[1])
+        cell.start()
+        cell.wait_open()
+        expect(page.ask("GET", "/", Host="console.example")[0] == 200 and page.get("/v1/page")["needs_login"], "page")
+        for row in cell.page(1).get("/v1/routes"):
+            if row["access"] != "local" and row["path"] != "/v1/page":
+                status = page.ask(row["method"], row["path"], {} if row["method"] == "POST" else None)[0]
+                expect(status == 401, f"{row} without a login: {status}")
+        expect(login_status(page, "anybody", "any") == 401, "a digest login over HTTPS")
+        page.token = cell.page(1, "anybody", "any").token
+        expect(page.refused("/v1/nodes") == 401, "the token of a digest login over HTTPS")
+        page.log_in(*SUPER)
+        expect(page.change(what="create", path="/remote")[0] == 200, "a change over HTTPS")
+
+        page.tls = renew()
+
+        def is_renewed():
+            try:
+                return page.get("/v1/node?path=/remote")
+            except OSError:
+                return False
+
+        wait_for(is_renewed, SOON_S, "the new certificate", 0.2)
+
+
+if __name__ == "__main__":
+    sys.exit(run_chosen({case.__name__: case for case in (keys, incidents, https)}, __doc__))
