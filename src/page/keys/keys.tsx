@@ -62,7 +62,7 @@ export class KeysView extends Component<{ chosen: string }, State> {
   render({ chosen }: { chosen: string }, { prefix, find, from }: State): JSX.Element {
     const name = keyOf(chosen);
     const row = (one: Keys["keys"][0]) => <tr key={one.key} class={one.key === name ? "on" : ""}>
-      <td><KeyLink name={one.key} /></td><td>{bytes(one.bytes)}</td><td>{one.revision}</td>
+      <td><KeyLink name={one.key} /></td><td class="cut">{bytes(one.bytes)}</td><td>{one.revision}</td>
       <td>{one.lease && <a href={`#leases/${one.lease}`} title={one.lease}>yes</a>}</td></tr>;
     // A search for a text may have to look at every key, so it is not repeated by itself.
     return <div class={`grid${name ? " chosen-first" : ""}`}>

@@ -189,7 +189,9 @@ std::string recording_of(const FollowedWrite& followed) {
   const PickedWrite& write = followed.write;
   Recording out;
   out.set_title(
-      fmt::format("{}, requested by a client of replica {}", write.text, name_of(write.origin)),
+      write.origin == ReplicaId()
+          ? fmt::format("{}, started by the master", write.text)
+          : fmt::format("{}, requested by a client of replica {}", write.text, name_of(write.origin)),
       "This trace shows the path of one write through this cell. Because clocks differ, a follower's times are "
       "estimated from the master's round trip to it, assuming the same network delay in both directions.");
   Events events;
