@@ -430,7 +430,8 @@ bool CellStage::serving() {
   const auto master = cell_->master();
   if (!master) return false;
   return std::ranges::all_of(cell_->replicas(), [&](ReplicaId id) {
-    return !cell_->running(id) || (cell_->up(id) && cell_->at(id).serving());
+    const bool is_member = cell_->membership().find(id) != nullptr;
+    return !is_member || !cell_->running(id) || (cell_->up(id) && cell_->at(id).serving());
   });
 }
 
