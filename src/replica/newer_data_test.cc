@@ -25,7 +25,7 @@ class LaterRelease final : public EngineObserver {
   bool is_active = false;
 };
 
-TEST(NewerData, StopsARunningReplicaAndIsRefusedAtTheNextStart) {
+TEST(NewerData, StopsARunningReplicaAndStopsItAgainAfterARestart) {
   LaterRelease later;
   TestCell cell(3, 1, [&](Options& options) { options.engine_observer = &later; });
   const ReplicaId only = cell.wait_for_master();
@@ -40,8 +40,9 @@ TEST(NewerData, StopsARunningReplicaAndIsRefusedAtTheNextStart) {
   cell.world.host(only).crash(sim::Crash::kill);
   cell.world.host(only).restart();
   cell.world.run_for(Duration::seconds(1));
-  ASSERT_TRUE(cell.process(only).refused);
-  EXPECT_THAT(cell.process(only).refused->message, HasSubstr("was written by a newer release"));
+  // The journal does not say that the entry is committed, so recovery does not apply it yet.
+  ASSERT_TRUE(cell.process(only).fatal);
+  EXPECT_THAT(cell.process(only).fatal->message, HasSubstr("was written by a newer release"));
 }
 
 }  // namespace

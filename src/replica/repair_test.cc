@@ -19,7 +19,7 @@ constexpr Duration kLong = Duration::seconds(60);
 class Repairing : public testing::Test {
  protected:
   void SetUp() override {
-    cell.wait_for_master();
+    ASSERT_TRUE(cell.sync(cell.wait_for_master()));
     ASSERT_TRUE(cell.converge());
     ASSERT_EQ(change({.enabled = true,
                       .replace_after = Duration::seconds(5),

@@ -126,7 +126,7 @@ TEST_F(PageTest, ANodeHasAllOfItsFields) {
        "rights": "world: all"}]})"));
   EXPECT_THAT(get("/v1/node?path=/nothing"), HasSubstr("404 /nothing: there is no such node"));
   EXPECT_THAT(get("/v1/nodes?path=/nothing"), HasSubstr("404 "));
-  EXPECT_EQ(get("/v1/node")["path"], "/");
+  EXPECT_THAT(get("/v1/node"), HasSubstr("400 the parameter `path` is required"));
   EXPECT_THAT(get("/v1/node?path=app"), HasSubstr("404 "));
 }
 
