@@ -4,6 +4,7 @@
 Prints the cases and `N passed, M failed`.
 """
 import base64
+import json
 import ssl
 import subprocess
 import sys
@@ -73,8 +74,13 @@ def keys():
         expect(names(page) == [b"/app/\xff"], "keys that the user may not read")
         expect(page.refused(asked("/v1/key", key=b"/secret")) == 403, "a value that the user may not read")
         expect(page.get("/v1/lease?id=7")["names"] == [base64.b64encode(b"/app/\xff").decode()], "the lease's keys")
+        expect(page.change(what="create", path="/by-app")[0] == 403, "an etcd user changes the tree")
+        for _ in range(15):
+            expect(login_status(cell.page(number), "app", "pw", **{"as": "etcd"}) == 200, "one of 16 logins")
+        page.get("/v1/nodes")
+        cell.page(number, *SUPER)  # takes the place of one of them
         api.call("auth/user/changepw", name="app", password="new")
-        expect(page.refused("/v1/keys") == 403, "the login outlives its password")
+        expect(page.refused("/v1/nodes") == 401, "the login outlives its password")
         expect(names(cell.page(number, *SUPER), "prefix=/s") == [b"/secret"], "the super user")
 
 
@@ -164,5 +170,29 @@ def https():
         wait_for(is_renewed, SOON_S, "the new certificate", 0.2)
 
 
+def proxy():
+    """What an ingress publishes, and the headline while the key history fills its half of the memory."""
+    def forwarded(address):
+        return {"X-Forwarded-Proto": "https", "X-Forwarded-For": address}
+
+    with ConsoleCell(1, **{"conclave.http.proxies": HOST, "conclave.memory.tree_bytes_max": "2000000"}) as cell:
+        cell.start()
+        cell.wait_open()
+        page, here = cell.page(1), forwarded("192.0.2.7")
+        for path in "/metrics", "/commands/server_stats":
+            expect(page.ask("GET", path)[0] == 200 and page.ask("GET", path, **here)[0] == 404, f"{path} is published")
+        login = page.ask("POST", "/v1/login", {"user": SUPER[0], "password": SUPER[1]}, **here)
+        page.token = json.loads(login[2])["token"]
+        expect(page.ask("GET", "/v1/nodes", **forwarded("198.51.100.9"))[0] == 401, "a login from another address")
+
+        def verdict():
+            return json.loads(page.ask("GET", "/v1/cell", **here)[2])["verdict"]
+
+        wait_for(lambda: verdict()["ok"], SOON_S, verdict, 0.2)
+        for _ in range(10):
+            cell.api().put(b"key", bytes(95_000))
+        wait_for(lambda: "recent versions of etcd keys" in verdict()["more"], SOON_S, verdict, 0.2)
+
+
 if __name__ == "__main__":
-    sys.exit(run_chosen({case.__name__: case for case in (keys, incidents, https)}, __doc__))
+    sys.exit(run_chosen({case.__name__: case for case in (keys, incidents, https, proxy)}, __doc__))

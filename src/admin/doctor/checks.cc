@@ -296,7 +296,7 @@ class Checks {
     const int64_t percent = used / (limit / 100);
     add("memory", percent >= kMemoryFullPercent && replica.leads(),
         fmt::format("the data of {} takes {} % of its memory limit of {} MiB; a master refuses writes at the limit",
-                    name, percent, limit >> 20),
+                    name, percent, (limit + (1 << 19)) >> 20),
         "Delete data, or add memory and raise memory.bytes and memory.tree_bytes_max if they are set.");
   }
 

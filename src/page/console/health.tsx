@@ -40,7 +40,7 @@ export const Memory = ({ memory, self }: { memory: Cell["memory"]; self: string 
       <Use name="Process" used={memory.resident} limit={memory.resident_max} />
     </ul>
     {memory.refusals > 0 && <p class="notice">Since it started, this replica has refused {count(memory.refusals, "write")} as
-      the master, because the data had reached its limit.</p>}
+      the master, because the data had reached its limit, or the key history half of it.</p>}
   </Card>;
 
 export const Stalls = ({ stalls, self }: { stalls: Cell["stalls"]; self: string }): JSX.Element =>

@@ -16,7 +16,8 @@ export function Reasons({ history: { masters, incidents } }: { history: History 
     <ul class="lines">{[...(isForgotten ? [longest] : []), ...shown].reverse().map(({ n, at, from, to, why, silent_ms }) => <li key={`m${n}`}>
       {silent_ms !== null && <span class="badge aside">{span(silent_ms * 1000)} without writes</span>}
       {isForgotten && n === longest.n && <span class="warn">Longest outage: </span>}
-      <b>{moment(at)}</b> {from === null ? `replica ${to} elected` : `replica ${from} to ${to}`}<br />
+      <b>{moment(at)}</b> {from === null ? `replica ${to} elected` : from === to ? `replica ${to} elected again`
+        : `replica ${from} to ${to}`}<br />
       <span class="soft">{visible(why)}{(silent_ms ?? 0) > LONG_OUTAGE_MS && !why.includes("majority")
         && " An election takes this long while no majority of the voters is connected."}</span></li>)}</ul>
     {incidents.length > 0 && <h2 class="next">

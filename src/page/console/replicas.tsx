@@ -35,7 +35,7 @@ function Axis({ history, now }: { history: History; now: number }): JSX.Element 
 
 function Position({ replica, cell }: { replica: Replica; cell: Cell }): JSX.Element {
   if (replica.part === "unreachable") {
-    const silence = replica.heard_ms === null ? "never seen" : `no contact for ${span(replica.heard_ms * 1000)}`;
+    const silence = replica.heard_ms === null ? "no contact" : `no contact for ${span(replica.heard_ms * 1000)}`;
     return <span class="bad">{silence}</span>;
   }
   if (replica.applied === null) return <span class="faint">unknown</span>;

@@ -96,7 +96,7 @@ export function Logs({ run, now }: { run: Run; now: number }): JSX.Element | nul
     return <span class={`entry ${look}${long}`} title={it.text}>{withText ? `${index}: ${it.text}` : write ?? index}</span>;
   };
   return <section class="card wider">
-    <header class="wraps"><h2>Logs</h2><span class="small faint">outlined: not known to be committed</span>
+    <header class="wraps"><h2>Logs</h2><span class="small faint">numbered by index; outlined: not known to be committed</span>
       {ballots.map((ballot) => <span class="small soft"><i class={`key k${colour(run, ballot)}`} />{ballotText(run, ballot)}</span>)}</header>
     <div class="logs">{all.flatMap((log) => [
       <b>{run.places[log.place].title}</b>,

@@ -1,6 +1,7 @@
 #include "server/http/figures.h"
 
 #include "base/printing/tree_limit.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::server {
 
@@ -22,6 +23,7 @@ Figures take_figures(const replica::ReplicaPort& replica, const frontend::zookee
   const state::Service& state = replica.state();
   Figures figures;
   figures.replica = replica.status();
+  figures.overwritten_bytes = state.keyspace().history_bytes() - state.keyspace().deleted_bytes();
   figures.serving = replica.serving();
   figures.mode = frontend::zookeeper::server_mode(
       figures.replica, settings.read_only_mode_enabled && !figures.serving && !replica.healing());

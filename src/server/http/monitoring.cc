@@ -97,7 +97,11 @@ void Monitoring::listen(const HttpSettings& http) {
   if (http.enabled) {
     // Several servers of one machine want the usual port: the first one gets it, which needs no warning.
     listen(at(http.address, http.port), http.port == HttpSettings().port,
-           [this](const HttpRequest& request) { return answer(request); });
+           [this, has_proxies = !http.proxies.empty()](const HttpRequest& request) {
+             // A proxy publishes only the console, because metrics and commands require no login.
+             const bool is_forwarded = has_proxies && !request.header("X-Forwarded-Proto").empty();
+             return is_forwarded ? page_(request) : answer(request);
+           });
   }
   if (http.exporter) {
     listen(at(http.exporter_address, http.exporter_port), /*usual=*/false, [this](const HttpRequest& request) {

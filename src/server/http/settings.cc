@@ -48,7 +48,10 @@ Places places_of(const HttpSettings& http) {
                       .required = false});
   };
   if (http.enabled) add("http.port", http.address, http.port);
-  if (http.tls_port != 0) add("http.tls_port", http.tls_address, http.tls_port);
+  if (http.tls_port != 0) {
+    add("http.tls_port", http.tls_address, http.tls_port);
+    places.back().required = true;
+  }
   if (http.exporter) add("http.exporter_port", http.exporter_address, http.exporter_port);
   return places;
 }

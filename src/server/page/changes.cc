@@ -139,6 +139,9 @@ HttpAnswer hand_over(PageClient& page, const Question& question, const HandOver&
 HttpAnswer change(PageClient& page, const Question& question, const HandOver& hand) {
   const Body body(question.http.body);
   if (auto refused = body.refuse()) return *std::move(refused);
+  if (!etcd_caller(question.viewer->who).user.empty()) {
+    return refusal(403, "an etcd user cannot change nodes: log in as a user of the cell");
+  }
   const std::string what = body.text("what");
   if (what == "hand_over") return hand_over(page, question, hand, body.text("path"));
   if (what == "create" || what == "set" || what == "remove") return change_node(page, question, what, body);

@@ -36,6 +36,10 @@ Result<> PagePart::start() {
                           .audit_log = clients.settings().audit_log};
   login_.offer(&rules.locks);
   if (keys_open_) rules.etcd = std::bind_front(&PagePart::prove_etcd_user, this);
+  rules.is_etcd_user_current = [this](const state::Identities& who) {
+    const keys::Users& users = replica_.port().state().keyspace().users();
+    return users.enabled() && users.admit(etcd_caller(who)) == keys::Code::ok;
+  };
   lock_delays_ = std::make_unique<LockDelayEnds>(env.clock, replica_.port());
   waiters_ = std::make_unique<Waiters>(env.clock, replica_.port(), locks_.server());
   sessions_ = std::make_unique<PageSessions>(env.clock, env.executor, env.entropy, std::move(rules),
@@ -58,7 +62,9 @@ Result<> PagePart::start() {
 // The mark is taken first, so that a password which changes during the check is not accepted.
 void PagePart::prove_etcd_user(const std::string& user, const std::string& password, const std::string& host,
                                PageLogins::Rules::EtcdDone done) {
-  const keys::Users::User* const known = replica_.port().state().keyspace().users().find(user);
+  const keys::Users& users = replica_.port().state().keyspace().users();
+  if (!users.enabled()) return done(fail(ErrorKind::unsupported, "etcd authentication is not enabled"));
+  const keys::Users::User* const known = users.find(user);
   const state::Identity identity = etcd_identity({.user = user, .mark = known == nullptr ? 0 : known->mark()});
   etcd_()->check_password(user, password, host, [identity, done = std::move(done)](const Result<>& checked) {
     done(checked ? Result<state::Identity>(identity) : std::unexpected(checked.error()));

@@ -44,6 +44,7 @@ void PageLogins::prove(const Attempt& attempt, Done done) {
               .guesser = guesser,
               .is_remote = attempt.is_remote,
               .who = {},
+              .mark = mark_of(user),
               .done = std::move(done)};
   login::add_digest(user + ":" + password, rules_.super_digest, &claim.who);
 
@@ -68,6 +69,16 @@ void PageLogins::prove(const Attempt& attempt, Done done) {
   accept(std::move(claim), "digest");
 }
 
+std::string PageLogins::mark_of(const std::string& user) const {
+  const auto accounts = rules_.locks.accounts ? rules_.locks.accounts() : nullptr;
+  std::string mark = accounts == nullptr ? "" : accounts->mark_of(user);
+  const auto users = rules_.zookeeper.users ? rules_.zookeeper.users() : nullptr;
+  if (const sasl::Secret* const secret = users == nullptr ? nullptr : users->find(user)) {
+    mark.append(secret->plain.begin(), secret->plain.end());
+  }
+  return mark;
+}
+
 void PageLogins::prove_etcd_user(const Attempt& attempt, Done done) const {
   if (!rules_.etcd || !lets_in({})) {
     return done(std::unexpected(
@@ -77,9 +88,13 @@ void PageLogins::prove_etcd_user(const Attempt& attempt, Done done) const {
   }
   rules_.etcd(
       attempt.user, attempt.password, guesser_of(attempt),
-      [name = "etcd:" + attempt.user, done = std::move(done)](const Result<state::Identity>& identity) {
-        if (identity) return done(Proved{.name = name, .who = {*identity}});
+      [this, name = "etcd:" + attempt.user, done = std::move(done)](const Result<state::Identity>& identity) {
+        if (identity) {
+          const state::Identities who{*identity};
+          return done(Proved{.name = name, .who = who, .holds = std::bind_front(rules_.is_etcd_user_current, who)});
+        }
         const Error& error = identity.error();
+        if (error.kind == ErrorKind::unsupported) return done(std::unexpected(refusal(403, error.message)));
         done(std::unexpected(error.kind == ErrorKind::limit              ? too_many_guesses()
                              : error.kind == ErrorKind::invalid_argument ? refusal(401, "wrong user or password")
                                                                          : refusal(503, error.message)));
@@ -98,7 +113,9 @@ void PageLogins::accept(Claim claim, std::string_view scheme) {
     checks_.guesses().note_wrong(claim.guesser, claim.user, clock_.now());
     return refuse(claim);
   }
-  claim.done(Proved{.name = std::string(scheme) + ":" + claim.user, .who = std::move(claim.who)});
+  claim.done(Proved{.name = std::string(scheme) + ":" + claim.user,
+                    .who = std::move(claim.who),
+                    .holds = [this, user = claim.user, mark = claim.mark] { return mark_of(user) == mark; }});
 }
 
 // The log does not name the user, which may be a password.

@@ -36,6 +36,8 @@ class PageLogins {
     using EtcdDone = std::function<void(Result<state::Identity>)>;
     std::function<void(const std::string& user, const std::string& password, const std::string& host, EtcdDone)> etcd =
         nullptr;
+    // Whether the etcd user of these identities still exists, with the same password.
+    std::function<bool(const state::Identities&)> is_etcd_user_current = nullptr;
   };
   struct Attempt {
     std::string user, password;
@@ -49,6 +51,7 @@ class PageLogins {
   struct Proved {
     std::string name;  // "sasl:alice", as access lists have it
     state::Identities who;
+    std::function<bool()> holds;  // false once the user has been removed or has another password
   };
   using Done = std::function<void(std::expected<Proved, HttpAnswer>)>;
   // `done` is called once, now or later.
@@ -63,8 +66,11 @@ class PageLogins {
     std::string guesser;  // for the limit of wrong passwords
     bool is_remote = false;
     state::Identities who;  // proved already: a digest
+    std::string mark;       // mark_of(user) before the password was checked
     Done done;
   };
+  // Changes when the files of users give this user another password, or none.
+  std::string mark_of(const std::string& user) const;
   void prove_etcd_user(const Attempt& attempt, Done done) const;
   // `scheme`: of the identity that the password proves.
   void accept(Claim claim, std::string_view scheme);

@@ -12,14 +12,14 @@ namespace {
 
 constexpr char kEtcdScheme[] = "etcd";
 
-keys::Caller caller_of(const state::Identities& who) {
+}  // namespace
+
+keys::Caller etcd_caller(const state::Identities& who) {
   const auto found = std::ranges::find(who, kEtcdScheme, &state::Identity::scheme);
   if (found == who.end()) return {};
   const size_t at = found->id.rfind('@');
   return {.user = found->id.substr(0, at), .mark = parse_hex<uint64_t>(found->id.substr(at + 1)).value_or(0)};
 }
-
-}  // namespace
 
 state::Identity etcd_identity(const keys::Caller& caller) {
   return {.scheme = kEtcdScheme, .id = fmt::format("{}@{:x}", caller.user, caller.mark)};
@@ -31,7 +31,7 @@ Permissions::Permissions(const replica::ReplicaPort& replica, const state::Ident
       is_super_(std::ranges::any_of(who, [](const state::Identity& one) { return one.scheme == "super"; })),
       is_serving_(replica.serving()),
       keys_open_(keys_open),
-      caller_(caller_of(who)) {}
+      caller_(etcd_caller(who)) {}
 
 std::string Permissions::path(std::string_view path) const {
   return std::string(may_see(path) ? path : kHiddenPath);

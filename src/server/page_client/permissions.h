@@ -21,6 +21,8 @@ namespace conclave::server {
 
 // The identity of a console login as an etcd user. It is void once the user has another password.
 state::Identity etcd_identity(const keys::Caller& caller);
+// The etcd user among these identities. Its name is empty if there is none.
+keys::Caller etcd_caller(const state::Identities& who);
 
 class Permissions {
  public:

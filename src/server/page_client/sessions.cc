@@ -6,6 +6,7 @@
 #include "base/codec/base64.h"
 #include "base/crypto/secret.h"
 #include "security/login/identities.h"
+#include "wire/http/server.h"
 
 namespace conclave::server {
 namespace {
@@ -24,6 +25,12 @@ bool is_verified(const state::Identities& who) {
   return std::ranges::any_of(who, [](const state::Identity& one) { return one.scheme != "digest"; });
 }
 
+// A browser may alternate between the loopback addresses.
+std::string place_name(const std::string& host) {
+  std::string address = login::ip_id(host);
+  return http::is_loopback(address) ? "localhost" : address;
+}
+
 }  // namespace
 
 PageSessions::PageSessions(env::Clock& clock, env::Executor& executor, env::Entropy& entropy, PageLogins::Rules rules,
@@ -40,7 +47,8 @@ PageSessions::~PageSessions() {
 
 void PageSessions::log_in(const PageLogins::Attempt& attempt,
                           std::function<void(std::expected<LoggedIn, HttpAnswer>)> done) {
-  logins_.prove(attempt, [this, done = std::move(done)](std::expected<PageLogins::Proved, HttpAnswer> proved) {
+  logins_.prove(attempt, [this, host = place_name(attempt.host),
+                          done = std::move(done)](std::expected<PageLogins::Proved, HttpAnswer> proved) {
     if (!proved) return done(std::unexpected(std::move(proved.error())));
     if (!make_room(*proved)) {
       return done(std::unexpected(refusal(
@@ -49,7 +57,9 @@ void PageSessions::log_in(const PageLogins::Attempt& attempt,
     const Session& made = add({.token = base64_encode(entropy_.bytes(kTokenBytes)),
                                .user = std::move(proved->name),
                                .who = std::move(proved->who),
-                               .used = clock_.now()});
+                               .used = clock_.now(),
+                               .holds = std::move(proved->holds),
+                               .host = host});
     done(LoggedIn{.token = made.token, .user = made.user});
   });
 }
@@ -63,6 +73,13 @@ std::expected<Viewer, HttpAnswer> PageSessions::identify(std::string_view token,
   if (!token.empty()) {
     const auto found = place_of(token);
     if (found == sessions_.end()) return std::unexpected(refusal(401, "your console session has ended: log in again"));
+    if (!(*found)->holds()) {
+      end(found);
+      return std::unexpected(refusal(401, "your user was removed or has a new password: log in again"));
+    }
+    if ((*found)->host != place_name(from.host)) {
+      return std::unexpected(refusal(401, "your address has changed: log in again"));
+    }
     viewer = {.user = (*found)->user, .who = (*found)->who, .is_verified = is_verified((*found)->who)};
   }
   if (!logins_.lets_in(viewer.who)) {
@@ -93,8 +110,9 @@ bool PageSessions::make_room(const PageLogins::Proved& newcomer) {
   auto oldest = sessions_.end();
   for (auto at = sessions_.begin(); at != sessions_.end(); ++at) {
     const Session& one = **at;
-    const bool yields =
-        has_token(*at) && (one.who == newcomer.who || (is_verified(newcomer.who) && !is_verified(one.who)));
+    const bool has_several = std::ranges::count(sessions_, one.user, &Session::user) > 1;
+    const bool yields = has_token(*at) && (one.who == newcomer.who ||
+                                           (is_verified(newcomer.who) && (has_several || !is_verified(one.who))));
     if (yields && (oldest == sessions_.end() || one.used < (*oldest)->used)) oldest = at;
   }
   if (oldest == sessions_.end()) return false;

@@ -2,8 +2,9 @@
 // the tree for them, or for somebody who has proved nothing. Loop thread only.
 //
 // There are at most kLoginsMax logins. Each ends after kSilence without a question, and so does the session of those
-// who have none. When all places are taken, a new login replaces the least recently used one of the same user; a user
-// whose password the cell has verified may also replace a digest login, which anybody can make.
+// who have none. A login also ends with its user's password, and is valid only from the address at which it was made.
+// When all places are taken, a new login replaces the least recently used one of the same user. A user whose password
+// the cell has verified may also replace a digest login, which anybody can make, or one of a user who has several.
 #pragma once
 
 #include <expected>
@@ -61,6 +62,8 @@ class PageSessions {
     std::string user;
     state::Identities who;
     Instant used;
+    std::function<bool()> holds = nullptr;  // as PageLogins::Proved
+    std::string host = {};                  // where the user logged in
     std::unique_ptr<InnerNetwork> network = nullptr;
     std::unique_ptr<client::Client> client = nullptr;  // null: it has not asked for anything
   };

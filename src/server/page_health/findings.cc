@@ -33,7 +33,7 @@ std::optional<Findings::Seen> Findings::look() {
     if (!is_self && peer.connected && !has_answered) continue;  // an older release, or a replica that hangs
     ReplicaWords words = is_self ? sources_.own() : peer.connected ? heard->second.words : ReplicaWords();
     words.address = {peer.client_address.host.empty() ? peer.peer_address.host : peer.client_address.host,
-                     peer.client_address.port};
+                     peer.client_address.port == 0 ? peer.peer_address.port : peer.client_address.port};
     seen.replicas.push_back(std::move(words));
   }
   if (status.peers.size() > 1 && now - asking_since_ < kAnswerTime) return std::nullopt;
