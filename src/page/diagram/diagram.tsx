@@ -79,6 +79,7 @@ export class Diagram extends Component<Props, State> {
   private measure!: Measure;
   private drawing: Drawing | null = null;
   private made: unknown[] = []; // what the drawing was made of
+  private isClicked = false; // the window does not move under the pointer
   private shown: unknown[] = []; // the moment that was scrolled to, in its drawing
   private observer = new ResizeObserver(([entry]) => this.setState({ width: Math.floor(entry.contentRect.width) }));
 
@@ -96,11 +97,14 @@ export class Diagram extends Component<Props, State> {
     const { now } = this.props, { drawing } = this, scroller = this.base.querySelector(".scroll");
     if (now === undefined || !drawing || !scroller) return;
     const [shownNow, shownDrawing] = this.shown, at = drawing.scale.place(now);
+    const { isClicked } = this;
     this.shown = [now, drawing];
+    this.isClicked = false;
     if (shownNow === now && shownDrawing === drawing) return;
     if (drawing.vertical) {
-      const y = scroller.getBoundingClientRect().top + at, isSeen = y > innerHeight * 0.3 && y < innerHeight * 0.85;
-      if (shownDrawing && !isSeen && shownNow !== now && !this.props.beside) scrollBy(0, y - innerHeight * 0.6);
+      const y = scroller.getBoundingClientRect().top + scrollY + at, page = innerHeight * 0.5;
+      const follows = shownDrawing && shownNow !== now && !isClicked && !this.props.beside;
+      if (follows) scrollTo(0, page * Math.max(Math.ceil((y - innerHeight * 0.85) / page), 0));
     } else {
       const room = scroller.clientWidth, page = room * 0.7; // from page to page: the same moment, the same picture
       scroller.scrollLeft = page * Math.max(Math.ceil((at - room + 80) / page), 0);
@@ -120,6 +124,7 @@ export class Diagram extends Component<Props, State> {
 
   private click = (event: MouseEvent): void => {
     const { left, top } = (event.currentTarget as Element).getBoundingClientRect();
+    this.isClicked = true;
     this.props.onPick?.(pick(this.drawing!, event.clientX - left, event.clientY - top));
   };
 
