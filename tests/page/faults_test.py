@@ -43,11 +43,11 @@ class Breaker(Page):
                f"{what}: {error or checks}")
         return GREEN in checks
 
-    def inject(self, address, moment, fault):
+    def inject(self, address, fault):
         """Returns nothing if no participant can suffer it then, and otherwise whether the checkers are green."""
         browser = self.browser
         browser.run("await new Promise((next) => setTimeout(next));")
-        browser.press("Home", *["Right"] * moment, "f")
+        browser.press("f")
         browser.until("document.querySelector('[role=dialog]')")
         buttons = f"{all_of('[role=dialog] td button')}.filter((it) => it.textContent === {fault!r})"
         if not (count := browser.run(f"return {buttons}.length")):
@@ -71,10 +71,12 @@ class Breaker(Page):
             expect(self.browser.run(f"return {CLOCK}") == "0", f"{address} does not open at its start")
             self.browser.press("m")
             for _ in range(5 if self.is_long else 1):
-                moment = self.draw.randrange(self.draw.choice((30, 400)))
+                self.browser.press("Home", *["Right"] * self.draw.randrange(self.draw.choice((30, 400))))
                 for fault in ("kill", "power-cut", "pause", "isolate", "start", "resume", "heal"):
-                    results.append(self.inject(address, moment, fault))
+                    results.append(self.inject(address, fault))
             self.check(address)
+            if self.is_long:
+                print(f"  {address}: done", flush=True)
         return f"{results.count(True)} faults with green checkers, {results.count(False)} with a reported violation"
 
     def act(self, command):
@@ -124,6 +126,7 @@ class Breaker(Page):
         self.pictures("sandbox")
         self.browser.press("Home", "Right")
         self.step(f"/leader/.test({events})")
+        self.step("n >= 10")
         expect(self.act("add 4"), "the replica that is no member cannot be added")
         self.step("document.querySelector('[data-command=\"remove 4\"]') && n >= 100")
         expect("partition" not in self.browser.run(f"return {events}"), "the former course goes on")

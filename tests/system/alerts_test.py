@@ -64,7 +64,8 @@ class ScrapedCell(Cell):
 
 def scenario(samples, firing, **changed):
     expect(set(changed) <= {name for name, _, _ in samples}, f"the server has no metric {changed}")
-    changed = {"fsynctime": 1} | changed  # this machine's disk may really be slow
+    # This machine's disk may really be slow. "No gap" must be earlier than the backups, whose times can be negative.
+    changed = {"fsynctime": 1, "conclave_backup_gap_time_seconds": -2 * DAY} | changed
     values = [str(changed.get(name, value)) for name, _, value in samples]
     series = [{"series": f'{name}{{job="conclave",instance="a",{labels}}}',
                "values": value if value == RISING else f"{value}+0x70"}

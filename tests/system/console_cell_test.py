@@ -26,7 +26,14 @@ def names(page, query=""):
 
 
 def login_status(page, user, password, **more):
-    return page.ask("POST", "/v1/login", {"user": user, "password": password, **more})[0]
+    """Logs in. A busy machine may not check a password in time, and then answers 503."""
+    def attempt():
+        status, _, body = page.ask("POST", "/v1/login", {"user": user, "password": password, **more})
+        if status == 200:
+            page.token = json.loads(body)["token"]
+        return status != 503 and status
+
+    return wait_for(attempt, SOON_S, "an answer to the login", 1)
 
 
 def keys():
@@ -68,7 +75,7 @@ def keys():
         page.log_in("app", "pw")
         expect(page.refused("/v1/keys") == 403, "a digest login of the same name reads keys")
         expect(login_status(page, "app", "wrong", **{"as": "etcd"}) == 401, "a wrong password")
-        page.log_in("app", "pw", **{"as": "etcd"})
+        expect(login_status(page, "app", "pw", **{"as": "etcd"}) == 200, "the right password")
         with api.watch(0):
             expect(page.get("/v1/watches")["watches"] == [], "a watch of keys that the user may not read")
         expect(names(page) == [b"/app/\xff"], "keys that the user may not read")

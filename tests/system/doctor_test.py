@@ -20,13 +20,16 @@ from tls_test import HOSTS, Authority
 from witness_cell import WitnessCell
 
 DEADLINE_S = 40
-# A replica's syncs hang while its working directory has the file `hang`.
+# A replica's syncs hang while its working directory has the file `hang`, and take 200 ms with the file `slow`.
 SLOW_DISK = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <sys/uio.h>
 #include <unistd.h>
-static void delay(void) { while (access("hang", F_OK) == 0) usleep(10000); }
+static void delay(void) {
+  while (access("hang", F_OK) == 0) usleep(10000);
+  if (access("slow", F_OK) == 0) usleep(200000);
+}
 int fdatasync(int fd) { delay(); return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(fd); }
 ssize_t pwritev2(int fd, const struct iovec* parts, int count, off_t at, int flags) {
   delay();
@@ -138,12 +141,13 @@ def disk():
                        text=True, check=True)
         cell.start()
         with client_of(cell) as client:
+            finds(cell, None)  # the first backup would hang too
             slow = cell.followers()[0]
             hang = cell.replicas[slow].directory / "hang"
             hang.touch()
             client.create("/a")
             finds(cell, "lag", f"voter {slow}")
-            hang.unlink()
+            hang.rename(hang.with_name("slow"))  # one slow sync among many does not move the 99th percentile
             finds(cell, "disk", f"replica {slow} ")
 
 
