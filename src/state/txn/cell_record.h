@@ -27,7 +27,7 @@ enum class Mark : uint8_t {
 };
 
 struct RepairPolicy {
-  static constexpr Duration kTimeMin = Duration::seconds(1), kTimeMax = Duration::seconds(7 * 86'400);
+  static constexpr Duration kTimeMin = Duration::seconds(1), kTimeMax = Duration::seconds(int64_t{7} * 86'400);
 
   bool enabled = false;
   Duration replace_after = Duration::seconds(300);  // the silence of a voter
