@@ -57,7 +57,7 @@ export interface Cell {
     machines: number | null; // of the registry
     transactions: number | null; // open ones
   };
-  // These three are of the replica that answers. Limits are 0 if there is none.
+  // The next three fields describe the replica that answers. A limit of 0 means that there is no limit.
   memory: {
     data: Record<string, number>;
     data_max: number;

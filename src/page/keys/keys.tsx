@@ -64,7 +64,7 @@ export class KeysView extends Component<{ chosen: string }, State> {
     const row = (one: Keys["keys"][0]) => <tr key={one.key} class={one.key === name ? "on" : ""}>
       <td><KeyLink name={one.key} /></td><td class="cut">{bytes(one.bytes)}</td><td>{one.revision}</td>
       <td>{one.lease && <a href={`#leases/${one.lease}`} title={one.lease}>yes</a>}</td></tr>;
-    // A search for a text may have to look at every key, so it is not repeated by itself.
+    // A text search may scan every key, so the page does not refresh it automatically.
     return <div class={`grid${name ? " chosen-first" : ""}`}>
       <Card title="Keys" note="of the etcd API" wide={7}>
         <p class="buttons">

@@ -50,7 +50,7 @@ struct LockChange {
   SessionId by = {};     // who deleted the node; 0: the cell
 };
 
-// Of the etcd v3 API.
+// An expired lease of the etcd v3 API.
 struct LeaseExpiry {
   uint64_t n = 0;
   int64_t at_ms = 0;
