@@ -101,8 +101,9 @@ def incidents():
         cell.wait_open()
         page = cell.page(3)
 
-        def findings():
-            return {one["check"]: one["severity"] for one in page.get("/v1/doctor")["findings"] or []}
+        def findings():  # whether the disk is slow depends on the machine; doctor_test.py covers that finding
+            found = page.get("/v1/doctor")["findings"] or []
+            return {one["check"]: one["severity"] for one in found if one["check"] != "disk"}
 
         wait_for(lambda: findings().keys() == {"zone", "backup", "settings"}, SOON_S, findings, 0.2)
         cell.api(3).call("lease/grant", ID=0xabc, TTL=2)
