@@ -2,6 +2,7 @@
 // and when there is one, it does so at once.
 #include <algorithm>
 #include <gtest/gtest.h>
+#include <utility>
 
 #include "consensus/factory/testing/engines.h"
 
@@ -101,6 +102,32 @@ TEST_P(Busy, AKilledMasterIsReplacedAtOnce) {
     EXPECT_NE(cell.elect(Duration::seconds(1)), 0u) << "seed " << seed;
   }
   EXPECT_LE(split_votes, 2);
+}
+
+// Replicas whose election timeout has not expired stop campaigning after a second without a quorum.
+TEST_P(Busy, ABrokenConnectionOverridesALongElectionTimeoutOnlyBriefly) {
+  Config config;
+  config.election_timeout_min = Duration::seconds(4);
+  config.election_timeout_max = Duration::seconds(5);
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    Cell cell({.kind = kind(), .voters = 3, .seed = seed, .config = config});
+    unsigned master = cell.elect(Duration::seconds(20));
+    cell.run(Duration::seconds(1));
+    cell.crash(master);
+    cell.hint_down(master);
+    const unsigned old = std::exchange(master, cell.elect(Duration::seconds(1)));
+    ASSERT_NE(master, 0u) << "seed " << seed;
+
+    cell.restart(old);
+    cell.run(Duration::seconds(10));
+    cell.isolate(old);
+    cell.crash(master);
+    cell.hint_down(master);
+    cell.run(Duration::seconds(2));
+    cell.heal();
+    EXPECT_EQ(cell.elect(Duration::millis(1500)), 0u) << "seed " << seed;
+    EXPECT_NE(cell.elect(Duration::seconds(3)), 0u) << "seed " << seed;
+  }
 }
 
 size_t campaigns(Cell& cell) {

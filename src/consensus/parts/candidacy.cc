@@ -1,6 +1,7 @@
 #include "consensus/parts/candidacy.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/probe.h"
 
@@ -24,8 +25,16 @@ void Candidacy::master_lives() {
 
 void Candidacy::master_unreachable(Instant bound_until) {
   if (standing()) return;
-  hurries_ = true;
-  deadline_ = std::min(deadline_, std::max(bound_until, engine_->now) + jitter());
+  const Instant free_at = std::max(bound_until, engine_->now);
+  if (!std::exchange(hurries_, true)) timeout_at_ = deadline_;
+  hurry_until_ = free_at + engine_->patience.added_to(engine_->distance.added_to(kHurryMax));
+  deadline_ = std::min(deadline_, free_at + jitter());
+}
+
+void Candidacy::limit_hurry() {
+  if (!hurries_ || standing() || engine_->now < hurry_until_ || engine_->now >= timeout_at_) return;
+  asking_ = hurries_ = false;
+  deadline_ = timeout_at_;
 }
 
 void Candidacy::ask_pre_votes() {
@@ -99,6 +108,10 @@ void Candidacy::fold(StateFold& fold, bool waits) const {
     fold.remaining(give_up_at_);
   } else if (waits) {
     fold.remaining(deadline_);
+    if (hurries_ && hurry_until_ < timeout_at_) {
+      fold.remaining(hurry_until_);
+      fold.remaining(timeout_at_);
+    }
   }
 }
 

@@ -29,6 +29,9 @@ class Candidacy {
   void master_unreachable(Instant bound_until);
   // Nobody has to be heard of first: the master is taken to be dead.
   bool hurries() const { return hurries_; }
+  // A broken connection overrides the election timeout for kHurryMax. After that, if no quorum has answered, the
+  // replica waits for the rest of its timeout.
+  void limit_hurry();
   // For so long no answer was read, nor any sign of life.
   void stood_still(Duration time) {
     deadline_ = deadline_ + time;
@@ -83,9 +86,12 @@ class Candidacy {
   void ask();
 
   static constexpr Duration kJitter = Duration::millis(30);  // separates who lost the same master at the same moment
+  static constexpr Duration kHurryMax = Duration::seconds(1);
 
   EngineState* engine_;
   Instant deadline_;
+  Instant hurry_until_;  // valid while hurries_ is set
+  Instant timeout_at_;   // likewise: the deadline before the connection broke
   bool asking_ = false;
   bool hurries_ = false;
   bool gave_way_ = false;  // since it stood or followed last

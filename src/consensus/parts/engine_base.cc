@@ -55,6 +55,7 @@ void EngineBase::fold(StateFold& fold) const {
 // ---------------------------------------------------------------- events
 
 void EngineBase::on(const Tick&) {
+  if (!lead()) candidacy_->limit_hurry();
   if (lead()) {
     lead()->tick();
     if (const char* why = lead()->lost()) {
