@@ -1,6 +1,7 @@
 // A replica meets a log entry that only a later release can read.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <utility>
 
 #include "replica/testing/cell.h"
 
@@ -17,12 +18,21 @@ class LaterRelease final : public EngineObserver {
   void on_snapshot(Index /*index*/) override {}
   void on_step(const consensus::Event& event, const consensus::Output& /*output*/) override {
     const auto* const proposal = std::get_if<consensus::Propose>(&event.body);
+    if (only_on_disk && version_ != nullptr && std::holds_alternative<consensus::Persisted>(event.body)) {
+      *std::exchange(version_, nullptr) = original_;
+    }
     if (!is_active || proposal == nullptr) return;
     // The bytes are shared with the engine's entry, and are written to the journal after this call.
-    const_cast<char&>(proposal->payloads.front().view().front()) = 9;  // NOLINT: the version of the transaction
+    version_ = const_cast<char*>(proposal->payloads.front().view().data());  // NOLINT: the version of the transaction
+    original_ = std::exchange(*version_, 9);
   }
 
   bool is_active = false;
+  bool only_on_disk = false;  // the running replica applies the original entry
+
+ private:
+  char* version_ = nullptr;
+  char original_ = 0;
 };
 
 TEST(NewerData, StopsARunningReplicaAndStopsItAgainAfterARestart) {
@@ -40,9 +50,29 @@ TEST(NewerData, StopsARunningReplicaAndStopsItAgainAfterARestart) {
   cell.world.host(only).crash(sim::Crash::kill);
   cell.world.host(only).restart();
   cell.world.run_for(Duration::seconds(1));
-  // The journal does not say that the entry is committed, so recovery does not apply it yet.
+  // Recovery does not apply the newest entries, so the replica meets this one after it has started.
   ASSERT_TRUE(cell.process(only).fatal);
   EXPECT_THAT(cell.process(only).fatal->message, HasSubstr("was written by a newer release"));
+}
+
+TEST(NewerData, IsRefusedDuringRecoveryIfItIsCommitted) {
+  LaterRelease later;
+  TestCell cell(3, 1, [&](Options& options) {
+    options.engine_observer = &later;
+    options.log_bytes_in_memory = 1;
+  });
+  const ReplicaId only = cell.wait_for_master();
+  later.is_active = later.only_on_disk = true;
+  ASSERT_TRUE(cell.write(only, create("/unknown")));
+  later.is_active = false;
+  ASSERT_TRUE(cell.write(only, create("/later")));
+  cell.world.run_for(Duration::seconds(2));  // the journal records the commit index within a second
+
+  cell.world.host(only).crash(sim::Crash::kill);
+  cell.world.host(only).restart();
+  cell.world.run_for(Duration::seconds(1));
+  ASSERT_TRUE(cell.process(only).refused);
+  EXPECT_THAT(cell.process(only).refused->message, HasSubstr("was written by a newer release"));
 }
 
 }  // namespace
