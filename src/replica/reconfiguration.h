@@ -32,7 +32,7 @@ class Reconfiguration {
                                          const state::RequestTag& tag, uint64_t ticket, Instant now);
   // As MemberChange::want, for whoever does not wait for it.
   Result<> want(WantedMembers wanted, Instant now);
-  // Takes back what want() asked for, if the engine has not accepted the change of voters yet. False: it is too late.
+  // Cancels the change requested by want(). Returns false if the engine has already accepted the new voters.
   bool withdraw();
   // Takes the next step, if there is one. Call it at every tick, and when a membership was applied.
   void advance(Instant now);

@@ -30,7 +30,8 @@ void check_all(Configuration& c, const settings::FileReader& read, settings::Rep
   if (self != nullptr && self->witness) c.etcd.port = 0;  // one file may serve all members
   if (self != nullptr && self->witness) c.backup.directory.clear();
   c.tls.for_etcd = c.etcd.tls && c.etcd.port != 0;
-  if (c.http.tls_port != 0 && !c.tls.offered()) c.tls.client_certificates = "none";  // browsers show none
+  if (c.http.tls_port != 0 && !c.tls.offered())
+    c.tls.client_certificates = "none";  // browsers send no client certificate
   c.tls.for_console = c.http.tls_port != 0;
   check(c.tls, c.peer_tls, self, report);
   check_client_address(c, report);

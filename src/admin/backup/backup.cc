@@ -181,7 +181,7 @@ Result<> verify(const std::string& file, bool json) {
   return {};
 }
 
-// With those in the subdirectories that scheduled backups make for each cell.
+// Lists the directory, including the subdirectory that scheduled backups create for each cell.
 Result<std::vector<std::string>> names_in(env::Files& files) {
   const auto own = files.list("");
   if (!own) return own;

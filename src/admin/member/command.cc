@@ -109,7 +109,7 @@ Result<> mark_as_spare(const MemberOptions& options, int64_t id) {
               fmt::format("replica {0} is a member, but not a spare yet: run `conclave repair mark {0} spare`", id));
 }
 
-// Unless a role is given, the new member takes over what the old one was for: a learner was to be a voter.
+// Unless a role is given, the new member inherits the old one's role. A learner counts as a voter.
 int run_replace(const MemberArguments& arguments) {
   const auto options = read_options(arguments);
   if (!options) return refuse(options.error());

@@ -42,7 +42,7 @@ std::string lag(const ReplicaReport& replica, const CellReport& cell) {
   return std::to_string(std::max<int64_t>(0, *ahead - *own));
 }
 
-// Of all three protocols.
+// Counts the client connections of the ZooKeeper, lock service and etcd protocols.
 std::string clients(const ReplicaReport& replica, const CellReport&) {
   const auto zookeeper = replica.number("num_alive_connections");
   if (!zookeeper) return "-";

@@ -24,7 +24,7 @@ std::string age_text(int64_t seconds) {
 
 std::string upkeep_text(const CellReport& cell) {
   if (cell.spans_cells()) return {};
-  // Finalizing cannot be undone, so a replica that reports it is right. Otherwise the master knows best.
+  // Finalizing cannot be undone, so a replica that reports it is right. Otherwise the master's report is used.
   const auto knowledge = [](const ReplicaReport& replica) {
     return std::pair(replica.number("finalized"), replica.leads());
   };

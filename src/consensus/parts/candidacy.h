@@ -91,7 +91,7 @@ class Candidacy {
   EngineState* engine_;
   Instant deadline_;
   Instant hurry_until_;  // valid while hurries_ is set
-  Instant timeout_at_;   // likewise: the deadline before the connection broke
+  Instant timeout_at_;   // the deadline before the connection broke; valid while hurries_ is set
   bool asking_ = false;
   bool hurries_ = false;
   bool gave_way_ = false;  // since it stood or followed last

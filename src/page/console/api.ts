@@ -97,7 +97,7 @@ export interface MasterChange {
   silent_ms: number | null; // for how long nothing was written
 }
 
-// What ended though nobody asked for it: a session or an etcd lease expired, a lock was lost.
+// An expired session, an expired etcd lease or a lost lock.
 export interface Incident {
   n: number;
   at: number;

@@ -17,7 +17,7 @@ import { Tree } from "../nodes/tree";
 
 type Figures = Cell["figures"];
 
-// A view that `isUsed` denies has no link, but keeps its address.
+// If `isUsed` is false, the view has no link, but its URL still works.
 const VIEWS: {
   view: string; name: string; count?: (figures: Figures) => number | null; isUsed?: (figures: Figures) => boolean;
 }[] = [

@@ -1,4 +1,4 @@
-// Why the master changed, and what else ended though nobody asked for it.
+// Recent elections with their causes, and the sessions, locks and leases that were lost.
 import { h } from "preact";
 import { Slashed } from "../parts/slashed";
 import { moment, span, visible } from "../parts/words";

@@ -1,4 +1,4 @@
-// The story of a run that nobody has written one for: its faults, its requests, and who leads. Pure.
+// Generates the steps of a run without a story from its faults, requests and elections. Pure.
 import type { Run, Step } from "./recording";
 
 const WORDS: Record<string, string> = { kill: "crashes", start: "restarts", suspect: "suspects a failure" };

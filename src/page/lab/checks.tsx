@@ -1,4 +1,4 @@
-// What the checkers say of a run.
+// The results of the checkers for a run.
 import { h } from "preact";
 import type { Run } from "../diagram/recording";
 import { Caution, Tick } from "../parts/icons";

@@ -24,7 +24,7 @@ const timeOf = (line: string): number => {
   return amount ? Math.round(Number(amount) * ({ us: 1, ms: 1e3, s: 1e6 }[unit] ?? 0)) : -1;
 };
 
-// Takes another course from `us` on: what the script did later is left out.
+// Branches the script at `us`, and drops all later actions.
 export function branched(script: string, us: number, command: string): string {
   const kept = script.split("\n").filter((line) => timeOf(line) <= us).join("\n");
   return withFault(kept, `at ${timeInScript(us)} ${command}`);

@@ -26,7 +26,7 @@ inline bool is_readable_without_transaction(const consensus::Entry& entry) {
   return entry.kind != consensus::EntryKind::transaction;
 }
 
-// The journal or the transport has checked the bytes, and a master made them, so they are not damaged.
+// The entry has passed the checksum of the journal or the transport, so it is not corrupt.
 inline Error written_by_newer_release(const consensus::Entry& entry) {
   return {ErrorKind::invalid_argument,
           "log entry " + to_string(entry.index) +

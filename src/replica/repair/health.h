@@ -1,4 +1,4 @@
-// The master's view of each member's condition, and how long it has lasted. Times begin anew with each mastership, so
+// The master's view of each member's condition, and how long it has lasted. The timers restart at each election, so
 // a new master acts later and never earlier. Loop thread only.
 #pragma once
 

@@ -82,7 +82,7 @@ class Proposer final : private state::Admission {
   // Writes /zookeeper/config if it does not say what it should. REQUIRES: active().
   void publish_members();
 
-  // Changes the cell record in the cell's own name. Nobody is answered. REQUIRES: active().
+  // Proposes a change of the cell record that no client has requested. REQUIRES: active().
   void change_cell(state::CellRequest request) { own_request_first(std::move(request), SessionId()); }
 
   // Evaluates what was held under this ticket, and what came behind it.

@@ -83,7 +83,7 @@ class HttpServer {
   HttpServer& operator=(const HttpServer&) = delete;
 
   const env::Address& address() const { return address_; }
-  // Closes all connections, and goes on with this certificate. Any thread. REQUIRES: it was made with one.
+  // Closes all connections, and switches to this certificate. Thread-safe. REQUIRES: TLS is enabled.
   void renew(HttpTls tls);
 
  private:

@@ -355,7 +355,7 @@ OrderedJson CellPage::history_json(const History& history, uint64_t after) {
           {"next", history.last_n}};
 }
 
-// Only readers learn of sessions, locks and leases.
+// Incidents of sessions, locks and leases require read access.
 HttpAnswer CellPage::answer_history(PageClient& page, const Question& question) {
   const auto kept = histories_.get();
   if (kept == nullptr) return refusal(kBusy, kNoLoop);

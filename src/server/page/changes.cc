@@ -19,7 +19,7 @@ using Changed = client::Outcome<int32_t>;  // the node's version
 
 constexpr std::string_view kMembersNode = "/zookeeper/config";
 
-// What the body of a request says. Fields that it does not have are empty.
+// The parsed body of a request. Missing fields are empty.
 class Body {
  public:
   explicit Body(std::string_view text) : fields_(Json::parse(text, nullptr, /*allow_exceptions=*/false)) {}

@@ -1,4 +1,4 @@
-// The checks of `conclave doctor`, which the command that runs the server hands down to its console.
+// The checks of `conclave doctor`, which the server command passes to the console.
 #pragma once
 
 #include <cstdint>

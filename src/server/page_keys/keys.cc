@@ -32,7 +32,7 @@ Json version_json(const keys::Version& version) {
 // Lists the readable keys that begin with a prefix and contain a text.
 struct KeySearch {
   Bytes prefix, text;
-  Bytes next;  // where to go on
+  Bytes next;  // the key at which to resume
   Json rows = Json::array();
   size_t bytes = 0;
   size_t looked_at = 0;

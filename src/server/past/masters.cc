@@ -56,7 +56,7 @@ MasterChange* MasterChanges::learn(MasterChange change) {
   if (!knows_more && !only_it_measured) return nullptr;
   change.at_ms = known->at_ms;  // by our clock, as all others
   if (knows_more) std::swap(*known, change);
-  // A master that has just restarted knows why it was elected, but not for how long there was none.
+  // A master that has just restarted knows why it was elected, but not how long the outage lasted.
   if (known->silent < Duration{0}) known->silent = change.silent;
   if (known->from == ReplicaId() && change.from != ReplicaId()) {
     known->from = change.from;

@@ -61,7 +61,7 @@ class CellStage final : public Stage {
   CellStage(const Plan& plan, const Variant& variant);
 
   Result<> dispatch(Command& command);
-  // False: it is neither for machines nor for the operator.
+  // Returns false if the command is neither a machine fault nor an operator request.
   Result<bool> act(Command& command);
   Result<> start(const std::string& first);
   Result<> open_client(Command& command);

@@ -72,7 +72,7 @@ class EngineStage final : public Stage {
   void settle(Output& out);
   void state(Output& out) const;
   void network(Output& out) const;
-  // Faults that are due strike after it.
+  // Due faults are injected after it.
   void act(explore::Action action, Output& out);
   void act_alone(explore::Action action, Output& out);
   // What changed at the replica that acted.

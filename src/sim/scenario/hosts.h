@@ -20,7 +20,7 @@ class Hosts {
   Result<ReplicaId> replica(const std::string& word) const {
     if (word == "master") {
       if (const auto master = cell_.master()) return *master;
-      return not_now("nobody leads");
+      return not_now("no master is serving yet");
     }
     const auto number = parse_whole(word);
     if (!number || *number < 1 || *number > static_cast<int64_t>(cell_.replicas().size())) {

@@ -50,10 +50,10 @@ Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const 
 
 // Reads a snapshot, or a backup, which is one, from end to end into `service`.
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service);
-// Does that file end as its beginning says? What is between is not read.
+// Returns whether the file has a valid footer that matches its header and size. The body is not read.
 bool has_its_end(env::Files& files, const std::string& path);
 
-// For an entry with a valid checksum that this release cannot decode.
+// Returns the error for an entry with a valid checksum that this release cannot decode.
 Error written_by_newer_release(Index index);
 
 // The finished files in the snapshot directory, oldest first. They are not read, so their cell is not set.

@@ -89,7 +89,7 @@ class ScheduledRound {
     if (!files) return std::unexpected(files.error());
     files_ = *std::move(files);
     if (const auto locked = files_->lock(); !locked) {
-      return locked.error().kind == ErrorKind::unavailable ? Result<>() : locked;  // another replica is at work
+      return locked.error().kind == ErrorKind::unavailable ? Result<>() : locked;  // another replica has the lock
     }
     auto source = Source::open(options_.from, options_.journal);
     if (!source) return std::unexpected(source.error());
@@ -151,7 +151,7 @@ class ScheduledRound {
     return std::nullopt;
   }
 
-  // A backup that was cut short after its verification does not count.
+  // A backup that was truncated after its verification does not count.
   bool is_whole_backup(const Stored& stored) const {
     return !stored.is_archive && files_ != nullptr && backup::has_its_end(*files_, stored.name());
   }
@@ -194,7 +194,7 @@ class ScheduledRound {
     }
   }
 
-  // Each is renamed first, so that a crash leaves no half of an archive under its name.
+  // Each is renamed first, so that a crash cannot leave a partial archive under its name.
   Result<> remove_expired() const {
     const std::vector<Stored> stored = list();
     auto keep = static_cast<size_t>(options_.keep);

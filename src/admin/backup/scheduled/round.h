@@ -23,7 +23,7 @@ struct ScheduledOptions {
   Duration archive_every{0};
   int64_t keep = 1;
   int64_t replica = 0;
-  int64_t log_bytes_max = 0;  // of an archive; this bounds the replay for a backup or a restore
+  int64_t log_bytes_max = 0;  // the limit per archive, which bounds the replay time of a restore
   std::string own_backup;     // the path of the one that this server has taken less than `every` ago, if any
   std::string state;          // "ZXID:DIGEST" of the running replica, in hexadecimal; empty: take no backup
   int64_t parent = 0;         // the round is killed when this process ends
