@@ -38,12 +38,14 @@ groups:
           summary: "Replica {{ $labels.replica }} is falling behind."
           description: Check its disk, its CPU and its network.
       - alert: ConclaveMemoryNearlyFull
-        expr: conclave_tree_bytes > 0.8 * (conclave_tree_bytes_max > 0)
+        expr: >-
+          conclave_tree_bytes > 0.8 * (conclave_tree_bytes_max > 0)
+          or conclave_tree_overwritten_bytes > 0.4 * (conclave_tree_bytes_max > 0)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The data of {{ $labels.instance }} takes over 80 % of its memory limit."
-          description: Delete data or add memory, before writes are refused.
+          summary: "The data or the etcd history of {{ $labels.instance }} is near its memory limit."
+          description: Run conclave doctor, and free or add memory before writes are refused.
       - alert: ConclaveSlowDisk
         expr: fsynctime{quantile="0.99"} > 100
         for: 15m

@@ -24,7 +24,9 @@ class Ingress(BaseHTTPRequestHandler):
 
     def forward(self):
         status, headers, body = 401, [("WWW-Authenticate", "Basic realm=ops"), ("Content-Length", "0")], b""
-        if self.headers["Authorization"] == PASSWORD and self.path.startswith(PREFIX):
+        if self.server.target is None:
+            status, headers = 502, [("Content-Length", "0")]
+        elif self.headers["Authorization"] == PASSWORD and self.path.startswith(PREFIX):
             server = http.client.HTTPConnection(HOST, self.server.target)
             server.request(self.command, self.path.removeprefix(PREFIX) or "/",
                            self.rfile.read(int(self.headers["Content-Length"] or 0)),
@@ -85,6 +87,10 @@ def behind_ingress():
         browser.run("location.hash = 'registry'")
         browser.until("document.querySelector('main').textContent.includes('registry is disabled')")
         page.check("the registry")
+        proxy.target = None  # the server is down
+        browser.run("location.hash = ''")
+        browser.until("document.body.innerText.includes('The server has not answered since')")
+        browser.until("getComputedStyle(document.querySelector('.verdict')).opacity < 1")
         proxy.shutdown()
 
 

@@ -179,28 +179,63 @@ def https():
 
 
 def proxy():
-    """What an ingress publishes, and the headline while the key history fills its half of the memory."""
+    """What an ingress publishes."""
     def forwarded(address):
         return {"X-Forwarded-Proto": "https", "X-Forwarded-For": address}
 
-    with ConsoleCell(1, **{"conclave.http.proxies": HOST, "conclave.memory.tree_bytes_max": "2000000"}) as cell:
+    with ConsoleCell(1, **{"conclave.http.proxies": HOST}) as cell:
         cell.start()
         cell.wait_open()
         page, here = cell.page(1), forwarded("192.0.2.7")
         for path in "/metrics", "/commands/server_stats":
-            expect(page.ask("GET", path)[0] == 200 and page.ask("GET", path, **here)[0] == 404, f"{path} is published")
+            expect(page.ask("GET", path, **here)[0] == 404, f"{path} is published")
+        for path in "/", "/metrics", "/commands/server_stats", "/v1/cell":
+            for headers in {}, {"X-Forwarded-Proto": "http"}:
+                status, _, body = page.ask("GET", path, **headers)
+                expect(status == 403 and "X-Forwarded-Proto" in str(body), f"{path} with {headers}: {status}")
+        expect(page.ask("GET", "/ready")[0] == 200, "the proxy's health check")
         login = page.ask("POST", "/v1/login", {"user": SUPER[0], "password": SUPER[1]}, **here)
         page.token = json.loads(login[2])["token"]
         expect(page.ask("GET", "/v1/nodes", **forwarded("198.51.100.9"))[0] == 401, "a login from another address")
 
-        def verdict():
-            return json.loads(page.ask("GET", "/v1/cell", **here)[2])["verdict"]
 
-        wait_for(lambda: verdict()["ok"], SOON_S, verdict, 0.2)
-        for _ in range(10):
-            cell.api().put(b"key", bytes(95_000))
-        wait_for(lambda: "recent versions of etcd keys" in verdict()["more"], SOON_S, verdict, 0.2)
+def logins():
+    """Logins of configured users end with them, and one user does not lock out the others."""
+    with ConsoleCell(1) as cell:
+        jaas = cell.directory / "jaas.conf"
+        jaas.touch(0o600)
+        jaas.write_text('Server { DigestLoginModule required user_alice="pw" user_super="other"; };')
+        cell.settings["conclave.login.users"] = jaas
+        cell.configure(cell.replicas[1])
+        cell.start()
+        cell.wait_open()
+        alice = cell.page(1, "alice", "pw")
+        cell.page(1, *SUPER)  # by the super digest, although the file has another password
+        for _ in range(16):
+            cell.page(1, "greedy", "pw")
+        cell.page(1, "modest", "pw")
+        alice.get("/v1/nodes")
+        jaas.write_text("Server { DigestLoginModule required; };")
+        wait_for(lambda: alice.ask("GET", "/v1/nodes")[0] == 401, SOON_S, "the end of the last user's login", 0.2)
+
+
+def full_history():
+    """Every report names the history of etcd keys when it makes the master refuse puts."""
+    with ConsoleCell(1, **{"conclave.memory.tree_bytes_max": "4000000"}) as cell:
+        cell.start()
+        cell.wait_open()
+        page = cell.page(1)
+        wait_for(lambda: page.get("/v1/cell")["verdict"]["ok"], SOON_S, "a healthy cell", 0.2)
+        wait_for(lambda: "code" in cell.api().answer("kv/put", key=b"key", value=bytes(700_000)), SOON_S, "a refusal")
+
+        def run(command):
+            return subprocess.run([cell.binary, command, "--servers", cell.hosts()], capture_output=True, text=True)
+
+        for report in (lambda: page.get("/v1/cell")["verdict"], lambda: page.get("/v1/doctor"),
+                       lambda: page.ask("GET", "/ready"), lambda: run("status").stdout, lambda: run("doctor").stdout):
+            wait_for(lambda: "were refused" in str(report()) and "etcdctl compact" in str(report()), SOON_S, report, 0.2)
+        expect(run("doctor").returncode == 3 and not page.get("/v1/cell")["verdict"]["ok"], "the refusal is not critical")
 
 
 if __name__ == "__main__":
-    sys.exit(run_chosen({case.__name__: case for case in (keys, incidents, https, proxy)}, __doc__))
+    sys.exit(run_chosen({case.__name__: case for case in (keys, incidents, https, proxy, logins, full_history)}, __doc__))

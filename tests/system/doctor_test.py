@@ -160,7 +160,7 @@ def memory():
         fill(70)
         finds(cell, None)
         fill(82)
-        finds(cell, "memory", "of its memory limit of 10 MiB")
+        finds(cell, "memory", "of its memory limit of 10.0 MiB")
         fill(96)
         finds(cell, "memory", code=3)
 

@@ -10,6 +10,7 @@
 #include "admin/status/builds.h"
 #include "admin/status/upkeep.h"
 #include "base/codec/text.h"
+#include "base/printing/tree_limit.h"
 #include "wire/zookeeper/server_line.h"
 
 namespace conclave::cli::doctor {
@@ -20,7 +21,7 @@ using wire::zookeeper::ServerLine;
 constexpr int64_t kDaySeconds = 86'400;
 constexpr int64_t kBackupDelaySecondsMax = 3600, kArchiveAgeSecondsMax = 900;
 constexpr int64_t kSlowSyncUs = 100'000;
-constexpr int64_t kMemoryWarningPercent = 80, kMemoryFullPercent = 95;
+constexpr uint64_t kMemoryWarningPercent = 80;
 constexpr std::string_view kSettingPrefix = "setting.";
 
 std::string name_of(const ReplicaReport& replica) {
@@ -291,13 +292,21 @@ class Checks {
   }
 
   void check_memory(const ReplicaReport& replica, const std::string& name) {
-    const int64_t used = replica.number("tree_bytes").value_or(0), limit = replica.number("tree_bytes_max").value_or(0);
-    if (limit < 100 || used / (limit / 100) < kMemoryWarningPercent) return;
-    const int64_t percent = used / (limit / 100);
-    add("memory", percent >= kMemoryFullPercent && replica.leads(),
-        fmt::format("the data of {} takes {} % of its memory limit of {} MiB; a master refuses writes at the limit",
-                    name, percent, (limit + (1 << 19)) >> 20),
-        "Delete data, or add memory and raise memory.bytes and memory.tree_bytes_max if they are set.");
+    const auto use =
+        TreeUse::from([&](std::string_view key) { return static_cast<uint64_t>(replica.number(key).value_or(0)); });
+    if (use.limit < 100) return;
+    const uint64_t percent = use.bytes / (use.limit / 100);
+    const std::string problem = tree_limit_problem(use);
+    if (problem.empty() && percent < kMemoryWarningPercent) return;
+    add("memory", replica.leads() && (use.is_full() || use.has_refused),
+        problem.empty()
+            ? fmt::format(
+                  "the data of {} takes {} % of its memory limit of {:.1f} MiB; a master refuses writes at the limit",
+                  name, percent, static_cast<double>(use.limit) / (1 << 20))
+            : fmt::format("at {}, {}", name, problem),
+        use.is_mostly_history()
+            ? fmt::format("{}.", kHistoryAdvice)
+            : "Delete data, or add memory and raise memory.bytes and memory.tree_bytes_max if they are set.");
   }
 
   void check_expiry(const ReplicaReport& replica, std::string_view key, std::string_view what, int64_t notice_s) {

@@ -115,8 +115,7 @@ std::string state_note(const ReplicaReport& replica) {
 std::vector<std::string> warnings_of(const ReplicaReport& replica) {
   if (!replica.serves()) return {};
   const auto count = [&](std::string_view key) { return static_cast<uint64_t>(replica.number(key).value_or(0)); };
-  std::vector<std::string> warnings{state_note(replica),
-                                    tree_limit_warning(count("tree_bytes"), count("tree_bytes_max"))};
+  std::vector<std::string> warnings{state_note(replica), tree_limit_warning(TreeUse::from(count))};
   if (replica.text("waits_for") != "nothing") warnings.emplace_back(replica.text("waits_for"));
   if (count("damaged") > 0) {
     warnings.push_back(fmt::format("the replica's journal is damaged; entries not repaired yet: {}", count("damaged")));

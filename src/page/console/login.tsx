@@ -1,7 +1,7 @@
 // Logging in: the page then has the rights of this user.
 import { Component, h } from "preact";
 import { route } from "../parts/route";
-import { askJson, useToken } from "../parts/server";
+import { askJson, loginEnded, useToken } from "../parts/server";
 import type { Login, Page } from "./api";
 import { Card } from "./card";
 import { focusFirst, typed } from "./field";
@@ -46,7 +46,7 @@ export class LoginView extends Component<Props, State> {
           value={password} onInput={typed((password) => this.setState({ password }))} /></label>
         {page.has_etcd && <label><input type="checkbox" name="etcd" checked={isEtcdUser}
           onChange={() => this.setState({ isEtcdUser: !isEtcdUser })} /> This is a user of the etcd API</label>}
-        {error && <p class="notice" role="alert">{error}</p>}
+        {(error || loginEnded) && <p class="notice" role="alert">{error || `${loginEnded[0].toUpperCase()}${loginEnded.slice(1)}.`}</p>}
         <p class="buttons"><button class="btn main" disabled={busy}>Log in</button></p>
       </form>
       <p class="small soft">The console uses this user's permissions until you close it. {!page.needs_login && <span>A name

@@ -61,7 +61,7 @@ export class NodeCard extends Component<Props, { doing: What | null }> {
     const up = path === "/" ? null : <a href={nodeAddress(parentOf(path))}>Up</a>;
     return <Card title={visible(path)} wide={5} more={up}>
       <Asked<Node> path={question("/v1/node", { path })} show={(node) => <div>
-        {user ? <p class="buttons">{button("set", "Change")}{button("create", "New child")}
+        {user.startsWith("etcd:") ? <p class="small soft">Users of the etcd API cannot change nodes.</p> : user ? <p class="buttons">{button("set", "Change")}{button("create", "New child")}
           {path !== "/" && button("remove", "Remove")}</p>
           : <p class="small soft"><a href="#login">Log in</a> to change this node.</p>}
         {doing && <ChangeForm key={doing} what={doing} node={node} done={this.done} cancel={this.begin(null)} />}

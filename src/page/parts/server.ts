@@ -15,8 +15,11 @@ export const refresh = (): boolean => dispatchEvent(new Event("refresh"));
 
 // Of a login. It lives as long as the page and is in no cookie: no other page can use it.
 let token = "";
-export function useToken(value: string): void {
+// The server's reason for ending the last login, if it did.
+export let loginEnded = "";
+export function useToken(value: string, reason = ""): void {
   token = value;
+  loginEnded = reason;
   refresh(); // rights differ
 }
 
@@ -45,10 +48,12 @@ export async function ask(path: string, body?: object): Promise<Response> {
   } finally {
     clearTimeout(timer);
   }
-  heard(true);
+  const answer = response.ok ? null : await response.json().catch(() => null);
+  const isGatewayError = !answer?.error && [502, 503, 504].includes(response.status); // a proxy's own error page
+  heard(!isGatewayError);
+  if (isGatewayError) throw new Refused(0, "The server is not responding.", null);
   if (response.ok) return response;
-  if (response.status === 401 && token) useToken(""); // it has ended
-  const answer = await response.json().catch(() => null);
+  if (response.status === 401 && token) useToken("", answer?.error); // it has ended
   const error: string = answer?.error ?? `The server returned HTTP status ${response.status}.`;
   throw new Refused(response.status, error[0].toUpperCase() + error.slice(1), answer);
 }

@@ -42,7 +42,7 @@ class Reader {
   Reader(std::string_view text, const Service& service, Secrets* secrets, std::optional<ServiceKeys>* service_keys)
       : tokens_(text), service_(service), secrets_(*secrets), service_keys_(*service_keys) {}
 
-  Result<> run() {
+  Result<> run(bool may_be_empty) {
     std::string sections;
     bool found = false;
     while (tokens_.next()) {
@@ -55,7 +55,7 @@ class Reader {
       found |= section == service_.section;
     }
     if (!tokens_.fault.empty()) return expected("");
-    if (!secrets_.empty() || service_keys_) return {};
+    if (!secrets_.empty() || service_keys_ || (found && may_be_empty)) return {};
     if (found) {
       return wrong(fmt::format("JAAS section {} defines no user (user_NAME=\"PASSWORD\") and has no {} for Kerberos",
                                service_.section, kKerberosModule));
@@ -159,10 +159,10 @@ Secret secret_of(std::string_view user, std::string_view password, std::string_v
   return secret;
 }
 
-Result<Users> Users::read(std::string_view jaas, const Service& service) {
+Result<Users> Users::read(std::string_view jaas, const Service& service, bool may_be_empty) {
   Users users;
   users.service_ = service;
-  if (auto read = Reader(jaas, service, &users.secrets_, &users.service_keys_).run(); !read) {
+  if (auto read = Reader(jaas, service, &users.secrets_, &users.service_keys_).run(may_be_empty); !read) {
     return std::unexpected(read.error());
   }
   return users;

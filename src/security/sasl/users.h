@@ -50,7 +50,8 @@ struct ServiceKeys {
 class Users {
  public:
   // From the text of a JAAS file, in UTF-8. Errors name the line, and never a password.
-  static Result<Users> read(std::string_view jaas, const Service& service = kForClients);
+  // A section without users is an error unless `may_be_empty` is set.
+  static Result<Users> read(std::string_view jaas, const Service& service = kForClients, bool may_be_empty = false);
 
   // Null: there is none of this name.
   const Secret* find(std::string_view name) const;

@@ -38,15 +38,6 @@ std::string part_of(const replica::Status& status, std::string_view role) {
   return "candidate";
 }
 
-// The history may take half of the data limit (keys::room_in). Compaction normally keeps it far below that.
-std::string memory_warning(const Figures& figures) {
-  const uint64_t history_max = figures.of_part("tree_bytes_max") / 2;
-  std::string warning = figures.memory_warning();
-  if (!warning.empty() || history_max == 0 || figures.overwritten_bytes < history_max / 5 * 4) return warning;
-  return "recent versions of etcd keys take nearly half of the data limit, above which puts are refused until those "
-         "versions are old enough to be compacted. Write less often, lower etcd.history_min_ms, or add memory";
-}
-
 }  // namespace
 
 ReplicaView view_of(const Figures& figures, std::string_view role) {
@@ -66,7 +57,7 @@ ReplicaView view_of(const Figures& figures, std::string_view role) {
                    .reads = figures.reads.count,
                    .lease_valid = status.lease_valid,
                    .followers = {},
-                   .memory_warning = memory_warning(figures),
+                   .memory_warning = figures.memory_warning(),
                    .lock_connections = figures.of_part("lock_connections"),
                    .etcd_connections = figures.of_part("etcd_connections")};
   if (status.standing != replica::Standing::master) return view;

@@ -38,7 +38,8 @@ uint64_t tree_bytes_of(const server::Configuration& configuration) {
 
 void check_tree_size(const server::Configuration& configuration, const std::string& file,
                      settings::Problems* problems) {
-  const std::string warning = tree_limit_warning(tree_bytes_of(configuration), configuration.memory.tree_bytes_max);
+  const std::string warning =
+      tree_limit_warning({.bytes = tree_bytes_of(configuration), .limit = configuration.memory.tree_bytes_max});
   if (!warning.empty()) problems->warn({file, 0}, warning);
 }
 

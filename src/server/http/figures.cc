@@ -1,7 +1,6 @@
 #include "server/http/figures.h"
 
 #include "base/printing/tree_limit.h"
-#include "state/keys/keyspace.h"
 
 namespace conclave::server {
 
@@ -15,7 +14,7 @@ uint64_t Figures::of_part(std::string_view name) const {
 }
 
 std::string Figures::memory_warning() const {
-  return tree_limit_warning(of_part("tree_bytes"), of_part("tree_bytes_max"));
+  return tree_limit_warning(TreeUse::from([this](std::string_view name) { return of_part(name); }));
 }
 
 Figures take_figures(const replica::ReplicaPort& replica, const frontend::zookeeper::Server& clients,
@@ -23,7 +22,6 @@ Figures take_figures(const replica::ReplicaPort& replica, const frontend::zookee
   const state::Service& state = replica.state();
   Figures figures;
   figures.replica = replica.status();
-  figures.overwritten_bytes = state.keyspace().history_bytes() - state.keyspace().deleted_bytes();
   figures.serving = replica.serving();
   figures.mode = frontend::zookeeper::server_mode(
       figures.replica, settings.read_only_mode_enabled && !figures.serving && !replica.healing());

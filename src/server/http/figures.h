@@ -38,8 +38,6 @@ struct Figures {
   std::vector<PartFigures> parts;
   History::Counts history;
 
-  uint64_t overwritten_bytes = 0;  // the history of etcd keys, without deleted keys
-
   // Returns the figure of a part by its name, or 0.
   uint64_t of_part(std::string_view name) const;
   // Empty if the tree has room.

@@ -6,10 +6,12 @@
 #include "base/log.h"
 #include "server/http/commands.h"
 #include "server/http/metrics.h"
+#include "server/http/proxies.h"
 
 namespace conclave::server {
 namespace {
 
+constexpr unsigned kForbidden = 403;
 constexpr unsigned kNotFound = 404;
 constexpr unsigned kNotAllowed = 405;
 constexpr unsigned kUnavailable = 503;
@@ -97,10 +99,17 @@ void Monitoring::listen(const HttpSettings& http) {
   if (http.enabled) {
     // Several servers of one machine want the usual port: the first one gets it, which needs no warning.
     listen(at(http.address, http.port), http.port == HttpSettings().port,
-           [this, has_proxies = !http.proxies.empty()](const HttpRequest& request) {
+           [this, proxies = http.proxies](const HttpRequest& request) {
+             if (proxies.empty() || request.path == "/health" || request.path == "/ready") return answer(request);
              // A proxy publishes only the console, because metrics and commands require no login.
-             const bool is_forwarded = has_proxies && !request.header("X-Forwarded-Proto").empty();
-             return is_forwarded ? page_(request) : answer(request);
+             const std::string_view protocol = forwarded(request, "X-Forwarded-Proto");
+             if (is_from_proxy(request, proxies) && protocol != "https") {
+               return HttpAnswer{.status = kForbidden,
+                                 .body =
+                                     "your address is in http.proxies, so the request needs the header "
+                                     "X-Forwarded-Proto: https. To read metrics from it, enable http.exporter\n"};
+             }
+             return protocol.empty() ? answer(request) : page_(request);
            });
   }
   if (http.exporter) {

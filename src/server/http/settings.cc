@@ -27,8 +27,8 @@ std::vector<settings::Setting> http_section(HttpSettings& s) {
        "Port on which the console is served over HTTPS, with `tls.certificate`, to users who log in (0 means none).", 0,
        65'535},
       {"http.proxies", "", &s.proxies, "addresses",
-       "IP addresses or CIDR ranges of reverse proxies. If one of them reports HTTPS in `X-Forwarded-Proto`, its users "
-       "can log in to the console."},
+       "IP addresses or CIDR ranges of reverse proxies. They must report HTTPS in `X-Forwarded-Proto`, and reach only "
+       "the console, `/health` and `/ready`."},
       {"http.exporter", "metricsProvider.className", &s.exporter, "",
        "Also serve `/metrics` on a separate port. In zoo.cfg, naming ZooKeeper's PrometheusMetricsProvider enables "
        "this exporter."},

@@ -48,7 +48,7 @@ std::string fault_of_encoding(const std::string& path) {
 
 }  // namespace
 
-Result<sasl::Users> read_users(const std::string& path, const sasl::Service& service) {
+Result<sasl::Users> read_users(const std::string& path, const sasl::Service& service, bool may_be_empty) {
   if (auto safe = os::check_secret(path); !safe) return std::unexpected(safe.error());
   const auto refuse = [&](const Error& error) { return fail(error.kind, path + ": " + error.message); };
   auto content = os::read_whole_file(path);
@@ -57,7 +57,7 @@ Result<sasl::Users> read_users(const std::string& path, const sasl::Service& ser
   auto text = settings::decode_text(*content);
   if (!text) return refuse(text.error());
   const Wiped wiped_text(&*text);
-  auto users = sasl::Users::read(*text, service);
+  auto users = sasl::Users::read(*text, service, may_be_empty);
   if (!users) return refuse(users.error());
   return users;
 }
@@ -66,10 +66,10 @@ std::string replays_file(const std::string& data_directory) {
   return data_directory + "/kerberos.replays";
 }
 
-Result<Logins> read_logins(const LoginSettings& settings, const std::string& replays) {
+Result<Logins> read_logins(const LoginSettings& settings, const std::string& replays, bool may_be_empty) {
   sasl::Users users;
   if (!settings.users.empty()) {
-    auto read = read_users(settings.users);
+    auto read = read_users(settings.users, sasl::kForClients, may_be_empty);
     if (!read) return std::unexpected(read.error());
     users = *std::move(read);
   }
@@ -93,12 +93,17 @@ Result<Logins> read_logins(const LoginSettings& settings, const std::string& rep
 
 UsersFile::UsersFile(const LoginSettings& settings, std::string replays, env::World world)
     : path_(settings.users),
-      files_(world.executor, world.snapshot_worker, {settings.users},
-             [settings, replays = std::move(replays)] { return read_logins(settings, replays); }) {}
+      files_(world.executor, world.snapshot_worker, {settings.users}, [settings, replays = std::move(replays)] {
+        return read_logins(settings, replays, /*may_be_empty=*/true);
+      }) {}
 
 Result<> UsersFile::load() {
   auto logins = files_.read();
   if (!logins) return std::unexpected(logins.error());
+  // A file without users is a mistake at start-up. Later, it means that the last user was removed.
+  if (!path_.empty() && logins->users->size() == 0) {
+    if (const auto strict = read_users(path_); !strict) return std::unexpected(strict.error());
+  }
   logins_ = *std::move(logins);
   log::info(
       "server", "SASL authentication is enabled for clients",

@@ -43,8 +43,9 @@ class UsersFile {
 // Where Kerberos notes the tickets that it was shown.
 std::string replays_file(const std::string& data_directory);
 
-// Errors of both name the file, and never a password.
-Result<sasl::Users> read_users(const std::string& path, const sasl::Service& service = sasl::kForClients);
-Result<Logins> read_logins(const LoginSettings& settings, const std::string& replays);
+// Errors of both name the file, and never a password. `may_be_empty`: a section without users is accepted.
+Result<sasl::Users> read_users(const std::string& path, const sasl::Service& service = sasl::kForClients,
+                               bool may_be_empty = false);
+Result<Logins> read_logins(const LoginSettings& settings, const std::string& replays, bool may_be_empty = false);
 
 }  // namespace conclave::server

@@ -110,9 +110,14 @@ void MemoryPart::give_back() {
 
 std::vector<PartFigures> MemoryPart::figures() const {
   const uint64_t used = replica_.replica().state().memory_bytes(), limit = limit_->tree_bytes_max();
+  const keys::Keyspace& keyspace = replica_.replica().state().keyspace();
   std::vector<PartFigures> all{
       {.help = "Memory used by the tree", .figures = {{"tree_bytes", used}}},
       {.help = "Memory limit of the tree, or 0 if unknown", .figures = {{"tree_bytes_max", limit}}},
+      {.help = "Memory used by overwritten values of etcd keys, which may take half of the tree's limit",
+       .figures = {{"tree_overwritten_bytes", keyspace.history_bytes() - keyspace.deleted_bytes()}}},
+      {.help = "1 if this replica has refused a write in the last minute because of the tree's memory limit",
+       .figures = {{"tree_recently_full", refusals_->is_recently_full() ? 1 : 0}}},
       {.help = "Memory available to the server, or 0 if unknown", .figures = {{"memory_bytes", limit_->bytes()}}},
       {.help = "1 if the tree has exceeded its memory limit by over 10% continuously since start-up",
        .figures = {{"tree_never_fitted",

@@ -20,6 +20,8 @@ class WriteRefusals {
   // `tenant`: empty for the limit of the tree. Logs at most one line in ten seconds for each.
   void note(std::string_view tenant);
   uint64_t count(std::string_view tenant) const;
+  // Returns whether the limit of the tree has refused a write in the last minute.
+  bool is_recently_full() const { return full_at_ && clock_.now() - *full_at_ < Duration::seconds(60); }
 
  private:
   struct Count {
@@ -29,6 +31,7 @@ class WriteRefusals {
 
   const env::Clock& clock_;
   std::map<std::string, Count, std::less<>> counts_;
+  std::optional<Instant> full_at_;
 };
 
 }  // namespace conclave::server

@@ -6,6 +6,7 @@
 
 #include "base/codec/text.h"
 #include "security/login/identities.h"
+#include "server/http/proxies.h"
 #include "state/service/acl/ip_range.h"
 #include "wire/http/own_host.h"
 #include "wire/http/server.h"
@@ -30,25 +31,15 @@ std::string way_in(const HttpRequest& request, const PageDoor& door) {
       door.port, at.contains(':') ? "[" + at + "]" : at, host_name(request.header("Host")));
 }
 
-bool is_from_proxy(const HttpRequest& request, const PageDoor& door) {
-  const std::string from = login::ip_id(request.from.host);
-  return std::ranges::any_of(door.proxies, [&](const std::string& range) { return state::ip_matches(from, range); });
-}
-
-// A proxy appends to what the client has sent.
-std::string_view last_of(std::string_view list) {
-  return trimmed(list.substr(list.rfind(',') + 1));
-}
-
 bool is_over_tls(const HttpRequest& request, const PageDoor& door) {
   return request.is_encrypted ||
-         (is_from_proxy(request, door) && last_of(request.header("X-Forwarded-Proto")) == "https");
+         (is_from_proxy(request, door.proxies) && forwarded(request, "X-Forwarded-Proto") == "https");
 }
 
 // If a proxy does not name the browser, `ip` access lists must not take the proxy for it.
 env::Address browser_of(const HttpRequest& request, const PageDoor& door) {
-  if (!is_from_proxy(request, door)) return request.from;
-  const std::string_view named = last_of(request.header("X-Forwarded-For"));
+  if (!is_from_proxy(request, door.proxies)) return request.from;
+  const std::string_view named = forwarded(request, "X-Forwarded-For");
   return {std::string(state::parse_ip(named) ? named : "0.0.0.0"), request.from.port};
 }
 
@@ -87,7 +78,7 @@ HttpAnswer answer_guarded(const HttpRequest& request, const PageDoor& door, cons
     return refusal(405, fmt::format("{} accepts only {}", request.path, other->method));
   }
   const bool is_remote = is_over_tls(request, door);
-  const bool from_here = !is_remote && is_from_here(request) && !is_from_proxy(request, door);
+  const bool from_here = !is_remote && is_from_here(request) && !is_from_proxy(request, door.proxies);
   const bool may_log_in = from_here || is_remote;
   if (found->access != Access::anybody && !may_log_in) return refusal(403, way_in(request, door));
   if (request.method == "POST" && !is_json(request.header("Content-Type"))) {

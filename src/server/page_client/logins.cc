@@ -52,6 +52,8 @@ void PageLogins::prove(const Attempt& attempt, Done done) {
   const sasl::Secret* const secret = users == nullptr ? nullptr : users->find(user);
   if (secret != nullptr && is_password_of(*secret, user, password)) return accept(std::move(claim), "sasl");
   const auto accounts = rules_.locks.accounts ? rules_.locks.accounts() : nullptr;
+  // The super digest is valid even if a users file lists the same name with another password.
+  if (claim.who.front().scheme == "super") return accept(std::move(claim), "digest");
   if (accounts != nullptr && !accounts->mark_of(user).empty()) {
     return checks_.check(++last_asker_, {.user = user, .password = password, .address = guesser}, accounts,
                          [this, claim = std::move(claim)](login::PasswordChecks::Verdict verdict) mutable {
@@ -61,8 +63,7 @@ void PageLogins::prove(const Attempt& attempt, Done done) {
                          });
   }
   const bool is_super = !rules_.super_digest.empty() && rules_.super_digest.starts_with(user + ":");
-  const bool is_proved = claim.who.front().scheme == "super";
-  if (secret != nullptr || (is_super && !is_proved)) {
+  if (secret != nullptr || is_super) {
     checks_.guesses().note_wrong(guesser, user, clock_.now());
     return refuse(claim);
   }

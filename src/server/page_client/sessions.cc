@@ -111,8 +111,9 @@ bool PageSessions::make_room(const PageLogins::Proved& newcomer) {
   for (auto at = sessions_.begin(); at != sessions_.end(); ++at) {
     const Session& one = **at;
     const bool has_several = std::ranges::count(sessions_, one.user, &Session::user) > 1;
-    const bool yields = has_token(*at) && (one.who == newcomer.who ||
-                                           (is_verified(newcomer.who) && (has_several || !is_verified(one.who))));
+    const bool may_go =
+        is_verified(newcomer.who) ? has_several || !is_verified(one.who) : has_several && !is_verified(one.who);
+    const bool yields = has_token(*at) && (one.who == newcomer.who || may_go);
     if (yields && (oldest == sessions_.end() || one.used < (*oldest)->used)) oldest = at;
   }
   if (oldest == sessions_.end()) return false;

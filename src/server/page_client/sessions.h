@@ -3,8 +3,8 @@
 //
 // There are at most kLoginsMax logins. Each ends after kSilence without a question, and so does the session of those
 // who have none. A login also ends with its user's password, and is valid only from the address at which it was made.
-// When all places are taken, a new login replaces the least recently used one of the same user. A user whose password
-// the cell has verified may also replace a digest login, which anybody can make, or one of a user who has several.
+// When all places are taken, a new login replaces the least recently used one of the same user, or of a user who has
+// several. Anybody can make a digest login, so it yields to a verified login and never replaces one.
 #pragma once
 
 #include <expected>
