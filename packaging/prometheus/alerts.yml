@@ -110,7 +110,7 @@ groups:
           summary: "The log of {{ $labels.job }} is not being archived."
           description: Run conclave doctor, and check that backup.directory is mounted and has free space.
       - alert: ConclaveArchiveGap
-        expr: min by (job) (conclave_backup_gap_time_seconds - conclave_backup_time_seconds) > 0
+        expr: min by (job) (conclave_backup_gap_time_seconds - (conclave_backup_time_seconds != 0)) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -91,6 +91,21 @@ TEST_F(Repairing, AnotherMasterCompletesAReadmissionEvenWhileRepairIsDisabled) {
   EXPECT_FALSE(members().is_voter(kSpare));
 }
 
+TEST_F(Repairing, AVoterThatGetsItsDiskBackDuringAReadmissionVotesAgain) {
+  const ReplicaId lost = other_voter();
+  sim::Host& host = cell.world.host(lost);
+  cell.world.run_for(Duration::seconds(2));
+  kill(lost);
+  const sim::DiskImage own = host.disk().image();
+  host.disk().wipe();
+  host.restart();
+  ASSERT_TRUE(cell.world.run_until([&] { return !members().concerns(lost); }, kLong));
+  kill(lost);
+  host.disk().restore(own);
+  host.restart();
+  EXPECT_TRUE(cell.world.run_until([&] { return members().is_voter(lost); }, kLong));
+}
+
 TEST_F(Repairing, OnlyWhoMayChangeMembersControlsItAndAMarkEndsWithItsMember) {
   EXPECT_EQ(change({.enabled = false}, {}), Code::no_auth);
   EXPECT_EQ(change({.marks = {{ReplicaId(1), Mark::spare}}}), Code::bad_arguments);

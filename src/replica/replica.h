@@ -168,7 +168,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   Reconfiguration reconfiguration_;
   Deadlines deadlines_;
   Requests requests_;
-  Repair repair_{world_, options_, *service_, roster_, driver_, reconfiguration_, requests_};
+  Repair repair_{world_, options_, *service_, roster_, admission_, driver_, reconfiguration_, requests_};
   SnapshotKeeper keeper_;
   SnapshotCopies copies_;
   Laggards laggards_;

@@ -6,6 +6,7 @@ Prints the cases and `N passed, M failed`.
 import json
 import os
 import pathlib
+import re
 import shutil
 import sys
 import time
@@ -144,6 +145,27 @@ def emptied_disks():
         run("shell", cell.hosts(2), "create", "/written")
 
 
+def duplicate_id():
+    """Another machine with an empty disk takes the ID of a voter that is down."""
+    with WitnessCell(witnesses=[], listed=[1, 2, 3], replicas=4,
+                     settings={"skipACL": "yes", "reconfigEnabled": "true"}) as cell:
+        cell.start()
+        cell.wait_in_step(1, 2, 3)
+        servers, copy = ("--servers", cell.hosts(1, 2)), cell.replicas[4]
+        run("repair", "enable", "--stable-for", "1s", *servers)
+        cell.kill(4)
+        cell.kill(3)
+        config = re.sub(r"(?m)^server\.3=.*\n", "", copy.config.read_text())
+        copy.config.write_text(config.replace("server.4=", "server.3="))
+        shutil.rmtree(copy.data_dir)
+        copy.data_dir.mkdir()
+        (copy.data_dir / "myid").write_text("3\n")
+        cell.start(4)
+        wait_for(lambda: "lost its disk" in cell.figure(4, "zk_waits_for"), DEADLINE_S, cell.describe)
+        time.sleep(3)
+        expect("readmits" not in run("why", "repair", *servers).stdout, "the other machine was admitted")
+
+
 def without_reconfig():
     """The setting stops a repair that was enabled before, which can then still be disabled."""
     with WitnessCell(witnesses=[], replicas=3, settings={"skipACL": "yes", "reconfigEnabled": "true"}) as cell:
@@ -168,5 +190,5 @@ def without_reconfig():
 
 
 if __name__ == "__main__":
-    sys.exit(run_chosen({case.__name__: case for case in (machines_destroyed, emptied_disks, without_reconfig)},
-                        __doc__))
+    CASES = machines_destroyed, emptied_disks, duplicate_id, without_reconfig
+    sys.exit(run_chosen({case.__name__: case for case in CASES}, __doc__))

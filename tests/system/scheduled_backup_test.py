@@ -122,26 +122,32 @@ def damaged_archive():
 
         expect(wait_for(fails, DEADLINE_S, cell.describe, 0.1) == [good], "the good backup was replaced")
         expect("a new archive was started" in cell.logs(), cell.describe)
+        expect((good.parent / "GAP").exists(), "the lost times are not reported as a gap")
         run("backup", "verify", cell.wait_for_backup())
         wait_for(lambda: not fails() and not good.exists(), DEADLINE_S, cell.describe, 0.1)
 
 
 def cut_backup_and_lower_keep():
-    """A backup that was cut short does not count, and a lower backup.keep takes effect without a new backup."""
+    """Damaged backups do not count, and a lower backup.keep takes effect without a new backup if the storage is full."""
     with BackedUpCell(replicas=1, interval_s=1, keep=5) as cell:
         cell.start()
         cell.wait_open()
-        wait_for(lambda: len(cell.stored("backup")) >= 3, DEADLINE_S, cell.describe)
+        wait_for(lambda: len(cell.stored("backup")) >= 4, DEADLINE_S, cell.describe)
         cell.stop()
-        *_, good, newest = cell.stored("backup")
+        *_, good, damaged, newest = before = cell.stored("backup")
+        damaged.write_bytes(damaged.read_bytes()[:200] + b"damage" + damaged.read_bytes()[206:])
         expect(newest.name in run("backup", "list", cell.directory / "backups").stdout, "list omits it")
         newest.write_bytes(b"")
         cell.settings |= {"conclave.backup.interval_ms": 3_600_000, "conclave.backup.keep": 1}
         cell.configure(cell.replicas[1])
         cell.start()
-        wait_for(lambda: cell.stored("backup") == [good, newest], DEADLINE_S, lambda: str(cell.stored("backup")))
-        taken = datetime.datetime.strptime(good.stem[7:], "%Y%m%dT%H%M%S%z").timestamp()
+        taken = datetime.datetime.strptime(damaged.stem[7:], "%Y%m%dT%H%M%S%z").timestamp()
         wait_for(lambda: cell.mntr(1).get("zk_conclave_backup_time_seconds") == f"{taken:.0f}", DEADLINE_S, "its time")
+        expect(cell.stored("backup") == before, "backups were deleted although there is space")
+        (good.parent / "full").symlink_to("/dev/full")
+        (good.parent / "full").rename(good.parent / "ARCHIVED")
+        wait_for(lambda: "deleted an expired" in cell.logs() and cell.stored("backup") == [good, damaged, newest],
+                 DEADLINE_S, lambda: str(cell.stored("backup")))
 
 
 def long_log():

@@ -93,12 +93,13 @@ Result<MakePlan> promote_plan(const MemberArguments& arguments) {
   return [id = *id](const MemberConfig& config) { return plan_promote(config, id); };
 }
 
-// "spare", "learner" or nothing.
-std::string mark_of(const MemberOptions& options, int64_t id) {
-  const CellReport cell = ask_replicas(options.servers, options.tls, Duration::seconds(1)).value_or(CellReport());
+// Returns "spare", "learner" or "". Returns nothing if no replica could be asked.
+std::optional<std::string> mark_of(const MemberOptions& options, int64_t id) {
+  const CellReport cell = ask_replicas(options.servers, options.tls, Duration::seconds(2)).value_or(CellReport());
   const auto newest =
       std::ranges::max_element(cell.replicas, {}, [](const auto& one) { return one.number("applied"); });
-  return newest == cell.replicas.end() ? "" : std::string(newest->mark_of(id));
+  if (newest == cell.replicas.end() || !newest->number("applied")) return std::nullopt;
+  return std::string(newest->mark_of(id));
 }
 
 Result<> mark_as_spare(const MemberOptions& options, int64_t id) {
@@ -117,12 +118,21 @@ int run_replace(const MemberArguments& arguments) {
   if (!old_id) return refuse(old_id.error());
   auto spec = read_spec(arguments);
   if (!spec) return refuse(spec.error());
-  const std::string mark = spec->role_given ? "" : mark_of(*options, *old_id);
+  const auto mark = spec->role_given ? std::string() : mark_of(*options, *old_id);
+  bool was_observer = false;
   const int code = change_members(*options, invocation().json, [&](const MemberConfig& config) {
     const auto old = std::ranges::find(config.servers, *old_id, &ServerLine::id);
+    was_observer = old != config.servers.end() && old->observer && !old->witness;
     spec->role_given |= mark == "learner" && old != config.servers.end() && !old->witness;
     return plan_replace(config, *old_id, *spec);
   });
+  if (code == 0 && was_observer && !mark) {
+    fmt::print(
+        stderr,
+        "warning: replica {0} is an ordinary observer, because no replica answered mntr with the marks of automatic "
+        "repair. If it replaces a spare or a learner, run `conclave repair mark {0} spare` or `learner`\n",
+        spec->server.id);
+  }
   if (code != 0 || mark != "spare") return code;
   const auto marked = mark_as_spare(*options, spec->server.id);
   if (marked && !invocation().json) print_note("{} is a spare\n", spec->server.id);

@@ -180,6 +180,11 @@ CellUid Admission::uid_of(ReplicaId peer) const {
   return known != admitted_.end() && world_.peers.connected(peer) ? known->second.theirs.cell : CellUid();
 }
 
+bool Admission::has_other_address(ReplicaId peer) const {
+  const auto known = admitted_.find(peer);
+  return known != admitted_.end() && is_stranger(peer, known->second.theirs);
+}
+
 bool Admission::is_isolated() const {
   return std::ranges::none_of(roster_.current().members, [this](const consensus::Member& member) {
     return member.id != self_ && world_.peers.connected(member.id);

@@ -56,6 +56,8 @@ class Admission final : public env::PeerAdmission {
 
   // Returns the identity that a connected peer has reported, or 0.
   CellUid uid_of(ReplicaId peer) const;
+  // Returns whether the peer last connected with another configured address than the one that the cell has for it.
+  bool has_other_address(ReplicaId peer) const;
   // A4: the peer was refused a moment ago.
   bool is_too_old(ReplicaId peer) const { return too_old_.contains(peer); }
   // Explains to an operator why this replica is alone, if it only meets replicas of another cell. Empty otherwise.

@@ -29,7 +29,8 @@ Condition Health::condition_of(const consensus::Member& member, const Peer& peer
   if (member.id == options_.consensus.self) return Condition::healthy;
   const consensus::DiskId disk = roster_.met().disk_of(member.id);
   if (disk != consensus::DiskId() && member.disk != consensus::DiskId() && disk != member.disk) {
-    return Condition::lost_disk;
+    // Another machine that was given the member's ID is not the member.
+    return admission_.has_other_address(member.id) ? Condition::silent : Condition::lost_disk;
   }
   const Duration patience = longest_silence(options_.consensus.election_timeout_max);
   const auto follower = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);

@@ -9,6 +9,7 @@
 
 #include "consensus/api/engine.h"
 #include "env/world.h"
+#include "replica/admission/admission.h"
 #include "replica/members/roster.h"
 #include "replica/options.h"
 #include "replica/repair/plan.h"
@@ -17,8 +18,8 @@ namespace conclave::replica {
 
 class Health {
  public:
-  Health(const env::World& world, const Options& options, const Roster& roster)
-      : world_(world), options_(options), roster_(roster) {}
+  Health(const env::World& world, const Options& options, const Roster& roster, const Admission& admission)
+      : world_(world), options_(options), roster_(roster), admission_(admission) {}
 
   void forget();
   void on_healthy(ReplicaId peer, const std::string& zone);
@@ -39,6 +40,7 @@ class Health {
   const env::World& world_;
   const Options& options_;
   const Roster& roster_;
+  const Admission& admission_;
   std::map<ReplicaId, Peer> peers_;
   // A member keeps up if it has `goal_`, which was committed one to two seconds ago.
   Index goal_, next_goal_;

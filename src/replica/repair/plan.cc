@@ -50,8 +50,10 @@ std::optional<state::RepairAction> next_repair(std::span<const MemberHealth> mem
   // A witness is placed to break ties between sites, which a spare at one of them cannot do.
   for (const MemberHealth& member : members) {
     const Duration silence = CONCLAVE_PLANT(voter_replaced_early) ? Duration{0} : policy.replace_after;
-    const bool is_to_vote = member.voter || member.mark == Mark::learner;
-    if (!is_to_vote || member.witness || !has_been(Condition::silent, silence, member)) continue;
+    const bool is_learner = !member.voter && member.mark == Mark::learner;
+    const bool is_lost = ((member.voter || is_learner) && has_been(Condition::silent, silence, member)) ||
+                         (is_learner && has_been(Condition::unknown, policy.replace_after, member));
+    if (!is_lost || member.witness) continue;
     if (const MemberHealth* const spare = spare_for(member, members, policy.stable_for)) {
       return state::RepairAction{.kind = Kind::replace, .member = member.id, .spare = spare->id};
     }

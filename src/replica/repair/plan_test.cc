@@ -56,6 +56,10 @@ TEST_F(RepairPlan, ReplacesALostLearnerButNoWitnessAndNoSpare) {
   EXPECT_EQ(next(), std::nullopt);
   members[3].mark = Mark::learner;
   EXPECT_EQ(next(), action(Kind::replace, 4, 5));
+  set(4, Condition::unknown, 299);
+  EXPECT_EQ(next(), std::nullopt);
+  set(4, Condition::unknown, 300);
+  EXPECT_EQ(next(), action(Kind::replace, 4, 5));
 }
 
 TEST_F(RepairPlan, PromotesBeforeItReadmitsAndReadmitsBeforeItUsesASpare) {

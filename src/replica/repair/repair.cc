@@ -34,8 +34,10 @@ std::string reason_for(const RepairAction& action, const state::CellRecord& reco
   const std::string place = zone.empty()                            ? ""
                             : zone == record.zone_of(action.member) ? " in the same zone"
                                                                     : " in zone " + zone;
-  return fmt::format("The master replaces replica {} with spare {}{}, because replica {} has not answered for {}.",
-                     member, name_of(action.spare), place, member, duration_text(record.policy.replace_after));
+  return fmt::format("The master replaces replica {} with spare {}{}, because replica {} has not {} for {}.", member,
+                     name_of(action.spare), place, member,
+                     record.mark_of(action.member) == Mark::learner ? "been fit to vote" : "answered",
+                     duration_text(record.policy.replace_after));
 }
 
 bool is_done(const PendingRepair& pending, const consensus::Membership& members) {
@@ -43,7 +45,8 @@ bool is_done(const PendingRepair& pending, const consensus::Membership& members)
   if (action.kind == Kind::promote) return members.is_voter(action.member);
   if (action.kind == Kind::replace) return members.is_voter(action.spare) && !members.is_voter(action.member);
   const Member* const member = members.find(action.member);
-  return member != nullptr && member->disk.value != pending.disk;
+  // The old disk may have come back between the removal and the addition.
+  return member != nullptr && (member->disk.value != pending.disk || (pending.voter && !member->voter));
 }
 
 }  // namespace
@@ -100,7 +103,9 @@ std::optional<RepairAction> Repair::plan(std::vector<MemberHealth> members) cons
   if (!options_.may_repair || !record_.repairs_at(world_.clock.wall_ms())) return std::nullopt;
   for (MemberHealth& member : members) {
     const auto failed = retry_at_.find(member.id);
-    if (failed != retry_at_.end() && world_.clock.now() < failed->second) member.condition = Condition::unknown;
+    if (failed == retry_at_.end() || world_.clock.now() >= failed->second) continue;
+    member.condition = Condition::unknown;
+    member.since = Duration{0};
   }
   return next_repair(members, record_.policy);
 }

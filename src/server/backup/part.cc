@@ -96,6 +96,7 @@ void BackupPart::on_done(const Result<std::string>& output) {
     if (key == "archive_problem") note(value, &archive_problem_);
     if (key == "backup_problem") on_backup_failed(value);
     if (key == "gap") log::warning("backup", "the archive has a gap, which cannot be restored", {{"entries", value}});
+    if (key == "deleted") log::info("backup", "deleted an expired backup or archive", {{"path", value}});
     if (key == "gap_ms") gap_ms_ = parse_number<int64_t>(value).value_or(0);
     if (key == "saved") {
       log::info("backup", "saved and verified a backup", {{"file", value}});

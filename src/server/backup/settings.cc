@@ -13,7 +13,7 @@ std::vector<settings::Setting> backup_section(BackupSettings& s) {
       {"backup.directory", "", &s.directory, "path",
        "Existing directory for scheduled backups and log archives, which replicas may share (empty means no backups)."},
       {"backup.interval_ms", "", &s.interval, "ms", "Interval between full backups.", 1'000, 31 * settings::kDay},
-      {"backup.keep", "", &s.keep, "backups", "Number of verified backups to keep, each with the log that follows it.",
+      {"backup.keep", "", &s.keep, "backups", "Number of verified backups to keep, with the archives since the oldest.",
        1, 10'000},
       {"backup.archive_interval_ms", "", &s.archive_interval, "ms",
        "Interval at which new log entries are archived for point-in-time recovery.", 100, 300'000},

@@ -1,6 +1,7 @@
 #include "admin/backup/scheduled/round.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <fcntl.h>
@@ -29,6 +30,7 @@
 #include "os/clock.h"
 #include "os/error.h"
 #include "storage/identity.h"
+#include "storage/inspect.h"
 
 namespace conclave::cli {
 namespace {
@@ -44,6 +46,7 @@ constexpr int kAttemptsMax = 5;
 // Their modification times are those of the last update of the archive, and of its last gap.
 constexpr const char* kArchivedMark = "ARCHIVED";  // lists the replicas that have updated it
 constexpr const char* kGapMark = "GAP";
+constexpr const char* kWaitingMark = "WAITING";  // lists the replicas that lack the archive's next entry
 
 struct LiveState {
   Zxid zxid;
@@ -76,6 +79,10 @@ class ScheduledRound {
 
   int run() {
     if (const auto done = work(); !done) problem("archive_problem", done.error());
+    // Lowering backup.keep frees a full disk. Otherwise, only a new backup makes old ones expire.
+    if (const auto removed = is_full_ && source_ ? remove_expired() : Result<>(); !removed) {
+      problem("backup_problem", removed.error());
+    }
     const auto newest_backup = newest(/*is_archive=*/false);
     fmt::print("backup_ms\t{}\narchived_ms\t{}\ngap_ms\t{}\n{}", newest_backup ? newest_backup->time_ms : 0,
                time_of(kArchivedMark), time_of(kGapMark), report_);
@@ -97,7 +104,6 @@ class ScheduledRound {
     source_->unlock();
     source_->yield_to_replica();
     remove_leftovers();
-    if (auto removed = remove_expired(); !removed) return removed;  // lowering backup.keep frees a full disk
 
     const auto live = is_backup_due() ? parse_state(options_.state) : std::nullopt;
     if (live) source_->wait_until_written();
@@ -105,15 +111,11 @@ class ScheduledRound {
       if (auto begun = begin_archive(next(/*is_archive=*/true), std::nullopt); !begun) return begun;
     }
     const Stored archive = *newest(/*is_archive=*/true);
-    // A replica that has just caught up by a snapshot lacks entries that the others still have, so they get their turn.
-    std::set<int64_t> archivers = read_archivers();
-    archivers.insert(options_.replica);
-    const bool others_archive =
-        archivers.size() > 1 && now_ms_ - time_of(kArchivedMark) < 3 * options_.archive_every.ms() + 5'000;
-    const auto is_whole = update(path_of(archive), others_archive ? Archive::Gaps::avoid : Archive::Gaps::allow);
+    const auto is_whole = update_in_turn(archive);
     if (!is_whole) return replace_if_damaged(archive, is_whole.error());
     if (!*is_whole) return {};
-    std::ofstream(directory_ / kArchivedMark) << fmt::format("{}\n", fmt::join(archivers, " "));
+    ::unlink((directory_ / kWaitingMark).c_str());
+    if (auto marked = set_mark(kArchivedMark, with_self(kArchivedMark)); !marked) return marked;
     if (!live) return is_long(archive) ? begin_archive(next(/*is_archive=*/true), archive) : Result<>();
     if (const auto taken = take_backup(archive, *live); !taken) {
       problem("backup_problem", replace_if_damaged(archive, taken.error()).error());
@@ -161,9 +163,18 @@ class ScheduledRound {
     return {.number = stored.empty() ? 1 : stored.back().number + 1, .is_archive = is_archive, .time_ms = now_ms_};
   }
 
-  std::set<int64_t> read_archivers() const {
-    std::ifstream mark(directory_ / kArchivedMark);
-    return {std::istream_iterator<int64_t>(mark), {}};
+  // Returns the replicas that the mark lists, and this one.
+  std::set<int64_t> with_self(const char* mark) const {
+    std::ifstream file(directory_ / mark);
+    std::set<int64_t> replicas{std::istream_iterator<int64_t>(file), {}};
+    replicas.insert(options_.replica);
+    return replicas;
+  }
+
+  Result<> set_mark(const char* mark, const std::set<int64_t>& replicas = {}) const {
+    std::ofstream file(directory_ / mark);
+    file << fmt::format("{}", fmt::join(replicas, " ")) << std::flush;
+    return file ? Result<>() : os::errno_fail(errno, "write", (directory_ / mark).string());
   }
 
   int64_t time_of(const char* mark) const {
@@ -180,8 +191,8 @@ class ScheduledRound {
   // the whole history has expired.
   bool is_backup_due() const {
     const auto own = backup::parse_stored(fs::path(options_.own_backup).filename().string());
-    if (own && is_whole_backup(*own)) return false;
     const auto last = newest(/*is_archive=*/false);
+    if (own && last && last->number >= own->number) return false;
     return !last || is_older(*last, options_.every.ms());
   }
 
@@ -194,20 +205,24 @@ class ScheduledRound {
     }
   }
 
-  // Each is renamed first, so that a crash cannot leave a partial archive under its name.
-  Result<> remove_expired() const {
+  // Each is renamed first, so that a crash cannot leave a partial archive under its name. A damaged backup does not
+  // count towards backup.keep, and at least one that stays has passed all its checksums in this round.
+  Result<> remove_expired() {
     const std::vector<Stored> stored = list();
     auto keep = static_cast<size_t>(options_.keep);
     if (backup::expired(stored, keep).empty()) return {};
     size_t seen = 0;
     for (const Stored& one : std::views::reverse(stored)) {
-      if (!one.is_archive && seen++ < keep && !is_whole_backup(one)) ++keep;
+      if (one.is_archive || seen++ >= keep) continue;
+      has_verified_ = has_verified_ || storage::inspect_snapshot(*files_, one.name(), [](const auto&) {}).has_value();
+      if (!has_verified_ || !is_whole_backup(one)) ++keep;
     }
     for (const Stored& old : backup::expired(stored, keep)) {
       std::error_code error;
       fs::rename(path_of(old), path_of(old) + ".unfinished", error);
       if (!error) fs::remove_all(path_of(old) + ".unfinished", error);
       if (error) return os::errno_fail(error.value(), "remove", path_of(old));
+      report_ += fmt::format("deleted\t{}\n", printable(path_of(old)));
     }
     return {};
   }
@@ -227,8 +242,24 @@ class ScheduledRound {
     }
     if (!done) return fail(done.error().kind, path + ": " + done.error().message);
     for (const auto& gap : done->gaps) report_ += fmt::format("gap\t{} to {}\n", gap.first.value, gap.last.value);
-    if (!done->gaps.empty()) std::ofstream(directory_ / kGapMark) << '\n';
+    if (const auto marked = done->gaps.empty() ? Result<>() : set_mark(kGapMark); !marked) {
+      return std::unexpected(marked.error());
+    }
     return !done->stopped_at_gap;
+  }
+
+  // A replica that has just caught up by a snapshot lacks entries that the others still have, so it returns false until
+  // they have had their turn.
+  Result<bool> update_in_turn(const Stored& archive) {
+    const auto is_whole = update(path_of(archive), Archive::Gaps::avoid);
+    if (!is_whole || *is_whole) return is_whole;
+    const std::set<int64_t> waiting = with_self(kWaitingMark);
+    const bool may_wait = !std::ranges::includes(waiting, with_self(kArchivedMark)) &&
+                          now_ms_ - time_of(kArchivedMark) < 3 * options_.archive_every.ms() + 5'000;
+    // The gap is marked first, because the update may fail after it has passed the gap.
+    const auto marked = may_wait ? set_mark(kWaitingMark, waiting) : set_mark(kGapMark);
+    if (!marked) return std::unexpected(marked.error());
+    return may_wait ? false : update(path_of(archive), Archive::Gaps::allow);
   }
 
   // A new archive begins with a copy of a snapshot and the log since then, which may be as large as the snapshot.
@@ -251,7 +282,7 @@ class ScheduledRound {
   // Always returns the error. If the cause is the replica and not the archive, new archives must not fill the disk.
   Result<> replace_if_damaged(const Stored& archive, Error error) {
     if (is_damage(error) && is_older(archive, std::min(options_.every.ms(), kRestartPauseMsMax)) &&
-        begin_archive(next(/*is_archive=*/true), std::nullopt)) {
+        set_mark(kGapMark) && begin_archive(next(/*is_archive=*/true), std::nullopt)) {
       error.message += "; a new archive was started";
     }
     return std::unexpected(std::move(error));
@@ -292,6 +323,7 @@ class ScheduledRound {
     const std::string name = "state/" + (*written)->name, path = beside->directory() + "/" + name;
     if (auto same = verify(**files, name, path, live); !same) return same;
     if (auto named = beside->finish(path); !named) return named;
+    has_verified_ = true;
     report_ += fmt::format("saved\t{}\n", printable(path_of(stored)));
     stored.is_archive = true;
     const auto begun = begin_archive(stored, archive);
@@ -311,6 +343,7 @@ class ScheduledRound {
 
   void problem(std::string_view key, const Error& error) {
     has_failed_ = true;
+    is_full_ = is_full_ || error.kind == ErrorKind::no_space;
     report_ += fmt::format("{}\t{}\n", key, printable(error.message));
   }
 
@@ -321,6 +354,8 @@ class ScheduledRound {
   std::optional<Source> source_;
   std::string report_;
   bool has_failed_ = false;
+  bool is_full_ = false;
+  bool has_verified_ = false;  // a backup that stays was read completely in this round
 };
 
 }  // namespace
