@@ -5,6 +5,7 @@ Prints the cases and `N passed, M failed`.
 """
 import base64
 import json
+import re
 import ssl
 import subprocess
 import sys
@@ -233,9 +234,10 @@ def full_history():
 
         for report in (lambda: page.get("/v1/cell")["verdict"], lambda: page.get("/v1/doctor"),
                        lambda: page.ask("GET", "/ready"), lambda: run("status").stdout, lambda: run("doctor").stdout):
-            wait_for(lambda: "were refused" in str(report()) and "etcdctl compact" in str(report()), SOON_S, report, 0.2)
-        expect(run("doctor").returncode == 3 and not page.get("/v1/cell")["verdict"]["ok"], "the refusal is not critical")
+            wait_for(lambda: re.search(r"(?s)were refused.*etcdctl compact", str(report())), SOON_S, report, 0.2)
+        expect(run("doctor").returncode == 3 and not page.get("/v1/cell")["verdict"]["ok"], "it is not critical")
 
 
 if __name__ == "__main__":
-    sys.exit(run_chosen({case.__name__: case for case in (keys, incidents, https, proxy, logins, full_history)}, __doc__))
+    CASES = keys, incidents, https, proxy, logins, full_history
+    sys.exit(run_chosen({case.__name__: case for case in CASES}, __doc__))

@@ -162,6 +162,8 @@ def duplicate_id():
         (copy.data_dir / "myid").write_text("3\n")
         cell.start(4)
         wait_for(lambda: "lost its disk" in cell.figure(4, "zk_waits_for"), DEADLINE_S, cell.describe)
+        wait_for(lambda: any("is not readmitted" in cell.replicas[n].log.read_text() for n in (1, 2)), DEADLINE_S,
+                 cell.describe)
         time.sleep(3)
         expect("readmits" not in run("why", "repair", *servers).stdout, "the other machine was admitted")
 

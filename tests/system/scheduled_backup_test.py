@@ -128,7 +128,7 @@ def damaged_archive():
 
 
 def cut_backup_and_lower_keep():
-    """Damaged backups do not count, and a lower backup.keep takes effect without a new backup if the storage is full."""
+    """Damaged backups do not count, and a lower backup.keep takes effect at once if the storage is full."""
     with BackedUpCell(replicas=1, interval_s=1, keep=5) as cell:
         cell.start()
         cell.wait_open()
@@ -171,6 +171,12 @@ def long_log():
                 wait_for(lambda: api.put(b"key", random.randbytes(100_000)) and not newest.exists(), DEADLINE_S,
                          "the replica deletes its log")
         wait_for(lambda: "has missed log entries" in run("status", cell.hosts()).stdout, DEADLINE_S, cell.describe, 0.2)
+        with (backup.parent / "LOCK").open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            (backup.parent / "GAP").unlink()
+            for archive in cell.stored("archive"):
+                shutil.rmtree(archive)
+        wait_for((backup.parent / "GAP").exists, DEADLINE_S, "the deleted archives are reported as a gap")
 
 
 class Client(threading.Thread):

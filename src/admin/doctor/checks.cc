@@ -258,7 +258,9 @@ class Checks {
     const std::string name = name_of(replica);
     if (const std::string_view reason = replica.text("waits_for"); !reason.empty() && reason != "nothing") {
       add("member", false, fmt::format("{} serves, but does not take full part in the cell: {}", name, reason),
-          "If it has lost its disk, replace it with itself by `conclave member replace`.");
+          "If it has lost its disk, replace it with itself by `conclave member replace`. Automatic repair does that "
+          "only "
+          "if the replica's own peer address is spelled exactly as in the member list.");
     }
     if (const int64_t sync_us = replica.number("fsync_p99_us").value_or(0); sync_us > kSlowSyncUs) {
       add("disk", false, fmt::format("{} has a slow disk: the 99th percentile of fsync is {} ms", name, sync_us / 1000),

@@ -51,7 +51,7 @@ void add_enable(CommandLine* repair) {
            "replace a voter that has not answered for this long (initially 5m)");
   add_time(command, "--stable-for", arguments->stable_for,
            "time for which a replica must be healthy before it gets a vote (initially 10s)");
-  command->run = [arguments = arguments] {
+  command->run = [arguments] {
     const auto if_given = [](Duration time) { return time == Duration{0} ? std::nullopt : std::optional(time); };
     return run(*arguments,
                {.enabled = true,
@@ -69,7 +69,7 @@ void add_mark(CommandLine* repair) {
       ->required()
       ->choices({"spare", "learner", "none"});
   command->example = fmt::format("4 spare {}", kAuthExample);
-  command->run = [arguments = arguments] {
+  command->run = [arguments] {
     const state::Mark mark = arguments->mark == "spare"     ? state::Mark::spare
                              : arguments->mark == "learner" ? state::Mark::learner
                                                             : state::Mark::none;
@@ -109,7 +109,7 @@ void declare_upgrade(CommandLine* command) {
   const auto [finalize, arguments] =
       add_part(command, "finalize", "enable this release's data format, which makes a rollback impossible");
   finalize->add_flag("--yes", arguments->yes, "do not ask for confirmation");
-  finalize->run = [arguments = arguments] {
+  finalize->run = [arguments] {
     if (!arguments->yes) print_note("A finalized cell cannot be rolled back to an earlier release. Finalize? [y/N] ");
     if (!arguments->yes && !answered_yes()) return refuse("nothing was changed", kExitFailed);
     return run(*arguments, {.finalizes = true}, "the cell is finalized");

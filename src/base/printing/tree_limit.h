@@ -47,14 +47,16 @@ inline std::string tree_limit_problem(const TreeUse& use) {
         mebibytes(use.history_bytes), mebibytes(use.limit),
         use.has_refused ? "writes were refused in the last minute" : "writes beyond these limits are refused");
   }
-  return fmt::format("the tree{} takes {:.1f} MiB, {} this replica's memory limit of {:.1f} MiB for it: {}",
-                     use.has_keys ? " (with the etcd keys)" : "", mebibytes(use.bytes),
-                     use.bytes > use.limit ? "more than"
-                     : use.is_full()       ? "close to"
-                                           : "below",
-                     mebibytes(use.limit),
-                     use.has_refused ? "writes beyond the limit were refused in the last minute"
-                                     : "while this replica is master, writes beyond the limit are refused");
+  return fmt::format(
+      "the tree{} takes {:.1f} MiB, {} this replica's memory limit of {:.1f} MiB for it: {}",
+      use.has_keys ? " (with the etcd keys)" : "", mebibytes(use.bytes),
+      use.bytes > use.limit ? "more than"
+      : use.is_full()       ? "close to"
+                            : "below",
+      mebibytes(use.limit),
+      use.has_refused
+          ? "writes that did not fit, or new sessions beyond a quarter of the limit, were refused in the last minute"
+          : "while this replica is master, writes beyond the limit are refused");
 }
 
 // The problem and its remedy.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/log.h"
+#include "base/server_number.h"
 #include "replica/log/catch_up_count.h"
 
 namespace conclave::replica {
@@ -24,14 +26,19 @@ void Health::on_healthy(ReplicaId peer, const std::string& zone) {
   known->second.zone = zone;
 }
 
+bool Health::has_other_disk(const consensus::Member& member) const {
+  const consensus::DiskId disk = roster_.met().disk_of(member.id);
+  return disk != consensus::DiskId() && member.disk != consensus::DiskId() && disk != member.disk;
+}
+
+bool Health::is_misplaced(const consensus::Member& member) const {
+  return has_other_disk(member) && admission_.has_other_address(member.id);
+}
+
 Condition Health::condition_of(const consensus::Member& member, const Peer& peer,
                                const consensus::EngineStatus& engine) const {
   if (member.id == options_.consensus.self) return Condition::healthy;
-  const consensus::DiskId disk = roster_.met().disk_of(member.id);
-  if (disk != consensus::DiskId() && member.disk != consensus::DiskId() && disk != member.disk) {
-    // Another machine that was given the member's ID is not the member.
-    return admission_.has_other_address(member.id) ? Condition::silent : Condition::lost_disk;
-  }
+  if (has_other_disk(member)) return is_misplaced(member) ? Condition::silent : Condition::lost_disk;
   const Duration patience = longest_silence(options_.consensus.election_timeout_max);
   const auto follower = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);
   if (follower == engine.peers.end() || follower->since_heard < Duration{0} || follower->since_heard > patience) {
@@ -57,6 +64,13 @@ std::vector<MemberHealth> Health::look(const consensus::EngineStatus& engine, co
     Peer& peer = peers_.try_emplace(member.id, Peer{.since = now}).first->second;
     const Condition condition = condition_of(member, peer, engine);
     if (std::exchange(peer.condition, condition) != condition) peer.since = now;
+    const bool was_misplaced = std::exchange(peer.is_misplaced, is_misplaced(member));
+    if (peer.is_misplaced && !was_misplaced) {
+      log::warning("repair",
+                   "a replica with a new disk is not readmitted, because its own peer address is not spelled as in the "
+                   "member list: correct its configuration, or stop it if it has the wrong ID",
+                   {{"replica", name_of(member.id)}});
+    }
     members.push_back({.id = member.id,
                        .voter = member.voter,
                        .witness = member.witness,

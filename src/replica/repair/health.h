@@ -25,6 +25,8 @@ class Health {
   void on_healthy(ReplicaId peer, const std::string& zone);
   // Returns all members, in the order of the membership. Call it several times a second.
   std::vector<MemberHealth> look(const consensus::EngineStatus& engine, const state::CellRecord& record);
+  // Returns whether the process with this member's ID has another disk and another address than the member.
+  bool is_misplaced(const consensus::Member& member) const;
 
  private:
   struct Peer {
@@ -32,8 +34,10 @@ class Health {
     Instant since{0};
     std::optional<Instant> reported_at;
     std::string zone;  // of that report
+    bool is_misplaced = false;
   };
 
+  bool has_other_disk(const consensus::Member& member) const;
   Condition condition_of(const consensus::Member& member, const Peer& peer,
                          const consensus::EngineStatus& engine) const;
 

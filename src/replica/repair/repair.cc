@@ -21,7 +21,7 @@ using Kind = RepairAction::Kind;
 constexpr Duration kWritePatience = Duration::seconds(1);
 constexpr Duration kRetryPause = Duration::seconds(60);
 
-std::string reason_for(const RepairAction& action, const state::CellRecord& record) {
+std::string reason_for(const RepairAction& action, const state::CellRecord& record, bool is_misplaced) {
   const std::string member = name_of(action.member);
   if (action.kind == Kind::promote) {
     return fmt::format("The master promotes learner {}, because it has been caught up for {}.", member,
@@ -34,9 +34,11 @@ std::string reason_for(const RepairAction& action, const state::CellRecord& reco
   const std::string place = zone.empty()                            ? ""
                             : zone == record.zone_of(action.member) ? " in the same zone"
                                                                     : " in zone " + zone;
-  return fmt::format("The master replaces replica {} with spare {}{}, because replica {} has not {} for {}.", member,
+  return fmt::format("The master replaces replica {} with spare {}{}, because replica {} has {} for {}.", member,
                      name_of(action.spare), place, member,
-                     record.mark_of(action.member) == Mark::learner ? "been fit to vote" : "answered",
+                     is_misplaced ? "had a new disk and another peer address than the listed one"
+                     : record.mark_of(action.member) == Mark::learner ? "not been fit to vote"
+                                                                      : "not answered",
                      duration_text(record.policy.replace_after));
 }
 
@@ -115,7 +117,7 @@ void Repair::begin(const RepairAction& action) {
   PendingRepair pending{.action = action, .disk = member.disk.value, .voter = member.voter, .witness = member.witness};
   const MemberAddresses& addresses = roster_.members().all().addresses;
   if (addresses.contains(member.id)) pending.address = addresses.at(member.id);
-  write({.begins = std::move(pending), .event = reason_for(action, record_)});
+  write({.begins = std::move(pending), .event = reason_for(action, record_, health_.is_misplaced(member))});
 }
 
 void Repair::carry_on(const PendingRepair& pending, const std::vector<MemberHealth>& members) {

@@ -108,6 +108,8 @@ class ScheduledRound {
     const auto live = is_backup_due() ? parse_state(options_.state) : std::nullopt;
     if (live) source_->wait_until_written();
     if (!newest(/*is_archive=*/true)) {
+      // If there is a backup, its archive was deleted.
+      if (auto marked = newest(/*is_archive=*/false) ? set_mark(kGapMark) : Result<>(); !marked) return marked;
       if (auto begun = begin_archive(next(/*is_archive=*/true), std::nullopt); !begun) return begun;
     }
     const Stored archive = *newest(/*is_archive=*/true);
