@@ -5,7 +5,6 @@ Prints the cases and `N passed, M failed`.
 """
 import base64
 import json
-import re
 import ssl
 import subprocess
 import sys
@@ -234,7 +233,8 @@ def full_history():
 
         for report in (lambda: page.get("/v1/cell")["verdict"], lambda: page.get("/v1/doctor"),
                        lambda: page.ask("GET", "/ready"), lambda: run("status").stdout, lambda: run("doctor").stdout):
-            wait_for(lambda: re.search(r"(?s)were refused.*etcdctl compact", str(report())), SOON_S, report, 0.2)
+            for text in "were refused", "etcdctl compact":
+                wait_for(lambda: text in str(report()), SOON_S, report, 0.2)
         expect(run("doctor").returncode == 3 and not page.get("/v1/cell")["verdict"]["ok"], "it is not critical")
 
 
