@@ -29,8 +29,8 @@ std::optional<Stored> parse_stored(std::string_view name) {
   };
   const chrono::year_month_day date{chrono::year(field(0, 4)), chrono::month(field(4, 2)), chrono::day(field(6, 2))};
   if (!date.ok()) return std::nullopt;
-  const int64_t seconds = int64_t{chrono::sys_days(date).time_since_epoch().count()} * 86'400 + field(9, 2) * 3600 +
-                          field(11, 2) * 60 + field(13, 2);
+  const int64_t seconds = int64_t{chrono::sys_days(date).time_since_epoch().count()} * 86'400 +
+                          int64_t{field(9, 2)} * 3600 + int64_t{field(11, 2)} * 60 + field(13, 2);
   const Stored stored{.number = *number, .is_archive = name.ends_with(".archive"), .time_ms = seconds * 1000};
   return stored.name() == name ? std::optional(stored) : std::nullopt;
 }
