@@ -25,6 +25,7 @@ FAULTS = [
     ("ConclaveMasterChanged", "election_time_count", RISING),
     ("ConclaveReplicaLagging", "conclave_peer_lag", 200_000),
     ("ConclaveMemoryNearlyFull", "conclave_tree_bytes_max", 1),
+    ("ConclaveMemoryNearlyFull", "conclave_tree_overwritten_bytes", 10**15),
     ("ConclaveSlowDisk", "fsynctime", 150),
     ("ConclaveJournalDamaged", "conclave_damaged", 1),
     ("ConclaveStateWasCorrupt", "digest_mismatches_count", RISING),
