@@ -24,7 +24,7 @@ struct SimOptions {
   Duration safety = Duration::seconds(120);  // simulated time under faults, of plans drawn from seeds
   size_t jobs = 1;
   uint32_t repeat_percent = 0;                     // of the seeds are run twice, and their hashes compared
-  Duration run_time_max = Duration::seconds(300);  // real time; more is a hang
+  Duration run_time_max = Duration::seconds(300);  // CPU time; more is a hang
   size_t failures_max = 10;                        // stop after as many
   std::set<std::string> without;                   // checkers that are not heard
   bool shrink = true;

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
 #include <cstring>
+#include <ctime>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fstream>
 #include <poll.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,9 +19,19 @@ namespace {
 
 constexpr size_t kSaidMax = 4000;  // of a child's standard error
 
-int64_t now_us() {
-  return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch())
-      .count();
+// Returns zero if the process has ended.
+int64_t cpu_time_us(pid_t pid) {
+  clockid_t clock{};
+  timespec used{};
+  if (::clock_getcpuclockid(pid, &clock) != 0 || ::clock_gettime(clock, &used) != 0) return 0;
+  return (int64_t{used.tv_sec} * 1'000'000) + (used.tv_nsec / 1000);
+}
+
+// Returns true if the process sleeps in a system call, and false if it runs, waits for a CPU or is suspended.
+bool is_sleeping(pid_t pid) {
+  std::string status;
+  std::getline(std::ifstream(fmt::format("/proc/{}/stat", pid)), status);
+  return status.contains(") S ");
 }
 
 void write_all(int fd, BytesView bytes) {
@@ -125,7 +136,8 @@ void Workers::give(uint64_t ticket, BytesView job) {
   CONCLAVE_ASSERT(child != children_.end());
   child->busy = true;
   child->ticket = ticket;
-  child->began_us = now_us();
+  child->cpu_at_start_us = cpu_time_us(child->pid);
+  child->slept_us = 0;
   send_frame(child->jobs, job);
 }
 
@@ -135,7 +147,8 @@ std::vector<Workers::Done> Workers::wait(Duration patience) {
     watched.push_back({.fd = child.results, .events = POLLIN, .revents = 0});
     watched.push_back({.fd = child.errors, .events = POLLIN, .revents = 0});
   }
-  if (::poll(watched.data(), watched.size(), static_cast<int>(patience.ms())) < 0) return {};
+  const int ready = ::poll(watched.data(), watched.size(), static_cast<int>(patience.ms()));
+  if (ready < 0) return {};
   std::vector<Done> done;
   for (size_t i = 0; i < children_.size(); ++i) {
     Child& child = children_[i];
@@ -143,9 +156,10 @@ std::vector<Workers::Done> Workers::wait(Duration patience) {
     if (watched[2 * i + 1].revents != 0 && !read_some(child.errors, &child.said)) close_fd(child.errors);
     if (child.said.size() > 2 * kSaidMax) child.said.erase(0, child.said.size() - kSaidMax);
     const bool ended = (watched[2 * i].revents != 0) && !read_some(child.results, &child.received);
+    if (ready == 0 && child.busy && is_sleeping(child.pid)) child.slept_us += patience.us;
     if (auto finished = look(child)) {
       done.push_back(std::move(*finished));
-    } else if (ended || (child.busy && now_us() - child.began_us > time_max_.us)) {
+    } else if (ended || is_hung(child)) {
       Done lost{.ticket = child.ticket, .result = {}, .overstayed = !ended, .why = {}};
       ::kill(child.pid, SIGKILL);
       while (child.errors >= 0 && read_some(child.errors, &child.said)) {
@@ -166,6 +180,10 @@ std::vector<Workers::Done> Workers::wait(Duration patience) {
     }
   }
   return done;
+}
+
+bool Workers::is_hung(const Child& child) const {
+  return child.busy && cpu_time_us(child.pid) - child.cpu_at_start_us + child.slept_us > time_max_.us;
 }
 
 std::optional<Workers::Done> Workers::look(Child& child) {

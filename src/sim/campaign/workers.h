@@ -20,6 +20,8 @@ class Workers {
   // In the child: bytes of a job in, bytes of a result out.
   using Work = std::function<Bytes(BytesView job)>;
 
+  // `time_max` limits the CPU time of each job, so the load of the machine cannot make a job overstay. Time that a job
+  // spends asleep counts too, because a deadlock uses no CPU time.
   Workers(size_t count, Work work, Duration time_max);
   ~Workers();  // ends the children
   Workers(const Workers&) = delete;
@@ -47,13 +49,15 @@ class Workers {
     int errors = -1;   // its standard error
     bool busy = false;
     uint64_t ticket = 0;
-    int64_t began_us = 0;
+    int64_t cpu_at_start_us = 0;
+    int64_t slept_us = 0;
     Bytes received;
     Bytes said;
   };
   void start(Child& child);
   void end(Child& child);
   [[noreturn]] void serve(int jobs, int results);
+  bool is_hung(const Child& child) const;
   std::optional<Done> look(Child& child);
 
   Work work_;

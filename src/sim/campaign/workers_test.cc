@@ -2,7 +2,9 @@
 #include "sim/campaign/workers.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
+#include <ctime>
 #include <gtest/gtest.h>
 #include <map>
 #include <unistd.h>
@@ -10,20 +12,29 @@
 namespace conclave::cli {
 namespace {
 
+void use_cpu(Duration time) {
+  const std::clock_t end = std::clock() + (time.ms() * CLOCKS_PER_SEC / 1000);
+  while (std::clock() < end) {
+  }
+}
+
 Bytes work(BytesView job) {
   if (job == "die") ::abort();
   if (job == "leave") ::_exit(7);
   if (job == "stay") {
     for (;;) ::pause();
   }
+  if (job == "spin") use_cpu(Duration::seconds(10));
+  if (job == "compute") use_cpu(Duration::millis(50));
+  if (job == "pid") return std::to_string(::getpid());
   return "did " + Bytes(job);
 }
 
-// Until that many jobs are done, a few seconds at most.
+// Waits until that many jobs are done.
 std::map<uint64_t, Workers::Done> gather(Workers& workers, size_t count) {
   std::map<uint64_t, Workers::Done> all;
-  for (int i = 0; i < 100 && all.size() < count; ++i) {
-    for (Workers::Done& done : workers.wait(Duration::millis(100))) all[done.ticket] = std::move(done);
+  while (all.size() < count && workers.busy() > 0) {
+    for (Workers::Done& done : workers.wait(Duration::millis(10))) all[done.ticket] = std::move(done);
   }
   return all;
 }
@@ -66,6 +77,31 @@ TEST(Workers, AChildThatStaysTooLongIsStopped) {
   EXPECT_FALSE(stopped.at(1).result);
   workers.give(2, "d");
   EXPECT_EQ(gather(workers, 1).at(2).result, "did d");
+}
+
+TEST(Workers, AJobThatUsesTooMuchCpuTimeIsStopped) {
+  Workers workers(1, work, Duration::millis(100));
+  workers.give(1, "spin");
+  EXPECT_TRUE(gather(workers, 1).at(1).overstayed);
+}
+
+TEST(Workers, TheCpuTimeOfEarlierJobsDoesNotCount) {
+  Workers workers(1, work, Duration::millis(300));
+  for (uint64_t ticket = 1; ticket <= 8; ++ticket) {
+    workers.give(ticket, "compute");
+    EXPECT_EQ(gather(workers, 1).at(ticket).result, "did compute");
+  }
+}
+
+TEST(Workers, AJobThatGetsNoCpuIsNotHung) {
+  Workers workers(1, work, Duration::millis(300));
+  workers.give(1, "pid");
+  const pid_t child = std::stoi(gather(workers, 1).at(1).result.value_or("no result"));
+  ASSERT_EQ(::kill(child, SIGSTOP), 0);
+  workers.give(2, "a");
+  ASSERT_TRUE(workers.wait(Duration::millis(600)).empty());
+  ASSERT_EQ(::kill(child, SIGCONT), 0);
+  EXPECT_EQ(gather(workers, 1).at(2).result, "did a");
 }
 
 }  // namespace
