@@ -5,12 +5,13 @@ cases. Collection runs `PROGRAM --list`. The first selected case of a program th
 selected cases, and each case reports its part of the output.
 """
 import contextlib
+import fcntl
 import os
 import re
 import shlex
 import signal
 import subprocess
-import sys
+import tempfile
 from collections.abc import Generator, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,19 +19,19 @@ from typing import Any
 
 import pytest
 
+from harness import timing
+from harness.cases import closing_line, may_skip
+from harness.needs import lacks
+from system.schedule import DEFAULT, FULL, LATENCY, QUICK, RUNS, TIERS, WITHOUT_CASES, Run
+
 TESTS = Path(__file__).resolve().parent
-sys.path.insert(0, str(TESTS / "system"))
-
-from cases import closing_line, may_skip
-from needs import lacks
-from schedule import ALONE, DEFAULT, RUNS, TOGETHER, WITHOUT_CASES, Run
-
 FOLDERS = (TESTS / "system", TESTS / "page")
 LOGS = TESTS.parent / "build" / "pytest"
 PYTHON = os.environ.get("PYTHON", "/usr/bin/python3")
 COUNTS = re.compile(r"^(\d+) passed, (\d+) failed(?:, \d+ skipped)?$", re.MULTILINE)
 WHOLE_PROGRAM = "all"  # This is the name of the only case of a program that does not list its cases.
-LIST_TIMEOUT_S = 60
+LIST_TIMEOUT_S = 60 * timing.SLOWDOWN
+LISTS = pytest.StashKey[str]()  # The workers share the output of --list through this directory.
 CLEANUP_TIMEOUT_S = 3  # After Ctrl-C, xdist gives a worker five seconds to exit.
 
 
@@ -39,7 +40,6 @@ class Result:
     verdict: str  # It is "ok", "FAILED" or "skipped", as cases.py prints it.
     text: str = ""
     seconds: float | None = None
-    counts: tuple[int, int] | None = None  # A program without cases reports how many checks passed and failed.
 
 
 def program_name(path: Path) -> str:
@@ -79,8 +79,8 @@ def parse_results(names: list[str], output: str, ending: str) -> dict[str, Resul
     problem = f"The program {ending or 'exited with status 0'}"
     if names == [WHOLE_PROGRAM]:
         if ending or failed or not passed:
-            return {WHOLE_PROGRAM: Result("FAILED", f"{problem}.\n{output}", counts=(passed, failed or 1))}
-        return {WHOLE_PROGRAM: Result("ok", counts=(passed, 0))}
+            return {WHOLE_PROGRAM: Result("FAILED", f"{problem}.\n{output}")}
+        return {WHOLE_PROGRAM: Result("ok")}
 
     # The pattern is not anchored, because another thread of the program may have left its line unfinished.
     choices = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
@@ -111,14 +111,16 @@ class Invocation:
             return self.results[case.name]
         selected = {item.name for item in case.session.items if isinstance(item, Case) and item.invocation is self}
         names = [name for name in self.listed if name in selected]
-        if reason := lacks(program_name(self.path)):
+        if reason := lacks(program_name(self.path), self.run.label):
             self.results = dict.fromkeys(names, Result("skipped" if may_skip() else "FAILED", reason))
         else:
             command = [str(self.path), *shlex.split(self.run.arguments)]
             if names != self.listed:
                 command += [f"--only={name}" for name in names]
-            log = LOGS / self.run.engine / self.path.resolve().relative_to(TESTS).with_suffix(".log")
-            output, ending = execute(command, log, self.run.timeout_s, CONCLAVE_ENGINE=self.run.engine,
+            log = LOGS / self.run.tier / self.run.group / self.path.resolve().relative_to(TESTS).with_suffix(".log")
+            output, ending = execute(command, log, self.run.timeout_s * timing.SLOWDOWN,
+                                     CONCLAVE_ENGINE=self.run.engine,
+                                     CONCLAVE_LATENCY="1" if self.run.tier == LATENCY else "0",
                                      CONCLAVE_NETWORK_THREADS="4" if self.run.threads else "")
             self.results = parse_results(names, output, ending)
             # The prefix keeps ./dev from reading these lines as the summary.
@@ -133,8 +135,6 @@ class Case(pytest.Item):
 
     def runtest(self) -> None:
         result = self.invocation.result(self)
-        if result.counts:
-            self.user_properties.append(("counts", result.counts))
         if result.verdict == "skipped":
             pytest.skip(result.text.partition("\n")[0])
         if result.verdict != "ok":
@@ -144,37 +144,49 @@ class Case(pytest.Item):
         return self.path, 0, f"{self.name} ({self.parent.nodeid})"
 
 
-class Engine(pytest.Collector):
-    """Holds the cases that run again on another consensus engine."""
+class Group(pytest.Collector):
+    """Holds the cases that run again: on another consensus engine, with latency limits, or with other arguments."""
 
-    def __init__(self, *, invocation: Invocation, **arguments: Any) -> None:
-        super().__init__(**arguments)
-        self.invocation = invocation
-
-    def collect(self) -> list[Case]:
-        return make_cases(self, self.invocation)
-
-
-def make_cases(parent: pytest.Collector, invocation: Invocation) -> list[Case]:
-    names, only = invocation.listed, invocation.run.only
-    if only and names != [WHOLE_PROGRAM]:
-        if only not in names:
-            raise parent.CollectError(f"schedule.py selects the case '{only}', which the program does not list.")
-        names = [only]
-    return [Case.from_parent(parent, name=name, invocation=invocation) for name in names]
+    def collect(self) -> Iterator[Case]:
+        return self.parent.cases(self, self.name)
 
 
 class Program(pytest.File):
-    def collect(self) -> Iterator[Case | Engine]:
-        part = self.config.getoption("part")
-        runs = [run for run in RUNS.get(program_name(self.path), DEFAULT) if part in (None, run.part)]
-        listed = self.list_cases() if runs else []
-        for run in runs:
-            invocation = Invocation(self.path, run, listed)
-            if run.engine:
-                yield Engine.from_parent(self, name=run.engine, invocation=invocation)
-            else:
-                yield from make_cases(self, invocation)
+    def collect(self) -> Iterator[Case | Group]:
+        self.runs = RUNS.get(program_name(self.path), DEFAULT)
+        self.chosen = [run for run in self.runs if run.tier in (self.config.option.tier or (QUICK, FULL))]
+        self.listed = self.list_once() if self.chosen else []
+        yield from self.cases(self, "")
+        for group in dict.fromkeys(run.group for run in self.chosen if run.group):
+            yield Group.from_parent(self, name=group)
+
+    def cases(self, parent: pytest.Collector, group: str) -> Iterator[Case]:
+        taken = set()  # A program that could not list its cases has the same placeholder in each run.
+        for run in self.chosen:
+            if run.group == group:
+                invocation = Invocation(self.path, run, self.listed)
+                for name in self.names(run):
+                    if name not in taken:
+                        taken.add(name)
+                        yield Case.from_parent(parent, name=name, invocation=invocation)
+
+    def names(self, run: Run) -> list[str]:
+        if self.listed == [WHOLE_PROGRAM]:
+            return self.listed
+        if unknown := [name for name in run.only if name not in self.listed]:
+            raise self.CollectError(f"schedule.py selects the case '{unknown[0]}', which the program does not list.")
+        named = {name for other in self.runs if other.group == run.group for name in other.only}
+        return [name for name in self.listed if (name in run.only if run.only else name not in named)]
+
+    def list_once(self) -> list[str]:
+        """Every worker collects every program, but only the first one runs it with --list."""
+        with Path(self.config.stash[LISTS], self.nodeid.replace("/", "-")).open("a+") as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            file.seek(0)
+            if not (names := file.read().splitlines()):
+                names = self.list_cases()
+                file.write("\n".join(names))
+            return names
 
     def list_cases(self) -> list[str]:
         if program_name(self.path) in WITHOUT_CASES:
@@ -190,12 +202,29 @@ class Program(pytest.File):
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--part", choices=[ALONE, TOGETHER], help="collect only this part of the system tests")
+    parser.addoption("--tier", choices=TIERS, action="append",
+                     help="collect this tier of the system tests; may be repeated (default: quick and full)")
+
+
+def pytest_configure_node(node: Any) -> None:
+    node.workerinput["lists"] = node.config.stash[LISTS]
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    if config.getoption("numprocesses") and (config.option.part, config.option.dist) != (TOGETHER, "loadscope"):
-        raise pytest.UsageError("-n requires --part=together and the default --dist: other tests must run alone")
+    if config.option.numprocesses and LATENCY in (config.option.tier or ()):
+        raise pytest.UsageError("--tier=latency needs an idle machine, and cannot be combined with -n")
+    if config.option.numprocesses and config.option.dist != "loadscope":
+        raise pytest.UsageError("-n requires the default --dist, because a program runs once for all its cases")
+    if hasattr(config, "workerinput"):
+        config.stash[LISTS] = config.workerinput["lists"]
+        return
+    lists = tempfile.TemporaryDirectory(prefix="conclave-lists-")
+    config.add_cleanup(lists.cleanup)
+    config.stash[LISTS] = lists.name
+    for name, runs in RUNS.items():
+        claims = [(run.group, case) for run in runs for case in run.only or [None]]
+        if len(set(claims)) < len(claims):
+            raise pytest.UsageError(f"tests/system/schedule.py runs a case of {name} twice: give one run a label")
     found = {program_name(path) for folder in FOLDERS for path in [*folder.glob("*"), *folder.rglob("*_test.py")]
              if path.is_file()}
     if missing := sorted(RUNS.keys() - found):
@@ -235,9 +264,8 @@ def pytest_sessionfinish(session: pytest.Session) -> Generator[None, None, None]
     terminal = session.config.pluginmanager.get_plugin("terminalreporter")
     if not terminal or session.config.option.collectonly:
         return
-    counts = [dict(getattr(report, "user_properties", ())).get("counts", (report.passed, report.failed))
-              for outcome in ("passed", "failed", "error") for report in terminal.stats.get(outcome, [])]
-    passed, failed = (sum(count[column] for count in counts) for column in (0, 1))
+    passed = len(terminal.stats.get("passed", []))
+    failed = len(terminal.stats.get("failed", [])) + len(terminal.stats.get("error", []))
     skipped = terminal.stats.get("skipped", [])
     for report in skipped:
         terminal.write_line(f"skipped {report.nodeid}: {report.longrepr[2].removeprefix('Skipped: ')}")

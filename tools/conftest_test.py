@@ -10,7 +10,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
 HEADER = """import os, sys, time
-from cases import *
+from harness.cases import *
+from harness.timing import *
 def good(): pass
 def bad(): raise Failed("wrong")
 def skip(): raise Skipped("unsupported")
@@ -23,9 +24,13 @@ class ConftestTest(unittest.TestCase):
         self.system = self.root / "tests/system"
         self.system.mkdir(parents=True)
         (self.root / "tests/page").mkdir()
-        for name in ("pytest.ini", "tests/conftest.py", "tests/system/cases.py", "tests/system/schedule.py"):
+        (self.root / "tests/harness").mkdir()
+        (self.system / "harness").symlink_to("../harness")
+        for name in ("pytest.ini", "tests/conftest.py", "tests/harness/cases.py", "tests/harness/timing.py",
+                     "tests/system/schedule.py"):
             shutil.copy(ROOT / name, self.root / name)
-        (self.system / "needs.py").write_text("def lacks(name): return 'no tool' if name == 'lacking' else ''")
+        (self.system / "harness/needs.py").write_text(
+            "def lacks(name, *_): return 'no tool' if name == 'lacking' else ''")
 
     def write(self, schedule: str, **programs: str) -> None:
         with (self.system / "schedule.py").open("a") as file:
@@ -41,21 +46,42 @@ class ConftestTest(unittest.TestCase):
                          ([closing], failures.split(), 1 if failures else 0), done.stdout + done.stderr)
 
     def test_broken_programs_fail(self) -> None:
-        self.write("RUNS = {'hang': [Run(ALONE, 0.2)]}; WITHOUT_CASES = {'hang', 'silent', 'workload'}",
+        self.write("RUNS = {'hang': [Run(FULL, 0.04)]}; WITHOUT_CASES = {'hang', 'silent', 'workload'}",
                    cleanup="run_chosen({'a': good}, ''); bad()",
                    crash="run_chosen({'a': good, 'b': lambda: os.kill(os.getpid(), 9), 'c': good}, '')",
                    empty="", hang="time.sleep(60)", imports="import no_such_module", silent="",
                    unlisted="options(['a'], '').parse_args(); run_cases({'a': good, 'b': good})",
                    workload="print('10 passed, 2 failed')")
-        self.check([], "11 passed, 10 failed",
+        self.check([], "1 passed, 9 failed",
                    "cleanup::a crash::b crash::c empty hang::all imports silent::all unlisted::a workload::all")
 
     def test_only_failed_cases_run_again(self) -> None:
-        self.write("RUNS = {'x': [Run(TOGETHER, 60), Run(TOGETHER, 60, only='a', engine='raft')]}",
+        self.write("RUNS = {'x': [Run(FULL, 60), Run(FULL, 60, only=('a',), engine='raft')]}",
                    x="sys.exit(run_chosen({'a': bad, 'ab': good, 'c': bad}, ''))")
-        self.check(["--part=together", "-n2"], "1 passed, 3 failed", "x::a x::c x::raft::a")
+        self.check(["-n2"], "1 passed, 3 failed", "x::a x::c x::raft::a")
         self.write("", x="sys.exit(run_chosen({'a': good, 'ab': bad, 'c': good}, ''))")
         self.check(["--lf"], "3 passed, 0 failed", "")
+
+    def test_a_program_without_cases_counts_once(self) -> None:
+        self.write("RUNS = {}; WITHOUT_CASES = {'x'}", x="print('10 passed, 0 failed')")
+        self.check([], "1 passed, 0 failed", "")
+
+    def test_tiers_divide_the_cases(self) -> None:
+        self.write("RUNS = {'x': [Run(QUICK, 60, only=('a',)), Run(FULL, 60), Run(ENGINES, 60, engine='zab')]}",
+                   x="sys.exit(run_chosen({'a': bad, 'b': bad}, ''))", unscheduled="import no_such_module")
+        self.check(["--tier=quick", "--tier=engines"], "0 passed, 3 failed", "x::a x::zab::a x::zab::b")
+        self.check(["--tier=full"], "0 passed, 2 failed", "unscheduled x::b")
+        self.check([], "0 passed, 3 failed", "unscheduled x::a x::b")
+
+    def test_only_the_latency_tier_enforces_limits(self) -> None:
+        self.write("RUNS = {'x': [Run(FULL, 60), Run(LATENCY, 60)]}",
+                   x="sys.exit(run_chosen({'slow': lambda: expect_within(2, 1, 'a write'),"
+                     "'fast': lambda: expect_within(1, 2, 'a write')}, ''))")
+        self.check(["--tier=full", "--tier=latency"], "3 passed, 1 failed", "x::latency::slow")
+
+    def test_workers_share_one_list(self) -> None:
+        self.write("RUNS = {}", x="if '--list' in sys.argv: os.mkdir('listed')\nsys.exit(run_chosen({'a': good}, ''))")
+        self.check(["-n2"], "1 passed, 0 failed", "")
 
     def test_skips_fail_in_ci(self) -> None:
         self.write("RUNS = {}", lacking="import no_such_module", x="sys.exit(run_chosen({'a': skip, 'b': good}, ''))")

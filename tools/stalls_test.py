@@ -8,8 +8,8 @@ if not importlib.util.find_spec("hpack"):
     raise unittest.SkipTest("the Python module hpack is not installed")
 
 TOOLS = pathlib.Path(__file__).resolve().parent
-sys.path += [str(TOOLS / "bench" / "stalls"), str(TOOLS / "bench"), str(TOOLS.parent / "tests" / "system")]
-from cases import Failed
+sys.path += [str(TOOLS / "bench" / "stalls"), str(TOOLS / "bench")]
+from harness.cases import Failed
 from small_writer import p99_ms
 from table import exit_code, table
 from trial import Result

@@ -10,15 +10,12 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Iterable, Iterator
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system"))
-
-from cell import four_letter_word
 from checks import processes
+from harness.cell import four_letter_word
 from history import History
 from network import Network, Unavailable, address, run
 

@@ -6,17 +6,14 @@ connections come from the machine that reaches every replica.
 import base64
 import http.client
 import json
-import pathlib
-import sys
 from collections.abc import Iterator
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system" / "etcd_compare"))
-
 import grpc
+
 from cluster import ETCD_PORT
+from harness.etcd_sides import CALLS, Json, as_json, fields_of, protobuf
 from network import address
-from sides import CALLS, Json, as_json, fields_of, protobuf
 
 # The fields of the responses that the clients look at. Each has a number and a type; a star marks a list.
 RESPONSES = {

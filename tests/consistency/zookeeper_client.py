@@ -4,19 +4,15 @@ It does what the client libraries do: it pipelines requests, gives up on a silen
 another one with the last zxid that it saw, and sets its watches again. It never repeats a request.
 """
 import dataclasses
-import pathlib
 import random
-import sys
 import time
 from collections.abc import Callable
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system" / "differential"))
-
-import protocol
 from checks.bank import ACCOUNTS, OPENING_BALANCE
 from cluster import CLIENT_PORT, SERVERS
-from connection import Closed, Connection
+from harness.zk_wire import protocol
+from harness.zk_wire.connection import Closed, Connection
 from history import MISMATCH, OK, UNKNOWN, ZOOKEEPER, Op
 from network import address
 from workload import PLAIN, PRESENT, REGISTERS, Workload

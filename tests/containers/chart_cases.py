@@ -8,8 +8,9 @@ import tempfile
 from typing import Any
 
 import yaml  # type: ignore[import]
-from cases import expect
+
 from cluster import get, run
+from harness.cases import expect
 
 CHART = str(pathlib.Path(__file__).resolve().parents[2] / "packaging/helm/conclave")
 

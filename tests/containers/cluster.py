@@ -10,8 +10,8 @@ import time
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from cases import Failed
-from sandbox import ADDRESS
+from harness.cases import Failed
+from harness.sandbox import ADDRESS
 
 PODS = "10.78.0.0/24"
 SERVICES = "10.79.0.0/24"

@@ -17,45 +17,26 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / folder) for folder in ("tests/system", "tests/system/pages", "tools/image")]
+sys.path.append(str(ROOT / "tools/image"))
+
+from kazoo.client import KazooClient
+from kazoo.exceptions import EXCEPTIONS, ZookeeperError
 
 import chart_cases
 import manifests
-import sandbox
-from cases import Failed, expect, options, run_cases
-from cell import four_letter_word
 from chart_cases import CHART
-from cluster import PAUSE, Cluster, apply, get, run, until
-from debian_image import Image
-from kazoo.client import KazooClient
-from kazoo.exceptions import EXCEPTIONS, ZookeeperError
-from machines import Machine
-from page import Page
+from cluster import Cluster, apply, get, run, until
+from harness import sandbox
+from harness.cases import Failed, expect, options, run_cases
+from harness.cell import four_letter_word
+from harness.manual.page import Page
+from harness.steady_writer import SteadyWriter, connected
 from peer_images import CONCLAVE, ZOOKEEPER, archive_of
-from steady_writer import SteadyWriter, connected
+from terminal import IDLE, WORK, Terminal
 
 IMAGE = "localhost/conclave:0.2.0"
-IDLE = Image(name=PAUSE, user_name="pause", packages=["catatonit"], entrypoint=["catatonit", "-P"])
-WORK = pathlib.Path(os.environ.get(sandbox.WORK, ""))
 PAGE = "operate/containers.md"
 taken: set[int] = set()  # lines of the page at which blocks begin
-
-
-class Terminal(Machine):
-    """A shell in the sandbox, in a folder that looks like the source tree."""
-
-    def __init__(self) -> None:
-        self.host = "node"
-        tree = WORK / "tree"
-        if not tree.exists():
-            tree.mkdir()
-            for name in ("packaging", "build"):
-                (tree / name).symlink_to(ROOT / name)
-        self.open(["bash", "--noprofile", "--norc"])
-        self.type(f"cd {tree}")
-
-    def type(self, command: str, deadline_s: float = 400) -> str:
-        return super().type(command, deadline_s)
 
 
 def section(heading: str) -> Callable[[], str]:

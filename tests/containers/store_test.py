@@ -11,19 +11,19 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / folder) for folder in ("tests/system", "tests/system/pages", "tools/image")]
+sys.path.append(str(ROOT / "tools/image"))
 
-import sandbox
-from cases import expect, run_cases
-from cell import conclave_binary, four_letter_word
-from cells import start_cell
 from cluster import PAUSE, Cluster, apply, get, run, until
-from containers_test import IDLE, WORK, Terminal
-from etcdctl_test import Etcdctl
-from keys_cell import running_etcd
-from machines import network
-from page import Page
+from harness import sandbox
+from harness.cases import expect, run_cases
+from harness.cell import conclave_binary, four_letter_word
+from harness.etcdctl import Etcdctl
+from harness.keys_cell import running_etcd
+from harness.manual.cells import start_cell
+from harness.manual.machines import network
+from harness.manual.page import Page
 from peer_images import archive_of
+from terminal import IDLE, WORK, Terminal
 
 # The sandbox has no registry to pull images from, and its kernel is not the subject of this test.
 SANDBOX_OPTIONS = """---

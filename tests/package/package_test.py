@@ -14,7 +14,7 @@ import sys
 import time
 from typing import Callable, List
 
-from clean_debian import CleanDebian, Failed, run
+from harness.clean_debian import CleanDebian, Failed, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DATA, CONFIGURATION = "/var/lib/conclave", "/etc/conclave/conclave.toml"

@@ -9,10 +9,9 @@ import random
 import sys
 import urllib.request
 
-from page_test import DRAWN, PICTURES, Page, laboratory
-
 from browser import Browser
-from cases import expect, options, run_cases
+from harness.cases import expect, options, run_cases
+from laboratory import DRAWN, PICTURES, Page, laboratory
 
 CLOCK = "document.querySelector('.clock').textContent"
 GREEN = "The checkers find no violation"

@@ -8,12 +8,12 @@ import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from page_test import PICTURES, Page
-
 from browser import Browser
-from cases import expect, run_chosen
-from cell import HOST
-from permissions_test import SUPER, ConsoleCell
+from harness.cases import expect, run_chosen
+from harness.cell import HOST
+from harness.console import ConsoleCell
+from harness.superuser import SUPER_LOGIN
+from laboratory import PICTURES, Page
 
 PREFIX = "/ops/conclave"
 PASSWORD = "Basic b3BzOnB3"  # ops:pw
@@ -49,7 +49,7 @@ def behind_ingress():
           ThreadingHTTPServer((HOST, 0), Ingress) as proxy):
         cell.start()
         cell.wait_open()
-        proxy.target = cell.http_ports[0]
+        proxy.target = cell.replicas[1].http_port
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         api = cell.api()
         api.call("lease/grant", ID=1, TTL=2)
@@ -70,7 +70,7 @@ def behind_ingress():
         browser.open(f"http://ops:pw@{HOST}:{proxy.server_port}{PREFIX}")
         browser.until("document.activeElement.name === 'user'")
         browser.requests()
-        browser.press(*SUPER[0], "Tab", *SUPER[1], "Enter")
+        browser.press(*SUPER_LOGIN[0], "Tab", *SUPER_LOGIN[1], "Enter")
         for text in "no client renewed it", "no replica takes scheduled backups", "key history":
             browser.until(f"document.querySelector('main').textContent.toLowerCase().includes({text!r})")
         said = browser.run("return document.body.innerText")

@@ -5,57 +5,16 @@
 
 Pictures are left in build/page/pictures. Prints the cases and `N passed, M failed`.
 """
-import subprocess
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
-
-ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "page"), str(ROOT / "tests" / "system")]
 
 from browser import Browser
-from cases import Cases, expect, options, run_cases
-from cell import conclave_binary
+from harness.cases import Cases, expect, options, run_cases
+from laboratory import DRAWN, PICTURES, Page, laboratory
 
-PICTURES = ROOT / "build" / "page" / "pictures"
-DRAWN = "document.querySelector('svg[role=img]') && !document.querySelector('.busy')"
 RUN = "duel"
 
 
-@contextmanager
-def laboratory() -> Iterator[str]:
-    """The address of a `conclave lab`."""
-    process = subprocess.Popen([conclave_binary(), "lab", "--port", "0"], text=True, stdout=subprocess.PIPE)
-    assert process.stdout
-    try:
-        yield process.stdout.readline().removeprefix("Laboratory: ").partition("#")[0].strip()
-    finally:
-        process.kill()
-        process.wait()
-
-
-class Page:
-    """Cases share a browser and a laboratory."""
-
-    def __init__(self, browser: Browser, url: str) -> None:
-        self.browser = browser
-        self.url = url
-
-    def open(self, address: str, width: int = 1280, theme: str = "light") -> None:
-        self.browser.look(width, theme)
-        self.browser.open(self.url + address)
-        self.browser.until(DRAWN if "/" in address else "document.querySelector('h1')")
-
-    def check(self, what: str) -> None:
-        """What must be so wherever the reader is."""
-        elsewhere = [url for url in self.browser.requests() if not url.startswith((self.url, "about:", "data:"))]
-        expect(not elsewhere, f"{what} asks {elsewhere}")
-        said = self.browser.complaints()
-        expect(not said, f"{what}: the browser's console says {said}")
-        wide, window = self.browser.run("return [document.documentElement.scrollWidth, innerWidth]")
-        expect(wide <= window, f"{what} is {wide} px wide in a window of {window}")
-
+class Reader(Page):
     def looks(self) -> None:
         """Both widths and themes."""
         for width in (1280, 390):
@@ -102,10 +61,6 @@ class Page:
         browser.until(f"document.querySelector('.story [aria-current]').textContent !== {step!r}")
         self.check("a run with a fault")
 
-    def open_script(self) -> None:
-        self.browser.run("document.querySelector('[data-opens=script]').click()")
-        self.browser.until("document.activeElement.tagName === 'TEXTAREA'")
-
     def wrong_script(self) -> None:
         """An error is told with its line, which is selected; then it is mended."""
         browser = self.browser
@@ -140,7 +95,7 @@ def main() -> int:
     only = options(names, __doc__).parse_args().only
     PICTURES.mkdir(parents=True, exist_ok=True)
     with laboratory() as url, Browser() as browser:
-        page = Page(browser, url)
+        page = Reader(browser, url)
         cases: Cases = {name: getattr(page, name) for name in names}
         return run_cases(cases, only)
 

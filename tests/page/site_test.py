@@ -8,11 +8,9 @@ import sys
 import threading
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "page"), str(ROOT / "tests" / "system")]
-
 from browser import Browser
-from cases import expect, run_chosen
+from harness.cases import expect, run_chosen
+from harness.cell import ROOT
 
 SITE = ROOT / "build" / "page" / "site"
 PICTURES = ROOT / "build" / "page" / "pictures"

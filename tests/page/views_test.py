@@ -8,14 +8,11 @@ Pictures are left in build/page/pictures. Prints the cases and `N passed, M fail
 import json
 import sys
 import threading
-from pathlib import Path
-
-ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "page"), str(ROOT / "tests" / "system")]
 
 from browser import Browser
-from cases import Cases, expect, options, run_cases
 from cells import CELLS, STRANGE, Server
+from harness.cases import Cases, expect, options, run_cases
+from harness.cell import ROOT
 
 PICTURES = ROOT / "build" / "page" / "pictures"
 VIEWS = {"console": ".lane", "tree/app/config": ".data", "sessions": "tbody tr", "locks": ".waits", "log": "tbody tr",

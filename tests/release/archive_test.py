@@ -24,12 +24,12 @@ import threading
 import time
 
 SYSTEM_TESTS = pathlib.Path(__file__).resolve().parents[1] / "system"
-sys.path[:0] = [str(SYSTEM_TESTS), str(SYSTEM_TESTS.with_name("package"))]
-from cases import expect, run_cases
-from cell import HOST, wait_for
-from clean_debian import CleanDebian
 from kazoo.client import KazooClient
-from tls_test import SecureCell
+
+from harness.cases import expect, run_cases
+from harness.cell import HOST, wait_for
+from harness.clean_debian import CleanDebian
+from harness.secure_cell import SecureCell
 
 USER = 1234  # not in /etc/passwd
 ENVIRONMENT = {"PATH": "/usr/bin:/bin"}

@@ -11,11 +11,10 @@ import shlex
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "system"))
-from cases import expect, run_chosen
-from cell import ROOT, conclave_binary
-from released import RELEASES
-from releases_test import ENGINES, ReleasedCell, fill, opens_whole, pack_data, tree
+from harness.cases import expect, run_chosen
+from harness.cell import ROOT, conclave_binary
+from harness.released import RELEASES
+from harness.released_data import ENGINES, ReleasedCell, fill, opens_whole, pack_data, tree
 
 
 def emulated(page_bytes=4096):

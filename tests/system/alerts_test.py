@@ -9,9 +9,9 @@ import subprocess
 import sys
 import urllib.request
 
-from cases import expect, run_chosen
-from cell import HOST, ROOT, Cell, free_ports, wait_for
-from debian_packages import promtool_program
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, ROOT, Cell, wait_for
+from harness.debian_packages import promtool_program
 
 RULES = ROOT / "packaging/prometheus/alerts.yml"
 ALERTS = re.findall(r"alert: (\w+)", RULES.read_text())
@@ -45,22 +45,11 @@ HARMLESS = [("conclave_tree_bytes_max", 0), ("conclave_certificate_expiry_second
             ("conclave_backup_archive_time_seconds", 3600)]
 
 
-class ScrapedCell(Cell):
-    def __init__(self):
-        self.http_ports = free_ports(3)
-        super().__init__(3, {"audit.enable": "true"})
-
-    def configure(self, replica):
-        super().configure(replica)
-        with replica.config.open("a") as config:
-            config.write(f"admin.serverPort={self.http_ports[replica.number - 1]}\n")
-            config.write(f"conclave.backup.directory={self.directory}\n")
-
-    def scrape(self, number):
-        """Returns (name, labels, value) for each sample."""
-        with urllib.request.urlopen(f"http://{HOST}:{self.http_ports[number - 1]}/metrics", timeout=20) as page:
-            found = re.findall(r"(?m)^(\w+)(?:\{(.*)\})? (\S+)$", page.read().decode())
-        return [("up", "", "1"), *(sample for sample in found if sample[0] in RULES.read_text())]
+def scrape(cell, number):
+    """Returns (name, labels, value) for each sample."""
+    with urllib.request.urlopen(f"http://{HOST}:{cell.replicas[number].http_port}/metrics", timeout=20) as page:
+        found = re.findall(r"(?m)^(\w+)(?:\{(.*)\})? (\S+)$", page.read().decode())
+    return [("up", "", "1"), *(sample for sample in found if sample[0] in RULES.read_text())]
 
 
 def scenario(samples, firing, **changed):
@@ -84,12 +73,13 @@ def promtool(*arguments):
 
 def rules():
     promtool("check", "rules", "--lint-fatal", RULES)
-    with ScrapedCell() as cell:
+    settings = {"audit.enable": "true", "conclave.backup.directory": lambda replica: replica.directory.parent}
+    with Cell(3, settings, http=True) as cell:
         cell.start()
         cell.wait_serving()
 
         def healthy_master():
-            samples = cell.scrape(cell.wait_serving())
+            samples = scrape(cell, cell.wait_serving())
             is_backed_up = ("conclave_backup_time_seconds", "", "0") not in samples
             return ("synced_followers", "", "2") in samples and is_backed_up and samples
 

@@ -19,10 +19,11 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.security import make_acl, make_digest_acl
 
-from cases import Failed, expect, run_chosen
-from cell import HOST, Cell, Replica, four_letter_word, free_ports, wait_for
-from chubby_test import Commands
-from zk_ensemble import LOGGER, ZooKeeperEnsemble
+from harness.cases import Failed, expect, run_chosen
+from harness.cell import HOST, Cell, Replica, four_letter_word, free_ports, wait_for
+from harness.kazoo_clients import end
+from harness.lock_commands import Commands
+from harness.zk_ensemble import LOGGER, ZooKeeperEnsemble
 
 SOON_S = 20
 # As Elastic's parser of ZooKeeper's audit log takes a line apart: time, level, class, and words that are key=value.
@@ -87,8 +88,7 @@ def use(replica: Replica) -> None:
     failing.delete("/none")
     failing.commit()
     client.create("/mine", ephemeral=True)
-    client.stop()
-    client.close()
+    end(client)
 
 
 def lines_of(path: pathlib.Path) -> list[str]:
@@ -106,10 +106,6 @@ class RecordedCell(Cell):
     def log(self, number: int = 1) -> pathlib.Path:
         path: pathlib.Path = self.replicas[number].directory / "audit.log"
         return path
-
-    def begin(self) -> None:
-        self.start()
-        wait_for(lambda: self.mode(1), SOON_S, self.describe)
 
     def records(self) -> list[dict[str, object]]:
         """Of all replicas, in JSON."""
@@ -172,8 +168,7 @@ def who_did_what() -> None:
         refused(lambda: client.get(evil))
         refused(lambda: client.set(evil, b"CONTENTS"))
         expect(cell.await_record(operation="setData", znode=evil)["reason"] == "not authorised", "a refused write")
-        client.stop()
-        client.close()
+        end(client)
 
         commands = Commands(cell)
         for contents in ("CONTENTS", "CONTENTS too"):  # made, then changed
@@ -188,8 +183,7 @@ def who_did_what() -> None:
         bad = client_of(cell.replicas[1])
         refused(lambda: bad.add_auth("nothing", "eve:PASSWORD"))
         cell.await_record(operation="authenticate", result="failure")
-        bad.stop()
-        bad.close()
+        end(bad)
         cell.stop()
         text = "".join(cell.log(number).read_text() for number in cell.replicas)
         expect("PASSWORD" not in text and "CONTENTS" not in text, "a secret is in the log")
@@ -211,8 +205,7 @@ def filters_and_rotation() -> None:
         wait_for(cell.log().exists, SOON_S, "no new file")
         client.delete("/secrets/key")
         cell.await_record(operation="delete")
-        client.stop()
-        client.close()
+        end(client)
         cell.stop()
         files = (cell.log().with_suffix(".1"), cell.log())
         seen = [[json.loads(line)["operation"] for line in lines_of(path)] for path in files]
@@ -262,8 +255,7 @@ def nobody_waits() -> None:
         wait_for(said, SOON_S, "the audit log does not tell of its gap", 0)
         gap = next(json.loads(line) for line in text.splitlines() if b"recordsDropped" in line)
         expect(gap["count"] == lost, f"{gap}, and {lost} were dropped")
-        client.stop()
-        client.close()
+        end(client)
         expect(cell.stop() == {1: 0}, "it does not stop")
         os.close(reader)
 

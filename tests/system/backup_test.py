@@ -16,9 +16,7 @@ after the other, each of which must be in a backup that begins right behind it.
 
 Prints the cases and `N passed, M failed`.
 """
-import base64
 import functools
-import hashlib
 import json
 import os
 import pathlib
@@ -34,13 +32,14 @@ from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException
 from kazoo.retry import KazooRetry
 
-from cases import Failed, expect, options, run_cases
-from cell import HOST, Cell, Replica, wait_for
+from harness.cases import Failed, expect, options, run_cases
+from harness.cell import HOST, Cell, Replica, wait_for
+from harness.commands import incarnation_in
+from harness.kazoo_clients import end
+from harness.superuser import SUPER, SUPER_DIGEST
 
 DEADLINE_S = 30
 WRITERS = 3
-SUPER = "super:secret"
-SUPER_DIGEST = "super:" + base64.b64encode(hashlib.sha1(SUPER.encode()).digest()).decode()
 
 
 class Writer(threading.Thread):
@@ -107,21 +106,12 @@ class Losing(Cell):
                 expect(len(names) >= count, f"{base}: {count} writes were acknowledged, {len(names)} are there")
                 expect(not client.exists(f"{base}-lives"), f"{base}: its session is over, its ephemeral is there")
         finally:
-            client.stop()
-            client.close()
+            end(client)
 
     def check_clients(self) -> None:
         for writer in self.writers:
             wait_for(lambda w=writer: KazooState.LOST in w.states, DEADLINE_S, "a client hears that its session ended")
-            writer.client.stop()
-            writer.client.close()
-
-
-def incarnation_in(text: str) -> str:
-    found = re.search(r"conclave\.cell\.incarnation=([0-9a-f]{16})", text)
-    if not found:
-        raise Failed(f"no incarnation is printed:\n{text}")
-    return found[1]
+            end(writer.client)
 
 
 def last_transaction(text: str) -> int:
@@ -223,8 +213,7 @@ def archive(engine: str) -> None:
             client = KazooClient(hosts=cell.hosts(), timeout=10)
             client.start(timeout=DEADLINE_S)
             zxid = client.create(path, include_data=True)[1].czxid
-            client.stop()
-            client.close()
+            end(client)
             wait_for(lambda: any(int(span["last_transaction"], 16) >= zxid for span in spans()), DEADLINE_S,
                      f"{path} is archived", 0.3)
             return zxid
@@ -235,8 +224,7 @@ def archive(engine: str) -> None:
                 wait_for(spans, DEADLINE_S, "the archive begins", 0.1)
                 before = archived("/before")
                 for writer in cell.writers:
-                    writer.client.stop()
-                    writer.client.close()
+                    end(writer.client)
                 cell.kill(number)
                 shutil.rmtree(replica.data_dir)
                 replica.data_dir.mkdir()
@@ -363,8 +351,7 @@ def check_newest(cell: Losing) -> None:
                 found = re.search(r"at transaction (0x[0-9a-f]+)", said)
                 expect(found and int(found[1], 16) >= zxid, f"{zxid:#x} was acknowledged before, and then it {said}")
     finally:
-        client.stop()
-        client.close()
+        end(client)
 
 
 def refuse(engine: str) -> None:

@@ -17,9 +17,9 @@ import threading
 import xml.etree.ElementTree
 from signal import SIGCONT
 
-from cases import expect, options, run_cases
-from cell import HOST, Cell, conclave_binary
-from tls_test import SecureCell
+from harness.cases import expect, options, run_cases
+from harness.cell import HOST, Cell, conclave_binary
+from harness.secure_cell import SecureCell
 
 DEADLINE_S = 60
 

@@ -16,11 +16,9 @@ import sys
 import tempfile
 import time
 
-from cases import expect, options, run_cases
-from cell import ROOT, conclave_binary, wait_for
-
-sys.path.insert(0, str(ROOT / "tools" / "bench"))
-from hosts import Host, connect
+from harness.cases import expect, options, run_cases
+from harness.cell import ROOT, conclave_binary, wait_for
+from harness.hosts import Host, connect
 
 CELLS = "abcd"
 DEADLINE_S = 60

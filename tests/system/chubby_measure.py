@@ -17,9 +17,9 @@ import statistics
 import sys
 import time
 
-from cases import Failed
-from cell import Cell, EnsembleError, wait_for
-from chubby_test import Program
+from harness.cases import Failed
+from harness.cell import Cell, EnsembleError, wait_for
+from harness.program import Program
 
 
 def cpu_s(pid):

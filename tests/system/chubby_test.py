@@ -10,114 +10,18 @@ import base64
 import functools
 import hashlib
 import json
-import os
 import pathlib
-import queue
 import re
 import signal
-import subprocess
 import sys
-import threading
 import time
 
 from kazoo.client import KazooClient
 
-from cases import Failed, expect, options, run_cases
-from cell import Cell, wait_for
-
-LEASE_S = 2.0
-DEADLINE_S = 20
-
-
-class Program:
-    """A program that runs beside the test: its lines of output as they come."""
-
-    def __init__(self, command, environment):
-        self.process = subprocess.Popen([*map(str, command)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                        text=True, env=environment, errors="replace")
-        self.lines = queue.Queue()
-        self.errors = []
-        self.reader = threading.Thread(target=self._read, daemon=True)
-        self.error_reader = threading.Thread(target=lambda: self.errors.extend(self.process.stderr), daemon=True)
-        self.reader.start()
-        self.error_reader.start()
-
-    def _read(self):
-        for line in self.process.stdout:
-            self.lines.put(line.rstrip("\n"))
-        self.lines.put(None)
-
-    def line(self, deadline_s=DEADLINE_S):
-        """The next line; None at the end."""
-        try:
-            return self.lines.get(timeout=deadline_s)
-        except queue.Empty:
-            raise Failed(f"no line within {deadline_s} s; errors: {''.join(self.errors)}") from None
-
-    def until(self, pattern, deadline_s=DEADLINE_S):
-        """The lines up to one that matches."""
-        seen = []
-        deadline = time.monotonic() + deadline_s
-        while True:
-            line = self.line(max(0.01, deadline - time.monotonic()))
-            if line is None:
-                raise Failed(f"ended without {pattern}: {seen} {''.join(self.errors)}")
-            seen.append(line)
-            if re.search(pattern, line):
-                return seen
-
-    def say(self, line):
-        self.process.stdin.write(line + "\n")
-        self.process.stdin.flush()
-
-    def finish(self):
-        self.process.stdin.close()
-
-    def code(self, deadline_s=DEADLINE_S):
-        try:
-            return self.process.wait(deadline_s)
-        except subprocess.TimeoutExpired:
-            raise Failed(f"does not end: {''.join(self.errors)}") from None
-
-    def error_text(self):
-        self.error_reader.join(5)
-        return "".join(self.errors)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        if self.process.poll() is None:
-            self.process.kill()
-        self.process.wait()
-
-
-class Commands:
-    """`conclave` against the cell."""
-
-    def __init__(self, cell):
-        self.cell = cell
-        self.environment = dict(os.environ) | {"CONCLAVE_SERVERS": cell.chubby_hosts()}
-
-    def run(self, *arguments, text=None):
-        """(exit code, output, errors)"""
-        done = subprocess.run([str(self.cell.binary), *map(str, arguments)], input=text, capture_output=True, text=True, timeout=60,
-                              env=self.environment, check=False)
-        return done.returncode, done.stdout, done.stderr
-
-    def good(self, *arguments, text=None):
-        code, out, errors = self.run(*arguments, text=text)
-        expect(code == 0 and not errors, f"conclave {' '.join(map(str, arguments))}: {code} {out}{errors}")
-        return out
-
-    def refused(self, code, pattern, *arguments):
-        got, out, errors = self.run(*arguments)
-        expect(got == code and re.search(pattern, errors) and not out,
-               f"conclave {' '.join(map(str, arguments))}: {got} instead of {code}, {out}{errors}")
-
-    def start(self, *arguments):
-        return Program([self.cell.binary, *arguments], self.environment)
-
+from harness.cases import expect, options, run_cases
+from harness.cell import Cell, wait_for
+from harness.lock_commands import LEASE_S, Commands
+from harness.program import DEADLINE_S, Program
 
 # ---- cases
 

@@ -4,44 +4,27 @@ import contextlib
 import functools
 import json
 import os
-import re
 import signal
-import subprocess
 import sys
 import threading
 
 from kazoo.security import make_digest_acl_credential
 
-from cases import expect, run_chosen
-from cell import HOST, Cell, conclave_binary, free_ports, wait_for
-from witness_cell import WitnessCell
-
-SUPER = ("--auth", "digest:super:secret")
-
-
-class ListedCell(Cell):
-    """Its member list has the client addresses."""
-
-    def configure(self, replica):
-        super().configure(replica)
-        replica.config.write_text(re.sub(r"(?m)^server\.(\d+)=.*", lambda line: f"{line[0]};{self.hosts(int(line[1]))}",
-                                         replica.config.read_text()))
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, free_ports, wait_for
+from harness.commands import run
+from harness.superuser import AS_SUPER
+from harness.witness_cell import WitnessCell
 
 
 @contextlib.contextmanager
 def serving(engine=None):
     settings = {"DigestAuthenticationProvider.superDigest": make_digest_acl_credential("super", "secret"),
                 "conclave.replica.patience_ms": "2s"}
-    with ListedCell(3, settings, engine=engine) as cell:
+    with Cell(3, settings, engine=engine, client_addresses=True) as cell:
         cell.start()
         cell.wait_serving()
         yield cell
-
-
-def run(*words, code=0):
-    done = subprocess.run([conclave_binary(), *map(str, words)], capture_output=True, text=True, timeout=60, input="")
-    expect(code in (None, done.returncode), f"expected exit code {code}: {done}")
-    return done
 
 
 def result(*words, code=0):
@@ -79,22 +62,22 @@ def transfer(engine):
         first, (wanted, other) = cell.master(), cell.followers()
         command = ("member", "transfer", "--servers", cell.hosts(other))
         expect("super user" in run(*command, wanted, code=1).stderr and cell.master() == first, "anyone may transfer")
-        expect("not a member" in run(*command, 9, *SUPER, code=1).stderr, "a stranger is accepted")
-        expect(result(*command, wanted, *SUPER) == {"master": wanted, "changed": True}, "wrong result")
+        expect("not a member" in run(*command, 9, *AS_SUPER, code=1).stderr, "a stranger is accepted")
+        expect(result(*command, wanted, *AS_SUPER) == {"master": wanted, "changed": True}, "wrong result")
         expect(cell.master() == wanted, "the master is another replica")
-        expect(not result(*command, wanted, *SUPER)["changed"], "a repeated transfer changes something")
+        expect(not result(*command, wanted, *AS_SUPER)["changed"], "a repeated transfer changes something")
         os.kill(cell.replicas[other].pid, signal.SIGSTOP)  # for longer than the master tries
         threading.Timer(4, os.kill, (cell.replicas[other].pid, signal.SIGCONT)).start()
-        result("member", "transfer", "--servers", cell.hosts(wanted), other, *SUPER)
+        result("member", "transfer", "--servers", cell.hosts(wanted), other, *AS_SUPER)
         expect(cell.master() == other, "the transfer to a paused replica was not repeated")
         cell.kill(first)
-        run(*command, first, *SUPER, "--timeout", "3s", code=1)
+        run(*command, first, *AS_SUPER, "--timeout", "3s", code=1)
 
 
 def json_results():
     with serving() as cell:
         folder, data = cell.replicas[1].directory, cell.replicas[1].data_dir
-        result("backup", "save", folder / "backup", "--servers", cell.hosts(), *SUPER)
+        result("backup", "save", folder / "backup", "--servers", cell.hosts(), *AS_SUPER)
         made = result("backup", "restore", folder / "backup", "--data", folder / "new", "--replicas", "4,5")
         expect(made["replicas"] == [{"id": n, "directory": f"{folder}/new/{n}"} for n in (4, 5)], str(made))
         expect(result("backup", "archive", folder / "archive", "--from", data)["bytes"] > 0, "nothing was archived")

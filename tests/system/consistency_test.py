@@ -10,8 +10,8 @@ import subprocess
 import sys
 import tempfile
 
-from cases import expect, run_chosen
-from cell import ROOT, conclave_binary
+from harness.cases import expect, run_chosen
+from harness.cell import ROOT, conclave_binary
 
 
 def command() -> list[str]:

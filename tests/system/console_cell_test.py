@@ -11,10 +11,10 @@ import sys
 import time
 import urllib.parse
 
-from cases import expect, run_chosen
-from cell import HOST, free_ports, wait_for
-from console_test import Page
-from permissions_test import SOON_S, SUPER, ConsoleCell
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, free_ports, wait_for
+from harness.console import SOON_S, ConsoleCell, Page
+from harness.superuser import SUPER_LOGIN
 
 
 def asked(path, **keys):
@@ -85,10 +85,10 @@ def keys():
         for _ in range(15):
             expect(login_status(cell.page(number), "app", "pw", **{"as": "etcd"}) == 200, "one of 16 logins")
         page.get("/v1/nodes")
-        cell.page(number, *SUPER)  # takes the place of one of them
+        cell.page(number, *SUPER_LOGIN)  # takes the place of one of them
         api.call("auth/user/changepw", name="app", password="new")
         expect(page.refused("/v1/nodes") == 401, "the login outlives its password")
-        expect(names(cell.page(number, *SUPER), "prefix=/s") == [b"/secret"], "the super user")
+        expect(names(cell.page(number, *SUPER_LOGIN), "prefix=/s") == [b"/secret"], "the super user")
 
 
 def incidents():
@@ -164,7 +164,7 @@ def https():
         expect(login_status(page, "anybody", "any") == 401, "a digest login over HTTPS")
         page.token = cell.page(1, "anybody", "any").token
         expect(page.refused("/v1/nodes") == 401, "the token of a digest login over HTTPS")
-        page.log_in(*SUPER)
+        page.log_in(*SUPER_LOGIN)
         expect(page.change(what="create", path="/remote")[0] == 200, "a change over HTTPS")
 
         page.tls = renew()
@@ -194,7 +194,7 @@ def proxy():
                 status, _, body = page.ask("GET", path, **headers)
                 expect(status == 403 and "X-Forwarded-Proto" in str(body), f"{path} with {headers}: {status}")
         expect(page.ask("GET", "/ready")[0] == 200, "the proxy's health check")
-        login = page.ask("POST", "/v1/login", {"user": SUPER[0], "password": SUPER[1]}, **here)
+        login = page.ask("POST", "/v1/login", {"user": SUPER_LOGIN[0], "password": SUPER_LOGIN[1]}, **here)
         page.token = json.loads(login[2])["token"]
         expect(page.ask("GET", "/v1/nodes", **forwarded("198.51.100.9"))[0] == 401, "a login from another address")
 
@@ -210,7 +210,7 @@ def logins():
         cell.start()
         cell.wait_open()
         alice = cell.page(1, "alice", "pw")
-        cell.page(1, *SUPER)  # by the super digest, although the file has another password
+        cell.page(1, *SUPER_LOGIN)  # by the super digest, although the file has another password
         for _ in range(16):
             cell.page(1, "greedy", "pw")
         cell.page(1, "modest", "pw")

@@ -8,9 +8,6 @@ Prints the cases and `N passed, M failed`.
 import base64
 import functools
 import gzip
-import http.client
-import json
-import ssl
 import subprocess
 import sys
 from typing import Any
@@ -18,73 +15,18 @@ from typing import Any
 from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl, make_digest_acl_credential
 
-from cases import expect, options, run_cases
-from cell import HOST, Cell, Replica, free_ports, wait_for
+from harness.cases import expect, options, run_cases
+from harness.cell import HOST, Cell, wait_for
+from harness.console import Page
+from harness.kazoo_clients import end
 
 SOON_S = 10
 SUPER = "secret"
 MARKUP = "<img src=x onerror=alert(1)>"
 
 
-class ShownCell(Cell):
-    """Each replica has its page at `ports[number]`."""
-
-    def __init__(self) -> None:
-        self.ports: dict[int, int] = {}
-        super().__init__(settings={
-            "DigestAuthenticationProvider.superDigest": make_digest_acl_credential("super", SUPER),
-            "4lw.commands.whitelist": "srvr,mntr",
-        })
-
-    def configure(self, replica: Replica) -> None:
-        super().configure(replica)
-        port = self.ports[replica.number] = free_ports(1)[0]
-        with open(replica.config, "a") as config:
-            config.write(f"admin.enableServer=true\nadmin.serverAddress={HOST}\nadmin.serverPort={port}\n")
-
-
-class Page:
-    """One who has the page of a replica open."""
-
-    def __init__(self, port: int, tls: ssl.SSLContext | None = None) -> None:
-        self.port, self.tls = port, tls
-        self.token = ""
-
-    def ask(self, method: str, path: str, body: object = None, **headers: str) -> tuple[int, dict[str, str], bytes]:
-        connection = (http.client.HTTPSConnection(HOST, self.port, timeout=SOON_S, context=self.tls) if self.tls
-                      else http.client.HTTPConnection(HOST, self.port, timeout=SOON_S))
-        if self.token:
-            headers["Authorization"] = f"Bearer {self.token}"
-        if body is not None:
-            headers["Content-Type"] = "application/json"
-        connection.request(method, path, None if body is None else json.dumps(body), headers)
-        answer = connection.getresponse()
-        content = answer.read()
-        connection.close()
-        return answer.status, dict(answer.getheaders()), content
-
-    def get(self, path: str) -> Any:
-        status, _, content = self.ask("GET", path)
-        expect(status == 200, f"{path}: {status} {content!r}")
-        return json.loads(content)
-
-    def refused(self, path: str) -> int:
-        return self.ask("GET", path)[0]
-
-    def change(self, **what: object) -> tuple[int, dict[str, object]]:
-        status, _, content = self.ask("POST", "/v1/change", what)
-        return status, json.loads(content)
-
-    def log_in(self, user: str, password: str, **more: str) -> str:
-        status, _, content = self.ask("POST", "/v1/login", {"user": user, "password": password, **more})
-        expect(status == 200, f"login of {user}: {status} {content!r}")
-        answer = json.loads(content)
-        self.token = answer["token"]
-        return answer["user"]
-
-
-def page_itself(cell: ShownCell) -> None:
-    page = Page(cell.ports[1])
+def page_itself(cell: Cell) -> None:
+    page = Page(cell.replicas[1].http_port)
     status, headers, content = page.ask("GET", "/")
     expect(status == 200 and b'<a href="metrics">' in content, "no page with links for browsers without scripts")
     expect("default-src 'none'" in headers["Content-Security-Policy"], f"{headers}")
@@ -100,14 +42,14 @@ def page_itself(cell: ShownCell) -> None:
     expect(page.ask("GET", "/health", Host="zoo1.example")[0] == 200, "/health does not answer by a name")
 
 
-def tree_and_log(cell: ShownCell) -> None:
+def tree_and_log(cell: Cell) -> None:
     client = KazooClient(cell.hosts(1))
     client.start(SOON_S)
     try:
         client.create(f"/shown/{MARKUP}", b"\x00data", makepath=True)
         client.create("/hidden", b"", acl=[make_digest_acl("ann", "pw", all=True)])
         client.create("/shown/ephemeral", b"", ephemeral=True)
-        page = Page(cell.ports[1])
+        page = Page(cell.replicas[1].http_port)
         children = page.get("/v1/nodes?path=/shown")["children"]
         expect([(child["name"], child["ephemeral"]) for child in children] == [(MARKUP, False), ("ephemeral", True)],
                f"{children}")
@@ -117,9 +59,9 @@ def tree_and_log(cell: ShownCell) -> None:
         expect(page.get("/v1/page")["user"] == "digest:ann", "the page forgets who has logged in")
 
         session = hex(client.client_id[0])
-        own = [one for one in Page(cell.ports[1]).get("/v1/sessions")["sessions"] if one["id"] == session]
+        own = [one for one in Page(cell.replicas[1].http_port).get("/v1/sessions")["sessions"] if one["id"] == session]
         expect(own and (own[0]["ephemerals"], own[0]["client"]) == (1, None), f"{session}: {own}")
-        operator = Page(cell.ports[1])
+        operator = Page(cell.replicas[1].http_port)
         operator.log_in("super", SUPER)
         own = operator.get(f"/v1/sessions?find={session}")["sessions"]
         expect(len(own) == 1 and own[0]["client"].startswith(HOST), f"{own}")
@@ -136,11 +78,10 @@ def tree_and_log(cell: ShownCell) -> None:
         entry = wait_for(written, SOON_S, "the write in the log")[0]
         expect(entry["by"].startswith(HOST) and entry["index"] > log[-1]["index"], f"{entry}")
     finally:
-        client.stop()
-        client.close()
+        end(client)
 
 
-def locks(cell: ShownCell) -> None:
+def locks(cell: Cell) -> None:
     """Two hold a lock each, and wait for the other one's."""
     master = cell.master()
     expect(master, "there is no master")
@@ -155,7 +96,7 @@ def locks(cell: ShownCell) -> None:
             expect(any(line.startswith("ready") for line in holder.stdout), f"no lock in {directory}")
         for holder, wanted in zip(holders, ("/b/locked", "/a/locked")):
             print(f"lock {wanted}", file=holder.stdin, flush=True)
-        page = Page(cell.ports[master])
+        page = Page(cell.replicas[master].http_port)
         wait_for(lambda: page.get("/v1/locks")["deadlocks"], SOON_S, "the deadlock")
         found = page.get("/v1/locks")
         first, second = found["locks"]
@@ -165,7 +106,7 @@ def locks(cell: ShownCell) -> None:
         sessions = {place["session"] for place in places}
         expect([set(deadlock["sessions"]) for deadlock in found["deadlocks"]] == [sessions], f"{found}")
 
-        follower = Page(cell.ports[next(number for number in cell.ports if number != master)])
+        follower = Page(cell.replicas[next(number for number in cell.replicas if number != master)].http_port)
         wait_for(lambda: follower.get("/v1/locks") == found, SOON_S, lambda: f"{found} at a follower", 0.1)
     finally:
         for holder in holders:
@@ -173,16 +114,15 @@ def locks(cell: ShownCell) -> None:
             holder.communicate()
 
 
-def transactions_and_registry(cell: ShownCell) -> None:
-    page = Page(cell.ports[1])
+def transactions_and_registry(cell: Cell) -> None:
+    page = Page(cell.replicas[1].http_port)
     expect(page.get("/v1/transactions") == [], "transactions in an empty cell")
     name = "7f3a91" * 4
     client = KazooClient(cell.hosts(1))
     client.start(SOON_S)
     record = "conclave transaction 1\nstate committed\ntimeout_ms 10000\nended postgres a\nwaits mariadb b\n"
     client.create(f"/txn/{name}", record.encode(), makepath=True)
-    client.stop()
-    client.close()
+    end(client)
     found = page.get("/v1/transactions")[0]
     expect((found["name"], found["databases"]) == (name, ["postgres a", "mariadb b"]), f"{found}")
     expect(found["state"] == "committed; waiting for participants: mariadb b", f"{found}")
@@ -191,8 +131,8 @@ def transactions_and_registry(cell: ShownCell) -> None:
     expect(page.refused("/v1/registry") == 404, "a registry that nobody has set up")
 
 
-def changes(cell: ShownCell) -> None:
-    page = Page(cell.ports[2])
+def changes(cell: Cell) -> None:
+    page = Page(cell.replicas[2].http_port)
     data = base64.b64encode(b"by hand").decode()
     expect(page.change(what="create", path="/made", data=data)[0] == 401, "changes without a login")
     page.log_in("ann", "pw")
@@ -207,10 +147,10 @@ def changes(cell: ShownCell) -> None:
     expect(page.change(what="remove", path="/made", version=1)[0] == 200, "remove")
 
 
-def lead(cell: ShownCell) -> None:
+def lead(cell: Cell) -> None:
     master = cell.master()
-    heir = next(number for number in cell.ports if number != master)
-    page = Page(cell.ports[master])
+    heir = next(number for number in cell.replicas if number != master)
+    page = Page(cell.replicas[master].http_port)
     page.log_in("ann", "pw")
     expect(page.change(what="hand_over", path=str(heir))[0] == 403, "anybody may hand over the lead")
     page.log_in("super", SUPER)
@@ -227,7 +167,9 @@ CASES = {"the page itself": page_itself, "tree and log": tree_and_log, "locks": 
 
 def main() -> int:
     only = options(CASES, __doc__).parse_args().only
-    with ShownCell() as cell:
+    settings = {"DigestAuthenticationProvider.superDigest": make_digest_acl_credential("super", SUPER),
+                "4lw.commands.whitelist": "srvr,mntr"}
+    with Cell(settings=settings, http=True) as cell:
         cell.start()
         cell.wait_serving()
         return run_cases({name: functools.partial(case, cell) for name, case in CASES.items()}, only, cell.evidence)

@@ -24,9 +24,9 @@ import shutil
 import sys
 import time
 
-from cell import EnsembleError, ensemble, wait_for
-from crash_client import Client, ConnectionLoss, ZooError, addresses, open_client
-from crash_load import make
+from harness.cell import EnsembleError, ensemble, wait_for
+from harness.crash_client import Client, ConnectionLoss, ZooError, addresses, open_client
+from harness.crash_load import make
 
 BASE = "/corruption"
 SERVE_DEADLINE_S = 30

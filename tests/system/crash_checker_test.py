@@ -3,8 +3,8 @@
 import copy
 import sys
 
-from crash_checker import (FAILED, OK, UNKNOWN, Ephemeral, History, Op, Read, SessionLoss, Sight, check)
-from crash_client import Stat
+from harness.crash_checker import FAILED, OK, UNKNOWN, Ephemeral, History, Op, Read, SessionLoss, Sight, check
+from harness.crash_client import Stat
 
 
 def stat(czxid=0, mzxid=0, version=0, owner=0):

@@ -19,12 +19,11 @@ import statistics
 import sys
 import time
 
-import crash_checker
-import crash_checker_test
-from cell import EnsembleError, ensemble
-from crash_checker import OK, UNKNOWN, History
-from crash_client import Client, ConnectionLoss, ZooError, addresses, open_client
-from crash_load import BASE, IdleSession, Shared, Worker, leave_dead_session, look, make
+from harness import crash_checker
+from harness.cell import EnsembleError, ensemble
+from harness.crash_checker import OK, UNKNOWN, History
+from harness.crash_client import Client, ConnectionLoss, ZooError, addresses, open_client
+from harness.crash_load import BASE, IdleSession, Shared, Worker, leave_dead_session, look, make
 
 RECOVERY_DEADLINE_S = 30
 DEAD_TIMEOUT_MS = 4000  # the shortest that the default tick allows
@@ -254,10 +253,6 @@ def parse(argv):
 
 def main(argv=None):
     args = parse(argv)
-    own_passed, own_failed = crash_checker_test.run()
-    if own_failed:
-        print(f"the checker fails its own test: its verdict would mean nothing\n{own_passed} passed, {own_failed} failed")
-        return 1
     # Small snapshots often, so that recovery goes through snapshot and journal.
     with ensemble(args.system, settings={"snapCount": 1000}) as servers:
         test = CrashTest(args, servers)
@@ -268,8 +263,7 @@ def main(argv=None):
     if len(problems) > 40:
         print(f"... and {len(problems) - 40} more")
     failed = len(problems)
-    print(f"checker: {own_passed} known histories judged rightly")
-    print(f"{own_passed + (0 if failed else sum(test.kills.values()))} passed, {failed} failed")
+    print(f"{0 if failed else sum(test.kills.values())} passed, {failed} failed")
     return 1 if failed else 0
 
 

@@ -15,9 +15,10 @@ import subprocess
 import sys
 import time
 
-from cases import expect, options, run_cases
-from cell import HOST, Cell, free_ports, wait_for
-from chubby_test import DEADLINE_S, LEASE_S, Commands, Program
+from harness.cases import expect, options, run_cases
+from harness.cell import HOST, Cell, free_ports, wait_for
+from harness.lock_commands import LEASE_S, Commands
+from harness.program import DEADLINE_S, Program
 
 ZONE = "example.com"
 PATIENCE_MS = 1000

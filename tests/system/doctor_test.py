@@ -13,11 +13,11 @@ import tempfile
 
 from kazoo.client import KazooClient
 
-from cases import expect, run_chosen
-from cell import HOST, free_ports, wait_for
-from commands_test import ListedCell, run
-from tls_test import HOSTS, Authority
-from witness_cell import WitnessCell
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, free_ports, wait_for
+from harness.certificates import HOSTS, Authority
+from harness.commands import run
+from harness.witness_cell import WitnessCell
 
 DEADLINE_S = 40
 # A replica's syncs hang while its working directory has the file `hang`, and take 200 ms with the file `slow`.
@@ -38,23 +38,16 @@ ssize_t pwritev2(int fd, const struct iovec* parts, int count, off_t at, int fla
 """
 
 
-class ZonedCell(ListedCell):
+class ZonedCell(Cell):
     """Each replica has a zone of its own, unless `own` gives it other settings."""
 
     def __init__(self, replicas=3, settings=None):
         self.own = {}
-        super().__init__(replicas, settings)
+        super().__init__(replicas, settings, client_addresses=True)
 
-    def configure(self, replica):
-        super().configure(replica)
+    def settings_of(self, replica):
         settings = {"conclave.replica.zone": f"zone-{replica.number}", "conclave.backup.directory": self.directory}
-        settings |= self.own.get(replica.number, {})
-        with replica.config.open("a") as config:
-            config.writelines(f"{key}={value}\n" for key, value in settings.items() if value is not None)
-
-    def environment(self, replica):
-        library = self.directory / "slow_disk.so"
-        return dict(os.environ) | ({"LD_PRELOAD": str(library)} if library.exists() else {})
+        return super().settings_of(replica) | settings | self.own.get(replica.number, {})
 
     def restart(self, number, settings):
         self.own[number] = settings
@@ -137,6 +130,7 @@ def layout():
 
 def disk():
     with ZonedCell() as cell:
+        cell.variables["LD_PRELOAD"] = cell.directory / "slow_disk.so"
         subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", cell.directory / "slow_disk.so"], input=SLOW_DISK,
                        text=True, check=True)
         cell.start()

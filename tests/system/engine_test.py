@@ -13,8 +13,8 @@ import shutil
 import subprocess
 import sys
 
-from cases import expect, run_chosen
-from cell import Cell, wait_for
+from harness.cases import expect, run_chosen
+from harness.cell import Cell, wait_for
 
 DEADLINE_S = 30
 NAMES = {"paxos": "Multi-Paxos", "raft": "Raft", "zab": "Zab"}

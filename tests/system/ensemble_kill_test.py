@@ -19,11 +19,12 @@ import subprocess
 import sys
 import time
 
-from cases import expect, options, run_cases
-from cell import wait_for
-from ensemble_test import DEADLINE_S, Load, Writer, change, connect, end, same_at_all
-from mixed_ensemble import DIGEST_EVERY, MixedEnsemble
-from zk_ensemble import need_sound_leader
+from harness.cases import expect, options, run_cases
+from harness.cell import wait_for
+from harness.ensemble_load import DEADLINE_S, Load, Writer, change, connect, same_at_all
+from harness.kazoo_clients import end
+from harness.mixed_ensemble import DIGEST_EVERY, MixedEnsemble
+from harness.zk_ensemble import need_sound_leader
 
 SPOILED = re.compile(r'"pif" is null|Current zxid \d+ is <= ')  # what ZooKeeper logs of it
 STARTS_SOON = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]

@@ -24,26 +24,24 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent / "differential"))
-
-import protocol
 from kazoo.client import KazooClient
-from kazoo.exceptions import BadArgumentsError, ConnectionLoss, KazooException, NodeExistsError
-from kazoo.handlers.threading import KazooTimeoutError
+from kazoo.exceptions import BadArgumentsError, ConnectionLoss, NodeExistsError
 
-from cases import Failed, expect, run_chosen
-from cell import HOST, wait_for
-from clients import clients_test
-from connection import Connection
-from migrate_test import conclave, differences, everything, fill
-from mixed_ensemble import MixedEnsemble
-from tls_test import Authority
-from zk_ensemble import release
+from harness.cases import Failed, expect, run_chosen
+from harness.cell import HOST, wait_for
+from harness.client_programs import CLASS_PATH, JAVA, SOURCES, Program, build
+from harness.certificates import Authority
+from harness.commands import conclave
+from harness.ensemble_load import DEADLINE_S, Writer, change, connect, same_at_all, tried
+from harness.kazoo_clients import end
+from harness.mixed_ensemble import MixedEnsemble
+from harness.trees import fill
+from harness.zk_ensemble import release
+from harness.zk_wire import protocol
+from harness.zk_wire.connection import Connection
 
-DEADLINE_S = 60
 CHECK_CODE = int(release() == (3, 9, 3))  # `migrate check` asks for an update of that release
 OURS = 4  # the observer
 PLACE = 1  # of the voter: with equal histories the others go before it
@@ -52,98 +50,6 @@ Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann="s
 QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_zoo="secret"; };
 QuorumLearner { org.apache.zookeeper.server.auth.DigestLoginModule required username="zoo" password="secret"; };
 """
-
-
-def connect(hosts: str) -> KazooClient:
-    client = KazooClient(hosts=hosts, timeout=10, randomize_hosts=False, auth_data=[("digest", "ann:secret")])
-    client.start(timeout=DEADLINE_S)
-    return client
-
-
-def end(*clients: KazooClient) -> None:
-    for client in clients:
-        client.stop()
-        client.close()
-
-
-class Load:
-    """A client that does `once` in a thread of its own until it succeeds, and again `every_s` later."""
-
-    def __init__(self, hosts: str, path: str, every_s: float = 0.0) -> None:
-        self.every_s = every_s
-        self.client = connect(hosts)
-        self.client.ensure_path(path)
-        self.pause_s = 0.0
-        self.over = threading.Event()
-        self.goes_on = threading.Event()
-        self.goes_on.set()
-        self.busy = threading.Lock()
-        self.thread = threading.Thread(target=self.run, daemon=True)
-
-    def once(self) -> None:
-        raise NotImplementedError
-
-    def run(self) -> None:
-        while not self.over.is_set():
-            self.goes_on.wait()
-            with self.busy:
-                began = time.monotonic()
-                while not tried(self.once) and not self.over.is_set():
-                    time.sleep(0.01)
-                self.pause_s = max(self.pause_s, time.monotonic() - began)
-            self.over.wait(self.every_s)
-
-    @contextlib.contextmanager
-    def rest(self) -> Iterator[None]:
-        """Nothing is under way."""
-        self.goes_on.clear()
-        with self.busy:
-            yield
-        self.goes_on.set()
-
-    def end(self) -> None:
-        self.over.set()
-        self.thread.join(DEADLINE_S)
-
-
-class Writer(Load):
-    """Creates /log/0, /log/1 ... one after the other, each until it is acknowledged, at whichever server is there."""
-
-    def __init__(self, hosts: str, every_s: float = 0.0) -> None:
-        super().__init__(hosts, "/log", every_s)
-        self.written = 0
-        self.thread.start()
-
-    def once(self) -> None:
-        try:
-            self.client.create(f"/log/{self.written}", b"x")
-        except NodeExistsError:
-            pass  # its answer was lost
-        self.written += 1
-
-    def wait(self, more: int = 20) -> None:
-        goal = self.written + more
-        wait_for(lambda: self.written >= goal, DEADLINE_S, f"{more} more writes are acknowledged")
-
-    def check(self) -> None:
-        """Every acknowledged write is there, at the server that answers."""
-        self.end()
-        self.client.sync("/log")
-        there = set(self.client.get_children("/log"))
-        lost = [n for n in range(self.written) if str(n) not in there]
-        end(self.client)
-        expect(not lost, f"{len(lost)} of {self.written} acknowledged writes are lost: {lost[:10]}")
-
-
-def same_at_all(ensemble: MixedEnsemble) -> None:
-    trees = {}
-    for number, replica in ensemble.replicas.items():
-        client = connect(replica.address)
-        trees[number] = everything(client)
-        end(client)
-    first = trees[min(trees)]
-    for number, tree in trees.items():
-        expect(tree == first, f"server {number} has another tree:\n" + "\n".join(differences(first, tree)))
 
 
 def observer() -> str:
@@ -188,17 +94,6 @@ def observer() -> str:
         same_at_all(ensemble)
         end(here, there)
         return f"writes went on {pause:.1f} s after the leader was killed"
-
-
-def tried(call: Callable[[], object]) -> bool:
-    """Was it done? Not while there is no server."""
-    try:
-        call()
-    except NodeExistsError:
-        pass
-    except (KazooException, KazooTimeoutError):
-        return False
-    return True
 
 
 def wrote(client: KazooClient, path: str) -> bool:
@@ -255,11 +150,11 @@ class JavaClient:
     """clients/java/PlainClient.java, which writes, holds a node and tells what it sees of /signal."""
 
     def __init__(self, hosts: str, directory: pathlib.Path) -> None:
-        source = clients_test.HERE / "java" / "PlainClient.java"
-        clients_test.build(["javac", "-J-Xmx256m", "-nowarn", "-d", directory, "-cp", clients_test.CLASS_PATH, source],
-                           directory, "the Java client")
-        command = [*clients_test.JAVA, "-cp", f"{directory}:{clients_test.CLASS_PATH}", "PlainClient"]
-        self.program = clients_test.Program(command, hosts, subprocess.DEVNULL)
+        source = SOURCES / "java" / "PlainClient.java"
+        build(["javac", "-J-Xmx256m", "-nowarn", "-d", directory, "-cp", CLASS_PATH, source],
+              directory, "the Java client")
+        command = [*JAVA, "-cp", f"{directory}:{CLASS_PATH}", "PlainClient"]
+        self.program = Program(command, hosts, subprocess.DEVNULL)
         self.hear("READY")
 
     def hear(self, said: str) -> str:
@@ -317,16 +212,6 @@ class Clients:
         said = self.java.check()
         self.writer.check()
         return f"kazoo: {self.writer.written} writes, the longest pause {self.writer.pause_s:.1f} s; Java: {said}"
-
-
-def change(ensemble: MixedEnsemble, writer: Writer, numbers: list[int], ours: bool) -> None:
-    """One server after the other is stopped, and one of the other kind started in its place."""
-    for number in numbers:
-        ensemble.stop(number)
-        (ensemble.conclave.add if ours else ensemble.conclave.discard)(number)
-        ensemble.start(number)
-        ensemble.wait_serving()
-        writer.wait()
 
 
 def takeover() -> str:

@@ -21,34 +21,20 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from cases import expect
-from cell import HOST, free_ports, wait_for
-from keys_cell import DEADLINE_S, EVERYTHING, Api, KeysCell, run_short_or_long, running_etcd
-from tls_test import Authority
+from harness.cases import expect
+from harness.cell import HOST, free_ports, wait_for
+from harness.certificates import Authority
+from harness.etcd_copies import both, expect_equal
+from harness.keys_cell import DEADLINE_S, EVERYTHING, Api, KeysCell, run_short_or_long, running_etcd
 
 LARGEST = (3 << 19) - 100  # that etcd takes
 MANY = {b"/many/%04d" % number: b"%d" % number for number in range(300)}
-
-
-@contextlib.contextmanager
-def both(replicas: int = 1, *options: str) -> Iterator[tuple[Api, KeysCell]]:
-    with KeysCell(replicas) as cell, running_etcd(cell.directory, *options) as source:
-        cell.start()
-        cell.wait_open()
-        yield source, cell
 
 
 def imported(source: str, cell: KeysCell, *options: object, says: str = "and checked them", code: int = 0) -> str:
     said = cell.conclave("etcd", "import", "--from", source, "--to", cell.api().url, *options, code=code)
     expect(says in said, f"not `{says}`: {said}")
     return said
-
-
-def expect_equal(source: Api, copy: Api) -> None:
-    theirs, ours = source.keys(), copy.keys()
-    expect(theirs == ours, lambda: f"{len(theirs)} and {len(ours)} keys; "
-                                   f"{next(((a, b) for a, b in zip(theirs, ours) if a != b), '')!r:.600}")
-    expect(source.leases() == copy.leases(), lambda: f"leases: {source.leases()}, {copy.leases()}")
 
 
 @contextlib.contextmanager

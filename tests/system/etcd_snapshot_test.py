@@ -9,12 +9,12 @@ import random
 import subprocess
 import sys
 
-from cases import expect, run_chosen
-from cell import HOST, free_ports, wait_for
-from children import child
-from etcd_import_test import both, expect_equal
-from etcdctl_test import Etcdctl
-from keys_cell import DEADLINE_S, Api, KeysCell
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, free_ports, wait_for
+from harness.children import child
+from harness.etcd_copies import both, expect_equal
+from harness.etcdctl import Etcdctl
+from harness.keys_cell import DEADLINE_S, Api, KeysCell
 
 
 def fill(api):

@@ -8,7 +8,6 @@ ETCDCTL names another etcdctl than the one in PATH. Prints the cases and `N pass
 import base64
 import functools
 import json
-import os
 import re
 import shutil
 import signal
@@ -16,95 +15,18 @@ import socket
 import ssl
 import subprocess
 import sys
-import tempfile
 import urllib.request
 from collections.abc import Callable
 from typing import Any
 
-from cases import expect, options, run_cases
-from cell import HOST, free_ports, wait_for
-from children import child
-from relayed_cell import Relay, RelayedCell, is_healthy
-from tls_test import Authority, SecureCell
+from harness.cases import expect, options, run_cases
+from harness.cell import HOST, free_ports, wait_for
+from harness.certificates import Authority
+from harness.etcdctl import DEADLINE_S, Etcdctl
+from harness.relayed_cell import Relay, RelayedCell, is_healthy
+from harness.secure_cell import SecureCell
 
-ETCDCTL = os.environ.get("ETCDCTL", "etcdctl")
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("ETCDCTL")}
-DEADLINE_S = 60
-# The election timeout is long enough that a slow disk does not let a third replica win during `move-leader`.
-SETTINGS = {"conclave.etcd.request_timeout_ms": DEADLINE_S * 1000, "conclave.etcd.answer_bytes_max": 4 << 20,
-            "conclave.consensus.election_timeout_min_ms": 1000, "conclave.consensus.election_timeout_max_ms": 2000}
-
-
-class Running:
-    """An etcdctl that goes on. It is killed at the end of a `with`."""
-
-    def __init__(self, command: list[str]) -> None:
-        self.file = tempfile.NamedTemporaryFile("a")
-        self.process = subprocess.Popen(child(command), stdin=subprocess.PIPE, stdout=self.file,
-                                        stderr=subprocess.DEVNULL, text=True, env=ENVIRONMENT)
-
-    def lines(self) -> list[str]:
-        with open(self.file.name, encoding="utf-8") as file:
-            return file.read().split("\n")[:-1]
-
-    def wait_lines(self, count: int) -> list[str]:
-        wait_for(lambda: len(self.lines()) >= count, DEADLINE_S,
-                 lambda: f"{count} lines of {self.process.args!r}, exit code {self.process.poll()}: {self.lines()}")
-        return self.lines()
-
-    def type(self, line: str) -> None:
-        assert self.process.stdin is not None
-        print(line, file=self.process.stdin, flush=True)
-
-    def interrupt(self) -> None:
-        self.process.send_signal(signal.SIGINT)
-        self.process.wait(DEADLINE_S)
-
-    def __enter__(self) -> "Running":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.process.kill()
-        self.process.wait()
-        self.file.close()
-
-
-class Etcdctl:
-    """Commands are given as one text, and cut at spaces."""
-
-    def __init__(self, endpoints: str, *flags: str) -> None:
-        self.program = [ETCDCTL, "--endpoints", endpoints, f"--dial-timeout={DEADLINE_S}s",
-                        f"--command-timeout={DEADLINE_S}s", *flags]
-
-    def run(self, words: str, typed: str = "") -> subprocess.CompletedProcess[str]:
-        return subprocess.run([*self.program, *words.split()], input=typed, capture_output=True, text=True,
-                              env=ENVIRONMENT, timeout=2 * DEADLINE_S, check=False)
-
-    def __call__(self, words: str, typed: str = "") -> str:
-        done = self.run(words, typed)
-        expect(done.returncode == 0, f"etcdctl {words}: exit code {done.returncode}: {done.stdout}{done.stderr}")
-        return done.stdout
-
-    def json(self, words: str) -> Any:
-        return json.loads(self(f"-w json {words}"))
-
-    def says(self, words: str, wanted: str, typed: str = "") -> None:
-        said = self(words, typed).split()
-        expect(said == wanted.split(), f"etcdctl {words}: {said}, not {wanted}")
-
-    def refuses(self, words: str, reason: str, typed: str = "") -> None:
-        done = self.run(words, typed)
-        expect(done.returncode != 0 and reason in done.stderr, f"etcdctl {words}: {done.stdout}{done.stderr}")
-
-    def put(self, key: str, value: str) -> int:
-        return int(self.json(f"put {key} {value}")["header"]["revision"])
-
-    def start(self, words: str) -> Running:
-        return Running([*self.program, *words.split()])
-
-    def wait_keys(self, prefix: str, count: int) -> None:
-        wait_for(lambda: len(self(f"get --prefix --keys-only {prefix}").split()) == count, DEADLINE_S,
-                 f"{count} keys below {prefix}")
+SETTINGS = {"conclave.etcd.request_timeout_ms": DEADLINE_S * 1000, "conclave.etcd.answer_bytes_max": 4 << 20}
 
 
 def case_keys(cell: RelayedCell) -> None:

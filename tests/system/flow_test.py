@@ -15,19 +15,14 @@ import sys
 import tempfile
 from collections.abc import Mapping
 
-from cases import expect, options, run_cases
-from cell import ROOT, Cell, conclave_binary, wait_for
-from chubby_test import DEADLINE_S, Commands, Program
-
-sys.path.insert(0, str(ROOT / "tools" / "bench"))
-from hosts import Host, connect
+from harness.cases import expect, options, run_cases
+from harness.cell import Cell, build_folder, conclave_binary, wait_for
+from harness.hosts import Host, connect
+from harness.lock_commands import Commands
+from harness.program import DEADLINE_S, Program
 
 KEEPS = ("log", "line", "own")
 BOOK = "one two three\nfour five\nsix\n"
-
-
-def build_folder() -> pathlib.Path:
-    return pathlib.Path(os.environ.get("BUILD", ROOT / "build" / "release"))
 
 
 def killed(cell: Cell, seconds: int, keep: str) -> str:

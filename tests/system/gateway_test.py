@@ -16,30 +16,23 @@ import socket
 import ssl
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
 import grpc
 from kazoo.client import KazooClient
 
-from cases import Failed, expect, options, run_cases
-from cell import HOST, ROOT, Cell, free_ports, wait_for
-from children import child
+from harness.cases import Failed, expect, options, run_cases
+from harness.cell import HOST, ROOT, Cell, free_ports, wait_for
+from harness.gateway import CLIENT_TIMEOUT_S, DEADLINE_S, GRACE_S, Gateway, Process
+from harness.python_client import PACKAGE, conclave
 
 LEASE_S = 2.0
-CLIENT_TIMEOUT_S = 3.0
-GRACE_S = 3.0
-DEADLINE_S = 15
 
-PACKAGE = tempfile.TemporaryDirectory(prefix="conclave-python-")
-subprocess.run([ROOT / "clients/python/build", PACKAGE.name], check=True)
-sys.path.insert(0, PACKAGE.name)
-
-import conclave  # noqa: E402: it was made just now
-from conclave.lease import LocalLease  # noqa: E402
-from conclave.v1 import lock_service_pb2 as pb  # noqa: E402
-from conclave.v1 import lock_service_pb2_grpc as rpc  # noqa: E402
+# harness.python_client has built this package.
+from conclave.lease import LocalLease
+from conclave.v1 import lock_service_pb2 as pb
+from conclave.v1 import lock_service_pb2_grpc as rpc
 
 
 def refused(code, call, *args, **kwargs):
@@ -49,60 +42,6 @@ def refused(code, call, *args, **kwargs):
         expect(e.code == code, f"{code.name} expected, not {e}")
         return e
     raise Failed(f"{code.name} expected, not {result}")
-
-
-class Process:
-    """A process whose lines are read as they come. It dies with this one."""
-
-    def __init__(self, *command, **kwargs):
-        self.process = subprocess.Popen(child(command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                        stderr=subprocess.STDOUT, text=True, errors="replace", **kwargs)
-        self.lines = queue.Queue()
-        self.seen = []
-        threading.Thread(target=self._read, daemon=True).start()
-
-    def _read(self):
-        for line in self.process.stdout:
-            self.lines.put(line.rstrip("\n"))
-        self.lines.put(None)
-
-    def until(self, start, deadline_s=DEADLINE_S):
-        """The next line that starts so."""
-        deadline = time.monotonic() + deadline_s
-        while True:
-            try:
-                line = self.lines.get(timeout=max(0.0, deadline - time.monotonic()))
-            except queue.Empty:
-                raise Failed(f"no line '{start}...' within {deadline_s} s, only: {self.seen}") from None
-            if line is None:
-                raise Failed(f"ended before a line '{start}...': {self.seen}")
-            self.seen.append(line)
-            if line.startswith(start):
-                return line
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        if self.process.poll() is None:
-            self.process.kill()
-        self.process.wait()
-
-
-class Gateway(Process):
-    """A gateway of the cell, with short times."""
-
-    def __init__(self, cell, *options, port=0, client_timeout_s=CLIENT_TIMEOUT_S, grace_s=GRACE_S):
-        self.port = port or free_ports(1)[0]
-        self.target = f"{HOST}:{self.port}"
-        super().__init__(cell.binary.parent / "conclave-gateway", "--servers", cell.chubby_hosts(), "--listen", self.target,
-                         "--client-timeout", int(client_timeout_s * 1000), "--grace", int(grace_s * 1000), *options)
-        try:
-            while "serves" not in (line := self.until("")):
-                expect("cannot start" not in line, line)
-        except BaseException:
-            self.__exit__()
-            raise
 
 
 def elector(gateway, path, name):

@@ -19,9 +19,10 @@ import threading
 import time
 from collections import Counter
 
-from cases import expect, options, run_cases
-from cell import ROOT, Cell, free_ports, wait_for
-from chubby_test import Commands, Program
+from harness.cases import expect, options, run_cases
+from harness.cell import ROOT, Cell, free_ports, wait_for
+from harness.lock_commands import Commands
+from harness.program import Program
 
 MEMBERS = 3
 PATIENCE_S = 60  # until a process takes part, on a busy machine

@@ -7,94 +7,32 @@ versions of TLS; what the shipped program was compiled with. Crowds of strangers
 Prints the cases and `N passed, M failed`. All servers are its own, on this machine.
 """
 import base64
-import hashlib
 import os
 import pathlib
 import re
 import resource
 import signal
-import socket
 import struct
 import subprocess
 import urllib.error
 import urllib.request
 
-from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.security import make_digest_acl
 
-from cases import Failed, expect, run_chosen
-from cell import HOST, Replica, conclave_binary, four_letter_word, free_ports
-from tls_test import SecureCell
+from harness.cases import Failed, expect, run_chosen
+from harness.cell import HOST, conclave_binary, four_letter_word
+from harness.guarded_cell import PLANTED, GuardedCell, client_of, digest
+from harness.kazoo_clients import end
+from harness.raw_sockets import connect, connect_request, frame
+from harness.secure_cell import SecureCell
 
 REQUIRED = ("__stack_chk_fail", "BIND_NOW", "GNU_RELRO", "DYN (Position-Independent")
-
-# Each is looked for as it is and in the forms in which bytes are printed.
-PLANTED = {"key store": "planted-keystore", "super": "planted-super", "sasl": "planted-sasl",
-           "wrong sasl": "planted-guess", "digest": "planted-digest", "malformed": "planted-malformed",
-           "unknown scheme": "planted-scheme", "lock service": "planted-lock", "misspelled": "planted-misspelled"}
-
-
-def connect(port: int, source: str = HOST) -> socket.socket:
-    return socket.create_connection((HOST, port), timeout=10, source_address=(source, 0))
-
-
-def frame(body: bytes) -> bytes:
-    return struct.pack(">i", len(body)) + body
-
-
-def connect_request() -> bytes:
-    """As clients of ZooKeeper begin."""
-    return frame(struct.pack(">iqiqi", 0, 0, 10_000, 0, 16) + bytes(16) + b"\0")
-
-
-class GuardedCell(SecureCell):
-    """One replica with TLS, logins, an audit log and HTTP, which tells all that it tells anybody."""
-
-    def __init__(self, settings: dict[str, str] | None = None) -> None:
-        self.http_port = free_ports(1)[0]
-        super().__init__(settings={"DigestAuthenticationProvider.superDigest": f"super:{digest('super', 'super')}",
-                                   "audit.enable": "true", "conclave.audit.operations": "*",
-                                   "conclave.log.level": "debug", "admin.serverPort": str(self.http_port),
-                                   "ssl.clientAuth": "want"} | (settings or {}))
-
-    def configure(self, replica: Replica) -> None:
-        super().configure(replica)
-        self.signer().openssl("pkcs12", "-export", "-in", "server.pem", "-inkey", "server.key", "-passout",
-                              f"pass:{PLANTED['key store']}", "-out", "server.p12")
-        users = self.directory / "users"
-        users.touch(0o600)
-        users.write_text(f'Server {{ M required user_bob="{PLANTED["sasl"]}"; }};\n')
-        text = replica.config.read_text().replace("keyStore.password=secret",
-                                                  f"keyStore.password={PLANTED['key store']}")
-        replica.config.write_text(f"{text}conclave.audit.file={self.directory}/audit.log\n"
-                                  f"conclave.login.users={users}\n")
-
-    def memory_of_one(self) -> int:
-        return int(self.memory_kib(1))
-
-    def alive(self) -> None:
-        expect(self.replicas[1].running(), f"the server has ended: {self.replicas[1].log_tail()}")
-
-
-def digest(user: str, password: str) -> str:
-    return base64.b64encode(hashlib.sha1(f"{user}:{PLANTED[password]}".encode()).digest()).decode()
 
 
 def forms(secret: bytes) -> set[bytes]:
     return {secret, secret.hex().encode(), base64.b64encode(secret).rstrip(b"="), repr(secret)[2:-1].encode()}
-
-
-def client_of(cell: SecureCell, user: str = "", password: str = "") -> KazooClient:
-    login = {"mechanism": "DIGEST-MD5", "username": user, "password": password} if user else None
-    client = KazooClient(cell.hosts(), timeout=10, sasl_options=login)
-    return client
-
-
-def end(client: KazooClient) -> None:
-    client.stop()
-    client.close()
 
 
 def auth_packet(scheme: bytes, credentials: bytes) -> bytes:

@@ -9,11 +9,12 @@ import shutil
 import subprocess
 import sys
 
-from cases import expect, run_chosen
-from cell import HOST, Cell, conclave_binary, free_ports, wait_for
 from kazoo.client import KazooClient
 
-from released import unpack
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
+from harness.released import unpack
+
 LAST_RELEASE_WITHOUT_IDENTITY = "e81863dc"
 WRONG_DATA = 5  # the exit code
 

@@ -6,9 +6,9 @@ JAAS file of a ZooKeeper server. Who is refused, and what the log says of it.
 
 Prints the cases and `N passed, M failed`.
 """
-import functools
 import base64
 import contextlib
+import functools
 import os
 import pathlib
 import socket
@@ -18,16 +18,16 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-import kerberos  # with which python3-pure-sasl does it
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl
 
-from cases import Failed, expect, options, run_cases
-from cell import HOST, Cell, Replica, free_ports, wait_for
-from children import child
-from clients.clients_test import CLASS_PATH, JAVA
-from sasl_test import end
+import kerberos  # with which python3-pure-sasl does it
+from harness.cases import Failed, expect, options, run_cases
+from harness.cell import HOST, Cell, free_ports, wait_for
+from harness.children import child
+from harness.client_programs import CLASS_PATH, JAVA
+from harness.kazoo_clients import end
 
 REALM = "CELL.TEST"
 OTHER_REALM = "OTHER.TEST"
@@ -134,23 +134,9 @@ class Kdc:
             os.environ.update(before)
 
 
-class KerberosCell(Cell):
+def kerberos_cell(kdc: Kdc, settings: dict[str, str], clock_skew: int = 300) -> Cell:
     """One replica, whose clients may log in by Kerberos."""
-
-    def __init__(self, kdc: Kdc, settings: dict[str, str], clock_skew: int = 300) -> None:
-        self.krb5_config = kdc.write_config(f"server{clock_skew}.conf", clock_skew)
-        super().__init__(replicas=1, settings=settings)
-
-    def environment(self, replica: Replica) -> dict[str, str]:
-        return super().environment(replica) | {"KRB5_CONFIG": str(self.krb5_config)}
-
-    def begin(self) -> None:
-        self.start()
-        wait_for(lambda: self.mode(1) == "standalone", 20, self.describe)
-
-    def wait_line(self, text: str) -> None:
-        log = self.replicas[1].log
-        wait_for(lambda: text in log.read_text(), 10, lambda: f"the log does not say: {text}\n{log.read_text()}")
+    return Cell(1, settings, variables={"KRB5_CONFIG": kdc.write_config(f"server{clock_skew}.conf", clock_skew)})
 
 
 def server_file(directory: pathlib.Path, keytab: pathlib.Path) -> pathlib.Path:
@@ -220,7 +206,7 @@ def clients(kdc: Kdc) -> None:
     """Nodes that belong to one principal, with the file of a ZooKeeper server."""
     alice = f"alice@{REALM}"
     users = server_file(kdc.directory, kdc.keytab())
-    with KerberosCell(kdc, {"conclave.login.users": str(users), "sessionRequireClientSASLAuth": "true"}) as cell:
+    with kerberos_cell(kdc, {"conclave.login.users": str(users), "sessionRequireClientSASLAuth": "true"}) as cell:
         cell.begin()
         with kdc.tickets("alice"), logged_in(cell) as client:
             client.create("/hers", b"1", acl=[make_acl("sasl", alice, all=True)])
@@ -239,7 +225,7 @@ def refuses(kdc: Kdc) -> None:
     with kdc.tickets("alice", life="3s"):
         expired = first_token()
     expires = time.monotonic() + 3 + 1  # and the clock skew
-    with KerberosCell(kdc, {"conclave.login.keytab": str(kdc.keytab())}, clock_skew=1) as cell:
+    with kerberos_cell(kdc, {"conclave.login.keytab": str(kdc.keytab())}, clock_skew=1) as cell:
         cell.begin()
         with kdc.tickets("eve", OTHER_REALM):
             expect(answer_to(cell, first_token()) == AUTH_FAILED, "a ticket of another realm is good")
@@ -251,8 +237,8 @@ def refuses(kdc: Kdc) -> None:
 
 def replays(kdc: Kdc) -> None:
     """What somebody has overheard is good for nothing, also after a restart; and names without their realm."""
-    with KerberosCell(kdc, {"conclave.login.keytab": str(kdc.keytab()),
-                            "kerberos.removeRealmFromPrincipal": "true"}) as cell:
+    with kerberos_cell(kdc, {"conclave.login.keytab": str(kdc.keytab()),
+                             "kerberos.removeRealmFromPrincipal": "true"}) as cell:
         cell.begin()
         with kdc.tickets("alice"):
             token = first_token()

@@ -15,12 +15,13 @@ import signal
 import sys
 from collections.abc import Iterator
 
-from backup_test import SUPER, SUPER_DIGEST, incarnation_in
-from cases import expect
-from cell import HOST, wait_for
-from keys_cell import DEADLINE_S, EVERYTHING, UNAVAILABLE, Api, Json, KeysCell, run_short_or_long
-from released import unpack
-from witness_cell import WitnessCell
+from harness.cases import expect
+from harness.cell import wait_for
+from harness.commands import incarnation_in
+from harness.keys_cell import DEADLINE_S, EVERYTHING, UNAVAILABLE, Api, Json, KeysCell, run_short_or_long
+from harness.released import unpack
+from harness.superuser import SUPER, SUPER_DIGEST
+from harness.witness_cell import WitnessCell
 
 MIB = 1 << 20
 CHANGEABLE = {"reconfigEnabled": "true", "skipACL": "yes"}
@@ -67,11 +68,6 @@ def wait_line(cell: KeysCell, text: str, *numbers: int) -> None:
 
 def write_node(cell: KeysCell, path: str, *numbers: int) -> None:
     cell.conclave("shell", cell.hosts(*numbers), "create", path)
-
-
-def member_spec(cell: KeysCell, number: int) -> str:
-    replica = cell.replicas[number]
-    return f"{number}={HOST}:{replica.peer_ports[0]}:{replica.peer_ports[1]};{replica.address}"
 
 
 def lose_disk(cell: KeysCell, number: int) -> None:
@@ -130,7 +126,7 @@ def far_behind() -> None:
 
             lose_disk(cell, other)
             cell.start(other)
-            cell.conclave("member", "replace", "--servers", cell.hosts(master, late), other, member_spec(cell, other))
+            cell.conclave("member", "replace", "--servers", cell.hosts(master, late), other, cell.spec(other))
             cell.wait_open()
             expect(len(events_through(messages, cell.api(other).put(b"after"))) >= 1, "the watch has ended")
             expect(state_of(cell.api(other)) == state_of(api), "the new member has another state")
@@ -232,7 +228,7 @@ def upgrade() -> None:
         start(3, old)
         for number in (1, 2):
             wait_line(cell, "a peer runs a release without support for the etcd keyspace", number)
-        said = cell.conclave("member", "add", "--servers", cell.hosts(1, 2), member_spec(cell, 3), code=1)
+        said = cell.conclave("member", "add", "--servers", cell.hosts(1, 2), cell.spec(3), code=1)
         expect("release" in said, said)
         wait_line(cell, "refused a member whose release", 1, 2)
         expect(len(cell.api().call("cluster/member/list")["members"]) == 2, "it has become a member")

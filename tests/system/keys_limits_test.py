@@ -11,10 +11,10 @@ import sys
 import time
 import urllib.request
 
-from cases import expect, run_chosen
-from cell import wait_for
-from keys_cell import DEADLINE_S, KeysCell
-from released import unpack
+from harness.cases import expect, run_chosen
+from harness.cell import wait_for
+from harness.keys_cell import DEADLINE_S, KeysCell
+from harness.released import unpack
 
 TENANTS = """
 [small]

@@ -22,12 +22,12 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-from cases import expect, run_chosen
-from cell import HOST, ROOT, free_ports, wait_for
-from children import child
-from keys_cell import Api, Json, running_etcd
-from relayed_cell import RelayedCell
-from tls_test import Authority
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, ROOT, free_ports, wait_for
+from harness.certificates import Authority
+from harness.children import child
+from harness.keys_cell import Api, Json, running_etcd
+from harness.relayed_cell import RelayedCell
 
 DEADLINE_S = 90
 MAPS = "/api/v1/namespaces/default/configmaps"

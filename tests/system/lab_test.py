@@ -19,8 +19,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from cases import expect, run_chosen
-from cell import conclave_binary
+from harness.cases import expect, run_chosen
+from harness.cell import conclave_binary
 
 DEADLINE_S = 30
 CELL = "title One cell\ncell\nuntil serving\n\ncheck\n"

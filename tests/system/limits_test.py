@@ -19,10 +19,12 @@ import urllib.request
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from cases import expect, run_chosen
-from cell import HOST, ROOT, Cell, Replica, conclave_binary, free_ports, wait_for
 from kazoo.client import KazooClient
 from kazoo.exceptions import SystemZookeeperError
+
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, ROOT, Cell, Replica, conclave_binary, free_ports, wait_for
+from harness.kazoo_clients import started
 
 MIB = 1 << 20
 DEADLINE_S = 60
@@ -84,15 +86,8 @@ def run(*arguments: object) -> "subprocess.CompletedProcess[str]":
                           check=False)
 
 
-@contextlib.contextmanager
-def kazoo(cell: Cell, timeout_s: float = 30) -> Iterator[KazooClient]:
-    client = KazooClient(cell.hosts(), timeout=timeout_s)
-    client.start(DEADLINE_S)
-    try:
-        yield client
-    finally:
-        client.stop()
-        client.close()
+def kazoo(cell: Cell, timeout_s: float = 30):
+    return started(KazooClient(cell.hosts(), timeout=timeout_s))
 
 
 def memory() -> str:

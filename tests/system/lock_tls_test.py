@@ -11,83 +11,15 @@ import os
 import re
 import subprocess
 import sys
-from typing import Callable, Optional
+from typing import Callable
 
-from cases import run_chosen
-from cell import Cell, Replica, wait_for
-from chubby_test import DEADLINE_S, Program, expect
-from client_test import build_folder
-from tls_test import Authority
+from harness.cases import expect, run_chosen
+from harness.cell import wait_for
+from harness.certificates import Authority
+from harness.lock_cell import ROUNDS, THREADS, LockCell, goes_on
+from harness.program import DEADLINE_S, Program
 
 ENDLESS = 1_000_000  # rounds: the program is stopped before
-THREADS, ROUNDS = 3, 60
-Files = tuple[str, str, str]  # authorities, certificate, key
-
-
-class LockCell(Cell):
-    """A cell whose replicas have certificates, and a file of users. `both`: its lock service takes connections with TLS
-    and without."""
-
-    def __init__(self, lock_service: str) -> None:
-        self.lock_service = lock_service
-        self.signer: Optional[Authority] = None
-        super().__init__(settings={"conclave.chubby.lease_ms": 2000, "conclave.chubby.unopened_grace_ms": 3000})
-
-    def configure(self, replica: Replica) -> None:
-        if self.signer is None:
-            self.signer = Authority(self.directory)
-            self.signer.sign("server")
-            (self.directory / "users").touch(mode=0o600)
-        super().configure(replica)
-        with replica.config.open("a") as config:
-            config.write(f"conclave.login.lock_users={self.directory}/users\n"
-                         f"ssl.keyStore.location={self.directory}/server.pem\n"
-                         f"conclave.tls.key={self.directory}/server.key\n"
-                         f"ssl.trustStore.location={self.directory}/authority.pem\n"
-                         f"conclave.tls.lock_service={self.lock_service}\n")
-
-    def sign(self, name: str) -> Files:
-        assert self.signer is not None
-        return (f"{self.directory}/authority.pem", *self.signer.sign(name))
-
-    def contender(self, file: str, rounds: int, *files: str) -> Program:
-        """Threads that want one lock. With files: over TLS."""
-        return Program([build_folder() / "chubby_contend", self.chubby_hosts(), file, THREADS, rounds, *files],
-                       os.environ)
-
-    def change(self, lock_service: str, program: Program) -> None:
-        """The setting, at one replica after the other, while the program works."""
-        for number, replica in self.replicas.items():
-            text = replica.config.read_text()
-            replica.config.write_text(re.sub(r"(?<=tls\.lock_service=).*", lock_service, text))
-            self.stop(number)
-            self.start(number)
-            self.wait_serving()
-            goes_on(program)
-
-    def options(self, name: str) -> list[str]:
-        """Of a command that shows this certificate."""
-        authorities, certificate, key = self.sign(name)
-        return ["--servers", self.chubby_hosts(), "--tls-ca", authorities, "--tls-cert", certificate, "--tls-key", key]
-
-    def expect_of(self, command: list[str], code: int, said: str, text: str = "", **environment: str) -> None:
-        done = subprocess.run([str(self.binary), *command], input=text, env=os.environ | environment,
-                              capture_output=True, text=True, timeout=30, check=False)
-        expect(done.returncode == code and said in done.stdout + done.stderr, f"not {code}, {said}: {done}")
-
-    def plain_connections(self) -> int:
-        master = self.wait_serving()
-        return int(self.mntr(master)["zk_conclave_lock_plain_connections"])
-
-    def logs(self) -> str:
-        return "".join(replica.log.read_text(errors="replace") for replica in self.replicas.values())
-
-
-def goes_on(program: Program) -> None:
-    """It has the lock again, from now on."""
-    while not program.lines.empty():
-        program.lines.get_nowait()
-    program.until("^round")
 
 
 def moves() -> None:
@@ -144,7 +76,8 @@ def refuses() -> None:
 
 def gateway() -> None:
     """Programs in other languages, by a gateway that shows a certificate to the cell."""
-    from gateway_test import Gateway, conclave  # it makes the Python client first
+    from harness.gateway import Gateway
+    from harness.python_client import conclave
 
     with LockCell("only") as cell:
         authorities, certificate, key = cell.sign("gateway")

@@ -17,22 +17,12 @@ import time
 
 from kazoo.client import KazooClient
 
-from cases import expect, run_chosen
-from cell import HOST, Cell, free_ports, four_letter_word, wait_for
-from chubby_test import Commands, Program
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, four_letter_word, free_ports, wait_for
+from harness.lock_commands import Commands
+from harness.program import Program
 
 BACK_S = 10  # a replica that restarts serves again within a second or two
-
-
-class LimitedCell(Cell):
-    """Its processes may open `files` at first, and no more than `files_max` ever."""
-
-    def __init__(self, files: int, files_max: int, **settings: object) -> None:
-        self.limit = f"--nofile={files}:{files_max}"
-        super().__init__(settings=settings)
-
-    def command(self, replica: object) -> list[str]:
-        return ["prlimit", self.limit, *super().command(replica)]
 
 
 def connect(port: int) -> socket.socket:
@@ -73,13 +63,13 @@ def restart_among_clients(cell: Cell, clients: int) -> int:
 
 
 def more_clients_than_files_at_first() -> None:
-    with LimitedCell(files=256, files_max=4096) as cell:
+    with Cell(prefix=["prlimit", "--nofile=256:4096"]) as cell:
         expect(restart_among_clients(cell, 400) == 3 * 400, "every client has its session")
         expect(cell.mntr(1)["zk_max_file_descriptor_count"] == "4096", "the figure in mntr")
 
 
 def more_clients_than_files_ever() -> None:
-    with LimitedCell(files=256, files_max=300) as cell:
+    with Cell(prefix=["prlimit", "--nofile=256:300"]) as cell:
         got = restart_among_clients(cell, 300)
         expect(3 * 100 < got < 3 * 225, f"{got} clients were admitted")
         for replica in cell.replicas.values():

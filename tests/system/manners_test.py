@@ -21,8 +21,8 @@ import tempfile
 import time
 from typing import Callable, List, Optional, Tuple
 
-from cases import Failed, expect, options, run_cases
-from cell import conclave_binary, free_ports
+from harness.cases import Failed, expect, options, run_cases
+from harness.cell import conclave_binary, free_ports
 
 DEADLINE_S = 20
 SCREEN_WIDTH = 80

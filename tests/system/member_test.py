@@ -20,9 +20,9 @@ import sys
 import threading
 import time
 
-from cases import expect, options, run_cases
-from cell import HOST, Cell, conclave_binary, free_ports, wait_for
-from zk_ensemble import ZooKeeperEnsemble
+from harness.cases import expect, options, run_cases
+from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
+from harness.zk_ensemble import ZooKeeperEnsemble
 
 DEADLINE_S = 60
 FOUNDERS = (1, 2, 3)
@@ -39,23 +39,8 @@ def changing(base):
             digest = base64.b64encode(hashlib.sha1(b"super:secret").digest()).decode()
             settings = {"reconfigEnabled": "true", "standaloneEnabled": "false",
                         "DigestAuthenticationProvider.superDigest": f"super:{digest}"}
-            super().__init__(replicas=NEW, settings=settings | kwargs.pop("settings", {}), **kwargs)
-
-        def configure(self, replica):
-            """Each lists the founders, the new one itself besides."""
-            settings = self.default_settings() | self.settings
-            listed = {*FOUNDERS, replica.number}
-            unlisted = [f"conclave.chubby.server.{n}" for n in self.replicas if n not in listed]
-            settings = {key: value for key, value in settings.items() if key not in unlisted}
-            settings |= {"dataDir": replica.data_dir, "clientPort": replica.client_port, "clientPortAddress": HOST}
-            settings |= {f"server.{n}": self.spec(n).partition("=")[2] for n in sorted(listed)}
-            replica.config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-            (replica.data_dir / "myid").write_text(f"{replica.number}\n")
-
-        def spec(self, number, at=None):
-            """The member with the number, at the addresses of replica `at` (its own), as the commands take it."""
-            replica = self.replicas[at or number]
-            return f"{number}={HOST}:{replica.peer_ports[0]}:{replica.peer_ports[1]};{replica.address}"
+            super().__init__(replicas=NEW, listed=FOUNDERS, client_addresses=True,
+                             settings=settings | kwargs.pop("settings", {}), **kwargs)
 
         def lose_disk(self, number):
             """The replica has stopped and starts with an empty data directory."""

@@ -19,8 +19,8 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from cases import expect, run_cases
-from cell import EnsembleError
+from harness.cases import expect, run_cases
+from harness.cell import EnsembleError
 from memory_limit.careless import CarelessClients
 from memory_limit.cgroup import MemoryGroup
 from memory_limit.contained_cell import DEADLINE_S, ContainedCell, memory_mib

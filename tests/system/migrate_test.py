@@ -14,79 +14,26 @@ import functools
 import json
 import pathlib
 import re
-import subprocess
 import sys
 import tempfile
 from collections.abc import Callable
-from typing import Any
 
 from kazoo.client import KazooClient
-from kazoo.security import make_acl, make_digest_acl
 
-from cases import expect, run_chosen
-from cell import Cell, Ensemble, conclave_binary, wait_for
-from zk_ensemble import ZooKeeperEnsemble
+from harness.cases import expect, run_chosen
+from harness.cell import Cell, Ensemble, wait_for
+from harness.commands import conclave
+from harness.kazoo_clients import end
+from harness.trees import differences, everything, fill
+from harness.zk_ensemble import ZooKeeperEnsemble
 
 DEADLINE_S = 60
-OWN = ["/zookeeper/config"]  # each kind of server writes it itself
 
 
 def connect(servers: Ensemble) -> KazooClient:
     client = KazooClient(hosts=servers.hosts(), timeout=10, auth_data=[("digest", "ann:secret")])
     client.start(timeout=DEADLINE_S)
     return client
-
-
-def fill(client: KazooClient) -> None:
-    """Nodes of every kind, changed and removed, some of them with rights of their own."""
-    client.create("/app", b"one")
-    for n in range(50):
-        client.create(f"/app/{n:03}", b"x" * n)
-    for n in range(0, 50, 3):
-        client.delete(f"/app/{n:03}")
-    for n in range(1, 50, 3):
-        client.set(f"/app/{n:03}", f"again {n}".encode())
-    for _ in range(5):
-        client.create("/app/numbered-", sequence=True)
-    client.create("/caf\u00e9", "\u20ac".encode())
-    client.create("/rights", acl=[make_digest_acl("ann", "secret", all=True), make_acl("world", "anyone", read=True)])
-    client.set_acls("/app", [make_acl("world", "anyone", all=True), make_acl("ip", "127.0.0.1", read=True)])
-    client.create("/lives")
-    client.create("/lives/with-its-client", ephemeral=True)
-    with client.transaction() as together:
-        together.create("/both", b"1")
-        together.create("/both/of-them", b"2")
-        together.set_data("/both", b"3")
-    client.ensure_path("/zookeeper/quota/app")
-    client.create("/zookeeper/quota/app/zookeeper_limits", b"count=1000,bytes=100000")
-    client.create("/zookeeper/quota/app/zookeeper_stats", b"count=0,bytes=0")
-    client.create("/app/counted", b"12345")
-
-
-def everything(client: KazooClient) -> dict[str, Any]:
-    """Data, stat and rights of each node."""
-    client.sync("/")
-    found = {}
-    paths = ["/"]
-    for path in paths:
-        if path in OWN:
-            continue
-        data, stat = client.get(path)
-        found[path] = (data, stat, sorted(map(str, client.get_acls(path)[0])))
-        paths += [f"{path.rstrip('/')}/{name}" for name in client.get_children(path)]
-    return found
-
-
-def differences(before: dict[str, Any], after: dict[str, Any]) -> list[str]:
-    return [f"{path}:\n    {before.get(path)}\n    {after.get(path)}"
-            for path in sorted(before.keys() | after.keys()) if before.get(path) != after.get(path)]
-
-
-def conclave(*arguments: object, code: int = 0) -> str:
-    done = subprocess.run([str(conclave_binary()), *map(str, arguments)], capture_output=True, text=True,
-                          timeout=DEADLINE_S, check=False)
-    expect(done.returncode == code, f"{arguments}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
-    return done.stdout + done.stderr
 
 
 def begin_with(servers: Ensemble, data: pathlib.Path) -> None:
@@ -114,8 +61,7 @@ def there_and_back(scratch: pathlib.Path) -> None:
         old.start()  # which writes a snapshot of all that
         wait_for(lambda: old.mode(1), DEADLINE_S, "ZooKeeper serves again")
         old.kill()
-        client.stop()
-        client.close()
+        end(client)
         files = {p: p.read_bytes() for p in source.rglob("*") if p.is_file()}
         said = conclave("migrate", "import", "--zookeeper-data", source)
         expect(f"last transaction  {last:#x} " in said, f"not the last transaction, {last:#x}: {said}")
@@ -142,8 +88,7 @@ def there_and_back(scratch: pathlib.Path) -> None:
         expect(client.last_zxid > last, "transactions begin anew")
         client.delete("/lives")
         before = everything(client)
-        client.stop()
-        client.close()
+        end(client)
         cell.stop()
         backup = scratch / "one.backup"
         conclave("backup", "save", backup, "--from", cell.replicas[1].data_dir)
@@ -160,8 +105,7 @@ def there_and_back(scratch: pathlib.Path) -> None:
         expect(before == after, "ZooKeeper differs:\n" + "\n".join(differences(before, after)))
         client.create("/new")
         expect(client.create("/app/numbered-", sequence=True) > name, "numbers begin anew")
-        client.stop()
-        client.close()
+        end(client)
 
 
 def refuse(scratch: pathlib.Path) -> None:

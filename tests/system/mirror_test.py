@@ -28,19 +28,13 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import EXCEPTIONS, NoAuthError, NoNodeError, SystemZookeeperError
 from kazoo.security import make_digest_acl
 
-from cases import Failed, expect, run_chosen
-from cell import Cell, Ensemble, conclave_binary, wait_for
-from chubby_test import Program
-from zk_ensemble import ZooKeeperEnsemble
+from harness.cases import Failed, expect, run_chosen
+from harness.cell import Cell, Ensemble, conclave_binary, wait_for
+from harness.commands import conclave
+from harness.program import Program
+from harness.zk_ensemble import ZooKeeperEnsemble
 
 DEADLINE_S = 40
-
-
-def conclave(*arguments: object, code: int = 0) -> str:
-    done = subprocess.run([conclave_binary(), *map(str, arguments)], capture_output=True, text=True, timeout=DEADLINE_S,
-                          check=False)
-    expect(done.returncode == code, f"{arguments}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
-    return done.stdout + done.stderr
 
 
 class Site:

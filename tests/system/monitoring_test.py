@@ -5,22 +5,20 @@
 
 Prints the cases and `N passed, M failed`.
 """
-import contextlib
 import json
 import pathlib
 import socket
 import sys
 import time
-import urllib.error
-import urllib.request
-from collections.abc import Iterator
 
 from kazoo.client import KazooClient
 
-import readers
-from cases import expect, run_chosen
-from cell import HOST, Cell, Ensemble, Replica, free_ports, wait_for
-from zk_ensemble import ZooKeeperEnsemble
+from harness import readers
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, Ensemble, Replica, wait_for
+from harness.console import get
+from harness.kazoo_clients import started
+from harness.zk_ensemble import ZooKeeperEnsemble
 
 SOON_S = 10
 JARS = pathlib.Path("/usr/share/java")
@@ -38,53 +36,15 @@ WITHOUT_MEANING = {"provider_null", "fsync_threshold_exceed_count"} | {
 WITHOUT_MEANING |= {"expiry_time_to_session_ids", "session_id_to_timeout"}
 
 
-def http_port(replica: Replica) -> int:
-    lines = replica.config.read_text().splitlines()
-    return next(int(line.split("=")[1]) for line in lines if line.startswith("admin.serverPort"))
-
-
-def add_http(replica: Replica) -> None:
-    with open(replica.config, "a") as config:
-        config.write(f"admin.enableServer=true\nadmin.serverAddress={HOST}\nadmin.serverPort={free_ports(1)[0]}\n")
-
-
-class WatchedCell(Cell):
-    def configure(self, replica: Replica) -> None:
-        super().configure(replica)
-        add_http(replica)
-
-
 class WatchedZooKeeper(ZooKeeperEnsemble):
-    def configure(self, replica: Replica) -> None:
-        super().configure(replica)
-        add_http(replica)
-
     def command(self, replica: Replica) -> list[str]:
         command: list[str] = super().command(replica)
         command[command.index("-cp") + 1] += "".join(f":{JARS / name}.jar" for name in ADMIN_JARS)
         return command
 
 
-def get(port: int, path: str) -> tuple[int, str]:
-    """Status and body; status 0: nobody listens."""
-    try:
-        with urllib.request.urlopen(f"http://{HOST}:{port}{path}", timeout=SOON_S) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
-    except OSError:
-        return 0, ""
-
-
-@contextlib.contextmanager
-def client_of(replica: Replica) -> Iterator[KazooClient]:
-    client = KazooClient(hosts=replica.address)
-    client.start(timeout=SOON_S)
-    try:
-        yield client
-    finally:
-        client.stop()
-        client.close()
+def client_of(replica: Replica):
+    return started(KazooClient(hosts=replica.address))
 
 
 def metrics(port: int) -> dict[str, float]:
@@ -105,12 +65,12 @@ def shape(value: object) -> object:
 
 def answers(kind: type[Ensemble], replicas: int) -> dict[str, dict[str, object]]:
     """The shape of each command's answer, by the mode of who gives it."""
-    with kind(replicas) as ensemble:
+    with kind(replicas, http=True) as ensemble:
         ensemble.start()
         wait_for(lambda: all(ensemble.mode(n) for n in ensemble.replicas), 40, ensemble.describe, 0.1)
         out = {}
         for number, replica in ensemble.replicas.items():
-            port = http_port(replica)
+            port = replica.http_port
             wait_for(lambda p=port: get(p, "/commands")[0] == 200, SOON_S, ensemble.describe, 0.1)
             with client_of(replica) as client:
                 client.create("/mine", ephemeral=True)
@@ -123,11 +83,11 @@ def answers(kind: type[Ensemble], replicas: int) -> dict[str, dict[str, object]]
 
 
 def figures_are_those_of_mntr() -> None:
-    with WatchedCell(settings={"syncLimit": 1}) as cell:
+    with Cell(settings={"syncLimit": 1}, http=True) as cell:
         cell.start()
         master = cell.wait_serving()
         for number, replica in cell.replicas.items():
-            port = http_port(replica)
+            port = replica.http_port
             expect(get(port, "/health") == (200, "ok\n"), f"health of {number}")
             expect(get(port, "/ready") == (200, "ready\n"), f"readiness of {number}")
             expect(get(port, "/nothing")[0] == 404, "a path that there is not")
@@ -137,7 +97,7 @@ def figures_are_those_of_mntr() -> None:
             for key in ("znode_count", "quorum_size", "global_sessions", "max_file_descriptor_count"):
                 expect(seen[key] == float(word[f"zk_{key}"]), f"{key} of {number}: {seen[key]}, {word[f'zk_{key}']}")
             readers.zabbix(get(port, "/commands/monitor")[1], get(port, "/commands/connections")[1])
-        port = http_port(cell.replicas[master])
+        port = cell.replicas[master].http_port
         wait_for(lambda: metrics(port)["diff_count"] >= 2, 10, "both are brought into step by the log")
         before = metrics(port)
         expect(before["synced_followers"] == 2, "both follow")
@@ -164,23 +124,23 @@ def figures_are_those_of_mntr() -> None:
             cell.kill(master)
             client.retry(client.exists, "/")
             others = [n for n in cell.replicas if n != master]
-            later = {n: json.loads(get(http_port(cell.replicas[n]), "/commands/monitor")[1]) for n in others}
+            later = {n: json.loads(get(cell.replicas[n].http_port, "/commands/monitor")[1]) for n in others}
             expect(sum(seen["connection_revalidate_count"] for seen in later.values()) == 1, f"one came back: {later}")
         for seen in later.values():
             elections = seen["cnt_election_time"], seen["avg_election_time"]
             expect(elections[0] >= 1 and 0 < elections[1] < 5000, f"number and length of elections: {elections}")
         cell.start(master)
         cell.wait_serving()
-        port = http_port(cell.replicas[master])
+        port = cell.replicas[master].http_port
         cell.kill(*others)
         wait_for(lambda: get(port, "/ready")[0] == 503, SOON_S, "one of three is not ready", 0.1)
         expect(get(port, "/health")[0] == 200, "and works")
 
 
 def who_is_slow_holds_up_nobody() -> None:
-    with WatchedCell(1) as cell:
+    with Cell(1, http=True) as cell:
         cell.start()
-        port = http_port(cell.replicas[1])
+        port = cell.replicas[1].http_port
         wait_for(lambda: get(port, "/ready")[0] == 200, SOON_S, cell.describe, 0.1)
         slow = [socket.create_connection((HOST, port)) for _ in range(10)]
         for client in slow:
@@ -197,9 +157,9 @@ def who_is_slow_holds_up_nobody() -> None:
 
 
 def a_taken_port_is_told_and_does_without() -> None:
-    with WatchedCell(1) as cell, socket.socket() as taken:
+    with Cell(1, http=True) as cell, socket.socket() as taken:
         replica = cell.replicas[1]
-        taken.bind((HOST, http_port(replica)))
+        taken.bind((HOST, replica.http_port))
         taken.listen()
         cell.start()
         wait_for(lambda: cell.mode(1), SOON_S, cell.describe)
@@ -207,7 +167,7 @@ def a_taken_port_is_told_and_does_without() -> None:
 
 
 def commands_have_the_fields_of_zookeepers() -> None:
-    theirs, ours = answers(WatchedZooKeeper, 2), answers(WatchedCell, 2)
+    theirs, ours = answers(WatchedZooKeeper, 2), answers(Cell, 2)
     expect(theirs.keys() == ours.keys(), f"modes {ours.keys()} instead of {theirs.keys()}")
     for mode, commands in theirs.items():
         for command, expected in commands.items():

@@ -16,10 +16,11 @@ import subprocess
 import sys
 from typing import Callable, Dict, Iterator
 
-from cases import expect, options, run_cases
-from cell import ROOT, Cell, free_ports
-from chubby_test import Commands, Program
-from client_test import EXAMPLES, Installed
+from harness.cases import expect, options, run_cases
+from harness.cell import ROOT, Cell, free_ports
+from harness.installed import EXAMPLES, Installed
+from harness.lock_commands import Commands
+from harness.program import Program
 
 PYTHON = "/usr/bin/python3"  # Debian's own, for which grpcio is installed
 

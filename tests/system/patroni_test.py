@@ -26,11 +26,12 @@ import time
 from collections.abc import Callable
 
 import psycopg2
-from cases import expect, run_cases
-from cell import HOST, free_ports, wait_for
-from children import child
-from databases import children_of
-from keys_cell import Api, KeysCell, running_etcd
+
+from harness.cases import expect, run_cases
+from harness.cell import HOST, free_ports, wait_for
+from harness.children import child
+from harness.databases import children_of
+from harness.keys_cell import Api, KeysCell, running_etcd
 
 TTL_S = 20  # the shortest that Patroni's manual allows
 DEADLINE_S = 120

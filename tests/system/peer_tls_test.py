@@ -16,9 +16,9 @@ from collections.abc import Callable
 
 from kazoo.client import KazooClient
 
-from cases import expect, run_chosen
-from cell import HOST, Cell, Replica, wait_for
-from tls_test import HOSTS, Authority
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, Replica, wait_for
+from harness.certificates import HOSTS, Authority
 
 PAUSE_MAX_S = 10.0  # of all writes, on a busy machine
 SOON_S = 20
@@ -69,7 +69,7 @@ class PeerCell(Cell):
     def log(self, number: int) -> str:
         return str(self.replicas[number].log.read_text())
 
-    def wait_line(self, number: int, text: str, attempt: Callable[[], object] = lambda: None) -> None:
+    def wait_logged(self, number: int, text: str, attempt: Callable[[], object] = lambda: None) -> None:
         """`attempt`: what the line is about, again and again: the log has one line of a kind a second."""
         def logged() -> bool:
             attempt()
@@ -192,15 +192,15 @@ def refuses() -> None:
                   "the certificate of CN=here cannot be used for this purpose: "
                   "its extended key usage lacks clientAuth or serverAuth")]
         for files, line in cases:
-            cell.wait_line(1, line, lambda: cell.shake_hands(1, files))
-        cell.wait_line(1, f"refused a connection to the peer port address={HOST}:")
+            cell.wait_logged(1, line, lambda: cell.shake_hands(1, files))
+        cell.wait_logged(1, f"refused a connection to the peer port address={HOST}:")
 
         def speak_plainly() -> None:
             with socket.create_connection((HOST, cell.replicas[1].peer_ports[0]), timeout=10) as plain:
                 plain.sendall(b"CNCLPEER")
                 expect(not plain.recv(100), "answered without TLS")
 
-        cell.wait_line(1, "the other side does not speak TLS on this port", speak_plainly)
+        cell.wait_logged(1, "the other side does not speak TLS on this port", speak_plainly)
         cell.wait_synced()
 
 
@@ -214,11 +214,11 @@ def renews() -> None:
         lost = "lost the connection to a peer"
         before = cell.log(1).count(lost)
         cell.certify(cell.replicas[1], "successor")
-        cell.wait_line(1, "the certificate files have changed: "
-                          "new connections between replicas use the new certificates")
+        cell.wait_logged(1, "the certificate files have changed: "
+                         "new connections between replicas use the new certificates")
         expect("successor" in cell.shake_hands(1, cell.signer().files("replica-2"))[2], "not the new certificate")
         cell.file(cell.replicas[1]).write_text("half a file")
-        cell.wait_line(1, "cannot load the new certificate files")
+        cell.wait_logged(1, "cannot load the new certificate files")
         expect("successor" in cell.shake_hands(1, cell.signer().files("replica-2"))[2], "the good certificate is gone")
         expect(cell.log(1).count(lost) == before, "a connection was lost")
 

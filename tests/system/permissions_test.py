@@ -11,21 +11,22 @@ import json
 import re
 import subprocess
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 from kazoo.client import KazooClient
-from kazoo.security import make_acl, make_digest_acl, make_digest_acl_credential
+from kazoo.security import make_acl, make_digest_acl
 
-from cases import expect, run_chosen
-from cell import HOST, Replica, conclave_binary, four_letter_word, free_ports, wait_for
-from console_test import Page
-from keys_cell import KeysCell
+from harness.cases import expect, run_chosen
+from harness.cell import conclave_binary, four_letter_word, wait_for
+from harness.console import ConsoleCell, Page
+from harness.kazoo_clients import started
+from harness.keys_cell import KeysCell
+from harness.superuser import SUPER_LOGIN
 
 Route = tuple[str, str]  # method and path
 SOON_S = 20
 SECRET = "payroll"  # is part of every protected name
-SUPER = ("super", "secret")
 # What each route is asked, besides nothing at all. A new route has to be added here.
 ROUTES: dict[Route, list[str]] = {
     ("GET", "/v1/page"): [], ("GET", "/v1/routes"): [], ("GET", "/v1/cell"): [], ("GET", "/v1/history"): [],
@@ -38,34 +39,8 @@ ROUTES: dict[Route, list[str]] = {
 }
 
 
-class ConsoleCell(KeysCell):
-    def __init__(self, replicas: int, **settings: str) -> None:
-        self.http_ports = free_ports(replicas)
-        super().__init__(replicas, settings={
-            "DigestAuthenticationProvider.superDigest": make_digest_acl_credential(*SUPER),
-            "4lw.commands.whitelist": "srvr,mntr", **settings})
-
-    def configure(self, replica: Replica) -> None:
-        super().configure(replica)
-        with replica.config.open("a") as config:
-            config.write(f"admin.serverAddress={HOST}\nadmin.serverPort={self.http_ports[replica.number - 1]}\n")
-
-    def page(self, number: int, *login: str) -> Page:
-        page = Page(self.http_ports[number - 1])
-        if login:
-            page.log_in(*login)
-        return page
-
-
-@contextlib.contextmanager
-def session(cell: KeysCell, *login: str) -> Iterator[KazooClient]:
-    client = KazooClient(cell.hosts(), auth_data=[("digest", ":".join(login))] if login else None)
-    client.start(SOON_S)
-    try:
-        yield client
-    finally:
-        client.stop()
-        client.close()
+def session(cell: KeysCell, *login: str):
+    return started(KazooClient(cell.hosts(), auth_data=[("digest", ":".join(login))] if login else None))
 
 
 def follow(page: Page, write: Callable[[], object]) -> int:
@@ -128,7 +103,7 @@ def routes() -> None:
             "node": lambda: ann.set(f"/vault/{SECRET}-node", b""), "key": lambda: api.put(SECRET.encode())}
         for kind, write in writes.items():
             readers: dict[tuple[str, ...], set[str]] = {
-                (): set(), ("bob", "pw"): set(), SUPER: of_nodes,
+                (): set(), ("bob", "pw"): set(), SUPER_LOGIN: of_nodes,
                 ("ann", "pw"): of_nodes if kind == "node" else of_nodes - {"/v1/follow"}}
             for login, expected in readers.items():
                 page = cell.page(number, *login)
@@ -136,7 +111,7 @@ def routes() -> None:
                 shown = {route[1] for route, _, _, content in answers if SECRET in content}
                 expect(shown == expected, f"{login}, following a {kind}: protected names in {shown}, not {expected}")
                 keys_shown = any(f"{SECRET}-user" in content for *_, content in answers)
-                expect(keys_shown == (login == SUPER), f"{login}: users of etcd are shown: {keys_shown}")
+                expect(keys_shown == (login == SUPER_LOGIN), f"{login}: users of etcd are shown: {keys_shown}")
 
 
 def routes_where_a_login_is_required() -> None:

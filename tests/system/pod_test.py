@@ -20,9 +20,9 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from cases import expect, run_chosen
-from cell import conclave_binary, wait_for
-from steady_writer import SteadyWriter
+from harness.cases import expect, run_chosen
+from harness.cell import conclave_binary, wait_for
+from harness.steady_writer import SteadyWriter
 
 HOSTS = "127.0.1.1{}"
 DEADLINE_S = 60

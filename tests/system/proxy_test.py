@@ -14,13 +14,13 @@ import subprocess
 import sys
 import tempfile
 
-from cases import expect, run_chosen
-from cell import Cell, conclave_binary, wait_for
-from chubby_test import Program
-from lock_tls_test import LockCell
-from proxy_process import TRUSTED, Proxy
+from harness.cases import expect, run_chosen
+from harness.cell import Cell, conclave_binary, wait_for
+from harness.lock_cell import LockCell
+from harness.program import Program
+from harness.proxy_process import TRUSTED, Proxy
+from harness.released import RELEASES, unpack
 
-from released import RELEASES, unpack
 SETTINGS = TRUSTED | {"conclave.chubby.lease_ms": "2000"}
 
 

@@ -3,8 +3,8 @@
 import subprocess
 import sys
 
-from cases import expect, options, run_cases
-from cell import ROOT, conclave_binary
+from harness.cases import expect, options, run_cases
+from harness.cell import ROOT, conclave_binary
 
 
 def pages_are_current() -> None:

@@ -19,75 +19,20 @@ import sys
 import tempfile
 import threading
 import time
-import urllib.request
 from collections.abc import Callable, Iterator
 
-from cases import run_chosen
-from cell import HOST, Cell, Replica, conclave_binary, free_ports, wait_for
+from harness.agent import Agent
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, Replica, conclave_binary, free_ports, wait_for
 
 DEADLINE_S = 20
 OLD_KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 NEW_KEY = "ff" * 32
 
 
-def expect(condition: object, what: str) -> None:
-    if not condition:
-        raise AssertionError(what)
-
-
 def run(*arguments: object) -> "subprocess.CompletedProcess[str]":
     return subprocess.run([conclave_binary(), *map(str, arguments)], capture_output=True, text=True, timeout=30,
                           check=False)
-
-
-class Agent:
-    """One `conclave agent`."""
-
-    def __init__(self, name: str, *arguments: object, join: "Agent | None" = None) -> None:
-        self.name = name
-        self.port, self.http_port = free_ports(2)
-        command = [conclave_binary(), "agent", "--name", name, "--listen", f"{HOST}:{self.port}",
-                   "--http", f"{HOST}:{self.http_port}", *map(str, arguments)]
-        if join:
-            command += ["--join", f"{HOST}:{join.port}"]
-        self.log = tempfile.NamedTemporaryFile()
-        self.process = subprocess.Popen(command, stderr=self.log)
-        wait_for(lambda: self.process.poll() is not None or "gossips" in self.said(), DEADLINE_S, f"{name} begins")
-        expect(self.process.poll() is None, f"{name} has ended: {self.said()}")
-
-    def said(self) -> str:
-        """By its name: the agent shares the offset of `log`, and would write where a reader has moved it."""
-        return pathlib.Path(self.log.name).read_text(errors="replace")
-
-    def get(self, path: str, method: str = "GET") -> dict[str, object]:
-        request = urllib.request.Request(f"http://{HOST}:{self.http_port}/v1/{path}", method=method)
-        with urllib.request.urlopen(request, timeout=10) as answer:
-            return dict(json.load(answer))
-
-    def rows(self, path: str) -> list[dict[str, object]]:
-        rows = self.get(path)[path.split("/")[0].split("?")[0]]
-        assert isinstance(rows, list)
-        return rows
-
-    def members(self) -> dict[str, str]:
-        return {str(row["name"]): str(row["state"]) for row in self.rows("members")}
-
-    def services(self) -> dict[str, bool]:
-        return {f"{row['service']} of {row['member']}": bool(row["healthy"]) for row in self.rows("services")}
-
-    def read_files_again(self) -> None:
-        before = len(self.said())
-        self.process.send_signal(signal.SIGHUP)
-        wait_for(lambda: "reloaded the gossip keys" in self.said()[before:], DEADLINE_S, f"{self.name} reads its files")
-
-    def refused(self) -> int:
-        """Datagrams."""
-        return int(str(self.get("agent")["refused"]))
-
-    def stop(self, number: int = signal.SIGTERM) -> int:
-        if self.process.poll() is None:
-            self.process.send_signal(number)
-        return self.process.wait(DEADLINE_S)
 
 
 @contextlib.contextmanager

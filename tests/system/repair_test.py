@@ -5,21 +5,17 @@ Prints the cases and `N passed, M failed`.
 """
 import json
 import os
-import pathlib
 import re
 import shutil
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "pages"))
-
-from machines import network  # noqa: E402
-
-from backup_test import SUPER_DIGEST  # noqa: E402
-from cases import expect, run_chosen  # noqa: E402
-from cell import wait_for  # noqa: E402
-from commands_test import SUPER, run  # noqa: E402
-from witness_cell import WitnessCell  # noqa: E402
+from harness.cases import expect, run_chosen
+from harness.cell import wait_for
+from harness.commands import run
+from harness.manual.machines import network
+from harness.superuser import AS_SUPER, SUPER_DIGEST
+from harness.witness_cell import WitnessCell
 
 DEADLINE_S = 60
 REPLACE_AFTER_S = 3
@@ -118,27 +114,28 @@ def emptied_disks():
 
         expect("Automatic repair is disabled" in why(), why)
         expect("super user" in run("repair", "enable", *servers, code=1).stderr, "anyone may enable it")
-        expect("not enabled" in run("repair", "pause", *servers, *SUPER, code=1).stderr, "a pause does nothing")
-        expect("only an observer" in run("repair", "mark", 1, "spare", *servers, *SUPER, code=1).stderr, "a voter")
-        run("repair", "enable", "--stable-for", "1s", *servers, *SUPER)
-        run("repair", "pause", "--for", "10m", *servers, *SUPER)
-        expect("stays paused" in run("repair", "enable", *servers, *SUPER).stdout, "enable hides the pause")
+        expect("not enabled" in run("repair", "pause", *servers, *AS_SUPER, code=1).stderr, "a pause does nothing")
+        expect("only an observer" in run("repair", "mark", 1, "spare", *servers, *AS_SUPER, code=1).stderr, "a voter")
+        run("repair", "enable", "--stable-for", "1s", *servers, *AS_SUPER)
+        run("repair", "pause", "--for", "10m", *servers, *AS_SUPER)
+        expect("stays paused" in run("repair", "enable", *servers, *AS_SUPER).stdout, "enable hides the pause")
         empty(2)
         wait_for(lambda: "lost its disk" in cell.figure(2, "zk_waits_for"), DEADLINE_S, cell.describe)
         time.sleep(2)
         expect("readmits" not in why(), why)
         expect(cell.mntr(1)["zk_synced_followers"] == "1", "the alert takes the emptied replica for a voter")
         expect("automatic repair: paused until" in run("status", *servers).stdout, "status does not show the pause")
-        run("repair", "resume", *servers, *SUPER)
+        run("repair", "resume", *servers, *AS_SUPER)
         votes_again(2)
         empty(3)
         votes_again(3)
 
-        run("member", "add", "--observer", cell.spec(4), *servers, *SUPER)
-        expect("not a member" in run("repair", "mark", 259, "learner", *servers, *SUPER, code=1).stderr, "4 + 255")
-        run("repair", "mark", 4, "spare", *servers, *SUPER)
-        expect("4 is a spare" in run("member", "replace", 4, cell.spec(4), *servers, *SUPER).stdout, "the mark is lost")
-        run("repair", "mark", 4, "learner", *servers, *SUPER)
+        run("member", "add", "--observer", cell.spec(4), *servers, *AS_SUPER)
+        expect("not a member" in run("repair", "mark", 259, "learner", *servers, *AS_SUPER, code=1).stderr, "4 + 255")
+        run("repair", "mark", 4, "spare", *servers, *AS_SUPER)
+        expect("4 is a spare" in run("member", "replace", 4, cell.spec(4), *servers, *AS_SUPER).stdout,
+               "the mark is lost")
+        run("repair", "mark", 4, "learner", *servers, *AS_SUPER)
         votes_again(4)
         cell.kill(1)  # the three that were repaired or promoted are the quorum of four
         cell.wait_serving(2, 4)

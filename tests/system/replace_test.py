@@ -19,8 +19,8 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException, NodeExistsError
 from kazoo.retry import KazooRetry
 
-from cases import Failed, options, run_cases
-from cell import HOST, Cell, conclave_binary, free_ports, wait_for
+from harness.cases import Failed, options, run_cases
+from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
 
 HERE = pathlib.Path(__file__).resolve().parent
 FOUNDERS, NEW = (1, 2, 3), (4, 5, 6)
@@ -32,25 +32,11 @@ class Growing(Cell):
     """Six places for replicas. Each is configured, when it starts first, with the members of that moment and itself."""
 
     def __init__(self, engine):
-        super().__init__(replicas=len(FOUNDERS + NEW), engine=engine,
+        super().__init__(replicas=len(FOUNDERS + NEW), engine=engine, listed=list(FOUNDERS), client_addresses=True,
                          settings={"reconfigEnabled": "true", "skipACL": "yes"})
-        self.members = list(FOUNDERS)
-
-    def configure(self, replica):
-        listed = sorted({*getattr(self, "members", FOUNDERS), replica.number})
-        settings = self.default_settings() | self.settings
-        settings = {k: v for k, v in settings.items() if not k.startswith("conclave.chubby.server.") or int(k.rsplit(".", 1)[1]) in listed}
-        settings |= {"dataDir": replica.data_dir, "clientPort": replica.client_port, "clientPortAddress": HOST}
-        settings |= {f"server.{n}": self.spec(n).partition("=")[2] for n in listed}
-        replica.config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-        (replica.data_dir / "myid").write_text(f"{replica.number}\n")
-
-    def spec(self, number):
-        replica = self.replicas[number]
-        return f"{number}={HOST}:{replica.peer_ports[0]}:{replica.peer_ports[1]};{replica.address}"
 
     def member(self, *arguments):
-        done = subprocess.run([str(conclave_binary()), "member", *map(str, arguments), "--servers", self.hosts(*self.members)],
+        done = subprocess.run([str(conclave_binary()), "member", *map(str, arguments), "--servers", self.hosts(*self.listed)],
                               capture_output=True, text=True, timeout=2 * DEADLINE_S, check=False)
         if done.returncode:
             raise Failed(f"member {arguments}: {done.returncode}\n{done.stdout}{done.stderr}")
@@ -61,7 +47,7 @@ class Growing(Cell):
         self.start(new)
         began = time.monotonic()
         self.member("replace", old, self.spec(new))
-        self.members = sorted({*self.members, new} - {old})
+        self.listed = sorted({*self.listed, new} - {old})
         return time.monotonic() - began
 
 

@@ -16,9 +16,10 @@ from kazoo.exceptions import KazooException, NoAuthError
 from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.security import make_acl
 
-from cases import Failed, expect, run_chosen
-from cell import HOST, Cell, four_letter_word, wait_for
-from tls_test import SecureCell
+from harness.cases import Failed, expect, run_chosen
+from harness.cell import HOST, Cell, four_letter_word
+from harness.kazoo_clients import end
+from harness.secure_cell import SecureCell
 
 SERVER = """Server {
        org.apache.zookeeper.server.auth.DigestLoginModule required
@@ -35,24 +36,10 @@ def users_file(directory: pathlib.Path, password: str = "bobsecret") -> pathlib.
     return path
 
 
-class SaslCell(Cell):
+def sasl_cell(settings: dict[str, str] | None = None) -> Cell:
     """A cell whose clients may log in, or must."""
-
-    def __init__(self, settings: dict[str, str] | None = None) -> None:
-        super().__init__(replicas=1, settings=settings)
-        self.users = users_file(self.directory)
-        for replica in self.replicas.values():
-            with replica.config.open("a") as config:
-                config.write(f"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n"
-                             f"conclave.login.users={self.users}\n")
-
-    def begin(self) -> None:
-        self.start()
-        wait_for(lambda: self.mode(1) == "standalone", 20, self.describe)
-
-    def wait_line(self, text: str) -> None:
-        log = self.replicas[1].log
-        wait_for(lambda: text in log.read_text(), 10, lambda: f"the log does not say: {text}\n{log.read_text()}")
+    return Cell(1, {"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+                    "conclave.login.users": lambda replica: users_file(replica.directory.parent), **(settings or {})})
 
 
 def kazoo(hosts: str, user: str | None = None, password: str = "") -> KazooClient:
@@ -61,11 +48,6 @@ def kazoo(hosts: str, user: str | None = None, password: str = "") -> KazooClien
     if user is not None:
         options["sasl_options"] = {"mechanism": "DIGEST-MD5", "username": user, "password": password}
     return KazooClient(hosts, timeout=10, **options)
-
-
-def end(client: KazooClient) -> None:
-    client.stop()
-    client.close()
 
 
 def refused(hosts: str, user: str | None, password: str = "") -> None:
@@ -84,7 +66,7 @@ def refused(hosts: str, user: str | None, password: str = "") -> None:
 
 def owns() -> None:
     """What is bob's is bob's alone, and the super user's."""
-    with SaslCell() as cell:
+    with sasl_cell() as cell:
         cell.begin()
         bob = kazoo(cell.hosts(), "bob", "bobsecret")
         bob.start(timeout=20)
@@ -108,7 +90,7 @@ def owns() -> None:
 
 def refuses() -> None:
     """Who is not let in, and why, in words; and the file changes under the server."""
-    with SaslCell(settings={"enforce.auth.enabled": "true", "enforce.auth.schemes": "sasl"}) as cell:
+    with sasl_cell(settings={"enforce.auth.enabled": "true", "enforce.auth.schemes": "sasl"}) as cell:
         cell.begin()
         hosts = cell.hosts()
         refused(hosts, None)
@@ -125,7 +107,7 @@ def refuses() -> None:
         bob = kazoo(hosts, "bob", "newsecret")
         bob.start(timeout=10)
         end(bob)
-        cell.users.write_text("Server {")
+        users_file(cell.directory).write_text("Server {")
         cell.wait_line("cannot load the changed users file")
         bob = kazoo(hosts, "bob", "newsecret")
         bob.start(timeout=10)

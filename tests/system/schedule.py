@@ -4,111 +4,114 @@ A program that has no entry here runs with DEFAULT.
 """
 from dataclasses import dataclass
 
-ALONE = "alone"  # The program is sensitive to timing or uses all cores, so nothing else runs at the same time.
-TOGETHER = "together"  # The program mostly waits. Two of these run at a time, beside the simulations.
+QUICK = "quick"  # ./dev test runs these, as an ordinary user and with few packages.
+FULL = "full"  # ./dev test --full adds these.
+ENGINES = "engines"  # ./dev test --long repeats tests on the other consensus engines.
+LATENCY = "latency"  # ./dev test --long enforces the latency limits, one program at a time.
+TIERS = (QUICK, FULL, ENGINES, LATENCY)
 SEED = "--seed 20260101"  # A program that is started directly chooses its own seed.
 
 
 @dataclass(frozen=True)
 class Run:
-    part: str
-    timeout_s: float  # The limit applies to the whole program, including its setup and cleanup.
+    tier: str
+    timeout_s: float  # This is enough for the whole program on an idle machine. Runs with larger values start first.
     arguments: str = ""
-    only: str = ""  # If this is set, the other cases are not collected.
-    engine: str = ""  # If this is set, it overrides CONCLAVE_ENGINE and is part of the node ID.
+    only: tuple[str, ...] = ()  # The default is every case that no other run of the same group names.
+    engine: str = ""  # If this is set, it overrides CONCLAVE_ENGINE.
     threads: bool = False  # The servers have four network threads, however few cores the machine has.
+    label: str = ""  # It distinguishes a run that repeats cases with other arguments.
+
+    @property
+    def group(self) -> str:
+        """The part of the node ID between the program and the case. Within a group, each case runs once."""
+        return "-".join(filter(None, [LATENCY if self.tier == LATENCY else "", self.engine, self.label]))
 
 
-DEFAULT = [Run(ALONE, 200)]
+DEFAULT = [Run(FULL, 200)]
 
 RUNS = {
-    "alerts": [Run(TOGETHER, 200)],
-    "audit": [Run(TOGETHER, 120)],
-    "backup": [Run(TOGETHER, 150)],
-    "bench": [Run(ALONE, 240)],
-    "cells": [Run(TOGETHER, 200)],
-    "chubby": [Run(ALONE, 240),
-               Run(ALONE, 200, "--kills 10", only="survives", engine="raft", threads=True)],
-    "client": [Run(TOGETHER, 240)],
-    "clients": [Run(TOGETHER, 600)],
-    "commands": [Run(TOGETHER, 200)],
-    "compare": [Run(TOGETHER, 200, SEED)],
-    "consistency": [Run(TOGETHER, 400)],
-    "console": [Run(TOGETHER, 60)],
-    "console_cell": [Run(TOGETHER, 150)],
-    "corruption": [Run(TOGETHER, 400, f"--samples 30 {SEED}"),
-                   Run(TOGETHER, 300, f"--samples 15 {SEED}", engine="raft", threads=True)],
-    "crash": [Run(TOGETHER, 400, f"--cycles 30 {SEED}"),
-              Run(TOGETHER, 300, f"--cycles 20 {SEED}", engine="raft", threads=True),
-              Run(TOGETHER, 120, f"--cycles 5 {SEED}", engine="zab")],
-    "differential": [Run(ALONE, 300, f"--operations 6000 {SEED}"),
-                     Run(ALONE, 300, f"--operations 6000 {SEED}", engine="raft", threads=True)],
-    "digests": [Run(TOGETHER, 200)],
-    "dns": [Run(TOGETHER, 240)],
-    "doctor": [Run(TOGETHER, 300)],
-    "engine": [Run(TOGETHER, 200)],
-    "ensemble_kill": [Run(TOGETHER, 150, f"--cycles 2 {SEED}")],
-    "etcd_import": [Run(TOGETHER, 200)],
-    "etcd_snapshot": [Run(TOGETHER, 200)],
-    "etcdctl": [Run(TOGETHER, 200, threads=True),
-                Run(TOGETHER, 200, "--relayed", engine="raft")],
-    "failover": [Run(TOGETHER, 300, "--kills 20"),
-                 Run(TOGETHER, 200, "--kills 10", engine="raft", threads=True),
-                 Run(TOGETHER, 120, "--kills 5", engine="zab")],
-    "faults": [Run(TOGETHER, 300)],
-    "flow": [Run(ALONE, 120, "--seconds 4")],
-    "gateway": [Run(TOGETHER, 120)],
-    "group": [Run(ALONE, 150, SEED)],
-    "guards": [Run(TOGETHER, 120)],
-    "identity": [Run(TOGETHER, 150)],
-    "kerberos": [Run(TOGETHER, 100)],
-    "keys_life": [Run(TOGETHER, 200)],
-    "keys_limits": [Run(TOGETHER, 200)],
-    "lab": [Run(TOGETHER, 60)],
-    "limits": [Run(TOGETHER, 200)],
-    "live": [Run(TOGETHER, 150)],
-    "lock_tls": [Run(TOGETHER, 120, threads=True)],
-    "machine": [Run(ALONE, 200)],
-    "manners": [Run(TOGETHER, 100)],
-    "member": [Run(TOGETHER, 200)],
-    "migrate": [Run(TOGETHER, 150)],
-    "mirror": [Run(TOGETHER, 200)],
-    "monitoring": [Run(TOGETHER, 120)],
-    "outside": [Run(TOGETHER, 300)],
-    "page": [Run(TOGETHER, 240)],
-    "pages": [Run(TOGETHER, 300)],
-    "peer_tls": [Run(TOGETHER, 150)],
-    "permissions": [Run(TOGETHER, 120)],
-    "pod": [Run(TOGETHER, 200)],
-    "proxy": [Run(TOGETHER, 150, threads=True)],
-    "reference": [Run(TOGETHER, 150)],
-    "registry": [Run(TOGETHER, 200)],
-    "releases": [Run(TOGETHER, 150)],
-    "repair": [Run(TOGETHER, 200)],
-    "replace": [Run(ALONE, 100),
-                Run(ALONE, 100, engine="raft", threads=True)],
-    "sasl": [Run(TOGETHER, 100)],
-    "scheduled_backup": [Run(TOGETHER, 400)],
-    "secure_clients": [Run(TOGETHER, 200, threads=True)],
-    "services": [Run(TOGETHER, 200)],
-    "site": [Run(TOGETHER, 150)],
-    "steady": [Run(ALONE, 120, "--engines paxos,raft")],
-    "strangers": [Run(ALONE, 120)],
-    "subtree": [Run(TOGETHER, 150)],
-    "swarm": [Run(TOGETHER, 240)],
-    "threads": [Run(TOGETHER, 120)],
-    "tls": [Run(TOGETHER, 100)],
-    "two_sites": [Run(TOGETHER, 300, only="larger site")],
-    "txn": [Run(ALONE, 150, SEED)],
-    "txn_python": [Run(TOGETHER, 100)],
-    "upgrade": [Run(TOGETHER, 200)],
-    "views": [Run(TOGETHER, 120)],
-    "why": [Run(TOGETHER, 60)],
-    "witness": [Run(TOGETHER, 200)],
-    "words": [Run(TOGETHER, 120)],
-    "zoo_cfg": [Run(TOGETHER, 100)],
+    "audit": [Run(FULL, 120)],
+    "backup": [Run(QUICK, 150, only=("restore", "network")),
+               Run(FULL, 150)],
+    "bench": [Run(FULL, 240)],
+    "chubby": [Run(QUICK, 120, only=("files", "zookeeper", "locks", "election", "events")),
+               Run(FULL, 240),
+               Run(ENGINES, 200, "--kills 10", only=("survives",), engine="raft", threads=True)],
+    "client": [Run(FULL, 240)],
+    "clients": [Run(QUICK, 120, "--only kazoo", label="kazoo"),
+                Run(FULL, 600)],
+    "commands": [Run(FULL, 200),
+                 Run(ENGINES, 120, only=("transfer_raft", "transfer_zab"))],
+    "compare": [Run(FULL, 200, SEED)],
+    "consistency": [Run(FULL, 400)],
+    "console": [Run(FULL, 60)],
+    "console_cell": [Run(FULL, 150)],
+    "corruption": [Run(FULL, 400, f"--samples 30 {SEED}"),
+                   Run(ENGINES, 300, f"--samples 15 {SEED}", engine="raft", threads=True)],
+    "crash": [Run(QUICK, 120, f"--cycles 5 {SEED}", label="short"),
+              Run(FULL, 400, f"--cycles 30 {SEED}"),
+              Run(ENGINES, 300, f"--cycles 20 {SEED}", engine="raft", threads=True),
+              Run(ENGINES, 120, f"--cycles 5 {SEED}", engine="zab")],
+    "crash_checker": [Run(QUICK, 60)],
+    "differential": [Run(FULL, 300, f"--operations 6000 {SEED}"),
+                     Run(ENGINES, 300, f"--operations 6000 {SEED}", engine="raft", threads=True)],
+    "dns": [Run(FULL, 240)],
+    "doctor": [Run(FULL, 300)],
+    "ensemble_kill": [Run(FULL, 150, f"--cycles 2 {SEED}")],
+    "etcdctl": [Run(QUICK, 150, threads=True, only=("put, get, del, txn, compaction", "watch and progress", "leases",
+                                                    "watch and lock through kill -9")),
+                Run(FULL, 200, threads=True),
+                Run(ENGINES, 200, "--relayed", engine="raft")],
+    "failover": [Run(FULL, 300, "--kills 20"),
+                 Run(ENGINES, 200, "--kills 10", engine="raft", threads=True),
+                 Run(ENGINES, 120, "--kills 5", engine="zab"),
+                 Run(LATENCY, 300, "--kills 20"),
+                 Run(LATENCY, 200, "--kills 10", engine="raft", threads=True),
+                 Run(LATENCY, 120, "--kills 5", engine="zab")],
+    "faults": [Run(FULL, 300)],
+    "flow": [Run(FULL, 120, "--seconds 4")],
+    "gateway": [Run(FULL, 120)],
+    "group": [Run(FULL, 150, SEED)],
+    "guards": [Run(FULL, 120)],
+    "identity": [Run(FULL, 150)],
+    "kerberos": [Run(FULL, 100)],
+    "lab": [Run(FULL, 60)],
+    "live": [Run(FULL, 150)],
+    "lock_tls": [Run(FULL, 120, threads=True)],
+    "manners": [Run(FULL, 100)],
+    "migrate": [Run(FULL, 150)],
+    "monitoring": [Run(FULL, 120)],
+    "outside": [Run(FULL, 300)],
+    "page": [Run(FULL, 240)],
+    "pages": [Run(FULL, 300)],
+    "peer_tls": [Run(FULL, 150)],
+    "permissions": [Run(FULL, 120)],
+    "proxy": [Run(FULL, 150, threads=True)],
+    "reference": [Run(FULL, 150)],
+    "releases": [Run(FULL, 150)],
+    "replace": [Run(FULL, 100),
+                Run(ENGINES, 100, engine="raft", threads=True)],
+    "sasl": [Run(FULL, 100)],
+    "scheduled_backup": [Run(FULL, 400)],
+    "secure_clients": [Run(FULL, 200, threads=True)],
+    "site": [Run(FULL, 150)],
+    "steady": [Run(LATENCY, 120, "--engines paxos,raft")],
+    "strangers": [Run(FULL, 120)],
+    "subtree": [Run(FULL, 150)],
+    "swarm": [Run(FULL, 240)],
+    "threads": [Run(FULL, 120)],
+    "tls": [Run(QUICK, 100)],
+    "two_sites": [Run(FULL, 300, only=("larger site",))],
+    "txn": [Run(FULL, 150, SEED)],
+    "txn_python": [Run(FULL, 100)],
+    "views": [Run(FULL, 120)],
+    "why": [Run(FULL, 60)],
+    "witness": [Run(FULL, 200),
+                Run(ENGINES, 200, only=("kills_raft", "kills_zab"))],
+    "words": [Run(FULL, 120)],
+    "zoo_cfg": [Run(FULL, 100)],
     # pytest does not run the following programs. docs/internals/testing.md has the commands for the long ones.
-    "crash_checker": [],  # crash_test.py runs it.
     "ensemble": [],
     "kubernetes": [],
     "memory_limit": [],
@@ -116,4 +119,5 @@ RUNS = {
 }
 
 # These programs count the checks of a workload and do not use cases.py to run them. Each is one case for pytest.
-WITHOUT_CASES = {"clients", "corruption", "crash", "differential", "failover", "secure_clients", "steady"}
+WITHOUT_CASES = {"clients", "corruption", "crash", "crash_checker", "differential", "failover", "secure_clients",
+                 "steady"}

@@ -18,11 +18,11 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import BadVersionError, KazooException
 from kazoo.retry import KazooRetry
 
-from backup_test import SUPER_DIGEST, incarnation_in
-from cases import expect, options, run_cases
-from cell import wait_for
-from commands_test import SUPER, ListedCell, run
-from keys_cell import DEADLINE_S, KeysCell
+from harness.cases import expect, options, run_cases
+from harness.cell import wait_for
+from harness.commands import incarnation_in, run
+from harness.keys_cell import DEADLINE_S, KeysCell
+from harness.superuser import AS_SUPER, SUPER_DIGEST
 
 SHORT_LOG = {"snapCount": 100, "conclave.storage.snapshot_share_percent": 0, "commitLogCount": 10,
              "conclave.storage.log_bytes_in_memory": 1 << 20}
@@ -30,11 +30,11 @@ NAMES = 40
 BY_SNAPSHOT = "state replaced by a snapshot"
 
 
-class BackedUpCell(KeysCell, ListedCell):
+class BackedUpCell(KeysCell):
     """All replicas share one directory."""
 
     def __init__(self, replicas=3, interval_s=2, keep=2):
-        super().__init__(replicas, settings=SHORT_LOG | {
+        super().__init__(replicas, client_addresses=True, settings=SHORT_LOG | {
             "reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
             "conclave.backup.interval_ms": interval_s * 1000, "conclave.backup.keep": keep,
             "conclave.backup.archive_interval_ms": 500})
@@ -50,9 +50,6 @@ class BackedUpCell(KeysCell, ListedCell):
     def wait_for_backup(self):
         known = set(self.stored("backup"))
         return wait_for(lambda: set(self.stored("backup")) - known, DEADLINE_S, self.describe).pop()
-
-    def logs(self):
-        return "".join(replica.log.read_text(errors="replace") for replica in self.replicas.values())
 
 
 def restored(backup):
@@ -233,7 +230,7 @@ def under_faults(seconds, points, seed):
     with BackedUpCell(interval_s=max(10, seconds // 10), keep=100) as cell:
         cell.start()
         cell.wait_open()
-        run("repair", "enable", "--stable-for", "1s", "--servers", cell.hosts(), *SUPER)
+        run("repair", "enable", "--stable-for", "1s", "--servers", cell.hosts(), *AS_SUPER)
         cell.wait_for_backup()
         client = Client(cell, seed)
         client.start()

@@ -27,14 +27,15 @@ from typing import Any
 
 from kazoo.client import KazooClient
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl
-from puresasl.client import SASLClient
 
-from cases import Failed, expect
-from cell import HOST, EnsembleError, free_ports, four_letter_word, wait_for
-from clients import clients_test
-from clients.clients_test import CLASS_PATH, JAVA, Program
-from tls_test import Authority, SecureCell
-from zk_ensemble import release
+from harness import client_programs
+from harness.cases import Failed, expect
+from harness.cell import HOST, EnsembleError, four_letter_word, free_ports, wait_for
+from harness.certificates import Authority
+from harness.client_programs import CLASS_PATH, JAVA, Program
+from harness.secure_cell import SecureCell
+from harness.zk_ensemble import release
+from puresasl.client import SASLClient
 
 PASSWORD = "bobsecret"
 USERS = f"""Server {{
@@ -110,25 +111,25 @@ class Proof:
 
 def c_client(directory: pathlib.Path) -> list[Any]:
     """The C client with TLS and SASL."""
-    clients_test.node(directory)  # which brings its source, configured for this machine
-    source = clients_test.HERE / "node" / "node_modules" / "zookeeper" / "deps" / "zookeeper-client-c"
+    client_programs.node(directory)  # which brings its source, configured for this machine
+    source = client_programs.SOURCES / "node" / "node_modules" / "zookeeper" / "deps" / "zookeeper-client-c"
     (directory / "zookeeper").symlink_to(source / "include")
     files = ["src/zookeeper.c", "src/recordio.c", "src/zk_log.c", "src/zk_hashtable.c", "src/addrvec.c",
              "src/mt_adaptor.c", "src/zk_sasl.c", "src/hashtable/hashtable.c", "src/hashtable/hashtable_itr.c",
              "generated/zookeeper.jute.c"]
     folders = [directory, source, source / "include", source / "generated", source / "src"]
     program = directory / "c_client"
-    clients_test.build(
+    client_programs.build(
         ["gcc", "-std=gnu11", "-w", "-D_GNU_SOURCE", "-DTHREADED", "-DHAVE_OPENSSL_H", "-DHAVE_CYRUS_SASL_H",
-         *(f"-I{folder}" for folder in folders), "-o", program, clients_test.HERE / "c_client.c",
+         *(f"-I{folder}" for folder in folders), "-o", program, client_programs.SOURCES / "c_client.c",
          *(source / file for file in files), "-lssl", "-lcrypto", "-lsasl2", "-lpthread", "-lm"],
         directory, "the C client")
     return [program]
 
 
 CLIENTS: dict[str, Callable[[pathlib.Path], list[Any]]] = {
-    "shell": clients_test.shell, "curator": clients_test.curator, "c": c_client, "node": clients_test.node,
-    "kazoo": clients_test.kazoo}
+    "shell": client_programs.shell, "curator": client_programs.curator, "c": c_client, "node": client_programs.node,
+    "kazoo": client_programs.kazoo}
 
 
 @dataclass
@@ -379,7 +380,7 @@ def main() -> int:
             for case, wrong in CASES[name](programs, users):
                 counts[wrong is None] += 1
                 print(f"FAILED  {case}: {wrong}" if wrong else f"ok      {case}", flush=True)
-    except (Failed, EnsembleError, clients_test.Unable, OSError) as error:
+    except (Failed, EnsembleError, client_programs.Unable, OSError) as error:
         counts[False] += 1
         print(f"FAILED  {error!r}", flush=True)
     finally:

@@ -12,10 +12,10 @@ import ssl
 import subprocess
 import sys
 
-from cases import expect, options, run_cases
-from cell import HOST, Cell, free_ports, wait_for
-from children import child
-from tls_test import Authority
+from harness.cases import expect, options, run_cases
+from harness.cell import HOST, Cell, free_ports, wait_for
+from harness.certificates import Authority
+from harness.children import child
 
 COMMANDS = {
     "agent": "agent --name one --listen {first} --http {second}",

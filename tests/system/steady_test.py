@@ -17,7 +17,8 @@ import sys
 import time
 from contextlib import ExitStack
 
-from cell import Cell, EnsembleError
+from harness.cell import Cell, EnsembleError
+from harness.timing import LATENCY
 
 BEGAN = re.compile(r" role role=master ballot=(\S+)")
 STEP_S = 0.01
@@ -73,6 +74,7 @@ def main() -> int:
     parser.add_argument("--engines", default=os.environ.get("CONCLAVE_ENGINE", "paxos"), help="one, or several: paxos,raft")
     parser.add_argument("--verbose", action="store_true")
     arguments = parser.parse_args()
+    os.environ[LATENCY] = "1"  # This program tests the default election timeouts.
     loops: list[subprocess.Popen] = []
     failed = 0
     with ExitStack() as stack:

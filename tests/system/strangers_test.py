@@ -19,9 +19,11 @@ from collections.abc import Callable
 
 from kazoo.client import KazooClient
 
-from cases import expect, options, run_cases
-from cell import wait_for
-from guards_test import GuardedCell, client_of, connect, connect_request, end, frame
+from harness.cases import expect, options, run_cases
+from harness.cell import wait_for
+from harness.guarded_cell import GuardedCell, client_of
+from harness.kazoo_clients import end
+from harness.raw_sockets import connect, connect_request, frame
 
 CONNECT_TIMEOUT_S = 5
 GROWTH_MAX_KIB = 64 << 10

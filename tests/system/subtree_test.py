@@ -24,9 +24,9 @@ from typing import Any, Callable, List, Optional, Tuple
 from kazoo.client import KazooClient
 from kazoo.security import make_acl, make_digest_acl
 
-from cases import expect, options, run_cases
-from cell import Cell, Ensemble, conclave_binary, wait_for
-from zk_ensemble import ZooKeeperEnsemble
+from harness.cases import expect, options, run_cases
+from harness.cell import Cell, Ensemble, conclave_binary, wait_for
+from harness.zk_ensemble import ZooKeeperEnsemble
 
 DEADLINE_S = 30
 NODES = 6_000  # of an import that is still under way when something happens to it

@@ -24,9 +24,9 @@ import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from cases import expect, options, run_cases
-from cell import HOST, Cell, conclave_binary, free_ports, wait_for
-from registry_test import Agent
+from harness.agent import Agent
+from harness.cases import expect, options, run_cases
+from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
 
 ADDRESS = "10.77.0.1"  # Transmission ignores peers on loopback
 INSIDE = "SWARM_TEST_HAS_ITS_NETWORK"

@@ -8,10 +8,10 @@ import subprocess
 import sys
 from unittest import mock
 
-from bulk import zookeeper
-from bulk.duplex import sized
-from cases import expect, run_chosen
-from tls_test import SecureCell
+from harness.bulk import zookeeper
+from harness.bulk.duplex import sized
+from harness.cases import expect, run_chosen
+from harness.secure_cell import SecureCell
 
 VARIABLE = "CONCLAVE_NETWORK_THREADS"
 CONNECT_REQUEST = sized(struct.pack(">iqiq", 0, 0, 10_000, 0) + sized(bytes(16)))

@@ -9,118 +9,16 @@ Prints the cases and `N passed, M failed`.
 import base64
 import hashlib
 import os
-import pathlib
 import shutil
-import socket
-import ssl
 import subprocess
-import time
 
-from kazoo.client import KazooClient
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, four_letter_word, wait_for
+from harness.certificates import Authority
+from harness.kazoo_clients import end
+from harness.secure_cell import SecureCell
 
-from cases import expect, run_chosen
-from cell import HOST, Cell, Replica, four_letter_word, free_ports, wait_for
-
-HOSTS = "subjectAltName=DNS:localhost,IP:127.0.0.1"
 SUPER = "super:secret"
-
-
-class Authority:
-    """Signs certificates, by the commands of docs/operate/security.md. Files are NAME.pem and NAME.key."""
-
-    def __init__(self, directory: pathlib.Path, name: str = "authority") -> None:
-        self.directory, self.name = directory, name
-        self.make(name, f"/CN={name}", "-x509", "-days", "3650", "-addext", "basicConstraints=critical,CA:TRUE",
-                  "-addext", "keyUsage=critical,keyCertSign,cRLSign")
-
-    def make(self, name: str, subject: str, *options: str) -> None:
-        self.openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", subject,
-                     *options, "-keyout", f"{name}.key", "-out", f"{name}.pem")
-
-    def sign(self, name: str, hosts: str = HOSTS) -> tuple[str, str]:
-        self.make(name, f"/CN={name}", "-x509", "-days", "365", "-CA", f"{self.name}.pem", "-CAkey", f"{self.name}.key",
-                  "-addext", "basicConstraints=CA:FALSE", "-addext", hosts)
-        return self.files(name)
-
-    def sign_expired(self, name: str) -> tuple[str, str]:
-        self.make(name, f"/CN={name}")
-        self.openssl("x509", "-req", "-in", f"{name}.pem", "-CA", f"{self.name}.pem", "-CAkey", f"{self.name}.key",
-                     "-days", "0", "-out", f"{name}.pem")
-        time.sleep(1)  # it is valid in the second in which it was signed
-        return self.files(name)
-
-    def pack(self, certificate: str, key: str, name: str) -> None:
-        self.openssl("pkcs12", "-export", "-in", certificate, "-inkey", key, "-passout", "pass:secret", "-out", name)
-
-    def files(self, name: str) -> tuple[str, str]:
-        return str(self.directory / f"{name}.pem"), str(self.directory / f"{name}.key")
-
-    def openssl(self, *arguments: str) -> None:
-        done = subprocess.run(["openssl", *arguments], cwd=self.directory, capture_output=True, text=True, check=False)
-        expect(done.returncode == 0, f"openssl {arguments[0]}: {done.stderr}")
-
-
-class SecureCell(Cell):
-    """A cell whose replicas serve clients within TLS too, as zoo.cfg has it. `hosts`: those of their certificate."""
-
-    def __init__(self, replicas: int = 1, settings: dict[str, str] | None = None, hosts: str = HOSTS) -> None:
-        self.secure_ports = free_ports(replicas)
-        self.certified_hosts = hosts
-        self.authority: Authority | None = None
-        super().__init__(replicas=replicas, settings=settings)
-
-    def configure(self, replica: Replica) -> None:
-        if self.authority is None:
-            self.authority = Authority(self.directory)
-            certificate, key = self.authority.sign("server", self.certified_hosts)
-            self.authority.pack(certificate, key, "server.p12")
-        super().configure(replica)
-        with replica.config.open("a") as config:
-            config.write(f"secureClientPort={self.secure_port(replica.number)}\nsecureClientPortAddress={HOST}\n"
-                         f"ssl.keyStore.location={self.directory}/server.p12\nssl.keyStore.password=secret\n"
-                         f"ssl.trustStore.location={self.directory}/authority.pem\n")
-
-    def secure_port(self, number: int = 1) -> int:
-        return self.secure_ports[number - 1]
-
-    def signer(self) -> Authority:
-        assert self.authority is not None
-        return self.authority
-
-    def begin(self) -> None:
-        self.start()
-        if len(self.replicas) > 1:
-            self.wait_serving()
-        else:
-            wait_for(lambda: self.mode(1) == "standalone", 20, self.describe)
-
-    def client(self, files: tuple[str, str] | tuple[None, None] = (None, None)) -> KazooClient:
-        """kazoo, as its users have it."""
-        hosts = ",".join(f"{HOST}:{port}" for port in self.secure_ports)
-        return KazooClient(hosts, timeout=10, use_ssl=True, ca=str(self.directory / "authority.pem"), certfile=files[0],
-                           keyfile=files[1])
-
-    def wait_line(self, text: str) -> None:
-        log = self.replicas[1].log
-        wait_for(lambda: text in log.read_text(), 10, lambda: f"the log does not say: {text}\n{log.read_text()}")
-
-    def connect(self, port: int = 0, host: str = "localhost") -> ssl.SSLSocket:
-        """As a client that checks the server's certificate; port 0: that for TLS."""
-        context = ssl.create_default_context(cafile=str(self.directory / "authority.pem"))
-        context.load_cert_chain(*self.signer().files("client"))
-        plain = socket.create_connection((HOST, port or self.secure_port()), timeout=10)
-        return context.wrap_socket(plain, server_hostname=host)
-
-    def shown(self, port: int = 0, host: str = "localhost") -> str:
-        """The subject of the certificate that a client is shown."""
-        with self.connect(port, host) as stream:
-            return str((stream.getpeercert() or {}).get("subject"))
-
-    def sessions_within_tls(self) -> int:
-        """As `cons` tells them there."""
-        with self.connect() as stream:
-            stream.sendall(b"cons")
-            return b"".join(iter(lambda: stream.recv(65536), b"")).count(b"sid=")
 
 
 def renews() -> None:
@@ -149,8 +47,7 @@ def renews() -> None:
             expect("successor" in cell.shown(port), f"not the new certificate on port {port}")
         client.create("/still", b"here")
         expect(not lost and client.client_id[0] == session, f"the connection was lost: {lost}")
-        client.stop()
-        client.close()
+        end(client)
 
 
 def ports() -> None:
@@ -167,8 +64,7 @@ def ports() -> None:
         cell.wait_line(f" clients={HOST}:{cell.secure_port()} ")  # and no other
         expect(not four_letter_word(cell.secure_port(), "ruok"), "answered without TLS")
         cell.wait_line("the other side does not speak TLS on this port")
-        client.stop()
-        client.close()
+        end(client)
         cell.stop()
 
         replica.config.write_text(both + "client.portUnification=true\n")
@@ -176,8 +72,7 @@ def ports() -> None:
         cell.secure_ports = [replica.client_port]
         client = cell.client(cell.signer().files("client"))
         client.start(timeout=20)
-        client.stop()
-        client.close()
+        end(client)
         cell.stop()
 
         (cell.directory / "server.p12").chmod(0o644)

@@ -23,13 +23,14 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "consistency"))
 
-from cases import expect, options, run_cases
-from cell import conclave_binary, four_letter_word, wait_for
-from cluster import CLIENT_PORT, SERVERS, Cluster
-from faults import member
-from history import History
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException
+
+from cluster import CLIENT_PORT, SERVERS, Cluster
+from faults import member
+from harness.cases import expect, options, run_cases
+from harness.cell import conclave_binary, four_letter_word, wait_for
+from history import History
 from network import Network, address, between, isolate
 
 DEADLINE_S = 60

@@ -12,11 +12,12 @@ import subprocess
 import sys
 import tempfile
 
-from cases import expect, options, run_cases
-from cell import ROOT, Cell
-from chubby_test import Commands
-from databases import DatabaseServer, Mariadb, Postgres
-from gateway_test import PACKAGE, Gateway, conclave
+from harness.cases import expect, options, run_cases
+from harness.cell import ROOT, Cell
+from harness.databases import DatabaseServer, Mariadb, Postgres
+from harness.gateway import Gateway
+from harness.lock_commands import Commands
+from harness.python_client import PACKAGE, conclave
 
 PYTHON = ["/usr/bin/python3", "-u"]
 ENVIRONMENT = os.environ | {"PYTHONPATH": PACKAGE.name}

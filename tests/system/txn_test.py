@@ -22,17 +22,15 @@ import time
 from collections import Counter
 from collections.abc import Callable
 
-sys.path.append(str(pathlib.Path(__file__).parent / "txn"))
-
-import surroundings
-from cases import expect, options, run_cases
-from cell import Cell, wait_for
-from cell_bank import CellBank
-from chubby_test import Commands
-from databases import DatabaseServer, Mariadb, Postgres
-from prepared import Watch
-from surroundings import options_of
-from transfers import STEPS, Bank, Crowd, Transfer, create_tables, judge
+from harness.cases import expect, options, run_cases
+from harness.cell import Cell, wait_for
+from harness.databases import DatabaseServer, Mariadb, Postgres
+from harness.lock_commands import Commands
+from txn import surroundings
+from txn.cell_bank import CellBank
+from txn.prepared import Watch
+from txn.surroundings import options_of
+from txn.transfers import STEPS, Bank, Crowd, Transfer, create_tables, judge
 
 ACCOUNTS = 50  # at each bank: a lost program locks one until its transfer is ended
 PROGRAMS = 3

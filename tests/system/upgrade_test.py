@@ -15,22 +15,22 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.retry import KazooRetry
 
-from backup_test import SUPER_DIGEST
-from cases import expect, run_chosen
-from cell import HOST, conclave_binary, wait_for
-from commands_test import SUPER, ListedCell, run
-from keys_cell import DEADLINE_S, KeysCell
-from released import unpack
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, conclave_binary, wait_for
+from harness.commands import run
+from harness.keys_cell import DEADLINE_S, KeysCell
+from harness.released import unpack
+from harness.superuser import AS_SUPER, SUPER_DIGEST
 
 SETTINGS = {"reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest": SUPER_DIGEST, "snapCount": 100,
             "conclave.storage.snapshot_share_percent": 0}
 
 
-class MixedCell(KeysCell, ListedCell):
+class MixedCell(KeysCell):
     """The new release has lease checkpoints and backups enabled, which the old one does not know."""
 
     def __init__(self):
-        super().__init__(settings=SETTINGS)
+        super().__init__(settings=SETTINGS, client_addresses=True)
         self.old, self.new = unpack("e81863dc", self.directory / "old"), conclave_binary()
 
     def launch(self, number, program):
@@ -52,7 +52,7 @@ class MixedCell(KeysCell, ListedCell):
         return run("status", self.hosts()).stdout
 
     def finalize(self, *more, code=0):
-        return run("upgrade", "finalize", "--servers", self.hosts(1, 2), *SUPER, *more, code=code).stderr
+        return run("upgrade", "finalize", "--servers", self.hosts(1, 2), *AS_SUPER, *more, code=code).stderr
 
 
 class Writer(threading.Thread):
@@ -97,7 +97,7 @@ def there_and_back():
         expect(f"{cell.hosts(3)} runs an older release" in cell.finalize("--yes", code=1), "a mixed cell is finalized")
         cell.roll(cell.new, (3,))
         expect("rollback: possible" in cell.status(), cell.status)
-        said = run("repair", "enable", "--servers", cell.hosts(), *SUPER, code=1).stderr
+        said = run("repair", "enable", "--servers", cell.hosts(), *AS_SUPER, code=1).stderr
         expect("upgrade finalize" in said, said)
         cell.stop(3)
         expect("not reachable" in cell.finalize("--yes", code=1), "it is finalized while a member is down")
@@ -141,7 +141,7 @@ def new_cell_refuses_the_old_release():
         expect(third.process.wait(DEADLINE_S) == 1 and "format version" in third.log_tail(), third.log_tail)
         cell.roll(cell.new, (3,))
 
-        servers = ("--servers", cell.hosts(1, 2), *SUPER)
+        servers = ("--servers", cell.hosts(1, 2), *AS_SUPER)
         run("member", "remove", 3, *servers)
         cell.stop(3)
         shutil.rmtree(third.data_dir)

@@ -15,9 +15,9 @@ import struct
 import subprocess
 import sys
 
-from cases import expect, run_chosen
-from cell import HOST, Cell, wait_for
-from monitoring_test import WatchedCell, get, http_port
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, wait_for
+from harness.console import get
 
 SOON_S = 15
 SETTINGS = {"tickTime": 200, "conclave.chubby.lease_ms": 1000}
@@ -53,7 +53,7 @@ def silent_client(port: int) -> tuple[socket.socket, str]:
 
 
 def incidents() -> None:
-    with WatchedCell(settings=SETTINGS) as cell:
+    with Cell(settings=SETTINGS, http=True) as cell:
         cell.start()
         master = cell.wait_serving()
         follower = next(number for number in cell.replicas if number != master)
@@ -81,7 +81,7 @@ def incidents() -> None:
         expect(re.search(rf"no heartbeat from the (previous )?master, replica {master}, for \d+ ms", text), text)
         expect(re.search(rf"{cell.replicas[master].address}: not reachable", text), text)
 
-        port = http_port(cell.replicas[others[0]])
+        port = cell.replicas[others[0]].http_port
 
         def page_knows() -> bool:
             get(port, "/v1/cell")  # it asks the other replica, which may know more

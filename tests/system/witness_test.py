@@ -11,16 +11,17 @@ import socket
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
 
-from cases import Cases, expect, options, run_cases
-from cell import HOST, conclave_binary, wait_for
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.retry import KazooRetry
-from released import unpack
-from witness_cell import WitnessCell
+
+from harness.cases import Cases, expect, options, run_cases
+from harness.cell import HOST, conclave_binary, wait_for
+from harness.kazoo_clients import started
+from harness.released import unpack
+from harness.witness_cell import WitnessCell
 
 ENGINES = ("paxos", "raft", "zab")
 WITNESS = 3
@@ -40,15 +41,8 @@ def refused(why: str, *arguments: object) -> None:
     expect(code != 0 and why in said, f"{arguments}: {code}: {said}")
 
 
-@contextlib.contextmanager
-def session(hosts: str) -> Iterator[KazooClient]:
-    client = KazooClient(hosts, timeout=30, connection_retry=KazooRetry(max_tries=-1, delay=0.02, max_delay=0.1))
-    client.start(DEADLINE_S)
-    try:
-        yield client
-    finally:
-        client.stop()
-        client.close()
+def session(hosts: str):
+    return started(KazooClient(hosts, timeout=30, connection_retry=KazooRetry(max_tries=-1, delay=0.02, max_delay=0.1)))
 
 
 class Writer(threading.Thread):

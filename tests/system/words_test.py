@@ -7,20 +7,17 @@ observer and a stand-alone server, and what a client is told of a change of memb
 Prints the cases and `N passed, M failed`.
 """
 import os
-import pathlib
 import re
 import signal
 import struct
 import sys
 
-sys.path.append(str(pathlib.Path(__file__).parent / "differential"))
-
-import protocol
-import readers
-from cases import expect, run_chosen
-from cell import HOST, Cell, four_letter_word, wait_for
-from connection import Closed, Connection
-from zk_ensemble import ZooKeeperEnsemble
+from harness import readers
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, Cell, four_letter_word, wait_for
+from harness.zk_ensemble import ZooKeeperEnsemble
+from harness.zk_wire import protocol
+from harness.zk_wire.connection import Closed, Connection
 
 DEADLINE_S = 40
 VOTERS, OBSERVER = 3, 4

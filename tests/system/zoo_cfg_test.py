@@ -13,8 +13,8 @@ import subprocess
 from kazoo.client import KazooClient
 from kazoo.exceptions import BadArgumentsError
 
-from cases import Failed, expect, run_chosen
-from cell import HOST, Cell, Replica, four_letter_word, wait_for
+from harness.cases import Failed, expect, run_chosen
+from harness.cell import HOST, Cell, Replica, four_letter_word, wait_for
 
 PASSWORD = "super:secret"
 

@@ -14,16 +14,10 @@ import pathlib
 import subprocess
 import sys
 
-from debian_packages import unpack
+from harness.debian_packages import fetch_zookeeper
 
 HERE = pathlib.Path(__file__).resolve().parent
-PACKAGES = ["libzookeeper-java", "libslf4j-java"]
 TESTS = [["differential/differential_test.py", "--operations", "20000"], ["migrate_test.py"], ["ensemble_test.py"]]
-
-
-def fetch(suite: str) -> pathlib.Path:
-    """Returns the directory with the jars."""
-    return unpack("zookeeper", suite, PACKAGES, "*-java_*.deb") / "usr" / "share" / "java"
 
 
 def main() -> int:
@@ -31,7 +25,7 @@ def main() -> int:
     parser.add_argument("--suite", default="trixie", help="the Debian release to take ZooKeeper from")
     parser.add_argument("--fetch-only", action="store_true", help="print the directory of the jars, and run no test")
     arguments = parser.parse_args()
-    jars = fetch(arguments.suite)
+    jars = fetch_zookeeper(arguments.suite)
     if arguments.fetch_only:
         print(jars)
         return 0

@@ -19,10 +19,8 @@ import sys
 import time
 from collections.abc import Iterator
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tools" / "bench"), str(ROOT / "tests" / "system")]
-from cell import Cell, EnsembleError, Replica, conclave_binary, four_letter_word, wait_for
-from hosts import cpu_s, end_with_parent
+from harness.cell import Cell, EnsembleError, Replica, conclave_binary, four_letter_word, wait_for
+from harness.hosts import cpu_s, end_with_parent
 
 CONNECTIONS = 64
 COUNTS = (1, 2, 4)

@@ -26,11 +26,10 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from etcd_cost import cost
-from etcd_sides import Figures, Sizes, Side, ask, median_of, note, print_table
+from etcd_sides import Figures, Side, Sizes, ask, median_of, note, print_table
+from harness.cell import EnsembleError, wait_for
+from harness.relayed_cell import RelayedCell
 from systems import EtcdEnsemble, InvalidRun, etcd_program, resident_kib
-
-from cell import EnsembleError, wait_for  # systems.py has put tests/system on the path
-from relayed_cell import RelayedCell
 
 PROTOCOLS = {"grpc": "gRPC", "json": "JSON"}
 MANY = {"grpc": (64, 16), "json": (256, 1)}  # connections, and calls under way on each

@@ -6,11 +6,10 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 
-from etcd_sides import Sizes, Side, figures_of, note, print_table
+from etcd_sides import Side, Sizes, figures_of, note, print_table
+from harness.cell import HOST, Cell
+from harness.relayed_cell import RelayedCell
 from systems import InvalidRun, resident_kib
-
-from cell import HOST, Cell  # systems.py has put tests/system on the path
-from relayed_cell import RelayedCell
 
 LOCK_CLIENTS = 64
 LOCK_WRITES_A_SECOND, LOCK_READS_A_SECOND = 8_000, 30_000  # about: they size runs that count operations

@@ -7,10 +7,9 @@ import sys
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
+from harness.cell import Ensemble, conclave_binary, wait_for
+from harness.relayed_cell import RelayedCell
 from systems import LOAD_TIMEOUT_S, InvalidRun
-
-from cell import Ensemble, conclave_binary, wait_for  # systems.py has put tests/system on the path
-from relayed_cell import RelayedCell
 
 Figures = dict[str, float]
 

@@ -32,10 +32,9 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from hosts import Host, connect, cpu_s  # noqa: E402
+from harness.cell import ROOT
+from harness.hosts import Host, connect, cpu_s
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build" / "release"
 MEMBERS = 3
 DEADLINE_S = 60.0

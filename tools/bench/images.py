@@ -13,9 +13,9 @@ import time
 from dataclasses import dataclass
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tools/image"), str(ROOT / "tests/containers")]
+sys.path.append(str(ROOT / "tools/image"))
 
-import sandbox
+from harness import sandbox
 from peer_images import CONCLAVE, ETCD, ZOOKEEPER, archive_of
 
 MIB = 1 << 20

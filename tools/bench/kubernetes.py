@@ -20,10 +20,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from etcd_sides import Figures, Side, ask, note, print_table
+from harness.cell import EnsembleError
+from harness.relayed_cell import RelayedCell
 from systems import EtcdEnsemble, InvalidRun, cpu_seconds, etcd_program
-
-from cell import EnsembleError  # systems.py has put tests/system on the path
-from relayed_cell import RelayedCell
 
 MIB = 1 << 20
 

@@ -25,10 +25,8 @@ from typing import Any
 
 from kazoo.client import KazooClient
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parents[1] / "tests" / "system")]
-from cell import Cell, Ensemble, conclave_binary, wait_for  # noqa: E402
-from systems import EtcdEnsemble  # noqa: E402
+from harness.cell import Cell, Ensemble, conclave_binary, wait_for
+from systems import EtcdEnsemble
 
 KEYS = 1000
 TOGETHER = 100  # etcd takes 128 operations in a transaction

@@ -6,7 +6,6 @@ servers of their own (`fresh` in measures.py) yield run after run, and may do to
 import contextlib
 import os
 import signal
-import statistics
 import subprocess
 import sys
 import time

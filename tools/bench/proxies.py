@@ -21,12 +21,10 @@ import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "system"), str(ROOT / "tools" / "bench")]
-from cell import Cell, EnsembleError, conclave_binary  # noqa: E402
-from children import child  # noqa: E402
-from hosts import cpu_s  # noqa: E402
-from proxy_process import TRUSTED, Proxy  # noqa: E402
+from harness.cell import Cell, EnsembleError, conclave_binary
+from harness.children import child
+from harness.hosts import cpu_s
+from harness.proxy_process import TRUSTED, Proxy
 
 FILES_OF_ITS_OWN = 400  # that a server does not give to clients
 SESSIONS_OF_A_LOAD = 10_000

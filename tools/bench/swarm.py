@@ -32,9 +32,8 @@ import time
 import urllib.parse
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from groups import BUILD, WrongRun, busy_s, names  # noqa: E402
-from hosts import Host, connect, cpu_s  # noqa: E402
+from groups import BUILD, WrongRun, busy_s, names
+from harness.hosts import Host, connect, cpu_s
 
 MIB = 1 << 20
 PIECE_BYTES = MIB

@@ -11,18 +11,13 @@ import shutil
 import signal
 import statistics
 import subprocess
-import sys
 import tempfile
-import time
 import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "system"))
-from cell import HOST, Ensemble, EnsembleError, conclave_binary, ensemble, wait_for  # noqa: E402
-from children import child  # noqa: E402
-from debian_packages import PEER_SUITE, etcd_program, unpack  # noqa: E402
-from relayed_cell import RelayedCell  # noqa: E402
-from zookeeper_39 import fetch  # noqa: E402
+from harness.cell import HOST, Ensemble, EnsembleError, conclave_binary, ensemble, wait_for
+from harness.children import child
+from harness.debian_packages import PEER_SUITE, etcd_program, fetch_zookeeper
+from harness.relayed_cell import RelayedCell
 
 LOAD_TIMEOUT_S = 900  # a generator that counts operations takes as long as the servers do
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
@@ -34,7 +29,7 @@ class InvalidRun(Exception):
 
 def zookeeper_jars() -> pathlib.Path:
     """Downloads the ZooKeeper of the benchmarks on first use."""
-    return fetch(PEER_SUITE)
+    return fetch_zookeeper(PEER_SUITE)
 
 
 def cpu_seconds(pids):
@@ -97,7 +92,7 @@ class System:
 
 
 class EnsembleSystem(System):
-    """One of the ensembles of tests/system."""
+    """One of the ensembles of tests/harness."""
 
     def __init__(self, servers):
         self.servers = servers

@@ -10,7 +10,6 @@ counts the writes of the master's journal, each with a disk sync, while both cli
 """
 import argparse
 import json
-import pathlib
 import re
 import statistics
 import subprocess
@@ -19,10 +18,8 @@ import tempfile
 import time
 import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tools" / "bench"), str(ROOT / "tests" / "system")]
-from cell import HOST, Cell, Ensemble, EnsembleError, Replica, conclave_binary, free_ports
-from hosts import end_with_parent
+from harness.cell import HOST, Cell, Ensemble, EnsembleError, conclave_binary
+from harness.hosts import end_with_parent
 from systems import ZooKeeper
 
 MODEST = ("--base", "/modest", "--workload", "mixed", "--rate", 1000, "--connections", 4, "--keys", 100)
@@ -46,16 +43,10 @@ def result_of(load: subprocess.Popen[str]) -> Figures:
     return {"rate": result["ops_per_s"], **{name: result[f"{name}_us"] / 1000 for name in QUANTILES}}
 
 
-class CellWithMetrics(Cell):
-    def configure(self, replica: Replica) -> None:
-        self.settings |= {"admin.serverAddress": HOST, "admin.serverPort": free_ports(1)[0]}
-        super().configure(replica)
-
-
 def syncs(servers: Ensemble, number: int) -> float:
     if not isinstance(servers, Cell):
         return float(servers.mntr(number)["zk_cnt_fsynctime"])
-    port = re.findall(r"admin.serverPort=(\d+)", servers.replicas[number].config.read_text())[0]
+    port = servers.replicas[number].http_port
     with urllib.request.urlopen(f"http://{HOST}:{port}/metrics", timeout=10) as answer:
         return float(re.findall(r"\nfsynctime_count (\S+)", answer.read().decode())[0])
 
@@ -99,8 +90,8 @@ def main() -> int:
         file.write(f'[greedy]\nsubtrees = ["/greedy"]\noperations_per_second = {arguments.limit}\n')
         file.flush()
         show(f"Conclave, limit of {arguments.limit:,} a replica",
-             CellWithMetrics(settings={"conclave.tenants.file": file.name}), arguments)
-    show("Conclave, no limit", CellWithMetrics(), arguments)
+             Cell(http=True, settings={"conclave.tenants.file": file.name}), arguments)
+    show("Conclave, no limit", Cell(http=True), arguments)
     if not arguments.without_zookeeper:
         show(ZooKeeper.title, ZooKeeper().servers, arguments, warm_up_s=10)
     return 0

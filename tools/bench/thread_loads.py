@@ -14,9 +14,9 @@ import time
 from collections.abc import Callable
 
 import crowd
-from bulk import zookeeper
-from bulk.duplex import sized
-from cell import HOST, conclave_binary, wait_for
+from harness.bulk import zookeeper
+from harness.bulk.duplex import sized
+from harness.cell import HOST, conclave_binary, wait_for
 from systems import InvalidRun
 from within_tls import Secure
 

@@ -7,9 +7,9 @@ import functools
 import pathlib
 import subprocess
 
-from cell import HOST, Cell, Ensemble, EnsembleError, Replica, free_ports
+from harness.cell import HOST, Cell, Ensemble, EnsembleError, Replica, free_ports
+from harness.zk_ensemble import ZooKeeperEnsemble
 from systems import Conclave, EnsembleSystem, ZooKeeper, zookeeper_jars
-from zk_ensemble import ZooKeeperEnsemble
 
 # ZooKeeper speaks TLS by Netty alone.
 CONNECTIONS = "-Dzookeeper.serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory"

@@ -13,10 +13,8 @@ import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "system"))
-from cell import EnsembleError, conclave_binary
-from witness_cell import WitnessCell
+from harness.cell import EnsembleError, conclave_binary
+from harness.witness_cell import WitnessCell
 
 REST_S = 4.0  # until the witness has cut its log, and freed memory is given back
 

@@ -11,10 +11,8 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "system"))
-from cell import EnsembleError
-from relayed_cell import RelayedCell
+from harness.cell import ROOT, EnsembleError
+from harness.relayed_cell import RelayedCell
 
 ONE_AT_A_TIME = "--connections 500 --outstanding 1"
 ZOOKEEPER_LOADS = ("write --ops 60000", "write --ops 60000 --size 100", f"write --ops 30000 {ONE_AT_A_TIME}",

@@ -16,10 +16,10 @@ import collections
 import itertools
 import pathlib
 import re
-import tomllib
 
-import protocol
-from protocol import Owner, Time, Zxid
+import tomllib
+from harness.zk_wire import protocol
+from harness.zk_wire.protocol import Owner, Time, Zxid
 from runner import hide_ports
 
 ACCEPTED = pathlib.Path(__file__).with_name("accepted.toml")

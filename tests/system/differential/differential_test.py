@@ -9,19 +9,15 @@ README.md explains how.
 """
 import argparse
 import os
-import pathlib
 import random
 import sys
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
-
-import compare  # noqa: E402
-from cell import EnsembleError, ensemble, wait_for  # noqa: E402
-from runner import Runner  # noqa: E402
-from script import SUPER_PASSWORD, digest, make_script  # noqa: E402
-from zk_ensemble import release  # noqa: E402
+import compare
+from harness.cell import EnsembleError, ensemble, wait_for
+from harness.zk_ensemble import release
+from runner import Runner
+from script import SUPER_PASSWORD, digest, make_script
 
 CONTAINER_CHECK_MS = 86_400_000  # containers that emptied must not go by the clock in the middle of the run
 JAVA = ["-Xmx192m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Dznode.container.checkIntervalMs={CONTAINER_CHECK_MS}"]

@@ -8,9 +8,9 @@ import dataclasses
 import re
 import time
 
-import protocol
-from connection import Closed, Connection
-from protocol import Zxid
+from harness.zk_wire import protocol
+from harness.zk_wire.connection import Closed, Connection
+from harness.zk_wire.protocol import Zxid
 from script import SLOTS, SUPER
 
 SESSION_MS = 40000

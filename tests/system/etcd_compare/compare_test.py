@@ -8,19 +8,16 @@ Where the answers differ on purpose (docs/migrate/compatibility.md), the case `d
 Prints `N passed, M failed`.
 """
 import json
-import pathlib
 import random
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
-
-from cases import expect, options, run_cases  # noqa: E402
-from cell import wait_for  # noqa: E402
-from draw import Draw  # noqa: E402
-from sides import DEADLINE_S, Json, Side, as_json, both_sides, fields_of  # noqa: E402
+from draw import Draw
+from harness.cases import expect, options, run_cases
+from harness.cell import wait_for
+from harness.etcd_sides import DEADLINE_S, Json, Side, as_json, both_sides, fields_of
 
 WAYS = ("json", "grpc")
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}

@@ -1,7 +1,7 @@
 """Random requests over a few keys, so that they meet: right ones, and wrong ones of every kind that has an answer."""
 import random
 
-from sides import Json
+from harness.etcd_sides import Json
 
 KEYS = [b"a", b"a\0", b"ab", b"b", b"b/1", b"b/2", b"b0", b"c", b"\0", b"\xff\xfe"]
 VALUES = [b"", b"x", b"y", b"xy", b"\0\xff", b"long" * 50]

@@ -7,11 +7,11 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from bulk import channel, etcd, locks
-from bulk import zookeeper as zk
-from bulk.duplex import connect, sized
-from bulk.protobuf import message
-from cases import Failed
+from harness.bulk import channel, etcd, locks
+from harness.bulk import zookeeper as zk
+from harness.bulk.duplex import connect, sized
+from harness.bulk.protobuf import message
+from harness.cases import Failed
 
 from .contained_cell import ContainedCell
 from .stores import Files, Keys, Nodes

@@ -5,7 +5,7 @@ import pathlib
 import re
 import shutil
 
-from cases import Skipped
+from harness.cases import Skipped
 
 
 def find_parent() -> tuple[int, pathlib.Path]:

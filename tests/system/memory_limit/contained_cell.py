@@ -8,8 +8,8 @@ import threading
 import time
 from collections.abc import Callable
 
-from cell import HOST, Replica, wait_for
-from relayed_cell import RelayedCell
+from harness.cell import Replica, wait_for
+from harness.relayed_cell import RelayedCell
 
 from .cgroup import MemoryGroup
 
@@ -41,7 +41,7 @@ class ContainedCell(RelayedCell):
 
     def __init__(self, groups: dict[int, MemoryGroup]) -> None:
         # Files in a tmpfs would count as memory.
-        super().__init__(relayed=False, settings=SETTINGS, directory="/var/tmp")
+        super().__init__(relayed=False, settings=SETTINGS, directory="/var/tmp", client_addresses=True)
         self.groups = groups
         self.began = time.monotonic()
         self.phase, self.fault = "start", ""  # what the clients and the main thread are doing
@@ -52,16 +52,6 @@ class ContainedCell(RelayedCell):
         self.closing = threading.Event()
         for target in (self.sample_memory, self.sample_state):
             threading.Thread(target=target, daemon=True).start()
-
-    def member(self, number: int) -> str:
-        replica = self.replicas[number]
-        return f"{number}={HOST}:{replica.peer_ports[0]}:{replica.peer_ports[1]};{replica.address}"
-
-    def configure(self, replica: Replica) -> None:
-        """`conclave member` needs the client address of each member."""
-        super().configure(replica)
-        replica.config.write_text(re.sub(r"^server\.(\d+)=.*", lambda found: f"server.{self.member(int(found[1]))}",
-                                         replica.config.read_text(), flags=re.M))
 
     def command(self, replica: Replica) -> list[str]:
         return self.groups[replica.number].command(super().command(replica))

@@ -4,10 +4,10 @@ import random
 import shutil
 import subprocess
 
-from bulk import zookeeper as zk
-from cases import Failed
-from children import child
-from digests_test import NODES, flip
+from harness.bit_flips import NODES, flip
+from harness.bulk import zookeeper as zk
+from harness.cases import Failed
+from harness.children import child
 
 from .contained_cell import DEADLINE_S, ContainedCell
 
@@ -67,7 +67,7 @@ def replace(cell: ContainedCell) -> bool:
         return cell.mode(number) in ("follower", "leader")
 
     # A crash can interrupt the replacement between its steps. An operator would then do the remaining ones.
-    cell.wait(lambda: member("replace", number, cell.member(number)) or member("add", cell.member(number)),
+    cell.wait(lambda: member("replace", number, cell.spec(number)) or member("add", cell.spec(number)),
               f"replica {number} is a member again", 2 * DEADLINE_S)
     cell.wait(lambda: is_voter() or member("promote", number) and is_voter(), f"replica {number} is a voter again")
     return True

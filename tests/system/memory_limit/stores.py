@@ -4,10 +4,10 @@ import random
 from collections.abc import Iterator
 from typing import Any
 
-from bulk import etcd, locks
-from bulk import zookeeper as zk
-from bulk.channel import OK
-from bulk.protobuf import fields, message
+from harness.bulk import etcd, locks
+from harness.bulk import zookeeper as zk
+from harness.bulk.channel import OK
+from harness.bulk.protobuf import fields, message
 
 from .contained_cell import ContainedCell
 from .ledger import ACKNOWLEDGED, MISSING, REFUSED, Ledger, Write

@@ -5,7 +5,7 @@ import random
 import time
 from collections.abc import Iterable
 
-from cases import Failed
+from harness.cases import Failed
 
 from .contained_cell import DEADLINE_S
 from .ledger import ACKNOWLEDGED, REFUSED, Version, Write

@@ -1,10 +1,10 @@
 """The page about the way from Apache ZooKeeper, typed on three machines where it runs, and the way back."""
 import re
 
-from cells import expect, start_cell
-from machines import Machine
-from page import Page
-from zk_ensemble import need_sound_leader
+from harness.manual.cells import expect, start_cell
+from harness.manual.machines import Machine
+from harness.manual.page import Page
+from harness.zk_ensemble import need_sound_leader
 
 ZOOKEEPER = """[Service]
 User=zookeeper

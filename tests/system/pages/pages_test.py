@@ -8,19 +8,15 @@ end with 0 and print what the page shows, but for numbers; a block that nobody t
 page went and `N passed, M failed`.
 """
 import functools
-import pathlib
 import re
 import sys
 from collections.abc import Callable
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent)]
-
-from cases import run_chosen  # noqa: E402
-from cells import SETTINGS, add_settings, expect, member_settings, start_cell  # noqa: E402
-from machines import ROOT, Failed, Machine, network  # noqa: E402
-from migration import migrate  # noqa: E402
-from page import Page, commands  # noqa: E402
+from harness.cases import run_chosen
+from harness.manual.cells import SETTINGS, add_settings, expect, member_settings, start_cell
+from harness.manual.machines import ROOT, Failed, Machine, network
+from harness.manual.page import Page, commands
+from migration import migrate
 
 
 def systemd(page: Page, machines: list[Machine]) -> None:

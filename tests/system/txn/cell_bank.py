@@ -5,9 +5,9 @@ import time
 from collections.abc import Iterator
 from datetime import datetime
 
-from cases import expect
-from cell import Cell
-from chubby_test import Commands
+from harness.cases import expect
+from harness.cell import Cell
+from harness.lock_commands import Commands
 
 
 class CellBank:

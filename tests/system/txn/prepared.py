@@ -3,8 +3,8 @@ import threading
 import time
 from typing import Optional, Union
 
-from cell_bank import CellBank
-from databases import DatabaseServer
+from harness.databases import DatabaseServer
+from txn.cell_bank import CellBank
 
 INTERVAL_S = 0.4
 

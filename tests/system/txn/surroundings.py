@@ -7,12 +7,13 @@ import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
 
-from cases import expect
-from cell import HOST, ROOT, Cell, free_ports, wait_for
-from children import child
-from chubby_test import Commands, Program
-from databases import DatabaseServer, Mariadb, Postgres, Standby
-from transfers import Bank, command
+from harness.cases import expect
+from harness.cell import HOST, ROOT, Cell, free_ports, wait_for
+from harness.children import child
+from harness.databases import DatabaseServer, Mariadb, Postgres, Standby
+from harness.lock_commands import Commands
+from harness.program import Program
+from txn.transfers import Bank, command
 
 UNITS = ("conclave-txn", "conclave-agent")  # whose processes use libpq
 HOME = "/var/lib/conclave"

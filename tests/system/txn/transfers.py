@@ -10,11 +10,10 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Optional, Union
 
-from cases import expect
-from cell import Cell
-from cell_bank import CellBank
-from client_test import build_folder
-from databases import DatabaseServer
+from harness.cases import expect
+from harness.cell import Cell, build_folder
+from harness.databases import DatabaseServer
+from txn.cell_bank import CellBank
 
 Bank = Union[DatabaseServer, CellBank]
 

@@ -6,13 +6,13 @@ import shutil
 import urllib.request
 from typing import Any
 
-from bulk import etcd, zookeeper
-from bulk.protobuf import fields, message
-from cases import expect
-from cell import HOST, Replica, four_letter_word, free_ports, wait_for
-from relayed_cell import RelayedCell
+from harness.bulk import etcd, zookeeper
+from harness.bulk.protobuf import fields, message
+from harness.cases import expect
+from harness.cell import HOST, Replica, four_letter_word, free_ports, wait_for
+from harness.relayed_cell import RelayedCell
+from harness.zk_ensemble import JARS, ZooKeeperEnsemble, release
 from systems import EtcdEnsemble, etcd_program, zookeeper_jars
-from zk_ensemble import JARS, ZooKeeperEnsemble, release
 
 WAIT_S = 120
 MIB = 1 << 20
@@ -27,7 +27,7 @@ def http_get(port: int, path: str) -> str:
 
 
 class Cluster:
-    """Replicas are numbered from 1. Subclasses set `servers`, an Ensemble of tests/system."""
+    """Replicas are numbered from 1. Subclasses set `servers`, an Ensemble of tests/harness."""
 
     title: str
     servers: Any

@@ -3,9 +3,9 @@ import functools
 import os
 
 import replica_operations
-from bulk import etcd
-from bulk.protobuf import fields, message, repeated
-from cases import expect
+from harness.bulk import etcd
+from harness.bulk.protobuf import fields, message, repeated
+from harness.cases import expect
 from trial import Group, Operation, Trial, names, together
 
 PREFIX, HOT, LARGE = b"/keys/", b"/hot", b"/large/"

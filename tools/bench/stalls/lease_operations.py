@@ -3,9 +3,9 @@ import math
 import time
 
 import replica_operations
-from bulk import etcd
-from bulk.protobuf import fields, message, repeated
-from cases import expect
+from harness.bulk import etcd
+from harness.bulk.protobuf import fields, message, repeated
+from harness.cases import expect
 from trial import Group, Operation, Trial, common_deadline, names
 
 LONG_TTL = message(ttl_1=24 * 3600)

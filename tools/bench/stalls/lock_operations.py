@@ -5,9 +5,9 @@ import resource
 from typing import Any
 
 import replica_operations
-from bulk import locks, zookeeper
-from bulk.protobuf import repeated
-from cases import expect
+from harness.bulk import locks, zookeeper
+from harness.bulk.protobuf import repeated
+from harness.cases import expect
 from proxies import FILES_OF_ITS_OWN, SESSIONS_OF_A_LOAD, Load, split
 from trial import Group, Operation, Trial, names, together
 

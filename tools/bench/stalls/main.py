@@ -14,7 +14,7 @@ import traceback
 from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent), str(HERE.parents[2] / "tests" / "system")]
+sys.path.append(str(HERE.parent))
 import key_operations
 import lease_operations
 import lock_operations

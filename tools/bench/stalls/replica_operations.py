@@ -1,6 +1,6 @@
 """Operations of a replica itself. They apply to any state, so each group calls them after it has filled its own."""
-from cases import expect
 from clusters import MIB, Conclave, http_get
+from harness.cases import expect
 from trial import Trial
 
 

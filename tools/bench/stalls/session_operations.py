@@ -4,10 +4,10 @@ import time
 from typing import Any
 
 import replica_operations
-from bulk import zookeeper as zk
-from bulk.duplex import sized
-from cases import expect
 from clusters import http_get
+from harness.bulk import zookeeper as zk
+from harness.bulk.duplex import sized
+from harness.cases import expect
 from trial import Group, Operation, Trial, common_deadline, names
 
 OPENED_AT_ONCE = 40  # ZooKeeper's listen backlog is 50.

@@ -7,18 +7,16 @@ It prints a line after its first write, stops when its input is closed, and then
 import contextlib
 import json
 import math
-import pathlib
 import select
 import subprocess
 import sys
 import time
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tests" / "system"))
-from bulk import etcd, zookeeper
-from bulk.protobuf import message
-from cases import Failed, expect
-from children import child
+from harness.bulk import etcd, zookeeper
+from harness.bulk.protobuf import message
+from harness.cases import Failed, expect
+from harness.children import child
 
 INTERVAL_S = 0.005
 WAIT_S = 120

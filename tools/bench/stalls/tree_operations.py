@@ -6,10 +6,10 @@ import re
 from typing import Any
 
 import replica_operations
-from bulk import zookeeper as zk
-from bulk.duplex import sized
-from cases import expect
 from clusters import http_get
+from harness.bulk import zookeeper as zk
+from harness.bulk.duplex import sized
+from harness.cases import expect
 from trial import Group, Operation, Trial, names, together
 
 TREE, DATA = b"/tree", b"d" * 100

@@ -6,9 +6,9 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple, TypeVar
 
-from bulk import etcd, zookeeper
-from cell import wait_for
 from clusters import Cluster, Conclave
+from harness.bulk import etcd, zookeeper
+from harness.cell import wait_for
 from small_writer import SmallWriter
 from systems import cpu_seconds
 from turns import FORGOTTEN_AFTER_S, Turn, TurnWatcher

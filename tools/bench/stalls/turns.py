@@ -5,9 +5,9 @@ import threading
 import time
 from typing import NamedTuple
 
-from cases import expect
-from cell import wait_for
 from clusters import WAIT_S, http_get
+from harness.cases import expect
+from harness.cell import wait_for
 
 GAUGE = re.compile(r'^conclave_loop_longest_turn_cpu_us\{window="(\w+)",job_name="([^"]*)"\} (\d+)$', re.M)
 POLL_S = 0.4

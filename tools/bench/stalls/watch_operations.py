@@ -3,9 +3,9 @@ import functools
 import time
 from typing import Any
 
-from bulk import etcd
-from bulk.protobuf import fields, message
-from cases import expect
+from harness.bulk import etcd
+from harness.bulk.protobuf import fields, message
+from harness.cases import expect
 from trial import Group, Operation, Trial, names, together
 
 WATCHED, BURST = b"/watched", b"/burst/"

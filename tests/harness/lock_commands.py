@@ -1,0 +1,36 @@
+"""Runs the commands of the lock service against a cell."""
+import os
+import re
+import subprocess
+
+from harness.cases import expect
+from harness.program import Program
+
+LEASE_S = 2.0
+
+
+class Commands:
+    """`conclave` against the cell."""
+
+    def __init__(self, cell):
+        self.cell = cell
+        self.environment = dict(os.environ) | {"CONCLAVE_SERVERS": cell.chubby_hosts()}
+
+    def run(self, *arguments, text=None):
+        """(exit code, output, errors)"""
+        done = subprocess.run([str(self.cell.binary), *map(str, arguments)], input=text, capture_output=True, text=True,
+                              timeout=60, env=self.environment, check=False)
+        return done.returncode, done.stdout, done.stderr
+
+    def good(self, *arguments, text=None):
+        code, out, errors = self.run(*arguments, text=text)
+        expect(code == 0 and not errors, f"conclave {' '.join(map(str, arguments))}: {code} {out}{errors}")
+        return out
+
+    def refused(self, code, pattern, *arguments):
+        got, out, errors = self.run(*arguments)
+        expect(got == code and re.search(pattern, errors) and not out,
+               f"conclave {' '.join(map(str, arguments))}: {got} instead of {code}, {out}{errors}")
+
+    def start(self, *arguments):
+        return Program([self.cell.binary, *arguments], self.environment)

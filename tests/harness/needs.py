@@ -1,0 +1,70 @@
+"""What each system test needs from the machine and the build. pytest skips a test that lacks something."""
+import glob
+import importlib.util
+import os
+import pathlib
+import shutil
+import subprocess
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+SEARCHED = f"{os.environ['PATH']}:/usr/sbin"
+ZOOKEEPER = "java /usr/share/java/zookeeper.jar"
+GATEWAY = "GATEWAY grpc.py protoc"
+DATABASES = "DATABASES /usr/lib/postgresql/*/bin/initdb /usr/sbin/mariadbd"
+CLIENTS = f"{ZOOKEEPER} javac gcc /usr/include/zookeeper/zookeeper.h node npm make"
+
+# A word in capitals is an optional part of the build, NAME.py a Python module, a path a pattern of files, and anything
+# else a program. `root` is the right to create namespaces. PROGRAM::LABEL applies to the run with that label.
+NEEDS = {
+    "clients": f"{CLIENTS} /usr/share/java/curator-recipes.jar",
+    "clients::kazoo": "",
+    "secure_clients": f"{CLIENTS} stunnel4 puresasl.py /usr/include/sasl/sasl.h /usr/lib/*/sasl2/libdigestmd5.so",
+    "kerberos": f"KERBEROS {ZOOKEEPER} krb5kdc kadmin.local kinit kerberos.py",
+    "pages": f"root KERBEROS SWARM {GATEWAY} {ZOOKEEPER} ip curl jq dig etcdctl kadmin.local stunnel4",
+    "doctor": "root ip cc",
+    "compare": "grpc.py",
+    "etcd_import": "etcd",
+    "etcdctl": "etcdctl",
+    "txn": f"{DATABASES} pgbouncer",
+    "txn_python": f"{DATABASES} {GATEWAY} psycopg2.py pymysql.py",
+    "client": DATABASES,
+    "outside": f"{DATABASES} {GATEWAY} git pip.py",
+    "reference": "SWARM GATEWAY DATABASES",
+    "services": "SWARM GATEWAY DATABASES",
+    "swarm": "SWARM ip aria2c transmission-cli",
+    "manners": f"{GATEWAY} zsh fish mandoc",
+    "consistency": f"root {GATEWAY} ip nft /usr/lib/*/faketime",
+    "two_sites": f"root {GATEWAY} ip nft",
+    **dict.fromkeys(("page", "faults", "live"), "chromedriver"),
+    "site": "chromedriver mkdocs",
+    "views": "chromedriver ip",
+    "pod": "root ip curl",
+    "cells": "root ip",
+    "repair": "root ip",
+    "replace": "gcc /usr/include/zookeeper/zookeeper.h",
+    "monitoring": f"{ZOOKEEPER} /usr/share/java/jetty9-server.jar /usr/share/java/jackson-databind.jar",
+    **dict.fromkeys(("dns", "registry"), "dig"),
+    **dict.fromkeys(("gateway", "proxy", "lock_tls"), GATEWAY),
+    **dict.fromkeys(("differential", "member", "migrate", "ensemble_kill", "subtree", "mirror", "words", "audit"),
+                    ZOOKEEPER),
+}
+ALL_NEED = "kazoo.py openssl"
+
+
+def lack(need: str) -> str | None:
+    if need == "root":
+        tried = subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True, check=False)
+        return None if tried.returncode == 0 else "it needs root, to create network namespaces"
+    if need.isupper():
+        built = pathlib.Path(os.environ.get("BUILD", ROOT / "build/release"), "optional_parts").read_text().split()
+        return None if need in built else f"the build is without CONCLAVE_{need}"
+    if need.endswith(".py"):
+        return None if importlib.util.find_spec(need[:-3]) else f"the Python module {need[:-3]} is not installed"
+    found = glob.glob(need) if need.startswith("/") else shutil.which(need, path=SEARCHED)
+    return None if found else f"{need} is not installed"
+
+
+def lacks(test: str, label: str = "") -> str:
+    """Why this test cannot run here; empty if it can."""
+    needs = NEEDS.get(f"{test}::{label}", NEEDS.get(test, ""))
+    return "; ".join(filter(None, map(lack, dict.fromkeys(f"{ALL_NEED} {needs}".split()))))

@@ -1,0 +1,1 @@
+"""A ZooKeeper client that exposes every request and reply of the wire protocol."""
