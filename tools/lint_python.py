@@ -25,10 +25,10 @@ def is_python(path: Path) -> bool:
 
 
 def checked_files(root: Path, older: set[str]) -> list[str]:
-    """Tracked and new Python files whose names are not in `older`."""
+    """Tracked and new Python files whose paths are not in `older`."""
     command = ["git", "-C", str(root), "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     names = subprocess.run(command, capture_output=True, text=True).stdout.split("\0")
-    return sorted({name for name in names if name and Path(name).name not in older and is_python(root / name)})
+    return sorted({name for name in names if name and name not in older and is_python(root / name)})
 
 
 def is_test(path: Path) -> bool:
@@ -48,13 +48,23 @@ def passes(root: Path, files: list[str]) -> bool:
     return not any([subprocess.run(command, cwd=root).returncode for command in commands])
 
 
+def lint(root: Path, older: set[str]) -> int:
+    if missing := sorted(name for name in older if not (root / name).is_file()):
+        print(f"python: {CONFIG.name} exempts files that do not exist: {', '.join(missing)}", file=sys.stderr)
+        return 1
+    files = checked_files(root, older)
+    if not files:
+        print(f"python: git lists no Python files in {root}; the check needs a git checkout", file=sys.stderr)
+        return 1
+    print(f"python: {len(files)} files", flush=True)
+    return 0 if passes(root, files) else 1
+
+
 def main(argv: list[str]) -> int:
     root = Path(argv[1] if len(argv) > 1 else CONFIG.parent.parent).resolve()
     config = configparser.ConfigParser()
     config.read(CONFIG)
-    files = checked_files(root, set(config["older"]["names"].split()))
-    print(f"python: {len(files)} files", flush=True)
-    return 0 if not files or passes(root, files) else 1
+    return lint(root, set(config["older"]["paths"].split()))
 
 
 if __name__ == "__main__":

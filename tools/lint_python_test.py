@@ -1,5 +1,7 @@
 """Tests of lint_python.py: which files it checks, and what it refuses."""
 
+import contextlib
+import io
 import shutil
 import subprocess
 import tempfile
@@ -26,7 +28,22 @@ class LintPython(unittest.TestCase):
         self.write("old/run", "#!/usr/bin/env python3\n")
         self.write("old/notes", "python\n")
         self.write("c.sh", "#!/bin/sh\n")
-        self.assertEqual(lint_python.checked_files(self.root, {"b.py"}), ["a.py", "old/run"])
+        self.write("new/b.py", "")
+        self.assertEqual(lint_python.checked_files(self.root, {"old/b.py"}), ["a.py", "new/b.py", "old/run"])
+
+    def expect_error(self, older: set[str], text: str) -> None:
+        with contextlib.redirect_stderr(io.StringIO()) as errors:
+            self.assertEqual(lint_python.lint(self.root, older), 1)
+        self.assertIn(text, errors.getvalue())
+
+    def test_an_exempt_file_must_exist(self) -> None:
+        self.write("a.py", "")
+        self.expect_error({"moved.py"}, "do not exist: moved.py")
+
+    def test_finding_no_files_is_an_error(self) -> None:
+        self.write("a.py", "")
+        shutil.rmtree(self.root / ".git")
+        self.expect_error(set(), "no Python files")
 
     @unittest.skipUnless(shutil.which("mypy") and shutil.which("flake8"), "not installed")
     def test_what_is_refused(self) -> None:
