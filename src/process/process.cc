@@ -39,6 +39,7 @@ Result<> Process::open_log() {
 
 Result<> Process::start(os::WorldOptions world_options) {
   if (auto opened = open_log(); !opened) return opened;
+  deferred_stop_.emplace();
   auto created = os::World::create(std::move(world_options));
   if (!created) return std::unexpected(created.error());
   world_ = *std::move(created);
@@ -76,6 +77,7 @@ void Process::on_stop(std::function<void()> stop, std::function<void()> hurry) {
     log::warning(name_, "received a second stop signal: exiting immediately");
     ::_exit(128 + signal);
   });
+  deferred_stop_.reset();
 }
 
 void Process::announce() const {

@@ -11,12 +11,14 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "os/log/log_sink.h"
+#include "os/process/deferred_stop.h"
 #include "os/world.h"
 #include "process/certificates.h"
 #include "process/metrics.h"
@@ -36,6 +38,7 @@ class Process {
   // start() calls this, unless the program has to log earlier.
   Result<> open_log();
   // Creates the event loop and opens the monitoring port. The functions below require that it has succeeded.
+  // From here on, SIGINT and SIGTERM are postponed until the program calls on_stop().
   Result<> start(os::WorldOptions world_options = {});
 
   os::World& world() { return *world_; }
@@ -66,6 +69,7 @@ class Process {
   const std::string_view name_;
   const Options options_;
   std::shared_ptr<os::LogFile> log_;
+  std::optional<os::DeferredStop> deferred_stop_;  // from start() to on_stop()
   std::unique_ptr<os::World> world_;
   std::list<Certificates> certificates_;
   std::unique_ptr<http::Server> monitoring_;

@@ -48,6 +48,7 @@ Result<Beside> Beside::begin(const std::string& target) {
   const std::string place = (full.has_filename() ? full : full.parent_path()).string();
   if (auto is_free = check_free(place); !is_free) return std::unexpected(is_free.error());
   const std::string directory = place + ".unfinished";
+  Beside beside(place, directory);  // handles signals before the directory exists
   fs::remove_all(directory, error);
   if (error) return os::errno_fail(error.value(), "remove", directory);
   fs::create_directories(fs::path(place).parent_path(), error);
@@ -55,7 +56,7 @@ Result<Beside> Beside::begin(const std::string& target) {
   fs::create_directory(directory, error);
   if (error) return os::errno_fail(error.value(), "create directory", directory);
   fs::permissions(directory, fs::perms::owner_all, error);
-  return Beside(place, directory);
+  return beside;
 }
 
 Beside::Beside(std::string target, std::string directory)

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <memory>
+#include <optional>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +23,7 @@
 #include "cli/command/output.h"
 #include "client/zookeeper/four_letter.h"
 #include "os/log/log_line.h"
+#include "os/process/deferred_stop.h"
 #include "os/world.h"
 
 namespace conclave::cli {
@@ -305,6 +307,7 @@ int run_dev(const DevOptions& options) {
   plan.engine = options.engine;
   plan.etcd = options.etcd;
   plan.log_level = options.verbose ? "debug" : "info";
+  std::optional<os::DeferredStop> deferred_stop(std::in_place);
   auto directory = make_directory(options.data);
   if (!directory) return refuse(directory.error(), kExitFailed);
   plan.directory = *std::move(directory);
@@ -318,6 +321,7 @@ int run_dev(const DevOptions& options) {
   if (!world) return refuse(world.error(), kExitFailed);
   Dev dev(std::move(plan), options.data.empty(), options.verbose, **world);
   if (const auto started = dev.start(); !started) return refuse(started.error(), kExitFailed);
+  deferred_stop.reset();
   return dev.run();
 }
 

@@ -23,8 +23,8 @@ class RolloutRun final : public RolloutTerminal {
 
   void control(rollout::ControlOptions options) {
     is_rollback_ = options.back;
-    control_ = rollout::Control::start(*this, std::move(options));
     run().world().on_signal({SIGINT, SIGTERM}, [this](int) { control_->interrupt(); });
+    control_ = rollout::Control::start(*this, std::move(options));
   }
 
   // Prints the state, and ends the run.

@@ -8,6 +8,7 @@
 #include <system_error>
 #include <unistd.h>
 
+#include "admin/backup/interruption.h"
 #include "env/whole_file.h"
 #include "os/error.h"
 #include "os/fd.h"
@@ -70,6 +71,7 @@ Result<> write_whole(const std::string& file, const std::function<void(FILE*)>& 
 
   const std::string beside = place.string() + ".unfinished";
   const mode_t mode = fs::exists(old) ? static_cast<mode_t>(old.permissions()) & 0777 : 0600;
+  const RemovedWhenInterrupted interruption(beside);
   const int fd = open(beside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
   if (fd < 0) return os::errno_fail(errno, "make", beside);
   auto written = write_to(fdopen(fd, "w"), beside, true, write);

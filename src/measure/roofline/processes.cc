@@ -132,11 +132,12 @@ std::string Processes::pids() const {
   return fmt::format("{}", fmt::join(pids_, ","));
 }
 
-bool Processes::wait() const {
+bool Processes::wait(const std::function<void()>& announce) const {
   sigset_t signals;
   sigemptyset(&signals);
   for (const int signal : {SIGINT, SIGTERM, SIGCHLD}) sigaddset(&signals, signal);
   sigprocmask(SIG_BLOCK, &signals, nullptr);
+  announce();
   for (;;) {
     int signal = 0;
     const timespec now_and_then{.tv_sec = 1, .tv_nsec = 0};  // a child may have ended before the signals were blocked

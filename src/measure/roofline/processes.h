@@ -2,6 +2,7 @@
 // this process even if it is killed.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <sys/types.h>
 #include <vector>
@@ -21,7 +22,8 @@ class Processes {
   std::string servers() const;  // HOST:PORT,...
   std::string pids() const;     // ID,...
   // Until SIGINT or SIGTERM (true), or until a member ended by itself (false).
-  bool wait() const;
+  // It calls `announce` as soon as it handles these signals.
+  bool wait(const std::function<void()>& announce) const;
 
  private:
   Processes() = default;

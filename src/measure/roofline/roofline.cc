@@ -8,6 +8,7 @@
 #include "measure/bench/bench.h"
 #include "measure/roofline/options.h"
 #include "measure/roofline/processes.h"
+#include "os/process/deferred_stop.h"
 
 namespace conclave::measure::roofline {
 namespace {
@@ -50,15 +51,18 @@ int refuse(int code, const Error& error) {
 // The members have their logs open, and nobody opens them again: a temporary directory is gone before the load begins,
 // so that nothing stays behind, however this ends.
 Result<Processes> start(const Options& options) {
+  const os::DeferredStop until_directory_is_removed;
   const auto directory = Directory::open(options.directory);
   if (!directory) return std::unexpected(directory.error());
   return Processes::start(directory->path());
 }
 
 int serve(const Processes& processes) {
-  fmt::print("servers: {}\npids: {}\n", processes.servers(), processes.pids());
-  std::fflush(stdout);
-  return processes.wait() ? 0 : 1;
+  const auto announce = [&] {
+    fmt::print("servers: {}\npids: {}\n", processes.servers(), processes.pids());
+    std::fflush(stdout);
+  };
+  return processes.wait(announce) ? 0 : 1;
 }
 
 int drive(const Processes& processes, std::vector<std::string> load) {

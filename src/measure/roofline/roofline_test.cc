@@ -2,10 +2,13 @@
 #include "measure/roofline/roofline.h"
 
 #include <csignal>
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include "measure/bench/bench.h"
 #include "measure/roofline/processes.h"
+#include "os/testing/signals.h"
 #include "os/testing/world.h"
 
 namespace conclave::measure::roofline {
@@ -37,6 +40,32 @@ TEST(Roofline, ServesOnWhenAFollowerDies) {
   ASSERT_EQ(kill(std::stoi(pids.substr(pids.rfind(',') + 1)), SIGKILL), 0);
   std::vector<std::string> load = {"--servers", servers.substr(0, servers.rfind(',')), "--ops", "300"};
   EXPECT_EQ(bench::run_bench(load), 0);
+}
+
+TEST(RooflineDeathTest, ASignalDuringStartupLeavesNoDirectory) {
+  const os::TemporaryDirectory temporary;
+  const auto program = [&] {
+    setenv("TMPDIR", temporary.path().c_str(), 1);  // NOLINT(concurrency-mt-unsafe): the child has one thread
+    os::signal_at_creation_in(temporary.path(), SIGTERM);
+    drive({"--ops", "1"});
+  };
+  EXPECT_EXIT(program(), testing::KilledBySignal(SIGTERM), "");
+  EXPECT_TRUE(std::filesystem::is_empty(temporary.path()));
+}
+
+TEST(RooflineDeathTest, HandlesSignalsBeforeItPrintsItsAddresses) {
+  const auto program = [] {
+    int ends[2];
+    ASSERT_EQ(pipe(ends), 0);
+    std::fflush(stdout);
+    dup2(ends[1], STDOUT_FILENO);
+    // The write to standard output itself sends the signal.
+    ASSERT_EQ(fcntl(ends[0], F_SETOWN, getpid()), 0);
+    ASSERT_EQ(fcntl(ends[0], F_SETSIG, SIGTERM), 0);
+    ASSERT_EQ(fcntl(ends[0], F_SETFL, O_ASYNC), 0);
+    _exit(run_roofline({"--roofline", "--serve-only"}));
+  };
+  EXPECT_EXIT(program(), testing::ExitedWithCode(0), "");
 }
 
 TEST(Roofline, SaysWhyItCannotStart) {
