@@ -36,13 +36,14 @@ TEST(Loop, TimersRunByTimeNeverEarlyAndCancel) {
   Clock clock;
   const Instant start = clock.now();
   std::string order;
+  loop.schedule(Duration::seconds(3'600), [&] { order += 'z'; });  // set first, but due last
+  loop.schedule(Duration::micros(300), [&] { order += 'a'; });
+  const auto dropped = loop.schedule(Duration::micros(500), [&] { order += 'x'; });
   loop.schedule(Duration::micros(2500), [&] {
     order += 'b';
     EXPECT_GE((clock.now() - start).us, 2500);
     loop.stop();
   });
-  loop.schedule(Duration::micros(300), [&] { order += 'a'; });
-  const auto dropped = loop.schedule(Duration::micros(500), [&] { order += 'x'; });
   EXPECT_NE(dropped, 0u);
   loop.cancel(dropped);
   loop.cancel(dropped);

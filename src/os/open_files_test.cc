@@ -41,7 +41,7 @@ class Lines {
 class Client final : public env::StreamHandler {
  public:
   Client(Loop& loop, Network& network, const env::Address& address) {
-    network.connect(address, Duration::seconds(5), [this](auto result) {
+    network.connect(address, kHangTimeout, [this](auto result) {
       ASSERT_TRUE(result) << result.error().message;
       stream_ = *std::move(result);
       stream_->set_handler(this);
@@ -85,6 +85,7 @@ TEST(OpenFiles, ClientsNeverGetTheLastDescriptors) {
       PeerOptions options;
       options.self = ReplicaId(id);
       options.listen = {.host = "127.0.0.1", .port = 0};
+      options.connect_timeout = kHangTimeout;
       auto made = Peers::create(loop, network, id, std::move(options)).value();
       made->set_peers(std::move(table));
       made->open(env::Channel::engine, receiver);

@@ -156,7 +156,7 @@ TEST_F(RefusedCalls, AConnectionThatCannotBeWatchedIsClosed) {
     std::unique_ptr<env::Stream> accepted, connected;
     const auto listener =
         network.listen({.host = "127.0.0.1", .port = 0}, [&](auto stream) { accepted = std::move(stream); }).value();
-    const auto connect = [&](auto done) { network.connect(listener->local(), Duration::seconds(5), std::move(done)); };
+    const auto connect = [&](auto done) { network.connect(listener->local(), kHangTimeout, std::move(done)); };
     connect([&](auto stream) { connected = std::move(stream).value(); });
     ASSERT_TRUE(run_until(loop, [&] { return accepted && connected; }));
     refuse_calls({{SYS_epoll_ctl, ENOSPC}});
@@ -183,7 +183,7 @@ TEST_F(RefusedCalls, ALookUpWithoutAThreadFailsAndTheNextOneMayNot) {
     std::string outcome;
     const auto look_up = [&] {
       outcome.clear();
-      network.resolve({.host = "replica.example", .port = 1}, Duration::seconds(5),
+      network.resolve({.host = "replica.example", .port = 1}, kHangTimeout,
                       [&](auto found) { outcome = found ? found->front().host : found.error().message; });
       EXPECT_EQ(outcome, "") << "never from inside the call";
       EXPECT_TRUE(run_until(loop, [&] { return !outcome.empty(); }));

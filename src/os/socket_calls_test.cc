@@ -74,7 +74,7 @@ class ManyStreams : public testing::Test {
     listener_ =
         network_.listen({.host = "127.0.0.1", .port = 0}, [this](auto stream) { add(&servers_, stream); }).value();
     for (size_t i = 0; i < kStreams; ++i) {
-      network_.connect(listener_->local(), Duration::seconds(5), [this](auto stream) { add(&clients_, *stream); });
+      network_.connect(listener_->local(), kHangTimeout, [this](auto stream) { add(&clients_, *stream); });
     }
     ASSERT_TRUE(run_until(loop_, [&] { return servers_.size() == kStreams && clients_.size() == kStreams; }));
   }

@@ -7,6 +7,7 @@ import tempfile
 import unittest
 import warnings
 from typing import Callable, List
+from unittest import mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGE = tempfile.TemporaryDirectory(prefix="conclave-python-")
@@ -85,7 +86,8 @@ class DroppedTest(unittest.TestCase):
 
 class GatewayTest(unittest.TestCase):
     def test_that_there_is_none_is_said_with_its_address(self) -> None:
-        with self.assertRaises(conclave.GatewayUnreachable) as caught:
+        # RETRY_S also limits how long the session waits for gRPC to report the reason.
+        with mock.patch("conclave.session.RETRY_S", 60), self.assertRaises(conclave.GatewayUnreachable) as caught:
             conclave.Session("127.0.0.1:1", timeout_s=0.3)
         self.assertRegex(str(caught.exception), "no gateway answers at 127.0.0.1:1 .*refused")
         self.assertIsInstance(caught.exception, ConnectionError)

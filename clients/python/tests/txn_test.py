@@ -1,13 +1,14 @@
 """Transactions without a cell and without databases. tests/system/txn_python_test.py has both."""
+import concurrent.futures
 import pathlib
 import subprocess
 import sys
 import tempfile
 import threading
-import time
 import types
 import unittest
 from typing import Any, List
+from unittest import mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGE = tempfile.TemporaryDirectory(prefix="conclave-python-")
@@ -27,6 +28,21 @@ class TransactionTest(unittest.TestCase):
         self.cell: Any = FakeCell()
         self.other: Any = FakeCell(self.cell.files)  # another program's session
         self.alice, self.bob = FakeBank("postgres 1/alice"), FakeBank("mariadb db2:3306/0\n%")
+        self.now_s = 0.0  # time passes only when a test advances it
+        self.stuck = 0  # the number of databases that do not answer the next call
+        for name, fake in ("now_s", lambda: self.now_s), ("concurrent.futures.wait", self.wait_for_databases):
+            patch = mock.patch(f"conclave.txn.transaction.{name}", fake)
+            patch.start()
+            self.addCleanup(patch.stop)
+
+    def wait_for_databases(self, running: List[Any], timeout_s: float) -> None:
+        """Waits for the databases that answer, however long they take. If one is stuck, the timeout then expires."""
+        answers = concurrent.futures.as_completed(running, 60)
+        for _ in running[self.stuck:]:
+            next(answers)
+        if self.stuck:
+            self.now_s += timeout_s
+            self.stuck = 0
 
     def begin(self, timeout_s: float = 10.0) -> txn.Transaction:
         transaction = txn.Transaction(self.cell, timeout_s=timeout_s)
@@ -120,16 +136,18 @@ class TransactionTest(unittest.TestCase):
         interrupted = threading.Event()
 
         def wait() -> None:
-            interrupted.wait(10)
+            interrupted.wait(60)
             raise ConnectionError("the connection is lost")
         self.bob.on_prepare, self.bob.on_interrupt = wait, interrupted.set
+        self.stuck = 1
         self.assertEqual(self.begin(0.1).commit().outcome, Outcome.ABORTED)
         self.assertTrue(interrupted.is_set())
+        self.assertEqual(self.now_s, 0.1)
         self.assertEqual(self.alice.steps, ["prepared", "rolled back"], "only the one that does not answer")
 
     def test_it_is_not_committed_when_the_time_is_over(self) -> None:
         transaction = self.begin(0.05)
-        self.alice.on_prepare = lambda: time.sleep(0.1)  # and then it has
+        self.alice.on_prepare = lambda: setattr(self, "now_s", 0.1)  # and then it has
         self.assertEqual(transaction.commit().outcome, Outcome.ABORTED)
         self.assertEqual(self.alice.steps[-1], "rolled back")
 

@@ -16,6 +16,9 @@ namespace {
 
 constexpr size_t kBytesMax = env::DatagramSocket::kBytesMax;
 
+// For a port that is bound twice. Other tests use 127.0.0.1, so they cannot take it in between.
+constexpr const char* kUnsharedHost = "127.0.77.1";
+
 // A socket and what it received.
 struct Party {
   std::unique_ptr<env::DatagramSocket> socket;
@@ -89,7 +92,7 @@ TEST_F(DatagramsTest, WhatTheSystemDoesNotTakeIsLostAndCounted) {
   EXPECT_EQ(send(a_, {.host = "255.255.255.255", .port = 1}, "to all, which needs a permission"), "sent");
   EXPECT_EQ(a_.socket->dropped(), 1u);
   Party nobody;
-  ASSERT_TRUE(open(nobody).has_value());
+  ASSERT_TRUE(open(nobody, {.host = kUnsharedHost, .port = 0}).has_value());
   const env::Address gone = nobody.socket->local();
   nobody.socket.reset();
   for (int i = 0; i < 3; ++i) EXPECT_EQ(send(a_, gone, "unheard"), "sent");
@@ -139,7 +142,7 @@ TEST_F(DatagramsTest, ASocketMayBeDestroyedInsideItsOwnCallback) {
   int calls = 0;
   std::string kept;
   b_.socket = network_
-                  .open_datagrams({.host = "127.0.0.1", .port = 0},
+                  .open_datagrams({.host = kUnsharedHost, .port = 0},
                                   [&, own = std::string("what the callback holds stays until it returns")](
                                       const env::Address&, BytesView) {
                                     ++calls;
@@ -160,7 +163,7 @@ TEST_F(DatagramsTest, ASocketMayBeDestroyedInsideItsOwnCallback) {
 
 TEST_F(DatagramsTest, DestroyingEndsAll) {
   ASSERT_TRUE(open(a_).has_value());
-  ASSERT_TRUE(open(b_).has_value());
+  ASSERT_TRUE(open(b_, {.host = kUnsharedHost, .port = 0}).has_value());
   const env::Address to = b_.socket->local();
   send(a_, to, "waits in the socket");
   b_.socket.reset();
@@ -178,7 +181,7 @@ TEST_F(DatagramsTest, OpenErrorsSayWhat) {
             "receive datagrams at " + to_string(a_.socket->local()) + ": Address already in use");
   EXPECT_EQ(taken.error().kind, ErrorKind::already_exists);
   EXPECT_FALSE(open(b_, {.host = "192.0.2.1", .port = 0}).has_value()) << "not ours";
-  const auto streams = network_.listen({.host = "127.0.0.1", .port = 0}, [](auto) {});
+  const auto streams = network_.listen({.host = kUnsharedHost, .port = 0}, [](auto) {});
   ASSERT_TRUE(streams.has_value());
   EXPECT_TRUE(open(b_, (*streams)->local()).has_value()) << "they have ports of their own";
 }
@@ -224,7 +227,7 @@ class ResolveTest : public testing::Test {
     return std::make_unique<Network>(
         loop_, std::make_unique<Resolver>(loop_, [this](const env::Address& address) { return look_up(address); }));
   }
-  std::string resolve(Network& network, const env::Address& address, Duration timeout = Duration::seconds(5)) {
+  std::string resolve(Network& network, const env::Address& address, Duration timeout = kHangTimeout) {
     std::string outcome;
     network.resolve(address, timeout, [&](Result<std::vector<env::Address>> found) {
       EXPECT_EQ(outcome, "") << "once";
@@ -266,7 +269,7 @@ TEST_F(ResolveTest, SilentDnsDelaysNobodyElseAndTimesOut) {
 TEST_F(ResolveTest, LookUpsOfADestroyedNetworkAreDropped) {
   auto network = this->network();
   const auto never = [](auto) { ADD_FAILURE() << "the network is gone"; };
-  network->resolve({.host = "127.0.0.1", .port = 7}, Duration::seconds(5), never);
+  network->resolve({.host = "127.0.0.1", .port = 7}, kHangTimeout, never);
   network->resolve({.host = "replica.example", .port = 7}, Duration::millis(1), never);
   network.reset();
   bool waited = false;

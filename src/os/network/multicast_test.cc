@@ -21,19 +21,16 @@ TEST(Multicast, AllThatListenHearWhatOneSends) {
   if (is_emulated()) GTEST_SKIP() << "qemu-user has no MCAST_JOIN_GROUP";
   Loop loop;
   Multicast multicast(loop);
-  const env::Address group{.host = "239.255.77.1", .port = free_port()};
+  const env::Address group{.host = "239.255.77.1", .port = free_port(SOCK_DGRAM)};
   std::vector<Hearer> hearers(3);
   for (Hearer& hearer : hearers) {
-    auto socket = multicast.join(group, "127.0.0.1", [&](const env::Address&, BytesView bytes) {
-      hearer.heard.emplace_back(bytes);
-      if (&hearer == &hearers.back()) loop.stop();
-    });
+    auto socket = multicast.join(group, "127.0.0.1",
+                                 [&](const env::Address&, BytesView bytes) { hearer.heard.emplace_back(bytes); });
     ASSERT_TRUE(socket) << socket.error().message;
     hearer.socket = std::move(*socket);
   }
-  loop.schedule(Duration::seconds(10), [&] { loop.stop(); });
   ASSERT_TRUE(hearers[0].socket->send(group, "hello"));
-  loop.run();
+  for (const Hearer& hearer : hearers) ASSERT_TRUE(run_until(loop, [&] { return !hearer.heard.empty(); }));
   for (const Hearer& hearer : hearers) EXPECT_EQ(hearer.heard, std::vector<std::string>{"hello"});
 }
 
@@ -42,7 +39,7 @@ TEST(Multicast, JoinsIpv6GroupsOfEveryScope) {
   Loop loop;
   Multicast multicast(loop);
   const auto join = [&](const std::string& group) {
-    return multicast.join({.host = group, .port = free_port()}, "::1", {});
+    return multicast.join({.host = group, .port = free_port(SOCK_DGRAM)}, "::1", {});
   };
   if (const auto global = join("ff0e::77"); !global) GTEST_SKIP() << "no IPv6 here: " << global.error().message;
   for (const char* group : {"ff01::77", "ff02::77", "ff05::77"}) {

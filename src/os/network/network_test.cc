@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "os/network/listener.h"
 #include "os/peers/peers.h"
+#include "os/testing/free_port.h"
 #include "os/testing/world.h"
 
 namespace conclave::os {
@@ -57,7 +58,7 @@ class NetworkTest : public testing::Test {
                             })
                     .value();
   }
-  std::string connect(env::Address address, Duration timeout = Duration::seconds(5)) {
+  std::string connect(env::Address address, Duration timeout = kHangTimeout) {
     std::optional<std::string> outcome;
     network_.connect(address, timeout, [&](Result<std::unique_ptr<env::Stream>> result) {
       outcome = result ? "connected" : result.error().message;
@@ -266,13 +267,12 @@ TEST_F(NetworkTest, BrokenBeforeAnyoneListensIsToldLater) {
 }
 
 TEST_F(NetworkTest, ConnectErrorsSayWhat) {
-  listen();
-  const env::Address gone = listener_->local();
-  listener_.reset();
+  const env::Address gone{.host = "127.0.0.1", .port = free_port()};
+  network_.listen(gone, [](auto) {}).value().reset();
   EXPECT_EQ(connect(gone), "connect " + to_string(gone) + ": Connection refused");
   EXPECT_EQ(connect(gone, Duration{0}).substr(0, 8), "connect ");
   std::optional<ErrorKind> kind;
-  network_.connect(gone, Duration::seconds(5), [&](const auto& stream) { kind = stream.error().kind; });
+  network_.connect(gone, kHangTimeout, [&](const auto& stream) { kind = stream.error().kind; });
   ASSERT_TRUE(run_until(loop_, [&] { return kind.has_value(); }));
   EXPECT_EQ(kind, ErrorKind::not_found) << "a process that has ended can be told from one that cannot be reached";
 }
@@ -339,7 +339,7 @@ TEST_F(NetworkTest, NamesAreTriedAddressByAddressAnewEachTime) {
   Network network(loop_, std::move(resolver));
   for (int i = 1; i <= 2; ++i) {
     bool done = false;
-    network.connect({.host = "replica.example", .port = open.port}, Duration::seconds(5), [&](auto stream) {
+    network.connect({.host = "replica.example", .port = open.port}, kHangTimeout, [&](auto stream) {
       EXPECT_TRUE(stream.has_value());
       done = true;
     });
@@ -361,7 +361,7 @@ TEST_F(NetworkTest, SilentDnsDelaysNobodyElse) {
     std::string silent, other;
     network.connect({.host = "silent.example", .port = 1}, Duration::millis(30),
                     [&](auto result) { silent = result ? "connected" : result.error().message; });
-    network.connect({.host = "other.example", .port = listener_->local().port}, Duration::seconds(5),
+    network.connect({.host = "other.example", .port = listener_->local().port}, kHangTimeout,
                     [&](auto result) { other = result ? "connected" : result.error().message; });
     ASSERT_TRUE(run_until(loop_, [&] { return !other.empty(); }));
     EXPECT_EQ(other, "connected");

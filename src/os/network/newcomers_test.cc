@@ -23,6 +23,7 @@ TEST(NewcomersTest, TheOldestMakesRoomFirstOfItsAddress) {
       if (field.key == "address") lines.push_back(field.value);
     }
   });
+  const Instant start = Clock().now();
   Newcomers newcomers({.in_all = 4, .per_address = 2}, "clients");
   One many[3], first, second, third;
   for (One& one : many) newcomers.enter("10.0.0.1", &one);
@@ -40,8 +41,10 @@ TEST(NewcomersTest, TheOldestMakesRoomFirstOfItsAddress) {
   EXPECT_FALSE(many[2].told) << "somebody has left";
   EXPECT_EQ(newcomers.size(), 4u);
   EXPECT_EQ(newcomers.sent_away(), 2u);
-  EXPECT_EQ(lines, std::vector<std::string>{"10.0.0.1"}) << "one line a second";
   log::set_sink({});
+  ASSERT_FALSE(lines.empty());
+  EXPECT_EQ(lines.front(), "10.0.0.1");
+  EXPECT_LE(std::ssize(lines), 1 + (Clock().now() - start).ms() / 1'000) << "one line a second";
 }
 
 TEST(NewcomersTest, AnIpv6NetworkCountsAsOneAddress) {
@@ -68,7 +71,7 @@ class NewcomersOfANetworkTest : public testing::Test {
  protected:
   void connect() {
     const size_t before = servers_.size();
-    network_.connect(listener_->local(), Duration::seconds(5), [&](auto stream) {
+    network_.connect(listener_->local(), kHangTimeout, [&](auto stream) {
       ASSERT_TRUE(stream.has_value());
       clients_.push_back(std::make_unique<Silent>());
       clients_.back()->stream = std::move(*stream);

@@ -72,7 +72,7 @@ TEST(SocketOptions, ConnectionsOfClients) {
   const auto listener =
       network.listen({.host = "127.0.0.1", .port = 0}, [&](auto stream) { accepted = std::move(stream); }).value();
   const uint16_t port = listener->local().port;
-  network.connect(listener->local(), Duration::seconds(5), [&](auto stream) { connected = std::move(stream).value(); });
+  network.connect(listener->local(), kHangTimeout, [&](auto stream) { connected = std::move(stream).value(); });
   ASSERT_TRUE(run_until(loop, [&] { return accepted && connected; }));
   const std::vector<int> sockets = sockets_at(port);
   ASSERT_EQ(sockets.size(), 3u) << "the listener and both ends";
@@ -93,6 +93,7 @@ TEST(SocketOptions, ConnectionsOfReplicas) {
     PeerOptions options;
     options.self = ReplicaId(id);
     options.listen = {.host = "127.0.0.1", .port = 0};
+    options.connect_timeout = kHangTimeout;
     auto peers = Peers::create(loop, network, id, std::move(options)).value();
     peers->set_peers(std::move(table));
     peers->open(env::Channel::engine, receiver);

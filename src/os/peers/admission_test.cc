@@ -15,6 +15,7 @@ class Side final : public env::PeerAdmission, public env::PeerReceiver {
   Side(Loop& loop, Network& network, uint8_t id, std::string name) : cell(std::move(name)) {
     PeerOptions options{.self = ReplicaId(id), .cell = CellId(77), .listen = {.host = "127.0.0.1", .port = 0}};
     options.backoff_max = options.backoff_min;
+    options.connect_timeout = kHangTimeout;
     peers = Peers::create(loop, network, id, options).value();
     peers->open(env::Channel::engine, this);
     peers->admit_by(this);

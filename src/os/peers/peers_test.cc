@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "env/testing/frames.h"
+#include "os/testing/free_port.h"
 #include "os/testing/world.h"
 #include "os/world.h"
 
@@ -57,6 +58,8 @@ class PeersTest : public testing::Test {
     out.self = ReplicaId(id);
     out.cell = CellId(77);
     out.listen = {.host = "127.0.0.1", .port = 0};
+    out.connect_timeout = kHangTimeout;
+    out.dead_after = kHangTimeout;
     out.backoff_min = Duration::millis(1);
     out.backoff_max = Duration::millis(5);
     return out;
@@ -166,9 +169,9 @@ TEST_F(PeersTest, AReplicaThatHasMovedIsFoundWhereItSaysThatItIs) {
 
 // A server that comes back would otherwise wait until the others try again, up to a second and a half.
 TEST_F(PeersTest, WhoStartsKnocksAtThoseThatConnectToIt) {
-  start(options(1)).reset();  // only to know where it will be
+  addresses_[1] = {.host = "127.0.0.1", .port = free_port()};
   PeerOptions patient = options(2);
-  patient.backoff_min = patient.backoff_max = Duration::seconds(100);
+  patient.backoff_min = patient.backoff_max = kHangTimeout * 10;
   auto two = start(patient);
   ASSERT_TRUE(wait_for([&] { return lines_with("cannot reach a peer yet peer=1") == 1; }));
   PeerOptions there = options(1);
@@ -212,7 +215,6 @@ TEST_F(PeersTest, WrongOnesAreRefusedInWordsOnBothSides) {
     env::PeerTable peers;
     peers.replicas[ReplicaId(it.believed)] = addresses_[1];
     auto other = start(std::move(wrong), 1, peers);
-    const std::string mine = std::string("refused a peer address=127.0.0.1:");
     ASSERT_TRUE(wait_for([&] { return lines_with(it.reason) >= 2 && lines_with("a peer refused the connection") > 0; }))
         << it.reason;
     // Many more attempts follow, and no line.
@@ -287,7 +289,7 @@ TEST_F(PeersTest, WhoKnowsNewerMembersIsLetInUnknown) {
 // The higher one of two connects, so it has to learn of the lower one, and where that is.
 TEST_F(PeersTest, WhoKnowsNewerMembersIsFoundThoughItHasTheLowerId) {
   auto old = start(options(3), 1, table({3}, 3));
-  start(options(1)).reset();  // only to know where it will be
+  addresses_[1] = {.host = "127.0.0.1", .port = free_port()};
   PeerOptions there = options(1);
   there.listen = addresses_[1];
   auto later = start(there, 1, table({1, 3}, 4));
@@ -310,7 +312,7 @@ class PeersWireTest : public PeersTest {
   std::string talk(Replica& one, Bytes bytes) {
     Wire wire;
     std::unique_ptr<env::Stream> stream;
-    network_.connect(one.peers->local(), Duration::seconds(5), [&](auto result) {
+    network_.connect(one.peers->local(), kHangTimeout, [&](auto result) {
       stream = std::move(*result);
       stream->set_handler(&wire);
       stream->write(bytes);

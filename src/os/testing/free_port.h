@@ -2,21 +2,25 @@
 #pragma once
 
 #include <cstdint>
-#include <unistd.h>
+#include <sys/socket.h>
+#include <vector>
 
+#include "base/assert.h"
 #include "os/network/socket.h"
 
 namespace conclave::os {
 
-// A port of 127.0.0.1 on which nobody listens now. It is below those that the kernel gives to clients, and never the
-// same one twice.
-inline uint16_t free_port() {
-  constexpr int kFirst = 10'000, kLast = 32'000;
-  static int next = kFirst + getpid() * 37 % 20'000;
-  while (true) {
-    next = next < kLast ? next + 1 : kFirst;
-    if (listen_on({.host = "127.0.0.1", .port = static_cast<uint16_t>(next)})) return static_cast<uint16_t>(next);
-  }
+// Reserves a TCP or UDP port of 127.0.0.1 until the process exits. Nothing listens on it and the kernel assigns it to
+// no other socket, but a socket with SO_REUSEADDR can bind it.
+inline uint16_t free_port(int type = SOCK_STREAM) {
+  static std::vector<Fd> reservations;
+  const int fd = reservations.emplace_back(socket(AF_INET, type | SOCK_CLOEXEC, 0)).get();
+  const SocketAddress any = resolve_literal({.host = "127.0.0.1", .port = 0}).front();
+  const int on = 1;
+  const bool reserved =
+      bind(fd, any.get(), any.size) == 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0;
+  CONCLAVE_ASSERT(reserved);
+  return local_address(fd).port;
 }
 
 }  // namespace conclave::os

@@ -24,10 +24,13 @@ class TemporaryDirectory {
   std::string path_;
 };
 
-// True when `reached` became true; false after ten seconds.
+// The timeout for anything that must not time out. It only ends a test that hangs.
+constexpr Duration kHangTimeout = Duration::seconds(60);
+
+// True when `reached` became true; false after kHangTimeout.
 inline bool run_until(Loop& loop, const std::function<bool()>& reached) {
   bool late = false;
-  const auto deadline = loop.schedule(Duration::seconds(10), [&] { late = true; });
+  const auto deadline = loop.schedule(kHangTimeout, [&] { late = true; });
   std::function<void()> check = [&] {
     if (late || reached()) return loop.stop();
     loop.schedule(Duration::micros(200), [&] { check(); });

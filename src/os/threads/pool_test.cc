@@ -3,9 +3,12 @@
 
 #include <algorithm>
 #include <deque>
+#include <filesystem>
+#include <fstream>
 #include <gtest/gtest.h>
 #include <optional>
 #include <thread>
+#include <unistd.h>
 
 #include "base/random.h"
 #include "env/offloaded_stream.h"
@@ -43,6 +46,16 @@ struct Party final : env::StreamHandler {
   bool data_ended = false;
 };
 
+// Returns when the other threads have done all that they can do without this one, however late they are scheduled.
+void wait_until_threads_block() {
+  for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
+    if (task.path().filename() == std::to_string(gettid())) continue;
+    for (std::string stat; std::getline(std::ifstream(task.path() / "stat"), stat) && !stat.contains(") S ");) {
+      std::this_thread::sleep_for(std::chrono::microseconds(100));
+    }
+  }
+}
+
 class PoolTest : public testing::Test {
  protected:
   void start(size_t threads, size_t connections) {
@@ -56,7 +69,7 @@ class PoolTest : public testing::Test {
   }
   void connect() {
     Party& client = clients_.emplace_back();
-    network_.connect(listener_->local(), Duration::seconds(5), [&client](auto stream) {
+    network_.connect(listener_->local(), kHangTimeout, [&client](auto stream) {
       client.stream = std::move(stream).value();
       client.stream->set_handler(&client);
     });
@@ -65,8 +78,11 @@ class PoolTest : public testing::Test {
   bool until(const std::function<bool()>& reached) { return run_until(loop_, reached); }
   // Gives something that must not happen the time to happen.
   void linger() {
-    loop_.schedule(Duration::millis(100), [this] { loop_.stop(); });
-    loop_.run();
+    for (int round = 0; round < 50; ++round) {
+      wait_until_threads_block();
+      loop_.schedule(Duration::millis(2), [this] { loop_.stop(); });
+      loop_.run();
+    }
   }
   // Opens the read windows fully.
   void warm_up() {
@@ -82,7 +98,7 @@ class PoolTest : public testing::Test {
     for (Party& client : clients_) client.stream->write(bulk_);
     loop_.post([this] { loop_.stop(); });
     loop_.run();
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));  // the loop is busy while the threads read
+    wait_until_threads_block();  // the loop is busy while the threads read
     EXPECT_TRUE(until([&] { return std::ranges::none_of(servers_, &Bytes::empty, &Party::text); }));
     linger();
     size_t arrived = 0;
@@ -202,7 +218,7 @@ TEST_F(PoolTest, HoldsBackTheEndOfDataWhilePaused) {
   start(1, 1);
   Party& server = servers_[0];
   server.on_bytes = [&](BytesView) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));  // the thread reads the FIN meanwhile
+    wait_until_threads_block();  // the thread reads the FIN meanwhile
     server.stream->pause_reading();
   };
   clients_[0].stream->write("requests");
@@ -239,11 +255,11 @@ TEST_F(PoolTest, SendsARefusalWithoutAHandler) {
 TEST_F(PoolTest, DoesNotGiveTheInputOfADestroyedStreamToItsSuccessor) {
   start(1, 1);
   clients_[0].stream->write("for the first");
-  network_.connect(listener_->local(), Duration::seconds(5),
+  network_.connect(listener_->local(), kHangTimeout,
                    [&](auto stream) { clients_.emplace_back().stream = std::move(stream).value(); });
   loop_.post([this] { loop_.stop(); });
   loop_.run();
-  std::this_thread::sleep_for(std::chrono::milliseconds(50));  // the input and the next client now wait for the loop
+  wait_until_threads_block();  // the input and the next client now wait for the loop
   servers_[0].stream.reset();
   ASSERT_TRUE(until([&] { return servers_.size() == 2 && clients_.size() == 2; }));
   clients_[1].stream->write("for the second");
@@ -268,7 +284,7 @@ TEST_F(PoolTest, StopsWhileAThreadWaitsForTheLoop) {
   for (Party& client : clients_) client.stream->write(bulk_);
   loop_.post([this] { loop_.stop(); });
   loop_.run();
-  std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  wait_until_threads_block();
   pool_.reset();
   servers_[0].stream->write("ignored");
   EXPECT_TRUE(until([&] { return clients_[0].closed.has_value(); }));

@@ -20,7 +20,6 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kPatience{2};       // at the end
 constexpr std::chrono::seconds kComplainEvery{1};  // in the program's log
 constexpr size_t kAtOnce = 1'000;                  // lines in one write
 
@@ -124,7 +123,7 @@ AuditLog::~AuditLog() {
   std::unique_lock lock(shared_->mutex);
   shared_->stopping = true;
   shared_->changed.notify_all();
-  const bool ended = shared_->changed.wait_for(lock, kPatience, [this] { return shared_->ended; });
+  const bool ended = shared_->changed.wait_for(lock, shared_->options.flush_timeout, [this] { return shared_->ended; });
   const size_t left = shared_->queue.size();
   lock.unlock();
   if (ended) {

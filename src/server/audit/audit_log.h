@@ -2,6 +2,7 @@
 // wait: what finds no room is dropped and counted, and both logs say so.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -29,6 +30,7 @@ class AuditLog final : public audit::Log {
     AuditForm form = AuditForm::text;
     AuditWriter writer;
     size_t queue_bytes_max = 16 << 20;
+    std::chrono::milliseconds flush_timeout{2'000};  // how long the destructor waits for the outlet
   };
 
   AuditLog(std::unique_ptr<Outlet> outlet, Options options);

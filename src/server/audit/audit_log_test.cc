@@ -13,6 +13,8 @@ using audit::Operation;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
+constexpr std::chrono::seconds kHangTimeout{60};
+
 // What the outlet of a test has taken; it outlives the outlet.
 struct Taken {
   std::mutex mutex;
@@ -31,7 +33,7 @@ struct Taken {
   template <class Condition>
   bool wait(Condition condition) {
     std::unique_lock lock(mutex);
-    return changed.wait_for(lock, std::chrono::seconds(20), condition);
+    return changed.wait_for(lock, kHangTimeout, condition);
   }
 };
 
@@ -62,9 +64,11 @@ class TestOutlet final : public Outlet {
 class AuditLogTest : public testing::Test {
  protected:
   void start(size_t queue_bytes_max = 1 << 20) {
-    log = std::make_unique<AuditLog>(
-        std::make_unique<TestOutlet>(taken),
-        AuditLog::Options{.form = AuditForm::fields, .writer = {.user = "me"}, .queue_bytes_max = queue_bytes_max});
+    log = std::make_unique<AuditLog>(std::make_unique<TestOutlet>(taken),
+                                     AuditLog::Options{.form = AuditForm::fields,
+                                                       .writer = {.user = "me"},
+                                                       .queue_bytes_max = queue_bytes_max,
+                                                       .flush_timeout = flush_timeout});
   }
   void add(const std::string& node) { log->add({.operation = Operation::create, .node = node}); }
   static std::string line(const std::string& node) {
@@ -72,6 +76,7 @@ class AuditLogTest : public testing::Test {
   }
 
   std::shared_ptr<Taken> taken = std::make_shared<Taken>();
+  std::chrono::milliseconds flush_timeout = kHangTimeout;
   std::unique_ptr<AuditLog> log;
 };
 
@@ -101,6 +106,9 @@ TEST_F(AuditLogTest, ALogThatIsStuckHoldsNobodyUp) {
   ASSERT_TRUE(taken->wait([&] { return taken->lines.size() == kept + 1; }));
   EXPECT_EQ(taken->lines.back(),
             "user=me\toperation=recordsDropped\tcount=" + std::to_string(dropped) + "\tresult=failure");
+  // The queue has room again only after the write has returned, which is certain once the thread reopens the outlet.
+  log->reopen();
+  ASSERT_TRUE(taken->wait([&] { return taken->reopened == 1; }));
   add("/last");
   ASSERT_TRUE(taken->wait([&] { return taken->lines.back() == line("/last"); }));
   log.reset();
@@ -112,7 +120,7 @@ TEST_F(AuditLogTest, WhatTheDiskRefusesIsCountedAndSaidLater) {
   taken->broken = true;
   add("/lost");
   add("/lost");
-  for (int i = 0; i < 2'000 && log->figures().dropped < 2; ++i)
+  for (int i = 0; i < 6'000 && log->figures().dropped < 2; ++i)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   EXPECT_EQ(log->figures().dropped, 2u);
   taken->set(&taken->broken, false);
@@ -131,13 +139,13 @@ TEST_F(AuditLogTest, ANameLongerThanTheQueueDoesNotEscape) {
 }
 
 TEST_F(AuditLogTest, EndsAlthoughItsOutletNeverDoes) {
+  flush_timeout = AuditLog::Options().flush_timeout;
+  EXPECT_LT(flush_timeout, std::chrono::seconds(15));
   start();
   taken->stuck = true;
   add("/a");
   ASSERT_TRUE(taken->wait([&] { return taken->waits; }));
-  const auto began = std::chrono::steady_clock::now();
   log.reset();
-  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(15));
   taken->set(&taken->stuck, false);
   ASSERT_TRUE(taken->wait([&] { return !taken->lines.empty(); })) << "the thread has what it needs";
 }

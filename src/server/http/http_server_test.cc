@@ -72,10 +72,12 @@ TEST_F(HttpServerTest, LongHeadsAreRefused) {
 }
 
 TEST_F(HttpServerTest, WhoIsSlowHoldsUpNobodyAndIsClosed) {
-  listen({.answer_max = milliseconds(300)});
+  listen({.idle_max = std::chrono::hours(1), .answer_max = std::chrono::hours(1)});
   const os::Fd slow = connect("GET / HTT");
   EXPECT_THAT(ask("GET /a"), EndsWith("at /a"));
-  EXPECT_EQ(rest_of(slow), "") << "closed after a second or so";
+  // The short limit has its own server, because it would also close a request that the scheduler delays.
+  listen({.idle_max = std::chrono::hours(1), .answer_max = milliseconds(300)});
+  EXPECT_EQ(rest_of(connect("GET / HTT")), "") << "closed after a second or so";
 }
 
 TEST_F(HttpServerTest, OneAddressHasSoManyConnections) {

@@ -13,7 +13,7 @@
 
 namespace conclave::server {
 
-template <class T>
+template <class T, class Clock = std::chrono::steady_clock>
 class OnDemand {
  public:
   static constexpr std::chrono::milliseconds kFresh{100};
@@ -31,7 +31,7 @@ class OnDemand {
 
   // Not older than kFresh. Null: the loop has not come to it for as long as our patience. Any thread but the loop's.
   std::shared_ptr<const T> get() {
-    const auto now = std::chrono::steady_clock::now;
+    const auto now = Clock::now;
     std::unique_lock lock(shared_->mutex);
     if (shared_->latest != nullptr && now() - shared_->latest_at < kFresh) return shared_->latest;
     if (!shared_->asked && !shared_->closed) {
@@ -55,7 +55,7 @@ class OnDemand {
   }
 
  private:
-  using Time = std::chrono::steady_clock::time_point;
+  using Time = typename Clock::time_point;
   struct Shared {             // with tasks that the loop may still hold when we are gone
     std::function<T()> take;  // the loop's
     std::mutex mutex;         // of all below
@@ -72,7 +72,7 @@ class OnDemand {
     auto taken = std::make_shared<const T>(shared.take());
     const std::lock_guard guard(shared.mutex);
     shared.latest = std::move(taken);
-    shared.latest_at = std::chrono::steady_clock::now();
+    shared.latest_at = Clock::now();
     shared.asked = false;
     shared.changed.notify_all();
   }

@@ -1,5 +1,6 @@
 #include "server/http/on_demand.h"
 
+#include <atomic>
 #include <gtest/gtest.h>
 #include <thread>
 #include <vector>
@@ -8,6 +9,13 @@ namespace conclave::server {
 namespace {
 
 using std::chrono::milliseconds;
+
+// Time passes only when the test advances it.
+struct ManualClock : std::chrono::steady_clock {
+  using time_point = std::chrono::time_point<ManualClock, duration>;
+  static time_point now() { return time_point(milliseconds(elapsed_ms.load())); }
+  static inline std::atomic<int64_t> elapsed_ms = 0;
+};
 
 // A loop that turns when the test says so.
 class Loop final : public env::Executor {
@@ -41,7 +49,7 @@ class Loop final : public env::Executor {
 TEST(OnDemand, ManyWhoAskCostTheLoopOneVisit) {
   Loop loop;
   uint64_t taken = 0;
-  OnDemand<uint64_t> times(loop, [&] { return ++taken; });
+  OnDemand<uint64_t, ManualClock> times(loop, [&] { return ++taken; });
   std::atomic<int> answered{0};
   std::vector<std::thread> readers;
   readers.reserve(8);
@@ -58,11 +66,13 @@ TEST(OnDemand, ManyWhoAskCostTheLoopOneVisit) {
 TEST(OnDemand, ALoopThatStandsStillIsWaitedForOnce) {
   Loop loop;
   uint64_t taken = 0;
-  OnDemand<uint64_t> times(loop, [&] { return ++taken; }, milliseconds(30));
-  EXPECT_EQ(times.get(), nullptr);
-  const auto began = std::chrono::steady_clock::now();
+  OnDemand<uint64_t, ManualClock> times(loop, [&] { return ++taken; }, milliseconds(30));
+  std::thread first([&] { EXPECT_EQ(times.get(), nullptr); });
+  while (!loop.has_tasks()) std::this_thread::yield();
+  ManualClock::elapsed_ms += 30;
+  first.join();
+  // The clock stands still, so a call that waited again would never return.
   for (int i = 0; i < 100; ++i) EXPECT_EQ(times.get(), nullptr);
-  EXPECT_LT(std::chrono::steady_clock::now() - began, milliseconds(1'000)) << "not 30 ms for each";
   EXPECT_EQ(loop.run(), 1U);
   EXPECT_EQ(*times.get(), 1U) << "it turns again";
 }
@@ -70,7 +80,7 @@ TEST(OnDemand, ALoopThatStandsStillIsWaitedForOnce) {
 TEST(OnDemand, NobodyWaitsForALoopThatHasEnded) {
   Loop loop;
   uint64_t taken = 0;
-  OnDemand<uint64_t> times(loop, [&] { return ++taken; }, std::chrono::hours(1));
+  OnDemand<uint64_t, ManualClock> times(loop, [&] { return ++taken; }, std::chrono::hours(1));
   std::thread reader([&] { EXPECT_EQ(times.get(), nullptr); });
   while (!loop.has_tasks()) std::this_thread::yield();
   times.close();

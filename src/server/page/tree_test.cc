@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "base/codec/base64.h"
+#include "env/testing/fakes.h"
 #include "os/loop.h"
 #include "replica/testing/fake_replica.h"
 #include "security/login/identities.h"
@@ -43,7 +44,8 @@ class PageTest : public testing::Test {
     sessions = std::make_unique<PageSessions>(clock, loop, entropy, rules, [this](auto stream, const auto& proved) {
       clients->accept(std::move(stream), proved);
     });
-    page = std::make_unique<PageClient>(loop, *sessions, replica, *clients, /*keys_open=*/true);
+    page =
+        std::make_unique<PageClient>(loop, *sessions, replica, *clients, /*keys_open=*/true, std::chrono::seconds(60));
     paths = tree_paths(*page);
     for (Path& path : change_paths(*page, [this](ReplicaId to) -> Result<> {
            led_by = to;
@@ -79,7 +81,7 @@ class PageTest : public testing::Test {
                   state::super_identities());
   }
 
-  os::Clock clock;
+  env::FakeClock clock;  // stands still, so that sessions and login limits do not expire
   os::Entropy entropy;
   os::Loop loop;
   replica::FakeReplica replica{&loop};

@@ -1,6 +1,7 @@
 // What the functions of paths need to ask as the client who sent the question. On a thread of HTTP, which waits.
 #pragma once
 
+#include <chrono>
 #include <expected>
 #include <functional>
 #include <memory>
@@ -29,13 +30,14 @@ class PageClient {
  public:
   // `keys_open`: as for Permissions. References outlive *this.
   PageClient(env::Executor& loop, PageSessions& sessions, const replica::ReplicaPort& replica,
-             const frontend::zookeeper::Server& clients, bool keys_open)
+             const frontend::zookeeper::Server& clients, bool keys_open,
+             std::chrono::milliseconds timeout = Asking::kPatience)
       : sessions_(sessions),
         replica_(replica),
         clients_(clients),
         keys_open_(keys_open),
-        asking_(loop),
-        identifying_(loop) {}
+        asking_(loop, timeout),
+        identifying_(loop, timeout) {}
 
   template <class T>
   using Outcome = std::expected<T, HttpAnswer>;

@@ -79,6 +79,8 @@ class PeerTlsTest : public testing::Test {
     options.self = ReplicaId(id);
     options.cell = CellId(77);
     options.listen = {.host = "127.0.0.1", .port = 0};
+    options.connect_timeout = os::kHangTimeout;
+    options.dead_after = os::kHangTimeout;
     options.backoff_min = Duration::millis(1);
     options.backoff_max = Duration::millis(5);
     replica->peers = os::Peers::create(world_->loop(), world_->network(), 1, std::move(options)).value();
@@ -193,7 +195,7 @@ TEST_F(PeerTlsTest, WithoutACertificateNobodyIsLetIn) {
   for (env::Network* const network : {static_cast<env::Network*>(&within), &env.network}) {
     End end;
     std::unique_ptr<env::Stream> stream;
-    network->connect(one->peers->local(), Duration::seconds(5), [&](auto connected) {
+    network->connect(one->peers->local(), os::kHangTimeout, [&](auto connected) {
       stream = std::move(*connected);
       stream->set_handler(&end);
       stream->write("CNCLPEER");

@@ -70,7 +70,7 @@ class EnsembleNetworkTest : public testing::Test {
       accepted = std::move(stream);
       accepted->set_handler(&server);
     });
-    from.connect((*listener)->local(), Duration::seconds(5), [&](auto stream) {
+    from.connect((*listener)->local(), os::kHangTimeout, [&](auto stream) {
       connected = std::move(*stream);
       if (!greeting.empty()) connected->write(greeting);
       connected->set_handler(&client);

@@ -57,10 +57,11 @@ Result<std::unique_ptr<os::Files>> open_existing_directory(const std::string& pa
   return os::Files::open_directory(path);
 }
 
-Result<Source> Source::open(const std::string& data, const std::string& journal) {
+Result<Source> Source::open(const std::string& data, const std::string& journal, Sleep sleep) {
   raise_open_files_limit();
   Source source;
   source.directory_ = data;
+  source.sleep_ = std::move(sleep);
   auto files = open_existing_directory(data);
   if (!files) return std::unexpected(files.error());
   source.data_ = *std::move(files);
@@ -77,8 +78,12 @@ Result<Source> Source::open(const std::string& data, const std::string& journal)
   return source;
 }
 
+void Source::sleep_in_real_time(std::chrono::milliseconds time) {
+  std::this_thread::sleep_for(time);
+}
+
 void Source::wait_until_written() const {
-  if (in_use_) std::this_thread::sleep_for(kUntilWritten);
+  if (in_use_) sleep_(kUntilWritten);
 }
 
 Result<backup::HeldState> Source::read(const backup::Extent& extent) const {

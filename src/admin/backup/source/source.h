@@ -1,6 +1,8 @@
 // The data directory of a replica as a place to read from: nothing in it is changed.
 #pragma once
 
+#include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -13,8 +15,11 @@ namespace conclave::cli {
 
 class Source {
  public:
+  using Sleep = std::function<void(std::chrono::milliseconds)>;
+
   // `journal`: where its journal is, if that has a place of its own; else empty. Errors name the directory.
-  static Result<Source> open(const std::string& data, const std::string& journal);
+  // `sleep` is how wait_until_written() lets time pass.
+  static Result<Source> open(const std::string& data, const std::string& journal, Sleep sleep = sleep_in_real_time);
 
   const std::string& directory() const { return directory_; }
   // A replica runs on it. None begins to as long as *this lives, if there was none.
@@ -37,10 +42,12 @@ class Source {
 
  private:
   Source() = default;
+  static void sleep_in_real_time(std::chrono::milliseconds time);
 
   std::string directory_;
   std::unique_ptr<os::Files> data_;
   std::unique_ptr<os::Files> journal_;  // null: it is in data_
+  Sleep sleep_;
   os::Fd lock_;
   bool in_use_ = false;
 };

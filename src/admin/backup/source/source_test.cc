@@ -3,7 +3,6 @@
 
 #include <chrono>
 #include <gtest/gtest.h>
-#include <thread>
 
 #include "admin/backup/core/immediate_worker.h"
 #include "admin/backup/core/new_cell.h"
@@ -54,12 +53,11 @@ TEST(SourceTest, HasWhatWasAcknowledgedBeforeItBegan) {
            .ballot = kBallot,
            .kind = consensus::EntryKind::transaction,
            .payload = Blob(std::move(payload))}});
-  std::jthread replica([&] {
-    std::this_thread::sleep_for(std::chrono::milliseconds(700));
-    append(2, Index(2), {});
-  });
+  const auto sleep = [&](std::chrono::milliseconds time) {
+    if (time > std::chrono::seconds(1)) append(2, Index(2), {});
+  };
 
-  const auto source = Source::open(directory.path(), "");
+  const auto source = Source::open(directory.path(), "", sleep);
   ASSERT_TRUE(source) << source.error().message;
   EXPECT_TRUE(source->in_use());
   const auto held = source->read({});

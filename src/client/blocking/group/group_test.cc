@@ -14,10 +14,26 @@
 namespace conclave::group {
 namespace {
 
+// A group expels a member that is silent for half a second. These members read a clock that runs 20 times slower, so
+// that a thread which the scheduler delays does not count as failed. lost_members_test.cc tests failures.
+class LoopWithSlowClock final : public blocking::LoopHandle {
+ public:
+  const env::Clock& clock() const override { return slow_; }
+
+ private:
+  struct SlowClock final : env::Clock {
+    Instant now() const override { return Instant{os::Clock().now().us / 20}; }
+    int64_t wall_ms() const override { return os::Clock().wall_ms(); }
+  };
+  SlowClock slow_;
+};
+
 class GroupTest : public blocking::BlockingTest {
  protected:
+  GroupTest() : BlockingTest(std::make_shared<LoopWithSlowClock>()) {}
+
   std::unique_ptr<Group> join(const std::string& name, Service& service) {
-    auto group = Group::join(*a, "notes", service, {.name = name}, {.timeout = Duration::seconds(20)});
+    auto group = Group::join(*a, "notes", service, {.name = name}, {.timeout = Duration::seconds(60)});
     EXPECT_TRUE(group) << group.error().message;
     return group ? *std::move(group) : nullptr;
   }
@@ -83,7 +99,7 @@ TEST_F(GroupTest, ListenersHearTheOrder) {
   std::vector<std::unique_ptr<Group>> listeners;
   for (size_t i = 0; i < kListeners; ++i) {
     auto group =
-        Group::join(*a, "notes", notes[i], {.name = "listener", .listens = true}, {.timeout = Duration::seconds(20)});
+        Group::join(*a, "notes", notes[i], {.name = "listener", .listens = true}, {.timeout = Duration::seconds(60)});
     ASSERT_TRUE(group) << group.error().message;
     listeners.push_back(*std::move(group));
     ASSERT_TRUE(second->multicast(std::to_string(i)));
@@ -93,7 +109,7 @@ TEST_F(GroupTest, ListenersHearTheOrder) {
   ASSERT_TRUE(second->leave());
   ASSERT_TRUE(first->multicast("after"));
   for (const Notes& heard : notes) {
-    for (int tries = 0; tries < 1000 && heard.lines().size() < one.lines().size(); ++tries) {
+    for (int tries = 0; tries < 12'000 && heard.lines().size() < one.lines().size(); ++tries) {
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
     EXPECT_EQ(heard.lines(), one.lines());
@@ -102,10 +118,10 @@ TEST_F(GroupTest, ListenersHearTheOrder) {
 
 TEST_F(GroupTest, ListenersHearDatagramsToAll) {
   if (os::is_emulated()) GTEST_SKIP() << "qemu-user has no MCAST_JOIN_GROUP";
-  const std::string address = "239.255.77.2:" + std::to_string(os::free_port());
+  const std::string address = "239.255.77.2:" + std::to_string(os::free_port(SOCK_DGRAM));
   const auto join_at = [&](Notes& notes, bool listens) {
     auto group =
-        Group::join(*a, "notes", notes, {.listens = listens, .multicast = address}, {.timeout = Duration::seconds(20)});
+        Group::join(*a, "notes", notes, {.listens = listens, .multicast = address}, {.timeout = Duration::seconds(60)});
     EXPECT_TRUE(group) << group.error().message;
     return group ? *std::move(group) : nullptr;
   };
@@ -116,7 +132,7 @@ TEST_F(GroupTest, ListenersHearDatagramsToAll) {
   ASSERT_NE(second, nullptr);
   for (int i = 0; i < 300; ++i) ASSERT_TRUE(member->multicast(std::string(i % 100 == 0 ? 3000 : 10, 'x')));
   for (const Notes* heard : {&two, &three}) {
-    for (int tries = 0; tries < 1000 && heard->lines().size() < 300; ++tries) {
+    for (int tries = 0; tries < 12'000 && heard->lines().size() < 300; ++tries) {
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
     EXPECT_EQ(heard->lines(), one.lines());

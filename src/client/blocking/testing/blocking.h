@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "client/blocking/client.h"
 #include "client/blocking/loop_handle.h"
@@ -16,6 +17,9 @@ class BlockingTest : public testing::Test {
  protected:
   static constexpr chubby::Mode kReadWrite = {.read = true, .write = true};
 
+  explicit BlockingTest(std::shared_ptr<LoopHandle> handle = std::make_shared<LoopHandle>())
+      : loop(std::move(handle)) {}
+
   // `fake` is where to find the session of the client: to be used on the loop.
   std::unique_ptr<Client> make_client(chubby::Fake** fake) {
     return std::make_unique<Client>(loop, [&](env::Executor& executor) {
@@ -25,7 +29,7 @@ class BlockingTest : public testing::Test {
     });
   }
   // Everything that was posted has run, and what that posted.
-  void settle() {
+  virtual void settle() {
     for (int turn = 0; turn < 3; ++turn) loop.handle()->run([] {});
   }
   void on_loop(const std::function<void()>& task) { loop.handle()->run(task); }

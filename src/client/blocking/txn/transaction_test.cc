@@ -1,11 +1,8 @@
 #include "client/blocking/txn/transaction.h"
 
-#include <chrono>
 #include <deque>
-#include <latch>
-#include <thread>
 
-#include "client/blocking/testing/blocking.h"
+#include "client/blocking/testing/staged.h"
 #include "client/blocking/txn/recovery.h"
 #include "client/blocking/txn/testing/fake_database.h"
 #include "commit/machine.h"
@@ -18,7 +15,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
 
-class TransactionTest : public blocking::BlockingTest {
+class TransactionTest : public blocking::StagedTest {
  protected:
   // A transaction over both stores.
   std::unique_ptr<Transaction> begin(Options options = {}) {
@@ -135,9 +132,7 @@ TEST_F(TransactionTest, NobodyPreparesWithoutARecord) {
 
 TEST_F(TransactionTest, OnlyADatabaseThatDoesNotAnswerIsInterrupted) {
   const auto transaction = begin({.timeout = Duration::millis(200)});
-  bob.on_prepare = [&] {
-    while (!bob.interrupted) std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  };
+  bob.on_prepare = [&] { stage.give_way([&] { return bob.interrupted.load(); }); };
   const Ended ended = transaction->commit();
   EXPECT_EQ(ended.outcome, Outcome::aborted);
   EXPECT_TRUE(ended.everywhere) << ended.why;
@@ -262,15 +257,16 @@ TEST_F(TransactionTest, NothingStaysPreparedForFiveSeconds) {
   const Record record = {.timeout = Duration::millis(100), .members = {{.database = "alice"}, {.database = "bob"}}};
   ASSERT_TRUE(Ledger(*a).create(name, record));
   alice.prepared = alice.held = {name_of({.cell = ours, .transaction = name, .number = 1})};
-  const auto seen = std::chrono::steady_clock::now();
-  const auto waited = [&] { return std::chrono::steady_clock::now() - seen; };
+  const auto seen = stage.now();
+  const auto waited = [&] { return stage.now() - seen; };
   EXPECT_THAT(round(service).open, ElementsAre(name)) << "seen for the first time";
   RecoveryReport report = round(service);
-  while (report.ended.empty() && waited() < std::chrono::seconds(20)) {
+  while (report.ended.empty() && waited() < Duration::seconds(20)) {
     EXPECT_THAT(report.open, ElementsAre(name));
+    stage.sleep(Duration::millis(10));
     report = round(service);
   }
-  EXPECT_GE(waited(), std::chrono::milliseconds(100)) << "its program has that time";
+  EXPECT_GE(waited(), Duration::millis(100)) << "its program has that time";
   EXPECT_THAT(report.ended, SizeIs(1));
 }
 
@@ -286,8 +282,8 @@ TEST_F(TransactionTest, RecoveryLeavesAloneWhatHasJustBegun) {
 }
 
 TEST_F(TransactionTest, ADatabaseThatNeverAnswersHoldsUpNobody) {
-  std::latch answers(1);
-  alice.stalls = &answers;
+  bool answers = false;
+  alice.on_recovery = [&] { stage.give_way([&] { return answers; }); };
   const std::string ours = Ledger(*a).cell().value();
   const std::string name = name_of({.cell = ours, .transaction = std::string(kTransactionDigits, 'b'), .number = 1});
   alice.prepared = bob.prepared = {name};
@@ -296,7 +292,7 @@ TEST_F(TransactionTest, ADatabaseThatNeverAnswersHoldsUpNobody) {
   EXPECT_THAT(ends(bob), ElementsAre(Decision::aborted));
   ASSERT_THAT(report.troubles, SizeIs(1));
   EXPECT_EQ(report.troubles[0].why, "the database does not answer");
-  answers.count_down();
+  answers = true;
   round(service);
   EXPECT_THAT(ends(alice), ElementsAre(Decision::aborted)) << "what it has told since then counts";
 }

@@ -16,7 +16,7 @@ namespace {
 
 constexpr Duration kPatience = Duration::seconds(10);  // with a cell that does not answer
 // With one decision, before the next one is told: it may wait for the lease of a lost client that has a file cached.
-constexpr auto kTurn = std::chrono::milliseconds(50);
+constexpr Duration kTurn = Duration::millis(50);
 
 std::unexpected<Error> failed(const chubby::CallError& error) {
   const bool unreachable = error.code == CallCode::session_expired || error.code == CallCode::deadline_exceeded ||
@@ -67,7 +67,10 @@ class CellDatabase final : public Database {
           },
           {.timeout = kPatience});
     }
-    if (answer.wait_for(kTurn) != std::future_status::ready) return false;
+    const auto& core = client_.core();
+    const Instant until = core->now() + kTurn;
+    core->give_way([&] { return answer.wait_for(kNow) == std::future_status::ready; }, until);
+    if (answer.wait_for(std::chrono::microseconds((until - core->now()).us)) != std::future_status::ready) return false;
     const auto done = ended(deciding_.extract(promise).mapped().get());
     if (!done) return std::unexpected(done.error());
     return true;

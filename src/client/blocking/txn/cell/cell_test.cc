@@ -1,6 +1,6 @@
 #include "client/blocking/txn/cell/cell.h"
 
-#include "client/blocking/testing/blocking.h"
+#include "client/blocking/testing/staged.h"
 #include "client/blocking/txn/recovery.h"
 #include "client/blocking/txn/testing/fake_database.h"
 #include "client/blocking/txn/transaction.h"
@@ -14,7 +14,7 @@ using testing::IsEmpty;
 using testing::SizeIs;
 using testing::StartsWith;
 
-class CellTest : public blocking::BlockingTest {
+class CellTest : public blocking::StagedTest {
  protected:
   void SetUp() override { stock = open(*a, "/stock"); }
 

@@ -3,7 +3,6 @@
 
 #include <atomic>
 #include <functional>
-#include <latch>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -27,7 +26,7 @@ struct FakeStore {
   bool answers = true;                    // false: every call fails
   std::set<std::string> held;             // by the connections that have prepared them, as MariaDB has it
   std::set<std::string> abandoned;        // by those connections
-  std::latch* stalls = nullptr;           // its recovery waits for this
+  std::function<void()> on_recovery;      // before it answers a recovery
   std::function<void()> on_prepare;       // when it has prepared
   bool refuses = false;                   // to prepare
   bool breaks_after_prepare = false;      // the connection
@@ -81,7 +80,7 @@ class FakeDatabase final : public Database {
   explicit FakeDatabase(FakeStore& store) : store_(store) {}
 
   Result<std::string> name() override {
-    if (store_.stalls != nullptr) store_.stalls->wait();
+    if (store_.on_recovery) store_.on_recovery();
     const std::lock_guard lock(store_.mutex);
     if (!store_.answers) return fail(ErrorKind::unavailable, "the server is gone");
     return store_.name;
