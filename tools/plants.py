@@ -5,6 +5,7 @@ usage: plants.py check [ROOT]              the catalogue, the sites, CMake and d
        plants.py absent PROGRAM CONTROL    PROGRAM contains nothing of them; CONTROL, which holds the catalogue, does
        plants.py try BUILD [NAME...]       runs every planted unit test program under each bug; prints which tests fail
        plants.py verify BUILD [ROOT]       the tests that docs/internals/planted-bugs.md names fail with their bug on, pass without
+       plants.py directed BUILD [ROOT]     like verify, but runs only the directed tests of the rare bugs
        plants.py scenarios PROGRAM [ROOT]  each file of tests/scenarios fails with the bugs on that its header names;
                                            PROGRAM is conclave with all of them
 
@@ -15,12 +16,16 @@ What `check` holds:
 4. The table of docs/internals/planted-bugs.md has the catalogue's rows, in its order.
 5. A bug with sites in several engines is noticed in each: by a test that the table names, or by the simulator
    (tools/plant_hunt.toml). One site that is noticed says nothing of the others.
+6. A rare bug, which is any bug that CI does not hunt, has a scenario or a directed unit test. For such a bug, random
+   runs do not count in rule 5 either.
 """
 
+import ctypes
 import os
 import re
 import subprocess
 import sys
+import time
 import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -35,7 +40,8 @@ INCLUDE = re.compile(r'^#include "base/plant\.h"', re.MULTILINE)
 MODULE = re.compile(r"conclave_module\(([^)]*)\)", re.DOTALL)
 TWINS = re.compile(r"Planted twins?: ([^.]*)\.")
 FAILED = re.compile(r"^\[  FAILED  \] (\S+\.\S+?)(?:, where .*)?(?: \(\d+ ms\))?$", re.MULTILINE)
-TEST_SECONDS_MAX = 300
+RANDOM_TEST = re.compile(r"(RandomFaults|Trials?)\.")  # suites that inject random faults
+TEST_CPU_SECONDS_MAX = 300
 
 
 class Bug(NamedTuple):
@@ -66,6 +72,51 @@ def page_rows(root):
     return rows
 
 
+def hunts(root: Path) -> dict[str, dict]:
+    return tomllib.loads(read(root / HUNT))
+
+
+def is_common(hunt: dict) -> bool:
+    """Returns whether the simulator finds the bug so often that CI hunts it."""
+    return "seeds" in hunt and not hunt.get("rare")
+
+
+def directed_rows(root: Path) -> list[tuple[Bug, list[str]]]:
+    """Returns each rare bug with its directed unit tests."""
+    table = hunts(root)
+    return [(bug, [test for test in tests if not RANDOM_TEST.search(test)])
+            for bug, tests in page_rows(root) if not is_common(table.get(bug.name, {}))]
+
+
+def cpu_seconds(pid: int) -> float:
+    clock = ctypes.c_int()
+    if error := ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)):
+        raise OSError(error, os.strerror(error))
+    return time.clock_gettime(clock.value)
+
+
+def run_planted(command: list, bug: str, limit: float = TEST_CPU_SECONDS_MAX) -> subprocess.CompletedProcess | None:
+    """Runs a program with the bug on, or with no bug if the name is empty. Returns None if the program hangs.
+
+    A program hangs if it uses `limit` seconds of CPU time, or uses none at all for that long, as in a deadlock.
+    The CPU time of its children does not count: the simulator limits each seed of its workers itself.
+    """
+    environment = {**os.environ, "CONCLAVE_PLANT": bug, "GTEST_COLOR": "no"}
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                          errors="replace") as process:
+        used = idle = 0.0
+        interval = limit / 10
+        while max(used, idle) < limit:
+            try:
+                output = process.communicate(timeout=interval)
+                return subprocess.CompletedProcess(command, process.returncode, *output)
+            except subprocess.TimeoutExpired:
+                before, used = used, cpu_seconds(process.pid)
+                idle = idle + interval if used == before else 0
+        process.kill()
+        return None
+
+
 # --- check
 
 def declared(root):
@@ -85,7 +136,7 @@ def declared(root):
 
 def engines_noticed(root, tests, hunt):
     """Where the bug is noticed by these tests: those of one engine, or of the suite that runs over all (`.../raft`)."""
-    found = set(hunt.get("engines", ["paxos"])) if "seeds" in hunt else set()
+    found = set(hunt.get("engines", ["paxos"])) if is_common(hunt) else set()
     found |= {test.rsplit("/", 1)[1] for test in tests if "/" in test}
     alone = [f"({test.replace('.', ', ')})" for test in tests if "/" not in test]
     for path in (root / "src/consensus").glob("*/**/*_test.cc"):
@@ -95,13 +146,19 @@ def engines_noticed(root, tests, hunt):
 
 
 def check_engines(root, sites):
-    hunts = tomllib.loads(read(root / HUNT)) if (root / HUNT).exists() else {}
+    table = hunts(root)
     errors = []
-    for bug, tests in page_rows(root):
+    for bug, tests in (dict(page_rows(root)) | dict(directed_rows(root))).items():
         engines = {name.split("/")[1] for name in sites.get(bug.name, ()) if name.startswith("consensus/")} - {"parts"}
-        for engine in sorted(engines - engines_noticed(root, tests, hunts.get(bug.name, {})) if len(engines) > 1 else ()):
+        for engine in sorted(engines - engines_noticed(root, tests, table.get(bug.name, {})) if len(engines) > 1 else ()):
             errors.append(f"{PAGE}: {bug.name} has a site in {engine}, and no test or hunt that notices it there")
     return errors
+
+
+def check_rare(root: Path) -> list[str]:
+    in_scenarios = {bug for scenario in (root / "tests/scenarios").rglob("*.txt") for bug in twins(scenario)}
+    return [f"{PAGE}: CI does not hunt {bug.name}, so it needs a scenario or a directed unit test"
+            for bug, tests in directed_rows(root) if not tests and bug.name not in in_scenarios]
 
 
 def check(root):
@@ -140,7 +197,7 @@ def check(root):
             if bug not in [row for row, _ in page_rows(root)]:
                 errors.append(f"{PAGE}: has no row that says what the catalogue says of {bug.name}")
         errors.append(f"{PAGE}: the table is not that of {CATALOGUE}")
-    return errors + check_engines(root, sites)
+    return errors + check_engines(root, sites) + check_rare(root)
 
 
 # --- absent
@@ -172,11 +229,8 @@ def programs(build):
 def failures(program, bug, tests=()):
     """The tests of `program` that fail under `bug`; "crash" and "hang" are failures too."""
     command = [program] + ([f"--gtest_filter={':'.join(tests)}"] if tests else [])
-    environment = {**os.environ, "CONCLAVE_PLANT": bug, "GTEST_COLOR": "no"}
-    try:
-        run = subprocess.run(command, env=environment, capture_output=True, text=True, errors="replace",
-                             timeout=TEST_SECONDS_MAX, check=False)
-    except subprocess.TimeoutExpired:
+    run = run_planted(command, bug)
+    if run is None:
         return ["hang"]
     failed = list(dict.fromkeys(FAILED.findall(run.stdout)))
     if run.returncode != 0 and not failed:
@@ -201,8 +255,8 @@ def try_all(root, build, wanted):
     return 0
 
 
-def verify(root, build):
-    errors, shown = [], 0
+def owners(build: str) -> dict[str, Path]:
+    """Returns the planted test program of each test."""
     owner = {}
     for program in programs(build):
         listing = subprocess.run([program, "--gtest_list_tests"], capture_output=True, text=True, check=True).stdout
@@ -213,18 +267,31 @@ def verify(root, build):
                 owner[suite + word] = program
             else:
                 suite = word
-    for bug, tests in page_rows(root):
+    return owner
+
+
+def verify(rows: list[tuple[Bug, list[str]]], build: str) -> int:
+    """Checks that each test fails with its bug on and passes without it. Each bug counts as one test case."""
+    owner = owners(build)
+    cases = {bug.name: tests for bug, tests in rows if tests}
+    runs = sorted({(bug, test) for name, tests in cases.items() for test in tests if test in owner
+                   for bug in ("", name)})
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        fails = dict(zip(runs, pool.map(lambda run: failures(owner[run[1]], run[0], [run[1]]), runs)))
+    failed = set()
+    for name, tests in cases.items():
         for test in tests:
             if test not in owner:
-                errors.append(f"{PAGE}: {bug.name} names {test}, which no planted test program has")
-            elif failures(owner[test], "", [test]):
-                errors.append(f"{test}: fails without any bug on")
-            elif not failures(owner[test], bug.name, [test]):
-                errors.append(f"{test}: does not notice {bug.name}")
+                print(f"error: {PAGE}: {name} names {test}, which no planted test program has")
+            elif fails["", test]:
+                print(f"error: {test}: fails without any bug on")
+            elif not fails[name, test]:
+                print(f"error: {test}: does not notice {name}")
             else:
-                shown += 1
-    print(f"planted bugs: {shown} tests notice what {PAGE} says they do")
-    return errors
+                continue
+            failed.add(name)
+    print(f"{len(cases) - len(failed)} passed, {len(failed)} failed")
+    return 1 if failed or not cases else 0
 
 
 def twins(scenario):
@@ -238,10 +305,9 @@ def twins(scenario):
 
 
 def unnoticed(program, scenario, bug):
-    """Does the scenario pass with the bug on, or not run at all?"""
-    run = subprocess.run([program, "scenario", scenario], env={**os.environ, "CONCLAVE_PLANT": bug}, capture_output=True,
-                         check=False, timeout=TEST_SECONDS_MAX)
-    return run.returncode in (0, 2)
+    """Does the scenario pass with the bug on, hang, or not run at all?"""
+    run = run_planted([program, "scenario", scenario], bug)
+    return run is None or run.returncode in (0, 2)
 
 
 def scenarios(root, program):
@@ -266,12 +332,13 @@ def main(argv):
     what, rest = (argv[1], argv[2:]) if len(argv) > 1 else ("", [])
     if what == "try" and rest:
         return try_all(here, rest[0], rest[1:])
+    if what in ("verify", "directed") and rest:
+        root = Path(rest[1]).resolve() if len(rest) > 1 else here
+        return verify(page_rows(root) if what == "verify" else directed_rows(root), rest[0])
     if what == "check":
         errors = check(Path(rest[0]).resolve() if rest else here)
     elif what == "absent" and len(rest) == 2:
         errors = absent(*rest, [bug.name for bug in catalogue(here)])
-    elif what == "verify" and rest:
-        errors = verify(Path(rest[1]).resolve() if len(rest) > 1 else here, rest[0])
     elif what == "scenarios" and rest:
         errors = scenarios(Path(rest[1]).resolve() if len(rest) > 1 else here, rest[0])
     else:

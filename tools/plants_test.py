@@ -1,9 +1,13 @@
 """Tests of plants.py: a tree that must pass, and for each rule a change to it that must fail."""
 
+import contextlib
+import io
+import itertools
 import stat
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import plants
 
@@ -15,6 +19,7 @@ CATALOGUE = r"""
 """
 
 GOOD = {
+    plants.HUNT: "[forgets]\nseeds = 300\n",
     "src/base/plant.h": "#ifdef CONCLAVE_PLANTS\n#endif\n",
     "src/base/plant/catalogue.h": CATALOGUE,
     "src/storage/CMakeLists.txt": "conclave_module(storage\n  PLANTED disk.cc\n  DEPS base)\n",
@@ -72,7 +77,21 @@ class Check(unittest.TestCase):
         self.refused("lies has a site in raft", tree)
         for test in ("Lead.Ends`, `Engines/Lead.Ends/raft", "Engines/Lead.Ends/paxos`, `Engines/Lead.Ends/raft"):
             self.assertEqual(self.errors(tree | {"docs/internals/planted-bugs.md": page.replace("Disk.B", test)}), "")
-        self.assertEqual(self.errors(tree | {"tools/plant_hunt.toml": '[lies]\nengines = ["raft"]\nseeds = 9\n'}), "")
+        hunt = GOOD[plants.HUNT] + '[lies]\nengines = ["raft"]\nseeds = 9\n'
+        self.assertEqual(self.errors(tree | {plants.HUNT: hunt}), "")
+        self.refused("lies has a site in raft", tree | {plants.HUNT: hunt + "rare = true\n"})
+
+    def test_a_rare_bug_needs_a_scenario_or_a_directed_test(self):
+        def naming(test):
+            return {plants.PAGE: GOOD[plants.PAGE].replace("liveness | |", f"liveness | `{test}` |")}
+
+        for row in ("seeds = 9000\nrare = true", 'why = "it needs TLS"'):
+            tree = {plants.HUNT: f"[forgets]\n{row}\n"}
+            self.refused("CI does not hunt forgets", tree)
+            self.refused("CI does not hunt forgets", tree | naming("GroupTrials.Pass"))
+            self.assertEqual(self.errors(tree | naming("Disk.C")), "")
+            renamed = {name: text.replace("forgets", "forgets_all") for name, text in (GOOD | tree).items()}
+            self.assertEqual(self.errors(renamed | {"tests/scenarios/a.txt": "# Planted twin: forgets_all.\n"}), "")
 
     def test_empty_catalogue(self):
         self.refused("no planted bug", {"src/base/plant/catalogue.h": ""})
@@ -112,6 +131,35 @@ class Failures(unittest.TestCase):
 
     def test_the_bug_is_named_to_the_program(self):
         self.assertEqual(self.failures('test "$CONCLAVE_PLANT" = lies'), [])
+
+
+class Hangs(unittest.TestCase):
+    def test_an_endless_loop_and_a_deadlock_are_hangs(self):
+        self.assertIsNone(plants.run_planted(["sh", "-c", "while :; do :; done"], "", limit=0.2))
+        self.assertIsNone(plants.run_planted(["sleep", "600"], "", limit=0.2))
+
+    def test_a_program_that_gets_little_cpu_time_may_take_longer_than_the_limit(self):
+        with mock.patch.object(plants, "cpu_seconds", side_effect=itertools.count(1e-9, 1e-9)):
+            self.assertEqual(plants.run_planted(["sleep", "0.5"], "", limit=0.1).returncode, 0)
+
+
+class Verify(unittest.TestCase):
+    def verify(self, tests, script):
+        with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(io.StringIO()) as output:
+            program = Path(folder) / "planted_storage_test"
+            program.write_text('#!/bin/sh\n[ $1 = --gtest_list_tests ] && exec echo "Disk.\n  A\n  B"\n' + script)
+            program.chmod(0o700)
+            return plants.verify([(plants.Bug("lies", "", "", "", ""), tests)], folder), output.getvalue()
+
+    def test_a_bug_is_one_test_case(self):
+        self.assertEqual(self.verify(["Disk.A", "Disk.B"], 'test -z "$CONCLAVE_PLANT"'), (0, "1 passed, 0 failed\n"))
+
+    def test_a_test_must_exist_and_fail_only_with_the_bug(self):
+        for tests, script, error in ((["Disk.A"], "true", "does not notice"), (["Disk.A"], "false", "without any bug"),
+                                     (["Disk.C"], "true", "no planted test program"), ([], "true", "0 passed")):
+            status, output = self.verify(tests, script)
+            self.assertEqual(status, 1)
+            self.assertIn(error, output)
 
 
 class Scenarios(unittest.TestCase):

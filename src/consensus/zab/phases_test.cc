@@ -95,6 +95,14 @@ TEST(Discovery, OneLeaderAnEpoch) {
   EXPECT_FALSE(granted(a.get(kC, new_epoch(of(1, kC), 0, 0, {})))) << "an earlier one";
   EXPECT_TRUE(granted(a.get(kC, new_epoch(kC3, 0, 0, {}))));
 }
+TEST(Discovery, AWitnessRefusesALeaderWithAnOlderHistory) {
+  Recovered disk = with({entry(1, kB1), entry(2, kB2)}, 2);
+  disk.membership = {.version = 1, .members = {{.id = kA, .witness = true}, {.id = kB}, {.id = kC}}};
+  One witness(disk, {.witness = true});
+  witness.settle_in();
+  EXPECT_FALSE(granted(witness.get(kC, new_epoch(of(3, kC), 2, 1, kB1))));
+  EXPECT_TRUE(granted(witness.get(kC, new_epoch(of(4, kC), 2, 2, kB2))));
+}
 // B42: who was not asked in the election has a newer history than the one elected.
 TEST(Discovery, WhoHasANewerHistoryThanTheLeaderToBeRefuses) {
   One a(with({entry(1, kB1), entry(2, kB2)}, 2));
