@@ -1,12 +1,9 @@
 #!/usr/bin/python3
-"""Holds the figures of a simulation against what a run of the tests must reach.
+"""Holds the figures of a simulation against what the long test tier must reach.
 
 usage: sim_gate.py FOLDER
 
-The folder has what `conclave sim --json` wrote: figures.json; raft.json with `--engine raft`, zab.json with `--engine zab`; locks.json, members.json,
-meetings.json, disasters.json, transactions.json, and standard.json, whose speed is looked at, each with the `--profile` of its name;
-members-raft.json, members-zab.json, meetings-raft.json and disasters-raft.json with both; keys-ENGINE.json and
-archives-ENGINE.json for each engine.
+The folder has what `conclave sim --json` wrote for each campaign of tools/dev/sim.sh, as PROFILE-ENGINE.json.
 Prints every figure that falls short, and exits with 1 if one does.
 """
 
@@ -87,6 +84,19 @@ AT_LEAST_KEYS = {
     "watches_compacted": 30,
     "restored": 1,
 }
+MINIMUMS = [  # profile, engines, figures
+    ("swarm", ["paxos"], AT_LEAST),
+    ("swarm", ["raft"], AT_LEAST_RAFT),
+    ("swarm", ["zab"], AT_LEAST_ZAB),
+    ("locks", ["paxos"], AT_LEAST_LOCKS),
+    ("members", ["paxos", "raft"], AT_LEAST_MEMBERS),
+    ("members", ["zab"], AT_LEAST_ZAB),
+    ("meetings", ["paxos", "raft"], AT_LEAST_MEETINGS),
+    ("disasters", ["paxos", "raft"], AT_LEAST_DISASTERS),
+    ("archives", ["paxos", "raft", "zab"], AT_LEAST_ARCHIVES),
+    ("transactions", ["paxos"], AT_LEAST_TRANSACTIONS),
+    ("keys", ["paxos", "raft", "zab"], AT_LEAST_KEYS),
+]
 AT_MOST = {"failed": 0}
 REPEATED_SHARE_MIN = 0.1
 SIMULATED_PER_CORE_SECOND_MIN = 100
@@ -123,22 +133,10 @@ def main():
     def figures(name):
         return json.loads((Path(sys.argv[1]) / f"{name}.json").read_text(encoding="utf-8"))
 
-    found = short_falls(figures("figures")) + too_slow(figures("standard"))
-    found += [f"profile locks: {line}" for line in short_falls(figures("locks"), AT_LEAST_LOCKS)]
-    found += [f"engine raft: {line}" for line in short_falls(figures("raft"), AT_LEAST_RAFT)]
-    for name in ("zab", "members-zab"):
-        found += [f"{name}: {line}" for line in short_falls(figures(name), AT_LEAST_ZAB)]
-    for name in ("members", "members-raft"):
-        found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_MEMBERS)]
-    for name in ("meetings", "meetings-raft"):
-        found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_MEETINGS)]
-    for name in ("disasters", "disasters-raft"):
-        found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_DISASTERS)]
-    for name in ("archives-paxos", "archives-raft", "archives-zab"):
-        found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_ARCHIVES)]
-    found += [f"profile transactions: {line}" for line in short_falls(figures("transactions"), AT_LEAST_TRANSACTIONS)]
-    for name in ("keys-paxos", "keys-raft", "keys-zab"):
-        found += [f"profile {name}: {line}" for line in short_falls(figures(name), AT_LEAST_KEYS)]
+    found = too_slow(figures("standard-paxos"))
+    for profile, engines, at_least in MINIMUMS:
+        for name in (f"{profile}-{engine}" for engine in engines):
+            found += [f"{name}: {line}" for line in short_falls(figures(name), at_least)]
     for line in found:
         print(f"simulation: {line}")
     return 1 if found else 0

@@ -1,149 +1,149 @@
-# Simulation, exploration and planted bugs in `./dev test`, and long runs of them: ./dev soak.
+# The simulation, exploration and planted bugs of each test tier, and ./dev soak. Only cmd_soak builds what it runs.
 
-SIM_SEEDS=1..620        # of every run of the tests: 620 seeds of two minutes, about 20 simulated hours
-LOCK_SEEDS=1..100       # of the lock service: its clients, caches, locks and fail-overs
-PROXY_SEEDS=1..16       # the same through proxies
-TENANT_SEEDS=1..16      # of clients that ask for more than their tenant may
-RAFT_SEEDS=1..150       # of cells whose engine is Raft
-ZAB_SEEDS=1..12         # of cells whose engine is Zab, and of those whose members change
-MEMBERS_SEEDS=1..108    # of Multi-Paxos and of Raft: cells whose members change
-MEETINGS_SEEDS=1..30    # of both: two things at once, and again, and answers in time
-DISASTER_SEEDS=1..20    # of both: cells that lose their disks, and their next incarnations
-ARCHIVE_SEEDS=1..8      # of each engine: archives of the log, and restores from them
-TRANSACTION_SEEDS=1..20 # transactions over several databases, which several cells decide
-DIGEST_SEEDS=1..12      # of each engine: replicas whose states become wrong
-REPAIR_SEEDS=1..8       # of each engine: automatic repair under outages and lost disks
-KEYS_SEEDS=1..8         # of each engine: clients of the etcd v3 API
-BULK_SEEDS=1..4         # of each engine: large states, with bounds on turns and memory
-GOSSIP_SEEDS=1..2000    # of groups of members that gossip, which take milliseconds each
-SPREAD_SEEDS=1..20      # of several cells as one name space
-FLOW_SEEDS=1..220       # of flows and their cell, under kills, power cuts, partitions and clock steps
-GROUP_SEEDS=101..260    # of process groups with listeners and a cell; the unit test has others
-MIRROR_SEEDS=101..140    # of mirrors between two cells, on Raft; the unit test has others, on Multi-Paxos
-ROLLOUT_SEEDS=1..12     # of fleets that get good and bad releases
-STANDARD_SEEDS=1..20    # of five usual replicas, whose speed is measured
-EXPLORE_STATES=1000000   # of each engine, from the start
-EXPLORE_LED_STATES=3000000
-EXPLORE_ZAB_STATES=200000
+# A campaign simulates one profile on one engine. Each row gives:
+#   quick, full, long  the seeds of each tier: at least two, or "-" for none
+#   faults             the simulated time during which faults are injected, or "-" for the profile's default
+#   twice              the percentage of seeds that run twice, to compare their traces
+#   evidence           the text in the summary that shows that something was checked; N is any number above zero
+# The unit tests run the first seeds of groups, and of mirrors on Multi-Paxos.
+CAMPAIGNS='
+profile       engines         quick  full      long      faults  twice  evidence
+swarm         paxos           1..20  21..130   1..620    -       10     linear checker N
+swarm         raft            1..20  21..38    1..150    -       12     linear checker N
+swarm         zab             1..20  -         1..12     60s     25     linear checker N
+locks         paxos           1..3   4..20     1..100    -       10     files judged N
+members       paxos,raft      -      1..22     1..108    -       12     linear checker N
+members       zab             -      1..3      1..12     60s     25     linear checker N
+keys          paxos,raft,zab  1..3   -         1..8      20s     15     etcd v3 API: answers N
+bulk          paxos,raft,zab  -      1..2      1..4      8s      15     etcd v3 API: answers N
+proxies       paxos           -      1..4      1..16     60s     12     files judged N
+tenants       paxos           -      1..4      1..16     30s     12     linear checker N
+meetings      paxos,raft      -      1..8      1..30     30s     12     linear checker N
+disasters     paxos,raft      -      1..5      1..20     40s     12     linear checker N
+transactions  paxos           -      1..5      1..20     20s     12     begun N, committed N
+archives      paxos,raft,zab  -      2..3      1..8      30s     25     points restored N
+repair        paxos,raft,zab  -      2..3      1..8      60s     15     linear checker N
+digests       paxos,raft,zab  -      1..3      1..12     40s     12     digests compared N
+standard      paxos           -      1..5      1..20     -       0      linear checker N
+gossip        paxos           -      1..500    1..2000   -       10     N faults, N packets
+spread        paxos           -      1..5      1..20     -       15     N changes in order
+flows         paxos           -      1..55     1..220    60s     10     N steps of the programs
+rollouts      paxos           -      1..3      1..12     -       12     N switches of a machine
+groups        paxos           -      101..140  101..260  -       10     N views, N messages
+mirrors       raft            -      101..110  101..140  30s     12     N states of copies checked
+'
+PROFILES_WITHOUT_JSON='gossip|spread|flows|rollouts|groups|mirrors'
+SIM_OUT="$ROOT/build/sim"
 
-wrong_states() {
-  local engine
-  for engine in paxos raft zab; do
-    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile digests --seeds "$DIGEST_SEEDS" --safety 40s --repeat 10 \
-      --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 3 || return 1
-  done
+# sim_case NAME EVIDENCE ARGUMENT...: starts `conclave ARGUMENT...` as one test case, as soon as a core is free. The case
+# passes if the program succeeds and prints EVIDENCE. Call it through sim_cases.
+sim_case() {
+  local name="$1" evidence="$2" log="$SIM_OUT/$1.log"
+  while (($(jobs -pr | wc -l) >= JOBS)); do wait -n; done
+  echo started
+  {
+    SECONDS=0
+    if ! nice "$ROOT/build/release/conclave" "${@:3}" >"$log" 2>&1; then
+      echo "FAILED $name: conclave ${*:3}"$'\n'"$(head -n 60 "$log" | sed 's/^/  /')"$'\n'"  The whole output is in $log"
+    elif ! grep -qE "${evidence//N/[1-9][0-9]*}" "$log"; then
+      echo "FAILED $name checked nothing: $log does not contain \"$evidence\""
+    else
+      echo "passed $name ($SECONDS s)"
+    fi
+  } &
 }
 
-archived_cells() {
-  local engine
-  for engine in paxos raft zab; do
-    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile archives --seeds "$ARCHIVE_SEEDS" --safety 30s --repeat 25 \
-      --jobs "$JOBS" --no-shrink --failures "$1/failures" --json "$1/archives-$engine.json" | tail -n 4 || return 1
-  done
+# sim_cases FUNCTION ARGUMENT...: runs a function that calls sim_case, and prints the closing line for counted_tests.
+sim_cases() {
+  local line started=0 passed=0
+  mkdir -p "$SIM_OUT" || return 1
+  while IFS= read -r line; do
+    if [[ $line == started ]]; then started=$((started + 1)); else echo "$line"; fi
+    if [[ $line == passed* ]]; then passed=$((passed + 1)); fi
+  done < <("$@"; wait)
+  echo "$passed passed, $((started - passed)) failed"
+  ((started > 0 && passed == started))
 }
 
-repaired_cells() {
-  local engine
-  for engine in paxos raft zab; do
-    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile repair --seeds "$REPAIR_SEEDS" --safety 60s --repeat 15 \
-      --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 3 || return 1
-  done
+# campaigns quick|full|long
+campaigns() {
+  local tier="$1" profile engines quick full long faults twice evidence engine
+  local -a options
+  while read -r profile engines quick full long faults twice evidence; do
+    [[ -n $profile && $profile != profile && ${!tier} != - ]] || continue
+    for engine in ${engines//,/ }; do
+      options=(--profile "$profile" --engine "$engine" --seeds "${!tier}" --repeat "$twice")
+      [[ $faults == - ]] || options+=(--safety "$faults")
+      [[ $profile =~ $PROFILES_WITHOUT_JSON ]] || options+=(--json "$SIM_OUT/$profile-$engine.json")
+      sim_case "$profile-$engine-$tier" "$evidence" sim "${options[@]}" --jobs 1 --no-shrink \
+        --failures "$SIM_OUT/failures/$profile-$engine"
+    done
+  done <<<"$CAMPAIGNS"
 }
 
-keyspaces() {
-  local engine
-  for engine in paxos raft zab; do
-    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile keys --seeds "$KEYS_SEEDS" --safety 20s --repeat 15 \
-      --jobs "$JOBS" --no-shrink --failures "$1/failures" --json "$1/keys-$engine.json" | tail -n 6 || return 1
-    nice "$ROOT/build/release/conclave" sim --engine "$engine" --profile bulk --seeds "$BULK_SEEDS" --safety 8s --repeat 15 \
-      --jobs "$JOBS" --no-shrink --failures "$1/failures" | tail -n 6 || return 1
-  done
-}
-
-# The figures that a run must reach: tools/sim_gate.py compares them with the JSON that the programs write.
-simulation() {
-  local out="$ROOT/build/sim"
-  rm -rf "$out" && mkdir -p "$out" || return 1
-  nice "$ROOT/build/release/conclave" sim --seeds "$SIM_SEEDS" --repeat 10 --jobs "$JOBS" --no-shrink \
-    --failures "$out/failures" --json "$out/figures.json" &&
-    nice "$ROOT/build/release/conclave" sim --profile locks --seeds "$LOCK_SEEDS" --repeat 10 --jobs "$JOBS" --no-shrink \
-      --failures "$out/failures" --json "$out/locks.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --profile proxies --seeds "$PROXY_SEEDS" --safety 60s --repeat 10 --jobs "$JOBS" \
-      --no-shrink --failures "$out/failures" --json "$out/proxies.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --profile tenants --seeds "$TENANT_SEEDS" --safety 30s --repeat 10 --jobs "$JOBS" \
-      --no-shrink --failures "$out/failures" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --engine raft --seeds "$RAFT_SEEDS" --repeat 12 --jobs "$JOBS" --no-shrink \
-      --failures "$out/failures" --json "$out/raft.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --engine zab --seeds "$ZAB_SEEDS" --safety 60s --repeat 25 --jobs "$JOBS" --no-shrink \
-      --failures "$out/failures" --json "$out/zab.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --engine zab --profile members --seeds "$ZAB_SEEDS" --safety 60s --repeat 25 --jobs "$JOBS" \
-      --no-shrink --failures "$out/failures" --json "$out/members-zab.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --profile members --seeds "$MEMBERS_SEEDS" --repeat 12 --jobs "$JOBS" --no-shrink \
-      --failures "$out/failures" --json "$out/members.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --engine raft --profile members --seeds "$MEMBERS_SEEDS" --repeat 12 --jobs "$JOBS" \
-      --no-shrink --failures "$out/failures" --json "$out/members-raft.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --profile meetings --seeds "$MEETINGS_SEEDS" --safety 30s --repeat 12 --jobs "$JOBS" \
-      --no-shrink --failures "$out/failures" --json "$out/meetings.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --engine raft --profile meetings --seeds "$MEETINGS_SEEDS" --safety 30s --repeat 12 \
-      --jobs "$JOBS" --no-shrink --failures "$out/failures" --json "$out/meetings-raft.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --profile disasters --seeds "$DISASTER_SEEDS" --safety 40s --repeat 12 --jobs "$JOBS" \
-      --no-shrink --failures "$out/failures" --json "$out/disasters.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --engine raft --profile disasters --seeds "$DISASTER_SEEDS" --safety 40s --repeat 12 \
-      --jobs "$JOBS" --no-shrink --failures "$out/failures" --json "$out/disasters-raft.json" | tail -n 6 &&
-    nice "$ROOT/build/release/conclave" sim --profile transactions --seeds "$TRANSACTION_SEEDS" --safety 20s --repeat 12 --jobs "$JOBS" \
-      --no-shrink --failures "$out/failures" --json "$out/transactions.json" | tail -n 6 &&
-    archived_cells "$out" &&
-    repaired_cells "$out" &&
-    wrong_states "$out" &&
-    keyspaces "$out" &&
-    nice "$ROOT/build/release/conclave" sim --profile gossip --seeds "$GOSSIP_SEEDS" --repeat 10 | tail -n 2 &&
-    nice "$ROOT/build/release/conclave" sim --profile spread --seeds "$SPREAD_SEEDS" --repeat 15 | tail -n 2 &&
-    nice "$ROOT/build/release/conclave" sim --profile flows --seeds "$FLOW_SEEDS" --safety 60s --repeat 10 | tail -n 2 &&
-    nice "$ROOT/build/release/conclave" sim --profile rollouts --seeds "$ROLLOUT_SEEDS" --repeat 10 | tail -n 2 &&
-    nice "$ROOT/build/release/conclave" sim --profile groups --seeds "$GROUP_SEEDS" --repeat 10 | tail -n 2 &&
-    nice "$ROOT/build/release/conclave" sim --engine raft --profile mirrors --seeds "$MIRROR_SEEDS" --safety 30s --repeat 10 | tail -n 3 &&
-    nice "$ROOT/build/release/conclave" sim --profile standard --seeds "$STANDARD_SEEDS" --jobs "$JOBS" --no-shrink \
-      --failures "$out/failures" --json "$out/standard.json" | tail -n 5 &&
-    "$PYTHON" "$ROOT/tools/sim_gate.py" "$out"
-}
-
-# From the start, and beyond an election, two timeouts and a crash further: the longest first.
-exploration() {
-  local explore="nice build/release/conclave explore" engine
-  local -a led=() begun=()
-  for engine in paxos raft; do
-    led+=("$explore --engine $engine --led --timeouts 2 --crashes 1 --lose-idle --states $EXPLORE_LED_STATES")
-    begun+=("$explore --engine $engine --states $EXPLORE_STATES")
-  done
-  at_once "${led[@]}" "${begun[@]}" "$explore --engine zab --states $EXPLORE_ZAB_STATES"
-}
-
-# Every planted bug must be found by the simulator within the seeds that tools/plant_hunt.toml gives it.
-planted_bugs() {
-  local log="$ROOT/build/planted.log" status counts
-  build_preset release conclave_planted || { record planted-bugs 0 1 0 && return 1; }
-  "$PYTHON" "$ROOT/tools/hunt_plants.py" "$ROOT/build/release/conclave_planted" --jobs "$JOBS" 2>&1 | tee "$log"
-  status=${PIPESTATUS[0]}
-  counts="$(sed -nE 's/^([0-9]+) passed, ([0-9]+) failed$/\1 \2/p' "$log" | tail -n 1)"
-  record planted-bugs ${counts:-0 1} 0
-  return $status
-}
-
-# Plans that failed once do so no more.
+# Replays the plans that once found a bug.
 kept_plans() {
-  local -a plans=(tests/plans/*.plan)
-  at_once "${plans[@]/#/nice build/release/conclave sim --no-shrink --replay }"
+  local plan
+  for plan in "$ROOT"/tests/plans/*.plan; do
+    sim_case "${plan##*/}" "passed, N" sim --jobs 1 --no-shrink --replay "$plan"
+  done
 }
 
-# And by the scenarios that say so.
-planted_scenarios() {
-  "$PYTHON" "$ROOT/tools/plants.py" scenarios "$ROOT/build/release/conclave_planted"
+# explorations STATES: explores that many states from the start (a fifth as many of Zab), and three times as many
+# after an election.
+explorations() {
+  local states="$1" evidence="states N, transitions N" engine
+  for engine in paxos raft; do
+    sim_case "explore-$engine-led" "$evidence" explore --engine "$engine" --led --timeouts 2 --crashes 1 --lose-idle \
+      --states $((3 * states))
+    sim_case "explore-$engine" "$evidence" explore --engine "$engine" --states "$states"
+  done
+  sim_case explore-zab "$evidence" explore --engine zab --states $((states / 5))
 }
 
-# Scenarios hold under seeds that their files do not show, on either engine where they leave that open.
+# scenario_seeds OFFSETS: runs the scenarios with these offsets to their seeds, on Raft too unless they name an engine.
 scenario_seeds() {
-  local scenarios="nice build/release/conclave scenario --seeds 1..3 tests/scenarios"
-  at_once "$scenarios" "$scenarios --engine raft"
+  local engine
+  for engine in paxos raft; do
+    sim_case "scenarios-$engine" "^N passed" scenario --engine "$engine" --seeds "$1" "$ROOT/tests/scenarios"
+  done
+}
+
+# counted_phase NAME COMMAND...: runs a phase whose command ends with the line "N passed, M failed".
+counted_phase() { phase "$1" counted_tests "${1// /-}" "${@:2}"; }
+
+hunt_plants() { nice "$PYTHON" "$ROOT/tools/hunt_plants.py" "$ROOT/build/release/conclave_planted" --jobs "$JOBS" "$@"; }
+plants() { nice "$PYTHON" "$ROOT/tools/plants.py" "$@"; }
+
+# Needs conclave and conclave-sim.
+simulations_quick() {
+  counted_phase "kept plans" sim_cases kept_plans
+  counted_phase "simulation" sim_cases campaigns quick
+}
+
+# Also needs conclave-explore, conclave-scenario, conclave_planted and planted_tests.
+simulations_full() {
+  counted_phase "more simulation" sim_cases campaigns full
+  counted_phase "exploration" sim_cases explorations 250000
+  counted_phase "scenario seeds" sim_cases scenario_seeds 1
+  counted_phase "common planted bugs" hunt_plants
+  counted_phase "rare planted bugs" plants directed "$ROOT/build/release"
+  check "planted scenarios" plants scenarios "$ROOT/build/release/conclave_planted"
+}
+
+# Needs conclave, conclave-sim, conclave-explore and conclave-scenario.
+simulations_long() {
+  rm -f "$SIM_OUT"/*.json
+  counted_phase "long simulation" sim_cases campaigns long
+  check "simulation minimums" "$PYTHON" "$ROOT/tools/sim_gate.py" "$SIM_OUT"
+  counted_phase "deep exploration" sim_cases explorations 1000000
+  counted_phase "more scenario seeds" sim_cases scenario_seeds 2..3
+}
+
+# Needs conclave_planted and planted_tests.
+planted_bugs_long() {
+  counted_phase "planted unit tests" plants verify "$ROOT/build/release"
+  counted_phase "hunts for rare bugs" hunt_plants --rare
 }
 
 # The same seeds, compiled by clang with sanitizers, give the same traces: on either engine, and while members change.
