@@ -8,8 +8,9 @@ import urllib.request
 
 from harness.cases import expect
 from harness.cell import HOST, conclave_binary, free_ports, wait_for
+from harness.timing import hang_guard
 
-DEADLINE_S = 20
+DEADLINE_S = hang_guard(20)
 
 
 class Agent:
@@ -33,7 +34,7 @@ class Agent:
 
     def get(self, path: str, method: str = "GET") -> dict[str, object]:
         request = urllib.request.Request(f"http://{HOST}:{self.http_port}/v1/{path}", method=method)
-        with urllib.request.urlopen(request, timeout=10) as answer:
+        with urllib.request.urlopen(request, timeout=hang_guard(10)) as answer:
             return dict(json.load(answer))
 
     def rows(self, path: str) -> list[dict[str, object]]:

@@ -29,7 +29,7 @@ import time
 
 from harness.children import child
 from harness.isolation import isolate
-from harness.timing import election_settings, hang_guard
+from harness.timing import election_settings, hang_guard, stretched
 
 isolate()
 
@@ -42,29 +42,41 @@ class EnsembleError(Exception):
     """A deadline passed or a process ended that should run. The text says which and shows its log."""
 
 
+def _reserve(port):
+    """Returns whether the port was free. No other test gets it while this process lives."""
+    name = socket.socket(socket.AF_UNIX)
+    with socket.socket() as s:
+        s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            name.bind(f"\0conclave test port {port}")
+            s.bind((HOST, port))
+        except OSError:
+            name.close()
+            return False
+    _ports_given[port] = name
+    return True
+
+
 def free_ports(count):
     """Ports nobody listens on now, below the range the kernel draws client ports from, and never twice to tests that run."""
     ports = []
     candidate = 10000 + os.getpid() * 37 % 20000
     while len(ports) < count:
         candidate = candidate + 1 if candidate < 32000 else 10000
-        if candidate in _ports_given:
-            continue
-        name = socket.socket(socket.AF_UNIX)
-        with socket.socket() as s:
-            s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            try:
-                name.bind(f"\0conclave test port {candidate}")
-                s.bind((HOST, candidate))
-            except OSError:
-                name.close()
-                continue
-        _ports_given[candidate] = name
-        ports.append(candidate)
+        if candidate not in _ports_given and _reserve(candidate):
+            ports.append(candidate)
     return ports
 
 
-def four_letter_word(port, word, timeout=2.0, host=HOST):
+def free_base_port():
+    """Returns a --base-port for `conclave dev`, and reserves the ports that three replicas derive from it."""
+    while True:
+        base, = free_ports(1)
+        if all(_reserve(base + kind + replica) for kind in (0, 9, 100, 300) for replica in range(3) if kind + replica):
+            return base
+
+
+def four_letter_word(port, word, timeout=stretched(2), host=HOST):
     """The answer to a four-letter word, or None when the server is not there."""
     try:
         with socket.create_connection((host, port), timeout=timeout) as s:

@@ -12,8 +12,9 @@ from harness.cases import expect
 from harness.cell import HOST
 from harness.keys_cell import KeysCell
 from harness.superuser import SUPER_LOGIN
+from harness.timing import hang_guard
 
-SOON_S = 20
+SOON_S = hang_guard(20)
 
 
 class Page:

@@ -12,6 +12,8 @@ import random
 import struct
 import time
 
+from harness.timing import hang_guard
+
 CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_CHILDREN, SYNC, PING, GET_CHILDREN2, CLOSE = 1, 2, 3, 4, 5, 8, 9, 11, 12, -11
 PERSISTENT, EPHEMERAL, SEQUENTIAL = 0, 1, 2
 NO_NODE, BAD_VERSION, NODE_EXISTS = -101, -103, -110
@@ -92,6 +94,7 @@ class Client(asyncio.Protocol):
 
     async def connect(self, deadline_s=30.0):
         """Connects to any of the servers, going round, and resumes or opens the session. SessionExpired is final."""
+        deadline_s = hang_guard(deadline_s)
         deadline = time.monotonic() + deadline_s
         loop = asyncio.get_running_loop()
         reason = "no try"

@@ -10,7 +10,7 @@ from kazoo.handlers.threading import KazooTimeoutError
 
 from harness.cases import expect
 from harness.cell import wait_for
-from harness.kazoo_clients import end
+from harness.kazoo_clients import Kazoo, end
 from harness.mixed_ensemble import MixedEnsemble
 from harness.trees import differences, everything
 
@@ -18,7 +18,7 @@ DEADLINE_S = 60
 
 
 def connect(hosts: str) -> KazooClient:
-    client = KazooClient(hosts=hosts, timeout=10, randomize_hosts=False, auth_data=[("digest", "ann:secret")])
+    client = Kazoo(hosts, timeout=10, randomize_hosts=False, auth_data=[("digest", "ann:secret")])
     client.start(timeout=DEADLINE_S)
     return client
 

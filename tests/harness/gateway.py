@@ -7,10 +7,11 @@ import time
 from harness.cases import Failed, expect
 from harness.cell import HOST, free_ports
 from harness.children import child
+from harness.timing import STALL_S, hang_guard
 
-CLIENT_TIMEOUT_S = 3.0
-GRACE_S = 3.0
-DEADLINE_S = 15
+CLIENT_TIMEOUT_S = STALL_S + 1
+GRACE_S = STALL_S
+DEADLINE_S = hang_guard(15)
 
 
 class Process:
@@ -30,6 +31,7 @@ class Process:
 
     def until(self, start, deadline_s=DEADLINE_S):
         """The next line that starts so."""
+        deadline_s = hang_guard(deadline_s)
         deadline = time.monotonic() + deadline_s
         while True:
             try:

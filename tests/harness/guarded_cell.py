@@ -6,6 +6,7 @@ from kazoo.client import KazooClient
 
 from harness.cases import expect
 from harness.cell import Replica, free_ports
+from harness.kazoo_clients import Kazoo
 from harness.secure_cell import SecureCell
 
 # Each is looked for as it is and in the forms in which bytes are printed.
@@ -49,5 +50,5 @@ def digest(user: str, password: str) -> str:
 
 def client_of(cell: SecureCell, user: str = "", password: str = "") -> KazooClient:
     login = {"mechanism": "DIGEST-MD5", "username": user, "password": password} if user else None
-    client = KazooClient(cell.hosts(), timeout=10, sasl_options=login)
+    client = Kazoo(cell.hosts(), sasl_options=login)
     return client

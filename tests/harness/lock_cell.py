@@ -7,7 +7,9 @@ from typing import Optional
 from harness.cases import expect
 from harness.cell import Cell, Replica, build_folder
 from harness.certificates import Authority
+from harness.lock_commands import SHORT_LEASES
 from harness.program import Program
+from harness.timing import hang_guard
 
 THREADS, ROUNDS = 3, 60
 Files = tuple[str, str, str]  # authorities, certificate, key
@@ -20,7 +22,7 @@ class LockCell(Cell):
     def __init__(self, lock_service: str) -> None:
         self.lock_service = lock_service
         self.signer: Optional[Authority] = None
-        super().__init__(settings={"conclave.chubby.lease_ms": 2000, "conclave.chubby.unopened_grace_ms": 3000})
+        super().__init__(settings=SHORT_LEASES)
 
     def configure(self, replica: Replica) -> None:
         if self.signer is None:
@@ -61,7 +63,7 @@ class LockCell(Cell):
 
     def expect_of(self, command: list[str], code: int, said: str, text: str = "", **environment: str) -> None:
         done = subprocess.run([str(self.binary), *command], input=text, env=os.environ | environment,
-                              capture_output=True, text=True, timeout=30, check=False)
+                              capture_output=True, text=True, timeout=hang_guard(30), check=False)
         expect(done.returncode == code and said in done.stdout + done.stderr, f"not {code}, {said}: {done}")
 
     def plain_connections(self) -> int:

@@ -5,8 +5,10 @@ import subprocess
 
 from harness.cases import expect
 from harness.program import Program
+from harness.timing import STALL_S
 
-LEASE_S = 2.0
+LEASE_S = STALL_S
+SHORT_LEASES = {"conclave.chubby.lease_ms": LEASE_S * 1000, "conclave.chubby.unopened_grace_ms": LEASE_S * 1500}
 
 
 class Commands:

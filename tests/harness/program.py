@@ -6,8 +6,9 @@ import threading
 import time
 
 from harness.cases import Failed
+from harness.timing import hang_guard, stretched
 
-DEADLINE_S = 20
+DEADLINE_S = hang_guard(20)
 
 
 class Program:
@@ -30,6 +31,9 @@ class Program:
 
     def line(self, deadline_s=DEADLINE_S):
         """The next line; None at the end."""
+        return self._line_within(hang_guard(deadline_s))
+
+    def _line_within(self, deadline_s):
         try:
             return self.lines.get(timeout=deadline_s)
         except queue.Empty:
@@ -38,9 +42,9 @@ class Program:
     def until(self, pattern, deadline_s=DEADLINE_S):
         """The lines up to one that matches."""
         seen = []
-        deadline = time.monotonic() + deadline_s
+        deadline = time.monotonic() + hang_guard(deadline_s)
         while True:
-            line = self.line(max(0.01, deadline - time.monotonic()))
+            line = self._line_within(max(0.01, deadline - time.monotonic()))
             if line is None:
                 raise Failed(f"ended without {pattern}: {seen} {''.join(self.errors)}")
             seen.append(line)
@@ -56,12 +60,12 @@ class Program:
 
     def code(self, deadline_s=DEADLINE_S):
         try:
-            return self.process.wait(deadline_s)
+            return self.process.wait(hang_guard(deadline_s))
         except subprocess.TimeoutExpired:
             raise Failed(f"does not end: {''.join(self.errors)}") from None
 
     def error_text(self):
-        self.error_reader.join(5)
+        self.error_reader.join(5 if self.process.poll() is None else stretched(5))
         return "".join(self.errors)
 
     def __enter__(self):

@@ -3,10 +3,11 @@ import socket
 import struct
 
 from harness.cell import HOST
+from harness.timing import hang_guard
 
 
 def connect(port: int, source: str = HOST) -> socket.socket:
-    return socket.create_connection((HOST, port), timeout=10, source_address=(source, 0))
+    return socket.create_connection((HOST, port), timeout=hang_guard(10), source_address=(source, 0))
 
 
 def frame(body: bytes) -> bytes:

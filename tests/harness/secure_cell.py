@@ -6,6 +6,8 @@ from kazoo.client import KazooClient
 
 from harness.cell import HOST, Cell, Replica, free_ports
 from harness.certificates import HOSTS, Authority
+from harness.kazoo_clients import Kazoo
+from harness.timing import hang_guard
 
 
 class SecureCell(Cell):
@@ -38,14 +40,13 @@ class SecureCell(Cell):
     def client(self, files: tuple[str, str] | tuple[None, None] = (None, None)) -> KazooClient:
         """kazoo, as its users have it."""
         hosts = ",".join(f"{HOST}:{port}" for port in self.secure_ports)
-        return KazooClient(hosts, timeout=10, use_ssl=True, ca=str(self.directory / "authority.pem"), certfile=files[0],
-                           keyfile=files[1])
+        return Kazoo(hosts, use_ssl=True, ca=str(self.directory / "authority.pem"), certfile=files[0], keyfile=files[1])
 
     def connect(self, port: int = 0, host: str = "localhost") -> ssl.SSLSocket:
         """As a client that checks the server's certificate; port 0: that for TLS."""
         context = ssl.create_default_context(cafile=str(self.directory / "authority.pem"))
         context.load_cert_chain(*self.signer().files("client"))
-        plain = socket.create_connection((HOST, port or self.secure_port()), timeout=10)
+        plain = socket.create_connection((HOST, port or self.secure_port()), timeout=hang_guard(10))
         return context.wrap_socket(plain, server_hostname=host)
 
     def shown(self, port: int = 0, host: str = "localhost") -> str:

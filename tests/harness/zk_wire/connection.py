@@ -2,6 +2,7 @@
 import socket
 import struct
 
+from harness.timing import hang_guard
 from harness.zk_wire import protocol
 
 HEADER = struct.Struct(">iqi")
@@ -14,8 +15,8 @@ class Closed(Exception):
 class Connection:
     """Opens the socket and says hello; `hello` holds the server's answer."""
 
-    def __init__(self, port, timeout_ms=40000, session=0, password=b"\0" * 16, last_zxid=0, read_only=False, deadline_s=20,
-                 host="127.0.0.1"):
+    def __init__(self, port, timeout_ms=40000, session=0, password=b"\0" * 16, last_zxid=0, read_only=False,
+                 deadline_s=hang_guard(20), host="127.0.0.1"):
         self.xid = 0
         try:
             self.socket = socket.create_connection((host, port), timeout=deadline_s)
