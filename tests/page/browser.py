@@ -12,6 +12,8 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
+from harness.timing import hang_guard
+
 # None of what a browser does by itself, and no name is looked up: it reaches this machine alone.
 ARGUMENTS = ["--headless=new", "--disable-background-networking", "--disable-component-update", "--disable-sync",
              "--no-first-run", "--disable-quic", "--disable-gpu", "--disable-dev-shm-usage", "--disable-extensions",
@@ -20,6 +22,9 @@ ARGUMENTS = ["--headless=new", "--disable-background-networking", "--disable-com
 EMPTY_START = {"session": {"restore_on_startup": 4, "startup_urls": ["about:blank"]}}
 KEYS = {"Left": "\ue012", "Right": "\ue014", "Up": "\ue013", "Down": "\ue015", "Tab": "\ue004", "Enter": "\ue007",
         "Escape": "\ue00c", "Space": " ", "Home": "\ue011", "End": "\ue010", "Control": "\ue009", "Shift": "\ue008"}
+COMMAND_TIMEOUT_S = hang_guard(90)
+# Preact runs effects, which attach key handlers and move the focus, in a task after the next frame.
+RENDERED = "await new Promise((next) => requestAnimationFrame(() => setTimeout(next)));"
 
 
 class Browser:
@@ -33,7 +38,8 @@ class Browser:
         self.url = f"http://127.0.0.1:{port}/session"
         arguments = [*ARGUMENTS, f"--user-data-dir={self.profile}", *(["--no-sandbox"] if os.geteuid() == 0 else [])]
         wanted = {"browserName": "chrome", "goog:chromeOptions": {"args": arguments, "prefs": EMPTY_START},
-                  "goog:loggingPrefs": {"browser": "ALL", "performance": "ALL"}}
+                  "goog:loggingPrefs": {"browser": "ALL", "performance": "ALL"},
+                  "timeouts": {"script": int(COMMAND_TIMEOUT_S * 1000)}}
         self.url += "/" + self.ask("", {"capabilities": {"alwaysMatch": wanted}})["sessionId"]
 
     def __enter__(self) -> Browser:
@@ -44,7 +50,7 @@ class Browser:
             self.ask("", method="DELETE")
         finally:
             self.driver.terminate()
-            self.driver.wait(10)
+            self.driver.wait(hang_guard(10))
             shutil.rmtree(self.profile, ignore_errors=True)
 
     def ask(self, path: str, body: dict[str, Any] | None = None, method: str = "POST") -> Any:
@@ -52,7 +58,7 @@ class Browser:
         data = None if method == "DELETE" else json.dumps(body or {}).encode()
         request = urllib.request.Request(self.url + path, data, {"Content-Type": "application/json"}, method=method)
         try:
-            with urllib.request.urlopen(request, timeout=90) as response:
+            with urllib.request.urlopen(request, timeout=COMMAND_TIMEOUT_S) as response:
                 return json.load(response)["value"]
         except urllib.error.HTTPError as error:
             raise RuntimeError(json.load(error)["value"]["message"].splitlines()[0]) from error
@@ -66,6 +72,7 @@ class Browser:
                       mobile=width < 600)
         self.devtools("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": theme},
                                                               {"name": "prefers-reduced-motion", "value": "reduce"}])
+        self.run(2 * RENDERED)  # The page learns its size in one frame, and is drawn again in the next.
 
     def open(self, url: str) -> None:
         self.ask("/url", {"url": "about:blank"})  # another # alone would not load the page anew
@@ -82,9 +89,10 @@ class Browser:
 
     def until(self, condition: str, seconds: float = 30) -> None:
         """Waits for an expression to be true, a frame of the browser at a time."""
+        seconds = hang_guard(seconds)
         if not self.run(f"const end = Date.now() + {seconds * 1000};"
                         f"while (!({condition})) {{ if (Date.now() > end) return false;"
-                        "await new Promise((next) => setTimeout(next, 10)); } return true;"):
+                        f"await new Promise((next) => setTimeout(next, 10)); }} {RENDERED} return true;"):
             raise RuntimeError(f"after {seconds} s, this is still false: {condition}")
 
     def press(self, *keys: str) -> None:
@@ -95,6 +103,7 @@ class Browser:
             actions += [{"type": "keyDown", "value": each} for each in held]
             actions += [{"type": "keyUp", "value": each} for each in reversed(held)]
         self.ask("/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": actions}]})
+        self.run(RENDERED)
 
     def picture(self, path: Path) -> None:
         """All of the page as PNG, also what is below the window."""

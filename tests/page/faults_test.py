@@ -148,7 +148,6 @@ class Breaker(Page):
         for width in 1280, 390:
             for theme in "light", "dark":
                 self.browser.look(width, theme)
-                self.browser.run("await new Promise((next) => setTimeout(next, 200));")
                 self.browser.picture(PICTURES / f"{name}-{width}-{theme}.png")
                 self.check(f"{name} at {width} px")
 

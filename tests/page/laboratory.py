@@ -14,7 +14,8 @@ DRAWN = "document.querySelector('svg[role=img]') && !document.querySelector('.bu
 @contextmanager
 def laboratory() -> Iterator[str]:
     """The address of a `conclave lab`."""
-    process = subprocess.Popen([conclave_binary(), "lab", "--port", "0"], text=True, stdout=subprocess.PIPE)
+    process = subprocess.Popen([conclave_binary(), "lab", "--port", "0", "--seconds", "600"], text=True,
+                               stdout=subprocess.PIPE)
     assert process.stdout
     try:
         yield process.stdout.readline().removeprefix("Laboratory: ").partition("#")[0].strip()

@@ -13,6 +13,7 @@ from harness.cases import expect, run_chosen
 from harness.cell import HOST
 from harness.console import ConsoleCell
 from harness.superuser import SUPER_LOGIN
+from harness.timing import STALL_S
 from laboratory import PICTURES, Page
 
 PREFIX = "/ops/conclave"
@@ -52,7 +53,7 @@ def behind_ingress():
         proxy.target = cell.replicas[1].http_port
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         api = cell.api()
-        api.call("lease/grant", ID=1, TTL=2)
+        api.call("lease/grant", ID=1, TTL=STALL_S)
         api.put(b"/registry/leases/kube-node-lease/worker-1", lease=1)
         api.put_many({b"/registry/pods/kube-system/coredns-5d78c9869d-%05d" % n: b"x" * 2000 for n in range(12)})
         for value in b"replicas: 2", b"replicas: 3":
