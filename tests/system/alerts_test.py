@@ -12,6 +12,7 @@ import urllib.request
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, ROOT, Cell, wait_for
 from harness.debian_packages import promtool_program
+from harness.timing import hang_guard
 
 RULES = ROOT / "packaging/prometheus/alerts.yml"
 ALERTS = re.findall(r"alert: (\w+)", RULES.read_text())
@@ -47,7 +48,8 @@ HARMLESS = [("conclave_tree_bytes_max", 0), ("conclave_certificate_expiry_second
 
 def scrape(cell, number):
     """Returns (name, labels, value) for each sample."""
-    with urllib.request.urlopen(f"http://{HOST}:{cell.replicas[number].http_port}/metrics", timeout=20) as page:
+    url = f"http://{HOST}:{cell.replicas[number].http_port}/metrics"
+    with urllib.request.urlopen(url, timeout=hang_guard(20)) as page:
         found = re.findall(r"(?m)^(\w+)(?:\{(.*)\})? (\S+)$", page.read().decode())
     return [("up", "", "1"), *(sample for sample in found if sample[0] in RULES.read_text())]
 
@@ -80,10 +82,11 @@ def rules():
 
         def healthy_master():
             samples = scrape(cell, cell.wait_serving())
-            is_backed_up = ("conclave_backup_time_seconds", "", "0") not in samples
+            is_backed_up = all((f"conclave_backup_{name}_seconds", "", "0") not in samples
+                               for name in ("time", "archive_time"))
             return ("synced_followers", "", "2") in samples and is_backed_up and samples
 
-        samples = wait_for(healthy_master, 30, "a master with two followers and a backup")
+        samples = wait_for(healthy_master, 30, "a master with two followers and a backup", 0.2)
         scenarios = [scenario(samples, alert, **{name: value}) for alert, name, value in FAULTS]
         scenarios += [scenario(samples, None), *(scenario(samples, None, **{name: value}) for name, value in HARMLESS)]
         scenarios.append(scenario([*samples, ("conclave_build_info", 'build="other"', 1)], "ConclaveUpgradeUnfinished"))

@@ -21,11 +21,12 @@ from kazoo.security import make_acl, make_digest_acl
 
 from harness.cases import Failed, expect, run_chosen
 from harness.cell import HOST, Cell, Replica, four_letter_word, free_ports, wait_for
-from harness.kazoo_clients import end
+from harness.kazoo_clients import Kazoo, end
 from harness.lock_commands import Commands
+from harness.timing import hang_guard
 from harness.zk_ensemble import LOGGER, ZooKeeperEnsemble
 
-SOON_S = 20
+SOON_S = hang_guard(20)
 # As Elastic's parser of ZooKeeper's audit log takes a line apart: time, level, class, and words that are key=value.
 LINE = re.compile(r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\s+INFO\s+\S+:\s+(?P<fields>.*)$")
 # What ZooKeeper records, and we do by the same names.
@@ -62,8 +63,8 @@ def refused(call: Callable[[], object]) -> None:
 
 
 def client_of(replica: Replica, *users: str) -> KazooClient:
-    client = KazooClient(replica.address, auth_data=[("digest", user) for user in users])
-    client.start(timeout=SOON_S)
+    client = Kazoo(replica.address, auth_data=[("digest", user) for user in users])
+    client.start()
     return client
 
 

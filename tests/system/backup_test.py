@@ -28,17 +28,17 @@ import sys
 import threading
 import time
 
-from kazoo.client import KazooClient, KazooState
+from kazoo.client import KazooState
 from kazoo.exceptions import KazooException
-from kazoo.retry import KazooRetry
 
 from harness.cases import Failed, expect, options, run_cases
 from harness.cell import HOST, Cell, Replica, wait_for
 from harness.commands import incarnation_in
-from harness.kazoo_clients import end
+from harness.kazoo_clients import Kazoo, end
 from harness.superuser import SUPER, SUPER_DIGEST
+from harness.timing import hang_guard
 
-DEADLINE_S = 30
+DEADLINE_S = hang_guard(30)
 WRITERS = 3
 
 
@@ -48,11 +48,10 @@ class Writer(threading.Thread):
     def __init__(self, number: int, hosts: str) -> None:
         super().__init__(daemon=True)
         self.base = f"/w{number}"
-        retry = KazooRetry(max_tries=-1, delay=0.1, max_delay=0.5)
-        self.client = KazooClient(hosts=hosts, timeout=10, connection_retry=retry)
+        self.client = Kazoo(hosts)
         self.states: list[str] = []
         self.client.add_listener(self.states.append)
-        self.client.start(timeout=DEADLINE_S)
+        self.client.start()
         self.client.create(self.base)
         self.client.create(f"{self.base}-lives", ephemeral=True)
         self.acknowledged = 0
@@ -63,6 +62,7 @@ class Writer(threading.Thread):
             while True:
                 self.client.create(f"{self.base}/{self.acknowledged:08}")
                 self.acknowledged += 1
+                time.sleep(0.005)
         except KazooException:
             pass  # the cell is gone
 
@@ -96,8 +96,8 @@ class Losing(Cell):
 
     def check_writes(self, number: int, acknowledged: dict[str, int]) -> None:
         """Of every writer the nodes up to some number are there, and all of those that were acknowledged."""
-        client = KazooClient(hosts=self.replicas[number].address, timeout=10)
-        client.start(timeout=DEADLINE_S)
+        client = Kazoo(self.replicas[number].address)
+        client.start()
         try:
             client.sync("/")
             for base, count in acknowledged.items():
@@ -179,7 +179,8 @@ def restore(engine: str) -> None:
         began = time.monotonic()
         cell.conclave("backup", "save", backup, "--from", source)
         print(f"  saved in {time.monotonic() - began:.1f} s while clients wrote")
-        wait_for(lambda: all(w.acknowledged > 2 * acknowledged[w.base] for w in cell.writers), DEADLINE_S, "they go on")
+        wait_for(lambda: all(w.acknowledged > acknowledged[w.base] + 300 for w in cell.writers), DEADLINE_S,
+                 "they go on")
         cell.conclave("backup", "archive", archive, "--from", source)
         cell.kill()
         for replica in cell.replicas.values():
@@ -210,8 +211,8 @@ def archive(engine: str) -> None:
             return json.loads(done.stdout)["restorable"] if done.returncode == 0 else []
 
         def archived(path: str) -> int:
-            client = KazooClient(hosts=cell.hosts(), timeout=10)
-            client.start(timeout=DEADLINE_S)
+            client = Kazoo(cell.hosts())
+            client.start()
             zxid = client.create(path, include_data=True)[1].czxid
             end(client)
             wait_for(lambda: any(int(span["last_transaction"], 16) >= zxid for span in spans()), DEADLINE_S,
@@ -269,7 +270,7 @@ def stale(engine: str) -> None:
                 said = cell.conclave("backup", *command, "--from", directory, code=1)
                 expect(why in said and not backup.exists(), f"{command} does not say `{why}`: {said}")
 
-        cell.conclave("member", "remove", "--servers", cell.hosts(stayer), leaver)
+        cell.conclave("member", "remove", "--servers", cell.hosts(leaver), leaver)  # It must know of its removal.
         refused(cell.replicas[leaver].data_dir, "not a member")
         cell.kill()
 
@@ -335,8 +336,8 @@ def network(engine: str) -> None:
 def check_newest(cell: Losing) -> None:
     """A write is in what is saved from the disk of any replica right after it was acknowledged, while nothing else is
     written that would take it along."""
-    client = KazooClient(hosts=cell.hosts(), timeout=10)
-    client.start(timeout=DEADLINE_S)
+    client = Kazoo(cell.hosts())
+    client.start()
     try:
         for number in range(3):
             client.create(f"/before-{number}")

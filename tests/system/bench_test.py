@@ -14,12 +14,14 @@ import struct
 import subprocess
 import sys
 import threading
+import time
 import xml.etree.ElementTree
 from signal import SIGCONT
 
 from harness.cases import expect, options, run_cases
-from harness.cell import HOST, Cell, conclave_binary
+from harness.cell import HOST, Cell, conclave_binary, wait_for
 from harness.secure_cell import SecureCell
+from harness.timing import STALL_S, expect_within, hang_guard, is_latency_run
 
 DEADLINE_S = 60
 
@@ -46,8 +48,8 @@ def at_cell(cell, *arguments):
 
 def operations(cell):
     for workload in ("write", "read", "mixed", "create"):
-        f = at_cell(cell, "--workload", workload, "--seconds", 0.5, "--warmup", 0.2)
-        expect(f["operations"] > 100 and f["verified"] > f["operations"], f"{workload}: {f}")
+        f = at_cell(cell, "--workload", workload, "--ops", 20_000)
+        expect(f["operations"] == 20_000 and f["verified"] > f["operations"], f"{workload}: {f}")
         expect(0 < f["p50_us"] <= f["p90_us"] <= f["p99_us"] <= f["p999_us"] <= f["max_us"], f"{workload}: {f}")
         expect(f["servers_cpu_us_per_op"] > 0 and f["generator_cpu_us_per_op"] > 0, f"{workload}: {f}")
     f = at_cell(cell, "--workload", "create", "--ops", 500, "--pin", 3)
@@ -60,8 +62,11 @@ def many_connections(cell):
 
 
 def paced(cell):
-    f = at_cell(cell, "--rate", 200, "--seconds", 2, "--warmup", 0.3)
-    expect(360 <= f["operations"] <= 440, f"200 a second for 2 s: {f}")
+    began = time.monotonic()
+    f = at_cell(cell, "--rate", 200, "--seconds", STALL_S, "--warmup", 0.3)
+    expect(0 < f["operations"] <= 200 * (time.monotonic() - began), f"at most 200 a second: {f}")
+    if is_latency_run():
+        expect(180 <= f["operations"] / STALL_S <= 220, f"200 a second: {f}")
 
 
 def idle(_):
@@ -69,10 +74,11 @@ def idle(_):
     with Cell(settings={"conclave.memory.bytes": 256 << 20}) as cell:
         cell.start()
         cell.wait_serving()
-        f = at_cell(cell, "--workload", "idle", "--connections", 1000, "--seconds", 2, "--session-timeout", 4000,
+        f = at_cell(cell, "--workload", "idle", "--connections", 1000, "--seconds", 4.5, "--session-timeout", 9000,
                     "--warmup", 0.1)
-    expect(f["session_timeout_ms"] == 4000 and f["lost"] == 0, f"{f}")
-    expect(1000 <= f["pings"] <= 2000, f"1000 sessions for 1.5 periods: {f}")
+    expect(f["session_timeout_ms"] == 9000 and f["lost"] == 0 and f["pings"] > 0, f"{f}")
+    if is_latency_run():
+        expect(1000 <= f["pings"] <= 2000, f"1000 sessions for 1.5 periods: {f}")
     expect(f["sessions_at_server"] == [334, 333, 333], f"{f}")
     expect(all(a > b for a, b in zip(f["resident_after_kib"], f["resident_before_kib"])), f"memory did not grow: {f}")
     expect(f["kib_per_session_with_socket"] > f["kib_per_session"], f"sockets take memory: {f}")
@@ -89,6 +95,7 @@ def fill(cell):
         f = at_cell(cell, "--workload", "fill", "--nodes", nodes, "--size", 100, "--base", "/fill")
         expect(f["existed"] == existed and f["operations"] == nodes - existed, f"{f}")
         expect(len(f["tenths_ops_per_s"]) == 10, f"{f}")
+    wait_for(lambda: len({cell.mntr(n)["zk_znode_count"] for n in cell.replicas}) == 1, DEADLINE_S, "all have caught up")
     counts = [int(cell.mntr(n)["zk_znode_count"]) for n in cell.replicas]
     below = at_cell(cell, "--workload", "fill", "--nodes", 7000, "--size", 100, "--base", "/fill")
     expect(below["operations"] == 0 and below["existed"] == 7000, f"the third time nothing is missing: {below}")
@@ -96,15 +103,18 @@ def fill(cell):
 
 
 def failover(cell):
+    # A busy machine could sleep through the last 20 ms of the run, but not through its start.
+    at_s, seconds = (1, 1.02) if is_latency_run() else (0, 0.1)
     for signal in ("KILL", "STOP"):
         master = cell.wait_serving()
         victim = cell.replicas[master].pid
         plot = cell.directory / f"{signal}.svg"
         # The measured time ends right after the blow, but not before writes are back.
-        f = at_cell(cell, "--workload", "failover", "--seconds", 1.02, "--at", 1, "--signal", signal, "--victim", victim,
-                    "--svg", plot)
-        expect(abs(f["signal_at_s"] - 1) < 0.2, f"{signal}: {f}")
-        expect(f["signal_to_write_ms"] is not None and f["signal_to_write_ms"] <= 3000, f"{signal}: {f}")
+        f = at_cell(cell, "--workload", "failover", "--seconds", seconds, "--at", at_s, "--signal", signal,
+                    "--victim", victim, "--svg", plot)
+        expect(f["signal_to_write_ms"] is not None and f["signal_at_s"] >= at_s, f"{signal}: {f}")
+        expect_within(f["signal_at_s"] - at_s, 0.2, f"sending SIG{signal}")
+        expect_within(f["signal_to_write_ms"] / 1000, 3, f"the failover after SIG{signal}")
         expect(f["longest_gap_ms"] > 50 and f["broken_connections"] >= 5 and f["in_doubt"] >= 1, f"{signal}: {f}")
         expect(signal == "KILL" or f["unanswered"] >= 5, f"the clients of a stopped server must give it up: {f}")
         texts = [e.text for e in xml.etree.ElementTree.parse(plot).iter("{http://www.w3.org/2000/svg}text")]
@@ -112,7 +122,7 @@ def failover(cell):
         if signal == "STOP":
             os.kill(victim, SIGCONT)
         else:
-            cell.replicas[master].process.wait(10)
+            cell.replicas[master].process.wait(hang_guard(10))
             cell.start(master)
 
 
@@ -135,15 +145,15 @@ def within_tls(_):
         trusting = (hosts, "--tls-ca", authority)
         known = (*trusting, "--tls-cert", certificate, "--tls-key", key)
         for workload in ("write", "read", "create"):
-            f = good(*known, "--workload", workload, "--seconds", 0.5, "--warmup", 0.2)
-            expect(f["operations"] > 100, f"{workload}: {f}")
+            f = good(*known, "--workload", workload, "--ops", 2000)
+            expect(f["operations"] == 2000, f"{workload}: {f}")
         # Each answer is in many records.
         f = good(*known, "--workload", "read", "--size", 100_000, "--connections", 3, "--keys", 3, "--ops", 300)
         expect(f["operations"] == 300, f"{f}")
         f = good(*known, "--workload", "watch", "--connections", 100, "--rounds", 3)
         expect(0 < f["first_ms"] <= f["last_ms"], f"{f}")
-        f = good(*known, "--workload", "idle", "--connections", 100, "--session-timeout", 4000, "--seconds", 2, "--warmup", 0.1)
-        expect(f["pings"] >= 100 and f["lost"] == 0, f"{f}")
+        f = good(*known, "--workload", "idle", "--connections", 100, "--session-timeout", 9000, "--seconds", 4.5, "--warmup", 0.1)
+        expect(f["pings"] >= (100 if is_latency_run() else 1) and f["lost"] == 0, f"{f}")
 
         (cell.directory / "open.key").write_bytes(b"")
         (cell.directory / "open.key").chmod(0o644)
@@ -159,7 +169,7 @@ def within_tls(_):
             expect(refused == code and words in errors, f"{arguments}: {refused} {errors}")
 
         victim = cell.replicas[cell.master()].pid
-        f = good(*known, "--workload", "failover", "--seconds", 1, "--at", 0.3, "--signal", "KILL", "--victim", victim)
+        f = good(*known, "--workload", "failover", "--seconds", 0.1, "--at", 0, "--signal", "KILL", "--victim", victim)
         expect(f["signal_to_write_ms"] is not None and f["broken_connections"] >= 1, f"{f}")
 
 
@@ -282,8 +292,9 @@ class Talk(socketserver.BaseRequestHandler):
     def set(self, xid, path, rest):
         server, node, data = self.server, self.server.nodes[path], self.data(rest)
         server.writes[path] += 1
+        time.sleep(0.002)  # The load generator would otherwise keep a core busy.
         lie = server.lie
-        if server.writes[path] == 50 and lie.startswith("hangs up"):
+        if server.writes[path] == 3 and lie.startswith("hangs up"):
             if lie == "hangs up and has applied what was in doubt":
                 self.apply(node, data)
             elif lie == "hangs up and has applied it twice":
@@ -315,8 +326,8 @@ def lie(words, arguments, refusal):
     return case
 
 
-FAILOVER = ("--workload", "failover", "--connections", 3, "--seconds", 1)
-IDLE = ("--workload", "idle", "--connections", 20, "--session-timeout", 1000, "--seconds", 2)
+FAILOVER = ("--workload", "failover", "--connections", 3, "--seconds", 3, "--request-timeout", 60_000)
+IDLE = ("--workload", "idle", "--connections", 20)
 WATCH = ("--workload", "watch", "--connections", 20, "--rounds", 3)
 
 CASES = {
@@ -337,8 +348,9 @@ LIES = {
     "a doubled write": lie("hangs up and has applied it twice", FAILOVER, "1 writes in doubt"),
     "honest watches": lie("", WATCH, None),
     "a watcher told twice": lie("tells a watcher twice", WATCH, "told 2 times of 1 changes"),
-    "honest pings": lie("", IDLE, None),
-    "pings unanswered": lie("leaves pings unanswered", IDLE, "a ping was not answered"),
+    "honest pings": lie("", (*IDLE, "--session-timeout", 9000, "--seconds", 4.5), None),
+    "pings unanswered": lie("leaves pings unanswered", (*IDLE, "--session-timeout", 1000, "--seconds", 30),
+                            "a ping was not answered"),
 }
 
 

@@ -19,6 +19,7 @@ import time
 from harness.cases import expect, options, run_cases
 from harness.cell import ROOT, conclave_binary, wait_for
 from harness.hosts import Host, connect
+from harness.timing import election_toml
 
 CELLS = "abcd"
 DEADLINE_S = 60
@@ -55,7 +56,7 @@ class Machines:
                     f'[cell]\nname = "{cell}"\n{members}[replica]\nid = {number}\nrank = {RANKS[cell][number - 1]}\n'
                     f'rank_wait_ms = 300\ndata_directory = "{directory}/data/{number}{cell}"\n'
                     f'[storage]\nsegment_bytes = 4194304\n'
-                    f'[consensus]\nengine = "{os.environ.get("CONCLAVE_ENGINE", "paxos")}"\n')
+                    f'[consensus]\nengine = "{os.environ.get("CONCLAVE_ENGINE", "paxos")}"\n{election_toml()}')
             self.start(number)
 
     def start(self, number: int) -> None:
@@ -82,7 +83,7 @@ class Machines:
         return done.stdout
 
     def status(self, *words: str, code: int | None = 0) -> str:
-        return self.conclave("cells", "status", "--config", f"{self.directory}/3", "--timeout", "500", *words,
+        return self.conclave("cells", "status", "--config", f"{self.directory}/3", "--timeout", "2000", *words,
                              code=code)
 
     def wait_for_masters(self, masters: dict[str, list[str]]) -> None:

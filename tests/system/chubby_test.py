@@ -4,7 +4,7 @@ lock, handles and cache while the master is killed again and again.
 
     chubby_test.py [--only NAME] [--kills 20]
 
-Leases last two seconds, so that losing one does not take long. Prints the cases and `N passed, M failed`.
+Leases last four seconds, so that losing one does not take long. Prints the cases and `N passed, M failed`.
 """
 import base64
 import functools
@@ -16,12 +16,12 @@ import signal
 import sys
 import time
 
-from kazoo.client import KazooClient
-
 from harness.cases import expect, options, run_cases
 from harness.cell import Cell, wait_for
-from harness.lock_commands import LEASE_S, Commands
+from harness.kazoo_clients import Kazoo
+from harness.lock_commands import LEASE_S, SHORT_LEASES, Commands
 from harness.program import DEADLINE_S, Program
+from harness.timing import expect_within
 
 # ---- cases
 
@@ -55,14 +55,16 @@ def files(cell, c):
 
 
 def zookeeper(cell, c):
-    client = KazooClient(cell.hosts())
-    client.start(timeout=DEADLINE_S)
+    client = Kazoo(cell.hosts())
+    client.start()
     try:
         client.create("/from-zookeeper", b"z")
         expect(c.good("cat", "/from-zookeeper") == "z", "made by ZooKeeper")
         c.good("put", "/from-zookeeper", "zz")
+        client.sync("/")
         expect(client.get("/from-zookeeper")[0] == b"zz", "changed from here")
         c.good("put", "/from-chubby", "c")
+        client.sync("/")
         expect(client.get("/from-chubby")[0] == b"c", "made here")
         with c.start("events", "/from-chubby") as events:
             events.until("watching")
@@ -85,7 +87,7 @@ def locks(cell, c):
         expect(holder.line() == "/lock", "CONCLAVE_LOCK")
         c.refused(123, "held", "lock", "/lock", "--try", "--", "true")
         c.refused(123, "held", "lock", "/lock", "--try", "--shared", "--", "true")
-        c.refused(123, "not acquired within 300 ms", "lock", "/lock", "--timeout", "300", "--", "true")
+        c.refused(123, "not acquired within 3000 ms", "lock", "/lock", "--timeout", "3000", "--", "true")
         with c.start("lock", "/lock", "--", "echo", "mine now") as waiter:
             def listed():
                 found = [x for x in json.loads(c.good("locks", "--json"))["locks"] if x["path"] == "/lock"]
@@ -102,7 +104,9 @@ def locks(cell, c):
         one.line()
         c.good("lock", "/lock", "--shared", "--try", "--", "true")
         c.refused(123, "held", "lock", "/lock", "--try", "--", "true")
-    code, _, errors = c.run("lock", "/lock", "--timeout", "20000", "--", "/no/such/program")
+        one.finish()
+        expect(one.code() == 0, "the end of the shared holder")
+    code, _, errors = c.run("lock", "/lock", "--timeout", "60000", "--", "/no/such/program")
     expect(code == 127 and "No such file" in errors, f"no such command: {code} {errors}")
     expect(c.run("lock", "/lock", "--", "sh", "-c", "kill -9 $$")[0] == 137, "a command that is killed")
     expect(c.run("lock", "/lock")[0] == 2, "without a command")
@@ -123,7 +127,7 @@ def lost(cell, c):
         c.good("rm", "/lost")
         holder.until("told")
         expect(holder.code() == 124 and "lock is lost" in holder.error_text(), f"a lost lock: {holder.code()} {holder.errors}")
-    with c.start("lock", "/lost", "--kill-after", "300", "--", "sh", "-c", DEAF) as holder:
+    with c.start("lock", "/lost", "--kill-after", "3000", "--", "sh", "-c", DEAF) as holder:
         holder.until("in")
         c.good("rm", "/lost")
         holder.until("told")
@@ -233,7 +237,7 @@ def several(cell, c):
         expect(lines[:2] == ["/ls/local/several/a", "/several/b"], f"names {lines}")
         expect([line.split(" ")[3] for line in lines[2:]] == ["/several/a", "/several/b"], f"sequencers {lines}")
         c.refused(123, "/several/b: .*held", "lock", "/several/b", "/several/0", "--try", "--", "true")
-        c.refused(123, "not acquired within 300 ms", "lock", "/several/b", "/several/0", "--timeout", "300", "--", "true")
+        c.refused(123, "not acquired within 3000 ms", "lock", "/several/b", "/several/0", "--timeout", "3000", "--", "true")
         c.good("lock", "/several/0", "--try", "--", "true")
         holder.finish()
         expect(holder.code() == 0, "the end of the holder")
@@ -279,15 +283,15 @@ def survives(cell, c, kills):
               f"{times[-1] * 1000:.0f} ms, median {times[len(times) // 2] * 1000:.0f} ms; {jeopardies} times in jeopardy")
 
         # No quorum for longer than a lease: jeopardy, and then it was kept all the same.
-        cell.wait_serving()
-        master = cell.master()
+        master = cell.wait_serving()
         other = next(n for n in cell.replicas if n != master)
         with c.start("lock", "/held/paused", "--jeopardy", "pause", "--", "sh", "-c", "echo $$; cat") as paused, \
                 c.start("lock", "/held/stopped", "--jeopardy", "stop", "--", "sh", "-c", TRAP) as stopped:
             command = int(paused.line())
             stopped.until("in")
-            cell.kill(master, other)
-            held.until("^jeopardy", LEASE_S + 3)
+            at = cell.kill(master, other)
+            held.until("^jeopardy")
+            expect_within(time.monotonic() - at, LEASE_S + 3, "noticing the lost quorum")
             wait_for(lambda: process_state(command) == "T", DEADLINE_S, "a command that is paused in jeopardy")
             stopped.until("told")
             time.sleep(LEASE_S)
@@ -332,8 +336,7 @@ def main():
     parser = options(CASES, __doc__)
     parser.add_argument("--kills", type=int, default=20)
     arguments = parser.parse_args()
-    settings = {"conclave.chubby.lease_ms": int(LEASE_S * 1000), "conclave.chubby.unopened_grace_ms": 3000}
-    with Cell(settings=settings) as cell:
+    with Cell(settings=SHORT_LEASES) as cell:
         cell.start()
         cell.wait_serving()
         cases = {name: functools.partial(case, cell, Commands(cell)) for name, case in CASES.items()}

@@ -38,7 +38,7 @@ def status():
         listed = [replica["address"] for replica in result("status", by_name)["replicas"]]
         expect(sorted(listed) == sorted([by_name, cell.hosts(master), cell.hosts(dead)]), str(listed))
         cell.kill(dead)
-        wait_for(lambda: result("status", by_name)["voters_up"] == 2, 20, "the master misses the voter")
+        wait_for(lambda: result("status", by_name)["voters_up"] == 2, 20, "the master misses the voter", 0.1)
         table = run("status", cell.hosts(master)).stdout
         expect(f"{cell.hosts(dead)}: not reachable" in table and "2 of 3 voters" in table, table)
         expect(result("status", by_name, cell.hosts(asked))["voters_up"] == 2, "a replica is counted twice")

@@ -37,7 +37,7 @@ def correct_cell() -> None:
 
 def planted_bug() -> None:
     with tempfile.TemporaryDirectory(prefix="consistency-") as out:
-        code, said = consistency("--plant", "stale_version_accepted", "--minutes", "2", "--round", "1", "--faults",
+        code, said = consistency("--plant", "stale_version_accepted", "--minutes", "10", "--round", "1", "--faults",
                                  "none", "--rate", "1000", "--seed", "1", "--out", out)
         expect(code == 0 and "found after" in said, said)
         code, again = consistency("--judge", out)

@@ -5,6 +5,7 @@ Prints the cases and `N passed, M failed`.
 """
 import base64
 import json
+import signal
 import ssl
 import subprocess
 import sys
@@ -15,6 +16,7 @@ from harness.cases import expect, run_chosen
 from harness.cell import HOST, free_ports, wait_for
 from harness.console import SOON_S, ConsoleCell, Page
 from harness.superuser import SUPER_LOGIN
+from harness.timing import STALL_S
 
 
 def asked(path, **keys):
@@ -97,7 +99,16 @@ def incidents():
         cell.settings |= {"conclave.consensus.election_timeout_min_ms": 15_000,
                           "conclave.consensus.election_timeout_max_ms": 16_000}
         cell.configure(cell.replicas[3])  # it is never elected
+
+        def elect_without_third():
+            """For one election timeout after its start, replica 3 rejects candidates, which ends their campaigns."""
+            cell.replicas[3].process.send_signal(signal.SIGSTOP)
+            cell.wait_serving(1, 2)
+            cell.replicas[3].process.send_signal(signal.SIGCONT)
+
         cell.start()
+        wait_for(lambda: all("role=" in one.log.read_text() for one in cell.replicas.values()), SOON_S, "the bootstrap")
+        elect_without_third()
         cell.wait_open()
         page = cell.page(3)
 
@@ -106,7 +117,7 @@ def incidents():
             return {one["check"]: one["severity"] for one in found if one["check"] != "disk"}
 
         wait_for(lambda: findings().keys() == {"zone", "backup", "settings"}, SOON_S, findings, 0.2)
-        cell.api(3).call("lease/grant", ID=0xabc, TTL=2)
+        cell.api(3).call("lease/grant", ID=0xabc, TTL=STALL_S)
         cell.api(3).put(b"key", lease=0xabc)
         expired, = wait_for(lambda: page.get("/v1/history")["incidents"], SOON_S, "the expired lease", 0.2)
         expect(expired["name"] == "abc" and "Its key was deleted" in expired["why"], str(expired))
@@ -122,6 +133,7 @@ def incidents():
         wait_for(lambda: findings().get("master") == "critical", SOON_S, findings, 0.2)
         time.sleep(2)
         cell.start(1, 2)
+        elect_without_third()
         cell.wait_serving()
 
         def shows_outage(of):
@@ -130,8 +142,10 @@ def incidents():
             last = max(masters, key=lambda change: change["at"])
             return (last["silent_ms"] or 0) > 2000 and "needs a majority" in last["why"]
 
-        said = cell.conclave("why", "master", "--servers", cell.hosts())
-        expect(" s." in said.splitlines()[-2].partition("Writes were unavailable for")[2], said)
+        def why():
+            return cell.conclave("why", "master", "--servers", cell.hosts())
+
+        wait_for(lambda: " s." in why().splitlines()[-2].partition("Writes were unavailable for")[2], SOON_S, why, 0.2)
         for number in cell.replicas:
             wait_for(lambda: shows_outage(cell.page(number)), SOON_S, f"the outage at replica {number}", 0.2)
 

@@ -12,15 +12,15 @@ import subprocess
 import sys
 from typing import Any
 
-from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl, make_digest_acl_credential
 
 from harness.cases import expect, options, run_cases
 from harness.cell import HOST, Cell, wait_for
 from harness.console import Page
-from harness.kazoo_clients import end
+from harness.kazoo_clients import Kazoo, end
+from harness.timing import hang_guard
 
-SOON_S = 10
+SOON_S = hang_guard(10)
 SUPER = "secret"
 MARKUP = "<img src=x onerror=alert(1)>"
 
@@ -43,8 +43,8 @@ def page_itself(cell: Cell) -> None:
 
 
 def tree_and_log(cell: Cell) -> None:
-    client = KazooClient(cell.hosts(1))
-    client.start(SOON_S)
+    client = Kazoo(cell.hosts(1))
+    client.start()
     try:
         client.create(f"/shown/{MARKUP}", b"\x00data", makepath=True)
         client.create("/hidden", b"", acl=[make_digest_acl("ann", "pw", all=True)])
@@ -118,8 +118,8 @@ def transactions_and_registry(cell: Cell) -> None:
     page = Page(cell.replicas[1].http_port)
     expect(page.get("/v1/transactions") == [], "transactions in an empty cell")
     name = "7f3a91" * 4
-    client = KazooClient(cell.hosts(1))
-    client.start(SOON_S)
+    client = Kazoo(cell.hosts(1))
+    client.start()
     record = "conclave transaction 1\nstate committed\ntimeout_ms 10000\nended postgres a\nwaits mariadb b\n"
     client.create(f"/txn/{name}", record.encode(), makepath=True)
     end(client)

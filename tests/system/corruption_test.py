@@ -27,6 +27,7 @@ import time
 from harness.cell import EnsembleError, ensemble, wait_for
 from harness.crash_client import Client, ConnectionLoss, ZooError, addresses, open_client
 from harness.crash_load import make
+from harness.timing import hang_guard
 
 BASE = "/corruption"
 SERVE_DEADLINE_S = 30
@@ -257,10 +258,11 @@ def main():
     parser.add_argument("--verbose", action="store_true")
     args = parser.parse_args()
     # Small snapshots often, so that both kinds of file are there and both are needed.
-    with ensemble(args.system, settings={"snapCount": 500}) as servers:
+    # The journal files are small too, because every sample copies them.
+    with ensemble(args.system, settings={"snapCount": 500, "preAllocSize": 4096}) as servers:
         test = CorruptionTest(args, servers)
         try:
-            asyncio.run(asyncio.wait_for(test.run(), 60 + 45 * args.samples))
+            asyncio.run(asyncio.wait_for(test.run(), hang_guard(60 + 45 * args.samples)))
         except (EnsembleError, ConnectionLoss, ZooError, asyncio.TimeoutError) as e:
             test.problems.append(f"{type(e).__name__} {e}")
         servers.keep = bool(test.problems)

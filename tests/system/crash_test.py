@@ -20,12 +20,13 @@ import sys
 import time
 
 from harness import crash_checker
-from harness.cell import EnsembleError, ensemble
+from harness.cell import EnsembleError, ensemble, wait_for
 from harness.crash_checker import OK, UNKNOWN, History
 from harness.crash_client import Client, ConnectionLoss, ZooError, addresses, open_client
 from harness.crash_load import BASE, IdleSession, Shared, Worker, leave_dead_session, look, make
+from harness.timing import hang_guard
 
-RECOVERY_DEADLINE_S = 30
+RECOVERY_DEADLINE_S = hang_guard(30)
 DEAD_TIMEOUT_MS = 4000  # the shortest that the default tick allows
 
 
@@ -50,7 +51,7 @@ class CrashTest:
     async def run_and_judge(self):
         """All problems. When the run itself breaks off, what the servers hold at that point is judged all the same."""
         try:
-            return await asyncio.wait_for(self.run(), 120 + 20 * self.args.cycles)
+            return await asyncio.wait_for(self.run(), hang_guard(120 + 20 * self.args.cycles))
         except (EnsembleError, ConnectionLoss, ZooError, asyncio.TimeoutError) as e:
             self.problems.append(f"in cycle {self.cycle} (seed {self.args.seed}): {type(e).__name__} {e}")
         try:
@@ -73,6 +74,8 @@ class CrashTest:
         idle = IdleSession(self.shared, self.args.timeout_ms)
         tasks = [asyncio.ensure_future(w.run()) for w in [*workers, idle]]
         try:
+            await off_loop(wait_for, lambda: all(w.client for w in [*workers, idle.worker]), RECOVERY_DEADLINE_S,
+                           "every worker has a session")
             for self.cycle in range(1, self.args.cycles + 1):
                 await self._one_cycle()
                 broken = [t for t in tasks if t.done()]
@@ -244,7 +247,8 @@ def parse(argv):
     parser.add_argument("--workers", type=int, default=6)
     parser.add_argument("--timeout-ms", type=int, default=10000, help="session timeout of the workers")
     parser.add_argument("--pause-s", type=float, default=0.02, help="pause of each lane of a worker between two requests")
-    parser.add_argument("--expiry-bound-s", type=float, default=3.0, help="how late beyond its timeout a session may end")
+    parser.add_argument("--expiry-bound-s", type=float, default=hang_guard(3),
+                        help="how late beyond its timeout a session may end")
     parser.add_argument("--plant-rollback", action="store_true",
                         help="lose acknowledged writes on purpose at the second kill of all: this run must fail")
     parser.add_argument("--verbose", action="store_true")

@@ -4,7 +4,7 @@ answer after a change, members that come and go, and a master that is killed.
 
     dns_test.py [--only NAME] [--kills 5]
 
-Leases last two seconds, so that losing one does not take long. Prints the cases and `N passed, M failed`.
+Leases last four seconds, so that losing one does not take long. Prints the cases and `N passed, M failed`.
 """
 import functools
 import re
@@ -17,11 +17,13 @@ import time
 
 from harness.cases import expect, options, run_cases
 from harness.cell import HOST, Cell, free_ports, wait_for
-from harness.lock_commands import LEASE_S, Commands
+from harness.kazoo_clients import Kazoo
+from harness.lock_commands import LEASE_S, SHORT_LEASES, Commands
 from harness.program import DEADLINE_S, Program
+from harness.timing import STALL_S, expect_within, hang_guard
 
 ZONE = "example.com"
-PATIENCE_MS = 1000
+PATIENCE_MS = STALL_S * 1000
 
 
 class NameServer:
@@ -35,8 +37,8 @@ class NameServer:
 
     def dig(self, *arguments):
         """(status, the records of the answer section as "name ttl type data")"""
-        done = subprocess.run(["dig", f"@{HOST}", "-p", str(self.port), "+tries=1", "+time=10", "+noall", "+comments", "+answer",
-                               *arguments], capture_output=True, text=True, timeout=30, check=False)
+        done = subprocess.run(["dig", f"@{HOST}", "-p", str(self.port), "+tries=1", "+time=25", "+noall", "+comments", "+answer",
+                               *arguments], capture_output=True, text=True, timeout=hang_guard(30), check=False)
         status = re.search(r"status: (\w+)", done.stdout)
         expect(status, f"dig {' '.join(arguments)}: {done.returncode} {done.stdout}{done.stderr}")
         lines = [re.sub(r"\s+", " ", line) for line in done.stdout.splitlines() if line and not line.startswith(";")]
@@ -115,14 +117,12 @@ def fresh(c, server):
 
 def members(c, server):
     """Ephemeral files of a directory: by ZooKeeper's protocol here, as the commands make none."""
-    from kazoo.client import KazooClient
-
     c.good("put", "-p", "-d", "/dns/pool")
     clients = []
     try:
         for i in (1, 2):
-            client = KazooClient(c.cell.hosts())
-            client.start(timeout=DEADLINE_S)
+            client = Kazoo(c.cell.hosts())
+            client.start()
             clients.append(client)
             client.create(f"/dns/pool/member{i}", f"SRV 0 10 {8000 + i} host{i}\n".encode(), ephemeral=True)
         line = [f"pool.{ZONE}. 0 IN SRV 0 10 {8000 + i} host{i}.{ZONE}." for i in (1, 2)]
@@ -165,11 +165,12 @@ def killed(cell, c, server, kills):
         server.expect(f"killed.{ZONE} A", "NOERROR", before)
         master = cell.wait_serving()
         cell.kill(master)
-        until = time.monotonic() + (2 * LEASE_S if i == 1 else 0)  # once for longer than what is cached is good for
+        until = time.monotonic() + (LEASE_S + 1 if i == 1 else 0)  # once for longer than what is cached is good for
         while time.monotonic() < until or not cell.master():
             got = server.dig(f"killed.{ZONE}", "A")
             expect(got in (("NOERROR", before), ("SERVFAIL", [])), f"after kill {i}: {got}")
             refused += got[0] == "SERVFAIL"
+            time.sleep(0.1)
         cell.start(master)
         cell.wait_serving()
         c.good("put", "/dns/killed", f"A 10.3.0.{i}")
@@ -178,10 +179,10 @@ def killed(cell, c, server, kills):
     # Without any replica: SERVFAIL, in time.
     numbers = list(cell.replicas)
     cell.kill()
-    wait_for(lambda: server.dig(f"killed.{ZONE}", "A")[0] == "SERVFAIL", DEADLINE_S, "what is cached is good no longer")
+    wait_for(lambda: server.dig(f"killed.{ZONE}", "A")[0] == "SERVFAIL", DEADLINE_S, "what is cached is good no longer", 0.2)
     began = time.monotonic()
     server.expect(f"killed.{ZONE} A", "SERVFAIL", [])
-    expect(time.monotonic() - began < PATIENCE_MS / 1000 + 1, f"SERVFAIL took {time.monotonic() - began:.1f} s")
+    expect_within(time.monotonic() - began, PATIENCE_MS / 1000 + 1, "SERVFAIL")
     cell.start(*numbers)
     cell.wait_serving()
     wait_for(lambda: server.dig(f"killed.{ZONE}", "A") == ("NOERROR", after), DEADLINE_S, "recovery from the loss of the cell")
@@ -219,8 +220,7 @@ def main():
     parser = options(CASES, __doc__)
     parser.add_argument("--kills", type=int, default=5)
     arguments = parser.parse_args()
-    settings = {"conclave.chubby.lease_ms": int(LEASE_S * 1000), "conclave.chubby.unopened_grace_ms": 3000}
-    with Cell(settings=settings) as cell:
+    with Cell(settings=SHORT_LEASES) as cell:
         cell.start()
         cell.wait_serving()
         commands = Commands(cell)

@@ -11,12 +11,11 @@ import subprocess
 import sys
 import tempfile
 
-from kazoo.client import KazooClient
-
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, Cell, free_ports, wait_for
 from harness.certificates import HOSTS, Authority
 from harness.commands import run
+from harness.kazoo_clients import Kazoo
 from harness.witness_cell import WitnessCell
 
 DEADLINE_S = 40
@@ -67,7 +66,7 @@ def serving(replicas=3, settings=None):
 
 @contextlib.contextmanager
 def client_of(cell):
-    client = KazooClient(cell.hosts(cell.wait_serving()))
+    client = Kazoo(cell.hosts(cell.wait_serving()))
     client.start()
     yield client
     client.stop()
@@ -88,7 +87,7 @@ def finds(cell, check, says="", code=1):
             return not found
         return all(one["check"] == check for one in found) and any(says in one["problem"] for one in found)
 
-    wait_for(holds, DEADLINE_S, lambda: f"only `{check}` with `{says}`: {runs[-1]}")
+    wait_for(holds, DEADLINE_S, lambda: f"only `{check}` with `{says}`: {runs[-1]}", 0.2)
     expect(runs[-1].returncode == (code if json.loads(runs[-1].stdout)["findings"] else 0), str(runs[-1]))
     return runs[-1].stdout
 
@@ -115,9 +114,11 @@ def layout():
     with serving(4) as cell:
         finds(cell, "even", "4 voters")
     for zone, says in (("eu-1a", "in the zone eu-1a"), (None, f"on the host {HOST}")):
-        with serving() as cell:
-            for number in cell.replicas:
-                cell.restart(number, {"conclave.replica.zone": zone})
+        with ZonedCell() as cell:
+            for number, replica in cell.replicas.items():
+                cell.own[number] = {"conclave.replica.zone": zone}
+                cell.configure(replica)
+            cell.begin()
             finds(cell, "zone", f"all 3 voters are {says}")
     with tempfile.TemporaryDirectory() as backups, WitnessCell(
             settings={"conclave.replica.zone": "a", "conclave.backup.directory": backups}) as cell:

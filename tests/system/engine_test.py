@@ -15,8 +15,9 @@ import sys
 
 from harness.cases import expect, run_chosen
 from harness.cell import Cell, wait_for
+from harness.timing import hang_guard
 
-DEADLINE_S = 30
+DEADLINE_S = hang_guard(30)
 NAMES = {"paxos": "Multi-Paxos", "raft": "Raft", "zab": "Zab"}
 
 
@@ -122,7 +123,8 @@ def peers(cell, engine, other):
             reason = f"replica {connects} runs {names[connects]}, replica {accepts} of this cell runs {names[accepts]}"
             wait_for(lambda: "a peer refused the connection" in said(connects) and reason in said(connects), DEADLINE_S,
                      lambda: f"\"{reason}\" at replica {connects}: {said(connects)}")
-            expect("refused a peer" in said(accepts), f"replica {accepts} does not say that it refused: {said(accepts)}")
+            wait_for(lambda: "refused a peer" in said(accepts), DEADLINE_S,
+                     lambda: f"replica {accepts} does not say that it refused: {said(accepts)}")
         cell.wait_serving(*rest)
         set_and_get(cell, rest[0], f"without {number}")
         expect(replica.running() and cell.mode(number) is None, f"replica {number} serves: {cell.mode(number)}")

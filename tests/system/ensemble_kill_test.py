@@ -31,7 +31,7 @@ STARTS_SOON = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 VANISHES = """
 import os, sys
 from kazoo.client import KazooClient
-client = KazooClient(hosts=sys.argv[1], timeout=5)
+client = KazooClient(hosts=sys.argv[1], timeout=10)
 client.start(timeout=60)
 client.create(sys.argv[2], ephemeral=True, makepath=True)
 os._exit(0)
@@ -166,6 +166,7 @@ def run(arguments: argparse.Namespace) -> str:
         for number in ensemble.replicas:
             let_lead(ensemble, writer, killer, number)
             print(f"  server {number} led", flush=True)
+        wait_for(lambda: holder.connected, DEADLINE_S, "the client that lives reconnects")
         expect(holder.client_id == session and holder.exists("/held"), "a client that lives lost its session")
         wait_for(lambda: not holder.get_children("/vanished"), DEADLINE_S, "sessions of clients that vanished end")
         end(holder)

@@ -229,6 +229,7 @@ def case_certificate_users(_: RelayedCell) -> None:
         url, trusted = f"https://{HOST}:{port}", cell.signer().files("authority")[0]
         files = {name: cell.signer().sign(name) for name in ("root", "app")}
         root, app = (Etcdctl(url, "--cacert", trusted, "--cert", own, "--key", key) for own, key in files.values())
+        wait_for(lambda: root.run("get app/a").returncode == 0, DEADLINE_S, "the keyspace opens", 0.1)
         for words in ("user add --no-password root", "role add root", "user grant-role root root", "auth enable",
                       "user add --no-password app", "role add app", "user grant-role app app",
                       "role grant-permission app --prefix readwrite app/"):

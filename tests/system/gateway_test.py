@@ -3,7 +3,8 @@
 
     gateway_test.py [--only NAME]
 
-Leases last two seconds. Prints the cases and `N passed, M failed`.
+The cases that wait for a session to expire share a second cell, which has short leases.
+Prints the cases and `N passed, M failed`.
 """
 import base64
 import functools
@@ -20,19 +21,21 @@ import threading
 import time
 
 import grpc
-from kazoo.client import KazooClient
 
 from harness.cases import Failed, expect, options, run_cases
 from harness.cell import HOST, ROOT, Cell, free_ports, wait_for
 from harness.gateway import CLIENT_TIMEOUT_S, DEADLINE_S, GRACE_S, Gateway, Process
+from harness.kazoo_clients import Kazoo
+from harness.lock_commands import LEASE_S, SHORT_LEASES
 from harness.python_client import PACKAGE, conclave
-
-LEASE_S = 2.0
+from harness.timing import STALL_S, expect_within, is_latency_run, stretched
 
 # harness.python_client has built this package.
 from conclave.lease import LocalLease
 from conclave.v1 import lock_service_pb2 as pb
 from conclave.v1 import lock_service_pb2_grpc as rpc
+
+LONG_S = 600  # A timeout of this length does not expire in any case.
 
 
 def refused(code, call, *args, **kwargs):
@@ -78,8 +81,8 @@ def files(cell, gateway):
 
 def long_lists(cell, gateway):
     """A directory whose listing is longer than gRPC's clients take unless they are told: 4 MiB."""
-    zookeeper = KazooClient(cell.hosts())
-    zookeeper.start(DEADLINE_S)
+    zookeeper = Kazoo(cell.hosts())
+    zookeeper.start()
     names = [f"{n:05d}-{'x' * 290}" for n in range(17_000)]
     zookeeper.create("/long")
     for first in range(0, len(names), 1000):
@@ -255,7 +258,7 @@ def crowds(cell, gateway):
     """A program that waits for a thousand locks at once, as one does that campaigns for each of its parts, can still do
     everything else: nothing that waits takes up the room of another call."""
     waits = 1050
-    with Gateway(cell, client_timeout_s=60) as own:  # these sessions send no KeepAlives
+    with Gateway(cell, client_timeout_s=LONG_S) as own:  # these sessions send no KeepAlives
         holder, program = RawSession(own), RawSession(own)
 
         def campaign(session):
@@ -345,17 +348,20 @@ def cuts(cell, gateway):
         seen = []
         with session.lock("/cuts") as lock, \
                 session.open("/cuts", write=True, contents_events=True, on_event=lambda e: seen.append(e.kind)) as file:
-            cut, stop = 0, threading.Event()
+            cut, writes, stop = 0, 0, threading.Event()
 
             def cutter():
                 nonlocal cut
+                written = 0
                 while not stop.wait(0.15):
-                    cut += wire.cut()
+                    if writes > written:  # The client has reconnected, however long that took.
+                        cut += wire.cut()
+                        written = writes
 
             thread = threading.Thread(target=cutter, daemon=True)
             thread.start()
-            writes, stat, deadline = 0, file.stat(), time.monotonic() + 3
-            while time.monotonic() < deadline:
+            stat = file.stat()
+            while cut < 10 or writes < 20:
                 # Done twice it would find its own generation there.
                 stat = file.write(b"%d" % writes, generation=stat.content_generation)
                 writes += 1
@@ -363,7 +369,6 @@ def cuts(cell, gateway):
             thread.join()
             expect(file.contents() == b"%d" % (writes - 1), "the last one")
             expect(lock.held and session.check_sequencer(lock.sequencer), "session and lock outlive connections")
-            expect(cut >= 5 and writes >= 20, f"{cut} cuts, {writes} writes")
             wait_for(lambda: len(seen) >= writes, DEADLINE_S, lambda: f"{writes} events, not {len(seen)}")
             expect(len(seen) == writes, f"each event once: {len(seen)} of {writes}")
         expect(watched == [conclave.State.SAFE], f"{watched}")
@@ -374,7 +379,7 @@ def cuts(cell, gateway):
 def refusals(cell, gateway):
     """CH-71: nobody listens at the gateway's address for a while, as while it is restarted behind a proxy. A client is
     back within a second of it, and calls that waited go on."""
-    with Gateway(cell, client_timeout_s=30, grace_s=30) as own:
+    with Gateway(cell, client_timeout_s=LONG_S, grace_s=LONG_S) as own:
         wire = Wire(own.port)
         with conclave.Session(wire.target) as session, session.lock("/refusals") as lock:
             for away_s in (1.0, 6.5):
@@ -386,20 +391,23 @@ def refusals(cell, gateway):
                 began = time.monotonic()
                 call.join(DEADLINE_S)
                 back_s = time.monotonic() - began
-                expect(back_s < 1.0, f"back {back_s:.1f} s after {away_s:g} s of refusals")
-                expect(lock.held and lock.file.contents() == b"%g" % away_s, f"{session.state}")
+                expect(not call.is_alive(), "the call that waited does not continue")
+                expect_within(back_s, 1, f"reconnecting after {away_s:g} s of refusals")
+                wait_for(lambda: lock.held, DEADLINE_S, "the session is safe again")
+                expect(lock.file.contents() == b"%g" % away_s, f"{session.state}")
                 print(f"  back {back_s:.2f} s after {away_s:g} s of refusals")
         wire.refuse()
         try:
-            conclave.Session(wire.target, timeout_s=0.3)
+            conclave.Session(wire.target, timeout_s=stretched(0.3))
             raise Failed("a session without a gateway")
         except grpc.RpcError as e:
             expect(e.code() == grpc.StatusCode.UNAVAILABLE, f"{e.code()}")
-        threading.Timer(1.5, wire.listen).start()
         began = time.monotonic()
-        conclave.Session(wire.target).close()
+        threading.Timer(1.5, wire.listen).start()
+        conclave.Session(wire.target, timeout_s=DEADLINE_S).close()
         back_s = time.monotonic() - began
-        expect(1.4 < back_s < 2.5, f"a gateway that came after 1.5 s was found after {back_s:.1f} s")
+        expect(back_s > 1.4, f"a gateway that came after 1.5 s was found after {back_s:.1f} s")
+        expect_within(back_s, 2.5, "finding a gateway that came after 1.5 s")
         wire.refuse()
 
 
@@ -484,14 +492,18 @@ class Watched:
         self.session = conclave.Session(gateway.target, on_state=self.states.put)
         self.next(conclave.State.SAFE)
 
-    def next(self, state, deadline_s=DEADLINE_S):
+    def next(self, state, limit_s=DEADLINE_S):
+        """On a busy machine the session may be in jeopardy and safe again before it reaches the state."""
+        began = time.monotonic()
         try:
-            got = self.states.get(timeout=deadline_s)
+            while (got := self.states.get(timeout=DEADLINE_S)) != state:
+                expect(got != conclave.State.EXPIRED and not is_latency_run(), f"{got} instead of {state}")
         except queue.Empty:
-            raise Failed(f"no state {state} within {deadline_s} s; it is {self.session.state}") from None
-        expect(got == state, f"{got} instead of {state}")
+            raise Failed(f"no state {state} within {DEADLINE_S} s; it is {self.session.state}") from None
+        expect_within(time.monotonic() - began, limit_s, f"reaching {state}")
 
     def forget(self):
+        wait_for(lambda: self.session.safe, DEADLINE_S, "the session is safe")
         while not self.states.empty():
             self.states.get()
 
@@ -533,26 +545,29 @@ def survives(cell, gateway):
 
 def stops(cell, gateway):
     """A gateway that is told to stop tells its clients, and releases no lock in order: they may still believe in it (CH-39)."""
-    with Gateway(cell) as own:
+    # With this grace period, the session expires only if the gateway says so.
+    with Gateway(cell, grace_s=LONG_S) as own, conclave.Session(gateway.target) as session:
+        theirs = session.open("/stops", write=True, create=True)
+
+        def refusal():
+            try:
+                theirs.try_acquire()
+                raise Failed("got without its lock-delay")
+            except conclave.CallError as e:
+                return e.code
+
         watched = Watched(own)
-        file = watched.session.open("/stops", write=True, create=True, lock_delay_s=1.0)
+        file = watched.session.open("/stops", write=True, lock_delay_s=STALL_S)
         file.acquire()
         own.process.terminate()
+        began = time.monotonic()
         watched.next(conclave.State.EXPIRED, 1)
-        expect(own.process.wait(5) == 0, "its exit code")
-        with conclave.Session(gateway.target) as session:
-            theirs = session.open("/stops", write=True)
-
-            def refusal():
-                try:
-                    theirs.try_acquire()
-                    raise Failed("got without its lock-delay")
-                except conclave.CallError as e:
-                    return e.code
-
-            expect(refusal() == conclave.Code.LOCK_HELD, "held by the dead")
-            wait_for(lambda: refusal() == conclave.Code.LOCK_DELAYED, DEADLINE_S, "the end of its lease")
-            theirs.acquire(timeout_s=DEADLINE_S)
+        expect(refusal() == conclave.Code.LOCK_HELD, "held by the dead")
+        wait_for(lambda: refusal() and own.process.poll() is not None, DEADLINE_S, "the gateway exits")
+        expect_within(time.monotonic() - began, 5, "stopping the gateway")
+        expect(own.process.returncode == 0, "its exit code")
+        wait_for(lambda: refusal() == conclave.Code.LOCK_DELAYED, DEADLINE_S, "the end of its lease")
+        theirs.acquire(timeout_s=DEADLINE_S)
 
 
 class Words(conclave.GroupService):
@@ -716,17 +731,19 @@ def leases(cell, gateway):
 CASES = {case.__name__: case for case in
          (leases, files, long_lists, rights, events, locks, once, crowds, cuts, refusals, program, election, groups,
           lost_member, groups_without_cell, large_state, survives, stops)}
+EXPIRING = (election, groups, lost_member, groups_without_cell, survives, stops)
 
 
 def main():
     arguments = options(CASES, __doc__).parse_args()
-    settings = {"conclave.chubby.lease_ms": int(LEASE_S * 1000), "conclave.chubby.unopened_grace_ms": 3000}
-    with Cell(settings=settings) as cell:
-        cell.start()
-        cell.wait_serving()
-        with Gateway(cell) as gateway:
-            cases = {name: functools.partial(case, cell, gateway) for name, case in CASES.items()}
-            return run_cases(cases, arguments.only, cell.evidence)
+    with Cell(settings={"conclave.chubby.unopened_grace_ms": 3000}) as cell, Cell(settings=SHORT_LEASES) as short_cell:
+        short_cell.start()
+        cell.begin()
+        short_cell.wait_serving()
+        with Gateway(cell, client_timeout_s=LONG_S, grace_s=LONG_S) as gateway, Gateway(short_cell) as short_gateway:
+            cases = {name: functools.partial(case, *((short_cell, short_gateway) if case in EXPIRING else (cell, gateway)))
+                     for name, case in CASES.items()}
+            return run_cases(cases, arguments.only, lambda: cell.evidence() + short_cell.evidence())
 
 
 if __name__ == "__main__":

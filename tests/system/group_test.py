@@ -64,8 +64,16 @@ class Member:
         """After SIGSTOP. It may have been left out: an answer shows that it takes part again."""
         assert self.program is not None
         self.program.process.send_signal(signal.SIGCONT)
-        wait_for(lambda: not (self.ask("state") or "not").startswith("not"), PATIENCE_S, f"an answer of {self.address}")
+        self.read("state")
         self.ready = True
+
+    def read(self, command: str) -> str:
+        """Waits until the member takes part and answers. The group expels a member that a busy machine holds up."""
+        def answer() -> str | None:
+            said = self.ask(command)
+            return None if said is None or said.startswith("not") else said
+
+        return wait_for(answer, PATIENCE_S, f"an answer of {self.address}")
 
     def ask(self, command: str) -> str | None:
         """Its answer; None if it ended before."""
@@ -81,7 +89,7 @@ class Member:
 
     def write(self, stop: threading.Event, go_on: threading.Event) -> None:
         """The client. Every write has a key of its own, so that each can be looked for."""
-        while not stop.is_set():
+        while not stop.wait(0.001):
             if not go_on.wait(0.1):
                 continue
             began = time.monotonic()
@@ -155,6 +163,7 @@ def kills(commands: Commands, arguments: argparse.Namespace) -> str:
         for client in clients:
             client.start()
         group.go_on.set()
+        wait_for(lambda: all(member.answered for member in group.members), PATIENCE_S, "every client writes")
         while group.struck.total() < arguments.kills:
             time.sleep(dice.uniform(0.1, 0.5))
             if dice.random() < 0.3:
@@ -172,7 +181,7 @@ def kills(commands: Commands, arguments: argparse.Namespace) -> str:
             reader = dice.choice(group.members)
             for number in member.answered:
                 key = f"{member.number}-{number}"
-                value = reader.ask(f"get {key}")
+                value = reader.read(f"get {key}")
                 expect(value == str(number), f"{key} was answered, and is {value} now (seed {arguments.seed})")
             answered += len(member.answered)
     expect(answered > 0, "some writes were answered")

@@ -18,15 +18,15 @@ import urllib.error
 import urllib.request
 
 from kazoo.exceptions import KazooException
-from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.security import make_digest_acl
 
 from harness.cases import Failed, expect, run_chosen
-from harness.cell import HOST, conclave_binary, four_letter_word
+from harness.cell import HOST, conclave_binary, four_letter_word, wait_for
 from harness.guarded_cell import PLANTED, GuardedCell, client_of, digest
 from harness.kazoo_clients import end
 from harness.raw_sockets import connect, connect_request, frame
 from harness.secure_cell import SecureCell
+from harness.timing import hang_guard
 
 REQUIRED = ("__stack_chk_fail", "BIND_NOW", "GNU_RELRO", "DYN (Position-Independent")
 
@@ -42,12 +42,12 @@ def auth_packet(scheme: bytes, credentials: bytes) -> bytes:
 def use_secrets(cell: GuardedCell) -> list[bytes]:
     """Everything that is done with passwords, rightly and wrongly. The sessions' own are returned."""
     alice = client_of(cell)
-    alice.start(timeout=20)
+    alice.start()
     alice.add_auth("digest", f"alice:{PLANTED['digest']}")
     alice.create("/alice", b"", acl=[make_digest_acl("alice", PLANTED["digest"], all=True)])
     alice.get_acls("/alice")
     bob = client_of(cell, "bob", PLANTED["sasl"])
-    bob.start(timeout=20)
+    bob.start()
     bob.create("/bob")
     try:
         bob.get("/alice")
@@ -55,10 +55,8 @@ def use_secrets(cell: GuardedCell) -> list[bytes]:
     except KazooException:
         pass
     guess = client_of(cell, "bob", PLANTED["wrong sasl"])
-    try:
-        guess.start(timeout=2)
-    except (KazooException, KazooTimeoutError):
-        pass
+    guess.start_async()
+    cell.wait_line("refused a login")
     end(guess)
     # Without a colon it would be a name, here as at ZooKeeper.
     for scheme, credentials in ((b"digest", ":" + PLANTED["malformed"]), (b"none", PLANTED["unknown scheme"])):
@@ -86,7 +84,7 @@ def run_commands(cell: GuardedCell) -> bytes:
     def run(*command: str, **environment: str) -> None:
         nonlocal said
         done = subprocess.run([str(cell.binary), *command], env=os.environ | environment, capture_output=True,
-                              timeout=20, check=False)
+                              timeout=hang_guard(20), check=False)
         said += done.stdout + done.stderr
 
     run("shell", replica.address, "create", "/c", CONCLAVE_AUTH=f"digest:super:{PLANTED['super']}")
@@ -115,12 +113,12 @@ def everything_told(cell: GuardedCell) -> dict[str, bytes]:
     for word in ("conf", "cons", "dump", "envi", "mntr", "srvr", "stat", "wchs", "wchc", "wchp", "dirs", "cell"):
         told[word] = (four_letter_word(replica.client_port, word) or "").encode()
     http = f"http://{HOST}:{cell.http_port}"
-    with urllib.request.urlopen(f"{http}/commands", timeout=10) as answer:
+    with urllib.request.urlopen(f"{http}/commands", timeout=hang_guard(10)) as answer:
         names = re.findall(r'href="/commands/(\w+)"', answer.read().decode())
     expect(len(names) > 10, f"only {names}")
     for path in ["metrics", *(f"commands/{name}" for name in names)]:
         try:
-            with urllib.request.urlopen(f"{http}/{path}", timeout=10) as answer:
+            with urllib.request.urlopen(f"{http}/{path}", timeout=hang_guard(10)) as answer:
                 told[path] = answer.read()
         except urllib.error.HTTPError as error:
             told[path] = error.read()
@@ -132,6 +130,7 @@ def secrets() -> None:
     with GuardedCell() as cell:
         cell.begin()
         sessions = use_secrets(cell)
+        wait_for(lambda: "/bob" in (cell.directory / "audit.log").read_text(), 20, "the audit log is written")
         told = everything_told(cell) | {"commands": run_commands(cell)}
         wanted = {name: forms(secret.encode()) for name, secret in PLANTED.items()}
         wanted |= {f"session {n}": forms(password) for n, password in enumerate(sessions)}
@@ -179,22 +178,20 @@ def revoked() -> None:
         cell.begin()
         for files in (good, bad):
             client = cell.client(files)
-            client.start(timeout=20)
+            client.start()
             end(client)
         signer.openssl("ca", *by, "-revoke", "bad.pem")
         signer.openssl("ca", *by, "-gencrl", "-out", "revoked.pem")
         cell.wait_line("the certificate files have changed: new connections use the new certificates")
         client = cell.client(bad)
         try:
-            client.start(timeout=2)
-            raise Failed("who was revoked is let in")
-        except KazooTimeoutError:
-            pass
+            connected = client.start_async()
+            cell.wait_line("the certificate of CN=bad was revoked on ")
+            expect(not connected.wait(0.5), "who was revoked is let in")
         finally:
             end(client)
-        cell.wait_line("the certificate of CN=bad was revoked on ")
         client = cell.client(good)
-        client.start(timeout=20)
+        client.start()
         end(client)
 
 
@@ -206,7 +203,7 @@ def versions() -> None:
         def offered(*options: str) -> str:
             """Version and cipher; empty: there is no connection."""
             done = subprocess.run(["openssl", "s_client", "-connect", f"{HOST}:{cell.secure_port()}", *options],
-                                  input="", capture_output=True, text=True, timeout=20, check=False)
+                                  input="", capture_output=True, text=True, timeout=hang_guard(20), check=False)
             found = re.search(r"New, (\S+), Cipher is (\S+)", done.stdout)
             return " ".join(found.groups()) if found and found.group(2) != "(NONE)" else ""
 

@@ -20,16 +20,17 @@ from contextlib import contextmanager
 from typing import Any
 
 from harness.cases import expect, run_chosen
-from harness.cell import conclave_binary
+from harness.cell import conclave_binary, wait_for
+from harness.timing import expect_within, hang_guard
 
-DEADLINE_S = 30
+DEADLINE_S = hang_guard(30)
 CELL = "title One cell\ncell\nuntil serving\n\ncheck\n"
 
 
 class Laboratory:
-    def __init__(self, *arguments: str) -> None:
-        self.process = subprocess.Popen([conclave_binary(), "lab", "--port", "0", *arguments], text=True,
-                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    def __init__(self, *arguments: str, seconds: int) -> None:
+        command = [conclave_binary(), "lab", "--port", "0", "--seconds", str(seconds), *arguments]
+        self.process = subprocess.Popen(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         assert self.process.stdout
         self.line = self.process.stdout.readline()
         self.url = self.line.removeprefix("Laboratory: ").partition("#")[0].strip()
@@ -56,12 +57,12 @@ class Laboratory:
 
 
 @contextmanager
-def laboratory(*arguments: str) -> Iterator[Laboratory]:
-    lab = Laboratory(*arguments)
+def laboratory(*arguments: str, seconds: int = 600) -> Iterator[Laboratory]:
+    lab = Laboratory(*arguments, seconds=seconds)
     try:
         yield lab
     finally:
-        lab.process.kill()
+        lab.process.terminate()  # This also ends its simulations.
         lab.process.communicate()
 
 
@@ -78,15 +79,19 @@ def runs() -> None:
 
 def endless() -> None:
     """A run that does not end is stopped. Others go on meanwhile."""
-    with laboratory("--seconds", "2") as lab:
-        endless_run = json.loads(lab.ask("v1/run", {"script": "cell\nrun 100000000s\n"})[1])["run"]
+    job = {"script": "cell\nrun 100000000s\n"}
+    with laboratory() as lab:
+        endless_run = json.loads(lab.ask("v1/run", job)[1])["run"]
+        wait_for(lab.workers, DEADLINE_S, "the endless run starts")
         expect(lab.run(CELL)[0] == 200, "beside an endless one")
-        expect(len(lab.workers()) == 1, f"{lab.workers()}")
+        expect(len(lab.workers()) == 1 and lab.ask(f"v1/run?run={endless_run}")[0] == 202, f"{lab.workers()}")
+    with laboratory(seconds=1) as lab:
+        endless_run = json.loads(lab.ask("v1/run", job)[1])["run"]
         begun = time.monotonic()
         while (answer := lab.ask(f"v1/run?run={endless_run}"))[0] == 202:
             expect(time.monotonic() < begun + DEADLINE_S, "it goes on and on")
             time.sleep(0.1)
-        expect(answer[0] == 422 and "stopped after 2 s" in answer[1], f"{answer}")
+        expect(answer[0] == 422 and "stopped after 1 s" in answer[1], f"{answer}")
 
 
 def crash() -> None:
@@ -111,7 +116,9 @@ def ends() -> None:
                 time.sleep(0.01)
             workers = lab.workers()
             lab.process.send_signal(number)
-            _, errors = lab.process.communicate(timeout=5)
+            began = time.monotonic()
+            _, errors = lab.process.communicate(timeout=DEADLINE_S)
+            expect_within(time.monotonic() - began, 5, "stopping the laboratory")
             expect(lab.process.returncode == 0 and not errors, f"{lab.process.returncode}: {errors}")
             expect(not any(pathlib.Path(f"/proc/{pid}").exists() for pid in workers), "a simulation goes on")
 

@@ -19,12 +19,11 @@ import urllib.request
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from kazoo.client import KazooClient
 from kazoo.exceptions import SystemZookeeperError
 
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, ROOT, Cell, Replica, conclave_binary, free_ports, wait_for
-from harness.kazoo_clients import started
+from harness.kazoo_clients import Kazoo, started
 
 MIB = 1 << 20
 DEADLINE_S = 60
@@ -87,7 +86,7 @@ def run(*arguments: object) -> "subprocess.CompletedProcess[str]":
 
 
 def kazoo(cell: Cell, timeout_s: float = 30):
-    return started(KazooClient(cell.hosts(), timeout=timeout_s))
+    return started(Kazoo(cell.hosts(), timeout=timeout_s))
 
 
 def memory() -> str:
@@ -188,16 +187,16 @@ def old_client() -> None:
 
 
 def keep_alives() -> None:
-    """A request waits for twice the session's time-out: the client stays connected, and keeps its ephemeral node."""
+    """A request waits beyond the session's time-out: the client stays connected, and keeps its ephemeral node."""
     with with_tenants(b'[slow]\nusers = ["ip:127.0.0.0/8"]\nbytes_per_second = 10_000\n', tickTime=500) as (cell, _):
-        with kazoo(cell, timeout_s=3) as client:
+        with kazoo(cell, timeout_s=9) as client:
             states: list[str] = []
             client.add_listener(states.append)
-            client.create("/mine", bytes(70_000), ephemeral=True)
             began = time.monotonic()
+            client.create("/mine", bytes(130_000), ephemeral=True)
             expect(client.exists("/mine"), "the ephemeral node is gone")
             waited = time.monotonic() - began
-            expect(waited > 3 and not states, f"waited {waited:.1f} s; the connection was {states}")
+            expect(waited > 9 and not states, f"waited {waited:.1f} s; the connection was {states}")
 
 
 def above_the_limit() -> None:

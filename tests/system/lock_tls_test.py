@@ -5,19 +5,22 @@ Users with passwords, and groups of them.
 
     lock_tls_test.py [--only NAME]
 
-Leases last two seconds. Prints the cases and `N passed, M failed`.
+Leases last four seconds. Prints the cases and `N passed, M failed`.
 """
 import os
 import re
 import subprocess
 import sys
+import time
 from typing import Callable
 
 from harness.cases import expect, run_chosen
 from harness.cell import wait_for
 from harness.certificates import Authority
 from harness.lock_cell import ROUNDS, THREADS, LockCell, goes_on
+from harness.lock_commands import LEASE_S
 from harness.program import DEADLINE_S, Program
+from harness.timing import STALL_S, hang_guard
 
 ENDLESS = 1_000_000  # rounds: the program is stopped before
 
@@ -31,7 +34,7 @@ def moves() -> None:
         with cell.contender("/before", ENDLESS) as plain:
             plain.until("^round")
             cell.change("both", plain)
-            expect(cell.plain_connections() == 1, "who has not moved is not counted")
+            wait_for(lambda: cell.plain_connections() == 1, DEADLINE_S, "who has not moved is not counted")
         wait_for(lambda: cell.plain_connections() == 0, DEADLINE_S, "a connection that is gone is counted")
 
         # Both kinds want one lock, and the master is killed.
@@ -88,7 +91,7 @@ def gateway() -> None:
                 expect(lock.held, "the lock")
         missing = subprocess.run([cell.binary.parent / "conclave-gateway", "--servers", cell.chubby_hosts(),
                                   "--listen", "127.0.0.1:0", "--cell-ca", "nowhere.pem"],
-                                 capture_output=True, text=True, timeout=20, check=False)
+                                 capture_output=True, text=True, timeout=hang_guard(20), check=False)
         expect(missing.returncode == 1 and "nowhere.pem cannot be read" in missing.stderr, f"{missing}")
 
 
@@ -100,7 +103,7 @@ def commands() -> None:
         cell.wait_serving()
         cell.expect_of(["put", *options, "/file", "here"], 0, "")
         cell.expect_of(["lock", *options, "/lock", "--", str(cell.binary), "cat", "/file"], 0, "here")
-        plain = ["ls", "--servers", cell.chubby_hosts(), "--timeout", "2000", "/"]
+        plain = ["ls", "--servers", cell.chubby_hosts(), "--timeout", f"{STALL_S}s", "/"]
         cell.expect_of(plain, 3, "connections without TLS?")
         cell.expect_of([*plain, "--tls-ca", "none.pem"], 2, "none.pem cannot be read")
 
@@ -128,10 +131,13 @@ def users() -> None:
         cell.expect_of(["cat", *alice, "/private"], 2, "CONCLAVE_PASSWORD_FILE", CONCLAVE_PASSWORD_FILE="")
         cell.expect_of(["cat", *options, "--user", "zoe", "/private"], 3, "wrong user or password", **known)
 
-        with Program([cell.binary, "lock", *alice, "/lock", "--", "sh", "-c", "echo held; sleep 6; echo kept"],
+        with Program([cell.binary, "lock", *alice, "/lock", "--", "sh", "-c", "echo held; cat; echo kept"],
                      os.environ | known) as holder:
             holder.until("held")
             cell.kill(cell.wait_serving())
+            wait_for(cell.master, DEADLINE_S, "a new master")
+            time.sleep(1.5 * LEASE_S)  # A session that could not log in again would expire meanwhile.
+            holder.finish()
             holder.until("kept")
             expect(holder.code() == 0, f"the lock was lost: {holder.error_text()}")
 

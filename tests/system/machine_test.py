@@ -15,27 +15,30 @@ import subprocess
 import sys
 import time
 
-from kazoo.client import KazooClient
-
 from harness.cases import expect, run_chosen
-from harness.cell import HOST, Cell, four_letter_word, free_ports, wait_for
+from harness.cell import HOST, Cell, four_letter_word, free_base_port, wait_for
+from harness.kazoo_clients import Kazoo
 from harness.lock_commands import Commands
 from harness.program import Program
+from harness.timing import expect_within, hang_guard
 
 BACK_S = 10  # a replica that restarts serves again within a second or two
+DEADLINE_S = hang_guard(10)
+SESSION_MS = 3_600_000  # No session expires, which would free a file descriptor for a replica that waits for one.
+SETTINGS = {"maxSessionTimeout": SESSION_MS}
 
 
 def connect(port: int) -> socket.socket:
     """A client that asks for a session."""
-    client = socket.create_connection((HOST, port), 5)
-    request = struct.pack(">iqiqi16sb", 0, 0, 40_000, 0, 16, bytes(16), 0)
+    client = socket.create_connection((HOST, port), DEADLINE_S)
+    request = struct.pack(">iqiqi16sb", 0, 0, SESSION_MS, 0, 16, bytes(16), 0)
     client.sendall(struct.pack(">i", len(request)) + request)
     return client
 
 
 def admitted(client: socket.socket) -> bool:
     """Has it got its session?"""
-    client.settimeout(BACK_S)
+    client.settimeout(DEADLINE_S)
     try:
         return len(client.recv(64)) > 4
     except ConnectionError:
@@ -52,7 +55,8 @@ def restart_among_clients(cell: Cell, clients: int) -> int:
         began = time.monotonic()
         cell.kill(number)
         cell.start(number)
-        wait_for(lambda n=number: cell.mode(n), BACK_S, lambda n=number: f"replica {n} back\n{cell.replicas[n].log_tail()}")
+        wait_for(lambda n=number: cell.mode(n), DEADLINE_S, lambda n=number: f"replica {n} back\n{cell.replicas[n].log_tail()}")
+        expect_within(time.monotonic() - began, BACK_S, f"the restart of replica {number}")
         print(f"  replica {number} is back after {time.monotonic() - began:.1f} s", flush=True)
     for client in held:
         client.close()
@@ -63,13 +67,13 @@ def restart_among_clients(cell: Cell, clients: int) -> int:
 
 
 def more_clients_than_files_at_first() -> None:
-    with Cell(prefix=["prlimit", "--nofile=256:4096"]) as cell:
+    with Cell(settings=SETTINGS, prefix=["prlimit", "--nofile=256:4096"]) as cell:
         expect(restart_among_clients(cell, 400) == 3 * 400, "every client has its session")
         expect(cell.mntr(1)["zk_max_file_descriptor_count"] == "4096", "the figure in mntr")
 
 
 def more_clients_than_files_ever() -> None:
-    with Cell(prefix=["prlimit", "--nofile=256:300"]) as cell:
+    with Cell(settings=SETTINGS, prefix=["prlimit", "--nofile=256:300"]) as cell:
         got = restart_among_clients(cell, 300)
         expect(3 * 100 < got < 3 * 225, f"{got} clients were admitted")
         for replica in cell.replicas.values():
@@ -88,17 +92,17 @@ def names_of_processes() -> None:
             process = subprocess.Popen([program, "server", "--zoo-cfg", cell.replicas[number].config], cwd=cell.binary.parent,
                                        stderr=subprocess.DEVNULL)
             try:
-                wait_for(lambda port=cell.replicas[number].client_port: four_letter_word(port, "ruok"), BACK_S, "a server")
+                wait_for(lambda port=cell.replicas[number].client_port: four_letter_word(port, "ruok"), DEADLINE_S, "a server")
                 expect(comm(process.pid) == name, f"{program} is called {comm(process.pid)}")
                 found = subprocess.run(["pgrep", "-x", name], capture_output=True, text=True, check=False).stdout.split()
                 expect(str(process.pid) in found, f"pgrep -x {name} finds {found}")
             finally:
                 process.kill()
                 process.wait()
-        port = free_ports(1)[0]
+        port = free_base_port()
         with Program([cell.binary, "dev", "--replicas", "1", "--base-port", port], {}) as dev:
             pid = re.search(r"pid (\d+)", dev.until(r"pid \d+")[-1])[1]
-            wait_for(lambda: comm(int(pid)) == "conclave", BACK_S, f"a name other than {comm(int(pid))}")
+            wait_for(lambda: comm(int(pid)) == "conclave", DEADLINE_S, f"a name other than {comm(int(pid))}")
             dev.process.terminate()
             dev.code()
 
@@ -123,16 +127,16 @@ def who_has_said_all_gets_the_whole_answer() -> None:
     with Cell() as cell:
         cell.start()
         cell.wait_serving()
-        watcher = KazooClient(cell.hosts(1))
-        watcher.start(timeout=BACK_S)
+        watcher = Kazoo(cell.hosts(1))
+        watcher.start()
         asked = [watcher.exists_async(f"/{i:05}-{'w' * 993}", watch=lambda event: None) for i in range(8000)]
         for each in asked:
-            each.get(timeout=BACK_S)
-        whole = len(four_letter_word(cell.replicas[1].client_port, "wchp", timeout=BACK_S))
+            each.get(timeout=DEADLINE_S)
+        whole = len(four_letter_word(cell.replicas[1].client_port, "wchp", timeout=DEADLINE_S))
         expect(whole > 8_000_000, f"{whole} bytes of watches")
         with socket.socket() as s:
             s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
-            s.settimeout(BACK_S)
+            s.settimeout(DEADLINE_S)
             s.connect((HOST, cell.replicas[1].client_port))
             s.sendall(b"wchp")
             s.shutdown(socket.SHUT_WR)

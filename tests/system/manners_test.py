@@ -21,10 +21,12 @@ import tempfile
 import time
 from typing import Callable, List, Optional, Tuple
 
-from harness.cases import Failed, expect, options, run_cases
-from harness.cell import conclave_binary, free_ports
+from harness.cases import expect, options, run_cases
+from harness.cell import conclave_binary, four_letter_word, free_base_port, free_ports, wait_for
+from harness.program import Program
+from harness.timing import expect_within, hang_guard
 
-DEADLINE_S = 20
+DEADLINE_S = hang_guard(20)
 SCREEN_WIDTH = 80
 
 
@@ -34,15 +36,23 @@ class Cell:
     def __init__(self) -> None:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="conclave-manners-"))
         self.data = self.directory / "data"
-        self.port = free_ports(1)[0]
+        self.port = free_base_port()
         self.process = self.dev("--base-port", str(self.port))
         assert self.process.stdout
-        for line in self.process.stdout:
-            if "is master" in line:
-                self.master = int(line.split()[1])
-                break
-        else:
-            raise Failed("conclave dev has not started")
+        expect(any("is master" in line for line in self.process.stdout), "conclave dev has not started")
+        wait_for(lambda: all(self.modes()), DEADLINE_S, "every replica serves")
+
+    def modes(self) -> List[str]:
+        answers = (four_letter_word(self.port + offset, "srvr") or "" for offset in range(3))
+        return ["".join(re.findall(r"Mode: (\w+)", answer)) for answer in answers]
+
+    def status(self, *arguments: str, servers: Optional[str] = None) -> str:
+        """Waits for a healthy cell. `conclave dev` has the default timeouts, so a busy machine can cause elections."""
+        def healthy() -> Optional[str]:
+            code, output, _ = self.run("status", *arguments, servers=servers)
+            return output if code == 0 else None
+
+        return wait_for(healthy, DEADLINE_S, lambda: str(self.run("status", *arguments, servers=servers)), 0.1)
 
     def dev(self, *more: str) -> "subprocess.Popen[str]":
         return subprocess.Popen([conclave_binary(), "dev", "--data", self.data, *more], text=True,
@@ -97,24 +107,28 @@ def case_servers(cell: Cell) -> None:
     for servers in (cell.clients(), cell.locks(), ",".join(map(cell.locks, (2, 3)))):
         expect(cell.good("cat", "/a", servers=servers).strip() == "one", f"cat by {servers}")
         expect("a" in cell.good("shell", "ls", "/", servers=servers).split(), f"shell by {servers}")
-        expect("is master" in cell.good("status", servers=servers), f"status by {servers}")
+        expect("is master" in cell.status(servers=servers), f"status by {servers}")
         expect("version:" in cell.good("member", "list", servers=servers), f"member list by {servers}")
-    for arguments in (["cat", "--servers", cell.clients(), "/a"], ["shell", cell.locks(), "ls", "/"],
-                      ["status", cell.locks()], ["member", "list", "--servers", cell.locks()]):
+    for command, *arguments in (["cat", "--servers", cell.clients(), "/a"], ["shell", cell.locks(), "ls", "/"],
+                                ["status", cell.locks()], ["member list", "--servers", cell.locks()]):
         begun = time.monotonic()
-        code, output, errors = cell.run(*arguments)
-        took = time.monotonic() - begun
-        known = code in (1, 3) and "port" in output + errors
-        expect(known and took < 5, f"{arguments}: {code}, {took:.1f} s: {errors}")
+        code, output, errors = cell.run(*command.split(), "--timeout", "10m", *arguments)  # It must not wait for that.
+        expect_within(time.monotonic() - begun, 5, f"{command} at the wrong port")
+        expect(code in (1, 3) and "port" in output + errors, f"{command}: {code}: {errors}")
 
 
 def case_status(cell: Cell) -> None:
     """A follower alone is enough to see that the cell is healthy."""
-    follower = next(n for n in (1, 2, 3) if n != cell.master)
-    table = cell.good("status", cell.clients(follower))
-    expect(f"{cell.clients(cell.master)} is master" in table, table)
+    def table_of_a_follower() -> Optional[str]:
+        if "leader" not in (modes := cell.modes()):
+            return None
+        master = modes.index("leader") + 1
+        table = cell.status(cell.clients(master % 3 + 1))
+        return table if f"{cell.clients(master)} is master" in table else None
+
+    table = wait_for(table_of_a_follower, DEADLINE_S, "the status of a follower names the master", 0.1)
     expect(max(map(len, table.splitlines())) <= SCREEN_WIDTH, f"wider than the screen:\n{table}")
-    expect(json.loads(cell.good("status", "--output", "json", cell.clients()))["healthy"], "as JSON")
+    expect(json.loads(cell.status("--output", "json", cell.clients()))["healthy"], "as JSON")
 
 
 def case_data_in_use(cell: Cell) -> None:
@@ -193,9 +207,12 @@ def case_groups(cell: Cell) -> None:
     code, _, errors = cell.run("group", "forget", "prices", servers=cell.locks())
     expect(code == 1 and "has ended" in errors and "--yes" in errors, f"{code}: {errors}")
     # A session that holds the lock of the file may be a member on another machine: the command waits for it to end.
-    forget = ("timeout", "2", str(conclave_binary()), "group", "forget", "--yes", "prices")
-    _, _, errors = cell.run("lock", "--shared", "/groups/prices", "--", *forget, servers=cell.locks())
-    expect("waiting for the sessions" in errors, errors)
+    forget = (conclave_binary(), "group", "forget", "--yes", "prices")
+    with Program([conclave_binary(), "lock", "--shared", "/groups/prices", "--", *forget],
+                 os.environ | {"CONCLAVE_SERVERS": cell.locks()}) as holder:
+        wait_for(lambda: "waiting for the sessions" in "".join(holder.errors), DEADLINE_S, holder.error_text)
+        holder.process.terminate()
+        holder.code()
     expect("view    7" in cell.good("group", "show", "prices", servers=cell.locks()), "the group was forgotten")
     cell.good("group", "forget", "--yes", "prices", servers=cell.locks())
     left = json.loads(cell.good("group", "show", "--json", "prices", servers=cell.locks()))

@@ -22,6 +22,7 @@ import time
 
 from harness.cases import expect, options, run_cases
 from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
+from harness.timing import STALL_S
 from harness.zk_ensemble import ZooKeeperEnsemble
 
 DEADLINE_S = 60
@@ -101,11 +102,12 @@ class Commands:
 
 class Proxy:
     """Stands in front of a server and is in the way of the first reconfig: it loses the answer (`lose`), or hands the request on
-    after so many seconds (`hold_s`). `says`: what mntr tells of a change through it."""
+    only after so many more mntr requests (`hold`). `says`: what mntr tells of a change through it."""
 
-    def __init__(self, port, lose=False, hold_s=0, says=""):
+    def __init__(self, port, lose=False, hold=0, says=""):
         self.port, = free_ports(1)
-        self.target, self.lose, self.hold_s, self.says = port, lose, hold_s, says
+        self.target, self.lose, self.hold, self.says = port, lose, hold, says
+        self.polls = 0
         self.met = False  # a reconfig has come
         self.listener = socket.create_server((HOST, self.port))
         threading.Thread(target=self._accept, daemon=True).start()
@@ -135,11 +137,14 @@ class Proxy:
         try:
             while data := client.recv(65536):
                 state["word"] |= data == b"mntr"
+                self.polls += data == b"mntr"
                 first = not self.met and self._is_reconfig(data)
                 self.met |= first
                 state["silent"] |= first and self.lose
                 if first:
-                    time.sleep(self.hold_s)
+                    goal = self.polls + self.hold
+                    while self.polls < goal:
+                        time.sleep(0.05)
                 server.sendall(data)
                 if state["silent"]:
                     break
@@ -334,13 +339,13 @@ def late_answer(cell, c):
     """While there is no answer the command tells what the leader says, and it gives up when the time is over."""
     port = cell.replicas[cell.master()].client_port
     cell.start(NEW)
-    with Proxy(port, hold_s=3.5, says=f"zk_member_change\tadding {NEW}: 1200 of 5000 entries\n") as proxy:
+    with Proxy(port, hold=3, says=f"zk_member_change\tadding {NEW}: 1200 of 5000 entries\n") as proxy:
         code, out, errors = c.run("add", cell.spec(NEW), servers=proxy.address)
         expect(code == 0 and errors == f"adding {NEW}: 1200 of 5000 entries\n" and f"{NEW} is a member now" in out, f"{code} {out}{errors}")
         text = c.good("list", auth=None, servers=proxy.address)
         expect(text.endswith(f"\nchange: adding {NEW}: 1200 of 5000 entries\n"), f"list: {text}")
-    with Proxy(port, hold_s=2 * DEADLINE_S) as proxy:
-        c.refused("timed out: the change may still be applied", "remove", NEW, "--timeout", 3, servers=proxy.address)
+    with Proxy(port, hold=sys.maxsize) as proxy:
+        c.refused("timed out: the change may still be applied", "remove", NEW, "--timeout", STALL_S, servers=proxy.address)
     expect(NEW in c.members(), "nothing was removed")
 
 

@@ -23,7 +23,7 @@ from kazoo.client import KazooClient
 from harness.cases import expect, run_chosen
 from harness.cell import Cell, Ensemble, wait_for
 from harness.commands import conclave
-from harness.kazoo_clients import end
+from harness.kazoo_clients import Kazoo, end, started
 from harness.trees import differences, everything, fill
 from harness.zk_ensemble import ZooKeeperEnsemble
 
@@ -31,8 +31,8 @@ DEADLINE_S = 60
 
 
 def connect(servers: Ensemble) -> KazooClient:
-    client = KazooClient(hosts=servers.hosts(), timeout=10, auth_data=[("digest", "ann:secret")])
-    client.start(timeout=DEADLINE_S)
+    client = Kazoo(servers.hosts(), auth_data=[("digest", "ann:secret")])
+    client.start()
     return client
 
 
@@ -89,6 +89,8 @@ def there_and_back(scratch: pathlib.Path) -> None:
         client.delete("/lives")
         before = everything(client)
         end(client)
+        with started(Kazoo(cell.hosts(1))) as client:
+            client.sync("/")  # The backup is taken from this replica.
         cell.stop()
         backup = scratch / "one.backup"
         conclave("backup", "save", backup, "--from", cell.replicas[1].data_dir)

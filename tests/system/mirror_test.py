@@ -24,17 +24,18 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-from kazoo.client import KazooClient
 from kazoo.exceptions import EXCEPTIONS, NoAuthError, NoNodeError, SystemZookeeperError
 from kazoo.security import make_digest_acl
 
 from harness.cases import Failed, expect, run_chosen
 from harness.cell import Cell, Ensemble, conclave_binary, wait_for
 from harness.commands import conclave
+from harness.kazoo_clients import Kazoo
 from harness.program import Program
+from harness.timing import hang_guard
 from harness.zk_ensemble import ZooKeeperEnsemble
 
-DEADLINE_S = 40
+DEADLINE_S = hang_guard(40)
 
 
 class Site:
@@ -52,8 +53,8 @@ class Site:
     def connect(self) -> None:
         self.disconnect()
         wait_for(lambda: all(self.servers.mode(n) for n in self.servers.replicas), DEADLINE_S, self.servers.describe)
-        self.zk = KazooClient(hosts=self.hosts, timeout=10, auth_data=[("digest", "ann:secret")])
-        self.zk.start(timeout=DEADLINE_S)
+        self.zk = Kazoo(self.hosts, auth_data=[("digest", "ann:secret")])
+        self.zk.start()
 
     def disconnect(self) -> None:
         if self.zk:
@@ -90,7 +91,7 @@ class Site:
             expect(done.returncode == (state != "following"), f"{state}, and the exit code is {done.returncode}")
             return last[0]
 
-        found: dict[str, Any] = wait_for(reached, DEADLINE_S, lambda: f"{state} {reason}: {last[0]}", 0.05)
+        found: dict[str, Any] = wait_for(reached, DEADLINE_S, lambda: f"{state} {reason}: {last[0]}", 0.1)
         return found
 
 
@@ -126,7 +127,7 @@ def mirror(source: Site, target: Site, *more: str, disturbed: bool = False) -> I
 
 
 def await_equal(source: Site, target: Site) -> None:
-    wait_for(lambda: source.tree() == target.tree(), DEADLINE_S, lambda: f"{source.tree()} in {target.tree()}")
+    wait_for(lambda: source.tree() == target.tree(), DEADLINE_S, lambda: f"{source.tree()} in {target.tree()}", 0.1)
 
 
 def changes_arrive(source: Site, target: Site) -> None:
@@ -169,7 +170,7 @@ def never_rests() -> str:
 
         def write() -> None:
             for n in range(2, sys.maxsize):
-                if stop.is_set():
+                if stop.wait(0.001):
                     return
                 with contextlib.suppress(Exception):  # while its server is away
                     set_both(n)

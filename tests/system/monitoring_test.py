@@ -5,19 +5,20 @@
 
 Prints the cases and `N passed, M failed`.
 """
+import contextlib
 import json
 import pathlib
+import select
 import socket
 import sys
 import time
-
-from kazoo.client import KazooClient
 
 from harness import readers
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, Cell, Ensemble, Replica, wait_for
 from harness.console import get
-from harness.kazoo_clients import started
+from harness.kazoo_clients import Kazoo, started
+from harness.timing import expect_within
 from harness.zk_ensemble import ZooKeeperEnsemble
 
 SOON_S = 10
@@ -44,7 +45,7 @@ class WatchedZooKeeper(ZooKeeperEnsemble):
 
 
 def client_of(replica: Replica):
-    return started(KazooClient(hosts=replica.address))
+    return started(Kazoo(replica.address))
 
 
 def metrics(port: int) -> dict[str, float]:
@@ -89,7 +90,7 @@ def figures_are_those_of_mntr() -> None:
         for number, replica in cell.replicas.items():
             port = replica.http_port
             expect(get(port, "/health") == (200, "ok\n"), f"health of {number}")
-            expect(get(port, "/ready") == (200, "ready\n"), f"readiness of {number}")
+            wait_for(lambda: get(port, "/ready") == (200, "ready\n"), SOON_S, f"readiness of {number}")
             expect(get(port, "/nothing")[0] == 404, "a path that there is not")
             seen, word = metrics(port), cell.mntr(number)
             known = [key for key in word if key.startswith("zk_") and key[3:] in seen]
@@ -99,13 +100,15 @@ def figures_are_those_of_mntr() -> None:
             readers.zabbix(get(port, "/commands/monitor")[1], get(port, "/commands/connections")[1])
         port = cell.replicas[master].http_port
         wait_for(lambda: metrics(port)["diff_count"] >= 2, 10, "both are brought into step by the log")
+        wait_for(lambda: metrics(port)["synced_followers"] == 2, SOON_S, "both follow")
         before = metrics(port)
-        expect(before["synced_followers"] == 2, "both follow")
         expect(before["snap_count"] == 0, f"by a snapshot: {before['snap_count']}")
         with client_of(cell.replicas[master]) as client:
             for n in range(10):
                 client.create(f"/{n}")
                 client.exists(f"/{n}")
+                # The followers alone are a quorum, so a slow master could sync several writes at once.
+                wait_for(lambda: metrics(port)["fsynctime_count"] > before["fsynctime_count"] + n, SOON_S, "a sync")
         latencies = ("readlatency", "updatelatency", "fsynctime")
 
         def counted() -> dict[str, float] | None:
@@ -124,11 +127,13 @@ def figures_are_those_of_mntr() -> None:
             cell.kill(master)
             client.retry(client.exists, "/")
             others = [n for n in cell.replicas if n != master]
+            cell.wait_serving(*others)
             later = {n: json.loads(get(cell.replicas[n].http_port, "/commands/monitor")[1]) for n in others}
             expect(sum(seen["connection_revalidate_count"] for seen in later.values()) == 1, f"one came back: {later}")
         for seen in later.values():
             elections = seen["cnt_election_time"], seen["avg_election_time"]
-            expect(elections[0] >= 1 and 0 < elections[1] < 5000, f"number and length of elections: {elections}")
+            expect(elections[0] >= 1 and elections[1] > 0, f"number and length of elections: {elections}")
+            expect_within(elections[1] / 1000, 5, "the average election")
         cell.start(master)
         cell.wait_serving()
         port = cell.replicas[master].http_port
@@ -145,13 +150,24 @@ def who_is_slow_holds_up_nobody() -> None:
         slow = [socket.create_connection((HOST, port)) for _ in range(10)]
         for client in slow:
             client.sendall(b"GET /metrics HTTP/1.1\r\n")
+
+        def trickle() -> None:
+            """Keeps the slow requests from timing out, so that a server that waited for them would hang."""
+            for client in slow:
+                with contextlib.suppress(OSError):
+                    client.sendall(b"x")
+
         began = time.monotonic()
         for _ in range(200):
+            trickle()
             expect(get(port, "/metrics")[0] == 200, "answered beside them")
-        expect(time.monotonic() - began < SOON_S, "and soon")
-        began = time.monotonic()
-        expect(cell.stop(1) == {1: 0}, "the server ends while they are open")
-        expect(time.monotonic() - began < 5, "and does not wait for them")
+        expect_within(time.monotonic() - began, 10, "answering 200 requests")
+        expect(not select.select(slow, [], [], 0)[0], "the answers came only after a slow connection was closed")
+        began, server = time.monotonic(), cell.replicas[1].process
+        server.terminate()
+        wait_for(lambda: trickle() or server.poll() is not None, SOON_S, "the server ends while they are open", 0.1)
+        expect_within(time.monotonic() - began, 5, "stopping the server")
+        expect(server.returncode == 0, f"the server exited with {server.returncode}")
         for client in slow:
             client.close()
 

@@ -14,14 +14,14 @@ import threading
 import time
 from collections.abc import Callable
 
-from kazoo.client import KazooClient
-
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, Cell, Replica, wait_for
 from harness.certificates import HOSTS, Authority
+from harness.kazoo_clients import Kazoo
+from harness.timing import expect_within, hang_guard
 
-PAUSE_MAX_S = 10.0  # of all writes, on a busy machine
-SOON_S = 20
+PAUSE_MAX_S = 10.0  # of all writes
+SOON_S = hang_guard(20)
 ROUNDS = {"plain": "",
           "takes both": "portUnification=true\n",
           "connects within TLS": "sslQuorum=true\nportUnification=true\n",
@@ -89,7 +89,7 @@ class PeerCell(Cell):
         context = ssl.create_default_context(cafile=str(self.directory / "authority.pem"))
         if files:
             context.load_cert_chain(*files)
-        with socket.create_connection((HOST, self.replicas[number].peer_ports[0]), timeout=10) as plain:
+        with socket.create_connection((HOST, self.replicas[number].peer_ports[0]), timeout=hang_guard(10)) as plain:
             with context.wrap_socket(plain, server_hostname=HOST) as stream:
                 shown = str((stream.getpeercert() or {}).get("subject"))
                 answer = (str(stream.version()), str((stream.cipher() or ("",))[0]), shown)
@@ -105,19 +105,19 @@ class Writers:
     """Clients that write one node after the other, and remember which were acknowledged, and when."""
 
     def __init__(self, cell: Cell, count: int = 3) -> None:
-        self.clients = [KazooClient(cell.hosts(), timeout=10) for _ in range(count)]
+        self.clients = [Kazoo(cell.hosts()) for _ in range(count)]
         self.written: list[list[str]] = [[] for _ in self.clients]
         self.times: list[list[float]] = [[] for _ in self.clients]
         self.stopped = threading.Event()
         for client in self.clients:
-            client.start(timeout=20)
+            client.start()
         self.threads = [threading.Thread(target=self.write, args=(place,), daemon=True) for place in range(count)]
         for thread in self.threads:
             thread.start()
 
     def write(self, place: int) -> None:
         number = 0
-        while not self.stopped.is_set():
+        while not self.stopped.wait(0.002):
             number += 1
             path = f"/{place}-{number}"
             try:
@@ -132,7 +132,7 @@ class Writers:
         """What the cell has in the end."""
         self.stopped.set()
         for thread in self.threads:
-            thread.join(30)
+            thread.join(hang_guard(30))
         reader = self.clients[0]
         reader.sync("/")
         there = {"/" + name for name in reader.get_children("/")}
@@ -168,7 +168,7 @@ def moves() -> None:
         alone = max(map(writers.longest_pause, writers.times))
         print(f"        {len(written)} writes, 9 restarts; longest pause of all writes {pause * 1000:.0f} ms, "
               f"of one client {alone * 1000:.0f} ms", flush=True)
-        expect(pause < PAUSE_MAX_S, f"no write for {pause:.1f} s")
+        expect_within(pause, PAUSE_MAX_S, "the longest pause of all writes")
         version, cipher, _ = cell.shake_hands(1, cell.signer().files("replica-2"))
         expect((version, cipher) == ("TLSv1.3", "TLS_AES_128_GCM_SHA256"), f"{version} with {cipher}")
 
@@ -196,7 +196,7 @@ def refuses() -> None:
         cell.wait_logged(1, f"refused a connection to the peer port address={HOST}:")
 
         def speak_plainly() -> None:
-            with socket.create_connection((HOST, cell.replicas[1].peer_ports[0]), timeout=10) as plain:
+            with socket.create_connection((HOST, cell.replicas[1].peer_ports[0]), timeout=hang_guard(10)) as plain:
                 plain.sendall(b"CNCLPEER")
                 expect(not plain.recv(100), "answered without TLS")
 

@@ -14,18 +14,18 @@ import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from kazoo.client import KazooClient
 from kazoo.security import make_acl, make_digest_acl
 
 from harness.cases import expect, run_chosen
 from harness.cell import conclave_binary, four_letter_word, wait_for
 from harness.console import ConsoleCell, Page
-from harness.kazoo_clients import started
+from harness.kazoo_clients import Kazoo, started
 from harness.keys_cell import KeysCell
 from harness.superuser import SUPER_LOGIN
+from harness.timing import hang_guard
 
 Route = tuple[str, str]  # method and path
-SOON_S = 20
+SOON_S = hang_guard(20)
 SECRET = "payroll"  # is part of every protected name
 # What each route is asked, besides nothing at all. A new route has to be added here.
 ROUTES: dict[Route, list[str]] = {
@@ -40,7 +40,7 @@ ROUTES: dict[Route, list[str]] = {
 
 
 def session(cell: KeysCell, *login: str):
-    return started(KazooClient(cell.hosts(), auth_data=[("digest", ":".join(login))] if login else None))
+    return started(Kazoo(cell.hosts(), auth_data=[("digest", ":".join(login))] if login else None))
 
 
 def follow(page: Page, write: Callable[[], object]) -> int:
@@ -149,7 +149,7 @@ def lost_root_password() -> None:
         subprocess.run([cell.binary, "user", "add", "--file", file, "root"], input=b"new\n", capture_output=True,
                        check=True)
         wait_for(lambda: not file.exists(), SOON_S, replica.log_tail)
-        expect("the etcd root password was reset" in replica.log.read_text(), replica.log_tail)
+        wait_for(lambda: "the etcd root password was reset" in replica.log.read_text(), SOON_S, replica.log_tail)
         wait_for(lambda: r"reset\x20password\x20root" in replica.log.read_text(), SOON_S, "the audit record")
         api = cell.api(cell.wait_serving())
         expect("token" not in api.answer("auth/authenticate", name="root", password="lost"), "the old password works")

@@ -23,6 +23,7 @@ from contextlib import contextmanager
 from harness.cases import expect, run_chosen
 from harness.cell import conclave_binary, wait_for
 from harness.steady_writer import SteadyWriter
+from harness.timing import election_toml
 
 HOSTS = "127.0.1.1{}"
 DEADLINE_S = 60
@@ -80,7 +81,7 @@ class Pods:
         self.running: dict[int, subprocess.Popen[bytes]] = {}
         (folder / "password").write_bytes(b"secret\r\n")
         (folder / "password").chmod(0o644)  # in a private directory
-        (folder / "own.toml").write_text("[storage]\nsegment_bytes = 4194304\n")
+        (folder / "own.toml").write_text(f"[storage]\nsegment_bytes = 4194304\n[consensus]\n{election_toml()}")
 
     def start(self, *ordinals: int) -> None:
         for n in ordinals:

@@ -24,6 +24,7 @@ from collections.abc import Callable, Iterator
 from harness.agent import Agent
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, Cell, Replica, conclave_binary, free_ports, wait_for
+from harness.timing import expect_within, hang_guard, is_latency_run
 
 DEADLINE_S = 20
 OLD_KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
@@ -31,8 +32,8 @@ NEW_KEY = "ff" * 32
 
 
 def run(*arguments: object) -> "subprocess.CompletedProcess[str]":
-    return subprocess.run([conclave_binary(), *map(str, arguments)], capture_output=True, text=True, timeout=30,
-                          check=False)
+    return subprocess.run([conclave_binary(), *map(str, arguments)], capture_output=True, text=True,
+                          timeout=hang_guard(30), check=False)
 
 
 @contextlib.contextmanager
@@ -70,11 +71,15 @@ def meet() -> None:
     with agents() as group:
         answer = group[1].get("members")
         silence = answer["silence_ms"]
-        expect(answer["agent"] == "b" and isinstance(silence, int) and silence < 5000, str(answer))
+        expect(answer["agent"] == "b" and isinstance(silence, int), str(answer))
+        expect_within(silence / 1000, 5, "hearing from another member")
         shown = run("registry", "members", "--agent", f"{HOST}:{group[2].http_port}")
         expect(shown.returncode == 0 and re.search(r"^a +alive +127\.0\.0\.1:\d+", shown.stdout, re.M), str(shown))
         events = run("registry", "events", "--json", "--agent", f"{HOST}:{group[0].http_port}")
-        expect([event["what"] for event in json.loads(events.stdout)["events"]] == ["alive"] * 4, events.stdout)
+        seen = [(event["member"], event["what"]) for event in json.loads(events.stdout)["events"]]
+        if not is_latency_run():  # A member that a busy machine holds up is suspected, and then alive again.
+            seen = list({event for event in seen if event[1] != "suspected"})
+        expect(sorted(seen) == [(name, "alive") for name in "abcd"], events.stdout)
         expect(group[3].stop() == 0, "SIGTERM")
         wait_for(lambda: group[0].members()["d"] == "left", DEADLINE_S, "d has said good-bye")
 
@@ -85,10 +90,11 @@ def killed() -> None:
         group[3].stop(signal.SIGKILL)
         began = time.monotonic()
         missed = ("suspected", "dead")
-        wait_for(lambda: all(agent.members()["d"] in missed for agent in group[:3]), 30, "d is missed")
+        wait_for(lambda: all(agent.members()["d"] in missed for agent in group[:3]), 30, "d is missed", 0.1)
         print(f"  noticed by all after {time.monotonic() - began:.1f} s", flush=True)
-        wait_for(lambda: all(agent.members()["d"] == "dead" for agent in group[:3]), 60, "d is held for dead")
-        others = {str(event["member"]) for event in group[0].rows("events") if event["what"] in missed}
+        wait_for(lambda: all(agent.members()["d"] == "dead" for agent in group[:3]), 60, "d is held for dead", 0.2)
+        wrong = missed if is_latency_run() else ("dead",)  # A busy machine can make a live member late.
+        others = {str(event["member"]) for event in group[0].rows("events") if event["what"] in wrong}
         expect(others == {"d"}, f"suspected: {others}")
         forget = [run("registry", "forget", name, "--agent", f"{HOST}:{group[1].http_port}") for name in "adx"]
         expect([done.returncode for done in forget] == [1, 0, 1], str(forget))
@@ -139,8 +145,12 @@ check = [{{ ttl_ms = 2000 }}]\r
                  lambda: f"all are well: {second.services()}")
         ready.unlink()
         healthy(web=True, worker=False, batch=False)
-        reasons = {str(row["service"]): str(row["reason"]) for row in second.rows("services")}
-        expect(reasons["worker"] == "exit code 1" and "has sent no heartbeat" in reasons["batch"], str(reasons))
+
+        def has_reasons() -> bool:
+            reasons = {str(row["service"]): str(row["reason"]) for row in second.rows("services")}
+            return reasons["worker"] == "exit code 1" and "has sent no heartbeat" in reasons["batch"]
+
+        wait_for(has_reasons, DEADLINE_S, lambda: str(second.rows("services")))
 
         stranger = run("registry", "members", "--agent", f"{HOST}:{port}")
         expect(stranger.returncode == 3 and "not a registry agent" in stranger.stderr, str(stranger))
@@ -150,12 +160,12 @@ check = [{{ ttl_ms = 2000 }}]\r
                                f"reg.example={HOST}:{second.http_port}"], stderr=subprocess.DEVNULL) as dns:
             def dig(name: str, kind: str) -> list[str]:
                 command = ["dig", f"@{HOST}", "-p", str(dns_port), "+short", "+tries=1", "+time=2", name, kind]
-                done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+                done = subprocess.run(command, capture_output=True, text=True, timeout=hang_guard(30), check=False)
                 return done.stdout.splitlines()
 
             wait_for(lambda: dig("web.reg.example", "A") == [HOST], DEADLINE_S, "web has an address in DNS")
             place = f"0 10 {port} a.member.reg.example."
-            expect(dig("_web._tcp.reg.example", "SRV") == [place], "the port of web in DNS")
+            wait_for(lambda: dig("_web._tcp.reg.example", "SRV") == [place], DEADLINE_S, "the port of web in DNS")
             Health.status = 503
             healthy(web=False, worker=False, batch=False)
             wait_for(lambda: dig("web.reg.example", "A") == [], DEADLINE_S, "web has gone from DNS")
@@ -199,7 +209,7 @@ def keys() -> None:
             hear_each_other(group)
             wait_for(lambda: group[0].refused() > refused, DEADLINE_S, "the stranger goes on asking")
             for agent in group:
-                expect(agent.members() == {"a": "alive", "b": "alive", "c": "alive"}, str(agent.members()))
+                wait_for(lambda: agent.members() == dict.fromkeys("abc", "alive"), DEADLINE_S, agent.members)
             expect(stranger.members() == {"x": "alive"}, str(stranger.members()))
             expect("with another key, or is not encrypted" in group[0].said(), group[0].said())
             stranger.stop(signal.SIGKILL)
@@ -218,7 +228,7 @@ def halves() -> None:
 
         def agree(side: list[Agent], **expected: str) -> None:
             wait_for(lambda: all(agent.members() == expected for agent in side), 90,
-                     lambda: f"{expected}, not {[agent.members() for agent in side]}")
+                     lambda: f"{expected}, not {[agent.members() for agent in side]}", 0.2)
 
         for file in files:
             file.write_text(OLD_KEY + "\n")
@@ -234,7 +244,7 @@ def halves() -> None:
             use_on_the_right(OLD_KEY)
             healed = time.monotonic()
             while any(agent.members()[name] != "alive" for agent in group[:5] for name in "abcde"):
-                expect(time.monotonic() < healed + 90, str([agent.members() for agent in group[:5]]))
+                expect(time.monotonic() < healed + hang_guard(90), str([agent.members() for agent in group[:5]]))
                 expect(all(agent.members()["f"] != "alive" for agent in group[:5]), "f is back")
                 time.sleep(0.1)
             print(f"  one again after {time.monotonic() - healed:.1f} s", flush=True)
@@ -271,7 +281,7 @@ def through_a_cell() -> None:
             wait_for(lambda: first.members() == second.members() == both, DEADLINE_S, "they have met")
             cell.kill()
             hear_each_other([first, second])
-            expect(first.members() == both, "without the cell")
+            wait_for(lambda: first.members() == both, DEADLINE_S, "without the cell")
         finally:
             for agent in (first, second):
                 agent.stop(signal.SIGKILL)

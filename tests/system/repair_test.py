@@ -15,21 +15,23 @@ from harness.cell import wait_for
 from harness.commands import run
 from harness.manual.machines import network
 from harness.superuser import AS_SUPER, SUPER_DIGEST
+from harness.timing import election_toml, hang_guard, stretched
 from harness.witness_cell import WitnessCell
 
 DEADLINE_S = 60
 REPLACE_AFTER_S = 3
-# Creates /w/0, /w/1 ... until the file `stop` exists, and prints what was acknowledged and is missing.
+# Creates /w/0, /w/1 ... until 100 writes after the file `stop` appears, and prints how many were lost.
 WRITER = """
 import json, logging, os, sys, time
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 logging.disable(logging.CRITICAL)
-client = KazooClient(sys.argv[1], timeout=4)
-client.start(30)
-client.ensure_path("/w")
+client = KazooClient(sys.argv[1], timeout=4, connection_retry={"max_tries": -1, "max_delay": 0.5})
+client.start(150)
+client.retry(client.ensure_path, "/w")
 written, number, last, longest = set(), 0, time.monotonic(), 0
-while not os.path.exists("stop"):
+left = 100
+while left:
     number += 1
     try:
         client.create(f"/w/{number}")
@@ -37,10 +39,14 @@ while not os.path.exists("stop"):
         time.sleep(0.05)
         continue
     written.add(str(number))
+    left -= os.path.exists("stop")
+    if len(written) == 100:
+        open("writing", "w").close()
     longest, last = max(longest, time.monotonic() - last), time.monotonic()
     time.sleep(0.005)
-client.sync("/w")
-print(json.dumps({"written": len(written), "lost": len(written - set(client.get_children("/w"))), "pause": longest}))
+client.retry(client.sync, "/w")
+lost = written - set(client.retry(client.get_children, "/w"))
+print(json.dumps({"written": len(written), "lost": len(lost), "pause": longest}))
 """
 
 
@@ -56,12 +62,12 @@ def machines_destroyed():
         for number, machine in replicas.items():
             machine.write("cell.toml", f'[replica]\nid = {number}\ndata_directory = "data"\nzone = "{zones[number]}"\n'
                           f'[clients]\nsuper_digest = "{SUPER_DIGEST}"\n[consensus]\nengine = "{engine}"\n'
-                          f"[cell]\nreconfig = true\n{members}")
+                          f"{election_toml()}[cell]\nreconfig = true\n{members}")
             machine.type("conclave server --config cell.toml >log 2>&1 &")
         client.type(f"export CONCLAVE_SERVERS={servers} CONCLAVE_AUTH=digest:super:secret")
 
         def status():
-            return json.loads(client.type("conclave status --json --timeout 200ms 2>/dev/null || true"))
+            return json.loads(client.type(f"conclave status --json --timeout {stretched(0.2):g}s 2>/dev/null || true"))
 
         def with_mode(*modes):
             return {int(one["figures"]["id"]) for one in status()["replicas"] if one["mode"] in modes}
@@ -71,23 +77,28 @@ def machines_destroyed():
                     f"conclave repair enable --replace-after {REPLACE_AFTER_S}s --stable-for 1s")
         client.type("conclave member transfer 3")
         client.write("writer.py", WRITER)
-        client.type(f"/usr/bin/python3 writer.py {servers} >written & writer=$!; sleep 2")
+        client.type(f"/usr/bin/python3 writer.py {servers} >written & writer=$!")
+        client.type("until [ -e writing ]; do sleep 0.1; done", hang_guard(DEADLINE_S))
 
         times = []
         for destroyed, voters in ((3, {2, 4, 6}), (2, {4, 5, 6})):  # the first one is the master
-            replicas[destroyed].type("ip link set card down")
             began = time.monotonic()
+            replicas[destroyed].type("ip link set card down")
             replicas[destroyed].close()
             wait_for(lambda: with_mode("leader", "follower") == voters and status()["voters_up"] == 3, DEADLINE_S,
                      lambda: f"the voters {voters}:\n{client.type('conclave why repair')}")
             times.append(time.monotonic() - began)
             expect(times[-1] > REPLACE_AFTER_S, f"replica {destroyed} was replaced after {times[-1]:.1f} s")
-        found = json.loads(client.type("sleep 4; touch stop; wait $writer; cat written"))
+        found = json.loads(client.type("touch stop; wait $writer; cat written", hang_guard(DEADLINE_S)))
         expect(found["written"] > 100 and found["lost"] == 0, str(found))
-        why = client.type("conclave why repair")
-        for said in (f"replaces replica 3 with spare 6 in the same zone, because replica 3 has not answered for "
-                     f"{REPLACE_AFTER_S} s", "Replica 5 is now a voter, and replica 2 is a spare", "spares: 2, 3"):
-            expect(said in why, why)
+        reasons = (f"replaces replica 3 with spare 6 in the same zone, because replica 3 has not answered for "
+                   f"{REPLACE_AFTER_S} s", "Replica 5 is now a voter, and replica 2 is a spare", "spares: 2, 3")
+
+        def explains():
+            why = client.type("conclave why repair")
+            return all(reason in why for reason in reasons)
+
+        wait_for(explains, DEADLINE_S, lambda: client.type("conclave why repair"), 0.2)
         return (f"three healthy voters after {times[0]:.1f} s and {times[1]:.1f} s with --replace-after "
                 f"{REPLACE_AFTER_S}s; 0 of {found['written']} writes lost; longest pause {found['pause']:.1f} s")
 
@@ -121,6 +132,7 @@ def emptied_disks():
         expect("stays paused" in run("repair", "enable", *servers, *AS_SUPER).stdout, "enable hides the pause")
         empty(2)
         wait_for(lambda: "lost its disk" in cell.figure(2, "zk_waits_for"), DEADLINE_S, cell.describe)
+        cell.wait_in_step(1, 3)
         time.sleep(2)
         expect("readmits" not in why(), why)
         expect(cell.mntr(1)["zk_synced_followers"] == "1", "the alert takes the emptied replica for a voter")

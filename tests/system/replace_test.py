@@ -21,6 +21,8 @@ from kazoo.retry import KazooRetry
 
 from harness.cases import Failed, options, run_cases
 from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
+from harness.kazoo_clients import Kazoo
+from harness.timing import expect_within
 
 HERE = pathlib.Path(__file__).resolve().parent
 FOUNDERS, NEW = (1, 2, 3), (4, 5, 6)
@@ -122,7 +124,7 @@ def longest_gap(acknowledged):
 
 def check_replica(address, acknowledged):
     """Every acknowledged write is at this replica, with its data, and nothing that nobody asked for."""
-    client = KazooClient(hosts=address, timeout=10)
+    client = Kazoo(address)
     client.start(timeout=DEADLINE_S)
     client.sync("/")
     for base, writes in acknowledged.items():
@@ -187,8 +189,7 @@ def run(engine, writes):
             gap, at = longest_gap(writes)
             print(f"  {base}: {len(writes)} acknowledged writes, longest gap {gap * 1000:.0f} ms, "
                   f"{at - writes[0][1]:.1f} s after the first one")
-            if gap > GAP_MAX_S:
-                raise Failed(f"{base}: {gap:.1f} s without an acknowledged write")
+            expect_within(gap, GAP_MAX_S, f"the longest gap between writes to {base}")
         gap, _ = longest_gap([write for writes in acknowledged.values() for write in writes])
         print(f"  both together: longest gap {gap * 1000:.0f} ms")
         listed = cell.member("list")

@@ -18,8 +18,9 @@ from kazoo.security import make_acl
 
 from harness.cases import Failed, expect, run_chosen
 from harness.cell import HOST, Cell, four_letter_word
-from harness.kazoo_clients import end
+from harness.kazoo_clients import Kazoo, end
 from harness.secure_cell import SecureCell
+from harness.timing import hang_guard
 
 SERVER = """Server {
        org.apache.zookeeper.server.auth.DigestLoginModule required
@@ -47,7 +48,7 @@ def kazoo(hosts: str, user: str | None = None, password: str = "") -> KazooClien
     options: dict[str, Any] = {}
     if user is not None:
         options["sasl_options"] = {"mechanism": "DIGEST-MD5", "username": user, "password": password}
-    return KazooClient(hosts, timeout=10, **options)
+    return Kazoo(hosts, **options)
 
 
 def refused(hosts: str, user: str | None, password: str = "") -> None:
@@ -55,7 +56,7 @@ def refused(hosts: str, user: str | None, password: str = "") -> None:
     the call unanswered: the log has to say why."""
     client = kazoo(hosts, user, password)
     try:
-        client.start(timeout=2)
+        client.start(timeout=2 if user else None)  # Without a login, only the request is refused.
         client.get_children_async("/").get(timeout=2)
         raise Failed(f"{user} is let in")
     except (KazooException, KazooTimeoutError):
@@ -69,12 +70,12 @@ def owns() -> None:
     with sasl_cell() as cell:
         cell.begin()
         bob = kazoo(cell.hosts(), "bob", "bobsecret")
-        bob.start(timeout=20)
+        bob.start()
         acl = [make_acl("sasl", "bob", all=True)]
         bob.create("/his", b"1", acl=acl)
         expect(bob.get_acls("/his")[0] == acl, f"another list: {bob.get_acls('/his')}")
         stranger = kazoo(cell.hosts())
-        stranger.start(timeout=20)
+        stranger.start()
         try:
             stranger.get("/his")
             raise Failed("a stranger reads what is bob's")
@@ -82,7 +83,7 @@ def owns() -> None:
             pass
         end(stranger)
         root = kazoo(cell.hosts(), "super", "rootsecret")
-        root.start(timeout=20)
+        root.start()
         expect(root.get("/his")[0] == b"1", "not what bob wrote")
         end(root)
         end(bob)
@@ -96,7 +97,7 @@ def refuses() -> None:
         refused(hosts, None)
         cell.wait_line("the client sent a request without authenticating")
         bob = kazoo(hosts, "bob", "bobsecret")
-        bob.start(timeout=10)
+        bob.start()
         bob.create("/a")
 
         users_file(cell.directory, "newsecret")
@@ -105,12 +106,12 @@ def refuses() -> None:
         end(bob)
         refused(hosts, "bob", "bobsecret")
         bob = kazoo(hosts, "bob", "newsecret")
-        bob.start(timeout=10)
+        bob.start()
         end(bob)
         users_file(cell.directory).write_text("Server {")
         cell.wait_line("cannot load the changed users file")
         bob = kazoo(hosts, "bob", "newsecret")
-        bob.start(timeout=10)
+        bob.start()
         end(bob)
         texts = cell.replicas[1].log.read_text() + str(four_letter_word(cell.replicas[1].client_port, "conf"))
         expect("secret" not in texts.replace("holds a secret", ""), "a password is told")
@@ -118,7 +119,7 @@ def refuses() -> None:
 
         users_file(cell.directory).chmod(0o644)
         cell.directory.chmod(0o755)  # in a private directory a secret may have any mode
-        done = subprocess.run(cell.command(cell.replicas[1]), capture_output=True, text=True, timeout=20, check=False)
+        done = subprocess.run(cell.command(cell.replicas[1]), capture_output=True, text=True, timeout=hang_guard(20))
         expect(done.returncode == 1 and "jaas.conf holds a secret, and others may read" in done.stderr,
                f"not refused: {done}")
 
@@ -130,7 +131,7 @@ def certificates() -> None:
         cell.begin()
         web, other, admin = (cell.client(cell.signer().sign(name)) for name in ("web", "other", "admin"))
         for client in (web, other, admin):
-            client.start(timeout=10)
+            client.start()
         web.create("/web", b"1", acl=[make_acl("x509", "CN=web", all=True)])
         web.set("/web", b"2")
         try:

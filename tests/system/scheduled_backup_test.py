@@ -8,21 +8,22 @@ import contextlib
 import datetime
 import fcntl
 import functools
+import itertools
 import random
 import shutil
 import sys
 import threading
 import time
 
-from kazoo.client import KazooClient
 from kazoo.exceptions import BadVersionError, KazooException
-from kazoo.retry import KazooRetry
 
 from harness.cases import expect, options, run_cases
 from harness.cell import wait_for
 from harness.commands import incarnation_in, run
+from harness.kazoo_clients import Kazoo
 from harness.keys_cell import DEADLINE_S, KeysCell
 from harness.superuser import AS_SUPER, SUPER_DIGEST
+from harness.timing import expect_within
 
 SHORT_LOG = {"snapCount": 100, "conclave.storage.snapshot_share_percent": 0, "commitLogCount": 10,
              "conclave.storage.log_bytes_in_memory": 1 << 20}
@@ -62,14 +63,15 @@ def restored(backup):
         cell.start()
         keys = {base64.b64decode(one["key"]).decode(): base64.b64decode(one.get("value", ""))
                 for one in cell.api().keys()}
-        client = KazooClient(cell.hosts())
-        client.start(DEADLINE_S)
+        client = Kazoo(cell.hosts())
+        client.start()
         tree = {name: client.get(f"/t/{name}")[0] for name in client.get_children("/t")}
         client.stop()
         return tree, keys
 
 
 def retention():
+    began = time.time()
     with BackedUpCell() as cell:
         cell.start()
         cell.wait_open()
@@ -79,8 +81,10 @@ def retention():
         foreign.write_text("not the cell's")
         cell.api().put(b"key", b"value")
         wait_for(lambda: not first.exists(), DEADLINE_S, "the first backup expires")
-        expect("last verified backup: " in run("status", cell.hosts(1)).stdout, "status has no backup")
-        expect(int(cell.mntr(1)["zk_conclave_backup_age_seconds"]) < 30, "the metric is wrong")
+        wait_for(lambda: "last verified backup: " in run("status", cell.hosts(1)).stdout, DEADLINE_S, "the status", 0.2)
+        age_s = int(cell.mntr(1)["zk_conclave_backup_age_seconds"])
+        expect(0 <= age_s <= time.time() - began + 1, f"the backup is {age_s} s old, which is older than the cell")
+        expect_within(age_s, 30, "taking the next backup")
         cell.wait_for_backup()
         wait_for(lambda: len(cell.stored("backup")) == len(cell.stored("archive")) == 2, DEADLINE_S, "two of each")
         cell.stop()
@@ -154,10 +158,11 @@ def long_log():
         cell.configure(cell.replicas[1])
         cell.start()
         cell.wait_open()
-        api, backup = cell.api(), cell.wait_for_backup()
-        with contextlib.closing(KazooClient(cell.hosts())) as client:
-            client.start(DEADLINE_S)
-            wait_for(lambda: client.set("/", random.randbytes(200_000)) and cell.stored("archive")[1:], DEADLINE_S,
+        api, draw = cell.api(), random.Random(1)
+        backup, = wait_for(lambda: cell.stored("backup"), DEADLINE_S, cell.describe)
+        with contextlib.closing(Kazoo(cell.hosts())) as client:
+            client.start()
+            wait_for(lambda: client.set("/", draw.randbytes(200_000)) and cell.stored("archive")[1:], DEADLINE_S,
                      cell.describe, 0.05)
             client.stop()
         expect(cell.stored("backup") == [backup], "a backup has started the archive")
@@ -165,7 +170,7 @@ def long_log():
             fcntl.flock(lock, fcntl.LOCK_EX)
             for _ in range(2):
                 newest = max(cell.replicas[1].data_dir.glob("journal/segment-*"))
-                wait_for(lambda: api.put(b"key", random.randbytes(100_000)) and not newest.exists(), DEADLINE_S,
+                wait_for(lambda: api.put(b"key", draw.randbytes(100_000)) and not newest.exists(), DEADLINE_S,
                          "the replica deletes its log")
         wait_for(lambda: "has missed log entries" in run("status", cell.hosts()).stdout, DEADLINE_S, cell.describe, 0.2)
         with (backup.parent / "LOCK").open() as lock:
@@ -183,9 +188,10 @@ class Client(threading.Thread):
     def __init__(self, cell, seed):
         super().__init__(daemon=True)
         self.cell, self.draw, self.stopped = cell, random.Random(seed), False
+        self.replicas = itertools.cycle(cell.replicas)
         self.tree, self.keys, self.states = {}, {"step": b"0"}, []
-        self.zookeeper = KazooClient(cell.hosts(), connection_retry=KazooRetry(max_tries=-1, max_delay=0.2))
-        self.zookeeper.start(DEADLINE_S)
+        self.zookeeper = Kazoo(cell.hosts())
+        self.zookeeper.start()
         self.zookeeper.create("/t")
         cell.api().put(b"step", b"0")
 
@@ -204,7 +210,7 @@ class Client(threading.Thread):
         change = ({"request_delete_range": {"key": name.encode()}} if value is None
                   else {"request_put": {"key": name.encode(), "value": value}})
         self.keys["step"] = b"%d" % (step + 1)
-        return "code" not in self.cell.api(random.choice((1, 2, 3))).attempt(
+        return "code" not in self.cell.api(next(self.replicas)).attempt(
             "kv/txn", compare=[{"key": b"step", "target": "VALUE", "value": b"%d" % step}],
             success=[{"request_put": {"key": b"step", "value": self.keys["step"]}}, change])
 

@@ -16,6 +16,7 @@ from harness.cases import expect, options, run_cases
 from harness.cell import HOST, Cell, free_ports, wait_for
 from harness.certificates import Authority
 from harness.children import child
+from harness.timing import hang_guard
 
 COMMANDS = {
     "agent": "agent --name one --listen {first} --http {second}",
@@ -27,7 +28,7 @@ COMMANDS = {
     "proxy": "proxy --servers {locks} --listen {first}",
     "relay": "etcd grpc --server {second} --listen {first}",
     "seed": "swarm seed /releases --into {folder}/seed --listen {first} --tracker-port 0 --servers {locks}",
-    "txn": "txn recover --every 100ms --timeout 1s --servers {locks}",
+    "txn": "txn recover --every 100ms --timeout 3s --servers {locks}",
 }
 
 
@@ -38,7 +39,7 @@ class Service:
         self.log = folder / f"{self.port}.log"
         self.systemd = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.systemd.bind(f"\0conclave-{os.getpid()}-{self.port}")
-        self.systemd.settimeout(20)
+        self.systemd.settimeout(hang_guard(20))
         places = {"first": f"{HOST}:{self.port}", "second": f"{HOST}:{second}", "folder": folder,
                   "data": cell.replicas[1].data_dir, "locks": cell.chubby_hosts(), "clients": cell.hosts()} | addresses
         command = [cell.binary, *(word.format(**places) for word in COMMANDS[name].split()), *more, "--log-level=info",
@@ -57,7 +58,8 @@ class Service:
         self.systemd.close()
 
     def get(self, path):
-        with contextlib.closing(http.client.HTTPConnection(HOST, self.metrics_port, timeout=20)) as connection:
+        connection = http.client.HTTPConnection(HOST, self.metrics_port, timeout=hang_guard(20))
+        with contextlib.closing(connection):
             connection.request("GET", path)
             answer = connection.getresponse()
             return answer.status, answer.read().decode()
@@ -78,7 +80,7 @@ def life_cycle(cell, name):
         wait_for(service.log.exists, 20, "SIGHUP reopens the log")
         service.process.terminate()
         expect(b"STOPPING=1" in service.systemd.recv(1000), "systemd is not told of the stop")
-        expect(service.process.wait(20) == 0, f"exit code {service.process.returncode}")
+        expect(service.process.wait(hang_guard(20)) == 0, f"exit code {service.process.returncode}")
         expect("SIGTERM" in service.log.read_text(), "the new log does not have the signal")
 
 
@@ -98,7 +100,7 @@ def renewed_certificate(cell, name):
     certificate, key = authority.sign("first")
     with Service(cell, name, "--listen-cert", certificate, "--listen-key", key) as service:
         def shown():
-            return ssl.get_server_certificate((HOST, service.port), timeout=20)
+            return ssl.get_server_certificate((HOST, service.port), timeout=hang_guard(20))
 
         first = shown()
         pathlib.Path(certificate).write_text("half a file")
@@ -113,7 +115,7 @@ def renewed_certificate(cell, name):
 def gateway_without_client_ca(cell):
     certificate, key = Authority(cell.replicas[1].directory).sign("gateway")
     with Service(cell, "gateway", "--listen-cert", certificate, "--listen-key", key) as service:
-        shown = ssl.get_server_certificate((HOST, service.port), timeout=20)
+        shown = ssl.get_server_certificate((HOST, service.port), timeout=hang_guard(20))
         expect(shown in pathlib.Path(certificate).read_text(), "the gateway shows another certificate")
 
 

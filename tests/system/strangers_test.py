@@ -7,6 +7,7 @@
 
 Prints the cases and `N passed, M failed`. The strangers come from this machine, to servers that the test has started.
 """
+import os
 import random
 import selectors
 import socket
@@ -24,6 +25,7 @@ from harness.cell import wait_for
 from harness.guarded_cell import GuardedCell, client_of
 from harness.kazoo_clients import end
 from harness.raw_sockets import connect, connect_request, frame
+from harness.timing import LATENCY, expect_within, hang_guard, is_latency_run
 
 CONNECT_TIMEOUT_S = 5
 GROWTH_MAX_KIB = 64 << 10
@@ -97,10 +99,10 @@ class Silent:
         self.selector.close()
 
 
-def times_of(client: KazooClient, until: float, meanwhile: threading.Event | None = None) -> float:
-    """The 99th percentile of writes one after the other, in seconds."""
+def times_of(client: KazooClient, until: float) -> float:
+    """The 99th percentile of writes one after the other, in seconds. A functional run stops after 100 writes."""
     times = []
-    while time.monotonic() < until and not (meanwhile and meanwhile.is_set()):
+    while len(times) < 100 or is_latency_run() and time.monotonic() < until:
         begun = time.monotonic()
         client.set("/w", b"x" * 100)
         times.append(time.monotonic() - begun)
@@ -112,7 +114,7 @@ def latencies_beside_a_crowd(count: int, slow: int, seconds: float) -> tuple[flo
     with GuardedCell(settings={"conclave.log.level": "info"}) as cell:
         cell.begin()
         client = client_of(cell)
-        client.start(timeout=20)
+        client.start()
         client.create("/w")
         before = times_of(client, time.monotonic() + 2)
         memory, session = cell.memory_of_one(), client.client_id[0]
@@ -128,11 +130,14 @@ def latencies_beside_a_crowd(count: int, slow: int, seconds: float) -> tuple[flo
         thread.start()
         during = times_of(client, time.monotonic() + seconds)
         newcomer = client_of(cell)
-        newcomer.start(timeout=5)
+        began = time.monotonic()
+        newcomer.start()
+        expect_within(time.monotonic() - began, 5, "opening a session beside the crowd")
         end(newcomer)
         wait_for(lambda: crowd.open == 0, 2 * CONNECT_TIMEOUT_S, lambda: f"{crowd.open} are still open")
+        expect_within(time.monotonic() - began, 2 * CONNECT_TIMEOUT_S, "closing the last connections")
         stop.set()
-        thread.join(10)
+        thread.join(hang_guard(10))
         print(f"        {count} silent and {slow} slow connections: p99 of a write {before * 1e3:.1f} ms before, "
               f"{during * 1e3:.1f} ms beside them; {grown >> 10} MiB more; the last one lived {crowd.oldest_s:.1f} s")
         crowd.close()
@@ -144,12 +149,8 @@ def latencies_beside_a_crowd(count: int, slow: int, seconds: float) -> tuple[flo
 
 def silent(count: int = 800, slow: int = 200, seconds: float = 6) -> None:
     """Half-open and very slow connections leave a client's writes as quick as they were, and end by themselves."""
-    # Other load on the machine can spoil one measurement. A delay that the server causes shows in each.
-    for _ in range(3):
-        before, during = latencies_beside_a_crowd(count, slow, seconds)
-        if during < 2 * before + 0.02:
-            break
-    expect(during < 2 * before + 0.02, f"p99 {before:.4f} s, then {during:.4f} s")
+    before, during = latencies_beside_a_crowd(count, slow, seconds)
+    expect_within(during, 2 * before + 0.02, "the 99th percentile of writes beside the crowd")
 
 
 def garbage(frames: int = 40_000) -> None:
@@ -157,7 +158,7 @@ def garbage(frames: int = 40_000) -> None:
     with GuardedCell(settings={"conclave.log.level": "info"}) as cell:
         cell.begin()
         client = client_of(cell)
-        client.start(timeout=20)
+        client.start()
         client.create("/w", b"here")
         session = client.client_id[0]
         replica = cell.replicas[1]
@@ -200,6 +201,7 @@ def main() -> int:
     parser.add_argument("--frames", type=int, metavar="N", help="only the case garbage, with so many frames")
     arguments = parser.parse_args()
     if arguments.silent:
+        os.environ.setdefault(LATENCY, "1")
         return run_cases({"silent": lambda: silent(arguments.silent, arguments.slow, arguments.seconds)})
     if arguments.frames:
         return run_cases({"garbage": lambda: garbage(arguments.frames)})

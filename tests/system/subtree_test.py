@@ -10,25 +10,30 @@ from ZooKeeper with its rights.
 Prints the cases and `N passed, M failed`.
 """
 import base64
+import contextlib
 import functools
 import hashlib
 import json
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import threading
-from typing import Any, Callable, List, Optional, Tuple
+import time
+from typing import Any, Callable, Iterator, List, Optional, Tuple
 
 from kazoo.client import KazooClient
 from kazoo.security import make_acl, make_digest_acl
 
 from harness.cases import expect, options, run_cases
 from harness.cell import Cell, Ensemble, conclave_binary, wait_for
+from harness.kazoo_clients import Kazoo
+from harness.timing import hang_guard
 from harness.zk_ensemble import ZooKeeperEnsemble
 
-DEADLINE_S = 30
+DEADLINE_S = hang_guard(30)
 NODES = 6_000  # of an import that is still under way when something happens to it
 SUPER = "digest:super:secret"
 SUPER_DIGEST = "super:" + base64.b64encode(hashlib.sha1(b"super:secret").digest()).decode()
@@ -54,8 +59,8 @@ def good(hosts: str, *arguments: object, text: str = "") -> str:
 
 
 def client(hosts: str) -> KazooClient:
-    made = KazooClient(hosts=hosts, timeout=10, auth_data=[("digest", "super:secret")])
-    made.start(timeout=DEADLINE_S)
+    made = Kazoo(hosts, auth_data=[("digest", "super:secret")])
+    made.start()
     return made
 
 
@@ -94,6 +99,7 @@ def case_round_trip(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     good(hosts, "import", "--under", "/copy/of", file)
     copy = good(hosts, "export", "/copy/of/app").replace('"path":"/copy/of/', '"path":"/')
     expect(copy == text, f"the copy:\n{copy}\ninstead of\n{text}")
+    zk.sync("/")
     expect(zk.get_acls("/copy/of/app/b")[0] == zk.get_acls("/app/b")[0], "the rights of the copy")
 
 
@@ -136,8 +142,10 @@ def case_differences(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     expect((counts["created"], counts["changed"], counts["deleted"], counts["ephemerals_kept"]) == (1, 2, 3, 1) and
            {"change": "data", "path": "/app/empty"} in counts["differences"], str(counts))
     good(hosts, "import", "-", text=text)
+    zk.sync("/")
     expect(zk.exists("/app/more") and zk.get("/app/empty")[0] == b"", "without --delete")
     good(hosts, "import", "--delete", "-", text=text)
+    zk.sync("/")
     expect(good(hosts, "export", "--without-numbers", "/app") == text and zk.exists("/app/lives"), "with --delete")
 
     zk.create("/many")
@@ -145,8 +153,10 @@ def case_differences(hosts: str, zk: Any, directory: pathlib.Path) -> None:
         zk.create(f"/many/{n}")
     code, _, errors = run(hosts, "import", "--delete", text='{"path":"/many","data":""}')
     expect(code == 1 and "20 of 21 nodes would be deleted" in errors and "--yes" in errors, errors)
+    zk.sync("/")
     expect(len(zk.get_children("/many")) == 20, "nothing was said, and nodes are gone")
     good(hosts, "import", "--delete", "--yes", text='{"path":"/many","data":""}')
+    zk.sync("/")
     expect(not zk.get_children("/many"), "--yes")
 
 
@@ -173,8 +183,9 @@ def case_one_moment(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     writer = threading.Thread(target=write)
     writer.start()
     try:
-        seen = set()
-        for _ in range(10):
+        seen, deadline = set(), time.monotonic() + DEADLINE_S
+        while len(seen) < 10:
+            expect(time.monotonic() < deadline, f"the writer stands still: {seen}")
             code, output, errors = run(hosts, "export", "/live")
             expect(code == 0 and "as of transaction" in errors, errors)
             nodes = {node["path"]: node["data"] for node in map(json.loads, output.splitlines())}
@@ -183,7 +194,6 @@ def case_one_moment(hosts: str, zk: Any, directory: pathlib.Path) -> None:
             new = [path for path in nodes if "new" in path]
             expect(new == ([f"/live/new-{number}"] if number != "0" else []), f"{new} at {number}")
             seen.add(number)
-        expect(len(seen) > 5, f"the writer stands still: {seen}")
     finally:
         over.set()
         writer.join()
@@ -195,16 +205,51 @@ def large_text(root: str, nodes: int) -> str:
     return f'{{"path":"{root}","data":""}}\n' + "".join(lines)
 
 
+@contextlib.contextmanager
+def held_back(address: str) -> Iterator[str]:
+    """Forwards only the first megabyte of each connection until the block ends, so that an import cannot finish."""
+    host, port = address.split(":")
+    released = threading.Event()
+
+    def pump(source: socket.socket, sink: socket.socket) -> None:
+        total = 0
+        with contextlib.suppress(OSError):
+            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            while data := source.recv(65536):
+                if (total := total + len(data)) > 1_000_000:
+                    released.wait()
+                sink.sendall(data)
+        with contextlib.suppress(OSError):
+            sink.shutdown(socket.SHUT_RDWR)
+
+    def forward() -> None:
+        with contextlib.suppress(OSError):
+            while True:
+                ends = listener.accept()[0], socket.create_connection((host, int(port)))
+                for direction in ends, ends[::-1]:
+                    threading.Thread(target=pump, args=direction, daemon=True).start()
+
+    with socket.create_server((host, 0)) as listener:
+        threading.Thread(target=forward, daemon=True).start()
+        try:
+            yield f"{host}:{listener.getsockname()[1]}"
+        finally:
+            released.set()
+            listener.shutdown(socket.SHUT_RDWR)
+
+
 def case_goes_on(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     """An import in many transactions is interrupted, and the same command finishes it."""
     file = directory / "large.jsonl"
     file.write_text(large_text("/large", NODES))
-    with subprocess.Popen(command(hosts, "import", file, "--request-bytes", 8_000), stderr=subprocess.PIPE,
-                          text=True) as begun:
+    with held_back(hosts.split(",")[0]) as address:
+        begun = subprocess.Popen(command(address, "import", file, "--request-bytes", 8_000), stderr=subprocess.PIPE,
+                                 text=True)
         wait_for(lambda: zk.exists("/large/000500"), DEADLINE_S, "the import has begun", 0.01)
         begun.send_signal(signal.SIGINT)
-        _, errors = begun.communicate(timeout=DEADLINE_S)
+    _, errors = begun.communicate(timeout=DEADLINE_S)
     expect(begun.returncode == 1 and "parents first" in errors and "interrupted: " in errors, errors)
+    zk.sync("/")
     count = len(zk.get_children("/large"))
     expect(500 < count < NODES and f"interrupted: {count + 1} changes" in errors, f"{count} are there: {errors}")
     counts = json.loads(good(hosts, "import", file, "--json"))
@@ -231,6 +276,7 @@ def case_refusals(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     endless = subprocess.run(f"yes | {' '.join(command(hosts, 'import'))}", shell=True, capture_output=True, text=True,
                              timeout=DEADLINE_S, check=False)
     expect(endless.returncode == 2 and 'line 1: expected { to begin a node' in endless.stderr, endless.stderr)
+    zk.sync("/")
     expect(not zk.exists("/bad"), "something was written")
     code, output, errors = run(hosts, "export", "/app", auth=None)
     expect(code == 1 and "/app/b: no permission to read the password hashes in its ACL; "
@@ -242,6 +288,7 @@ def case_from_keeper(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     paths = ["/keeper", "/keeper/api_version", "/keeper/feature_flags", "/keeper/mine"]
     code, _, errors = run(hosts, "import", text="".join(f'{{"path":"{path}","data":"3"}}\n' for path in paths))
     expect(code == 0 and "/keeper/feature_flags is not imported" in errors, errors)
+    zk.sync("/")
     expect(zk.get_children("/keeper") == ["mine"], "Keeper's system nodes were imported")
     zk.delete("/keeper", recursive=True)
 
@@ -256,11 +303,12 @@ def case_master_dies(cell: Cell, zk: Any) -> None:
     expect(master, "there is no master")
     file = cell.directory / "killed.jsonl"
     file.write_text(large_text("/killed", NODES))
-    with subprocess.Popen(command(cell.replicas[master].address + "," + cell.hosts(), "import", file,
-                                  "--request-bytes", 8_000), stdout=subprocess.PIPE, text=True) as begun:
+    with held_back(cell.hosts(master)) as address:
+        begun = subprocess.Popen(command(f"{address},{cell.hosts()}", "import", file, "--request-bytes", 8_000),
+                                 stdout=subprocess.PIPE, text=True)
         wait_for(lambda: zk.exists("/killed/000500"), DEADLINE_S, "the import has begun", 0.01)
         cell.kill(master)
-        output, _ = begun.communicate(timeout=2 * DEADLINE_S)
+    output, _ = begun.communicate(timeout=2 * DEADLINE_S)
     expect(begun.returncode == 0 and f"made {NODES + 1} nodes" in output, f"{begun.returncode}: {output}")
     expect(good(cell.hosts(), "export", "/killed") == file.read_text(), "what is there")
 

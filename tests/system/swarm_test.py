@@ -27,11 +27,13 @@ from concurrent.futures import ThreadPoolExecutor
 from harness.agent import Agent
 from harness.cases import expect, options, run_cases
 from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
+from harness.timing import STALL_S
 
 ADDRESS = "10.77.0.1"  # Transmission ignores peers on loopback
 INSIDE = "SWARM_TEST_HAS_ITS_NETWORK"
 DEADLINE_S = 60
 MIB = 1 << 20
+PATIENCE = ("--patience", f"{STALL_S}s")  # The followers must report within this time, and the roll-out then fails.
 
 
 class Process:
@@ -226,6 +228,7 @@ def case_killed_follower(site: Site) -> None:
     follower.says("expected `VERSION`")
     site.conclave("put", f"{site.releases}/current", "2\r\n").ends(0)
     follower.says("fetching 2")
+    wait_for(lambda: len(list(site.directory.glob("a/contents/*"))) == 2, DEADLINE_S, follower.said)
     follower.kill()
     expect(site.uses("a", old), "the old content is gone")
 
@@ -239,7 +242,7 @@ def case_killed_follower(site: Site) -> None:
     script = 'cmp "$CONCLAVE_CONTENT" "$0" && echo "is $CONCLAVE_RELEASE"'
     follower = site.follow("a", "--keep", 0, "--", "sh", "-c", script, new)
     follower.says("has succeeded")
-    expect("is 2\n" in follower.said() and len(list(contents.iterdir())) == 1, follower.said())
+    wait_for(lambda: "is 2\n" in follower.said() and len(list(contents.iterdir())) == 1, DEADLINE_S, follower.said)
     follower.process.terminate()
     follower.ends(0)
 
@@ -249,7 +252,7 @@ def case_hanging_command(site: Site) -> None:
     site.seed()
     for put in [site.put(site.file(version, 1000), version) for version in ("bad", "good")]:
         put.ends(0)
-    follower = site.follow("a", "--", "sh", "-c", '[ "$CONCLAVE_RELEASE" = good ] || { echo hangs; exec sleep 100; }')
+    follower = site.follow("a", "--", "sh", "-c", '[ "$CONCLAVE_RELEASE" = good ] || { echo hangs; exec sleep 999; }')
     for version, then in (("bad", "hangs"), ("good", "has succeeded for good")):
         site.conclave("put", f"{site.releases}/current", version).ends(0)
         follower.says(then)
@@ -321,7 +324,7 @@ def case_rollout(site: Site) -> str:
     site.rollout("--back").ends(0, "4711 for all")
     waiting.ends(1, "another program has changed")
 
-    said = site.rollout("4712", *watched, "--stages", "50,100", "--hold", "50s", "--patience", "500ms").ends(1)
+    said = site.rollout("4712", *watched, "--stages", "50,100", "--hold", "50s", *PATIENCE).ends(1)
     all_well_with("4711")
     tried = [name for name, follower in followers.items() if "to 4712" in follower.said()]
     expect("gone back to 4711" in said and 0 < len(tried) < len(names) and f"50 %, {len(tried)} of 4" in said,
@@ -351,7 +354,7 @@ def case_rollback_without_manifest(site: Site) -> None:
     follower.ends(0)
     follower = site.follow("web", *command)
     wait_for(lambda: "1 of 1 followers" in site.rollout().ends(0), DEADLINE_S, follower.said)
-    said = site.rollout("2", "--unwatched", "--stages", "100", "--hold", "1m", "--patience", "3s").ends(1)
+    said = site.rollout("2", "--unwatched", "--stages", "100", "--hold", "1m", *PATIENCE).ends(1)
     expect("gone back to 1" in said and "web (the activation command for version 2 failed with exit code 1)" in said,
            said)
     expect(site.uses("web", old), "the machine is still on the bad version")
@@ -364,7 +367,7 @@ def case_rollback_without_manifest(site: Site) -> None:
     (site.directory / "web/manifests/1").unlink()
     follower = site.follow("web")
     wait_for(lambda: "1 of 1 followers" in site.rollout().ends(0), DEADLINE_S, follower.said)
-    site.rollout("--back", "--patience", "500ms").ends(1, "the rollback to 1 is incomplete")
+    site.rollout("--back", *PATIENCE).ends(1, "the rollback to 1 is incomplete")
     machine, = json.loads(site.rollout("--json").ends(0))["machines"]
     expect((machine["name"], machine["target"], machine["version"]) == ("web", "1", "2"), str(machine))
     expect("no such node" in machine["error"], str(machine))
@@ -373,7 +376,7 @@ def case_rollback_without_manifest(site: Site) -> None:
 def case_deleted_content(site: Site) -> None:
     """R1, R2: a content that is deleted, while it is fetched or afterwards, is fetched again before it is used."""
     site.seed()
-    follower, _, new = released(site, "web", "--download-limit", "400kB")
+    follower, _, new = released(site, "web", "--download-limit", "200kB")
 
     def delete() -> None:
         wait_for(lambda: len(list(site.directory.glob("web/contents/*/app"))) == 2, DEADLINE_S, follower.said)
@@ -399,7 +402,7 @@ def case_full_disk(site: Site) -> None:
                           f"{conclave_binary()}-swarm", "follow", site.releases, "--into", small, "--name", "web",
                           "--listen", ADDRESS)
     wait_for(lambda: "web" in site.conclave("ls", f"{site.releases}/_reports").ends(None), DEADLINE_S, follower.said)
-    site.rollout("1", "--patience", "500ms").ends(1, "not enough disk space in")
+    site.rollout("1", *PATIENCE).ends(1, "not enough disk space in")
     site.put(site.file("larger", 2 * MIB), "2").ends(0)
     site.rollout("2", "--unwatched", "--hold", "100ms").says("not enough disk space")
     site.rollout().ends(0, "2 for 0 % of the machines")
@@ -422,7 +425,8 @@ def case_read_only_follower(site: Site) -> None:
     site.conclave("put", "-p", f"{site.releases}/_reports/x", "", *owner).ends(0)
     site.conclave("acl", f"{site.releases}/_reports", "set", "--write", "", *owner).ends(0)
     site.follow("b")
-    wait_for(lambda: "1 of 1 followers" in site.rollout().ends(0), DEADLINE_S, "the report of b")
+    wait_for(lambda: any((machine["name"], machine["version"]) == ("b", "1") for machine in
+                         json.loads(site.rollout("--json").ends(0))["machines"]), DEADLINE_S, "the report of b")
 
 
 def case_damaged_seed(site: Site) -> None:
@@ -469,7 +473,7 @@ def case_trackers_of_manifest(site: Site) -> None:
 
 def case_routes(site: Site) -> None:
     """A follower with the default --listen fetches through a static route, and after its address has changed."""
-    holder = site.start("unshare", "--net", "sleep", 2 * DEADLINE_S).process
+    holder = site.start("unshare", "--net", "sleep", 3600).process
     wait_for(lambda: os.readlink(f"/proc/{holder.pid}/ns/net") != os.readlink("/proc/self/ns/net"), DEADLINE_S,
              "a namespace")
     inside = ["nsenter", "--target", str(holder.pid), "--net"]
@@ -530,7 +534,7 @@ def main() -> int:
     with started_cell() as cell, ThreadPoolExecutor() as pool:
         os.environ["CONCLAVE_SERVERS"] = servers_of(cell)
         if not arguments.only:  # these mostly wait: Transmission, for one, ten seconds before it asks for a piece
-            for name in ("other_clients", "routes", "deleted_content", "rollback_without_manifest"):
+            for name in ("other_clients", "routes", "deleted_content", "rollback_without_manifest", "full_disk"):
                 cases[name] = functools.partial(pool.submit(cases[name]).result)
         return run_cases(cases, arguments.only)
 

@@ -12,6 +12,7 @@ from harness.bulk import zookeeper
 from harness.bulk.duplex import sized
 from harness.cases import expect, run_chosen
 from harness.secure_cell import SecureCell
+from harness.timing import hang_guard
 
 VARIABLE = "CONCLAVE_NETWORK_THREADS"
 CONNECT_REQUEST = sized(struct.pack(">iqiq", 0, 0, 10_000, 0) + sized(bytes(16)))
@@ -37,7 +38,7 @@ def count():
 def bad_variable():
     with SecureCell() as cell:
         done = subprocess.run([*cell.command(cell.replicas[1]), "--check"], env=os.environ | {VARIABLE: "four"},
-                              capture_output=True, text=True, timeout=30, check=False)
+                              capture_output=True, text=True, timeout=hang_guard(30), check=False)
         expect(done.returncode == 2 and VARIABLE in done.stderr, f"{done.returncode}: {done.stdout}{done.stderr}")
 
 

@@ -17,6 +17,7 @@ from harness.cell import HOST, four_letter_word, wait_for
 from harness.certificates import Authority
 from harness.kazoo_clients import end
 from harness.secure_cell import SecureCell
+from harness.timing import hang_guard
 
 SUPER = "super:secret"
 
@@ -60,7 +61,7 @@ def ports() -> None:
         replica.config.write_text("\n".join(secure_only) + "\n")
         cell.start()
         client = cell.client(cell.signer().sign("client"))
-        client.start(timeout=20)
+        client.start()
         cell.wait_line(f" clients={HOST}:{cell.secure_port()} ")  # and no other
         expect(not four_letter_word(cell.secure_port(), "ruok"), "answered without TLS")
         cell.wait_line("the other side does not speak TLS on this port")
@@ -71,13 +72,13 @@ def ports() -> None:
         cell.begin()  # asks in plain
         cell.secure_ports = [replica.client_port]
         client = cell.client(cell.signer().files("client"))
-        client.start(timeout=20)
+        client.start()
         end(client)
         cell.stop()
 
         (cell.directory / "server.p12").chmod(0o644)
         cell.directory.chmod(0o755)  # in a private directory a secret may have any mode
-        refused = subprocess.run(cell.command(replica), capture_output=True, text=True, timeout=20, check=False)
+        refused = subprocess.run(cell.command(replica), capture_output=True, text=True, timeout=hang_guard(20))
         expect(refused.returncode == 1 and "server.p12 holds a secret, and others may read" in refused.stderr,
                f"not refused: {refused}")
 
@@ -99,7 +100,7 @@ def commands() -> None:
 
         def expect_of(command: list[str], environment: dict[str, str], code: int, line: str) -> None:
             done = subprocess.run([str(cell.binary), *command], env=os.environ | environment, capture_output=True,
-                                  text=True, timeout=20, check=False)
+                                  text=True, timeout=hang_guard(20), check=False)
             expect(done.returncode == code and line in done.stdout + done.stderr,
                    f"{command}, {environment}: not {code} and \"{line}\": {done}")
 

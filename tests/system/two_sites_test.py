@@ -30,6 +30,7 @@ from cluster import CLIENT_PORT, SERVERS, Cluster
 from faults import member
 from harness.cases import expect, options, run_cases
 from harness.cell import conclave_binary, four_letter_word, wait_for
+from harness.timing import election_settings
 from history import History
 from network import Network, address, between, isolate
 
@@ -94,7 +95,7 @@ class Sites:
 
     def recover(self, machine: int, *arguments: str, answer: str = "", until: str) -> tuple[int, str]:
         """Exit code and output. On a busy machine a running replica may miss the time-out: then it is typed again."""
-        command = [*self.cluster.network.on(machine), str(self.cluster.program), "site", "recover", "--timeout", "300",
+        command = [*self.cluster.network.on(machine), str(self.cluster.program), "site", "recover", "--timeout", "2s",
                    "--config", str(self.cluster.config(machine)), "--lost", ",".join(map(str, self.north)), *arguments]
         tried = []
 
@@ -158,6 +159,7 @@ def two_sites(network: Network, north: list[int], tls: bool = False) -> Iterator
     directory = pathlib.Path(tempfile.mkdtemp(prefix="two-sites-"))
     settings = {"consensus.engine": f'"{os.environ.get("CONCLAVE_ENGINE", "paxos")}"', "replica.patience_ms": "300",
                 "sessions.timeout_max_ms": "120000"}
+    settings |= {key.removeprefix("conclave."): str(value) for key, value in election_settings().items()}
     if tls:
         names = ",".join(f"IP:{address(machine)}" for machine in SERVERS)
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",

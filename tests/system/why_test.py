@@ -18,9 +18,11 @@ import sys
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, Cell, wait_for
 from harness.console import get
+from harness.lock_commands import SHORT_LEASES
+from harness.timing import STALL_S, hang_guard
 
-SOON_S = 15
-SETTINGS = {"tickTime": 200, "conclave.chubby.lease_ms": 1000}
+SOON_S = hang_guard(15)
+SETTINGS = {"tickTime": 200, **SHORT_LEASES}
 
 
 def why(cell: Cell, *arguments: str) -> tuple[int, str]:
@@ -45,8 +47,8 @@ def told(cell: Cell, pattern: str, *arguments: str) -> str:
 
 def silent_client(port: int) -> tuple[socket.socket, str]:
     """Opens a session and says nothing more. Its id."""
-    client = socket.create_connection((HOST, port), 5)
-    request = struct.pack(">iqiqi16sb", 0, 0, 500, 0, 16, bytes(16), 0)
+    client = socket.create_connection((HOST, port), SOON_S)
+    request = struct.pack(">iqiqi16sb", 0, 0, STALL_S * 1000, 0, 16, bytes(16), 0)
     client.sendall(struct.pack(">i", len(request)) + request)
     answer = client.recv(64)
     return client, f"0x{struct.unpack('>q', answer[12:20])[0]:x}"
@@ -60,14 +62,15 @@ def incidents() -> None:
         client, session = silent_client(cell.replicas[follower].client_port)
         expect("The session is open" in why(cell, "session", session)[1], "a session that is open")
         environment = dict(os.environ) | {"CONCLAVE_SERVERS": cell.chubby_hosts()}
-        with subprocess.Popen([cell.binary, "lock", "/nightly", "--lock-delay", "300", "--", "sleep", "60"],
+        with subprocess.Popen([cell.binary, "lock", "/nightly", "--lock-delay", "300", "--", "sleep", "600"],
                               env=environment) as holder:
             told(cell, "Session 0x[0-9a-f]+ holds the lock", "lock", "/nightly")
             holder.send_signal(signal.SIGKILL)
 
         text = told(cell, "The session expired", "session", session)
         expect(f"to replica {follower} was still open" in text, text)
-        expect(re.search(rf"The session expired: no heartbeat for 500 ms.*connected to replica {follower}", text), text)
+        expect(re.search(rf"The session expired: no heartbeat for {STALL_S} s.*connected to replica {follower}", text),
+               text)
         text = told(cell, "lock-delay ended", "lock", "/nightly")
         expect(re.search(r"acquired the lock\.\n.* lost the lock because the session expired\..* 300 ms\.\n", text),
                text)
@@ -78,7 +81,7 @@ def incidents() -> None:
         others = [number for number in cell.replicas if number != master]
         following = cell.wait_serving(*others)
         text = told(cell, f"Replica {following} became the master.*Writes were unavailable", "master")
-        expect(re.search(rf"no heartbeat from the (previous )?master, replica {master}, for \d+ ms", text), text)
+        expect(re.search(rf"no heartbeat from the (previous )?master, replica {master}, for [\d.]+ m?s", text), text)
         expect(re.search(rf"{cell.replicas[master].address}: not reachable", text), text)
 
         port = cell.replicas[others[0]].http_port

@@ -11,10 +11,12 @@ import re
 import signal
 import struct
 import sys
+import time
 
 from harness import readers
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, Cell, four_letter_word, wait_for
+from harness.timing import expect_within
 from harness.zk_ensemble import ZooKeeperEnsemble
 from harness.zk_wire import protocol
 from harness.zk_wire.connection import Closed, Connection
@@ -60,6 +62,9 @@ def answers(kind, replicas):
             return ensemble.mode(n) == "standalone" or "version=" in four_letter_word(ensemble.replicas[n].client_port, "conf")
 
         wait_for(lambda: all(ensemble.mode(n) and ready(n) for n in ensemble.replicas), DEADLINE_S, ensemble.describe, 0.1)
+        if replicas > 1:
+            synced = {"zk_synced_followers": str(VOTERS - 1), "zk_synced_observers": "1"}
+            wait_for(lambda: synced.items() <= ensemble.mntr(ensemble.wait_serving()).items(), DEADLINE_S, ensemble.describe, 0.1)
         words = ("mntr", "conf", "envi", "srvr", "stat", "dirs", "gtmk", "isro", "ruok", "wchs", "crst", "srst", "cons", "wchc", "wchp", "dump")
 
         def ask(port, word):  # a server may still list the connection of an earlier word, which it is closing
@@ -119,7 +124,9 @@ def case_a_follower_that_hangs_is_not_synced():
         hanging = next(n for n in cell.replicas if n != master)
         os.kill(cell.replicas[hanging].pid, signal.SIGSTOP)
         try:
-            wait_for(lambda: synced() == "1", 4, "the hanging one is left out", 0.1)
+            began = time.monotonic()
+            wait_for(lambda: synced() == "1", DEADLINE_S, "the hanging one is left out", 0.1)
+            expect_within(time.monotonic() - began, 4, "noticing the hanging follower")
             expect(cell.mntr(master)["zk_quorum_size"] == "3", "it is a member all the same")
         finally:
             os.kill(cell.replicas[hanging].pid, signal.SIGCONT)
@@ -160,7 +167,9 @@ def case_who_is_removed_answers_first():
                 master = ensemble.wait_serving()
                 leaving = master if leads else next(n for n in ensemble.replicas if n != master)
                 client = Connection(ensemble.replicas[leaving].client_port)
-                expect(members_seen(client) == 1 << 32, f"{kind.name}: the first members have version {members_seen(client):x}")
+                zxid, _, body = call(client, "getData", path="/zookeeper/config", watch=False)
+                epochs = range(1 << 32, zxid + 1, 1 << 32)  # There is only one, unless the first election was repeated.
+                expect(version_of(body) in epochs, f"{kind.name}: the first members have version {version_of(body):x}")
                 for changes, right in (({"leaving": "3", "config": 7}, BAD_VERSION), ({"joining": "bad", "config": 7}, BAD_VERSION),
                                        ({"joining": "bad"}, BAD_ARGUMENTS), ({"leaving": "3"}, NO_AUTH)):
                     _, error, _ = reconfig(client, **changes)

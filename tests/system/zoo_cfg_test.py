@@ -10,11 +10,12 @@ import base64
 import hashlib
 import subprocess
 
-from kazoo.client import KazooClient
 from kazoo.exceptions import BadArgumentsError
 
 from harness.cases import Failed, expect, run_chosen
 from harness.cell import HOST, Cell, Replica, four_letter_word, wait_for
+from harness.kazoo_clients import Kazoo
+from harness.timing import election_settings, hang_guard
 
 PASSWORD = "super:secret"
 
@@ -34,6 +35,7 @@ class Numbered(Cell):
         lines = [f"dataDir={replica.data_dir}", "tickTime=2000", "initLimit=10", "syncLimit=5", "4lw.commands.whitelist=*",
                  "reconfigEnabled=true", f"DigestAuthenticationProvider.superDigest=super:{digest}"]
         lines += [f"conclave.consensus.engine={self.engine}"] if self.engine else []
+        lines += [f"{key}={value}" for key, value in election_settings().items()]
         lines += [self.line(place) for place in (listed if replica.number % 2 else reversed(listed))]
         replica.config.write_text("\n".join(lines) + "\n")
         (replica.data_dir / "myid").write_text(f"{self.NUMBERS[replica.number]}\n")
@@ -47,7 +49,7 @@ def numbers() -> None:
         for place in (1, 2, 3):
             conf = four_letter_word(cell.replicas[place].client_port, "conf") or ""
             expect(f"serverId={cell.NUMBERS[place]}\n" in conf, f"conf of replica {cell.NUMBERS[place]}: {conf}")
-        client = KazooClient(cell.hosts(2, 3), timeout=20, auth_data=[("digest", PASSWORD)])
+        client = Kazoo(cell.hosts(2, 3), auth_data=[("digest", PASSWORD)])
         client.start()
 
         def members(joining: str | None = None, leaving: str | None = None) -> list[int]:
@@ -78,7 +80,7 @@ def local_sessions() -> None:
     """A server by itself keeps its sessions over a restart, whatever localSessionsEnabled says."""
     with Cell(replicas=1, settings={"localSessionsEnabled": "true"}) as cell:
         begin(cell)
-        client = KazooClient(cell.hosts(), timeout=20)
+        client = Kazoo(cell.hosts())
         client.start()
         session = client.client_id[0]
         client.create("/here", ephemeral=True)
@@ -96,7 +98,7 @@ def zookeeper_data() -> None:
         theirs = replica.data_dir / "version-2"
         theirs.mkdir()
         (theirs / "log.1").write_bytes(b"ZKLG")
-        refused = subprocess.run(cell.command(replica), capture_output=True, text=True, timeout=20, check=False)
+        refused = subprocess.run(cell.command(replica), capture_output=True, text=True, timeout=hang_guard(20), check=False)
         expect(refused.returncode == 2 and "--ignore-zookeeper-data" in refused.stderr, f"not refused: {refused}")
         expect(list(replica.data_dir.iterdir()).count(replica.data_dir / "journal") == 0, "it has begun all the same")
         with replica.config.open("a") as config:
@@ -112,7 +114,7 @@ def read_only() -> None:
     with Cell(settings={"readonlymode.enabled": "true"}) as cell:
         cell.start(1)
         wait_for(lambda: four_letter_word(cell.replicas[1].client_port, "isro") == "ro", 20, cell.describe)
-        client = KazooClient(cell.hosts(1), read_only=True)
+        client = Kazoo(cell.hosts(1), read_only=True)
         client.start()
         expect("zookeeper" in client.get_children("/"), "the read-only client does not see the empty tree")
         client.stop()

@@ -8,6 +8,7 @@ import dataclasses
 import re
 import time
 
+from harness.timing import hang_guard
 from harness.zk_wire import protocol
 from harness.zk_wire.connection import Closed, Connection
 from harness.zk_wire.protocol import Zxid
@@ -15,7 +16,7 @@ from script import SLOTS, SUPER
 
 SESSION_MS = 40000
 PING_EVERY_S = 6
-SYNC_DEADLINE_S = 10
+SYNC_DEADLINE_S = hang_guard(10)
 SETTLE_S = 0.03  # a server that will close after its reply has closed by then
 
 
@@ -47,6 +48,7 @@ class Slot:
         self.behind = False  # another session may have written since this one looked
         self.after_close = False  # ... or ended
         self.heard = 0.0
+        self.pending = []
 
 
 class Runner:
@@ -244,12 +246,12 @@ class Runner:
                 except Closed as e:
                     self.lose(slot, str(e))
                 # Events that came with the pong belong to the next step of this session.
-                slot.pending = [f for f in self.frames if f.kind == "event"]
+                slot.pending += [f for f in self.frames if f.kind == "event"]
                 self.frames = kept
                 slot.heard = now
 
     def entry(self, number, text, operation, slot, action):
-        self.frames = getattr(slot, "pending", [])
+        self.frames = slot.pending
         slot.pending = []
         self.step = number
         after_close, slot.after_close = slot.after_close, False
