@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from harness.cache import package_file
 from harness.cases import Failed
 from harness.sandbox import ADDRESS
 
@@ -96,7 +97,7 @@ class Cluster:
             [plugins."io.containerd.grpc.v1.cri"]
             sandbox_image = "{PAUSE}"
             restrict_oom_score_adj = true
-            cni = {{ bin_dir = "/usr/lib/cni", conf_dir = "{self.folder / 'cni'}" }}
+            cni = {{ bin_dir = "{package_file('usr/lib/cni')}", conf_dir = "{self.folder / 'cni'}" }}
             [plugins."io.containerd.internal.v1.opt"]
             path = "/var/lib/containerd/opt"
             """))

@@ -1,14 +1,17 @@
 """Builds and runs programs that use ZooKeeper's client libraries."""
 import contextlib
-import fcntl
+import hashlib
 import os
 import pathlib
 import queue
+import shutil
 import subprocess
 import threading
 import time
 
+from harness.cache import cached
 from harness.cell import ROOT
+from harness.timing import hang_guard
 
 SOURCES = ROOT / "tests/system/clients"
 PYTHON = os.environ.get("PYTHON", "/usr/bin/python3")
@@ -51,7 +54,7 @@ class Program:
     def close(self):
         if self.process.poll() is None:
             try:
-                self.process.wait(5)
+                self.process.wait(hang_guard(5))
             except subprocess.TimeoutExpired:
                 self.process.kill()
         with contextlib.suppress(OSError):  # what it did not read any more
@@ -65,7 +68,7 @@ class Unable(Exception):
 
 def build(command, cwd, what, environment=None):
     done = subprocess.run(
-        command, cwd=cwd, capture_output=True, text=True, timeout=600, check=False,
+        command, cwd=cwd, capture_output=True, text=True, timeout=hang_guard(300), check=False,
         env={**os.environ, **(environment or {})})
     if done.returncode:
         raise Unable(f"{what}: {' '.join(map(str, command))} ended with {done.returncode}\n"
@@ -94,22 +97,20 @@ def curator(directory):
 
 
 def node(directory):
+    return ["env", f"NODE_PATH={node_modules()}", "node", SOURCES / "node" / "client.js"]
+
+
+def node_modules():
     """Runs npm ci, which compiles the client's C part, once for each lock file and version of Node.js."""
-    source = SOURCES / "node"
-    wanted = (source / "package-lock.json").read_bytes() + subprocess.check_output(["node", "--version"])
-    installed = source / "node_modules" / ".installed-from"
-    with open(source / "package-lock.json") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)  # another test program may be installing it too
-        install_node_client(source, installed, wanted)
-    return ["node", source / "client.js"]
-
-
-def install_node_client(source, installed, wanted):
-    if not installed.is_file() or installed.read_bytes() != wanted:
+    def install(folder):
+        for name in ("package.json", "package-lock.json"):
+            shutil.copy(SOURCES / "node" / name, folder)
         # Node's headers from Debian when they are there: node-gyp would fetch them from the network otherwise.
         headers = {"npm_config_nodedir": "/usr"} if pathlib.Path("/usr/include/node/node.h").is_file() else {}
-        build(["npm", "ci", "--no-audit", "--no-fund"], source, "the node client", headers)
-        installed.write_bytes(wanted)
+        build(["npm", "ci", "--no-audit", "--no-fund"], folder, "the node client", headers)
+
+    wanted = (SOURCES / "node" / "package-lock.json").read_bytes() + subprocess.check_output(["node", "--version"])
+    return cached(f"node/{hashlib.sha256(wanted).hexdigest()[:16]}", install) / "node_modules"
 
 
 CLIENTS = {"kazoo": kazoo, "c": c, "shell": shell, "curator": curator, "node": node}

@@ -6,7 +6,7 @@
         alice.start()
 
 They are killed with all their processes, and die with the test. PostgreSQL refuses to run as root: then it is run as
-`postgres`, whom its package brings.
+`nobody`.
 """
 import contextlib
 import os
@@ -19,6 +19,7 @@ from typing import Optional
 
 from harness.cell import EnsembleError, wait_for
 from harness.children import child
+from harness.timing import hang_guard
 
 START_DEADLINE_S = 60
 
@@ -66,7 +67,8 @@ class DatabaseServer:
 
     def try_sql(self, statements: str) -> Optional[str]:
         """Rows, their values separated by tabs; None if the server does not answer or refuses."""
-        done = subprocess.run(self.sql_command(statements), capture_output=True, text=True, timeout=30, check=False)
+        done = subprocess.run(self.sql_command(statements), capture_output=True, text=True, timeout=hang_guard(30),
+                              check=False)
         return None if done.returncode else done.stdout.strip("\n")
 
     def sql(self, statements: str) -> str:
@@ -118,7 +120,7 @@ class DatabaseServer:
         """In order: what is in the log is in the data, too, and another setting may take effect."""
         if self.process is not None:
             self.process.send_signal(signal.SIGINT if self.kind == "postgres" else signal.SIGTERM)
-            self.process.wait(START_DEADLINE_S)
+            self.process.wait(hang_guard(START_DEADLINE_S))
 
     def close(self) -> None:
         self.kill()
@@ -143,14 +145,8 @@ class Postgres(DatabaseServer):
     kind = "postgres"
     rollback = "ROLLBACK PREPARED '{}'"
 
-    def program(self, name: str) -> str:
-        installed = sorted(pathlib.Path("/usr/lib/postgresql").glob(f"*/bin/{name}"))
-        if not installed:
-            raise EnsembleError(f"no {name} in /usr/lib/postgresql: ./dev setup test")
-        return str(installed[-1])
-
     def user(self) -> Optional[str]:
-        return "postgres" if os.geteuid() == 0 else None
+        return "nobody" if os.geteuid() == 0 else None
 
     def create(self) -> None:
         user = self.user()
@@ -160,13 +156,13 @@ class Postgres(DatabaseServer):
         self.run(*self.create_command(), "-D", self.directory / "data", "--no-sync")
 
     def create_command(self) -> list[str]:
-        return [self.program("initdb"), "-U", "bank", "-A", "trust", "-E", "UTF8"]
+        return ["initdb", "-U", "bank", "-A", "trust", "-E", "UTF8"]
 
     def command(self) -> list[str]:
         # What is killed is the server, not the machine: fsync is needless.
         settings = {"listen_addresses": "", "unix_socket_directories": self.directory, "fsync": "off",
-                    "max_prepared_transactions": 50, "shared_buffers": "16MB"} | self.settings
-        return [self.program("postgres"), "-D", str(self.directory / "data"),
+                    "max_prepared_transactions": 50, "shared_buffers": "16MB", "jit": "off"} | self.settings
+        return ["postgres", "-D", str(self.directory / "data"),
                 *(word for key, value in settings.items() for word in ("-c", f"{key}={value}"))]
 
     def connection(self, user: str = "bank") -> str:
@@ -189,7 +185,7 @@ class Standby(Postgres):
         super().__init__(directory, wal_retrieve_retry_interval="100ms")  # when the primary is back
 
     def create_command(self) -> list[str]:
-        return [self.program("pg_basebackup"), "--write-recovery-conf", "--checkpoint=fast", "--dbname",
+        return ["pg_basebackup", "--write-recovery-conf", "--checkpoint=fast", "--dbname",
                 self.primary.connection().split(":", 1)[1]]
 
 
@@ -224,7 +220,7 @@ class Mariadb(DatabaseServer):
     def command(self) -> list[str]:
         settings = {"datadir": self.directory / "data", "tmpdir": self.temporary, "socket": self.directory / "socket",
                     "innodb_buffer_pool_size": "16M"} | self.settings
-        return ["/usr/sbin/mariadbd", "--no-defaults", "--skip-networking", *self.as_user(),
+        return ["mariadbd", "--no-defaults", "--skip-networking", *self.as_user(),
                 *(f"--{key}={value}" for key, value in settings.items())]
 
     def connection(self, user: str = "bank") -> str:

@@ -1,11 +1,10 @@
-"""Unpacks packages of another Debian release below build/, without installing them and without root."""
+"""Unpacks packages of another Debian release into the cache, without installing them and without root."""
 import pathlib
-import shutil
 import subprocess
 import sys
 import tempfile
 
-from harness.cell import ROOT
+from harness.cache import cached
 
 KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 PEER_SUITE = "trixie"  # Debian 13 has ZooKeeper 3.9 and etcd 3.5
@@ -23,15 +22,13 @@ def debian_archive() -> str:
 def unpack(folder: str, suite: str, packages: list[str], pattern: str) -> pathlib.Path:
     """Downloads the packages with their dependencies, once, and unpacks the files that match the pattern.
 
-    Returns build/FOLDER/SUITE. apt runs with lists and a cache of its own.
+    Returns FOLDER/SUITE in the cache. apt runs with lists and a cache of its own.
     """
-    root = ROOT / "build" / folder / suite
-    if not root.exists():
-        root.parent.mkdir(parents=True, exist_ok=True)
+    def fill(root: pathlib.Path) -> None:
         with tempfile.TemporaryDirectory(dir=root.parent) as name:
             work = pathlib.Path(name)
-            for folder in ("lists/partial", "archives/partial", "parts"):
-                (work / folder).mkdir(parents=True)
+            for part in ("lists/partial", "archives/partial", "parts"):
+                (work / part).mkdir(parents=True)
             (work / "status").touch()
             (work / "sources.list").write_text(f"deb [signed-by={KEYRING}] {debian_archive()} {suite} main\n")
             places = {"Dir::Etc::SourceList": "sources.list", "Dir::Etc::SourceParts": "parts", "Dir::Cache": ".",
@@ -40,9 +37,9 @@ def unpack(folder: str, suite: str, packages: list[str], pattern: str) -> pathli
             subprocess.run([*apt, "update", "--error-on=any"], check=True)
             subprocess.run([*apt, "install", "--download-only", "--no-install-recommends", *packages], check=True)
             for package in (work / "archives").glob(pattern):
-                subprocess.run(["dpkg-deb", "--extract", package, work / "root"], check=True)
-            shutil.move(work / "root", root)
-    return root
+                subprocess.run(["dpkg-deb", "--extract", package, root], check=True)
+
+    return cached(f"{folder}/{suite}", fill)
 
 
 def promtool_program() -> str:

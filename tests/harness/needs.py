@@ -7,10 +7,9 @@ import shutil
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-SEARCHED = f"{os.environ['PATH']}:/usr/sbin"
 ZOOKEEPER = "java /usr/share/java/zookeeper.jar"
 GATEWAY = "GATEWAY grpc.py protoc"
-DATABASES = "DATABASES /usr/lib/postgresql/*/bin/initdb /usr/sbin/mariadbd"
+DATABASES = "DATABASES initdb mariadbd"
 CLIENTS = f"{ZOOKEEPER} javac gcc /usr/include/zookeeper/zookeeper.h node npm make"
 
 # A word in capitals is an optional part of the build, NAME.py a Python module, a path a pattern of files, and anything
@@ -60,7 +59,7 @@ def lack(need: str) -> str | None:
         return None if need in built else f"the build is without CONCLAVE_{need}"
     if need.endswith(".py"):
         return None if importlib.util.find_spec(need[:-3]) else f"the Python module {need[:-3]} is not installed"
-    found = glob.glob(need) if need.startswith("/") else shutil.which(need, path=SEARCHED)
+    found = glob.glob(need) if need.startswith("/") else shutil.which(need)
     return None if found else f"{need} is not installed"
 
 

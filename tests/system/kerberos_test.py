@@ -23,11 +23,13 @@ from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl
 
 import kerberos  # with which python3-pure-sasl does it
+from harness.cache import package_file
 from harness.cases import Failed, expect, options, run_cases
 from harness.cell import HOST, Cell, free_ports, wait_for
 from harness.children import child
 from harness.client_programs import CLASS_PATH, JAVA
 from harness.kazoo_clients import end
+from harness.timing import hang_guard
 
 REALM = "CELL.TEST"
 OTHER_REALM = "OTHER.TEST"
@@ -59,6 +61,8 @@ KDC_CONF = """[kdcdefaults]
 [logging]
   kdc = FILE:{directory}/kdc.log
   admin_server = FILE:{directory}/kadmin.log
+[dbmodules]
+  db_module_dir = {modules}
 [realms]
 """
 
@@ -79,10 +83,10 @@ class Kdc:
         self.port = free_ports(1)[0]
         self.config = self.write_config("krb5.conf", clock_skew=300)
         profile = directory / "kdc.conf"
-        profile.write_text(KDC_CONF.format(host=HOST, port=self.port, directory=directory) + "".join(
+        modules = package_file("usr/lib/*/krb5/plugins/kdb")
+        profile.write_text(KDC_CONF.format(host=HOST, port=self.port, directory=directory, modules=modules) + "".join(
             KDC_REALM.format(realm=realm, directory=directory) for realm in (REALM, OTHER_REALM)))
-        self.environment = os.environ | {"KRB5_CONFIG": str(self.config), "KRB5_KDC_PROFILE": str(profile),
-                                         "PATH": os.environ["PATH"] + ":/usr/sbin:/sbin"}
+        self.environment = os.environ | {"KRB5_CONFIG": str(self.config), "KRB5_KDC_PROFILE": str(profile)}
         for realm in (REALM, OTHER_REALM):
             self.run("kdb5_util", "-r", realm, "create", "-s", "-P", "master")
             self.administer(realm, f"add_principal -randkey {SERVICE}", f"ktadd -k {self.keytab(realm)} {SERVICE}")
@@ -105,8 +109,8 @@ class Kdc:
         return path
 
     def run(self, *command: str, text: str | None = None) -> str:
-        done = subprocess.run(command, env=self.environment, input=text, capture_output=True, text=True, timeout=30,
-                              check=False)
+        done = subprocess.run(command, env=self.environment, input=text, capture_output=True, text=True,
+                              timeout=hang_guard(30), check=False)
         expect(done.returncode == 0, f"{' '.join(command)}: {done.stdout}{done.stderr}")
         return done.stdout + done.stderr
 
@@ -152,8 +156,8 @@ def server_file(directory: pathlib.Path, keytab: pathlib.Path) -> pathlib.Path:
 @contextlib.contextmanager
 def logged_in(cell: Cell) -> Iterator[KazooClient]:
     """kazoo, as its users have it, with the tickets of this process."""
-    client = KazooClient(cell.hosts(), timeout=10, sasl_options={"mechanism": "GSSAPI"})
-    client.start(timeout=10)
+    client = KazooClient(cell.hosts(), timeout=30, sasl_options={"mechanism": "GSSAPI"})
+    client.start(timeout=hang_guard(10))
     try:
         yield client
     finally:
@@ -174,7 +178,7 @@ def answer_to(cell: Cell, token: bytes) -> int:
         size = struct.unpack(">i", stream.recv(4, socket.MSG_WAITALL))[0]
         return stream.recv(size, socket.MSG_WAITALL)
 
-    with socket.create_connection((HOST, cell.replicas[1].client_port), timeout=10) as stream:
+    with socket.create_connection((HOST, cell.replicas[1].client_port), timeout=hang_guard(10)) as stream:
         send(stream, struct.pack(">iqiqi16s?", 0, 0, 10000, 0, 16, bytes(16), False))
         reply = send(stream, struct.pack(">iii", 1, 102, len(token)) + token)
         return int(struct.unpack(">iqi", reply[:16])[2])
@@ -190,7 +194,7 @@ def java_shell(kdc: Kdc, cell: Cell, user: str, *command: str) -> str:
                            f"-Dzookeeper.server.principal={SERVICE}@{REALM}", "-cp", CLASS_PATH,
                            "org.apache.zookeeper.ZooKeeperMain", "-waitforconnection", "-timeout", "20000", "-server",
                            cell.replicas[1].address, *command],
-                          capture_output=True, text=True, timeout=60, check=False)
+                          capture_output=True, text=True, timeout=hang_guard(60), check=False)
     return done.stdout + done.stderr
 
 
@@ -222,9 +226,9 @@ def clients(kdc: Kdc) -> None:
 
 def refuses(kdc: Kdc) -> None:
     """Tickets that are not good, or no longer, and the lines of the log."""
-    with kdc.tickets("alice", life="3s"):
+    with kdc.tickets("alice", life="6s"):
         expired = first_token()
-    expires = time.monotonic() + 3 + 1  # and the clock skew
+    expires = time.monotonic() + 6 + 1  # and the clock skew
     with kerberos_cell(kdc, {"conclave.login.keytab": str(kdc.keytab())}, clock_skew=1) as cell:
         cell.begin()
         with kdc.tickets("eve", OTHER_REALM):

@@ -27,6 +27,7 @@ from collections.abc import Callable
 
 import psycopg2
 
+from harness.cache import SERVERS, package_file
 from harness.cases import expect, run_cases
 from harness.cell import HOST, free_ports, wait_for
 from harness.children import child
@@ -36,7 +37,8 @@ from harness.keys_cell import Api, KeysCell, running_etcd
 TTL_S = 20  # the shortest that Patroni's manual allows
 DEADLINE_S = 120
 SCOPE = "shop"
-USER = "postgres" if os.geteuid() == 0 else None  # PostgreSQL refuses to run as root
+USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses to run as root
+ENVIRONMENT = os.environ | {"PYTHONPATH": str(SERVERS / "usr/lib/python3/dist-packages")}
 
 
 class Node:
@@ -61,7 +63,7 @@ class Node:
                           "initdb": ["no-sync", {"auth": "trust"}]},
             "postgresql": {"listen": f"{HOST}:{self.port}", "connect_address": f"{HOST}:{self.port}",
                            "data_dir": str(self.directory / "data"), "pgpass": str(self.directory / "pgpass"),
-                           "bin_dir": str(max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))),
+                           "bin_dir": str(package_file("usr/lib/postgresql/*/bin")),
                            "basebackup": {"checkpoint": "fast"},
                            "authentication": {"superuser": {"username": "postgres", "password": "one"},
                                               "replication": {"username": "standby", "password": "two"}},
@@ -71,7 +73,7 @@ class Node:
     def start(self) -> None:
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(child(["patroni", self.config], USER), cwd=self.directory, stdout=log,
-                                            stderr=log, stdin=subprocess.DEVNULL)
+                                            env=ENVIRONMENT, stderr=log, stdin=subprocess.DEVNULL)
 
     def stop_patroni(self) -> None:
         assert self.process is not None
@@ -168,7 +170,7 @@ class Cluster:
 
     def patronictl(self, *arguments: str) -> str:
         done = subprocess.run(["patronictl", "-c", self.nodes[0].config, *arguments], capture_output=True, text=True,
-                              timeout=DEADLINE_S, check=False)
+                              env=ENVIRONMENT, timeout=DEADLINE_S, check=False)
         expect(done.returncode == 0, f"patronictl {arguments}: {done.stdout}{done.stderr}")
         return done.stdout
 

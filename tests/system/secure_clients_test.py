@@ -34,6 +34,7 @@ from harness.cell import HOST, EnsembleError, four_letter_word, free_ports, wait
 from harness.certificates import Authority
 from harness.client_programs import CLASS_PATH, JAVA, Program
 from harness.secure_cell import SecureCell
+from harness.timing import hang_guard
 from harness.zk_ensemble import release
 from puresasl.client import SASLClient
 
@@ -111,8 +112,7 @@ class Proof:
 
 def c_client(directory: pathlib.Path) -> list[Any]:
     """The C client with TLS and SASL."""
-    client_programs.node(directory)  # which brings its source, configured for this machine
-    source = client_programs.SOURCES / "node" / "node_modules" / "zookeeper" / "deps" / "zookeeper-client-c"
+    source = client_programs.node_modules() / "zookeeper/deps/zookeeper-client-c"  # npm has configured it
     (directory / "zookeeper").symlink_to(source / "include")
     files = ["src/zookeeper.c", "src/recordio.c", "src/zk_log.c", "src/zk_hashtable.c", "src/addrvec.c",
              "src/mt_adaptor.c", "src/zk_sasl.c", "src/hashtable/hashtable.c", "src/hashtable/hashtable_itr.c",
@@ -151,8 +151,8 @@ class Way:
     def make_nodes(self) -> None:
         """One for each client to work below."""
         acl = [make_acl(*self.owner.split(":", 1), all=True)] if self.owner else OPEN_ACL_UNSAFE
-        admin = KazooClient(self.cell.hosts())
-        admin.start()
+        admin = KazooClient(self.cell.hosts(), timeout=30)
+        admin.start(hang_guard(15))
         for client in self.clients:
             admin.create(f"/{client}-{self.name}", acl=acl)
         admin.stop()
@@ -203,9 +203,9 @@ def survives(programs: dict[str, list[Any]], users_file: pathlib.Path) -> Iterat
                          for way, hosts in zip(ways, servers) if client in way.clients]
                 runs += begun
                 for run in begun:
-                    wrong[run.name] = run.until("READY", time.monotonic() + START_S)
+                    wrong[run.name] = run.until("READY", time.monotonic() + hang_guard(START_S))
             for cell in (known, unasked):
-                cell.kill(cell.master())
+                cell.kill(cell.wait_serving())
             for cell in (known, unasked):
                 cell.wait_serving(*(number for number, replica in cell.replicas.items() if replica.running()))
                 cell.start(*(number for number, replica in cell.replicas.items() if not replica.running()))
@@ -214,7 +214,7 @@ def survives(programs: dict[str, list[Any]], users_file: pathlib.Path) -> Iterat
                 if not wrong[run.name]:
                     run.program.go()
             for run in runs:
-                wrong[run.name] = wrong[run.name] or run.until(None, time.monotonic() + END_S)
+                wrong[run.name] = wrong[run.name] or run.until(None, time.monotonic() + hang_guard(END_S))
                 if wrong[run.name]:
                     run.program.process.kill()
                 code = run.program.close()
@@ -248,7 +248,7 @@ class Refuser:
         command = [str(part) for part in self.programs[refusal.client]]
         asks = ["whoami"] if refusal.client == "shell" else []
         environment = os.environ | refusal.proof.environment()
-        before, deadline = len(self.said()), time.monotonic() + REFUSAL_S
+        before, deadline = len(self.said()), time.monotonic() + hang_guard(REFUSAL_S)
         process: subprocess.Popen[bytes] | None = None
         restart_at = deadline
         try:
@@ -276,7 +276,7 @@ class Overhearing:
     """A connection that logs in by SASL, byte by byte."""
 
     def __init__(self, port: int) -> None:
-        self.socket = socket.create_connection((HOST, port), timeout=10)
+        self.socket = socket.create_connection((HOST, port), timeout=hang_guard(10))
         self.call(struct.pack(">iqiqi16s?", 0, 0, 10_000, 0, 16, b"", False))
         self.challenge = self.log_in(b"")[1]
 

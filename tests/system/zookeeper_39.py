@@ -3,10 +3,10 @@
 
     zookeeper_39.py [--suite trixie] [--fetch-only]
 
-The first run downloads ZooKeeper's jars of a later Debian release into build/zookeeper, from the archive that this
+The first run downloads ZooKeeper's jars of a later Debian release into the tests' cache, from the archive that this
 machine's apt uses. It installs nothing and does not need root. Each test can then be run alone:
 
-    ZOOKEEPER_JARS=build/zookeeper/trixie/usr/share/java tests/system/ensemble_test.py --only takeover
+    ZOOKEEPER_JARS=CACHE/zookeeper/trixie/usr/share/java tests/system/ensemble_test.py --only takeover
 """
 import argparse
 import os

@@ -9,8 +9,7 @@ Shows for each system:
     starved   while every tenth member gets a tenth of the CPU time that it needs: who lives and is held for dead
 
 Datagrams are those of the whole network namespace: `unshare -n sh -c 'ip link set lo up && registry.py'` counts no
-others. Debian's package of Serf starts a service; `apt-get download serf && dpkg -x serf_*.deb DIR` gets the program
-alone.
+others. `./dev setup bench` provides Serf.
 """
 import argparse
 import contextlib
@@ -25,6 +24,8 @@ import sys
 import tempfile
 import time
 import urllib.request
+
+import harness  # noqa: F401 (it puts the unpacked serf on the PATH)
 
 HOST = "127.0.0.1"
 KILLED = 3

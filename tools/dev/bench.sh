@@ -2,15 +2,15 @@
 
 cmd_bench() {
   if [[ ${1:-} == micro ]]; then
-    setup_groups build bench && build_preset release conclave_micro || return 1
+    setup_groups bench && build_preset release conclave_micro || return 1
     exec "$ROOT/build/release/conclave_micro" "${@:2}"
   fi
   if [[ ${1:-} == groups ]]; then
-    setup_groups build bench && build_preset release conclave conclave_group_load conclave_corosync_load || return 1
+    setup_groups bench && build_preset release conclave conclave_group_load conclave_corosync_load || return 1
     exec "$PYTHON" "$ROOT/tools/bench/groups.py" "${@:2}"
   fi
   if [[ ${1:-} == mirrors ]]; then
-    setup_groups build bench && build_preset release conclave || return 1
+    setup_groups bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/mirrors.py" "${@:2}"
   fi
   if [[ ${1:-} == cells || ${1:-} == threads || ${1:-} == witness ]]; then
@@ -18,11 +18,11 @@ cmd_bench() {
     exec "$PYTHON" "$ROOT/tools/bench/$1.py" "${@:2}"
   fi
   if [[ ${1:-} == tenants ]]; then
-    setup_groups build bench && build_preset release conclave || return 1
+    setup_groups bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/tenants.py" "${@:2}"
   fi
   if [[ ${1:-} == swarm ]]; then
-    setup_groups build bench && build_preset release conclave || return 1
+    setup_groups bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/swarm.py" "${@:2}"
   fi
   if [[ ${1:-} == proxies ]]; then
@@ -30,15 +30,15 @@ cmd_bench() {
     exec "$PYTHON" "$ROOT/tools/bench/proxies.py" "${@:2}"
   fi
   if [[ ${1:-} == etcd ]]; then
-    setup_groups build bench && build_preset release conclave conclave_keys_load chubby_measure || return 1
+    setup_groups bench && build_preset release conclave conclave_keys_load chubby_measure || return 1
     exec "$PYTHON" "$ROOT/tools/bench/etcd.py" "${@:2}"
   fi
   if [[ ${1:-} == kubernetes ]]; then
-    setup_groups build bench && build_preset release conclave conclave_keys_load || return 1
+    setup_groups bench && build_preset release conclave conclave_keys_load || return 1
     exec "$PYTHON" "$ROOT/tools/bench/kubernetes.py" "${@:2}"
   fi
   if [[ ${1:-} == stalls ]]; then
-    setup_groups build bench && build_preset release conclave conclave-etcd conclave_lock_sessions || return 1
+    setup_groups bench && build_preset release conclave conclave-etcd conclave_lock_sessions || return 1
     exec "$PYTHON" "$ROOT/tools/bench/stalls/main.py" "${@:2}"
   fi
   if [[ ${1:-} == builds ]]; then
@@ -54,6 +54,6 @@ cmd_bench() {
     *" --help "* | *" -h "*) exec "$PYTHON" "$ROOT/tools/bench/run" "$@" ;;
     *" compare "* | *etcd* | *keys* | *" --systems all "* | *" --systems=all "*) targets+=(conclave_keys_load) ;;
   esac
-  setup_groups build bench && build_preset release "${targets[@]}" || return 1
+  setup_groups bench && build_preset release "${targets[@]}" || return 1
   CONCLAVE="$ROOT/build/release/conclave" exec "$PYTHON" "$ROOT/tools/bench/run" "$@"
 }

@@ -18,7 +18,7 @@ need_programs() {
 }
 
 build_image() {
-  setup_groups build image && build_optimized && phase "image" as_root "$PYTHON" -B "$ROOT/tools/image/conclave_image.py" \
+  setup_groups image && build_optimized && phase "image" as_root "$PYTHON" -B "$ROOT/tools/image/conclave_image.py" \
     "$ROOT/build/archive" "$ROOT/build/image/conclave.tar"
 }
 

@@ -4,6 +4,7 @@ import re
 import tomllib
 from harness.manual.machines import Failed, Machine, at_once
 from harness.manual.page import Page
+from harness.timing import election_settings
 
 SETTINGS = "/etc/conclave/conclave.toml"
 SERVERS = "export CONCLAVE_SERVERS=10.0.0.1,10.0.0.2,10.0.0.3"
@@ -27,7 +28,8 @@ def member_settings(machine: Machine, *more: str) -> None:
     """The file of a cell of three, as the page about the configuration has it, and what another page adds."""
     text = Page("operate/configuration.md").take("toml").text
     machine.write(SETTINGS, text.replace("\nid = 1  ", f"\nid = {machine.number}  "))
-    for lines in more:
+    timeouts = [f"[consensus]\n{name.rpartition('.')[2]} = {value}" for name, value in election_settings().items()]
+    for lines in (*timeouts, *more):
         add_settings(machine, lines)
 
 

@@ -18,17 +18,20 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
+from harness.cache import SERVERS, package_file
 from harness.cell import ROOT, conclave_binary
 from harness.children import child
+from harness.timing import hang_guard
 
 DEADLINE_S = 40
 
-# Arguments: the directory of the layer, the name of the host, the checkout, the program's directory.
+# Arguments: the directory of the layer, the name of the host, and the directories that may be on other
+# file systems: the checkout, the program's directory and the unpacked servers.
 ENTER = """set -e
 mount -t tmpfs tmpfs "$1"
 mkdir "$1"/{upper,work,root}
 mount -t overlay overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" "$1/root"
-for kept in /dev /sys "$3" "$4"; do mkdir -p "$1/root$kept"; mount --rbind "$kept" "$1/root$kept"; done
+for kept in /dev /sys "${@:3}"; do mkdir -p "$1/root$kept"; mount --rbind "$kept" "$1/root$kept"; done
 mount -t proc proc "$1/root/proc"
 mount -t tmpfs tmpfs "$1/root/run"
 hostname "$2"
@@ -69,7 +72,7 @@ class Machine:
         layer.mkdir()
         programs = conclave_binary().parent
         self.open(["unshare", "--net", "--uts", "--mount", "--pid", "--fork", "--kill-child",
-                   "bash", "-c", ENTER, "bash", layer, self.host, ROOT, programs])
+                   "bash", "-c", ENTER, "bash", layer, self.host, ROOT, programs, *filter(os.path.isdir, [SERVERS])])
         self.type(INSTALL.format(programs=programs, root=ROOT, here=ROOT / "tests" / "system" / "pages"))
 
     def open(self, shell: list[str | pathlib.Path]) -> None:
@@ -90,6 +93,7 @@ class Machine:
         mark = f"ended {os.urandom(8).hex()}"
         self.shell.stdin.write(f"{{ {command}\n}} </dev/null\nprintf '\\n%s %d\\n' '{mark}' $?\n".encode())
         self.shell.stdin.flush()
+        deadline_s = hang_guard(deadline_s)
         deadline = time.monotonic() + deadline_s
         printed: list[str] = []
         while True:
@@ -112,6 +116,13 @@ class Machine:
     def write(self, path: str, text: str) -> None:
         directory = os.path.dirname(path) or "."
         self.type(f"mkdir -p '{directory}' && cat >'{path}' <<'END OF FILE'\n{text.rstrip()}\nEND OF FILE")
+
+    def install_zookeeper(self) -> None:
+        """Adds the scripts, the configuration and the user of Debian's package."""
+        for folder in ("usr/share/zookeeper", "etc/zookeeper"):
+            self.type(f"[ -d /{folder} ] || cp -a '{package_file(folder)}' /{folder}")
+        self.type("[ -e /etc/zookeeper/conf ] || ln -s conf_example /etc/zookeeper/conf")
+        self.type("id zookeeper || useradd --system --home-dir /var/lib/zookeeper zookeeper")
 
     def stand_in(self, command: str, script: str) -> None:
         """`command` is something else here: what the real one needs is not on a machine of this kind."""

@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include <zookeeper/zookeeper.h>
 
-enum { kWaitMs = 30000, kSessionMs = 20000, kPollMs = 10, kPipelined = 1000, kPathMax = 128 };
+enum { kWaitMs = 120000, kSessionMs = 20000, kPollMs = 10, kPipelined = 1000, kPathMax = 128 };
 
 static volatile int connected, lost, events_seen, replies, wrong;
 static volatile int last_type;

@@ -19,6 +19,7 @@ import time
 
 from harness.cell import EnsembleError, ensemble
 from harness.client_programs import CLIENTS, Program, Unable
+from harness.timing import hang_guard
 
 DEADLINE_S = 150
 
@@ -36,7 +37,7 @@ def run_client(name, servers, directory):
     log_path = directory / f"{name}.log"
     with open(log_path, "w") as log:
         program = Program(command, servers.hosts(master, *others), log)
-        deadline = time.monotonic() + DEADLINE_S
+        deadline = time.monotonic() + hang_guard(DEADLINE_S)
         while (line := program.line(deadline)) is not None:
             if line.startswith("ok "):
                 passed += 1

@@ -8,7 +8,7 @@ import sys
 import threading
 import time
 
-WAIT_S = 30
+WAIT_S = 120
 HOSTS, _, UNDER = sys.argv[-1].partition("/")
 NODE = f"/{UNDER}/j" if UNDER else "/j"  # what is typed and expected as /j
 

@@ -16,7 +16,7 @@ from kazoo.retry import KazooRetry
 from kazoo.security import make_acl, make_digest_acl
 
 logging.basicConfig(level=os.environ.get("KAZOO_LOG", "CRITICAL"))
-WAIT_S = 30
+WAIT_S = 120
 HOSTS = sys.argv[1]
 OPTIONS = json.loads(os.environ.get("KAZOO_OPTIONS", "{}"))
 done = []

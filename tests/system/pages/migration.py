@@ -43,6 +43,7 @@ def migrate(page: Page, machines: list[Machine]) -> None:
     one = machines[0]
     for machine in machines:
         machine.write("/etc/systemd/system/zookeeper.service", ZOOKEEPER)
+        machine.install_zookeeper()
         machine.write("/etc/zookeeper/conf/zoo.cfg", ZOO_CFG)
         machine.type("install -d -o zookeeper -g zookeeper /var/lib/zookeeper")
         machine.type(f"echo {machine.number} >/var/lib/zookeeper/myid && systemctl start zookeeper")

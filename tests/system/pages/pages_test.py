@@ -12,6 +12,7 @@ import re
 import sys
 from collections.abc import Callable
 
+from harness.cache import package_file
 from harness.cases import run_chosen
 from harness.manual.cells import SETTINGS, add_settings, expect, member_settings, start_cell
 from harness.manual.machines import ROOT, Failed, Machine, network
@@ -82,7 +83,8 @@ def backup(page: Page, machines: list[Machine]) -> None:
     page.type(one)
     page.type(one)
     page.type(one)
-    page.type(one, endless="conclave backup archive")
+    page.type(one, instead={"--every 10s": "--every 10s &"})
+    one.type("until conclave backup verify /mnt/elsewhere/2026-12; do sleep 0.1; done; kill $! && wait $!")
     newest = page.type(one).split()[-1]
     page.type(one, instead={"2026-12-21T04:05:06Z": newest})
     page.blocks.reverse()  # three alternatives remain: recover from the archive, recover from a disk, restore a backup
@@ -200,6 +202,7 @@ def security(page: Page, machines: list[Machine]) -> None:
     settings.append("[tls]\n" + page.take("toml").text)
     one.write("client.py", page.take("python").text)
     expect(one.type("/usr/bin/python3 client.py"), "zookeeper")
+    one.install_zookeeper()
     expect(page.type(one), "[zookeeper]")
     page.take("c")  # Debian's client is built without OpenSSL
     one.write("stunnel.conf", page.take("ini").text)
@@ -244,6 +247,7 @@ def logins(page: Page, machines: list[Machine]) -> None:
     one.write("client.py", page.take("python").text)
     expect(one.type("/usr/bin/python3 client.py"), "zookeeper")
     one.write("client.conf", page.take("").text)
+    one.install_zookeeper()
     expect(page.type(one), "[zookeeper]")
     page.type(one, asks="conclave user add", answer="a long password")
     settings.append("[login]\n" + page.take("toml").text)
@@ -251,7 +255,9 @@ def logins(page: Page, machines: list[Machine]) -> None:
     one.type("(umask 077 && echo 'a long password' >password) && export CONCLAVE_PASSWORD_FILE=password")
     expect(page.type(one), "zookeeper")
     one.write("/etc/krb5.conf", KERBEROS)
-    one.type("kdb5_util create -s -P master && krb5kdc")
+    modules = package_file("usr/lib/*/krb5/plugins/kdb")
+    one.write("/etc/krb5kdc/kdc.conf", f"[dbmodules]\n  db_module_dir = {modules}")
+    one.type("mkdir -p /var/lib/krb5kdc && kdb5_util create -s -P master && krb5kdc")
     page.type(one)
     page.type(one)
     settings.append("[login]\n" + page.take("toml").text)

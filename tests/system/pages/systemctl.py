@@ -19,7 +19,7 @@ import time
 
 UNITS = (pathlib.Path("/etc/systemd/system"), pathlib.Path("/lib/systemd/system"),
          pathlib.Path(__file__).resolve().parents[3] / "packaging" / "debian")
-DEADLINE_S = 30
+DEADLINE_S = 90  # systemd's default
 
 
 def settings(name: str) -> dict[str, str]:

@@ -13,6 +13,7 @@ from harness.children import child
 from harness.databases import DatabaseServer, Mariadb, Postgres, Standby
 from harness.lock_commands import Commands
 from harness.program import Program
+from harness.timing import hang_guard
 from txn.transfers import Bank, command
 
 UNITS = ("conclave-txn", "conclave-agent")  # whose processes use libpq
@@ -175,7 +176,7 @@ def pooler(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> Non
         pooled = f"host={bouncer.directory} port={bouncer.port} user=bank dbname=postgres"
         commands.good("txn", "recover", "--postgres", pooled)
         shown = subprocess.run(["psql", "--no-psqlrc", "-qAtc", "SHOW statement_timeout", pooled], capture_output=True,
-                               text=True, timeout=30, check=False)
+                               text=True, timeout=hang_guard(30), check=False)
         expect(shown.stdout == "0\n", f"for the next one: {shown}")
         transfer = command(servers[:2], "--cell", cell.chubby_hosts())
         transfer[-2] = f"postgres:{pooled}"
@@ -255,7 +256,7 @@ class PgBouncer:
         configuration.write_text(
             f"[databases]\npostgres = host={server.directory} user=bank\n[pgbouncer]\npool_mode = transaction\n"
             f"default_pool_size = 1\nauth_type = any\nlisten_port = {self.port}\nunix_socket_dir = {self.directory}\n")
-        self.process = subprocess.Popen(child(["/usr/sbin/pgbouncer", "-q", configuration], user), cwd=self.directory,
+        self.process = subprocess.Popen(child(["pgbouncer", "-q", configuration], user), cwd=self.directory,
                                         stderr=subprocess.DEVNULL)
         wait_for((self.directory / f".s.PGSQL.{self.port}").exists, DEADLINE_S, lambda: "PgBouncer does not start")
 

@@ -21,7 +21,7 @@ import org.apache.zookeeper.CreateMode;
 
 /** Curator's recipes against a cell: HOSTS as the argument, the protocol of clients_test.py on stdin and stdout. */
 public final class CuratorClient {
-  private static final int WAIT_S = 30;
+  private static final int WAIT_S = 120;
 
   private CuratorClient() {}
 

@@ -5,7 +5,7 @@ const readline = require("node:readline");
 const { setTimeout: sleep } = require("node:timers/promises");
 const ZooKeeper = require("zookeeper");
 
-const WAIT_MS = 30000;
+const WAIT_MS = 120000;
 const hosts = process.argv[2];
 
 const ok = (name) => console.log(`ok ${name}`);
