@@ -1,19 +1,26 @@
-"""The programs of earlier releases (tests/system/releases/README.md)."""
+"""The data and the programs of earlier releases (tests/system/releases/README.md)."""
 import lzma
+import os
 import pathlib
-import subprocess
 
-from harness.cases import Skipped
+from harness.cache import CACHE, CODENAME
+from harness.cases import Failed
 from harness.cell import ROOT
 
 RELEASES = ROOT / "tests/system/releases"
+PROGRAMS = pathlib.Path(os.environ.get("CONCLAVE_OLD_RELEASES") or CACHE / "releases" / CODENAME)
+COMMITS = sorted(path.name for path in RELEASES.iterdir() if path.is_dir())
+
+
+def stored_program(release: str) -> pathlib.Path | None:
+    return next(filter(pathlib.Path.is_file, (PROGRAMS / release / name for name in ("conclave", "conclave.xz"))), None)
 
 
 def unpack(release: str, program: pathlib.Path) -> pathlib.Path:
-    """Writes the release's program to that path. They were linked with the libraries of Debian 12 for x86-64."""
-    program.write_bytes(lzma.decompress((RELEASES / release / "conclave.xz").read_bytes()))
+    """Writes the release's program to that path."""
+    stored = stored_program(release)
+    if not stored:
+        raise Failed(f"there is no conclave in {PROGRAMS / release}: ./dev test --long releases builds it")
+    program.write_bytes(lzma.decompress(stored.read_bytes()) if stored.suffix == ".xz" else stored.read_bytes())
     program.chmod(0o755)
-    listed = subprocess.run(["ldd", program], capture_output=True, text=True, check=False)
-    if listed.returncode != 0 or "not found" in listed.stdout:
-        raise Skipped(f"the program of release {release} needs the libraries of Debian 12 for x86-64")
     return program

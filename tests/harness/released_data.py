@@ -2,6 +2,7 @@
 import hashlib
 import json
 import pathlib
+import socket
 import subprocess
 import tarfile
 from typing import Any
@@ -9,7 +10,8 @@ from typing import Any
 from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl
 
-from harness.cell import Cell, Replica, four_letter_word
+from harness.cell import Cell, Replica, four_letter_word, wait_for
+from harness.timing import hang_guard
 
 ENGINES = ("paxos", "raft")
 # The addresses of the members are part of the data: these are for ever.
@@ -26,15 +28,28 @@ class ReleasedCell(Cell):
     """Three replicas at the addresses that released data name."""
 
     def __init__(self, program: pathlib.Path, engine: str, data: pathlib.Path | None = None) -> None:
+        self.reservation = socket.socket(socket.AF_UNIX)
+        wait_for(self.reserve_addresses, 120, "another test releases the addresses")
         super().__init__(binary=program, engine=engine, settings={"maxSessionTimeout": LONG_MS, "snapCount": 400})
         if data is not None:
             with tarfile.open(data) as archive:
                 archive.extractall(self.directory)
 
+    def reserve_addresses(self) -> bool:
+        try:
+            self.reservation.bind("\0conclave test addresses of released data")
+        except OSError:
+            return False
+        return True
+
+    def close(self) -> None:
+        super().close()
+        self.reservation.close()
+
     def configure(self, replica: Replica) -> None:
         settings = self.default_settings() | self.settings | {
             "dataDir": replica.data_dir, "clientPort": CLIENT_PORT, "clientPortAddress": host(replica.number),
-            "reconfigEnabled": "true", "extendedTypesEnabled": "true", "conclave.chubby.lease_ms": 2000}
+            "reconfigEnabled": "true", "extendedTypesEnabled": "true"}
         for number in (1, 2, 3):
             settings[f"server.{number}"] = f"{host(number)}:{PEER_PORT}:{PEER_PORT + 1};{host(number)}:{CLIENT_PORT}"
             settings[f"conclave.chubby.server.{number}"] = f"{host(number)}:{CHUBBY_PORT}"
@@ -53,12 +68,12 @@ class ReleasedCell(Cell):
 
     def client(self, **options: Any) -> KazooClient:
         client = KazooClient(self.hosts(), timeout=LONG_MS / 1000, auth_data=[JANE], **options)
-        client.start(timeout=self.start_deadline_s)
+        client.start(timeout=hang_guard(self.start_deadline_s))
         return client
 
     def lock_service(self, *words: str) -> str:
         done = subprocess.run([self.binary, *words, "--servers", self.chubby_hosts()], capture_output=True,
-                              text=True, timeout=30, check=True)
+                              text=True, timeout=hang_guard(30), check=True)
         return done.stdout
 
 
@@ -114,6 +129,14 @@ def fill(cell: ReleasedCell, client: KazooClient) -> None:
         client.set("/app/000", f"tail {number}".encode())
 
 
+def pack(directory: pathlib.Path, archive: pathlib.Path) -> None:
+    """A journal segment is 64 MiB, nearly all zeros. As a sparse file it is small, and quick to extract."""
+    for segment in directory.glob("*/data/journal/*"):
+        subprocess.run(["fallocate", "--dig-holes", segment], check=True)
+    subprocess.run(["tar", "--sparse", "-czf", archive, "-C", directory, "expected.json", "1/data", "2/data", "3/data"],
+                   check=True)
+
+
 def pack_data(program: pathlib.Path, folder: pathlib.Path) -> None:
     for engine in ENGINES:
         with ReleasedCell(program, engine) as cell:
@@ -127,7 +150,5 @@ def pack_data(program: pathlib.Path, folder: pathlib.Path) -> None:
                                   for path in ("/locks/file", "/locks/nightly")}}
             cell.kill()
             (cell.directory / "expected.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False))
-            with tarfile.open(folder / f"{engine}.tar.gz", "w:gz") as archive:
-                for part in ("expected.json", "1/data", "2/data", "3/data"):
-                    archive.add(cell.directory / part, part)
+            pack(cell.directory, folder / f"{engine}.tar.gz")
         print(f"{folder / engine}.tar.gz: {len(expected['nodes'])} nodes")

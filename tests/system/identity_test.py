@@ -14,14 +14,15 @@ from kazoo.client import KazooClient
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
 from harness.released import unpack
+from harness.timing import hang_guard
 
 LAST_RELEASE_WITHOUT_IDENTITY = "e81863dc"
 WRONG_DATA = 5  # the exit code
 
 
 def write(cell, *paths, at=()):
-    client = KazooClient(cell.hosts(*at))
-    client.start(timeout=30)
+    client = KazooClient(cell.hosts(*at), timeout=30)
+    client.start(timeout=hang_guard(30))
     for path in paths:
         client.retry(client.ensure_path, path)
     client.sync("/")
@@ -56,7 +57,8 @@ def ends(cell, number, code, *words):
 
 
 def conclave(*words):
-    return subprocess.run([conclave_binary(), *words], capture_output=True, text=True, timeout=30, check=False)
+    return subprocess.run([conclave_binary(), *words], capture_output=True, text=True, timeout=hang_guard(30),
+                          check=False)
 
 
 def check(cell, number):

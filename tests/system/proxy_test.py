@@ -95,7 +95,9 @@ def releases() -> None:
             with Cell(binary=old) as cell, Proxy(cell) as proxy:
                 cell.start()
                 # Later releases know proxies, but this cell does not name ours yet.
-                proxy.wait_until_logged("runs an earlier release" if release.name == "c20c01e" else "does not name ip:")
+                earlier = dict.fromkeys(("c20c01e", "6440b4b7"), "runs an earlier release")
+                earlier["e81863dc"] = "does not name ip:"
+                proxy.wait_until_logged(earlier.get(release.name, "does not list ip:"))
                 good(proxy.address, "put", "/file", "one")
                 cell.stop()
                 cell.binary = conclave_binary()

@@ -3,6 +3,7 @@
 at a time, under writes. tests/system/releases/README.md says what is kept of a release, and how one is added.
 
     releases_test.py                  # every release, both engines
+    releases_test.py --only opens     # only the cases that need no earlier program
     releases_test.py --make FOLDER    # packs what a cell of $CONCLAVE leaves at a crash, for each engine
 
 Prints the cases and `N passed, M failed`.
@@ -15,10 +16,13 @@ import tempfile
 import time
 from collections.abc import Callable
 
+from kazoo.retry import KazooRetry
+
 from harness.cases import expect, options, run_cases
 from harness.cell import conclave_binary
 from harness.released import RELEASES, unpack
 from harness.released_data import ENGINES, ReleasedCell, host, opens_whole, pack_data
+from harness.timing import hang_guard
 
 
 def takes_over(program: pathlib.Path, release: pathlib.Path, engine: str) -> list[str]:
@@ -29,32 +33,26 @@ def takes_over(program: pathlib.Path, release: pathlib.Path, engine: str) -> lis
         cell.wait_serving()
         client = cell.client()
         client.create("/taken-over")
-        status = subprocess.run([program, "status", cell.hosts(1)], capture_output=True, text=True, timeout=30, check=False)
+        status = subprocess.run([program, "status", cell.hosts(1)], capture_output=True, text=True, timeout=hang_guard(30),
+                                check=False)
         shows_all = all(host(number) in status.stdout for number in (1, 2, 3))
         if shows_all == ("does not list the other members" in status.stderr):
             return [f"status must either show all members or say that it cannot: {status}"]
         cell.binary = program
+        retry = KazooRetry(max_tries=-1, max_delay=0.5, deadline=hang_guard(30))  # its server may be the one that stops
         written = 0
         for number in (1, 2, 3):
             cell.stop(number)
             cell.start(number)
-            until = time.monotonic() + cell.start_deadline_s
+            until = time.monotonic() + hang_guard(cell.start_deadline_s)
             while written % 100 or sorted(str(cell.mode(n)) for n in (1, 2, 3)) != ["follower", "follower", "leader"]:
                 if time.monotonic() > until:
                     return [f"replica {number} does not join with the new program: {cell.describe()}"]
-                client.retry(client.create, f"/taken-over/{written}", b"")
+                retry(client.ensure_path, f"/taken-over/{written}")
                 written += 1
-        lost = {str(number) for number in range(written)} - set(client.get_children("/taken-over"))
+        lost = {str(number) for number in range(written)} - set(retry(client.get_children, "/taken-over"))
         client.stop()
         return [f"{len(lost)} of {written} writes are lost"] if lost else []
-
-
-def make(program: pathlib.Path, folder: pathlib.Path) -> None:
-    folder.mkdir(parents=True, exist_ok=True)
-    pack_data(program, folder)
-    packed = folder / "conclave"
-    subprocess.run(["strip", "-o", packed, program], check=True)
-    subprocess.run(["xz", "-f", packed], check=True)
 
 
 def case(what: Callable[[pathlib.Path, pathlib.Path, str], list[str]], release: pathlib.Path, engine: str) -> None:
@@ -70,7 +68,8 @@ def main() -> int:
     parser.add_argument("--make", type=pathlib.Path, metavar="FOLDER", help="pack what a cell of today's program leaves behind")
     arguments = parser.parse_args()
     if arguments.make:
-        make(conclave_binary(), arguments.make)
+        arguments.make.mkdir(parents=True, exist_ok=True)
+        pack_data(conclave_binary(), arguments.make)
         return 0
     return run_cases(cases, arguments.only)
 

@@ -21,6 +21,7 @@ from harness.commands import run
 from harness.keys_cell import DEADLINE_S, KeysCell
 from harness.released import unpack
 from harness.superuser import AS_SUPER, SUPER_DIGEST
+from harness.timing import hang_guard
 
 SETTINGS = {"reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest": SUPER_DIGEST, "snapCount": 100,
             "conclave.storage.snapshot_share_percent": 0}
@@ -76,8 +77,9 @@ def there_and_back():
         for number in cell.replicas:
             cell.launch(number, cell.old)
         cell.wait_open()
-        client = KazooClient(cell.hosts(), connection_retry=KazooRetry(max_tries=-1, delay=0.01, max_delay=0.05))
-        client.start(DEADLINE_S)
+        client = KazooClient(cell.hosts(), timeout=30,
+                             connection_retry=KazooRetry(max_tries=-1, delay=0.01, max_delay=0.05))
+        client.start(hang_guard(DEADLINE_S))
         cleanup.callback(client.stop)
         client.create("/w")
         client.create("/session", ephemeral=True)
@@ -138,7 +140,8 @@ def new_cell_refuses_the_old_release():
         expect("rollback: not possible" in cell.status(), cell.status)
         third = cell.replicas[3]
         cell.launch(3, cell.old)
-        expect(third.process.wait(DEADLINE_S) == 1 and "format version" in third.log_tail(), third.log_tail)
+        expect(third.process.wait(hang_guard(DEADLINE_S)) == 1 and "format version" in third.log_tail(),
+               third.log_tail)
         cell.roll(cell.new, (3,))
 
         servers = ("--servers", cell.hosts(1, 2), *AS_SUPER)
