@@ -4,7 +4,7 @@ the master is killed, and the examples, built outside of the tree against an ins
 
     client_test.py [--only NAME]
 
-Leases last two seconds. Prints the cases and `N passed, M failed`.
+Prints the cases and `N passed, M failed`.
 """
 import contextlib
 import functools
@@ -19,7 +19,7 @@ from harness.cases import expect, options, run_cases
 from harness.cell import ROOT, Cell, build_folder, free_ports, wait_for
 from harness.databases import Postgres
 from harness.installed import EXAMPLES, Installed
-from harness.lock_commands import LEASE_S, Commands
+from harness.lock_commands import LEASE_S, SHORT_LEASES, Commands
 from harness.program import DEADLINE_S, Program
 
 THREADS, ROUNDS, KILLS = 6, 40, 3
@@ -135,8 +135,7 @@ CASES = {"contention": contention, "examples": examples, "partial_build": partia
 
 def main():
     arguments = options(CASES, __doc__).parse_args()
-    settings = {"conclave.chubby.lease_ms": int(LEASE_S * 1000), "conclave.chubby.unopened_grace_ms": 3000}
-    with contextlib.closing(Installed()) as installed, Cell(settings=settings) as cell:
+    with contextlib.closing(Installed()) as installed, Cell(settings=SHORT_LEASES) as cell:
         cell.start()
         installed.install()
         shutil.copytree(ROOT / "examples", installed.directory / "examples")

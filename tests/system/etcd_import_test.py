@@ -26,6 +26,7 @@ from harness.cell import HOST, free_ports, wait_for
 from harness.certificates import Authority
 from harness.etcd_copies import both, expect_equal
 from harness.keys_cell import DEADLINE_S, EVERYTHING, Api, KeysCell, run_short_or_long, running_etcd
+from harness.timing import hang_guard
 
 LARGEST = (3 << 19) - 100  # that etcd takes
 MANY = {b"/many/%04d" % number: b"%d" % number for number in range(300)}
@@ -133,14 +134,14 @@ def changes() -> None:
 
         def hold() -> None:
             reached.set()
-            go_on.wait(DEADLINE_S)
+            go_on.wait(hang_guard(DEADLINE_S))
 
         with meanwhile(source, hold) as url:
             with subprocess.Popen([cell.binary, "etcd", "import", "--from", url, "--to", copy.url, "--replace"],
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
-                reached.wait(DEADLINE_S)
+                reached.wait(hang_guard(DEADLINE_S))
                 process.send_signal(signal.SIGINT)
-                said = process.communicate(timeout=DEADLINE_S)[0]
+                said = process.communicate(timeout=hang_guard(DEADLINE_S))[0]
             go_on.set()
         expect(process.returncode == 130 and "again with --replace" in said, f"{process.returncode}: {said}")
         imported(source.url, cell, "--replace", says="have to list the keys again")

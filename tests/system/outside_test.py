@@ -11,6 +11,7 @@ import functools
 import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 import sys
@@ -193,7 +194,9 @@ def found(cell: Cell, outside: Outside) -> None:
 
 def speaks_of_what_is_dropped(outside: Outside, include: pathlib.Path) -> None:
     source = outside.project("dropped", {"dropped.cc": DROPPED}) / "dropped.cc"
-    said = outside.run("g++", "-std=c++23", "-fsyntax-only", f"-I{include}", f"-I{include}/conclave", source)
+    launcher = ["ccache"] if shutil.which("ccache") else []  # It repeats the warnings too.
+    said = outside.run("env", "-C", source.parent, *launcher, "g++", "-std=c++23", "-fsyntax-only", f"-I{include}",
+                       f"-I{include}/conclave", "-c", source)
     statements = [number for number, line in enumerate(DROPPED.splitlines(), 1) if line.startswith("  ")][:-2]
     silent = [number for number in statements if f"dropped.cc:{number}:" not in said]
     expect(not silent, f"nothing is said of lines {silent}: {said}")

@@ -18,6 +18,7 @@ from harness.databases import DatabaseServer, Mariadb, Postgres
 from harness.gateway import Gateway
 from harness.lock_commands import Commands
 from harness.python_client import PACKAGE, conclave
+from harness.timing import hang_guard
 
 PYTHON = ["/usr/bin/python3", "-u"]
 ENVIRONMENT = os.environ | {"PYTHONPATH": PACKAGE.name}
@@ -48,7 +49,7 @@ def die(*_):
 
 gateway, step, *banks = sys.argv[1:]
 both = threading.Barrier(2, action=die)
-with conclave.Session(gateway) as session, session.transaction(timeout_s=1) as transaction:
+with conclave.Session(gateway) as session, session.transaction(timeout_s=5) as transaction:
     for text, amount in zip(banks, (-1, 1)):
         kind, bank = connect(text)
         part = kind(bank)
@@ -76,7 +77,7 @@ class Banks:
     def example(self) -> None:
         connections = [server.connection().split(":", 1)[1] for server in (self.alice, self.bob)]
         done = subprocess.run([*PYTHON, ROOT / "examples/bank/bank.py", self.gateway.target, *connections],
-                              capture_output=True, text=True, timeout=60, env=ENVIRONMENT, check=False)
+                              capture_output=True, text=True, timeout=hang_guard(30), env=ENVIRONMENT, check=False)
         expect((done.returncode, done.stdout) == (0, BANK), f"{done.stdout}{done.stderr}")
 
     def settled(self) -> None:
@@ -99,7 +100,8 @@ class Banks:
                 before = self.balances(*pair)
                 died = subprocess.run([*PYTHON, "-c", LOST, self.gateway.target, step,
                                        *(bank.connection() for bank in pair)],
-                                      capture_output=True, text=True, timeout=60, env=ENVIRONMENT, check=False)
+                                      capture_output=True, text=True, timeout=hang_guard(30), env=ENVIRONMENT,
+                                      check=False)
                 expect(died.returncode == -9, f"{step}: {died.returncode} {died.stderr}")
                 expect(self.balances(*pair) == before, "nothing has ended")
                 databases = [word for bank in pair for word in ("--" + bank.kind, bank.connection().split(":", 1)[1])]

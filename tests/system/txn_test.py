@@ -26,6 +26,7 @@ from harness.cases import expect, options, run_cases
 from harness.cell import Cell, wait_for
 from harness.databases import DatabaseServer, Mariadb, Postgres
 from harness.lock_commands import Commands
+from harness.timing import expect_within, hang_guard, is_latency_run
 from txn import surroundings
 from txn.cell_bank import CellBank
 from txn.prepared import Watch
@@ -37,7 +38,8 @@ PROGRAMS = 3
 LIFE = 50  # transfers, at most, before a program is struck
 RECOVERED_S = 5  # nothing stays prepared for longer, beyond the outage of its own database
 LEASE_S = 1  # of clients of the cell with accounts: one that is lost keeps what it has in its cache from changing
-EVERY_STEP_S = 60  # within which a program is struck at every step, on a busy machine
+EVERY_STEP_S = 60  # within which a program is struck at every step
+COMMITS_PER_S = 5  # at least; a busy machine gets more time for as many commits
 LONGEST_RUN_S = 3_600
 REPORT_S = 30
 
@@ -120,7 +122,8 @@ def move_money(cell: Cell, commands: Commands, servers: list[DatabaseServer], fi
         def over() -> bool:
             if not arguments.transfers and not arguments.kills:
                 passed_s = time.monotonic() - began
-                return passed_s > arguments.seconds and (not missed() or passed_s > EVERY_STEP_S)
+                complete = not missed() and (is_latency_run() or crowd.committed() > COMMITS_PER_S * arguments.seconds)
+                return passed_s > arguments.seconds and (complete or passed_s > hang_guard(EVERY_STEP_S))
             expect(time.monotonic() - began < LONGEST_RUN_S, "it takes too long")
             return crowd.committed() >= arguments.transfers and killer.kills.total() >= arguments.kills
 
@@ -146,6 +149,8 @@ def move_money(cell: Cell, commands: Commands, servers: list[DatabaseServer], fi
     seconds = time.monotonic() - began
     for code, out, errors in (commands.run(*recover), files.commands.run(*recover_second)):
         expect(code == 0, f"recover: {code} {out}{errors}")
+    left = [server.prepared() for server in servers]
+    expect(all(names == [] for names in left), f"still prepared after the recovery: {left}")
     between = judge(banks, ACCOUNTS, crowd.transfers)
     outcomes = Counter(transfer.outcome for transfer in crowd.transfers)
     print(f"  transfers         {counted(outcomes)}; {outcomes['committed'] / seconds:.0f} a second\n"
@@ -155,10 +160,10 @@ def move_money(cell: Cell, commands: Commands, servers: list[DatabaseServer], fi
           f"  longest prepared  " + ", ".join(f"{w.kind} {w.longest:.1f} s" for w in watches) + "\n"
           f"  time              {times(crowd.transfers)}\n"
           f"  aborted           {reasons(crowd.transfers)}", flush=True)
-    expect(outcomes["committed"] > 5 * arguments.seconds, f"{outcomes}")
+    expect(outcomes["committed"] > COMMITS_PER_S * arguments.seconds, f"{outcomes}")
     expect(not missed(), f"no program was struck when {missed()}")
     for watch in watches:
-        expect(watch.longest < RECOVERED_S, f"{watch.which} at {watch.kind}: prepared for {watch.longest:.1f} s")
+        expect_within(watch.longest, RECOVERED_S, f"ending the prepared transaction {watch.which} at {watch.kind}")
 
 
 # ---- what is said

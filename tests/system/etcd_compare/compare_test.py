@@ -196,9 +196,10 @@ def leases(pair: Pair) -> None:
     pair.refused("lease/revoke", {"ID": 99}, "lease not found")
 
     def expiring(side: Side) -> list[Json]:  # at once on both sides, below
-        return [side.call("lease/grant", {"ID": 30, "TTL": 1}), side.call("kv/txn", {"success": [
+        return [side.call("lease/grant", {"ID": 30, "TTL": 6}), side.call("kv/txn", {"success": [
             {"request_put": {"key": key, "lease": 30}} for key in (b"e2", b"e1")]})]
 
+    pair.call("lease/grant", {"ID": 31, "TTL": 1})  # This is below the minimum, and expires before lease 30.
     start = pair.revision() + 2
     pair.equal("a short lease", lambda side: [comparable(answer) for answer in expiring(side)])
 

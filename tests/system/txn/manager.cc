@@ -6,12 +6,12 @@
 namespace conclave::transfers {
 namespace {
 
-constexpr Duration kTimeout = Duration::seconds(1);
+constexpr Duration kSettleTimeout = Duration::seconds(1);
 
 class CellTransaction final : public GlobalTransaction {
  public:
-  CellTransaction(const blocking::Client& client, Steps& steps)
-      : client_(client), steps_(steps), transaction_(client, {.timeout = kTimeout}) {}
+  CellTransaction(const blocking::Client& client, Steps& steps, Duration timeout)
+      : client_(client), steps_(steps), transaction_(client, {.timeout = timeout}) {}
 
   const std::string& name() const override { return transaction_.name(); }
   Result<> enlist(Bank& bank, const Change& change) override {
@@ -22,7 +22,7 @@ class CellTransaction final : public GlobalTransaction {
   txn::Ended commit() override {
     txn::Ended ended = transaction_.commit();
     while (ended.outcome == txn::Outcome::undecided) {
-      const auto settled = txn::settle(client_, name(), {}, {.timeout = kTimeout});
+      const auto settled = txn::settle(client_, name(), {}, {.timeout = kSettleTimeout});
       if (settled) ended.outcome = *settled;
     }
     return ended;
@@ -37,12 +37,16 @@ class CellTransaction final : public GlobalTransaction {
 
 class CellManager final : public Manager {
  public:
-  CellManager(std::shared_ptr<blocking::Client> client, Steps& steps) : steps_(steps), client_(std::move(client)) {}
-  std::unique_ptr<GlobalTransaction> begin() override { return std::make_unique<CellTransaction>(*client_, steps_); }
+  CellManager(std::shared_ptr<blocking::Client> client, Steps& steps, Duration timeout)
+      : steps_(steps), client_(std::move(client)), timeout_(timeout) {}
+  std::unique_ptr<GlobalTransaction> begin() override {
+    return std::make_unique<CellTransaction>(*client_, steps_, timeout_);
+  }
 
  private:
   Steps& steps_;
   const std::shared_ptr<blocking::Client> client_;
+  const Duration timeout_;
 };
 
 class SingleCommits final : public GlobalTransaction {
@@ -81,8 +85,8 @@ class NoManager final : public Manager {
 
 }  // namespace
 
-std::unique_ptr<Manager> cell_manager(std::shared_ptr<blocking::Client> client, Steps& steps) {
-  return std::make_unique<CellManager>(std::move(client), steps);
+std::unique_ptr<Manager> cell_manager(std::shared_ptr<blocking::Client> client, Steps& steps, Duration timeout) {
+  return std::make_unique<CellManager>(std::move(client), steps, timeout);
 }
 
 std::unique_ptr<Manager> no_manager() {

@@ -32,7 +32,7 @@ class Manager {
 };
 
 // The product: the decision is in a cell.
-std::unique_ptr<Manager> cell_manager(std::shared_ptr<blocking::Client> client, Steps& steps);
+std::unique_ptr<Manager> cell_manager(std::shared_ptr<blocking::Client> client, Steps& steps, Duration timeout);
 // Nobody: each database commits by itself.
 std::unique_ptr<Manager> no_manager();
 

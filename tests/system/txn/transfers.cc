@@ -95,7 +95,9 @@ Settings parse(int argc, char** argv) {
 }
 
 std::unique_ptr<Manager> make_manager(const Settings& settings, std::shared_ptr<blocking::Client> cell, Steps& steps) {
-  if (cell != nullptr) return cell_manager(std::move(cell), steps);
+  // Recovery waits for the timeout of a lost transfer. A single transfer must succeed on a busy machine too.
+  const bool is_single = settings.step.empty() && settings.seconds == 0 && settings.transfers == 1;
+  if (cell != nullptr) return cell_manager(std::move(cell), steps, Duration::seconds(is_single ? 30 : 1));
   if (!settings.log.empty()) return log_manager(settings.log, settings.banks, steps);
   return no_manager();
 }

@@ -1,4 +1,6 @@
 """Programs that move money between databases and files of cells, and what became of it."""
+import contextlib
+import os
 import random
 import re
 import signal
@@ -126,6 +128,8 @@ class Crowd:
     def strike(self, program: Program, line: str) -> None:
         self.struck[line] += 1
         if line.startswith("stopped"):
+            with contextlib.suppress(ChildProcessError):
+                os.waitid(os.P_PID, program.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)  # The line comes first.
             time.sleep(self.dice.uniform(0.5, 2.5))
             program.process.send_signal(signal.SIGCONT)
 
