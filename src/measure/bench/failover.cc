@@ -108,6 +108,7 @@ Result<> Failover::work() {
   gaps_.begin(began_ns);
   for (Client& client : clients_) client.gaps.begin(began_ns);
   if (auto ok = work_until(began_ns + static_cast<uint64_t>(options_.seconds * 1e9), "measuring"); !ok) return ok;
+  if (auto ok = strike_when_due(); !ok) return ok;  // This process may have been stalled until the end.
   if (auto ok = work_until_recovered(); !ok) return ok;
   recorder_.end(sessions_.now_ns());
   gaps_.end(sessions_.now_ns());
