@@ -25,5 +25,14 @@ TEST(Election, OfTwoWhoAskAtOnceTheOneWithLessToOfferWaitsOnce) {
   EXPECT_THAT(sent<RequestVote>(a.get(kC, granted).send_when_durable), SizeIs(2));
 }
 
+TEST(Election, AWitnessRefusesACandidateWithAnOlderLog) {
+  Recovered disk = with({entry(1, kB1), entry(2, kB2)});
+  disk.membership = {.version = 1, .members = {{.id = kA, .witness = true}, {.id = kB}, {.id = kC}}};
+  One witness(disk, {.witness = true});
+  witness.settle_in();
+  EXPECT_FALSE(granted(witness.get(kC, request(of(3, kC), 1, kB1))));
+  EXPECT_TRUE(granted(witness.get(kC, request(of(4, kC), 2, kB2))));
+}
+
 }  // namespace
 }  // namespace conclave::raft::election_test

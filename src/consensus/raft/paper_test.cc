@@ -116,14 +116,6 @@ TEST(Figure2, RequestVote2_OneVoteATerm) {
   EXPECT_TRUE(granted(a.get(kB, request(kB3, 0, {})))) << "to the same candidate again";
   EXPECT_TRUE(granted(a.get(kC, request(of(4, kC), 0, {})))) << "in the next term";
 }
-TEST(Figure2, AWitnessRefusesACandidateWithAnOlderLog) {
-  Recovered disk = with({entry(1, kB1), entry(2, kB2)});
-  disk.membership = {.version = 1, .members = {{.id = kA, .witness = true}, {.id = kB}, {.id = kC}}};
-  One witness(disk, {.witness = true});
-  witness.settle_in();
-  EXPECT_FALSE(granted(witness.get(kC, request(of(3, kC), 1, kB1))));
-  EXPECT_TRUE(granted(witness.get(kC, request(of(4, kC), 2, kB2))));
-}
 TEST(Figure2, RequestVote2_OnlyToALogThatIsAsUpToDate) {  // RF-08
   One a(with({entry(1, kB1), entry(2, kB2), entry(3, kB2)}));
   a.settle_in();
