@@ -102,7 +102,6 @@ find_package(GTest QUIET)
 if(NOT TARGET GTest::gmock)
   list(APPEND no_tests "GoogleTest with GoogleMock (libgtest-dev, libgmock-dev)")
 endif()
-conclave_find(no_tests valgrind valgrind/callgrind.h)
 conclave_optional(TESTS "the tests" ${no_tests})
 foreach(library gtest gtest_main gmock)  # without GoogleTest the test programs are still defined, but never built
   if(NOT TARGET GTest::${library})

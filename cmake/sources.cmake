@@ -1,20 +1,23 @@
 # What is compiled for a module, and in which groups.
 option(CONCLAVE_UNITE "Compile the sources of a module in groups" ON)
 # Sources of one group. It is also what is compiled again when one of them changes; tests change more often.
-set(CONCLAVE_UNITED_MAX 34)
-set(CONCLAVE_UNITED_TESTS_MAX 6)
+set(CONCLAVE_UNITED_MAX 64)
+set(CONCLAVE_UNITED_TESTS_MAX 20)
 if(CONCLAVE_UNITE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage)  # sources of a group look like headers to it
   add_compile_options(--param=ggc-min-heapsize=524288)  # KiB; fewer garbage collections in the compiler
 endif()
 
-# conclave_unite(OUT NAME SOURCES <sources> [APART <sources>]): OUT is what to compile for SOURCES: sources of the build
-# folder that include a group each, and those of them that are in APART. The groups name their members by their paths in
-# src/, so that a fresh clone finds in the compiler cache what another one compiled.
+# conclave_unite(OUT NAME SOURCES <sources> [APART <sources>] [PLANTED <sources>]): sets OUT to the units to compile for
+# SOURCES: files in the build folder that include a group each, and the sources in APART. OUT_planted has the units that
+# contain one of PLANTED. The groups name their members by their paths in src/, so that a fresh clone finds in the compiler
+# cache what another one compiled.
 function(conclave_unite out name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;APART" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;APART;PLANTED" ${ARGN})
   set(sources ${ARG_SOURCES})
+  set(planted ${ARG_PLANTED})
   if(NOT CONCLAVE_UNITE)
+    set(${out}_planted ${planted} PARENT_SCOPE)
     set(${out} ${sources} PARENT_SCOPE)
     return()
   endif()
@@ -39,7 +42,13 @@ function(conclave_unite out name)
     set(file ${PROJECT_BINARY_DIR}/united/${name}_${group}.cc)
     file(CONFIGURE OUTPUT ${file} CONTENT "${content}" @ONLY)
     list(APPEND alone ${file})
+    set(before "${planted}")
+    list(REMOVE_ITEM planted ${members})
+    if(NOT "${planted}" STREQUAL "${before}")
+      list(APPEND planted ${file})
+    endif()
   endforeach()
+  set(${out}_planted ${planted} PARENT_SCOPE)
   set(${out} ${alone} PARENT_SCOPE)
 endfunction()
 

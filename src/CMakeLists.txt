@@ -11,3 +11,5 @@ foreach(module_file ${module_files})
   cmake_path(GET module_file PARENT_PATH module_folder)
   add_subdirectory(${module_folder})
 endforeach()
+conclave_finish_modules()
+set_tests_properties(storage PROPERTIES COST 100)  # the longest begins first

@@ -40,7 +40,7 @@ REAL_WORLD = re.compile(
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>)')
 CMAKE_CALL = re.compile(r"conclave_module\(([^)]*)\)", re.DOTALL)
-CMAKE_KEYWORDS = ("WITHOUT", "DEPS", "LIBS", "TEST_DEPS", "TEST_LIBS")
+CMAKE_KEYWORDS = ("DEFINES", "WITHOUT", "DEPS", "LIBS", "TEST_DEPS", "TEST_LIBS")
 SOURCE_SUFFIXES = (".h", ".cc", ".cpp", ".hpp")
 
 # A home folder is somebody's; a checkout's own path is added at run time.

@@ -1,5 +1,5 @@
 # Makes the programs from the command table. All of them have the same main() and differ only in their generated table.
-conclave_module(cli COLD DEPS cli/manual cli/command os base/printing base/version base LIBS fmt::fmt)
+conclave_module(cli SLOW DEPS cli/manual cli/command os base/printing base/version base LIBS fmt::fmt)
 
 # Reads the table, and sets `programs` to the commands that are separate programs. For the program `wanted`, which is one
 # of these, "main" or "first", it also sets `declarations`, `rows` and `libraries`.
@@ -37,12 +37,13 @@ function(conclave_program program wanted only_command)
   endif()
   configure_file(table.cc.in ${table} @ONLY)
   add_executable(${program} ${table})
-  conclave_precompiled(${program} cold)
+  conclave_optimize(${program} slow)
   target_link_libraries(${program} PRIVATE conclave_cli ${libraries})
   if(NOT wanted STREQUAL "gateway")  # it has only been measured with the C library's allocator
     target_link_libraries(${program} PRIVATE conclave::allocator)
   endif()
   set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+  conclave_collect(conclave_link_fastest_first ${program})
   if(wanted STREQUAL "first")
     return()
   endif()
@@ -56,6 +57,7 @@ function(conclave_program program wanted only_command)
   string(REPLACE conclave conclave_planted twin ${program})
   conclave_planted_program(${twin} ${program})
   set_target_properties(${twin} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+  conclave_collect(conclave_link_fastest_first ${twin})
   add_test(NAME ${program}_has_no_planted_bugs
     COMMAND ${CMAKE_SOURCE_DIR}/tools/plants.py absent $<TARGET_FILE:${program}> $<TARGET_FILE:base_plant_test>)
 endfunction()

@@ -18,8 +18,8 @@ conclave_command(pod services/pod PROGRAM "run and probe a replica in a containe
 
 set(group "Operate a cell")
 conclave_command(status admin/status FIRST "show the master and the state of each replica")
-conclave_command(doctor admin/doctor MAIN "check a running cell, and name the fix for each problem")
-conclave_command(why admin/why MAIN "explain elections, repairs, ended sessions and lost locks")
+conclave_command(doctor admin/doctor FIRST "check a running cell, and name the fix for each problem")
+conclave_command(why admin/why FIRST "explain elections, repairs, ended sessions and lost locks")
 conclave_command(member admin/member FIRST "list and change the members, or transfer the mastership")
 conclave_command(repair admin/maintenance MAIN "control automatic repair, and mark spares")
 conclave_command(upgrade admin/maintenance MAIN "finalize an upgrade")
@@ -45,8 +45,8 @@ conclave_command(locks admin/chubby FIRST "list locks, their holders, waiting se
 conclave_command(sessions admin/chubby FIRST "list the sessions and their resources")
 
 set(group "Back up, recover and migrate")
-conclave_command(backup admin/backup MAIN "save the state of a cell, or restore it as a new cell")
-conclave_command(recover admin/backup MAIN "make a new cell from one replica when the others are lost")
+conclave_command(backup admin/backup FIRST "save the state of a cell, or restore it as a new cell")
+conclave_command(recover admin/backup FIRST "make a new cell from one replica when the others are lost")
 conclave_command(site admin/site PROGRAM "continue at one of two sites when the other is lost")
 conclave_command(journal admin/inspect MAIN "inspect a journal without changing it")
 conclave_command(snapshot admin/inspect MAIN "inspect a snapshot without changing it")

@@ -1,17 +1,26 @@
-# One program per fuzz_X.cc, linked with libFuzzer; `fuzzers` builds them all and nothing else. tests/fuzz/README.md.
+# Makes one program of each fuzz_X.cc (README.md); the target `fuzzers` builds them all. With CONCLAVE_FUZZ they are linked
+# with libFuzzer. In other builds they are tests that replay their saved inputs.
 add_custom_target(fuzzers)
+if(NOT CONCLAVE_FUZZ)
+  add_library(fuzz_replay STATIC replay.cc)
+  target_link_libraries(fuzz_replay PRIVATE conclave_base)
+  conclave_optimize(fuzz_replay slow)
+endif()
 
 # fuzz_program(NAME SOURCE module...): the program fuzz_NAME over these modules.
 function(fuzz_program name source)
   add_executable(fuzz_${name} ${source})
   target_include_directories(fuzz_${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  foreach(module ${ARGN})
-    string(REPLACE "/" "_" module ${module})
-    target_link_libraries(fuzz_${name} PRIVATE conclave_${module})
-  endforeach()
-  target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-  conclave_precompiled(fuzz_${name})
+  conclave_targets(libraries ${ARGN})
+  target_link_libraries(fuzz_${name} PRIVATE ${libraries})
+  conclave_optimize(fuzz_${name} slow)
   add_dependencies(fuzzers fuzz_${name})
+  if(CONCLAVE_FUZZ)
+    target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+  else()
+    target_link_libraries(fuzz_${name} PRIVATE fuzz_replay)
+    conclave_limit_test(fuzz_${name} fuzz_${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+  endif()
 endfunction()
 
 # fuzzer(NAME module...): the same of fuzz_NAME.cc.
@@ -32,16 +41,16 @@ fuzzer(zab consensus/factory consensus/zab)
 fuzzer(requests state/service)
 fuzzer(journal storage)
 fuzzer(snapshot storage state/service)
-fuzzer(configuration settings wire/http security/audit security/login security/tenants state/service os base/printing)
+fuzzer(configuration server)
 fuzzer(dns frontend/dns)
 fuzzer(gossip wire/gossip gossip)
 fuzzer(group wire/group group)
 fuzzer(flow wire/flow flow)
 fuzzer(cells client/chubby)
 fuzzer(rollout client/rollout/core services/swarm/tracker)
-fuzzer(swarm os)  # with the two sources that parse, not all of the command
-target_sources(fuzz_swarm PRIVATE ${CMAKE_SOURCE_DIR}/src/services/swarm/manifest.cc ${CMAKE_SOURCE_DIR}/src/client/rollout/answers.cc)
-target_link_libraries(fuzz_swarm PRIVATE conclave::torrent)
+if(HAS_SWARM)
+  fuzzer(swarm services/swarm)
+endif()
 fuzzer(http wire/http)
 fuzzer(etcd frontend/etcd)
 fuzzer(keys state/keys)
@@ -52,13 +61,7 @@ fuzzer(file_nodes admin/subtree/nodes)
 fuzzer(mirror services/mirror/core)
 
 # The test of the test: the same sources with a bug planted behind the decoder, which a run must find.
-fuzz_program(canary fuzz_peer_messages.cc wire/peer consensus/paxos)
-target_compile_definitions(fuzz_canary PRIVATE CONCLAVE_FUZZ_CANARY)
-
-# What reads the settings of a server, and nothing else of it: clang needs three minutes of a core for the whole module.
-set(settings configuration.cc across.cc addresses.cc literal_names.cc memory/available.cc network/cores.cc
-  process/cgroup.cc replica/sections.cc tenants/file.cc)
-list(TRANSFORM settings PREPEND ${CMAKE_SOURCE_DIR}/src/server/)
-file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/server/*/settings.cc)
-conclave_unite(settings fuzz_configuration SOURCES ${settings} ${parts})
-target_sources(fuzz_configuration PRIVATE ${settings})
+if(CONCLAVE_FUZZ)
+  fuzz_program(canary fuzz_peer_messages.cc wire/peer consensus/paxos)
+  target_compile_definitions(fuzz_canary PRIVATE CONCLAVE_FUZZ_CANARY)
+endif()

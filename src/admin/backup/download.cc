@@ -23,48 +23,51 @@ using client::ErrorCode;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr Duration kWordPatience = Duration::seconds(1);
+constexpr Duration kProbeTimeout = Duration::seconds(1);
 constexpr Duration kConnectPatience = Duration::seconds(3);
-constexpr Duration kCallPatience = Duration::seconds(20);    // the cell may be electing a master
-constexpr Duration kSessionTimeout = Duration::seconds(30);  // a busy server may be slow to answer
-constexpr milliseconds kAskAgainMin{20};                     // before the server is asked again for what it is taking
+constexpr Duration kDownloadCallTimeout = Duration::seconds(20);     // the cell may be electing a master
+constexpr Duration kDownloadSessionTimeout = Duration::seconds(30);  // a busy server may be slow to answer
+constexpr milliseconds kAskAgainMin{20};  // before the server is asked again for what it is taking
 constexpr milliseconds kAskAgainMax{500};
 constexpr int32_t kPartBytes = 512 << 10;
 constexpr uint64_t kMiB = 1 << 20;
 constexpr int kBackground = 10;  // as of nice: the servers may be on this machine
 
 // Errors of a server name it; `unavailable` means that another one may be better.
-std::unexpected<Error> refuse(const env::Address& server, std::string_view why,
-                              ErrorKind kind = ErrorKind::unavailable) {
+std::unexpected<Error> download_error(const env::Address& server, std::string_view why,
+                                      ErrorKind kind = ErrorKind::unavailable) {
   return fail(kind, fmt::format("{}: {}", env::to_string(server), why));
 }
 
-std::unexpected<Error> refuse(const env::Address& server, ErrorCode code) {
+std::unexpected<Error> download_error(const env::Address& server, ErrorCode code) {
   switch (code) {
     case ErrorCode::no_auth:
-      return refuse(server,
-                    "only the super user may save a backup, because a backup contains all data and the session "
-                    "passwords. Set clients.super_digest on the replicas and give --auth digest:super:PASSWORD; or "
-                    "save with --from DIR on the machine of a replica, which needs no login",
-                    ErrorKind::invalid_argument);
+      return download_error(
+          server,
+          "only the super user may save a backup, because a backup contains all data and the session "
+          "passwords. Set clients.super_digest on the replicas and give --auth digest:super:PASSWORD; or "
+          "save with --from DIR on the machine of a replica, which needs no login",
+          ErrorKind::invalid_argument);
     case ErrorCode::unimplemented:
-      return refuse(server,
-                    "this server does not support online backups: it runs ZooKeeper or an older release of Conclave. "
-                    "For an older Conclave, run this command with --from DIR on the server's machine");
+      return download_error(
+          server,
+          "this server does not support online backups: it runs ZooKeeper or an older release of Conclave. "
+          "For an older Conclave, run this command with --from DIR on the server's machine");
     case ErrorCode::not_read_only:
-      return refuse(server,
-                    "this replica is not connected to a master, so it may lack the latest writes. Use --from DIR to "
-                    "save its local data");
+      return download_error(
+          server,
+          "this replica is not connected to a master, so it may lack the latest writes. Use --from DIR to "
+          "save its local data");
     case ErrorCode::throttled_op:
-      return refuse(server, "too many backups are being downloaded from this replica; try again later");
+      return download_error(server, "too many backups are being downloaded from this replica; try again later");
     case ErrorCode::system_error:
-      return refuse(server, "the replica could not take or read a snapshot; see its log for the reason");
+      return download_error(server, "the replica could not take or read a snapshot; see its log for the reason");
     case ErrorCode::bad_arguments:
-      return refuse(server, "the connection was lost before the backup was complete");
+      return download_error(server, "the connection was lost before the backup was complete");
     case ErrorCode::operation_timeout:
-      return refuse(server, fmt::format("no answer for {} s", kCallPatience.ms() / 1000));
+      return download_error(server, fmt::format("no answer for {} s", kDownloadCallTimeout.ms() / 1000));
     default:
-      return refuse(server, wire::zookeeper::to_string(code));
+      return download_error(server, wire::zookeeper::to_string(code));
   }
 }
 
@@ -87,21 +90,21 @@ class Waiting {
 
 Result<> fetch(const env::Address& server, SessionAccess& access, env::File& file) {
   // What was acknowledged before is applied there then.
-  if (const auto synced = access.sync("/"); !synced) return refuse(server, synced.error());
-  if (const auto begun = access.begin_backup(); !begun) return refuse(server, begun.error());
+  if (const auto synced = access.sync("/"); !synced) return download_error(server, synced.error());
+  if (const auto begun = access.begin_backup(); !begun) return download_error(server, begun.error());
   ProgressLines progress("saving", "MiB");
   Waiting waiting;
   milliseconds pause = kAskAgainMin;
   for (uint64_t offset = 0;;) {
     const auto part = access.read_backup(static_cast<int64_t>(offset), kPartBytes);
-    if (!part) return refuse(server, part.error());
+    if (!part) return download_error(server, part.error());
     if (!part->size) {
       waiting();
       std::this_thread::sleep_for(pause);
       pause = std::min(2 * pause, kAskAgainMax);
       continue;
     }
-    if (part->bytes.empty()) return refuse(server, "the downloaded backup is truncated");
+    if (part->bytes.empty()) return download_error(server, "the downloaded backup is truncated");
     if (auto written = file.write_at(offset, part->bytes); !written) return written;
     offset += part->bytes.size();
     const auto size = static_cast<uint64_t>(*part->size);
@@ -114,8 +117,8 @@ Result<storage::SnapshotTotals> download_from(const env::Address& server, const 
                                               const std::string& name) {
   client::Options options;
   options.servers = {server};
-  options.session_timeout = kSessionTimeout;
-  auto access = SessionAccess::open(std::move(options), cell.tls, {}, kCallPatience);
+  options.session_timeout = kDownloadSessionTimeout;
+  auto access = SessionAccess::open(std::move(options), cell.tls, {}, kDownloadCallTimeout);
   if (!access) return std::unexpected(access.error());
   if (auto reached = reach(**access, {server}, cell.tls, kConnectPatience, nullptr); !reached) {
     std::string why = (*access)->last_failure();  // what reach() says at length, for many servers
@@ -125,7 +128,7 @@ Result<storage::SnapshotTotals> download_from(const env::Address& server, const 
   for (const std::string& identity : cell.auth) {
     const size_t colon = identity.find(':');
     if (!(*access)->add_auth(identity.substr(0, colon), identity.substr(colon + 1))) {
-      return refuse(server, "the server refused the credentials given with --auth");
+      return download_error(server, "the server refused the credentials given with --auth");
     }
   }
   auto file = files.open(name, env::Files::Open::create_or_truncate);
@@ -133,7 +136,7 @@ Result<storage::SnapshotTotals> download_from(const env::Address& server, const 
   if (auto fetched = fetch(server, **access, **file); !fetched) return std::unexpected(fetched.error());
   access->reset();
   auto totals = storage::read_snapshot(files, name, storage::AtBadChunk::stop, [](const auto&) { return Result<>(); });
-  if (!totals) return refuse(server, "the downloaded backup is damaged: " + totals.error().message);
+  if (!totals) return download_error(server, "the downloaded backup is damaged: " + totals.error().message);
   return totals;
 }
 
@@ -145,7 +148,7 @@ Result<std::vector<std::string>> ask_srvr(const std::vector<env::Address>& serve
   std::vector<std::string> answers(servers.size());
   size_t unanswered = servers.size();
   for (size_t i = 0; i < servers.size(); ++i) {
-    client::ask_four_letter_word((*world)->loop(), network.get(), servers[i], "srvr", kWordPatience,
+    client::ask_four_letter_word((*world)->loop(), network.get(), servers[i], "srvr", kProbeTimeout,
                                  [&, i](Result<std::string> answer) {
                                    if (answer) answers[i] = *std::move(answer);
                                    if (--unanswered == 0) (*world)->stop();
@@ -171,7 +174,7 @@ std::vector<env::Address> followers_first(const std::vector<env::Address>& serve
 Result<Download> download_backup(const RunningCell& cell, os::Files& files, const std::string& name) {
   std::vector<env::Address> servers = cell.servers;
   if (servers.size() > 1) {
-    if (const auto reports = ask_replicas(servers, cell.tls, kWordPatience); reports && reports->spans_cells()) {
+    if (const auto reports = ask_replicas(servers, cell.tls, kProbeTimeout); reports && reports->spans_cells()) {
       return fail(ErrorKind::invalid_argument,
                   "the servers belong to different cells, so nothing was saved. conclave status --wide shows the cell "
                   "identity of each server; list the servers of one cell only");

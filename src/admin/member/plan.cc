@@ -15,7 +15,7 @@ namespace {
 
 using namespace wire::zookeeper;
 
-std::unexpected<Error> refuse(std::string why) {
+std::unexpected<Error> invalid_plan(std::string why) {
   return fail(ErrorKind::invalid_argument, std::move(why));
 }
 
@@ -84,7 +84,7 @@ std::string fault_of_voters(const MemberConfig& config, const MemberStep& step) 
 }
 
 Result<MemberPlan> checked(const MemberConfig& config, MemberPlan plan) {
-  if (const std::string why = fault_of_voters(config, plan.steps.front()); !why.empty()) return refuse(why);
+  if (const std::string why = fault_of_voters(config, plan.steps.front()); !why.empty()) return invalid_plan(why);
   return plan;
 }
 
@@ -96,7 +96,7 @@ std::string_view role_of(const ServerLine& server) {
 
 Result<MemberSpec> parse_member_spec(std::string_view text) {
   const auto wrong = [&](std::string_view why) {
-    return refuse(fmt::format("\"{}\": {}; expected the form ID=HOST:PEER[:ELECTION];[HOST:]CLIENT", text, why));
+    return invalid_plan(fmt::format("\"{}\": {}; expected the form ID=HOST:PEER[:ELECTION];[HOST:]CLIENT", text, why));
   };
   const size_t equals = text.find('=');
   if (equals == std::string_view::npos) return wrong("the \"=\" after the member ID is missing");
@@ -132,25 +132,25 @@ Result<MemberPlan> plan_add(const MemberConfig& config, const MemberSpec& spec) 
     ServerLine other_role = *present;
     other_role.observer = server.observer;
     if (same(other_role, server)) {
-      return refuse(
+      return invalid_plan(
           present->observer
               ? fmt::format("{} is an observer already: to make it a voter, run conclave member promote {}", server.id,
                             server.id)
               : fmt::format("{} is a voter already: to change its role, remove it and add it again", server.id));
     }
-    return refuse(
+    return invalid_plan(
         fmt::format("{} is a member already, with different addresses or a different role ({}): remove it first, or "
                     "give the new replica another ID",
                     server.id, format_server_line(*present)));
   }
-  if (const std::string taken = address_taken(config, server, std::nullopt); !taken.empty()) return refuse(taken);
+  if (const std::string taken = address_taken(config, server, std::nullopt); !taken.empty()) return invalid_plan(taken);
   return checked(config, {.steps = {{.joining = {server}, .leaving = {}, .done = now_a_member(server)}}, .note = {}});
 }
 
 Result<MemberPlan> plan_remove(const MemberConfig& config, const std::vector<int64_t>& ids) {
   MemberStep step;
   for (const int64_t id : ids) {
-    if (find(config, id) == nullptr) return refuse(not_a_member(config, id));
+    if (find(config, id) == nullptr) return invalid_plan(not_a_member(config, id));
     if (std::ranges::find(step.leaving, id) == step.leaving.end()) step.leaving.push_back(id);
   }
   step.done = fmt::format("{} {} any more", fmt::join(step.leaving, ", "),
@@ -160,7 +160,7 @@ Result<MemberPlan> plan_remove(const MemberConfig& config, const std::vector<int
 
 Result<MemberPlan> plan_promote(const MemberConfig& config, int64_t id) {
   const ServerLine* present = find(config, id);
-  if (present == nullptr) return refuse(not_a_member(config, id));
+  if (present == nullptr) return invalid_plan(not_a_member(config, id));
   if (!present->observer) return MemberPlan{.steps = {}, .note = fmt::format("{} is a voter already", id)};
   ServerLine promoted = *present;
   promoted.observer = false;
@@ -172,21 +172,21 @@ Result<MemberPlan> plan_promote(const MemberConfig& config, int64_t id) {
 Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, const MemberSpec& spec) {
   const ServerLine* old = find(config, old_id);
   if (old == nullptr) {
-    return refuse(fmt::format("{}: there is nothing to replace; use conclave member add to add a replica",
-                              not_a_member(config, old_id)));
+    return invalid_plan(fmt::format("{}: there is nothing to replace; use conclave member add to add a replica",
+                                    not_a_member(config, old_id)));
   }
   ServerLine server = spec.server;
   if (!spec.role_given) {
     server.observer = old->observer && !old->witness;
     server.witness = old->witness;
   }
-  if (const std::string taken = address_taken(config, server, old_id); !taken.empty()) return refuse(taken);
+  if (const std::string taken = address_taken(config, server, old_id); !taken.empty()) return invalid_plan(taken);
   if (server.id != old_id) {
     // A change that was interrupted leaves the newcomer as an observer.
     ServerLine on_its_way = server;
     on_its_way.observer = true;
     if (const ServerLine* present = find(config, server.id); present != nullptr && !same(*present, on_its_way)) {
-      return refuse(fmt::format("{} is a member already: give the new replica an unused ID", server.id));
+      return invalid_plan(fmt::format("{} is a member already: give the new replica an unused ID", server.id));
     }
     return checked(config,
                    {.steps = {{.joining = {server},

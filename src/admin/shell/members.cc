@@ -24,7 +24,7 @@ Result<std::string> client_addresses(std::string_view text) {
   std::string out;
   for (const ServerLine& server : config->servers) {
     if (!server.client || server.witness) continue;
-    HostPort client = *server.client;
+    auto client = *server.client;
     if (client.host.empty()) client.host = "0.0.0.0";
     out += (out.empty() ? "" : ",") + format_host_port(client);
   }

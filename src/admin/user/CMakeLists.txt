@@ -1,3 +1,3 @@
-conclave_module(admin/user COLD
+conclave_module(admin/user SLOW
   DEPS admin/subtree server cli/options cli/command security/login os base/printing
   LIBS fmt::fmt)

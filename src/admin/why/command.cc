@@ -60,7 +60,7 @@ int run_lock(WhyArguments arguments) {
   return explain(arguments, "the lock " + arguments.name);
 }
 
-std::pair<CommandLine*, WhyArguments*> add_part(CommandLine* parent, const char* name, const char* help) {
+std::pair<CommandLine*, WhyArguments*> add_question(CommandLine* parent, const char* name, const char* help) {
   CommandLine* part = parent->add_subcommand(name, help);
   auto* arguments = part->make<WhyArguments>();
   add_servers_option(part, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
@@ -77,19 +77,20 @@ std::pair<CommandLine*, WhyArguments*> add_part(CommandLine* parent, const char*
 void declare_why(CommandLine* command) {
   command->footer = "Exit codes: 0 done; 1 no matching events; 2 bad arguments; 3 no server could answer.";
 
-  const auto [master, master_arguments] = add_part(command, "master", "explain the recent changes of master");
+  const auto [master, master_arguments] = add_question(command, "master", "explain the recent changes of master");
   master->run = [=, arguments = master_arguments] { return explain(*arguments, "a master"); };
 
-  const auto [repair, repair_arguments] = add_part(command, "repair", "explain the recent actions of automatic repair");
+  const auto [repair, repair_arguments] =
+      add_question(command, "repair", "explain the recent actions of automatic repair");
   repair_arguments->name = "repair";
   repair->run = [=, arguments = repair_arguments] { return explain(*arguments, "automatic repair"); };
 
-  const auto [session, session_arguments] = add_part(command, "session", "explain why a session ended");
+  const auto [session, session_arguments] = add_question(command, "session", "explain why a session ended");
   session->add_option("id", session_arguments->name, "session ID in hexadecimal")->required()->value_name("ID");
   session->example = "0x1000a3c5";
   session->run = [=, arguments = session_arguments] { return run_session(*arguments); };
 
-  const auto [lock, lock_arguments] = add_part(command, "lock", "explain why a lock's holder changed");
+  const auto [lock, lock_arguments] = add_question(command, "lock", "explain why a lock's holder changed");
   lock->add_option("path", lock_arguments->name, "path of the lock file in the cell")->required()->value_name("PATH");
   lock->example = "/jobs/nightly";
   lock->run = [=, arguments = lock_arguments] { return run_lock(*arguments); };

@@ -4,5 +4,4 @@ add_custom_target(look_up_commit BYPRODUCTS ${commit_source} COMMENT "Commit"
   COMMAND ${CMAKE_COMMAND} -D SOURCE=${CMAKE_SOURCE_DIR} -D OUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 add_library(build_commit STATIC ${commit_source})
 add_dependencies(build_commit look_up_commit)
-conclave_module(base/version LIBS build_commit fmt::fmt)
-target_compile_definitions(conclave_base_version PRIVATE CONCLAVE_VERSION="${PROJECT_VERSION}")
+conclave_module(base/version LIBS build_commit fmt::fmt DEFINES CONCLAVE_VERSION="${PROJECT_VERSION}")

@@ -1,3 +1,3 @@
-conclave_module(cli/command COLD APART parser.cc
+conclave_module(cli/command SLOW APART parser.cc
   DEPS settings base base/printing
   LIBS fmt::fmt)

@@ -1,4 +1,3 @@
-conclave_module(cli/manual COLD
+conclave_module(cli/manual SLOW
   DEPS cli/command base base/printing
-  LIBS fmt::fmt)
-target_compile_definitions(conclave_cli_manual PRIVATE CONCLAVE_VERSION="${PROJECT_VERSION}")
+  LIBS fmt::fmt DEFINES CONCLAVE_VERSION="${PROJECT_VERSION}")

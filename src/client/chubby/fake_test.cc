@@ -37,8 +37,9 @@ TEST_F(FakeTest, FilesAndDirectories) {  // CH-21, CH-45 ... CH-49
 }
 
 TEST_F(FakeTest, Events) {  // CH-40
-  open(a, "/d", {.events = {.children = true}, .creation = Creation::must, .directory = true, .on_event = hear("d")});
-  open(a, "/d/f", {.events = {.contents = true}, .creation = Creation::must, .on_event = hear("f")});
+  ASSERT_TRUE(open(
+      a, "/d", {.events = {.children = true}, .creation = Creation::must, .directory = true, .on_event = hear("d")}));
+  ASSERT_TRUE(open(a, "/d/f", {.events = {.contents = true}, .creation = Creation::must, .on_event = hear("f")}));
   const HandleId file = open(b, "/d/f", {.mode = kReadWrite}).value().handle;
   b.set_contents(file, "x", {}, nullptr);
   b.remove(file, nullptr);

@@ -160,7 +160,7 @@ TEST_F(RecipesTest, NumbersAreGivenOutOnce) {  // AP-05
 }
 
 TEST_F(RecipesTest, AFileThatHoldsNoNumber) {  // AP-05
-  open(a, "/numbers", {.creation = Creation::must, .contents = "many"});
+  ASSERT_TRUE(open(a, "/numbers", {.creation = Creation::must, .contents = "many"}));
   NumberBlocks mine(a, "/numbers", 3);
   mine.next(record<uint64_t>("next"));
   settle();

@@ -1,4 +1,1 @@
-conclave_module(commit/testing DEPS commit base)
-
-conclave_planted_program(planted_commit_testing_test commit_testing_test)
-add_dependencies(planted_tests planted_commit_testing_test)
+conclave_module(commit/testing FINDS_PLANTS DEPS commit base)

@@ -5,7 +5,7 @@
 
 #include "consensus/api/quorum.h"
 
-namespace conclave::consensus {
+namespace conclave::consensus::membership_test {
 namespace {
 
 using testing::ElementsAre;
@@ -140,4 +140,4 @@ TEST(Quorum, NobodyIsNoQuorum) {
 }
 
 }  // namespace
-}  // namespace conclave::consensus
+}  // namespace conclave::consensus::membership_test

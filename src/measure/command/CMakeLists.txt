@@ -1,3 +1,3 @@
-conclave_module(measure/command COLD
+conclave_module(measure/command SLOW
   DEPS measure/bench measure/engines measure/gossip measure/roofline cli/command
   LIBS fmt::fmt)

@@ -10,7 +10,7 @@
 namespace conclave::replica {
 
 namespace {
-constexpr Duration kPatience = Duration::seconds(30);  // a restart, or loading a snapshot, takes less
+constexpr Duration kLaggardTimeout = Duration::seconds(30);  // a restart, or loading a snapshot, takes less
 }  // namespace
 
 void Laggards::on_served(ReplicaId id, Index index) {
@@ -31,7 +31,7 @@ void Laggards::on_tick() {
       peer.moved = world_.clock.now();
       peer.given_up = false;
       if (peer.has > peer.snapshot) peer.snapshot = Index();
-    } else if (world_.clock.now() - peer.moved > kPatience) {
+    } else if (world_.clock.now() - peer.moved > kLaggardTimeout) {
       give_up(id, "the lagging peer is making no progress in catching up");
     }
     if (!peer.given_up) needed = std::min(needed, peer.has);

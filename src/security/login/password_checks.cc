@@ -12,7 +12,7 @@
 namespace conclave::login {
 namespace {
 
-constexpr size_t kKeyBytes = 32;
+constexpr size_t kCacheKeyBytes = 32;
 constexpr Duration kRestMax = Duration::seconds(1);  // the worker may have been held up by something else
 
 uint64_t pair_of(const PasswordChecks::Claim& claim) {
@@ -135,7 +135,7 @@ void PasswordChecks::note_good(const Claim& claim) {
 }
 
 Bytes PasswordChecks::trace_of(BytesView password) {
-  if (key_.empty()) key_ = entropy_.bytes(kKeyBytes);
+  if (key_.empty()) key_ = entropy_.bytes(kCacheKeyBytes);
   const auto digest = hmac_sha1(key_, password);
   return {reinterpret_cast<const char*>(digest.data()), digest.size()};
 }

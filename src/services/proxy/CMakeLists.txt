@@ -1,3 +1,3 @@
-conclave_module(services/proxy COLD
+conclave_module(services/proxy SLOW
   DEPS client/blocking/tls services/proxy/core cli/options cli/command process os base
   LIBS fmt::fmt)

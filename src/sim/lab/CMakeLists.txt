@@ -1,4 +1,4 @@
-conclave_module(sim/lab COLD
+conclave_module(sim/lab SLOW
   DEPS sim/scenario server sim/recording sim/cluster cli/command consensus/factory settings os wire/http env page/recording base
        base/printing base/version
   LIBS fmt::fmt Threads::Threads)

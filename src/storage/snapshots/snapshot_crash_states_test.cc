@@ -28,7 +28,7 @@ struct SnapshotMistake : Mistake {
   const char* caught_as;
 };
 
-constexpr SnapshotMistake kMistakes[] = {
+constexpr SnapshotMistake kSnapshotMistakes[] = {
     {{"NoSyncOfAFile", Call::sync, ".partial", ""}, writes, "is listed and not whole"},
     {{"NoSyncOfTheDirectory", Call::sync_directory, "snapshots", "rename"}, writes, "is lost"},  // B30
     {{"NoSyncOfTheDataDirectory", Call::sync_directory, "", "make-directory"}, writes, "is lost"},
@@ -49,7 +49,7 @@ TEST_P(SnapshotMistakes, AreFound) {
   ASSERT_EQ(report.violations.size(), 1u);
   EXPECT_THAT(report.violations[0], ::testing::HasSubstr(mistake.caught_as));
 }
-INSTANTIATE_TEST_SUITE_P(All, SnapshotMistakes, ::testing::ValuesIn(kMistakes),
+INSTANTIATE_TEST_SUITE_P(All, SnapshotMistakes, ::testing::ValuesIn(kSnapshotMistakes),
                          [](const auto& p) { return std::string(p.param.name); });
 
 }  // namespace

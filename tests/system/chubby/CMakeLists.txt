@@ -2,18 +2,18 @@
 foreach(name holder measure)
   add_executable(chubby_${name} ${name}.cc)
   target_link_libraries(chubby_${name} PRIVATE conclave_client_chubby conclave_os)
-  conclave_precompiled(chubby_${name})
+  conclave_optimize(chubby_${name} cold)
   set_target_properties(chubby_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endforeach()
 
 # The same for programs with threads: for client_test.py and lock_tls_test.py.
 add_executable(chubby_contend contend.cc)
 target_link_libraries(chubby_contend PRIVATE conclave_client_blocking conclave_client_blocking_tls)
-conclave_precompiled(chubby_contend)
+conclave_optimize(chubby_contend cold)
 set_target_properties(chubby_contend PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # Over several cells: for cells_test.py.
 add_executable(chubby_spread spread.cc)
 target_link_libraries(chubby_spread PRIVATE conclave_client_blocking_txn)
-conclave_precompiled(chubby_spread)
+conclave_optimize(chubby_spread cold)
 set_target_properties(chubby_spread PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -4,4 +4,5 @@ file(CREATE_LINK ${PROJECT_SOURCE_DIR}/src ${PROJECT_BINARY_DIR}/outside/conclav
 add_executable(flow_words ${PROJECT_SOURCE_DIR}/examples/flow/words.cc)
 target_include_directories(flow_words PRIVATE ${PROJECT_BINARY_DIR}/outside)
 target_link_libraries(flow_words PRIVATE conclave_client_blocking_flow)
+conclave_optimize(flow_words cold)
 set_target_properties(flow_words PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

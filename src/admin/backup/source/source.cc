@@ -19,14 +19,14 @@ namespace fs = std::filesystem;
 // A running replica writes down at least every second what it knows to be committed.
 constexpr std::chrono::milliseconds kUntilWritten{1500};
 constexpr std::chrono::milliseconds kPause{100};
-constexpr int kAttemptsMax = 10;
+constexpr int kReadAttemptsMax = 10;
 constexpr int kLowPriority = 10;  // as of nice: a tenth of what others get
 
 // A running replica may delete a file that is being read, which looks like damage.
 template <class Read, class IsGood>
 auto read_repeatedly(const Source& source, const Read& read, const IsGood& is_good) {
   auto result = read();
-  for (int attempt = 1; !(result && is_good(*result)) && source.in_use() && attempt < kAttemptsMax; ++attempt) {
+  for (int attempt = 1; !(result && is_good(*result)) && source.in_use() && attempt < kReadAttemptsMax; ++attempt) {
     std::this_thread::sleep_for(kPause);
     result = read();
   }

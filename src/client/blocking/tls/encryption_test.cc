@@ -86,9 +86,9 @@ TEST_F(EncryptionTest, ASessionWithinTls) {
   serve("DNS:host-2");
   begin();
   ASSERT_TRUE(welcomed()) << client->last_failure();
-  const wire::chubby::Call call = next_call(*secure_);
+  const conclave::wire::chubby::Call call = next_call(*secure_);
   EXPECT_TRUE(call.has_open());
-  secure_->reply(call.number(), wire::chubby::OK, opened(call));
+  secure_->reply(call.number(), conclave::wire::chubby::OK, opened(call));
   settle();
   EXPECT_THAT(log, testing::ElementsAre("open: opened"));
 }

@@ -13,7 +13,7 @@ using keys::PutRequest;
 using keys::RangeRequest;
 using keys::TxnRequest;
 using keys::TxnResponse;
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 using wire::etcd::Event;
 
 const KeyValue kA1{"a", 2, 2, 1, "one", 0};
@@ -36,7 +36,7 @@ TxnResponse got(int64_t revision, const KeyValue& kv) {
 }
 
 // Revision 2 has put a; revision 3 has put a and b.
-class KeysChecker : public testing::Test {
+class KeysChecker : public ::testing::Test {
  protected:
   KeysChecker() {
     commit(Changed{2, put("a", "one")});
@@ -215,7 +215,7 @@ TEST_F(KeysChecker, K6_ALeaseLastsForItsTtlAndTakesItsKeysWithIt) {
   EXPECT_THAT(found(), HasSubstr("has not ended (K6)"));
   wait(1999);
   commit(Ended{kLease, 4});
-  EXPECT_THAT(found(), testing::AllOf(HasSubstr("expires 1 ms before"), HasSubstr("with 1 keys ends in revision 4")));
+  EXPECT_THAT(found(), ::testing::AllOf(HasSubstr("expires 1 ms before"), HasSubstr("with 1 keys ends in revision 4")));
   commit(Changed{5, put("d", "five", kLease)});
   EXPECT_THAT(found(), HasSubstr("which is gone (K6)"));
 }

@@ -1,3 +1,3 @@
-conclave_module(sim/explore/runner COLD
+conclave_module(sim/explore/runner SLOW
   DEPS sim/explore cli/command consensus/factory
   LIBS fmt::fmt)

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/scenario/runner/files.h"
+#include "sim/scenario/runner/testing/source_directory.h"
 
 namespace conclave::cli::lab {
 namespace {
@@ -23,7 +24,7 @@ class Recorded {
  public:
   Recorded(const std::string& id, int64_t seed) {
     const fs::path file = fs::path(testing::TempDir()) / ("lab_" + id);
-    const auto result = record_scenario(fs::path(CONCLAVE_SOURCE_DIR) / "tests/scenarios/lab" / (id + ".txt"), seed,
+    const auto result = record_scenario(fs::path(source_directory()) / "tests/scenarios/lab" / (id + ".txt"), seed,
                                         consensus::kDefaultEngine, file);
     EXPECT_TRUE(result.passed) << result.message;
     std::ifstream in(file, std::ios::binary);

@@ -11,13 +11,14 @@
 #include <string>
 
 #include "sim/scenario/runner/files.h"
+#include "sim/scenario/runner/testing/source_directory.h"
 
 namespace conclave::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
-const fs::path kSource = CONCLAVE_SOURCE_DIR;
+const fs::path kSource = source_directory();
 const fs::path kScenarios = kSource / "tests/scenarios";
 
 std::vector<fs::path> all_files() {
