@@ -30,7 +30,7 @@ DISK_MIB = 48
 def faketime_library() -> str:
     found = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
     if not found:
-        raise Unavailable("libfaketime is missing: install it, or run ./dev setup test")
+        raise Unavailable("libfaketime is missing: install it, or run ./dev setup full")
     return found[0]
 
 

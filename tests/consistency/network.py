@@ -33,7 +33,7 @@ def isolate() -> None:
     """Returns in a child process inside the namespaces. The parent passes signals on, and exits as the child does."""
     for tool, package in (("nsenter", "util-linux"), ("ip", "iproute2"), ("nft", "nftables")):
         if not shutil.which(tool):
-            raise Unavailable(f"{tool} is missing: install {package}, or run ./dev setup test")
+            raise Unavailable(f"{tool} is missing: install {package}, or run ./dev setup full")
     if _libc.unshare(CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWPID):
         raise Unavailable(f"cannot make namespaces, which needs root: {os.strerror(ctypes.get_errno())}")
     sys.stdout.flush()

@@ -7,6 +7,7 @@ import tempfile
 
 from harness.cases import expect
 from harness.cell import build_folder
+from harness.timing import hang_guard
 
 # What each example prints, in order.
 EXAMPLES = {
@@ -38,7 +39,7 @@ class Installed:
         # Paths below the directory count as relative, so that ccache finds what another run compiled.
         environment = dict(os.environ) | {"CCACHE_BASEDIR": str(self.directory), "CCACHE_NOHASHDIR": "1"}
         done = subprocess.run([str(c) for c in command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              errors="replace", env=environment, stdin=subprocess.DEVNULL, timeout=240, check=False)
+                              errors="replace", env=environment, stdin=subprocess.DEVNULL, timeout=hang_guard(240), check=False)
         expect(done.returncode == 0, f"{' '.join(map(str, command))}: {done.returncode}\n{done.stdout}")
         return done.stdout
 

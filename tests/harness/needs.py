@@ -13,7 +13,8 @@ DATABASES = "DATABASES initdb mariadbd"
 CLIENTS = f"{ZOOKEEPER} javac gcc /usr/include/zookeeper/zookeeper.h node npm make"
 
 # A word in capitals is an optional part of the build, NAME.py a Python module, a path a pattern of files, and anything
-# else a program. `root` is the right to create namespaces. PROGRAM::LABEL applies to the run with that label.
+# else a program. `root` is the right to create namespaces, and `userns` the same within a user namespace.
+# PROGRAM::LABEL applies to the run with that label.
 NEEDS = {
     "clients": f"{CLIENTS} /usr/share/java/curator-recipes.jar",
     "clients::kazoo": "",
@@ -30,7 +31,8 @@ NEEDS = {
     "outside": f"{DATABASES} {GATEWAY} git pip.py",
     "reference": "SWARM GATEWAY DATABASES",
     "services": "SWARM GATEWAY DATABASES",
-    "swarm": "SWARM ip aria2c transmission-cli",
+    "limits": "userns",
+    "swarm": "userns SWARM ip aria2c transmission-cli",
     "manners": f"{GATEWAY} zsh fish mandoc",
     "consistency": f"root {GATEWAY} ip nft /usr/lib/*/faketime",
     "two_sites": f"root {GATEWAY} ip nft",
@@ -51,6 +53,9 @@ ALL_NEED = "kazoo.py openssl"
 
 
 def lack(need: str) -> str | None:
+    if need == "userns":
+        tried = subprocess.run(["unshare", "--map-root-user", "--net", "--mount", "true"], capture_output=True)
+        return None if tried.returncode == 0 else "it needs user namespaces"
     if need == "root":
         tried = subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True, check=False)
         return None if tried.returncode == 0 else "it needs root, to create network namespaces"

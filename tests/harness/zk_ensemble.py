@@ -12,6 +12,7 @@ import zipfile
 
 from harness.cases import Skipped
 from harness.cell import Ensemble, EnsembleError
+from harness.timing import is_latency_run
 
 JARS = pathlib.Path(os.environ.get("ZOOKEEPER_JARS", "/usr/share/java")).resolve()
 JAR = JARS / "zookeeper.jar"
@@ -51,6 +52,8 @@ class ZooKeeperEnsemble(Ensemble):
         if not self.java or not (jars / JAR.name).is_file():
             raise EnsembleError("Apache ZooKeeper is not installed (Debian packages zookeeper and default-jre-headless)")
         self.java_options = list(java_options)
+        if not is_latency_run():  # A functional test ends before the optimizing compiler pays off.
+            self.java_options += ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
         super().__init__(*args, **kwargs)
 
     def default_settings(self):

@@ -20,8 +20,9 @@ from harness.lock_cell import LockCell
 from harness.program import Program
 from harness.proxy_process import TRUSTED, Proxy
 from harness.released import RELEASES, unpack
+from harness.timing import STALL_S, hang_guard
 
-SETTINGS = TRUSTED | {"conclave.chubby.lease_ms": "2000"}
+SETTINGS = TRUSTED | {"conclave.chubby.lease_ms": STALL_S * 1000}
 
 
 def run(*words: str, program: pathlib.Path | None = None) -> subprocess.CompletedProcess[str]:
@@ -75,7 +76,7 @@ def survives() -> None:
                 check(2)
                 first.restart()
                 second.process.terminate()
-                expect(second.process.wait(10) == 0, "the end of a proxy that is told to stop")
+                expect(second.process.wait(hang_guard(10)) == 0, "the end of a proxy that is told to stop")
                 check(3)
                 cell.kill(cell.wait_serving())
                 check(4)
@@ -170,7 +171,7 @@ def full() -> None:
         with Program([conclave_binary(), "lock", "/a", "--servers", proxy.address, "--", "sh", "-c", "echo in; cat"],
                      os.environ) as holder:
             holder.until("^in")
-            said = run("cat", "/a", "--servers", proxy.address, "--timeout", "2500").stderr
+            said = run("cat", "/a", "--servers", proxy.address, "--timeout", f"{2 * STALL_S}s").stderr
             expect("connections are open at this proxy" in said and "ZooKeeper" not in said, said)
 
 

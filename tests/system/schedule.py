@@ -4,11 +4,14 @@ A program that has no entry here runs with DEFAULT.
 """
 from dataclasses import dataclass
 
+from harness.released import COMMITS
+
 QUICK = "quick"  # ./dev test runs these, as an ordinary user and with few packages.
 FULL = "full"  # ./dev test --full adds these.
 ENGINES = "engines"  # ./dev test --long repeats tests on the other consensus engines, or with more samples.
 LATENCY = "latency"  # ./dev test --long enforces the latency limits, one program at a time.
-TIERS = (QUICK, FULL, ENGINES, LATENCY)
+RELEASES = "releases"  # ./dev test --long provides the programs of earlier releases.
+TIERS = (QUICK, FULL, ENGINES, LATENCY, RELEASES)
 SEED = "--seed 20260101"  # A program that is started directly chooses its own seed.
 
 
@@ -85,8 +88,13 @@ RUNS = {
                 Run(LATENCY, 120, only=("refusals", "survives", "stops"))],
     "group": [Run(FULL, 150, SEED)],
     "guards": [Run(FULL, 120)],
-    "identity": [Run(FULL, 150)],
+    "identity": [Run(FULL, 150),
+                 Run(RELEASES, 200, only=("upgrade_and_roll_back",))],
     "kerberos": [Run(FULL, 100)],
+    "keys_life": [Run(FULL, 200),
+                  Run(RELEASES, 200, only=("upgrade",))],
+    "keys_limits": [Run(FULL, 200),
+                    Run(RELEASES, 200, only=("older_member", "reused_snapshots"))],
     "lab": [Run(FULL, 60),
             Run(LATENCY, 60, only=("ends",))],
     "live": [Run(FULL, 150)],
@@ -104,11 +112,14 @@ RUNS = {
     "peer_tls": [Run(FULL, 150),
                  Run(LATENCY, 100, only=("moves",))],
     "permissions": [Run(FULL, 120)],
-    "proxy": [Run(FULL, 150, threads=True)],
+    "proxy": [Run(FULL, 150, threads=True),
+              Run(RELEASES, 200, only=("releases",), threads=True)],
     "reference": [Run(FULL, 150)],
     "registry": [Run(FULL, 200),
                  Run(LATENCY, 100, only=("meet", "killed"))],
-    "releases": [Run(FULL, 150)],
+    "releases": [Run(FULL, 150),
+                 Run(RELEASES, 200, only=tuple(f"{commit} on {engine}: takes over"
+                                               for commit in COMMITS for engine in ("paxos", "raft")))],
     "replace": [Run(FULL, 100),
                 Run(ENGINES, 100, engine="raft", threads=True),
                 Run(LATENCY, 100),
@@ -127,12 +138,15 @@ RUNS = {
     "tls": [Run(QUICK, 100, only=("renews", "ports")),
             Run(FULL, 100)],
     "two_sites": [Run(FULL, 300, only=("larger site",))],
-    "txn": [Run(FULL, 150, SEED)],
+    "txn": [Run(FULL, 150, SEED),
+            Run(LATENCY, 150, SEED, only=("transfers",))],
     "txn_python": [Run(FULL, 100)],
+    "upgrade": [Run(RELEASES, 200)],
     "views": [Run(FULL, 120)],
     "why": [Run(FULL, 60)],
     "witness": [Run(FULL, 200),
-                Run(ENGINES, 200, only=("kills_raft", "kills_zab"))],
+                Run(ENGINES, 200, only=("kills_raft", "kills_zab")),
+                Run(RELEASES, 200, only=("released",))],
     "words": [Run(FULL, 240),
               Run(LATENCY, 60, only=("a_follower_that_hangs_is_not_synced",))],
     "zoo_cfg": [Run(FULL, 100)],
