@@ -1,9 +1,5 @@
 # ./dev fmt and ./dev lint, and the checks of `./dev test` that compile nothing.
 
-LINT_UNITS=3  # of `./dev test`: united sources that clang-tidy reads in 60 to 100 seconds on two cores
-# Clang's analyzer follows paths through the members of a group only where the name of the group has this word in it.
-LINT_FOLDER=UnifiedSource
-
 # C++ files of the project: tracked ones and new ones that are not ignored.
 cxx_files() {
   (cd "$ROOT" && {
@@ -24,35 +20,50 @@ check_format() {
   cxx_files | (cd "$ROOT" && xargs -r -P "$JOBS" -n 50 clang-format-19 --dry-run --Werror)
 }
 
-# What clang-tidy needs of a build: commands for sources that are united, and generated headers. Hardly anything is compiled.
-lint_build() {
-  local dir="$ROOT/build/$LINT_FOLDER"
+# check_tidy FOLDER [OPTIONS of tidy.py]: needs only the compile commands and the generated headers of build/FOLDER.
+check_tidy() {
+  local dir="$ROOT/build/$1"
   local -a headers
-  configure debug "$LINT_FOLDER" -DCONCLAVE_UNITE=ON && ninja -C "$dir" build.ninja || return 1
+  configure release "$1" && ninja -C "$dir" build.ninja || return 1
   mapfile -t headers < <(ninja -C "$dir" -t targets all | sed -nE 's|^(generated/.*\.pb\.h): .*|\1|p')
-  ninja -C "$dir" -j "$JOBS" build.ninja "${headers[@]}"
+  ninja -C "$dir" -j "$JOBS" build.ninja "${headers[@]}" &&
+    "$PYTHON" -B "$ROOT/tools/tidy.py" "$ROOT" "$dir" --jobs "$JOBS" "${@:2}"
 }
 
-# check_tidy [--all] [--limit UNITS]
-check_tidy() { lint_build && "$PYTHON" "$ROOT/tools/tidy.py" "$ROOT/build/$LINT_FOLDER" --jobs "$JOBS" "$@"; }
+# The files of tools/dev are checked as parts of ./dev.
+check_shell() {
+  (cd "$ROOT" && git grep -lzE --untracked '^#!.*\b(ba)?sh$' -- ':!*.md' ':!*.py' ':!*.cc' |
+    xargs -0 shellcheck --severity=warning --external-sources --check-sourced)
+}
 
 check_python() { "$PYTHON" "$ROOT/tools/lint_python.py" "$ROOT"; }
 
+# These checks need nothing but Python.
+structure_checks() {
+  check "layer check" check_layers
+  check "docs check" check_docs
+  check "traceability check" check_traceability
+  check "plants check" check_plants
+}
+
+# linters [OPTIONS of tidy.py]
+linters() {
+  can_run "format check" clang-format-19 && check "format check" check_format
+  can_run "lint of Python" mypy flake8 && check "lint of Python" check_python
+  can_run "lint of shell scripts" shellcheck && check "lint of shell scripts" check_shell
+  can_run "lint of C++" clang-tidy-22 && check "lint of C++" check_tidy release "$@"
+}
+
 cmd_fmt() {
-  setup_groups lint || return 1
+  setup_groups format || return 1
   cxx_files | (cd "$ROOT" && xargs -r -P "$JOBS" -n 50 clang-format-19 -i)
 }
 
 cmd_lint() {
-  local status=0
   [[ $# -eq 0 || $* == --all ]] || die "lint: unknown option '$1'"
   setup_groups build lint || return 1
-  phase "layer check" check_layers || status=1
-  phase "docs check" check_docs || status=1
-  phase "traceability check" check_traceability || status=1
-  phase "plants check" check_plants || status=1
-  phase "format check" check_format || status=1
-  phase "lint of Python" check_python || status=1
-  phase "lint of sources" check_tidy "$@" || status=1
-  return $status
+  start_results lint
+  structure_checks
+  linters "$@"
+  finish_tests
 }
