@@ -1,7 +1,7 @@
 # ./dev build: configure when needed, then ninja.
 
 PRESETS=(release debug asan tsan clang coverage arm64 training archive)
-SECONDS_A_UNIT=7  # of one core, on average, to compile one of what `./dev run` needs
+SECONDS_A_UNIT=13  # of one core, on average, to compile one of what `./dev run` needs
 
 # configure PRESET [FOLDER] [OPTIONS]: only when the build folder is new, the presets changed, or the libraries of an
 # optional part were missing; ninja notices every other change itself.
@@ -53,7 +53,7 @@ build_server() {
   configure release || return 1
   if [[ ! -x $dir/conclave ]]; then
     units="$(ninja -C "$dir" -t commands "${targets[@]}" | grep -c -- ' -c /')"
-    say "$units sources to compile on $JOBS cores: about $(((units * SECONDS_A_UNIT / JOBS + 59) / 60)) minutes, this once"
+    say "$units units to compile on $JOBS cores: about $(((units * SECONDS_A_UNIT / JOBS + 59) / 60)) minutes, this once"
   fi
   NINJA_STATUS='[%p  %e s] ' ninja -C "$dir" -j "$JOBS" "${targets[@]}" || return 1
   [[ ${targets[0]} == conclave_first ]] || return 0

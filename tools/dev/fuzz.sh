@@ -1,11 +1,11 @@
-# ./dev fuzz, and the phase "fuzzers" of ./dev test. tests/fuzz/README.md says what the fuzzers are.
+# ./dev fuzz, and the phase "fuzzers" of ./dev test --fuzz. tests/fuzz/README.md says what the fuzzers are.
 
 FUZZ_PROGRAMS="$ROOT/build/clang/tests/fuzz"
 FUZZ_SEEDS="$ROOT/tests/fuzz/corpus"
 FUZZ_OUT="$ROOT/build/fuzz"
 FUZZ_SEEDS_MAX=40  # committed files of one fuzzer
 
-# name, executions in ./dev test, longest input: the slowest first, so that they end together.
+# name, executions in ./dev test --fuzz, longest input: the slowest first, so that they end together.
 FUZZERS='
 engine           12000  160
 raft             12000  160
@@ -76,7 +76,7 @@ report_crash() {
   printf '%s: input kept in %s\n  see it again: ./dev fuzz --repro %s\n' "$name" "${input#"$ROOT"/}" "${input#"$ROOT"/}" >&2
 }
 
-# --- in ./dev test: the seeds, then a fixed number of runs from a fixed seed; a line and a verdict for each
+# --- in ./dev test --fuzz: the seeds, then a fixed number of runs from a fixed seed; a line and a verdict for each
 
 fuzz_verdict() {
   local name="$1" runs="$2" fresh="$FUZZ_OUT/fresh/$1"

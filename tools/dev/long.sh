@@ -1,28 +1,36 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
-LONG_PARTS=(asan tsan threads races packages release image kubernetes debian13 arm64 peers consistency memory backups
-  lab)
+LONG_PARTS=(simulation plants engines latency traces fuzz analyzer releases asan tsan threads races packages release
+  image kubernetes debian13 arm64 peers consistency memory backups lab)
 RACE_TESTS=({threads,tls,secure_clients,lock_tls,peer_tls,sasl,client,clients/clients,words,manners,etcdctl,proxy}_test.py
   failover)
 
+long_simulation() { setup_groups server && build_preset release conclave && run_tests "" simulations_long; }
+long_plants() { setup_groups build && build_preset release conclave_planted planted_tests && run_tests "" planted_bugs_long; }
+long_engines() { run_tests "" test_system engines; }
+long_latency() { run_tests "" test_system latency; }
+long_traces() { cmd_test --traces; }
+long_fuzz() { cmd_test --fuzz; }
+# Clang's analyzer follows paths through the members of a group only if the path of the group has this word in it.
+long_analyzer() { setup_groups build lint && check_tidy UnifiedSource --analyzer; }
 long_asan() { cmd_test --asan; }
 long_tsan() { cmd_test --tsan; }
-long_threads() { CONCLAVE_NETWORK_THREADS=4 cmd_test --system; }
+long_threads() { CONCLAVE_NETWORK_THREADS=4 run_tests "" test_system quick full engines; }
 long_packages() { cmd_package --test; }
 long_release() { cmd_release --test; }
 long_image() { cmd_image --test; }
-long_consistency() { cmd_consistency; }
+long_consistency() { provide_old_releases && cmd_consistency; }
 
 # System tests with four network threads under ThreadSanitizer. A server that is killed has no exit code to show a race,
 # so the reports go to files. The servers are so slow that they would change their master with the default timeouts.
 long_races() {
   local reports="$ROOT/build/tsan/races" status
-  setup_groups build test && build_preset release all && build_preset tsan conclave chubby_holder || return 1
+  setup_groups full && build_preset release all && build_preset tsan conclave chubby_holder || return 1
   rm -rf "$reports" && mkdir "$reports" && cd "$ROOT" || return 1
   CONCLAVE="$ROOT/build/tsan/conclave" BUILD="$ROOT/build/release" CONCLAVE_NETWORK_THREADS=4 \
     CONCLAVE_ELECTION_TIMEOUT_MS=1000 \
     TSAN_OPTIONS="log_path=\"$reports/report\" log_exe_name=1 suppressions=\"$ROOT/tools/dev/tsan.supp\"" \
-    $(tsan_launcher) "$PYTHON" -m pytest -q --part=together -n 2 $(printf 'tests/system/%s ' "${RACE_TESTS[@]}")
+    $(tsan_launcher) "$PYTHON" -m pytest -q --tier={quick,full,engines} -n 2 "${RACE_TESTS[@]/#/tests/system/}"
   status=$?
   # The gateway runs on threads of libgrpc, whose synchronization ThreadSanitizer cannot see.
   rm -f "$reports"/report.conclave-gateway.*
@@ -31,39 +39,39 @@ long_races() {
 }
 
 long_kubernetes() {
-  setup_groups build test image containers && need_programs kubectl kubelet coredns && build_preset release conclave &&
+  setup_groups full image containers && need_programs kubectl kubelet coredns && build_preset release conclave &&
     as_root env PATH="$PATH" "$PYTHON" -B -u "$ROOT/tests/containers/store_test.py"
 }
 
 long_peers() {
-  setup_groups build test && build_preset release conclave && "$PYTHON" -u "$ROOT/tests/system/zookeeper_39.py"
+  setup_groups full && build_preset release conclave && "$PYTHON" -u "$ROOT/tests/system/zookeeper_39.py"
 }
 
 long_memory() {
-  setup_groups build test && build_preset release conclave &&
+  setup_groups full && build_preset release conclave &&
     as_root "$PYTHON" -B -u "$ROOT/tests/system/memory_limit_test.py"
 }
 
 long_backups() {
-  setup_groups build test && build_preset release conclave &&
+  setup_groups full && build_preset release conclave &&
     "$PYTHON" -B -u "$ROOT/tests/system/scheduled_backup_test.py" --only under_faults --seconds 600 --points 20
 }
 
 long_lab() {
-  setup_groups build test && build_preset release conclave conclave-lab &&
+  setup_groups full && build_preset release conclave conclave-lab &&
     "$PYTHON" -B -u "$ROOT/tests/page/faults_test.py" --long
 }
 
-# The README's two commands, in a Debian 13 that has nothing but apt.
+# `./dev run` and `./dev test --full`, in a Debian 13 that has nothing but apt.
 long_debian13() {
   setup_groups roots && make_root debian13 "${DEBIAN_SUITES[13]}" --variant=apt --include=mount &&
-    in_root debian13 tests/release/first_cell.sh && in_root debian13 ./dev test
+    in_root debian13 tests/release/first_cell.sh && in_root debian13 ./dev test --full
 }
 
 long_arm64() {
   start_results arm64
   setup_groups build test arm64 && build_preset release conclave && build_preset arm64 || return 1
-  phase "unit tests (arm64)" unit_tests arm64 ""
+  phase "unit tests (arm64)" unit_tests arm64
   check "same traces on arm64" same_traces "on x86-64 and arm64" \
     qemu-aarch64 -cpu neoverse-n1 -L "$ROOTS/arm64" "$ROOT/build/arm64/conclave-sim"
   phase "cells on arm64" counted_tests cells-arm64 "$PYTHON" -u "$ROOT/tests/release/arm64_test.py"

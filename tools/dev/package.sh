@@ -38,7 +38,7 @@ make_packages() {
   done
 }
 
-# For `./dev test`, without the time that it takes to compress them: they can be made, the configuration is good, a server
+# For `./dev test --full`, without the time that it takes to compress them: they can be made, the configuration is good, a server
 # needs no databases, and systemd understands the units. It also misses what they start after; only lines that name a place in a file count.
 check_packages() {
   local dir="$ROOT/build/package_check" root
@@ -54,7 +54,7 @@ check_packages() {
     return 1
   fi
   dpkg-deb -x "$dir"/conclave-swarm_*.deb "$root" && "$root/usr/bin/conclave" swarm --version || return 1
-  command -v systemd-analyze >/dev/null || return 0
+  command -v systemd-analyze >/dev/null || { say "systemd is not installed, so the units are not verified" && return 0; }
   dpkg-deb -x "$dir"/conclave-txn_*.deb "$root" || return 1
   ! systemd-analyze verify --root="$root" conclave{,@a,-agent,-etcd-grpc,-gateway,-txn}.service 2>&1 | grep -E '^[^ ]+:[0-9]+: '
 }
@@ -68,7 +68,7 @@ cmd_package() {
   [[ $# -eq 0 || $* == --test ]] || die "package: unknown option '$1' (./dev help)"
   setup_groups build package && build_preset release "${PACKAGED[@]}" && phase "packages" make_packages "$ROOT/build/package" || return 1
   if (($#)); then
-    phase "test of the packages" test_packages
+    setup_groups package-test && phase "test of the packages" test_packages
   else
     say "to install: sudo apt install ./build/package/conclave_*.deb"
   fi

@@ -35,6 +35,7 @@ test_release() {
 cmd_release() {
   [[ $# -eq 0 || $* == --test ]] || die "release: unknown option '$1' (./dev help)"
   command -v dpkg-query >/dev/null || die "release: this needs Debian, whose package database has the libraries' licences"
-  setup_groups build release $( (($#)) && echo test roots) && make_release || return 1
+  (($# == 0)) || setup_groups full roots || return 1
+  setup_groups build release && make_release || return 1
   (($# == 0)) || phase "test of the archive" test_release
 }

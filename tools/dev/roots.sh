@@ -21,7 +21,7 @@ arm64_libraries() {
   local libraries link
   [[ -d $ROOTS/arm64 ]] && return 0
   libraries="$(group_lines build | awk '$1 ~ /-dev$|^valgrind$/ { printf "%s,", $1 }')libc6-dev,libstdc++6"
-  make_root arm64 "$(. /etc/os-release && echo "$VERSION_CODENAME")" --variant=extract --architectures=arm64 \
+  make_root arm64 "$CODENAME" --variant=extract --architectures=arm64 \
     --skip=check/qemu --include="$libraries" || return 1
   find "$ROOTS/arm64" -type l -lname '/*' | while read -r link; do
     as_root ln -sfnr "$ROOTS/arm64$(readlink "$link")" "$link" || return 1

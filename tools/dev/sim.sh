@@ -43,6 +43,7 @@ sim_case() {
   echo started
   {
     SECONDS=0
+    ulimit -St 3600  # CPU seconds. This ends a hang in the profiles that run without worker processes.
     if ! nice "$ROOT/build/release/conclave" "${@:3}" >"$log" 2>&1; then
       echo "FAILED $name: conclave ${*:3}"$'\n'"$(head -n 60 "$log" | sed 's/^/  /')"$'\n'"  The whole output is in $log"
     elif ! grep -qE "${evidence//N/[1-9][0-9]*}" "$log"; then
@@ -69,6 +70,7 @@ sim_cases() {
 campaigns() {
   local tier="$1" profile engines quick full long faults twice evidence engine
   local -a options
+  # shellcheck disable=SC2034  # ${!tier} reads one of the columns
   while read -r profile engines quick full long faults twice evidence; do
     [[ -n $profile && $profile != profile && ${!tier} != - ]] || continue
     for engine in ${engines//,/ }; do
