@@ -59,6 +59,7 @@ class Build:
         covered: set[Path] = set()
         for file in sorted(wanted, key=lambda file: (file.suffix == ".h", file)):
             if file not in covered:
-                chosen.append(next((unit for unit in units if file in unit.files), None) or self.unit(file, alone))
+                readers = [unit for unit in units if file in unit.files]
+                chosen.append(readers[0] if readers else self.unit(file, alone))
                 covered |= chosen[-1].files
         return chosen

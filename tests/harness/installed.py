@@ -39,7 +39,8 @@ class Installed:
         # Paths below the directory count as relative, so that ccache finds what another run compiled.
         environment = dict(os.environ) | {"CCACHE_BASEDIR": str(self.directory), "CCACHE_NOHASHDIR": "1"}
         done = subprocess.run([str(c) for c in command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              errors="replace", env=environment, stdin=subprocess.DEVNULL, timeout=hang_guard(240), check=False)
+                              errors="replace", env=environment, stdin=subprocess.DEVNULL,
+                              timeout=hang_guard(240), check=False)
         expect(done.returncode == 0, f"{' '.join(map(str, command))}: {done.returncode}\n{done.stdout}")
         return done.stdout
 

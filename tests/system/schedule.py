@@ -3,8 +3,7 @@
 A program that has no entry here runs with DEFAULT.
 """
 from dataclasses import dataclass
-
-from harness.released import COMMITS
+from pathlib import Path
 
 QUICK = "quick"  # ./dev test runs these, as an ordinary user and with few packages.
 FULL = "full"  # ./dev test --full adds these.
@@ -12,6 +11,7 @@ ENGINES = "engines"  # ./dev test --long repeats tests on the other consensus en
 LATENCY = "latency"  # ./dev test --long enforces the latency limits, one program at a time.
 RELEASES = "releases"  # ./dev test --long provides the programs of earlier releases.
 TIERS = (QUICK, FULL, ENGINES, LATENCY, RELEASES)
+COMMITS = sorted(data.parent.name for data in Path(__file__).parent.glob("releases/*/paxos.tar.gz"))
 SEED = "--seed 20260101"  # A program that is started directly chooses its own seed.
 
 

@@ -58,7 +58,7 @@ class NetworkTest : public testing::Test {
                             })
                     .value();
   }
-  std::string connect(env::Address address, Duration timeout = kHangTimeout) {
+  std::string connect(const env::Address& address, Duration timeout = kHangTimeout) {
     std::optional<std::string> outcome;
     network_.connect(address, timeout, [&](Result<std::unique_ptr<env::Stream>> result) {
       outcome = result ? "connected" : result.error().message;
