@@ -205,11 +205,13 @@ def survives(programs: dict[str, list[Any]], users_file: pathlib.Path) -> Iterat
                 for run in begun:
                     wrong[run.name] = run.until("READY", time.monotonic() + hang_guard(START_S))
             for cell in (known, unasked):
-                cell.kill(cell.wait_serving())
-            for cell in (known, unasked):
-                cell.wait_serving(*(number for number, replica in cell.replicas.items() if replica.running()))
-                cell.start(*(number for number, replica in cell.replicas.items() if not replica.running()))
-                cell.wait_serving()
+                # A client whose first handshake timed out is connected to a follower, so each replica is killed.
+                master = cell.wait_serving()
+                for victim in (master, *(cell.replicas.keys() - {master})):
+                    cell.kill(victim)
+                    cell.wait_serving(*(cell.replicas.keys() - {victim}))
+                    cell.start(victim)
+                    cell.wait_serving()
             for run in runs:
                 if not wrong[run.name]:
                     run.program.go()
@@ -259,7 +261,8 @@ class Refuser:
                 if process is not None and time.monotonic() > restart_at and refusal.words in output.read_text():
                     process.kill()  # kazoo sometimes hangs after it has reported a failed login
                 if process is None or process.poll() is not None:
-                    restart_at = time.monotonic() + REFUSAL_S / 3
+                    if refusal.client == "kazoo":
+                        restart_at = time.monotonic() + REFUSAL_S / 3
                     # A client that gives up comes again: of a second the server's log has one line.
                     with open(output, "a") as file:
                         process = subprocess.Popen([*command, server, *asks], env=environment, stdin=subprocess.DEVNULL,

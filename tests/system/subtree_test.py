@@ -30,7 +30,7 @@ from kazoo.security import make_acl, make_digest_acl
 from harness.cases import expect, options, run_cases
 from harness.cell import Cell, Ensemble, conclave_binary, wait_for
 from harness.kazoo_clients import Kazoo
-from harness.timing import hang_guard
+from harness.timing import hang_guard, is_latency_run
 from harness.zk_ensemble import ZooKeeperEnsemble
 
 DEADLINE_S = hang_guard(30)
@@ -185,8 +185,10 @@ def case_one_moment(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     try:
         seen, deadline = set(), time.monotonic() + DEADLINE_S
         while len(seen) < 10:
-            expect(time.monotonic() < deadline, f"the writer stands still: {seen}")
+            expect(time.monotonic() < deadline, f"too few consistent exports: {seen}")
             code, output, errors = run(hosts, "export", "/live")
+            if "NOT a consistent snapshot" in errors and not is_latency_run():
+                continue  # The command gives up, and says so, if it gets less CPU time than the writer.
             expect(code == 0 and "as of transaction" in errors, errors)
             nodes = {node["path"]: node["data"] for node in map(json.loads, output.splitlines())}
             number = nodes[names[0]]

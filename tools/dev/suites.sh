@@ -88,9 +88,9 @@ unit_tests() {
   return $status
 }
 
-# system_tests TIER: runs one tier of tests/system/schedule.py. Most programs mostly wait, so three run on each core.
+# system_tests TIER: runs one tier of tests/system/schedule.py. Most programs mostly wait, so two run on each core.
 system_tests() {
-  local workers=$((JOBS < 4 ? 3 * JOBS : 12))
+  local workers=$((JOBS < 4 ? 2 * JOBS : 8))
   [[ $1 == latency ]] && workers=0
   PYTEST_ADDOPTS='' phase "system tests ($1)" counted_tests "system-$1" \
     "$PYTHON" -m pytest --tier="$1" -n "$workers" -v -rfE --durations=10
