@@ -26,7 +26,11 @@ endif()
 function(conclave_optimize target level)
   set_target_properties(${target} PROPERTIES CONCLAVE_LEVEL ${level})
   target_compile_options(${target} PRIVATE "$<$<CONFIG:RelWithDebInfo>:${CONCLAVE_OPTIONS_${level}}>")
-  if(CONCLAVE_PCH AND NOT target STREQUAL "conclave_${level}_pch")
+  # g++ stops inlining when a unit has grown by 40 %. These merged units reach that limit before the small functions of
+  # a request are inlined, and would exceed the instruction budgets. A precompiled header would reset the limit.
+  if(target MATCHES "^conclave_(frontend_zookeeper|wire|state|replica)$")
+    target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=70>)
+  elseif(CONCLAVE_PCH AND NOT target STREQUAL "conclave_${level}_pch")
     target_precompile_headers(${target} REUSE_FROM conclave_${level}_pch)
   endif()
 endfunction()
