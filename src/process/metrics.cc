@@ -35,20 +35,19 @@ Metric counter(std::string_view name, uint64_t value, std::string_view help) {
 
 std::string prometheus_text(const std::vector<Metric>& metrics) {
   std::string out;
-  const auto to = std::back_inserter(out);
   std::string_view last;
   for (const Metric& metric : metrics) {
     if (metric.name != last) {
-      fmt::format_to(to, "# HELP {0} {1}\n# TYPE {0} {2}\n", metric.name, metric.help, type_of(metric.kind));
+      out += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", metric.name, metric.help, type_of(metric.kind));
       last = metric.name;
     }
-    fmt::format_to(to, "{}{}", metric.name, metric.part);
-    if (!metric.labels.empty()) fmt::format_to(to, "{{{}}}", metric.labels);
+    out += fmt::format("{}{}", metric.name, metric.part);
+    if (!metric.labels.empty()) out += fmt::format("{{{}}}", metric.labels);
     const double* const real = std::get_if<double>(&metric.value);
     if (real != nullptr && std::isnan(*real)) {
       out += " NaN\n";
     } else {
-      std::visit([&](auto value) { fmt::format_to(to, " {}\n", value); }, metric.value);
+      std::visit([&](auto value) { out += fmt::format(" {}\n", value); }, metric.value);
     }
   }
   return out;

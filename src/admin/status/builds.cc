@@ -23,7 +23,7 @@ std::string builds_text(const CellReport& cell) {
   if (builds.empty()) return "";
   if (builds.size() == 1) return fmt::format("build {}\n", builds.begin()->first);
   std::string out = "builds differ:";
-  for (const auto& [build, who] : builds) fmt::format_to(std::back_inserter(out), "\n  {} at {}", build, who);
+  for (const auto& [build, who] : builds) out += fmt::format("\n  {} at {}", build, who);
   return out + "\n";
 }
 

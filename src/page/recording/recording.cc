@@ -162,14 +162,13 @@ void Recording::point(Instant now, std::string_view curve, double value) {
 std::string Recording::text() const {
   std::string places;
   for (const Place& place : places_) {
-    fmt::format_to(std::back_inserter(places), "{}{{\"name\":{},\"title\":{}{}{}}}", places.empty() ? "" : ",",
-                   quoted(place.name), quoted(place.title), member("note", place.note),
-                   member("may_suffer", place.may_suffer));
+    places += fmt::format("{}{{\"name\":{},\"title\":{}{}{}}}", places.empty() ? "" : ",", quoted(place.name),
+                          quoted(place.title), member("note", place.note), member("may_suffer", place.may_suffer));
   }
   std::string out = fmt::format("{{\"recording\":1,\"title\":{}{}", quoted(title_), member("question", question_));
   for (const auto& [name, value] : head_) out += member(name, value);
-  fmt::format_to(std::back_inserter(out), ",\"begin\":{},\"end\":{},\"left_out\":{},\"places\":[{}]}}\n",
-                 begin_.value_or(Instant()).us, last_.us, left_out_, places);
+  out += fmt::format(",\"begin\":{},\"end\":{},\"left_out\":{},\"places\":[{}]}}\n", begin_.value_or(Instant()).us,
+                     last_.us, left_out_, places);
   for (const Event& event : events_) out += event.text;
   return out;
 }

@@ -21,7 +21,7 @@ constexpr const char* kHtml = "text/html; charset=utf-8";
 std::string command_links() {
   std::string out;
   for (const std::string_view name : command_names()) {
-    fmt::format_to(std::back_inserter(out), "<a href=\"{0}/{1}\">{1}</a>\n<br/>\n", kCommandsPath, name);
+    out += fmt::format("<a href=\"{0}/{1}\">{1}</a>\n<br/>\n", kCommandsPath, name);
   }
   return out;
 }

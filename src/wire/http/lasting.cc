@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <iterator>
 #include <utility>
 
 #include "base/codec/text.h"
@@ -90,7 +89,7 @@ void write_head(const RequestHead& request, unsigned status, std::string_view fi
 }
 
 void write_chunk(BytesView bytes, Bytes* out) {
-  fmt::format_to(std::back_inserter(*out), "{:x}\r\n", bytes.size());
+  *out += fmt::format("{:x}\r\n", bytes.size());
   out->append(bytes).append("\r\n");
 }
 

@@ -43,7 +43,7 @@ class Rows {
  public:
   Rows(std::string_view prefix, Bytes* out) : prefix_(prefix), out_(out) {}
   void operator()(std::string_view name, const auto& value) const {
-    fmt::format_to(std::back_insert_iterator<Bytes>(*out_), "{}{}\t{}\n", prefix_, name, value);
+    *out_ += fmt::format("{}{}\t{}\n", prefix_, name, value);
   }
 
  private:

@@ -14,8 +14,6 @@
 namespace conclave::frontend::zookeeper {
 namespace {
 
-using Line = std::back_insert_iterator<Bytes>;
-
 constexpr std::string_view kNotServing = "This ZooKeeper instance is not currently serving requests\n";
 
 bool serving(const ServerView& view) {
@@ -56,16 +54,15 @@ uint64_t id_of(SessionId session) {
 
 void connection_line(const Connection& connection, bool brief, Bytes* out) {
   const ConnectionStatistics& s = connection.statistics();
-  fmt::format_to(Line(*out), " {}[1](queued={},recved={},sent={}", socket_address(connection.peer()),
-                 connection.outstanding(), s.received, s.sent);
+  *out += fmt::format(" {}[1](queued={},recved={},sent={}", socket_address(connection.peer()), connection.outstanding(),
+                      s.received, s.sent);
   if (!brief && connection.session() != SessionId()) {
-    fmt::format_to(Line(*out),
-                   ",sid=0x{:x},lop={},est={},to={},lcxid=0x{:x},lzxid=0x{:x},lresp={},llat={},minlat={},avglat={},"
-                   "maxlat={}",
-                   static_cast<uint64_t>(connection.session().value), s.last_operation, s.established_ms,
-                   connection.timeout_ms(), static_cast<uint64_t>(int64_t{s.last_xid}), s.last_zxid, s.last_response_ms,
-                   s.last_latency_ms, s.latencies.min_ms, static_cast<int64_t>(s.latencies.average_ms()),
-                   s.latencies.max_ms);
+    *out += fmt::format(
+        ",sid=0x{:x},lop={},est={},to={},lcxid=0x{:x},lzxid=0x{:x},lresp={},llat={},minlat={},avglat={},"
+        "maxlat={}",
+        static_cast<uint64_t>(connection.session().value), s.last_operation, s.established_ms, connection.timeout_ms(),
+        static_cast<uint64_t>(int64_t{s.last_xid}), s.last_zxid, s.last_response_ms, s.last_latency_ms,
+        s.latencies.min_ms, static_cast<int64_t>(s.latencies.average_ms()), s.latencies.max_ms);
   }
   *out += ")\n";
 }
@@ -78,21 +75,21 @@ void srvr(const ServerView& view, bool with_clients, Listing* listing) {
   const state::Service& state = view.hub.replica.state();
   const replica::Status status = view.hub.replica.status();
   const ServerMode mode = server_mode(status, view.read_only);
-  fmt::format_to(Line(*out), "Zookeeper version: {}\n", view.hub.settings.version);
+  *out += fmt::format("Zookeeper version: {}\n", view.hub.settings.version);
   if (view.read_only) *out += "READ-ONLY mode; serving only read-only clients\n";
   if (with_clients) {
     listing->add_text(std::exchange(text, "\n") + "Clients:\n");
     listing->add_rows(
         for_each_alike(view, [](const Connection& one, Bytes* to) { connection_line(one, /*brief=*/true, to); }));
   }
-  fmt::format_to(Line(*out),
-                 "Latency min/avg/max: {}/{}/{}\nReceived: {}\nSent: {}\nConnections: {}\nOutstanding: {}\n"
-                 "Zxid: 0x{:x}\nMode: {}\nNode count: {}\n",
-                 s.latencies.min_ms, decimal(s.latencies.average_ms()), s.latencies.max_ms, s.received, s.sent,
-                 view.connections.size(), s.outstanding, state.last_zxid().value, name_of(mode), state.node_count());
+  *out += fmt::format(
+      "Latency min/avg/max: {}/{}/{}\nReceived: {}\nSent: {}\nConnections: {}\nOutstanding: {}\n"
+      "Zxid: 0x{:x}\nMode: {}\nNode count: {}\n",
+      s.latencies.min_ms, decimal(s.latencies.average_ms()), s.latencies.max_ms, s.received, s.sent,
+      view.connections.size(), s.outstanding, state.last_zxid().value, name_of(mode), state.node_count());
   if (mode == ServerMode::leader) {
     const replica::MessageSizes& sizes = status.proposals;
-    fmt::format_to(Line(*out), "Proposal sizes last/min/max: {}/{}/{}\n", sizes.last, sizes.min, sizes.max);
+    *out += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", sizes.last, sizes.min, sizes.max);
   }
   listing->add_text(std::move(text));
 }
@@ -106,18 +103,18 @@ void mntr(const ServerView& view, Bytes* out) {
 // What ZooKeeper tells of a server of an ensemble. Nothing here goes by an election port or an algorithm: they are what
 // its configuration and its only algorithm have.
 void write_ensemble(const ServerView& view, ReplicaId self, std::string_view members, Bytes* out) {
-  fmt::format_to(Line(*out), "initLimit={}\nsyncLimit={}\nelectionAlg=3\n", view.hub.settings.init_limit,
-                 view.hub.settings.sync_limit);
+  *out += fmt::format("initLimit={}\nsyncLimit={}\nelectionAlg=3\n", view.hub.settings.init_limit,
+                      view.hub.settings.sync_limit);
   const auto servers = wire::parse_server_lines(members).value_or(std::vector<wire::ServerLine>());
   const auto server = std::ranges::find(servers, int64_t{number_of(self)}, &wire::ServerLine::id);
   if (server != servers.end()) {
     std::vector<uint16_t> ports;
     for (const wire::HostPort& peer : server->peers) ports.push_back(peer.port);
-    fmt::format_to(Line(*out), "electionPort={}\nquorumPort={}\npeerType={}\n",
-                   server->election_port != 0 ? server->election_port : ports.front(), fmt::join(ports, "|"),
-                   server->observer ? 1 : 0);
+    *out += fmt::format("electionPort={}\nquorumPort={}\npeerType={}\n",
+                        server->election_port != 0 ? server->election_port : ports.front(), fmt::join(ports, "|"),
+                        server->observer ? 1 : 0);
   }
-  fmt::format_to(Line(*out), "membership: \n{}", members);
+  *out += fmt::format("membership: \n{}", members);
 }
 
 void conf(const ServerView& view, Bytes* out) {
@@ -125,8 +122,7 @@ void conf(const ServerView& view, Bytes* out) {
   const replica::Status status = view.hub.replica.status();
   const ProcessFigures process = settings.process_figures ? settings.process_figures() : ProcessFigures{};
   const int client_port = settings.listen.empty() || view.addresses.empty() ? -1 : view.addresses.front().port;
-  fmt::format_to(
-      Line(*out),
+  *out += fmt::format(
       "clientPort={}\nsecureClientPort={}\ndataDir={}\ndataDirSize={}\ndataLogDir={}\ndataLogSize={}\ntickTime={}\n"
       "maxClientCnxns={}\nminSessionTimeout={}\nmaxSessionTimeout={}\nclientPortListenBacklog=-1\n"
       "serverId={}\n",
@@ -149,8 +145,8 @@ Listing::Rows ephemeral_rows(const replica::ReplicaPort& replica) {
     const bool is_first = at.path.empty();
     if (!at.advance(replica.state())) return false;
     if (at.path.empty()) return true;
-    if (is_first) fmt::format_to(Line(*out), "0x{:x}:\n", id_of(*at.session));
-    fmt::format_to(Line(*out), "\t{}\n", at.path);
+    if (is_first) *out += fmt::format("0x{:x}:\n", id_of(*at.session));
+    *out += fmt::format("\t{}\n", at.path);
     return true;
   };
 }
@@ -161,12 +157,13 @@ void dump(const ServerView& view, Listing* listing) {
   const auto count = std::make_shared<size_t>(0);
   const auto heading = [count](std::string_view text) {
     return [count, text](Bytes* out) {
-      return fmt::format_to(Line(*out), "{} ({}):\n", text, std::exchange(*count, 0)), false;
+      *out += fmt::format("{} ({}):\n", text, std::exchange(*count, 0));
+      return false;
     };
   };
   listing->add_text(fmt::format("SessionTracker dump:\nGlobal Sessions({}):\n", replica.state().session_count()));
   listing->add_rows(for_each_session(view, [count, &replica](const state::SessionView& session, Bytes* out) {
-    fmt::format_to(Line(*out), "0x{:x}\t{}ms\n", id_of(session.id), session.timeout_ms);
+    *out += fmt::format("0x{:x}\t{}ms\n", id_of(session.id), session.timeout_ms);
     if (replica.state().ephemeral_count(session.id) > 0) ++*count;
   }));
   listing->add_rows(heading("ephemeral nodes dump:\nSessions with Ephemerals"));
@@ -174,14 +171,14 @@ void dump(const ServerView& view, Listing* listing) {
   listing->add_rows(for_each_alike(view, [count](const Connection&, Bytes*) { ++*count; }));
   listing->add_rows(heading("Connections dump:\nConnections"));
   listing->add_rows(for_each_alike(view, [](const Connection& one, Bytes* out) {
-    fmt::format_to(Line(*out), "\tip: {} sessionId: 0x{:x}\n", socket_address(one.peer()), id_of(one.session()));
+    *out += fmt::format("\tip: {} sessionId: 0x{:x}\n", socket_address(one.peer()), id_of(one.session()));
   }));
 }
 
 void wchs(const ServerView& view, Bytes* out) {
   const WatchManager& watches = view.hub.watches;
-  fmt::format_to(Line(*out), "{} connections watching {} paths\nTotal watches:{}\n", watches.watcher_count(),
-                 watches.path_count(), watches.watch_count());
+  *out += fmt::format("{} connections watching {} paths\nTotal watches:{}\n", watches.watcher_count(),
+                      watches.path_count(), watches.watch_count());
 }
 
 void list_watches(const ServerView& view, bool by_path, Listing* listing) {
@@ -200,13 +197,13 @@ void list_watches(const ServerView& view, bool by_path, Listing* listing) {
 }
 
 void envi(const ServerView& view, Bytes* out) {
-  fmt::format_to(Line(*out), "Environment:\nzookeeper.version={}\n", view.hub.settings.version);
+  *out += fmt::format("Environment:\nzookeeper.version={}\n", view.hub.settings.version);
   if (!view.hub.settings.environment_lines) return;
-  for (const std::string& line : view.hub.settings.environment_lines()) fmt::format_to(Line(*out), "{}\n", line);
+  for (const std::string& line : view.hub.settings.environment_lines()) *out += fmt::format("{}\n", line);
 }
 
 void gtmk(const ServerView& view, Bytes* out) {
-  fmt::format_to(Line(*out), "{}", view.hub.trace_mask);
+  *out += fmt::format("{}", view.hub.trace_mask);
 }
 
 void past(const ServerView& view, Bytes* out) {
@@ -223,7 +220,7 @@ void stmk(const ServerView& view, Bytes* out) {
 void dirs(const ServerView& view, Bytes* out) {
   const ProcessFigures process =
       view.hub.settings.process_figures ? view.hub.settings.process_figures() : ProcessFigures{};
-  fmt::format_to(Line(*out), "datadir_size: {}\nlogdir_size: {}\n", process.snapshot_bytes, process.journal_bytes);
+  *out += fmt::format("datadir_size: {}\nlogdir_size: {}\n", process.snapshot_bytes, process.journal_bytes);
 }
 
 void isro(const ServerView& view, Bytes* out) {
@@ -232,7 +229,7 @@ void isro(const ServerView& view, Bytes* out) {
 
 void hash(const ServerView& view, Bytes* out) {
   for (const auto& [zxid, digest] : view.hub.replica.digests()) {
-    fmt::format_to(Line(*out), "{:x}: {}\n", zxid.value, digest);
+    *out += fmt::format("{:x}: {}\n", zxid.value, digest);
   }
 }
 

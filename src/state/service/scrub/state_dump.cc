@@ -1,7 +1,6 @@
 #include "state/service/scrub/state_dump.h"
 
 #include <fmt/format.h>
-#include <iterator>
 
 #include "base/printing/json.h"
 #include "state/service/scrub/scrub.h"
@@ -52,11 +51,10 @@ bool StateDump::add_keys(size_t end, Bytes* out) {
       key_turn_ = Bytes(entry.key);
       return false;
     }
-    fmt::format_to(std::back_inserter(*out),
-                   R"({{{},{},"create_revision":{},"mod_revision":{},"version":{},"lease":"{:x}"}})"
-                   "\n",
-                   json_data("key", entry.key), json_data("value", entry.value), entry.create_revision,
-                   entry.mod_revision, entry.version, entry.lease);
+    *out += fmt::format(R"({{{},{},"create_revision":{},"mod_revision":{},"version":{},"lease":"{:x}"}})"
+                        "\n",
+                        json_data("key", entry.key), json_data("value", entry.value), entry.create_revision,
+                        entry.mod_revision, entry.version, entry.lease);
     return true;
   });
   return more;
@@ -67,35 +65,33 @@ void StateDump::add_node(const Node& node, std::string_view path, Bytes* out) {
   const bool has_acl = state_.acls.holds(node.acl);
   if (has_acl && data_is_intact(node, hash)) digests_.insert(own_digest(node, hash, state_.acls.hash(node.acl)));
   digests_.insert(children_digest(node, hash));
-  fmt::format_to(std::back_inserter(*out),
-                 R"({{{},{},{},"kind":{},"owner":{},"czxid":"{:#x}","mzxid":"{:#x}","pzxid":"{:#x}","ctime":{},)"
-                 R"("mtime":{},"version":{},"cversion":{},"aversion":{}}})"
-                 "\n",
-                 json_data("path", path), node.data_is_null() ? R"("data":null)" : json_data("data", node.data()),
-                 has_acl ? json_data("acl", text_of(*state_.acls.get(node.acl))) : R"("acl":null)",
-                 static_cast<int>(node.lifetime()), node.owner(), node.czxid.value, node.mzxid.value,
-                 node.pzxid().value, node.ctime_ms, node.mtime_ms, node.version, node.cversion(), node.aversion);
+  *out += fmt::format(R"({{{},{},{},"kind":{},"owner":{},"czxid":"{:#x}","mzxid":"{:#x}","pzxid":"{:#x}","ctime":{},)"
+                      R"("mtime":{},"version":{},"cversion":{},"aversion":{}}})"
+                      "\n",
+                      json_data("path", path), node.data_is_null() ? R"("data":null)" : json_data("data", node.data()),
+                      has_acl ? json_data("acl", text_of(*state_.acls.get(node.acl))) : R"("acl":null)",
+                      static_cast<int>(node.lifetime()), node.owner(), node.czxid.value, node.mzxid.value,
+                      node.pzxid().value, node.ctime_ms, node.mtime_ms, node.version, node.cversion(), node.aversion);
 }
 
 bool StateDump::add_tables(size_t end, Bytes* out) {
-  const auto to = std::back_inserter(*out);
   const auto& sessions = state_.sessions.all();
   for (auto one = last_session_ ? sessions.upper_bound(*last_session_) : sessions.begin(); one != sessions.end();
        ++one) {
     if (out->size() > end) return true;
     const auto& [id, session] = *one;
     last_session_ = id;
-    fmt::format_to(to, "{{\"session\":\"{:#x}\",\"timeout_ms\":{},\"replica\":{}}}\n", static_cast<uint64_t>(id.value),
-                   session.timeout_ms, session.owner.value);
+    *out += fmt::format("{{\"session\":\"{:#x}\",\"timeout_ms\":{},\"replica\":{}}}\n", static_cast<uint64_t>(id.value),
+                        session.timeout_ms, session.owner.value);
   }
   for (auto one = state_.locks.all().upper_bound(last_lock_); one != state_.locks.all().end(); ++one) {
     if (out->size() > end) return true;
     const auto& [path, lock] = *one;
     last_lock_ = path;
     for (const LockPlace& place : lock.places()) {
-      fmt::format_to(to, "{{{},\"holder\":\"{:#x}\",\"handle\":{},\"exclusive\":{},\"lost\":{}}}\n",
-                     json_data("lock", path), static_cast<uint64_t>(place.holder.session.value), place.holder.handle,
-                     place.mode == LockMode::exclusive, place.lost);
+      *out += fmt::format("{{{},\"holder\":\"{:#x}\",\"handle\":{},\"exclusive\":{},\"lost\":{}}}\n",
+                          json_data("lock", path), static_cast<uint64_t>(place.holder.session.value),
+                          place.holder.handle, place.mode == LockMode::exclusive, place.lost);
     }
   }
   return false;
