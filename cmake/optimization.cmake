@@ -1,9 +1,9 @@
 # Sets the optimization level of a target, and gives it the precompiled headers of that level.
 #
 #   hot    -O2   the path of a request, the client libraries and the simulator
-#   cold   -O1   the rest of the server, the services, and commands that process much data
+#   cold   -O1   the rest of the server, the services, and commands and tests that process much data
 #   slow   -Og   commands that mostly wait for a cell, the replay of fuzzers, and planted twins
-#   test   -Og   unit tests; their precompiled headers include GoogleTest
+#   test   -Og   other unit tests; their precompiled headers include GoogleTest
 #
 # The levels apply to the build type RelWithDebInfo, which the preset `release` has. Each has precompiled headers of its
 # own, because g++ 14 refuses a header that was precompiled at another level.

@@ -4,6 +4,9 @@
 set(CONCLAVE_QUICK_TESTS "^(base|consensus|storage|state|state_service|replica|frontend_(zookeeper|chubby|etcd))$")
 add_custom_target(quick_tests)
 
+# These programs explore or simulate so much that optimization saves more time than it costs.
+set(CONCLAVE_OPTIMIZED_TESTS "^(algorithms|storage|sim|sim_scenario|sim_trials)$")
+
 # Tests that read files of the source tree get its path from this library. A definition on their command line would keep
 # two clones from sharing the compiler cache.
 file(CONFIGURE OUTPUT source_directory.cc
@@ -30,7 +33,11 @@ function(conclave_unit_tests name)
   list(REMOVE_DUPLICATES ARG_LIBS)
   target_link_libraries(${program} PRIVATE ${ARG_LIBS} GTest::gmock GTest::gtest_main)
   target_compile_definitions(${program} PRIVATE ${ARG_DEFINES})
-  conclave_optimize(${program} test)
+  if(name MATCHES ${CONCLAVE_OPTIMIZED_TESTS})
+    conclave_optimize(${program} cold)
+  else()
+    conclave_optimize(${program} test)
+  endif()
   conclave_limit_test(${name} ${program})
   if(name MATCHES ${CONCLAVE_QUICK_TESTS})
     set_tests_properties(${name} PROPERTIES LABELS quick)
