@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""Holds the figures of a simulation against what the long test tier must reach.
+"""Checks the statistics of the simulations against the minimums of the long test tier.
 
 usage: sim_gate.py FOLDER
 
 The folder has what `conclave sim --json` wrote for each campaign of tools/dev/sim.sh, as PROFILE-ENGINE.json.
-Prints every figure that falls short, and exits with 1 if one does.
+Prints every value that is too low, and exits with 1 if there is one.
 """
 
 import json

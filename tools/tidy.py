@@ -21,7 +21,7 @@ import changes
 from units import Build, Unit
 
 PROGRAM = "clang-tidy-22"
-SINCE = "6f3f721e"  # Lines that have not changed since this commit predate the check.
+SINCE = "4397cfb8"  # Lines that have not changed since this commit predate the check.
 EMPTY_TREE = "4b825dc642cb6eb9a060e54bf8d69288fbee4904"
 FINDING = re.compile(r"^(.+?):(\d+):\d+: warning: (.*)$", re.MULTILINE)
 CACHE_DAYS = 30

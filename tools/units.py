@@ -55,6 +55,7 @@ class Build:
         """Returns units that together read all wanted files. A file that no unit reads becomes a unit itself."""
         units = sorted(self.units(), key=lambda unit: (len(unit.files), unit.path))
         alone = ["-xc++", "-std=c++23", "-Wno-pragma-once-outside-header", *(f"-I{folder}" for folder in self.searched)]
+        alone += sorted({option for unit in units for option in unit.options if option.startswith("-isystem")})
         chosen: list[Unit] = []
         covered: set[Path] = set()
         for file in sorted(wanted, key=lambda file: (file.suffix == ".h", file)):

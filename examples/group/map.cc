@@ -56,7 +56,7 @@ class Map : public group::Service {
     const std::lock_guard lock(mutex_);
     uint64_t sum = 14695981039346656037ULL;  // FNV-1a
     for (const auto& [key, value] : values_) {
-      for (const char c : key + ' ' + value + '\n') sum = (sum ^ static_cast<uint8_t>(c)) * 1099511628211ULL;
+      for (const char c : (key + ' ').append(value) + '\n') sum = (sum ^ static_cast<uint8_t>(c)) * 1099511628211ULL;
     }
     std::ostringstream out;
     out << position_ << ' ' << values_.size() << ' ' << std::hex << sum;

@@ -114,7 +114,7 @@ void Agent::on_datagram(const env::Address& from, BytesView bytes) {
   const Instant now = outside_.clock.now();
   Output output = gossip_.receive(now, *packet);
   if (packet->from != options_.id) roster_.heard(packet->from, now);
-  take(std::move(output));
+  take(output);
 }
 
 void Agent::refuse(const env::Address& from, const Error& why) {

@@ -17,7 +17,7 @@ bool every_interface(std::string_view host) {
 }
 
 bool is_number(std::string_view host) {
-  return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
+  return host.contains(':') || host.find_first_not_of("0123456789.") == host.npos;
 }
 
 // conclave.chubby.server.N of zoo.cfg, for which server.N has no place. The lines may come in any order.

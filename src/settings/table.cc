@@ -19,6 +19,7 @@ const Setting* Table::find_zoo(std::string_view zoo_name) const {
 
 std::string_view Table::like(std::string_view name) const {
   std::vector<std::string_view> names;
+  names.reserve(settings_.size());
   for (const Setting& setting : settings_) names.push_back(setting.name);
   const auto near = names_near(name, names);
   return near.size() == 1 ? near.front() : std::string_view();

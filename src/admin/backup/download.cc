@@ -164,7 +164,7 @@ std::vector<env::Address> followers_first(const std::vector<env::Address>& serve
                                           const std::vector<std::string>& answers) {
   std::vector<env::Address> order, last;
   for (size_t i = 0; i < servers.size(); ++i) {
-    const bool leads = answers[i].find("\nMode: leader") != std::string::npos;
+    const bool leads = answers[i].contains("\nMode: leader");
     (leads ? last : order).push_back(servers[i]);
   }
   order.insert(order.end(), last.begin(), last.end());

@@ -136,6 +136,7 @@ LockCommand::LockCommand(CellRun& run, const LockOptions& options)
     });
   }
   std::vector<chubby::LockName> names;
+  names.reserve(options_.hold.names.size());
   for (const std::string& name : options_.hold.names) names.push_back({name});
   auto order =
       chubby::in_lock_order(names, options_.shared ? LockMode::shared : LockMode::exclusive, run_.options().home());
@@ -151,6 +152,7 @@ void LockCommand::open_next() {
   if (holder_.over()) return;
   if (sequencers_.size() == locks_.size()) {
     std::vector<std::string> names;
+    names.reserve(locks_.size());
     for (const chubby::LockName& lock : locks_) names.push_back(lock.name);
     return holder_.got(names, sequencers_);
   }

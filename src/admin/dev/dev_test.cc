@@ -17,7 +17,7 @@ TEST(DevDeathTest, ASignalDuringStartupLeavesNoDirectory) {
   const os::TemporaryDirectory temporary;
   const auto taken = os::listen_on({.host = "127.0.0.1", .port = 0}).value();
   const auto program = [&] {
-    setenv("TMPDIR", temporary.path().c_str(), 1);  // NOLINT(concurrency-mt-unsafe): the child has one thread
+    setenv("TMPDIR", temporary.path().c_str(), 1);
     os::signal_at_creation_in(temporary.path(), SIGTERM);
     run_dev({.base_port = os::local_address(taken.get()).port});
   };

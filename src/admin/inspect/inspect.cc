@@ -76,6 +76,7 @@ void print_summary(const storage::JournalSummary& summary, EngineNumber engine, 
 
 std::string summary_json(const storage::JournalSummary& summary, const std::vector<std::string>& problems) {
   std::vector<uint64_t> damaged;
+  damaged.reserve(summary.damaged.size());
   for (const Index index : summary.damaged) damaged.push_back(index.value);
   return fmt::format(
       R"({{"clean":{},"torn_tail":{},"segments":{},"batches":{},"records":{},"bytes":{},"first":{},"last":{},)"
@@ -233,6 +234,7 @@ class JsonPrinter final : public Printer {
  private:
   void print_end(const storage::JournalSummary& summary, const std::vector<Problem>& problems) override {
     std::vector<std::string> texts;
+    texts.reserve(problems.size());
     for (const Problem& problem : problems) {
       texts.push_back(fmt::format(R"({{"path":{},"offset":{},"what":{},"fatal":{}}})", json_string(problem.path),
                                   problem.offset, json_string(problem.what), problem.fatal));

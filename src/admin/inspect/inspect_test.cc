@@ -25,7 +25,7 @@ class Inspect : public testing::Test {
   }
   std::string printed() {
     std::string text(static_cast<size_t>(ftell(out)), '\0');
-    rewind(out);
+    EXPECT_EQ(fseek(out, 0, SEEK_SET), 0);
     text.resize(fread(text.data(), 1, text.size(), out));
     return text;
   }
@@ -73,7 +73,7 @@ TEST_F(Inspect, JsonForPrograms) {
   const int code = inspect_journal_command({.path = directory, .json = true}, out, out);
   EXPECT_THAT(printed(), testing::AllOf(testing::StartsWith(code == kClean ? "{\"clean\":true," : "{\"clean\":false,"),
                                         HasSubstr("\"segments\":1,\"batches\":0,"), testing::EndsWith("]}\n")));
-  rewind(out);
+  EXPECT_EQ(fseek(out, 0, SEEK_SET), 0);
   inspect_journal_command({.path = directory, .records = true, .json = true}, out, out);
   EXPECT_THAT(printed(), testing::StartsWith(
                              R"({"kind":"segment","path":"journal/segment-0000000000000001","number":1,"size":4096,)"
@@ -88,7 +88,7 @@ TEST_F(Inspect, AFileThatIsNoSnapshotIsDamage) {
   fclose(file);
   EXPECT_EQ(inspect_snapshot_command({.path = path}, out, out), kDamaged);
   EXPECT_THAT(printed(), HasSubstr("corrupt"));
-  rewind(out);
+  EXPECT_EQ(fseek(out, 0, SEEK_SET), 0);
   EXPECT_EQ(inspect_snapshot_command({.path = path, .json = true}, out, out), kDamaged);
   EXPECT_THAT(printed(), testing::StartsWith("{\"clean\":false,\"problem\":\""));
 }

@@ -48,6 +48,7 @@ std::vector<env::Address> client_addresses_of(const MemberConfig& config) {
 std::vector<env::Address> secure_addresses(std::vector<env::Address> listed, const std::vector<env::Address>& given) {
   const auto is_given = [&](const env::Address& address) { return std::ranges::find(given, address) != given.end(); };
   std::vector<std::string> hosts;
+  hosts.reserve(listed.size());
   for (const env::Address& address : listed) hosts.push_back(address.host);
   std::ranges::sort(hosts);
   const bool one_each = std::ranges::adjacent_find(hosts) == hosts.end();

@@ -117,8 +117,7 @@ Result<MemberSpec> parse_member_spec(std::string_view text) {
   server->id = ids->front();
   peers = lower_case(peers);
   // No host holds a colon but one of digits.
-  const bool role_given =
-      peers.find(":participant") != peers.npos || peers.find(":observer") != peers.npos || server->witness;
+  const bool role_given = peers.contains(":participant") || peers.contains(":observer") || server->witness;
   return MemberSpec{.server = settled(*std::move(server)), .role_given = role_given};
 }
 

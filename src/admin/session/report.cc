@@ -78,7 +78,7 @@ constexpr Column kColumns[] = {
 };
 
 bool plain_integer(std::string_view text) {
-  return settings::parse_integer(text).has_value() && text.find('x') == text.npos;
+  return settings::parse_integer(text).has_value() && !text.contains('x');
 }
 
 // Lines "key<tab>value".
@@ -171,7 +171,7 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
     report.problem = report.text("state") == "healing" ? state_note(report) : "reachable, knows no master";
     return report;
   }
-  if (mntr->find("is not in the whitelist") != std::string::npos) {
+  if (mntr->contains("is not in the whitelist")) {
     report.problem =
         "reachable, does not answer mntr: add mntr to clients.four_letter_words (zoo.cfg: 4lw.commands.whitelist)";
     return report;
@@ -186,7 +186,7 @@ ReplicaReport read_report(const env::Address& address, const Result<std::string>
 }
 
 bool knows_cell(std::string_view mntr) {
-  return mntr.find("\nzk_conclave_") != std::string_view::npos;
+  return mntr.contains("\nzk_conclave_");
 }
 
 void add_cell(const Result<std::string>& cell, ReplicaReport* report) {

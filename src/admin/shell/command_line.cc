@@ -105,7 +105,7 @@ std::string commands_help() {
 std::string path_fault(std::string_view path) {
   if (!path.starts_with('/')) return fmt::format("the path \"{}\" does not begin with a slash", path);
   if (path.size() > 1 && path.ends_with('/')) return fmt::format("the path \"{}\" ends in a slash", path);
-  if (path.find("//") != std::string_view::npos) return fmt::format("the path \"{}\" has an empty component", path);
+  if (path.contains("//")) return fmt::format("the path \"{}\" has an empty component", path);
   return {};
 }
 

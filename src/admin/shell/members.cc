@@ -79,6 +79,7 @@ Result<client::MemberChange> read_change(const Command& command) {
 std::string config_json(const client::NodeData& node) {
   const auto config = parse_member_config(node.data).value_or(MemberConfig());
   std::vector<std::string> lines;
+  lines.reserve(config.servers.size());
   for (const ServerLine& server : config.servers) lines.push_back(json_string(format_server_line(server)));
   return fmt::format("{{\"version\":\"{:x}\",\"members\":[{}],\"stat\":{}}}\n", config.version, fmt::join(lines, ","),
                      stat_json(node.stat));

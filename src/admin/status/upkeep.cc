@@ -17,8 +17,8 @@ bool has_new_gap(const ReplicaReport& replica) {
 
 std::string age_text(int64_t seconds) {
   if (seconds < 120) return fmt::format("{} s", seconds);
-  if (seconds < 2 * 3600) return fmt::format("{} min", seconds / 60);
-  if (seconds < 2 * 86'400) return fmt::format("{} h", seconds / 3600);
+  if (seconds < int64_t{2} * 3600) return fmt::format("{} min", seconds / 60);
+  if (seconds < int64_t{2} * 86'400) return fmt::format("{} h", seconds / 3600);
   return fmt::format("{} days", seconds / 86'400);
 }
 

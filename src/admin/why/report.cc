@@ -24,13 +24,13 @@ int degree_of(std::string_view knows) {
 
 // Why a server does not tell.
 std::string refusal(const Result<std::string>& past, const Result<std::string>& srvr, bool tls) {
-  if (past && past->find("is not in the whitelist") != std::string::npos) {
+  if (past && past->contains("is not in the whitelist")) {
     return "does not allow the four-letter command `past`: add past or mntr to clients.four_letter_words";
   }
   constexpr std::string_view kVersion = "Zookeeper version: ";
   if (srvr && srvr->starts_with(kVersion)) {
     const std::string version = srvr->substr(kVersion.size(), srvr->find_first_of(",\n") - kVersion.size());
-    return version.find("conclave") == std::string::npos
+    return !version.contains("conclave")
                ? fmt::format("is Apache ZooKeeper {}, which keeps no event history", version)
                : fmt::format("keeps no event history because it runs an older release, {}", version);
   }

@@ -14,7 +14,7 @@ size_t indent_of(std::string_view line) {
   const size_t begin = std::min(line.find_first_not_of(' '), line.size());
   const size_t gap = line.find("  ", begin);
   const size_t second = gap == line.npos ? line.npos : line.find_first_not_of(' ', gap);
-  return second != line.npos && second <= kIndentMax ? second : begin;
+  return second <= kIndentMax ? second : begin;
 }
 
 std::string wrapped_line(std::string_view line, size_t width) {

@@ -87,7 +87,7 @@ std::vector<std::pair<std::string, std::string>> take_exit_codes(std::string* fo
   if (begin == footer->npos) return {};
   size_t end = begin;
   while (end < footer->size() &&
-         !((*footer)[end] == '.' && (end + 1 == footer->size() || isspace((*footer)[end + 1])))) {
+         ((*footer)[end] != '.' || (end + 1 < footer->size() && !isspace((*footer)[end + 1])))) {
     ++end;
   }
   std::string text = footer->substr(begin + kBegin.size(), end - begin - kBegin.size());

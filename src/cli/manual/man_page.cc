@@ -36,6 +36,7 @@ std::string options_text(const std::vector<OptionText>& options) {
   for (const OptionText& option : options) {
     if (option.help.empty()) continue;  // the description tells of it
     std::vector<std::string> names;
+    names.reserve(option.names.size());
     for (const std::string& name : option.names) names.push_back(name.starts_with('-') ? bold(name) : italic(name));
     const std::string value = shown_value(option);
     out += item(fmt::format("{}{}{}", fmt::join(names, ", "), value.empty() ? "" : " ", italic(value)), option.help);

@@ -11,8 +11,8 @@ namespace conclave::cli {
 namespace {
 
 bool has_port(const std::string& text) {
-  if (text.starts_with('[')) return text.find("]:") != std::string::npos;
-  return text.find(':') != std::string::npos;
+  if (text.starts_with('[')) return text.contains("]:");
+  return text.contains(':');
 }
 
 }  // namespace

@@ -54,28 +54,28 @@ class Handle {
   // A node below this one: fails if this is not the same instance any more (CH-45).
   [[nodiscard("keep the returned handle: destroying it closes the file or directory")]] chubby::Outcome<Handle> open(
       std::string_view name, chubby::OpenOptions options, CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<chubby::Contents> get_contents(CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<chubby::Stat> get_stat(CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<chubby::Directory> read_directory(CallOptions call = {}) const;
+  [[nodiscard]] chubby::Outcome<chubby::Contents> get_contents(CallOptions options = {}) const;
+  [[nodiscard]] chubby::Outcome<chubby::Stat> get_stat(CallOptions options = {}) const;
+  [[nodiscard]] chubby::Outcome<chubby::Directory> read_directory(CallOptions options = {}) const;
   // With a generation: only if it is that of the contents now (compare and swap).
   [[nodiscard]] chubby::Outcome<chubby::Stat> set_contents(BytesView contents, std::optional<uint64_t> generation = {},
-                                                           CallOptions call = {}) const;
+                                                           CallOptions options = {}) const;
   [[nodiscard]] chubby::Outcome<chubby::Stat> set_acl(const chubby::AclNames& acl,
                                                       std::optional<uint64_t> generation = {},
-                                                      CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<void> remove(CallOptions call = {}) const;
+                                                      CallOptions options = {}) const;
+  [[nodiscard]] chubby::Outcome<void> remove(CallOptions options = {}) const;
 
   // The bare lock of the node; lock.h has the one that releases itself.
-  [[nodiscard]] chubby::Outcome<chubby::Acquired> acquire(chubby::LockMode mode, CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<chubby::Acquired> try_acquire(chubby::LockMode mode, CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<void> release(CallOptions call = {}) const;
+  [[nodiscard]] chubby::Outcome<chubby::Acquired> acquire(chubby::LockMode mode, CallOptions options = {}) const;
+  [[nodiscard]] chubby::Outcome<chubby::Acquired> try_acquire(chubby::LockMode mode, CallOptions options = {}) const;
+  [[nodiscard]] chubby::Outcome<void> release(CallOptions options = {}) const;
   [[nodiscard]] chubby::Outcome<std::string> get_sequencer() const;
   void set_sequencer(std::string sequencer) const;
 
   // Its calls under way on other threads, and all later ones, fail with `poisoned` (CH-46). Never waits.
   void poison() const;
   // Waits until its lock is free.
-  [[nodiscard]] chubby::Outcome<void> close(CallOptions call = {});
+  [[nodiscard]] chubby::Outcome<void> close(CallOptions options = {});
 
  private:
   friend class Client;
@@ -123,20 +123,20 @@ class Client {
   void on_session(std::function<void(chubby::SessionEvent)> listener);
   chubby::SessionState session_state() const;
   // Waits while the session is in jeopardy, and tells what became of it.
-  [[nodiscard]] chubby::Outcome<chubby::SessionState> wait_until_safe(CallOptions call = {}) const;
+  [[nodiscard]] chubby::Outcome<chubby::SessionState> wait_until_safe(CallOptions options = {}) const;
   // After `expired`: the next call opens a new session.
   void restart();
 
   // --- calls without a handle
   [[nodiscard("keep the returned handle: destroying it closes the file or directory")]] chubby::Outcome<Handle> open(
       std::string_view name, chubby::OpenOptions options = {}, CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<bool> check_sequencer(std::string_view sequencer, CallOptions call = {}) const;
+  [[nodiscard]] chubby::Outcome<bool> check_sequencer(std::string_view sequencer, CallOptions options = {}) const;
 
   // --- changes of several nodes, promised first and made later; txn/cell/cell.h does both in a transaction
   [[nodiscard]] chubby::Outcome<void> prepare(std::string_view name, const std::vector<chubby::Change>& changes,
-                                              CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<void> decide(std::string_view name, bool commit, CallOptions call = {}) const;
-  [[nodiscard]] chubby::Outcome<std::vector<chubby::PromiseInfo>> list_promises(CallOptions call = {}) const;
+                                              CallOptions options = {}) const;
+  [[nodiscard]] chubby::Outcome<void> decide(std::string_view name, bool commit, CallOptions options = {}) const;
+  [[nodiscard]] chubby::Outcome<std::vector<chubby::PromiseInfo>> list_promises(CallOptions options = {}) const;
 
   // --- the loop
   // Runs `use(LockService&)` on the loop, without waiting. It must not keep the service, nor call its on_session().

@@ -40,6 +40,7 @@ std::vector<env::Address> Seeds::listed(bool with_copies) const {
 
 std::vector<std::string> tracker_urls(const std::vector<env::Address>& seeds) {
   std::vector<std::string> urls;
+  urls.reserve(seeds.size());
   for (const env::Address& address : seeds) {
     urls.push_back(fmt::format("http://{}/announce", env::to_string(address)));
   }

@@ -178,7 +178,8 @@ void Reader::on_children(const std::string& path, const client::Outcome<client::
   if (!outcome) return hide(path);
   const std::string above = path == state::kRootPath ? "" : path;
   for (const std::string& name : outcome->names) {
-    std::string child = above + "/" + name;
+    std::string child = above + "/";
+    child += name;
     if (name.empty() || name.contains('/') || !state::valid_path(child))
       return finish(client::ErrorCode::marshalling_error);
     if (child == state::kZooKeeperPath || is_left_out(child)) continue;

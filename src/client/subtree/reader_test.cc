@@ -57,7 +57,8 @@ class ReaderTest : public client::ClientTest {
   }
   std::vector<std::string> whole_tree() {
     std::vector<std::string> out;
-    for (const auto& [path, data] : tree) out.push_back(path + "=" + data);
+    out.reserve(tree.size());
+    for (const auto& [path, data] : tree) out.push_back((path + "=").append(data));
     return out;
   }
 

@@ -39,7 +39,8 @@ class RecentAcls {
  public:
   Shared<client::Acl> share(client::Acl acl) {
     const auto* const found = std::ranges::find_if(recent_, [&](const auto& known) { return *known == acl; });
-    return found != recent_.end() ? *found : recent_.at(added_++ % recent_.size()) = std::move(acl);
+    if (found != recent_.end()) return *found;
+    return recent_.at(added_++ % recent_.size()) = Shared<client::Acl>(std::move(acl));
   }
 
  private:

@@ -238,7 +238,7 @@ void Server::answer_hello(Connection* connection, const wire::Hello& hello) {
   BytesView user_and_password;
   for (const wire::Credential& credential : hello.credentials()) {
     const BytesView secret = credential.secret();
-    const bool whole = secret.find(':') != BytesView::npos && !secret.starts_with(':');
+    const bool whole = secret.contains(':') && !secret.starts_with(':');
     if (whole && credential.scheme() == "digest") {
       login::add_digest(secret, rules.super_digest, &asked.who);
     } else if (whole && credential.scheme() == "sasl" && user_and_password.empty() && secret.size() <= kUserBytesMax) {

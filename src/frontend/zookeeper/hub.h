@@ -56,6 +56,7 @@ struct Hub {
   const state::Identities& rights_of(const state::Identities& client) const {
     return settings.skip_acl ? state::super_identities() : client;
   }
+  const state::Identities& rights_of(state::Identities&&) const = delete;
 };
 
 }  // namespace conclave::frontend::zookeeper

@@ -45,7 +45,7 @@ TEST(Roofline, ServesOnWhenAFollowerDies) {
 TEST(RooflineDeathTest, ASignalDuringStartupLeavesNoDirectory) {
   const os::TemporaryDirectory temporary;
   const auto program = [&] {
-    setenv("TMPDIR", temporary.path().c_str(), 1);  // NOLINT(concurrency-mt-unsafe): the child has one thread
+    setenv("TMPDIR", temporary.path().c_str(), 1);
     os::signal_at_creation_in(temporary.path(), SIGTERM);
     drive({"--ops", "1"});
   };

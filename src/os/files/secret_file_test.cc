@@ -17,7 +17,8 @@ namespace fs = std::filesystem;
 // As Kubernetes mounts a secret: a link through another one, to a file that all may read.
 TEST(SecretFile, MayHaveAnyModeWhereOnlyThisUserCanReachIt) {
   const TemporaryDirectory folder;
-  const std::string top = folder.path(), mount = top + "/private/mount", key = mount + "/key";
+  const std::string& top = folder.path();
+  const std::string mount = top + "/private/mount", key = mount + "/key";
   fs::create_directories(mount + "/..1");
   std::ofstream(mount + "/..1/key") << "secret";
   fs::create_directory_symlink("..1", mount + "/..data");

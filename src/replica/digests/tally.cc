@@ -19,7 +19,7 @@ std::optional<Tally::Majority> majority_at(const DigestMark& ours, const Reports
   }
   for (auto& [digest, agreeing] : by_digest) {
     const bool enough = agreeing.size() > voters.size() / 2 && (digest == ours.digest || agreeing.size() >= 2);
-    if (!enough && !(digest != ours.digest && CONCLAVE_PLANT(outvoted_by_one))) continue;
+    if (!enough && (digest == ours.digest || !CONCLAVE_PLANT(outvoted_by_one))) continue;
     return Tally::Majority{
         .theirs = {.index = ours.index, .digest = digest}, .ours = ours.digest, .voters = std::move(agreeing)};
   }

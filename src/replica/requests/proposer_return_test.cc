@@ -94,6 +94,7 @@ TEST_F(ProposerReturnTest, M7_AtAnotherReplicaAndBack) {
 
 TEST_F(ProposerReturnTest, M7_WhatWaitsForRoomBeforeTheReturnIsGivenUpToo) {
   std::vector<state::Request> requests;
+  requests.reserve(options.transactions_in_flight_max);
   for (uint64_t i = 0; i < options.transactions_in_flight_max; ++i) requests.push_back(of_session(8, set("/b", "8")));
   for (const char* path : {"/a", "/b"}) requests.push_back(of_session(7, set(path, "7")));
   requests.push_back(resume_session(SessionId(7)));

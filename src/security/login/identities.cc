@@ -20,7 +20,7 @@ std::string digest_id(BytesView user_and_password) {
 std::string ip_id(std::string_view host) {
   constexpr std::string_view kMapped = "::ffff:";
   host = host.substr(0, host.find('%'));
-  if (host.starts_with(kMapped) && host.find('.') != std::string_view::npos) host.remove_prefix(kMapped.size());
+  if (host.starts_with(kMapped) && host.contains('.')) host.remove_prefix(kMapped.size());
   return std::string(host);
 }
 

@@ -184,7 +184,7 @@ std::string local_time(int64_t wall_ms) {
 
 std::string entry_text(const AuditEntry& entry, AuditForm form, const AuditWriter& writer) {
   if (form == AuditForm::json) return json_line(entry, writer);
-  const std::string fields = fields_text(entry, writer);
+  std::string fields = fields_text(entry, writer);
   if (form == AuditForm::fields) return fields;
   return fmt::format("{} INFO audit: {}", local_time(entry.time_ms), fields);
 }

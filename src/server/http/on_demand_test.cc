@@ -71,7 +71,7 @@ TEST(OnDemand, ALoopThatStandsStillIsWaitedForOnce) {
   while (!loop.has_tasks()) std::this_thread::yield();
   ManualClock::elapsed_ms += 30;
   first.join();
-  // The clock stands still, so a call that waited again would never return.
+  // The clock does not advance, so a call that waited again would never return.
   for (int i = 0; i < 100; ++i) EXPECT_EQ(times.get(), nullptr);
   EXPECT_EQ(loop.run(), 1U);
   EXPECT_EQ(*times.get(), 1U) << "it turns again";

@@ -12,7 +12,7 @@ class Allocator {
   explicit Allocator(size_t huge_bytes);
 
   // While it is thrifty, free pages are returned to the kernel at once, and no new huge pages are used.
-  void set_thrifty(bool is_thrifty);
+  void set_thrifty(bool is_thrifty) const;
   // Returns what the calling thread's heap has cached. It takes time in proportion to the heap.
   static void trim();
   // Without files that are mapped, which the kernel can drop. 0: it is not known.

@@ -81,7 +81,7 @@ class PageTest : public testing::Test {
                   state::super_identities());
   }
 
-  env::FakeClock clock;  // stands still, so that sessions and login limits do not expire
+  env::FakeClock clock;  // It never advances, so sessions and login limits do not expire
   os::Entropy entropy;
   os::Loop loop;
   replica::FakeReplica replica{&loop};

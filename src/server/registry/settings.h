@@ -26,6 +26,6 @@ struct RegistrySettings {
 };
 
 std::vector<settings::Setting> registry_section(RegistrySettings& s);
-Places places_of(const RegistrySettings& registry, const settings::MemberSetting& self);
+Places places_of(const RegistrySettings& settings, const settings::MemberSetting& self);
 
 }  // namespace conclave::server

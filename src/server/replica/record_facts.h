@@ -14,6 +14,6 @@ namespace conclave::server {
 std::string repair_summary(const state::CellRecord& record, int64_t now_ms, bool may_reconfigure = true);
 
 // Rows of the four-letter word `cell`.
-std::vector<std::pair<std::string, std::string>> record_facts(BytesView record, int64_t now_ms, bool may_reconfigure);
+std::vector<std::pair<std::string, std::string>> record_facts(BytesView bytes, int64_t now_ms, bool may_reconfigure);
 
 }  // namespace conclave::server

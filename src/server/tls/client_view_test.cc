@@ -25,7 +25,7 @@ constexpr int64_t kNow = 1'700'000'000;
 
 class ClientViewTest : public testing::Test {
  protected:
-  static std::vector<std::string> refused(const Credentials& credentials, std::vector<std::string> hosts = {}) {
+  static std::vector<std::string> refused(const Credentials& credentials, const std::vector<std::string>& hosts = {}) {
     const auto context = Context::make(credentials);
     EXPECT_TRUE(context) << context.error().message;
     return what_clients_refuse(**context, hosts, kNow);

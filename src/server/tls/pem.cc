@@ -17,7 +17,7 @@ std::string certificate_pem(const tls::Context& context) {
   const tls::BioPtr out(BIO_new(BIO_s_mem()));
   PEM_write_bio_X509(out.get(), SSL_CTX_get0_certificate(context.get()));
   STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(context.get(), &chain);
+  SSL_CTX_get0_chain_certs(context.get(), static_cast<void*>(&chain));
   for (int i = 0; i < sk_X509_num(chain); ++i) PEM_write_bio_X509(out.get(), sk_X509_value(chain, i));
   return contents_of(out);
 }

@@ -84,7 +84,7 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
     if (key.starts_with("group.") || key.starts_with("weight.")) {
       more += fmt::format("{}={}\n", key, property.value);
     }
-    const bool has_several_addresses = key.starts_with("server.") && property.value.find('|') != std::string::npos;
+    const bool has_several_addresses = key.starts_with("server.") && property.value.contains('|');
     if (has_several_addresses) more += fmt::format("{}={}\n", key, property.value);
     if (key == "dynamicConfigFile") version = version_of(property.value);
     if (key == "extendedTypesEnabled") settings.evaluation.extended_types = on;
@@ -124,9 +124,8 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
 bool is_of_cells_alone(const settings::Problem& problem) {
   if (problem.reason.contains("quorum.auth.")) return true;
   return problem.severity == settings::Problem::Severity::warning &&
-         (problem.reason.find("has no meaning here") != std::string::npos ||
-          problem.reason.contains("has several peer addresses") || problem.reason.starts_with("group.") ||
-          problem.reason.starts_with("weight."));
+         (problem.reason.contains("has no meaning here") || problem.reason.contains("has several peer addresses") ||
+          problem.reason.starts_with("group.") || problem.reason.starts_with("weight."));
 }
 
 }  // namespace conclave::cli

@@ -42,7 +42,7 @@ std::string main_program() {
   std::error_code error;
   std::string self = os::own_program();
   if (!self.ends_with("-pod")) return self;
-  const std::string beside = self.substr(0, self.rfind('-'));
+  std::string beside = self.substr(0, self.rfind('-'));
   if (fs::is_regular_file(beside, error)) return beside;
   return fs::path(self).parent_path().parent_path().parent_path() / "bin/conclave";
 }

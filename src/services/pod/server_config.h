@@ -26,7 +26,7 @@ struct PodConfig {
 };
 
 // Errors, a line each: the user's text is wrong, or has a setting that belongs to the pod.
-Result<PodConfig> configure_pod(const Pod& pod, const PodSettings& settings);
+Result<PodConfig> configure_pod(const Pod& pod, const PodSettings& given);
 
 // The first `pods` as [[cell.members]]. A cell is founded only by voters that all have the same list (ADR 16). So a pod
 // that lists itself as an observer while the others list it as a voter founds none, and neither do they.

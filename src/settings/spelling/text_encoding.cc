@@ -89,8 +89,7 @@ Result<std::string> decode_text(std::string_view bytes) {
   const Encoding encoding = encoding_of(bytes);
   bytes.remove_prefix(encoding.mark.size());
   std::string text = plain(encoding.width == 1 ? std::string(bytes) : to_utf8(bytes, encoding));
-  if (text.find('\0') != text.npos)
-    return fail(ErrorKind::invalid_argument, "is not a text file: it contains a zero byte");
+  if (text.contains('\0')) return fail(ErrorKind::invalid_argument, "is not a text file: it contains a zero byte");
   return text;
 }
 

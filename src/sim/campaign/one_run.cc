@@ -115,7 +115,7 @@ Result<SeedReport> run_to_page(const sim::Plan& plan, std::set<std::string> with
     write();
   };
   const auto former = std::signal(SIGABRT, [](int) { before_abort(); });
-  const SeedReport report = report_of(plan, sim::run_recorded(plan, recording, {.without = std::move(without)}));
+  SeedReport report = report_of(plan, sim::run_recorded(plan, recording, {.without = std::move(without)}));
   std::signal(SIGABRT, former);
   before_abort = {};
   write();

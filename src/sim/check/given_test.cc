@@ -25,7 +25,7 @@ struct Given : ::testing::Test {
     story.sync(client);
     story.read(client, get("/r/k"));
   }
-  std::string found() { return text_of(check_all(story.history).violations); }
+  std::string found() const { return text_of(check_all(story.history).violations); }
 
   Story story;
   ClientId client = 0;

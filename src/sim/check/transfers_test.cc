@@ -26,7 +26,7 @@ class TransferOracleTest : public ::testing::Test {
     oracle.read_all(name, 2, second);
     commit(name);
   }
-  bool finds(std::string_view rule) const { return found.find(rule) != std::string::npos; }
+  bool finds(std::string_view rule) const { return found.contains(rule); }
 };
 
 TEST_F(TransferOracleTest, TakesWhatIsRight) {

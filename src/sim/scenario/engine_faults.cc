@@ -66,7 +66,7 @@ void EngineStage::go_on(bool /*is_derailed*/, Output& out) {
     const size_t before = committed();
     run_round(round, out);
     idle = faults_.size() == faults ? idle + 1 : 0;
-    if (idle == 0 || (committed() <= before && idle < 2U * size_)) continue;
+    if (idle == 0 || (committed() <= before && idle < size_t{2} * size_)) continue;
     if (faults_.empty()) return;
     now_ = std::max(now_, *origin_ + faults_.begin()->first);
   }

@@ -101,7 +101,7 @@ struct CellChange {
 // Returns the record after the change. Errors: bad_version (the cell is not finalized), bad_arguments (a time is out of
 // range, or a client sets what only the master may), reconfig_disabled (a pause while repair is disabled),
 // reconfig_in_progress (an action begins during another one, or none is there to end).
-std::expected<Bytes, Code> change_record(BytesView record, const CellChange& change, bool is_from_master,
+std::expected<Bytes, Code> change_record(BytesView bytes, const CellChange& change, bool is_from_master,
                                          int64_t now_ms);
 
 Bytes encode(const CellRecord& record);

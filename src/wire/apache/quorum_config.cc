@@ -92,7 +92,7 @@ Result<QuorumConfig> parse_quorum_config(std::string_view text) {
     const std::string_view line = take_line(&text);
     if (!line.starts_with(kGroup) && !line.starts_with(kWeight)) {
       members.append(line) += '\n';
-      if (line.find('|') == std::string_view::npos) continue;
+      if (!line.contains('|')) continue;
       if (const auto server = zookeeper::parse_server_lines(line); server && !server->empty()) {
         config.election_ports[server->front().id] = election_ports(line);
       }

@@ -193,6 +193,7 @@ std::vector<GivingWay> giving_way(const std::vector<WaitLine>& lines) {
     if (chosen.gives_way < wait.gives_way) chosen = wait;
   }
   std::vector<GivingWay> out;
+  out.reserve(first.size());
   for (const auto& [group, wait] : first) out.push_back({wait.gives_way, graph.cycle_from({wait})});
   return out;
 }

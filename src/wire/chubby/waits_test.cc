@@ -120,6 +120,7 @@ TEST(WaitingCycles, BehindOneThatIsOfferedTheLock) {
 
 std::vector<uint64_t> numbers(const std::vector<GivingWay>& ways) {
   std::vector<uint64_t> out;
+  out.reserve(ways.size());
   for (const GivingWay& way : ways) out.push_back(way.number);
   return out;
 }

@@ -25,7 +25,7 @@ struct NewCellTest : ::testing::Test {
     cell.create("/lock");
     cell.client(state::AcquireLockRequest{.path = "/lock", .handle = 7, .delay_ms = 1000});
   }
-  Result<NewCell> begin(consensus::Ballot promised = {5, kTwo}, std::vector<ReplicaId> founders = {kTwo, kOne}) {
+  Result<NewCell> begin(consensus::Ballot promised = {5, kTwo}, const std::vector<ReplicaId>& founders = {kTwo, kOne}) {
     const storage::SnapshotMeta at{.cell = CellId(42), .index = Index(9), .ballot = {1, kOne}};
     return begin_incarnation(cell.service, at, promised, EngineNumber{2}, founders, env.clock, env.entropy);
   }

@@ -25,7 +25,7 @@ struct Written {
     journal = std::move(opened->journal);
     write(1, entries);
   }
-  void write(uint64_t from, uint64_t to) {
+  void write(uint64_t from, uint64_t to) const {
     for (uint64_t i = from; i <= to; ++i) {
       const consensus::Ballot ballot{1, kSelf};
       journal->append({.number = i,

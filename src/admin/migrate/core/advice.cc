@@ -138,7 +138,7 @@ class Adviser {
     if (leader == servers.end()) return;
     int64_t voters = 0;
     for (const auto& [key, value] : leader->settings) {
-      voters += key.starts_with("server.") && value.find(":observer") == std::string::npos;
+      voters += key.starts_with("server.") && !value.contains(":observer");
     }
     if (static_cast<int64_t>(servers.size()) < voters) {
       advice_.first.push_back(fmt::format("The ensemble has {} voters: list all of them on the command line", voters));

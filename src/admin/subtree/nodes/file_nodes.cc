@@ -189,7 +189,7 @@ constexpr size_t kBeginningBytes = 64 << 10;
 
 // By its mark, or the zero bytes of its first sign.
 bool is_wide(std::string_view bytes) {
-  return bytes.substr(0, 4).find('\0') != bytes.npos || bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
+  return bytes.substr(0, 4).contains('\0') || bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
 }
 
 // decode_text() makes spaces of no-break spaces, which are slips in a configuration, but not in somebody's data.

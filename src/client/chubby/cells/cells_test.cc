@@ -296,6 +296,7 @@ TEST_F(OverCells, X2_ASessionThatExpiresInOneCellEndsInAllAfterTheLockDelay) {
 TEST(SeveralCells, LocksOfOnePathInTwoCellsAreTwoLocks) {
   const auto order = in_lock_order({{"/ls/c/x"}, {"/x"}, {"/ls/a/x"}, {"/ls/b/x"}}, LockMode::shared, "b").value();
   std::vector<std::string> names;
+  names.reserve(order.size());
   for (const LockName& lock : order) names.push_back(lock.name);
   EXPECT_THAT(names, ElementsAre("/ls/a/x", "/ls/b/x", "/ls/c/x"));
 }

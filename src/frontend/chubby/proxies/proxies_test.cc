@@ -21,7 +21,7 @@ class TestProxy {
   }
   TestClient accept(const std::string& host = "10.9.0.1", const std::string& subject = "") {
     const uint64_t number = ends_.size() + 1;
-    End& end = *ends_.emplace_back(std::make_unique<End>(this, number));
+    const End& end = *ends_.emplace_back(std::make_unique<End>(this, number));
     wire::FromProxy message;
     message.mutable_accepted()->set_client(number);
     message.mutable_accepted()->set_host(host);

@@ -170,7 +170,7 @@ void KvCalls::reply(const CallPtr& call, keys::Response&& response, keys::TxnReq
                     .pin = std::move(kept->second.pin),
                     .bytes = bytes,
                     .prepare = [kept](Budget& budget) { return kept->second.prepare(budget); },
-                    .message = *std::move(streamed),
+                    .message = std::move(streamed),
                     .note = note_of_changes(verdict)};
   for (const auto& selection : kept->second.selections) {
     answer.scratch_bytes += selection->scratch_bytes();

@@ -77,8 +77,7 @@ void insist(std::string_view what, const Call& call) {
 }
 
 void join(Member* member) {
-  cpg_model_v1_data_t calls{};
-  calls.model = CPG_MODEL_V1;
+  cpg_model_v1_data_t calls{.model = CPG_MODEL_V1};
   calls.cpg_deliver_fn = on_message;
   calls.cpg_confchg_fn = on_members;
   insist("cpg_model_initialize", [&] {

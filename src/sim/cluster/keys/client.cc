@@ -118,7 +118,7 @@ void Client::misbehave() {
 }
 
 void Client::administer() {
-  Administrator& administrator = stage_.administrator;
+  const Administrator& administrator = stage_.administrator;
   if (!administrator.has_work() || now() < next_administration_) return;
   next_administration_ = now() + up_to(Duration::millis(400));
   const Administrator::Call next = administrator.next();

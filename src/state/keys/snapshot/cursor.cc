@@ -142,7 +142,8 @@ void Cursor::gather_base(size_t size_hint) {
 }
 
 void Cursor::gather_changes(size_t size_hint) {
-  while (change_turn_ < end_of_changes_ && !gather(keyspace_.change(change_turn_++), size_hint)) {
+  while (change_turn_ < end_of_changes_) {
+    if (gather(keyspace_.change(change_turn_++), size_hint)) break;
   }
   keyspace_.snapshot_needs_ = change_turn_;
   if (change_turn_ == end_of_changes_) stage_ = Stage::checkpoints;
