@@ -38,9 +38,9 @@ int become_program(const TableRow& command, char** argv) {
     return kExitNoProgram;
   }
   fmt::print(stderr,
-             "conclave {}: this command needs the separate program {}, which was not found at {} or {}. The Debian "
-             "package {} contains the program. In the source tree, `./dev build` builds the program if the required "
-             "libraries are installed (docs/start/building.md).\n",
+             "conclave {0}: this command needs the separate program {1}, which was not found at {2} or {3}. The Debian "
+             "package {4} contains the program. In the source tree, `./dev build release {1}` builds the program if "
+             "the required libraries are installed (docs/start/building.md).\n",
              name, program, beside.string(), installed.string(), command.package);
   return kExitNoProgram;
 }
