@@ -225,6 +225,8 @@ def pytest_configure(config: pytest.Config) -> None:
         claims = [(run.group, case) for run in runs for case in run.only or [None]]
         if len(set(claims)) < len(claims):
             raise pytest.UsageError(f"tests/system/schedule.py runs a case of {name} twice: give one run a label")
+        if runs and all(run.only for run in runs):
+            raise pytest.UsageError(f"tests/system/schedule.py would miss a new case of {name}: add a run without only")
     found = {program_name(path) for folder in FOLDERS for path in [*folder.glob("*"), *folder.rglob("*_test.py")]
              if path.is_file()}
     if missing := sorted(RUNS.keys() - found):

@@ -73,6 +73,12 @@ class ConftestTest(unittest.TestCase):
         self.check(["--tier=full"], "0 passed, 2 failed", "unscheduled x::b")
         self.check([], "0 passed, 3 failed", "unscheduled x::a x::b")
 
+    def test_a_schedule_that_would_miss_a_new_case_is_refused(self) -> None:
+        self.write("RUNS = {'x': [Run(FULL, 60, only=('a',))]}", x="sys.exit(run_chosen({'a': good}, ''))")
+        done = subprocess.run([sys.executable, "-m", "pytest"], cwd=self.root, capture_output=True, text=True)
+        self.assertIn("would miss a new case of x", done.stderr)
+        self.assertNotEqual(done.returncode, 0)
+
     def test_only_the_latency_tier_enforces_limits(self) -> None:
         self.write("RUNS = {'x': [Run(FULL, 60), Run(LATENCY, 60)]}",
                    x="sys.exit(run_chosen({'slow': lambda: expect_within(2, 1, 'a write'),"

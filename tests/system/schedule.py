@@ -138,7 +138,8 @@ RUNS = {
     "threads": [Run(FULL, 120)],
     "tls": [Run(QUICK, 100, only=("renews", "ports")),
             Run(FULL, 100)],
-    "two_sites": [Run(FULL, 300, only=("larger site",))],
+    "two_sites": [Run(FULL, 300),
+                  Run(ENGINES, 300, only=("equal sites",))],
     "txn": [Run(FULL, 150, SEED),
             Run(LATENCY, 150, SEED, only=("transfers",))],
     "txn_python": [Run(FULL, 100)],
@@ -151,7 +152,7 @@ RUNS = {
     "words": [Run(FULL, 240),
               Run(LATENCY, 60, only=("a_follower_that_hangs_is_not_synced",))],
     "zoo_cfg": [Run(FULL, 100)],
-    # pytest does not run the following programs. docs/internals/testing.md has the commands for the long ones.
+    # Parts of ./dev test --long start the following programs without pytest (tools/dev/long.sh).
     "ensemble": [],
     "kubernetes": [],
     "memory_limit": [],

@@ -1,7 +1,7 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
-LONG_PARTS=(simulation plants engines latency traces fuzz analyzer releases asan tsan threads races packages release
-  image kubernetes debian13 arm64 peers consistency memory backups lab)
+LONG_PARTS=(simulation plants engines latency slow traces fuzz analyzer releases asan tsan threads races packages
+  release image kubernetes patroni debian13 arm64 peers consistency memory backups lab)
 RACE_TESTS=({threads,tls,secure_clients,lock_tls,peer_tls,sasl,client,clients/clients,words,manners,etcdctl,proxy}_test.py
   failover)
 
@@ -9,6 +9,7 @@ long_simulation() { setup_groups server && build_preset release conclave && run_
 long_plants() { setup_groups build && build_preset release conclave_planted planted_tests && run_tests "" planted_bugs_long; }
 long_engines() { run_tests "" test_system engines; }
 long_latency() { run_tests "" test_system latency; }
+long_slow() { setup_groups full && build_preset release all && run_tests "" slow_cases; }
 long_traces() { cmd_test --traces; }
 long_fuzz() { cmd_test --fuzz; }
 # Clang's analyzer follows paths through the members of a group only if the path of the group has this word in it.
@@ -20,6 +21,14 @@ long_packages() { cmd_package --test; }
 long_release() { cmd_release --test; }
 long_image() { cmd_image --test; }
 long_consistency() { provide_old_releases && cmd_consistency; }
+
+slow_cases() {
+  local name
+  for name in keys_life etcd_import flow; do
+    counted_phase "$name" "$PYTHON" -B -u "$ROOT/tests/system/${name}_test.py" --long
+  done
+  counted_phase ensemble "$PYTHON" -B -u "$ROOT/tests/system/ensemble_test.py"
+}
 
 # System tests with four network threads under ThreadSanitizer. A server that is killed has no exit code to show a race,
 # so the reports go to files. The servers are so slow that they would change their master with the default timeouts.
@@ -40,7 +49,12 @@ long_races() {
 
 long_kubernetes() {
   setup_groups full image containers && need_programs kubectl kubelet coredns && build_preset release conclave &&
+    "$PYTHON" -B -u "$ROOT/tests/system/kubernetes_test.py" &&
     as_root env PATH="$PATH" "$PYTHON" -B -u "$ROOT/tests/containers/store_test.py"
+}
+
+long_patroni() {
+  setup_groups patroni && build_preset release conclave && "$PYTHON" -B -u "$ROOT/tests/system/patroni_test.py"
 }
 
 long_peers() {
