@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Counts test cases of one ctest run: prints "PASSED FAILED SKIPPED", then a line for each skipped case.
+"""Counts test cases of one run of ctest or pytest: prints "PASSED FAILED SKIPPED", then a line for each skipped case.
 
-Input: a folder with ctest.junit (one entry per test program) and the XML file that each GoogleTest program wrote there.
-A program whose XML is missing counts as one test: a plain program, a crash, or one that was not built. A program that failed
-although all its cases passed (a sanitizer report at exit, a time-out) counts one failure more.
+Input: pytest's XML report, or a folder with ctest.junit (one entry per test program) and the XML file that each GoogleTest
+program wrote there. A program whose XML is missing counts as one test: a plain program, a crash, or one that was not
+built. A program that failed although all its cases passed (a sanitizer report at exit, a time-out) counts one failure
+more. A GoogleTest program that exits too early leaves NAME.unfinished beside the folder, and counts as failed.
 """
 
 import sys
@@ -21,7 +22,7 @@ def count_cases(xml_file):
     for case in root.iter("testcase"):
         if case.get("status") == "notrun":
             continue  # filtered out or disabled
-        if case.find("failure") is not None:
+        if case.find("failure") is not None or case.find("error") is not None:
             failed += 1
         elif case.get("result") == "skipped" or case.find("skipped") is not None:
             skipped += 1
@@ -32,6 +33,8 @@ def count_cases(xml_file):
 
 def count(folder):
     folder = Path(folder)
+    if not folder.is_dir():
+        return count_cases(folder) or (0, 1, 0)
     passed = failed = skipped = 0
     for entry in ElementTree.parse(folder / "ctest.junit").getroot().iter("testcase"):
         status = entry.get("status")
@@ -39,6 +42,9 @@ def count(folder):
             skipped += 1
             continue
         ok = status == "run" and entry.find("failure") is None
+        if (folder.parent / f"{entry.get('name')}.unfinished").exists():
+            print(f"{entry.get('name')}: the test program ended before its last case", file=sys.stderr)
+            ok = False
         candidates = [folder / f"{entry.get('name')}_test.xml", folder / f"{entry.get('name')}.xml"]
         cases = next((c for c in map(count_cases, candidates) if c is not None), None)
         if cases is None:
@@ -52,7 +58,7 @@ def count(folder):
 def skip_reasons(folder: str) -> list[str]:
     """GoogleTest puts the file and line of GTEST_SKIP() before the reason."""
     return [f"skipped {case.get('classname')}.{case.get('name')}: " + skipped.get("message", "").strip().split("\n")[-1]
-            for report in sorted(Path(folder).glob("*.xml")) if count_cases(report)
+            for report in [folder, *sorted(Path(folder).glob("*.xml"))] if count_cases(report)
             for case in ElementTree.parse(report).getroot().iter("testcase") for skipped in case.iter("skipped")]
 
 

@@ -57,6 +57,13 @@ class TestReport(unittest.TestCase):
             Path(folder, "s_test.xml").write_text(f"<testsuites>{case}</testsuites>")
             self.assertEqual(test_report.skip_reasons(folder), ["skipped S.c: no IPv6"])
 
+    def test_a_program_that_exits_with_0_before_its_last_case_is_one_failure(self):
+        with tempfile.TemporaryDirectory() as build:
+            Path(build, "reports").mkdir()
+            Path(build, "reports/ctest.junit").write_text(junit(("tree", "run")))
+            Path(build, "tree.unfinished").touch()
+            self.assertEqual(test_report.count(Path(build, "reports")), (0, 1, 0))
+
     def test_a_plain_program_is_one_test(self):
         self.assertEqual(self.count({"ctest.junit": junit(("script", "run"))}), (1, 0, 0))
 

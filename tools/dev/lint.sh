@@ -33,7 +33,7 @@ check_tidy() {
 # The files of tools/dev are checked as parts of ./dev.
 check_shell() {
   (cd "$ROOT" && git grep -lzE --untracked '^#!.*\b(ba)?sh$' -- ':!*.md' ':!*.py' ':!*.cc' |
-    xargs -0 shellcheck --severity=warning --external-sources --check-sourced)
+    xargs -0r shellcheck --severity=warning --external-sources --check-sourced)
 }
 
 check_python() { "$PYTHON" "$ROOT/tools/lint_python.py" "$ROOT"; }
@@ -60,7 +60,7 @@ cmd_fmt() {
 }
 
 cmd_lint() {
-  [[ $# -eq 0 || $* == --all ]] || die "lint: unknown option '$1'"
+  [[ $# -eq 0 || $* == --all ]] || die "lint: unknown options '$*' (the only one is --all)"
   setup_groups build lint || return 1
   start_results lint
   structure_checks

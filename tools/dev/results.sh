@@ -4,16 +4,28 @@ RESULTS=  # file of "NAME PASSED FAILED SKIPPED" lines, one per kind of test
 
 start_results() {
   RESULTS="$ROOT/build/results.$1"
-  mkdir -p "$ROOT/build" && : >"$RESULTS" && : >"$RESULTS.skipped"
+  mkdir -p "$ROOT/build" && : >"$RESULTS" && : >"$RESULTS.skipped" ||
+    die "cannot write to $ROOT/build. If ./dev ran as root before, run: sudo chown -R $(id -u) ${ROOT@Q}/build"
 }
 
-record() { printf '%s %d %d %d\n' "$@" >>"$RESULTS"; }
+record() { printf '%s %d %d %d\n' "$@" >>"$RESULTS" || die "cannot write to $RESULTS"; }
 
 # skip NAME REASON: CI has everything that the tests need, so there this is a failure. Always returns 1.
 skip() {
   printf 'skipped %s: %s\n' "$1" "$2" | tee -a "$RESULTS.skipped"
   if [[ -n ${CONCLAVE_NO_SKIPS:-} ]]; then record "${1// /-}" 0 1 0; else record "${1// /-}" 0 0 1; fi
   return 1
+}
+
+# record_report NAME PATH: records the cases in the XML reports of a test runner (tools/test_report.py).
+record_report() {
+  local report passed failed skipped
+  report="$("$PYTHON" "$ROOT/tools/test_report.py" "$2")" || report="0 1 0"
+  read -r passed failed skipped <<<"$report"
+  tail -n +2 <<<"$report" >>"$RESULTS.skipped"
+  [[ -z ${CONCLAVE_NO_SKIPS:-} ]] || failed=$((failed + skipped)) skipped=0
+  record "$1" "$passed" "$failed" "$skipped"
+  ((failed == 0))
 }
 
 # can_run NAME PROGRAM...: true if the programs are installed; otherwise NAME is skipped.

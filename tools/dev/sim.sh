@@ -44,7 +44,8 @@ sim_case() {
   {
     SECONDS=0
     ulimit -St 3600  # CPU seconds. This ends a hang in the profiles that run without worker processes.
-    if ! nice "$ROOT/build/release/conclave" "${@:3}" >"$log" 2>&1; then
+    # A background job would ignore Ctrl-C.
+    if ! env --default-signal=INT "$ROOT/build/release/conclave" "${@:3}" >"$log" 2>&1; then
       echo "FAILED $name: conclave ${*:3}"$'\n'"$(head -n 60 "$log" | sed 's/^/  /')"$'\n'"  The whole output is in $log"
     elif ! grep -qE "${evidence//N/[1-9][0-9]*}" "$log"; then
       echo "FAILED $name checked nothing: $log does not contain \"$evidence\""
@@ -114,8 +115,8 @@ scenario_seeds() {
 # counted_phase NAME COMMAND...: runs a phase whose command ends with the line "N passed, M failed".
 counted_phase() { phase "$1" counted_tests "${1// /-}" "${@:2}"; }
 
-hunt_plants() { nice "$PYTHON" "$ROOT/tools/hunt_plants.py" "$ROOT/build/release/conclave_planted" --jobs "$JOBS" "$@"; }
-plants() { nice "$PYTHON" "$ROOT/tools/plants.py" "$@"; }
+hunt_plants() { "$PYTHON" "$ROOT/tools/hunt_plants.py" "$ROOT/build/release/conclave_planted" --jobs "$JOBS" "$@"; }
+plants() { "$PYTHON" "$ROOT/tools/plants.py" "$@"; }
 
 # Needs conclave and conclave-sim.
 simulations_quick() {

@@ -23,30 +23,21 @@ can_count_instructions() {
 # isolated COMMAND...: without the settings of this shell and machine that would change the result of a test.
 isolated() { "$PYTHON" "$ROOT/tests/harness/isolation.py" "$@"; }
 
-# python_tests NAME FOLDER: of the scripts in tools, of the Python client.
+# python_tests NAME FOLDER: runs the unit tests below a folder, without pytest's settings for the system tests.
 python_tests() {
-  local log="$ROOT/build/$1_tests.log" status ran bad skipped
-  (cd "$ROOT/$2" && isolated "$PYTHON" -m unittest discover -v -p '*_test.py') >"$log" 2>&1
+  local report="$ROOT/build/$1_tests.xml" status
+  rm -f "$report"
+  (cd "$ROOT/$2" && isolated "$PYTHON" -m pytest -q -c /dev/null --rootdir . --noconftest -p no:cacheprovider \
+    -o 'python_files=*_test.py' --junitxml "$report")
   status=$?
-  ran="$(sed -nE 's/^Ran ([0-9]+) tests?.*/\1/p' "$log")"
-  bad="$(grep -cE '^(FAIL|ERROR): ' "$log")"
-  while read -r skipped; do
-    skip "$1" "$skipped"
-    ran=$((ran - 1))
-  done < <(sed -nE "s/.* \.\.\. skipped '(.*)'$/\1/p" "$log")
-  if ((status)); then
-    grep -v ' ok$' "$log" >&2
-    ((bad)) || bad=1
-  fi
-  record "$1" $((${ran:-0} > bad ? ${ran:-0} - bad : 0)) "$bad" 0
-  return $status
+  record_report "$1" "$report" && return $status
 }
 
-# Types of the page, and the tests beside its sources (src/page/*/*_test.ts).
+# Types of the page, and the tests beside its sources (*_test.ts).
 page_tests() {
   local out="$ROOT/build/page"
-  rm -rf "$out" && (cd "$ROOT" && tsc -p src/page &&
-    esbuild src/page/*/*_test.ts --bundle --platform=node --log-level=warning --outdir="$out") &&
+  rm -rf "$out" && (cd "$ROOT" && tsc -p src/page && shopt -s globstar &&
+    esbuild src/page/**/*_test.ts --bundle --platform=node --log-level=warning --outdir="$out") &&
     node --test "$out" >"$ROOT/build/page_tests.log" || { cat "$ROOT/build/page_tests.log" >&2 && return 1; }
 }
 
@@ -79,13 +70,8 @@ unit_tests() {
     isolated "${launch[@]}" ctest --test-dir "$dir" -j "$JOBS" --output-on-failure --no-tests=error \
     --output-junit "$reports/ctest.junit" "${@:2}"
   status=$?
-  if ! "$PYTHON" "$ROOT/tools/test_report.py" "$reports" >"$reports/counts"; then
-    record "unit-$preset" 0 1 0
-    return 1
-  fi
-  echo "unit-$preset $(head -n 1 "$reports/counts")" >>"$RESULTS"
-  tail -n +2 "$reports/counts" >>"$RESULTS.skipped"
-  return $status
+  # These tests skip only what no package can provide, such as IPv6.
+  CONCLAVE_NO_SKIPS='' record_report "unit-$preset" "$reports" && return $status
 }
 
 # system_tests TIER: runs one tier of tests/system/schedule.py. Most programs mostly wait, so two run on each core.

@@ -3,8 +3,8 @@
 QUICK_TARGETS=(conclave conclave-sim conclave-etcd chubby_holder quick_tests)
 ALL_TARGETS=(all conclave_planted planted_tests)
 
-LEFT_TO_FULL="Left to ./dev test --full: the unit tests outside of the cell and its three APIs, most system tests, more seeds,
-planted bugs, the fuzzers' saved inputs, packages, instruction budgets and lint."
+LEFT_TO_FULL="Left to ./dev test --full: the unit tests of wire formats, security, the server process, clients, commands and
+add-ons, most system tests, more seeds, planted bugs, the fuzzers' saved inputs, packages, instruction budgets and lint."
 LEFT_TO_LONG="Left to ./dev test --long: clang, sanitizers, fuzzing, all seeds, hunts for rare planted bugs, repeats on other
 engines, latency limits, earlier releases and other systems (docs/internals/testing.md)."
 
@@ -30,7 +30,7 @@ test_quick() {
   build_tests release "${QUICK_TARGETS[@]}" || return 1
   phase "unit tests (quick)" unit_tests release -L quick
   simulations_quick
-  system_tests quick
+  system_tests quick || true  # The failure is recorded, and --full continues.
 }
 
 test_rest() {
@@ -46,13 +46,11 @@ test_rest() {
 }
 
 test_full() {
-  setup_groups full lint || return 1
-  test_quick
-  test_rest
+  setup_groups full lint && test_quick && test_rest
 }
 
 test_unit() {
-  setup_groups full lint || return 1
+  setup_groups test scripts lint || return 1
   structure_checks
   script_tests
   test_programs release
@@ -84,9 +82,10 @@ test_traces() {
 
 # test_programs PRESET [FILTER]: builds and runs the unit test programs whose names match.
 test_programs() {
-  local preset="$1" filter="${2:-}" name
+  local preset="$1" filter="${2:-}" name group=build
   local -a targets=()
-  setup_groups build && configure "$preset" || return 1
+  [[ -z $filter ]] || group="test"
+  setup_groups "$group" && configure "$preset" || return 1
   [[ $preset != coverage ]] || setup_groups coverage || return 1
   [[ $preset != tsan || -n $filter ]] || filter="^($(threaded_tests | paste -sd '|'))$"
   for name in $(test_names "$preset" -R "${filter:-.}"); do
@@ -96,7 +95,8 @@ test_programs() {
       *) targets+=("${name}_test") ;;
     esac
   done
-  ((${#targets[@]})) || die "test: no test program matches '$filter' (there are: $(test_names "$preset" | xargs))"
+  ((${#targets[@]})) || die "test: no test program matches '$filter' (there are: $(test_names "$preset" | xargs)).
+With --debug, each module has its own program. The tests of optional parts need ./dev setup build."
   build_tests "$preset" "${targets[@]}" || return 1
   [[ $preset != coverage ]] || find "$ROOT/build/coverage" -name '*.gcda' -delete
   phase "unit tests ($preset)" unit_tests "$preset" -R "${filter:-.}"
@@ -114,6 +114,7 @@ cmd_test() {
   local preset=release filter=
   case "$*" in
     "") run_tests "$LEFT_TO_FULL"$'\n'"$LEFT_TO_LONG" test_quick ;;
+    -h | --help) usage ;;
     --full | --rest) run_tests "$LEFT_TO_LONG" "test_${1#--}" ;;
     --unit | --sim | --system | --fuzz | --traces) run_tests "" "test_${1#--}" ;;
     --long | "--long "*) cmd_test_long "${@:2}" ;;
@@ -122,7 +123,7 @@ cmd_test() {
         case "$1" in
           --unit) ;;
           --asan | --tsan | --coverage | --debug) preset="${1#--}" ;;
-          --filter) filter="${2:?--filter needs a regular expression}" && shift ;;
+          --filter) filter="${2:-}" && [[ -n $filter ]] && shift || die "test: --filter needs a regular expression" ;;
           --full | --rest | --long | --sim | --system | --fuzz | --traces) die "test: $1 goes with no other option" ;;
           *) die "test: unknown option '$1' (./dev help)" ;;
         esac
