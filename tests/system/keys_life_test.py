@@ -119,6 +119,8 @@ def far_behind() -> None:
             os.kill(cell.replicas[late].pid, signal.SIGSTOP)
             for number in range(700):
                 api.put(b"/large/%d" % (number % 5), bytes([number % 256]) * 60_000)
+            wait_line(cell, "it will need a snapshot", master)  # The master keeps its log for up to 30 seconds.
+            api.put(b"beyond the log")
             os.kill(cell.replicas[late].pid, signal.SIGCONT)
             events += events_through(messages, api.revision())
             wait_line(cell, "receiving a snapshot", late)
