@@ -27,6 +27,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr Duration kPause = Duration::millis(200);  // between the rounds of one that is no service
+// A single run fails if a database does not answer its first round, which includes connecting and logging in.
+constexpr Duration kSingleRunDatabaseTimeout = Duration::seconds(5);
 
 int complain(const chubby::CallError& error) {
   const bool unreachable =
@@ -184,9 +186,11 @@ int recover_transactions(const CellOptions& cell, const TxnRecoverOptions& optio
   databases->push_back(txn::cell_database(**client));  // its own files may have a part
   const auto others = add_cells(cell, options.cells, &*databases);
   if (!others) return refuse(others.error().message, kCellMisused);
-  txn::Recovery recovery(**client, *std::move(databases), {.directory = options.directory, .kept = options.kept});
-  RecoveryText text(cell.json);
   const bool service = options.every > Duration();
+  txn::RecoveryOptions recovery_options{.directory = options.directory, .kept = options.kept};
+  if (!service) recovery_options.answer = kSingleRunDatabaseTimeout;
+  txn::Recovery recovery(**client, *std::move(databases), std::move(recovery_options));
+  RecoveryText text(cell.json);
   const Instant begun = (*client)->core()->now();
   std::optional<std::set<std::string>> waits;  // of those that were there at first
   const auto round = [&]() -> process::Round {

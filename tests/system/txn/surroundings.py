@@ -4,7 +4,9 @@ import contextlib
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
+import threading
 from collections.abc import Callable, Iterator, Sequence
 
 from harness.cases import expect
@@ -94,6 +96,22 @@ def standby(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> No
         commands.good("put", f"/txn/{name}", record("committed", identity))
         left(commands, "one is a copy of the other", *options_of([primary, follower]))
     commands.good("txn", "recover", *options_of([primary]))
+
+
+def slow_database(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> None:
+    """A single recovery run waits for a database that needs two seconds to connect, and reports one that hangs."""
+    server = servers[0]
+    assert server.process
+    resume = threading.Timer(2, server.process.send_signal, [signal.SIGCONT])
+    server.process.send_signal(signal.SIGSTOP)
+    try:
+        left(commands, "a database: ", *server.recovery_options())  # libpq's own timeout may come first.
+    finally:
+        resume.start()
+    try:
+        commands.good("txn", "recover", *server.recovery_options())
+    finally:
+        resume.join()
 
 
 def replica(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> None:
@@ -271,4 +289,4 @@ class PgBouncer:
 
 Case = Callable[[Cell, Commands, list[DatabaseServer]], None]
 CASES: dict[str, Case] = {"standby": standby, "replica": replica, "roles": roles, "service": service, "pooler": pooler,
-                          "not_set_up": not_set_up}
+                          "not_set_up": not_set_up, "slow_database": slow_database}
