@@ -15,8 +15,9 @@ while ((idle < 4)); do
   sleep 0.02
 done"""
 BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
-# These commands report their progress before their result, but only when they are slow.
-WITH_PROGRESS = re.compile(r"conclave (member (add|remove|replace)|backup save) ")
+# `conclave member` and `conclave backup` print these lines only when a step is slow.
+PROGRESS = re.compile(r"^(?:(?:adding \d+|changing|changing the voters|notifying the remaining voters): .*"
+                      r"|[a-z ]+: \d+ of \d+ (?:MiB|nodes))$", re.MULTILINE)
 Step = tuple[str, str]  # a command, and what the page shows of its output
 
 
@@ -116,8 +117,7 @@ class Page:
         for command, shown in typed:
             try:
                 printed = machine.type(command)
-                first = -len(shown.splitlines()) if WITH_PROGRESS.search(command) else 0
-                if shown and shape("\n".join(printed.splitlines()[first:])) != shape(shown):
+                if shown and shape(PROGRESS.sub("", printed)) != shape(PROGRESS.sub("", shown)):
                     raise Failed(f"prints\n{printed}\nand the page shows\n{shown}")
             except Failed as error:
                 raise Failed(f"{self.name}:{block.line}: on {machine.host}: {command}\n{error}") from error
