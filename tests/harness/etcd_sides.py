@@ -14,6 +14,7 @@ import grpc
 
 from harness.cell import HOST, Cell, free_ports, wait_for
 from harness.debian_packages import etcd_program
+from harness.timing import etcd_timeout_line
 
 Json = dict[str, Any]
 DEADLINE_S = 60
@@ -197,6 +198,7 @@ def both_sides() -> Iterator[tuple[Side, Side]]:
         for replica, port in zip(cell.replicas.values(), ports):
             with replica.config.open("a") as config:
                 config.write(f"conclave.etcd.port={port}\nconclave.etcd.url=http://{HOST}:{port}\n")
+                config.write(etcd_timeout_line())
         cell.start()
         url, peer_url = f"http://{HOST}:{theirs}", f"http://{HOST}:{peer}"
         etcd = [etcd_program(), "--data-dir", f"{folder}/etcd", "--listen-client-urls", url,

@@ -20,6 +20,7 @@ from typing import Any
 from harness.cases import Failed, expect, options, run_cases
 from harness.cell import HOST, Cell, Replica, free_ports, wait_for
 from harness.children import child
+from harness.timing import etcd_timeout_line
 
 Json = dict[str, Any]
 Case = Callable[[], str | None]
@@ -148,6 +149,7 @@ class KeysCell(Cell):
         if self.offers:
             with replica.config.open("a") as config:
                 config.write(f"conclave.etcd.port={self.api_ports[replica.number - 1]}\nconclave.etcd.address={HOST}\n")
+                config.write(etcd_timeout_line())
 
     def api(self, number: int = 1) -> Api:
         return Api(self.api_ports[number - 1])

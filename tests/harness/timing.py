@@ -53,3 +53,8 @@ def election_settings() -> dict[str, int]:
 def election_toml() -> str:
     """Returns the election timeouts as lines for the table [consensus] of a TOML file."""
     return "".join(f"{key.rpartition('.')[2]} = {value}\n" for key, value in election_settings().items())
+
+
+def etcd_timeout_line() -> str:
+    """Returns a line for zoo.cfg. On a busy machine, checking a password can take longer than the default timeout."""
+    return "" if is_latency_run() else f"conclave.etcd.request_timeout_ms={SLOWDOWN * 7000}\n"

@@ -16,7 +16,9 @@ from harness.cases import expect, run_chosen
 from harness.cell import HOST, free_ports, wait_for
 from harness.console import SOON_S, ConsoleCell, Page
 from harness.superuser import SUPER_LOGIN
-from harness.timing import STALL_S
+from harness.timing import STALL_S, expect_within
+
+CONSOLE_TIMEOUT_S = 2  # src/server/http/asking.h
 
 
 def asked(path, **keys):
@@ -28,14 +30,19 @@ def names(page, query=""):
 
 
 def login_status(page, user, password, **more):
-    """Logs in. A busy machine may not check a password in time, and then answers 503."""
-    def attempt():
-        status, _, body = page.ask("POST", "/v1/login", {"user": user, "password": password, **more})
-        if status == 200:
-            page.token = json.loads(body)["token"]
-        return status != 503 and status
+    status, _, body = page.ask("POST", "/v1/login", {"user": user, "password": password, **more})
+    if status == 200:
+        page.token = json.loads(body)["token"]
+    return status
 
-    return wait_for(attempt, SOON_S, "an answer to the login", 1)
+
+def expect_wrong_password_refused(page, user):
+    """A wrong password always needs a hash. If that takes longer than the console waits, the answer is 503."""
+    began = time.monotonic()
+    status = login_status(page, user, "wrong", **{"as": "etcd"})
+    taken_s = time.monotonic() - began
+    expect_within(taken_s, CONSOLE_TIMEOUT_S, "the check of a wrong password")
+    expect(status == 401 or (status == 503 and taken_s >= CONSOLE_TIMEOUT_S), f"a wrong password: {status}")
 
 
 def keys():
@@ -76,7 +83,8 @@ def keys():
                 expect(page.refused(path) == 403, f"{path} without a login")
         page.log_in("app", "pw")
         expect(page.refused("/v1/keys") == 403, "a digest login of the same name reads keys")
-        expect(login_status(page, "app", "wrong", **{"as": "etcd"}) == 401, "a wrong password")
+        expect_wrong_password_refused(page, "app")
+        cell.api(number).log_in("app", "pw")  # The replica remembers the password, so further logins need no hash.
         expect(login_status(page, "app", "pw", **{"as": "etcd"}) == 200, "the right password")
         with api.watch(0):
             expect(page.get("/v1/watches")["watches"] == [], "a watch of keys that the user may not read")
