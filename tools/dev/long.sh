@@ -9,7 +9,7 @@ long_simulation() { setup_groups server && build_preset release conclave && run_
 long_plants() { setup_groups build && build_preset release conclave_planted planted_tests && run_tests "" planted_bugs_long; }
 long_engines() { run_tests "" test_system engines; }
 long_latency() { run_tests "" test_system latency; }
-long_slow() { setup_groups full && build_preset release all && run_tests "" slow_cases; }
+long_slow() { setup_groups full && provide_old_releases && build_preset release all && run_tests "" slow_cases; }
 long_traces() { cmd_test --traces; }
 long_fuzz() { cmd_test --fuzz; }
 # Clang's analyzer follows paths through the members of a group only if the path of the group has this word in it.
@@ -54,7 +54,8 @@ long_kubernetes() {
 }
 
 long_patroni() {
-  setup_groups patroni && build_preset release conclave && "$PYTHON" -B -u "$ROOT/tests/system/patroni_test.py"
+  setup_groups patroni && build_preset release conclave && "$PYTHON" -B -u "$ROOT/tests/system/patroni_test.py" &&
+    "$PYTHON" -B -u "$ROOT/tests/system/patroni_test.py" --from-etcd
 }
 
 long_peers() {
