@@ -11,13 +11,13 @@ GOOD = "def test_good(): pass"
 SKIPPED = "import pytest\ndef test_it(): pytest.skip(\"can't find git\")"
 
 
-def run(root, files, **variables):
+def run(root, files, command="run_tests '' phase x python_tests x x", **variables):
     for name, text in files.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text)
     for name in ("tools", "tests"):
         (root / name).symlink_to(ROOT / name)
-    script = "for f in phases results suites test; do . tools/dev/$f.sh; done; run_tests '' phase x python_tests x x"
+    script = f"set -o pipefail; for f in phases results suites test package; do . tools/dev/$f.sh; done; {command}"
     environment = {"PATH": os.environ["PATH"], "ROOT": str(root), "PYTHON": sys.executable, **variables}
     return subprocess.run(["bash", "-c", script], cwd=root, env=environment, capture_output=True, text=True)
 
@@ -40,3 +40,23 @@ def test_results_that_cannot_be_written_end_the_run(tmp_path):
     done = run(tmp_path, {"x/a_test.py": GOOD, "build/results.phase.skipped/file": ""})
     assert (done.returncode, done.stdout) == (1, "")
     assert "chown" in done.stderr
+
+
+@pytest.mark.parametrize("step, closing", [("true", "1 passed, 0 failed"), ("false", "1 passed, 1 failed"),
+                                           ("record b 0 1 0; false", "1 passed, 1 failed")])
+def test_a_step_that_ends_the_run_early_counts_once(tmp_path, step, closing):
+    done = run(tmp_path, {}, f"steps() {{ record a 1 0 0; {step}; }}; run_tests '' steps")
+    assert (done.stdout.splitlines()[-1], done.returncode) == (closing, step != "true")
+
+
+@pytest.mark.parametrize("options, chosen", [("--asan --tsan", ""), ("--filter a --filter b", ""),
+                                             ("--asan --filter 'a|b'", "asan a|b\n")])
+def test_no_option_is_dropped(tmp_path, options, chosen):
+    done = run(tmp_path, {}, f'run_tests() {{ echo "$3 $4"; }}; cmd_test {options}')
+    assert (done.stdout, done.returncode) == (chosen, not chosen)
+
+
+@pytest.mark.parametrize("complaint, status", [("Unit sysinit.target not found.", 0), ("a.service:9: Unknown key", 1)])
+def test_a_wrong_line_in_a_systemd_unit_fails(tmp_path, complaint, status):
+    done = run(tmp_path, {}, f"systemd-analyze() {{ echo {complaint} >&2; return 1; }}; verify_units . a.service")
+    assert done.returncode == status

@@ -39,7 +39,7 @@ make_packages() {
 }
 
 # For `./dev test --full`, without the time that it takes to compress them: they can be made, the configuration is good, a server
-# needs no databases, and systemd understands the units. It also misses what they start after; only lines that name a place in a file count.
+# needs no databases, and systemd understands the units.
 check_packages() {
   local dir="$ROOT/build/package_check" root
   root="$dir/root"
@@ -56,7 +56,13 @@ check_packages() {
   dpkg-deb -x "$dir"/conclave-swarm_*.deb "$root" && "$root/usr/bin/conclave" swarm --version || return 1
   command -v systemd-analyze >/dev/null || { say "systemd is not installed, so the units are not verified" && return 0; }
   dpkg-deb -x "$dir"/conclave-txn_*.deb "$root" || return 1
-  ! systemd-analyze verify --root="$root" conclave{,@a,-agent,-etcd-grpc,-gateway,-txn}.service 2>&1 | grep -E '^[^ ]+:[0-9]+: '
+  verify_units "$root" conclave{,@a,-agent,-etcd-grpc,-gateway,-txn}.service
+}
+
+# verify_units ROOT UNIT...: ROOT lacks the system's own units, so systemd-analyze always fails. Only its complaints about
+# a line of a file count.
+verify_units() {
+  ! grep -E '^[^ ]+:[0-9]+: ' <(systemd-analyze verify --root="$1" "${@:2}" 2>&1)
 }
 
 # The clean Debian is kept in build/debian for the next time.

@@ -10,6 +10,9 @@ start_results() {
 
 record() { printf '%s %d %d %d\n' "$@" >>"$RESULTS" || die "cannot write to $RESULTS"; }
 
+# Makes sure that a run in which a step has failed counts at least one failure.
+count_failure() { if awk '$3 { exit 1 }' "$RESULTS"; then record uncounted-failure 0 1 0; fi; }
+
 # skip NAME REASON: CI has everything that the tests need, so there this is a failure. Always returns 1.
 skip() {
   printf 'skipped %s: %s\n' "$1" "$2" | tee -a "$RESULTS.skipped"
@@ -71,7 +74,7 @@ repeat_system_failures() {
 
 # finish_tests [NOTE]: prints the table, the note and the closing line, and ends with its verdict.
 finish_tests() {
-  if [[ ${PHASE_LINES[*]} == *FAILED* ]] && awk '$3 { exit 1 }' "$RESULTS"; then record uncounted-failure 0 1 0; fi
+  [[ ${PHASE_LINES[*]} != *FAILED* ]] || count_failure
   phase_table
   [[ ! -s $RESULTS.skipped ]] || { echo && cat "$RESULTS.skipped"; }
   printf '\n%-34s %7s %7s %7s\n' tests passed failed skipped

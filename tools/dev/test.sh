@@ -106,7 +106,7 @@ With --debug, each module has its own program. The tests of optional parts need 
 # run_tests NOTE FUNCTION [ARGUMENT...]: runs a function that records results, and prints the summary.
 run_tests() {
   start_results "$2"
-  "${@:2}"
+  "${@:2}" || count_failure
   finish_tests "$1"
 }
 
@@ -122,8 +122,14 @@ cmd_test() {
       while (($#)); do
         case "$1" in
           --unit) ;;
-          --asan | --tsan | --coverage | --debug) preset="${1#--}" ;;
-          --filter) filter="${2:-}" && [[ -n $filter ]] && shift || die "test: --filter needs a regular expression" ;;
+          --asan | --tsan | --coverage | --debug)
+            [[ $preset == release ]] || die "test: --$preset and $1 are separate builds; run one after the other"
+            preset="${1#--}"
+            ;;
+          --filter)
+            [[ -z $filter ]] || die "test: --filter can be given only once; join the expressions with |"
+            filter="${2:-}" && [[ -n $filter ]] && shift || die "test: --filter needs a regular expression"
+            ;;
           --full | --rest | --long | --sim | --system | --fuzz | --traces) die "test: $1 goes with no other option" ;;
           *) die "test: unknown option '$1' (./dev help)" ;;
         esac
