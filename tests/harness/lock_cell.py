@@ -22,7 +22,7 @@ class LockCell(Cell):
     def __init__(self, lock_service: str) -> None:
         self.lock_service = lock_service
         self.signer: Optional[Authority] = None
-        super().__init__(settings=SHORT_LEASES)
+        super().__init__(settings=SHORT_LEASES | {"conclave.chubby.hello_timeout_ms": int(1000 * hang_guard(5))})
 
     def configure(self, replica: Replica) -> None:
         if self.signer is None:

@@ -126,6 +126,7 @@ def users() -> None:
         cell.expect_of(["acl", *options, "/private", "set", "--read", "friends"], 0, "")
         cell.expect_of(["cat", *options, "/private"], 1, "")
         cell.expect_of(["cat", *friend, "/private"], 0, "here")
+        options += ["--timeout", "2m"]  # A password hash can take seconds on a busy machine.
         alice = [*options, "--user", "alice"]
         cell.expect_of(["cat", *alice, "/private"], 0, "here", **known)
         cell.expect_of(["cat", *alice, "/private"], 2, "CONCLAVE_PASSWORD_FILE", CONCLAVE_PASSWORD_FILE="")
