@@ -211,10 +211,6 @@ def pytest_configure_node(node: Any) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    # The programs run in their own sessions, so only `execute` can stop them. SIGHUP stays ignored under nohup.
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        if signal.getsignal(number) == signal.SIG_DFL:
-            signal.signal(number, signal.default_int_handler)
     if config.option.numprocesses and LATENCY in (config.option.tier or ()):
         raise pytest.UsageError("--tier=latency needs an idle machine, and cannot be combined with -n")
     if config.option.numprocesses and config.option.dist != "loadscope":

@@ -2,7 +2,6 @@
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -55,18 +54,6 @@ class ConftestTest(unittest.TestCase):
                    workload="print('10 passed, 2 failed')")
         self.check([], "1 passed, 9 failed",
                    "cleanup::a crash::b crash::c empty hang::all imports silent::all unlisted::a workload::all")
-
-    def test_sigterm_stops_the_running_program(self) -> None:
-        os.mkfifo(self.root / "alive")
-        self.write("RUNS = {}; WITHOUT_CASES = {'x'}",
-                   x="alive = open('alive', 'w', 1); alive.write('started\\n'); time.sleep(60); alive.write('left\\n')")
-        for workers in "0", "1":
-            with subprocess.Popen([sys.executable, "-m", "pytest", "-n", workers], cwd=self.root,
-                                  start_new_session=True) as runner, (self.root / "alive").open() as alive:
-                self.assertEqual(alive.readline(), "started\n")
-                os.killpg(runner.pid, signal.SIGTERM)
-                self.assertEqual(alive.read(), "")
-                self.assertNotEqual(runner.wait(), 0)
 
     def test_only_failed_cases_run_again(self) -> None:
         self.write("RUNS = {'x': [Run(FULL, 60), Run(FULL, 60, only=('a',), engine='raft')]}",
