@@ -33,6 +33,9 @@ WHOLE_PROGRAM = "all"  # This is the name of the only case of a program that doe
 LIST_TIMEOUT_S = 60 * timing.SLOWDOWN
 LISTS = pytest.StashKey[str]()  # The workers share the output of --list through this directory.
 CLEANUP_TIMEOUT_S = 3  # After Ctrl-C, xdist gives a worker five seconds to exit.
+# This prefix kills the program's process group at the end of standard input, and so however pytest exits. A signal
+# handler cannot do that, because xdist may run a worker outside its main thread.
+WATCHDOG = ("sh", "-c", 'exec 3<&0 </dev/null; ({ read -r _ <&3; kill -KILL 0; } &); exec "$@" 3<&-', "sh")
 
 
 @dataclass
@@ -50,10 +53,10 @@ def execute(command: list[str], log: Path, timeout_s: float, **variables: str) -
     """Runs a program, then kills its process group. Returns its output, and how it ended unless it exited with 0."""
     log.parent.mkdir(parents=True, exist_ok=True)
     log.unlink(missing_ok=True)  # Another pytest process may still be using the old file.
-    with log.open("x+", errors="replace") as output:
-        process = subprocess.Popen([PYTHON, "-u", *command], stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                   env=os.environ | {name: value for name, value in variables.items() if value},
-                                   start_new_session=True)
+    environment = os.environ | {name: value for name, value in variables.items() if value}
+    with (log.open("x+", errors="replace") as output,
+          subprocess.Popen([*WATCHDOG, PYTHON, "-u", *command], stdin=subprocess.PIPE, stdout=output, stderr=output,
+                           env=environment, start_new_session=True) as process):
         try:
             code = process.wait(timeout_s)
             ending = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}" if code else ""

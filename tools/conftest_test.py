@@ -2,6 +2,7 @@
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -54,6 +55,18 @@ class ConftestTest(unittest.TestCase):
                    workload="print('10 passed, 2 failed')")
         self.check([], "1 passed, 9 failed",
                    "cleanup::a crash::b crash::c empty hang::all imports silent::all unlisted::a workload::all")
+
+    def test_no_program_or_server_outlives_pytest(self) -> None:
+        os.mkfifo(self.root / "alive")
+        self.write("RUNS = {}; WITHOUT_CASES = {'x'}",
+                   x="import os; os.system('(echo started; sleep 60; echo left) >alive')")
+        for workers, number in ("0", signal.SIGTERM), ("1", signal.SIGKILL):
+            with subprocess.Popen([sys.executable, "-m", "pytest", "-n", workers], cwd=self.root,
+                                  start_new_session=True) as runner, (self.root / "alive").open() as alive:
+                self.assertEqual(alive.readline(), "started\n")
+                os.killpg(runner.pid, number)
+                self.assertEqual(alive.read(), "")
+                self.assertNotEqual(runner.wait(), 0)
 
     def test_only_failed_cases_run_again(self) -> None:
         self.write("RUNS = {'x': [Run(FULL, 60), Run(FULL, 60, only=('a',), engine='raft')]}",
