@@ -28,7 +28,7 @@ struct RecoveryOptions {
   Duration kept = Duration::seconds(3'600);
   // A connection that holds a branch in the way of its end is closed after so long.
   Duration patience = Duration::seconds(3);
-  // A database that does not answer holds up a round for so long, and then none until it has answered.
+  // A round waits this long for a database to answer, and then continues without it.
   Duration answer = Duration::seconds(1);
   // A cell that comes back from a backup is ahead of all that it may have had by 2^22 epochs, which are the upper
   // halves of its generations. An election takes up to 256.
