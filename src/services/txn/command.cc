@@ -65,7 +65,7 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
       ->range(1, 3'600'000);
   command
       ->add_option("--wait", arguments->wait_ms,
-                   "how long to wait for running transactions to commit or abort (default 30s; ignored with --every)")
+                   "how long to wait for running transactions and slow databases (default 30s; ignored with --every)")
       ->unit(settings::kMilliseconds)
       ->range(0, 86'400'000);
   command->add_option("--keep", arguments->keep_s, "how long to keep records of finished commits (default 1h)")

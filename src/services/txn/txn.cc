@@ -28,7 +28,7 @@ namespace {
 
 constexpr Duration kPause = Duration::millis(200);  // between the rounds of one that is no service
 // A single run fails if a database does not answer its first round, which includes connecting and logging in.
-constexpr Duration kSingleRunDatabaseTimeout = Duration::seconds(5);
+constexpr Duration kSingleRunDatabaseTimeoutMin = Duration::seconds(5);
 
 int complain(const chubby::CallError& error) {
   const bool unreachable =
@@ -188,7 +188,7 @@ int recover_transactions(const CellOptions& cell, const TxnRecoverOptions& optio
   if (!others) return refuse(others.error().message, kCellMisused);
   const bool service = options.every > Duration();
   txn::RecoveryOptions recovery_options{.directory = options.directory, .kept = options.kept};
-  if (!service) recovery_options.answer = kSingleRunDatabaseTimeout;
+  if (!service) recovery_options.answer = std::max(options.wait, kSingleRunDatabaseTimeoutMin);
   txn::Recovery recovery(**client, *std::move(databases), std::move(recovery_options));
   RecoveryText text(cell.json);
   const Instant begun = (*client)->core()->now();

@@ -5,6 +5,7 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import threading
 from collections.abc import Callable, Iterator, Sequence
@@ -112,6 +113,13 @@ def slow_database(cell: Cell, commands: Commands, servers: list[DatabaseServer])
         commands.good("txn", "recover", *server.recovery_options())
     finally:
         resume.join()
+
+
+def hung_first_host(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> None:
+    """A single recovery run waits until libpq gives up on the first host and connects to the second."""
+    with socket.create_server((HOST, 0)) as hung:
+        hosts = f"host={HOST},{servers[0].directory} port={hung.getsockname()[1]},5432"
+        commands.good("txn", "recover", "--postgres", f"{hosts} user=bank dbname=postgres connect_timeout=7")
 
 
 def replica(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> None:
@@ -289,4 +297,4 @@ class PgBouncer:
 
 Case = Callable[[Cell, Commands, list[DatabaseServer]], None]
 CASES: dict[str, Case] = {"standby": standby, "replica": replica, "roles": roles, "service": service, "pooler": pooler,
-                          "not_set_up": not_set_up, "slow_database": slow_database}
+                          "not_set_up": not_set_up, "slow_database": slow_database, "hung_first_host": hung_first_host}
