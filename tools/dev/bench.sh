@@ -17,9 +17,9 @@ cmd_bench() {
     setup_groups build && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/$1.py" "${@:2}"
   fi
-  if [[ ${1:-} == tenants ]]; then
+  if [[ ${1:-} == tenants || ${1:-} == locks ]]; then
     setup_groups bench && build_preset release conclave || return 1
-    exec "$PYTHON" "$ROOT/tools/bench/tenants.py" "${@:2}"
+    exec "$PYTHON" "$ROOT/tools/bench/$1.py" "${@:2}"
   fi
   if [[ ${1:-} == swarm ]]; then
     setup_groups bench && build_preset release conclave || return 1
