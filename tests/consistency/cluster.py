@@ -53,6 +53,8 @@ class Service:
 class Cluster:
     """`settings` are lines of conclave.toml as `section.key: value`. Logs and configurations go to `directory`."""
 
+    config_option = "--config"
+
     def __init__(self, network: Network, history: History, directory: pathlib.Path, program: pathlib.Path,
                  settings: dict[str, str], plant: str = "", fake_clocks: bool = False) -> None:
         self.network = network
@@ -134,7 +136,7 @@ class Cluster:
                             "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
         with self._lock:
             self.replicas[machine] = Service(f"machine-{machine}", machine, program or self.program,
-                                             ["server", "--config", str(self.config(machine))], environment)
+                                             ["server", self.config_option, str(self.config(machine))], environment)
 
     def configure(self, machine: int, members: dict[int, int]) -> None:
         tables = ", ".join(f'{{id = {number}, peer = "{address(at)}:{PEER_PORT}", '
