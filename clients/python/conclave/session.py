@@ -54,12 +54,16 @@ class Session:
     users        "user:password" whose rights the session has
     credentials  of the channel, e.g. grpc.ssl_channel_credentials(...); None: not encrypted
     on_state     is told each new State, on a thread of its own: it may block and may call the session
+    ttl_s        the session's lease, within the limits of the cell; None: the cell chooses
 
     Methods may be called from any thread. They block in jeopardy, and raise SessionExpired after the end.
     """
 
     def __init__(self, target: str, users: List[str] = (), credentials: Optional[grpc.ChannelCredentials] = None,
-                 on_state: Optional[Callable[[State], None]] = None, timeout_s: float = BEGIN_DEADLINE_S):
+                 on_state: Optional[Callable[[State], None]] = None, timeout_s: float = BEGIN_DEADLINE_S,
+                 ttl_s: Optional[float] = None):
+        if ttl_s is not None and not 0.001 <= ttl_s <= 86400:
+            raise ValueError(f"ttl_s must be a positive number of seconds, at most a day, not {ttl_s}")
         if credentials is None:
             self._channel = grpc.insecure_channel(target, CHANNEL_OPTIONS)
         else:
@@ -85,7 +89,8 @@ class Session:
         self._groups: "weakref.WeakSet[Group]" = weakref.WeakSet()
         self._callbacks: "queue.SimpleQueue[Optional[Callable[[], None]]]" = queue.SimpleQueue()
         self._owner = os.getpid()
-        begin = pb.Begin(credentials=[pb.Credential(scheme="digest", secret=user.encode()) for user in users])
+        begin = pb.Begin(credentials=[pb.Credential(scheme="digest", secret=user.encode()) for user in users],
+                         ttl_ms=round(1000 * (ttl_s or 0)))
         try:
             self._open(begin, timeout_s)
         except BaseException:

@@ -203,6 +203,8 @@ namespace conclave::plant {
     "a new master changes what clients of the former one may have cached (H3)", "files")                               \
   X(nobody_follows_who_gives_up, "", "frontend/chubby/locks/lock_queue.cc",                                            \
     "who waits for a lock behind one that gives up waits until it changes hands (Q3)", "locks")                        \
+  X(members_not_learned, "", "client/chubby/session/locator.cc",                                                       \
+    "a lock client with one address does not find the other members when that replica fails", "liveness")              \
   X(jeopardy_not_noticed, "", "client/chubby/session/session.cc",                                                      \
     "a client goes on as if its lease had not ended (CH-71)", "files")                                                 \
   X(overtaken_reply_cached, "", "client/chubby/session/session_messages.cc",                                           \

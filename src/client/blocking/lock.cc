@@ -109,6 +109,10 @@ bool Lock::lost() const {
   return state_ == nullptr || state_->gone();
 }
 
+bool Lock::safe() const {
+  return !lost() && handle_.core_->safe() && !lost();
+}
+
 bool Lock::wait_lost(Duration at_most) const {
   return state_ == nullptr || state_->wait_gone(at_most);
 }

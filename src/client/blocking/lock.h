@@ -5,7 +5,7 @@
 //   while (!lock->lost()) work(lock->sequencer());    // every server that is asked to change something checks it
 //
 // The sequencer gives the protection: lost() is true as early as this process can know, which is too late for one that
-// was stopped for long. In jeopardy (Client::on_session) a lock may already be lost.
+// was stopped for long. In jeopardy a lock may already be lost, and safe() is false.
 #pragma once
 
 #include <functional>
@@ -52,6 +52,9 @@ class [[nodiscard("the lock is released when this object is destroyed")]] Lock {
   uint64_t generation() const { return acquired_.generation; }
   // Lost or released.
   bool lost() const;
+  // Returns false as soon as another client may have the lock, which includes jeopardy. Work that is not fenced pauses
+  // while this is false.
+  bool safe() const;
   // Waits at most so long until it is lost, or released by another thread; tells whether it is.
   bool wait_lost(Duration at_most) const;
   // Releases it, and waits until it is free; if that fails it is free as soon as the master hears of it. Fails with

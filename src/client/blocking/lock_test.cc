@@ -72,9 +72,11 @@ TEST_F(LockTest, A_lock_whose_file_is_removed_is_lost) {
 TEST_F(LockTest, CH_73_A_lock_of_an_expired_session_is_lost) {
   const Lock lock = Lock::acquire(*a, "/lock").value();
   std::thread waits([&] { EXPECT_TRUE(lock.wait_lost(Duration::seconds(60))); });
+  EXPECT_TRUE(lock.safe());
   on_loop([&] { fake_a->jeopardize(); });
   settle();
   EXPECT_FALSE(lock.lost());
+  EXPECT_FALSE(lock.safe());
   on_loop([&] { fake_a->expire(); });
   waits.join();
   const Lock theirs = Lock::acquire(*b, "/lock", {.wait = false}).value();

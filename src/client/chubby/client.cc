@@ -232,8 +232,8 @@ void Client::tell(SessionEvent event) {
   });
 }
 
-void Client::tell(HandleId handle, EventKind kind, const std::string& child) {
-  later([this, event = Event{.handle = handle, .kind = kind, .child = child}] {
+void Client::tell(HandleId handle, EventKind kind, const std::string& child, bool evicted) {
+  later([this, event = Event{.handle = handle, .kind = kind, .child = child, .evicted = evicted}] {
     const Handle* const found = handles_.find(event.handle);
     if (found == nullptr || !found->on_event) return;
     const EventFunction listener = found->on_event;  // the handle may be closed by it
@@ -291,7 +291,7 @@ void Client::on_event(const wire::Event& event) {
     return;
   }
   const EventKind kind = kind_of(event.kind());
-  if (kind == EventKind::handle_invalid) return lose_handle(*remote);
+  if (kind == EventKind::handle_invalid) return lose_handle(*remote, event.evicted());
   const uint32_t bit = bit_of(kind);
   for (const HandleId user : remote->users) {
     if ((handles_.find(user)->events & bit) != 0) tell(user, kind, event.child());
@@ -308,12 +308,12 @@ void Client::on_fail_over() {
   }
 }
 
-void Client::lose_handle(Remote& remote) {
+void Client::lose_handle(Remote& remote, bool evicted) {
   if (remote.invalid) return;
   remote.invalid = true;
   remote.lock.reset();
   cache_.drop(remote.path());
-  for (const HandleId user : remote.users) tell(user, EventKind::handle_invalid, {});
+  for (const HandleId user : remote.users) tell(user, EventKind::handle_invalid, {}, evicted);
   if (remote.users.empty() && !remote.closing) close_remote(remote, nullptr);
 }
 

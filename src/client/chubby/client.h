@@ -73,12 +73,19 @@ class Client final : public LockService, SessionUser {
   // For operators; not for programs that only lock.
   CallId list_locks(Completion<std::vector<LockInfo>> done);
   CallId list_sessions(Completion<std::vector<SessionInfo>> done);
+  // Takes the lock of this generation away from its holders, through a handle with Mode::change_acl. Repeat the call
+  // while it fails with lock_held.
+  CallId evict(HandleId handle, uint64_t generation, Completion<void> done);
 
   SessionId session() const { return session_.id(); }
   uint64_t epoch() const { return session_.epoch(); }
   const std::string& cell() const { return session_.cell(); }
   // Until when the session is safe without another word from the master, by our clock.
   Instant lease_end() const { return session_.lease_end(); }
+  // The length of the lease that the cell has granted.
+  Duration ttl() const { return session_.ttl(); }
+  // Returns whether nothing has listened at any address so far.
+  bool finds_no_listener() const { return session_.finds_no_listener(); }
   // The replica connected to, or tried last.
   const env::Address& replica() const { return session_.replica(); }
   // Why the last attempt or connection ended; empty before the first.
@@ -140,9 +147,10 @@ class Client final : public LockService, SessionUser {
   void on_event(const wire::Event& event) override;
   void on_fail_over() override;
   bool has_open_handles() const override { return handles_.any_open(); }
+  bool holds_lock() const override;
   void tell(SessionEvent event);
-  void tell(HandleId handle, EventKind kind, const std::string& child);
-  void lose_handle(Remote& remote);
+  void tell(HandleId handle, EventKind kind, const std::string& child, bool evicted = false);
+  void lose_handle(Remote& remote, bool evicted = false);
 
   env::Executor& executor_;
   const Options options_;

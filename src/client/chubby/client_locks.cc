@@ -1,4 +1,6 @@
 // Locks and sequencers (CH-50, CH-61).
+#include <algorithm>
+
 #include "client/chubby/client.h"
 
 namespace conclave::chubby {
@@ -70,6 +72,10 @@ void Client::on_acquired(const std::shared_ptr<Acquisition>& acquisition, uint64
   const Acquired acquired{.sequencer = answer.reply->acquired().sequencer(),
                           .generation = answer.reply->acquired().generation()};
   Remote* const holder = handles_.remote(remote);
+  // The event of an eviction or a deletion can overtake the reply.
+  if (holder != nullptr && holder->invalid) {
+    return complete<Acquired>(std::move(acquisition->done), failed(CallCode::handle_invalid));
+  }
   if (holder != nullptr) holder->lock = {.mode = acquisition->mode, .acquired = acquired};
   complete<Acquired>(std::move(acquisition->done), acquired);
 }
@@ -126,6 +132,31 @@ void Client::send_release(Remote& remote, Completion<void> done) {
     if (Remote* const released = handles_.remote(number)) released->letting_go = false;
     return Outcome<void>();
   });
+}
+
+bool Client::holds_lock() const {
+  return std::ranges::any_of(handles_.remotes(), [](const auto& entry) { return entry.second.lock.has_value(); });
+}
+
+CallId Client::evict(HandleId handle, uint64_t generation, Completion<void> done) {
+  const CallId id = begin();
+  use(id, handle, wire::MODE_CHANGE_ACL, [this, generation, done = std::move(done)](const Outcome<Use>& at) mutable {
+    if (!at) return complete<void>(std::move(done), std::unexpected(at.error()));
+    Call call = call_on(*at);
+    call.message.mutable_evict()->set_handle(call.remote);
+    call.message.mutable_evict()->set_generation(generation);
+    call.done = [this, done = std::move(done)](const Answer& answer) mutable {
+      Outcome<void> outcome;
+      if (answer.error) outcome = std::unexpected(*answer.error);
+      // Only a master that does not know the call finds fault with its arguments.
+      if (answer.error && answer.error->code == CallCode::bad_argument) {
+        outcome = failed(CallCode::not_supported, "the master runs an older release, which cannot evict lock holders");
+      }
+      complete<void>(std::move(done), std::move(outcome));
+    };
+    session_.submit(std::move(call));
+  });
+  return id;
 }
 
 Outcome<std::string> Client::get_sequencer(HandleId handle) const {

@@ -69,6 +69,7 @@ class HandleTable {
   // Nobody uses it: keeps it for the next Open. Returns one that must be closed for it, or itself.
   std::optional<uint64_t> park(const Remote& remote);
   std::map<uint64_t, Remote>& remotes() { return remotes_; }
+  const std::map<uint64_t, Remote>& remotes() const { return remotes_; }
 
   // --- of the application
   HandleId attach(Remote& remote, uint32_t mode, uint32_t events, EventFunction on_event);

@@ -19,8 +19,16 @@ struct Credential {
   Bytes secret;        // "user:password"
 };
 
+// What clients have learned about their cell.
+struct KnownMembers {
+  uint64_t cell_uid = 0;  // 0: nothing is known
+  std::vector<env::Address> addresses = {};
+  bool relayed = false;  // they were learned through a proxy
+};
+
 struct Options {
   // At least one. A name may stand for several: all of its addresses in DNS are tried, and looked up anew each time.
+  // The client learns the other members from the cell.
   std::vector<env::Address> replicas = {};
   std::string cell = {};  // as the program was told; empty: whichever answers
   std::vector<Credential> credentials = {};
@@ -43,6 +51,11 @@ struct Options {
   // While no replica has ever answered, a call waits no longer than this instead of the grace period: the addresses may
   // be wrong.
   Duration first_contact = Duration::seconds(8);
+  // The session's lease: how long its locks outlive this program if it fails. 0: the cell chooses. The cell refuses a
+  // value outside its limits, and a master of release 0.2.0 or earlier ignores it.
+  Duration ttl = {};
+  // Lets the clients of one cell on one loop share what they learn. Null: this client learns for itself.
+  std::shared_ptr<KnownMembers> members = nullptr;
 };
 
 struct Figures {

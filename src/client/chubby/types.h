@@ -98,7 +98,8 @@ std::string_view to_string(EventKind kind);
 struct Event {
   HandleId handle;
   EventKind kind = EventKind::contents_changed;
-  std::string child;  // its name, of the three kinds that tell of one
+  std::string child;     // its name, of the three kinds that tell of one
+  bool evicted = false;  // with handle_invalid: an operator takes the lock away, so stop working and close the handle
 };
 using EventFunction = std::function<void(const Event&)>;
 

@@ -124,6 +124,8 @@ bool Connection::on_frame(BytesView frame, Budget& budget) {
   } else {
     stream_->keep();
     const uint64_t takes = message->hello().frame_bytes_max();
+    learns_members_ = message->hello().learns_members();
+    chose_lease_ = message->hello().lease_ms() != 0;
     plain_ = !stream_->encrypted();
     const size_t most = wire::kServerFrameBytesMax - (route_.direct() ? 0 : wire::kEnvelopeBytesMax);
     if (takes != 0) frame_bytes_max_ = std::clamp<uint64_t>(takes, kRefusalBytesMax, most);

@@ -61,6 +61,12 @@ class Connection final : public ClientLink, private env::StreamHandler, private 
   uint64_t term() const { return term_; }
   void set_term(uint64_t term) { term_ = term; }
   Route route() const { return route_; }
+  // These two repeat what the client said in its Hello.
+  bool learns_members() const { return learns_members_; }
+  bool chose_lease() const { return chose_lease_; }
+  // The version of the member list that the client has.
+  uint32_t members_version() const { return members_version_; }
+  void set_members_version(uint32_t version) { members_version_ = version; }
   // It is a proxy's: `taker` gets all further messages, and the server looks after what is unsent.
   void relay_to(FrameTaker* taker);
   size_t unsent_bytes() const { return stream_->unsent_bytes(); }
@@ -93,6 +99,9 @@ class Connection final : public ClientLink, private env::StreamHandler, private 
   size_t frame_bytes_max_ = wire::kUnaskedFrameBytesMax;
   SessionId session_;  // 0: none yet
   SessionId claimed_;
+  uint32_t members_version_ = 0;
+  bool learns_members_ = false;
+  bool chose_lease_ = false;
   bool greeted_ = false;
   bool plain_ = false;
   bool finishing_ = false;  // nothing more is read

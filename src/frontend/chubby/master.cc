@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "frontend/chubby/login/session_password.h"
 #include "state/tree/path.h"
 
 namespace conclave::frontend::chubby {
@@ -55,7 +56,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
 // Everything of earlier masters is known: takes over, from step 3 on (CH-77).
 env::Progress Master::take_over(Budget& budget) {
   constexpr size_t kPage = 64;
-  for (size_t found = kPage; found == kPage; budget.spend(found * cost::kUpdate)) {
+  for (size_t found = kPage; found == kPage; budget.spend(found * 2 * cost::kUpdate)) {
     if (budget.is_spent()) return env::Progress::more;
     const std::vector<state::SessionView> page = replica_.state().sessions_after(last_taken_over_, kPage);
     found = page.size();
@@ -65,7 +66,7 @@ env::Progress Master::take_over(Budget& budget) {
       sessions_[known.id] = {
           .lease = Duration::millis(known.timeout_ms), .identities = {}, .tenancy = new_tenancy(/*resumed=*/true)};
       leases_.take_over(known.id);
-      gate_.take_over(known.id);
+      if (!has_no_cache_mark(replica_.state().cell_secret(), known.id, known.password)) gate_.take_over(known.id);
     }
   }
   ready_ = true;
@@ -86,11 +87,13 @@ std::shared_ptr<tenants::Tenancy> Master::new_tenancy(bool resumed) const {
 
 void Master::attach(SessionId id, ClientLink* link, state::Identities identities, Route route) {
   Session& session = sessions_[id];
-  session = {.lease = Duration::millis(replica_.state().session(id)->timeout_ms),
+  const auto known = replica_.state().session(id);
+  session = {.lease = Duration::millis(known->timeout_ms),
              .identities = std::move(identities),
              .link = link,
              .route = route,
-             .tenancy = session.tenancy != nullptr ? session.tenancy : new_tenancy(/*resumed=*/false)};
+             .tenancy = session.tenancy != nullptr ? session.tenancy : new_tenancy(/*resumed=*/false),
+             .may_cache = !has_no_cache_mark(replica_.state().cell_secret(), id, known->password)};
   proxies_.attached(id, route);
   leases_.connected(id);
   steps_.reach(FailOverStep::keep_alives);
@@ -126,7 +129,7 @@ void Master::on_keep_alive(SessionId id, const wire::KeepAlive& keep_alive) {
   gate_.acted_on(id, acted_on->dropped, acted_on->fail_over);
   const Route route = sessions_.at(id).route;
   if (acted_on->fail_over) proxies_.release(id, route);
-  if (route.direct()) leases_.wait(id, keep_alive.number());
+  if (route.direct()) leases_.wait(id, keep_alive);
 }
 
 void Master::on_lease_request(SessionId id, uint64_t number, Leases::Answer answer) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "wire/chubby/relay.h"
 
 namespace conclave::frontend::chubby {
 
@@ -28,6 +29,16 @@ bool ProxyLinks::disconnect_clients(Proxies* proxies, Budget& budget) {
 
 void ProxyLinks::finish_all() {
   for (const auto& [number, proxy] : open_) proxy.link->finish();
+}
+
+void ProxyLinks::update_members(MemberList& members) {
+  for (const auto& [number, proxy] : open_) {
+    const auto update = members.update_for(*proxy.link);
+    if (!update) continue;
+    wire::FromMaster message;
+    message.mutable_relayed()->set_frame(wire::frame_of(*update));
+    proxy.link->send(wire::frame_of(message));
+  }
 }
 
 // Silence is counted in ticks: a pause of this process is no fault of the proxy.

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "frontend/chubby/connection.h"
+#include "frontend/chubby/member_list.h"
 #include "frontend/chubby/proxies/relay.h"
 #include "frontend/chubby/settings.h"
 
@@ -26,6 +27,8 @@ class ProxyLinks {
   void finish_all();
   // Closes the connections of proxies that are silent or do not read. Call it once in every `tick`.
   void on_tick(Duration tick, const Settings& settings);
+  // Sends the members to the proxies whose list is outdated.
+  void update_members(MemberList& members);
 
  private:
   struct Open {

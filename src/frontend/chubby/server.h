@@ -18,6 +18,7 @@
 #include "env/network.h"
 #include "frontend/chubby/connection.h"
 #include "frontend/chubby/master.h"
+#include "frontend/chubby/member_list.h"
 #include "frontend/chubby/proxy_links.h"
 #include "frontend/chubby/settings.h"
 #include "replica/replica_port.h"
@@ -74,6 +75,8 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
     Bytes password;     // of the session
     state::Identities who;
     std::string user;  // of the cell, with a mark that changes with the password; empty: none
+    Duration lease;    // for a new session; 0: the cell chooses
+    bool no_cache = false;
   };
   void answer_hello(Connection* connection, const wire::Hello& hello);
   void answer_proxy(Connection* connection, const wire::Hello& hello);
@@ -113,6 +116,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   uint64_t term_ = 0;                       // counts the changes of mastership
   std::optional<uint64_t> next_dismissed_;  // connections from this number on may be those of a former master
   size_t plain_connections_ = 0;
+  MemberList members_{clock_, replica_};
   login::PasswordChecks passwords_;
   Unsettled unsettled_;
   std::unique_ptr<Master> master_;  // null: this replica is not

@@ -75,6 +75,7 @@ struct Session {
   ClientLink* link = nullptr;                           // null: not connected
   Route route = {};                                     // of `link`
   std::shared_ptr<tenants::Tenancy> tenancy = nullptr;  // null: the server has no tenants
+  bool may_cache = true;                                // known once the client is connected
 };
 
 // Those of one mastership. Only Master changes them.

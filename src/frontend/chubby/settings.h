@@ -48,7 +48,8 @@ struct Settings {
   std::string cell = "conclave";
 
   Duration lease = Duration::seconds(12);           // of a session that opens while there are few (CH-68)
-  Duration lease_max = Duration::seconds(60);       // if there are many
+  Duration lease_min = Duration::seconds(1);        // if the client chooses
+  Duration lease_max = Duration::seconds(60);       // if the client chooses, or there are many
   size_t lease_sessions = 5'000;                    // these are few
   Duration offer = Duration::seconds(5);            // a waiter that is offered a lock takes it within this
   Duration unopened_grace = Duration::seconds(60);  // for clients to say what they have open (CH-77, step 9)
@@ -60,13 +61,15 @@ struct Settings {
   // As that of frontend/zookeeper/settings.h.
   std::function<void(SessionId session, std::string client, std::string_view why)> connection_ended;
 
+  Duration shortest_lease() const { return std::min(lease, lease_min); }
+  Duration longest_lease() const { return std::max(lease, lease_max); }
   // The lease of a session that opens beside this many others, for its whole life. Longer in proportion beyond
   // `lease_sessions`, so that twice the sessions do not send twice the KeepAlives (CH-68, CH-89).
   Duration lease_beside(size_t sessions) const {
     const size_t loaded = std::max(sessions, lease_sessions);
     const auto proportional = Duration::micros(static_cast<int64_t>(
         static_cast<double>(lease.us) * static_cast<double>(loaded) / static_cast<double>(lease_sessions)));
-    return std::clamp(proportional, lease, std::max(lease, lease_max));
+    return std::clamp(proportional, lease, longest_lease());
   }
 };
 

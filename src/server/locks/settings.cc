@@ -19,12 +19,15 @@ std::vector<settings::Setting> chubby_section(LocksSettings& s) {
        "is off. The port is combined with the host of each member's peer address.",
        0, 65'535},
       {"chubby.lease_ms", "", &s.options.lease, "ms",
-       "How long a client's session, locks and cache stay valid after the client last heard from the master. A failed "
-       "client's session expires after this time.",
+       "Session lease of clients that do not choose one. A failed client's session expires and its locks are released "
+       "after this time.",
        1'000, 600'000},
+      {"chubby.lease_min_ms", "", &s.options.lease_min, "ms",
+       "Shortest session lease that a client may choose (`--ttl`). The value of `lease_ms` is always allowed.", 1'000,
+       600'000},
       {"chubby.lease_max_ms", "", &s.options.lease_max, "ms",
-       "Maximum session lease when there are more than `lease_sessions` sessions. A lease is never shorter than "
-       "`lease_ms`.",
+       "Longest session lease that a client may choose, or gets when there are more than `lease_sessions` sessions. "
+       "The value of `lease_ms` is always allowed.",
        1'000, 600'000},
       {"chubby.lease_sessions", "", &s.options.lease_sessions, "sessions",
        "Session count above which new sessions get proportionally longer leases for their lifetime.", 1, kMany},

@@ -10,6 +10,7 @@
 #include "os/world.h"
 #include "process/process.h"
 #include "services/gateway/core/client_session.h"
+#include "services/gateway/core/member_watch.h"
 #include "services/gateway/grpc_server.h"
 
 namespace conclave::cli {
@@ -33,6 +34,7 @@ chubby::Options client_options(const GatewayProgram& program) {
   out.idle_end = Duration();  // the gateway says when a session is over
   out.cache_entries_max = kCacheEntriesMax;
   out.cache_bytes_max = kCacheBytesMax;
+  out.members = std::make_shared<chubby::KnownMembers>();
   return out;
 }
 
@@ -50,10 +52,12 @@ Result<> run_gateway(const GatewayProgram& program) {
     if (!encryption) return fail(encryption.error().kind, "TLS to the cell: " + encryption.error().message);
     options.encryption = *std::move(encryption);
   }
+  gateway::MemberWatch member_watch(env, options);
   gateway::Gateway gateway(
       env.clock, env.executor, env.entropy,
-      [&](std::vector<chubby::Credential> credentials) {
+      [&](std::vector<chubby::Credential> credentials, Duration ttl) {
         chubby::Options with = options;
+        with.ttl = ttl;
         with.credentials = std::move(credentials);
         return std::make_unique<gateway::ClientSession>(env.clock, env.executor, env.network, env.entropy,
                                                         std::move(with));

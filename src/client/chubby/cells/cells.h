@@ -37,7 +37,7 @@ class Cells final : public LockService {
   // Makes the client of one cell; again for each new session.
   using Connect = std::function<std::unique_ptr<LockService>(size_t cell)>;
 
-  // `options` hold for each cell, except `replicas` and `cell`. REQUIRES: at least one cell; no name twice.
+  // `options` hold for each cell, except `replicas`, `cell` and `members`. REQUIRES: at least one cell; no name twice.
   Cells(const env::Clock& clock, env::Executor& executor, env::Network& network, env::Entropy& entropy,
         const std::vector<CellReplicas>& cells, const Options& options);
   // Over any services, for tests.
@@ -93,6 +93,8 @@ class Cells final : public LockService {
   Client& slowest();
   // For operators. REQUIRES: the same; the list has this cell.
   Client& client_of(std::string_view cell);
+  // Returns the client whose lease ends first. REQUIRES: not made for tests.
+  Client& first_to_expire();
 
  private:
   // One session with each cell.

@@ -25,8 +25,10 @@ std::vector<std::string> names_of_cells(const std::vector<CellReplicas>& cells) 
 Cells::Cells(const env::Clock& clock, env::Executor& executor, env::Network& network, env::Entropy& entropy,
              const std::vector<CellReplicas>& cells, const Options& options)
     : Cells(executor, entropy, names_of_cells(cells),
-            [&clock, &executor, &network, &entropy, cells, options](size_t cell) {
+            [&clock, &executor, &network, &entropy, cells, options,
+             members = std::make_shared<std::vector<KnownMembers>>(cells.size())](size_t cell) {
               Options own = options;
+              own.members = {members, &(*members)[cell]};
               own.cell = cells[cell].name;
               own.replicas = cells[cell].replicas;
               return std::make_unique<Client>(clock, executor, network, entropy, std::move(own));
@@ -87,6 +89,15 @@ Client& Cells::slowest() {
 Client& Cells::client_of(std::string_view cell) {
   const auto position = static_cast<size_t>(std::ranges::find(names_, cell) - names_.begin());
   return dynamic_cast<Client&>(*sessions_.back().services.at(position));
+}
+
+Client& Cells::first_to_expire() {
+  const auto end_of = [](const std::unique_ptr<LockService>& service) {
+    const SessionState state = service->session_state();
+    const bool has_none = state == SessionState::none || state == SessionState::opening;
+    return has_none ? Instant{INT64_MAX} : dynamic_cast<const Client&>(*service).lease_end();
+  };
+  return dynamic_cast<Client&>(**std::ranges::min_element(sessions_.back().services, {}, end_of));
 }
 
 void Cells::review() {

@@ -8,6 +8,7 @@ namespace conclave::chubby {
 namespace {
 
 constexpr int64_t kPatienceGrowthMax = 4;  // times Options::connect_timeout
+constexpr Duration kPatienceMin = Duration::millis(100);
 
 }  // namespace
 
@@ -20,7 +21,7 @@ Dialling::Dialling(const env::Clock& clock, env::Executor& executor, env::Networ
       random_(random),
       user_(user),
       figures_(figures),
-      locator_(options.replicas, random.u64()),
+      locator_(options.replicas, random.u64(), options.members),
       patience_(options.connect_timeout),
       timer_(executor) {}
 
@@ -37,10 +38,12 @@ void Dialling::connect() {
     user_.check_time();
     if (attempt != attempt_) return;
     // A session is opened through the log, which may be slow.
-    if (link_ != nullptr) patience_ = std::min(patience_ * 2, options_.connect_timeout * kPatienceGrowthMax);
+    const Duration most = options_.connect_timeout * (link_ != nullptr ? kPatienceGrowthMax : 1);
+    patience_ = std::max(patience_, std::min(patience_ * 2, most));
+    locator_.timed_out();
     go_on("no answer to Hello");
   });
-  network_.resolve(locator_.next(), options_.connect_timeout,
+  network_.resolve(locator_.next(user_.holds_lock()), options_.connect_timeout,
                    alive_.guard([this, attempt](Result<std::vector<env::Address>> found) {
                      if (attempt != attempt_) return;
                      if (!found) return go_on(found.error().message);
@@ -66,7 +69,11 @@ void Dialling::connect_to_candidate() {
 }
 
 void Dialling::on_stream(Result<std::unique_ptr<env::Stream>> stream) {
-  if (!stream) return go_on(stream.error().message);
+  if (!stream) {
+    if (stream.error().kind == ErrorKind::timed_out) locator_.timed_out();
+    if (stream.error().kind == ErrorKind::not_found) ++no_listeners_;
+    return go_on(stream.error().message);
+  }
   if (options_.encryption != nullptr) {
     // Its certificate is for the name that we know it by, not for the address that this has now.
     stream = options_.encryption->encrypt(*std::move(stream), locator_.last().host, clock_, executor_);
@@ -76,14 +83,17 @@ void Dialling::on_stream(Result<std::unique_ptr<env::Stream>> stream) {
   user_.on_connected();
 }
 
-void Dialling::welcomed() {
+void Dialling::welcomed(Duration lease) {
   timer_.cancel();
-  patience_ = options_.connect_timeout;
+  patience_ = std::min(options_.connect_timeout, std::max(lease / 6, kPatienceMin));
 }
 
 void Dialling::go_on(const std::string& reason, Refusal refusal) {
-  refused_ = refusal == Refusal::none ? 0 : refused_ + 1;
-  refused_for_good_ = refusal == Refusal::for_good ? refused_for_good_ + 1 : 0;
+  ++failures_;
+  if (locator_.is_configured(locator_.last()) || locator_.cell_uid() == 0) {
+    refused_ = refusal == Refusal::none ? 0 : refused_ + 1;
+    refused_for_good_ = refusal == Refusal::for_good ? refused_for_good_ + 1 : 0;
+  }
   note_failure(reason);
   drop_link();
   start();

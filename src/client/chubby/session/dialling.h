@@ -26,6 +26,8 @@ class DiallingUser : public LinkUser {
   virtual void check_time() = 0;
   // There is a link: time for Hello.
   virtual void on_connected() = 0;
+  // A client that holds a lock bypasses a failed proxy. Others wait for it, so that they do not overload the master.
+  virtual bool holds_lock() const { return false; }
 
  protected:
   ~DiallingUser() = default;
@@ -43,8 +45,8 @@ class Dialling {
   // The connection, or the attempt at one, is over; the next one follows. `refusal`: of the one who took it.
   void go_on(const std::string& reason, Refusal refusal = Refusal::none);
   void stop();
-  // Hello was answered, by the master.
-  void welcomed();
+  // Hello was answered, by the master. A short `lease` shortens the timeouts of the next search.
+  void welcomed(Duration lease);
 
   // Null between connections.
   Link* link() const { return link_.get(); }
@@ -56,6 +58,8 @@ class Dialling {
   const std::string& last_failure() const { return last_failure_; }
   // Whether all replicas refused the last attempt, and how.
   Refusal refusal() const;
+  // Returns whether nothing has listened at any address so far.
+  bool finds_no_listener() const { return failures_ > 0 && failures_ == no_listeners_; }
   // Somebody took our Hello and neither answered nor hung up: a replica that has much to do.
   bool met_silence() const { return patience_ > options_.connect_timeout; }
 
@@ -81,6 +85,8 @@ class Dialling {
   std::string last_failure_;
   size_t refused_ = 0;           // in a row
   size_t refused_for_good_ = 0;  // likewise
+  uint64_t failures_ = 0;
+  uint64_t no_listeners_ = 0;
   Alive alive_;
 };
 

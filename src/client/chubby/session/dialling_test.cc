@@ -36,7 +36,7 @@ TEST_F(DiallingTest, OneReplicaAfterTheOther) {
   ASSERT_TRUE(world.run_until([&] { return connected == 1; }, Duration::seconds(1)));
   const env::Address first = dialling.replica();
   EXPECT_EQ(dialling.link()->peer(), first);
-  dialling.welcomed();
+  dialling.welcomed(ScriptedReplica::kLease);
   world.run_for(Duration::seconds(10));
   EXPECT_EQ(connected, 1);
   dialling.go_on("enough of it");

@@ -4,16 +4,17 @@
 #include <fmt/format.h>
 
 #include "base/probe.h"
+#include "wire/chubby/keep_alive.h"
 
 namespace conclave::chubby {
 namespace {
 
 constexpr uint64_t kLeaseUsMax = 3'600'000'000;  // longer than any lease: a length that somebody made up
 
-// The master answers after two thirds of a lease. A KeepAlive without an answer after three quarters is lost: the local
-// lease, which began with an earlier one, still runs for about a quarter (K2).
-constexpr Duration overdue_after(Duration lease) {
-  return lease * 3 / 4;
+// After this time a KeepAlive counts as lost (K2). The client then has three eighths of a strict lease left to find the
+// next master, or a quarter of any other lease.
+constexpr Duration overdue_after(Duration lease, bool strict) {
+  return wire::keep_alive_hold(lease, strict) + lease / (strict ? 8 : 12);
 }
 // Datagrams ask for a lease when so much of the one that runs is left, and again after each such pause. While the
 // stream works its answers come earlier.
@@ -44,8 +45,9 @@ KeepAlives::KeepAlives(const env::Clock& clock, env::Executor& executor, env::Ne
       datagrams_(clock, network, [this](Instant sent, const wire::LeaseAnswer& answer) { on_datagram(sent, answer); }),
       datagram_timer_(executor) {}
 
-void KeepAlives::start(Link& link, SessionId session, BytesView password, uint64_t epoch, Duration lease) {
+void KeepAlives::start(Link& link, SessionId session, BytesView password, uint64_t epoch, Duration lease, bool strict) {
   link_ = &link;
+  strict_ = strict;
   length_ = lease;
   if (epoch != epoch_) acted_on_ = 0;
   epoch_ = epoch;
@@ -75,12 +77,13 @@ void KeepAlives::ask() {
   out.set_number(++number_);
   out.set_epoch(epoch_);
   out.set_acknowledged(acted_on_);
+  out.set_strict(strict_);
   ++figures_.keep_alives;
   link_->send(message);
   sent_ = clock_.now();
-  overdue_.arm(overdue_after(length_), [this] {
+  overdue_.arm(overdue_after(length_, strict_), [this] {
     CONCLAVE_PROBE("chubby-client.keep-alive-overdue");
-    user_.on_lost("no answer to a KeepAlive", false);
+    user_.on_overdue();
   });
 }
 
@@ -103,6 +106,7 @@ bool KeepAlives::on_answer(const wire::KeepAliveReply& answer) {
   }
   if (answer.lease_us() == 0) return refuse("the master did not renew the session lease", false);
   grant(sent_, micros(answer.held_us()), micros(answer.lease_us()));
+  strict_ = answer.strict();
   ask();
   return true;
 }

@@ -29,6 +29,8 @@ class KeepAlivesUser {
   virtual void on_notice(const wire::Notice& notice) = 0;
   // A lease came in a datagram, and what waited for one may be sent.
   virtual void pump() = 0;
+  // The master has not answered a KeepAlive in time.
+  virtual void on_overdue() { on_lost("no answer to a KeepAlive", false); }
   // The connection is good for nothing any more; as in LinkUser.
   virtual void on_lost(const std::string& reason, bool broken_protocol) = 0;
 
@@ -44,7 +46,7 @@ class KeepAlives {
   // Hello is sent. A session that it opens begins with a lease.
   void on_hello() { sent_ = clock_.now(); }
   // Hello was answered: asks the master for leases of the session from now on, over this link.
-  void start(Link& link, SessionId session, BytesView password, uint64_t epoch, Duration lease);
+  void start(Link& link, SessionId session, BytesView password, uint64_t epoch, Duration lease, bool strict = false);
   // The link is lost. Datagrams go on.
   void stop();
   // The session is over.
@@ -55,6 +57,7 @@ class KeepAlives {
   // A KeepAlive waits at the master.
   bool running() const { return link_ != nullptr; }
   const LocalLease& lease() const { return lease_; }
+  Duration length() const { return length_; }
 
  private:
   void ask();
@@ -71,6 +74,7 @@ class KeepAlives {
   uint64_t acted_on_ = 0;  // highest notice, in this epoch
 
   Link* link_ = nullptr;
+  bool strict_ = false;  // until an answer shows that a proxy of an earlier release is in between
   uint64_t number_ = 0;  // on the link
   Instant sent_{0};      // what is to be answered next: Hello, or the KeepAlive
   Timer overdue_;

@@ -1,23 +1,35 @@
 // Where the master may be (CH-14, CH-15): which replica to ask next, and how long to wait before. Pure; seeded, so that
 // many clients spread over the cell.
+//
+// Invariants:
+//   M1  Configured addresses are never dropped. Learned ones may be unreachable behind NAT or a load balancer, so when
+//       one of them times out, a configured address is next.
+//   M2  A learned address never leads to another cell. A configured one does only if no member of the known cell has
+//       answered for two rounds, as after a restore.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include "base/random.h"
 #include "base/time.h"
+#include "client/chubby/options.h"
+#include "client/chubby/session/convert.h"
 #include "env/network.h"
 
 namespace conclave::chubby {
 
 class Locator {
  public:
-  // REQUIRES: replicas is not empty.
-  Locator(std::vector<env::Address> replicas, uint64_t seed);
+  static constexpr size_t kLearnedMax = 64;
 
-  // The replica to ask next: the one that was named last, otherwise all in turn.
-  env::Address next();
+  // REQUIRES: replicas is not empty. `members` is as in Options.
+  Locator(std::vector<env::Address> replicas, uint64_t seed, std::shared_ptr<KnownMembers> members = nullptr);
+
+  // The replica to ask next: the one that was named last, otherwise all in turn. Members that were learned through a
+  // proxy are used only with `may_bypass_proxy`.
+  env::Address next(bool may_bypass_proxy = false);
   // Before next(): none on the way to one that was named and within a round of all replicas, then a growing, random
   // pause.
   Duration pause();
@@ -27,16 +39,35 @@ class Locator {
   // The master asked last should be asked again: it is one still, in another epoch.
   void again() { named(last_); }
   void succeeded();
+  // The replica asked last did not answer in time. The others are asked first from now on.
+  void timed_out();
+  // The replica asked last sent the client elsewhere.
+  void redirected(const wire::Elsewhere& message);
+  // Replaces the learned members with the master's list.
+  void learn(const wire::Members& members);
+
+  // Returns whether the replica asked last belongs to the known cell, given the identity that it has reported.
+  bool is_of_cell(uint64_t cell_uid) const;
+  uint64_t cell_uid() const { return members_->cell_uid; }
   const env::Address& last() const { return last_; }
+  bool is_configured(const env::Address& address) const;
 
  private:
-  std::vector<env::Address> replicas_;
+  void update_order(bool may_bypass_proxy);
+  void prefer_configured();
+  void add_members(const wire::Members& members);
+
+  const std::vector<env::Address> configured_;
+  const std::shared_ptr<KnownMembers> members_;
+  std::vector<env::Address> order_;  // of configured and learned addresses
   Random random_;
   env::Address last_;
   std::optional<env::Address> hint_;
+  bool is_vouched_for_ = false;  // last_ is configured, or a member of the cell has named it
   size_t position_ = 0;
-  size_t attempts_ = 0;  // of the rotation, since the last success
-  size_t hops_ = 0;      // named ones, since the last attempt of the rotation
+  size_t attempts_ = 0;    // of the rotation, since the last success
+  size_t hops_ = 0;        // named ones, since the last attempt of the rotation
+  size_t unanswered_ = 0;  // attempts of the rotation since a member of the cell last answered
 };
 
 }  // namespace conclave::chubby

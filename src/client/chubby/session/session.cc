@@ -107,6 +107,12 @@ void Session::on_connected() {
   hello.set_session(session_.value);
   hello.set_password(password_);
   hello.set_frame_bytes_max(wire::kServerFrameBytesMax);
+  if (options_.ttl != Duration()) {
+    hello.set_lease_ms(static_cast<uint32_t>(std::clamp<int64_t>(options_.ttl.ms(), 1, UINT32_MAX)));
+  }
+  hello.set_no_cache(options_.cache_entries_max == 0);
+  hello.set_cell_uid(dialling_.locator().cell_uid());
+  hello.set_learns_members(true);
   for (const Credential& credential : options_.credentials) {
     wire::Credential& out = *hello.add_credentials();
     out.set_scheme(credential.scheme);
@@ -134,6 +140,11 @@ void Session::on_lost(const std::string& reason, bool broken_protocol) {
   Refusal refusal = in_tls ? Refusal::for_good : Refusal::closed;
   if (answered_) refusal = Refusal::none;
   lose_connection(why, refusal);
+}
+
+void Session::on_overdue() {
+  dialling_.locator().timed_out();
+  KeepAlivesUser::on_overdue();
 }
 
 void Session::violated(const std::string& what) {

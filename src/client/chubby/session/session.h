@@ -45,6 +45,7 @@ class SessionUser {
   virtual void on_event(const wire::Event& event) = 0;
   virtual void on_fail_over() = 0;
   virtual bool has_open_handles() const = 0;
+  virtual bool holds_lock() const { return false; }
 
  protected:
   ~SessionUser() = default;
@@ -83,6 +84,8 @@ class Session final : DiallingUser, KeepAlivesUser {
   uint64_t epoch() const { return epoch_; }
   const std::string& cell() const { return cell_; }
   Instant lease_end() const { return keep_alives_.lease().end(); }
+  Duration ttl() const { return keep_alives_.length(); }
+  bool finds_no_listener() const { return dialling_.finds_no_listener(); }
   const env::Address& replica() const { return dialling_.replica(); }
   const std::string& last_failure() const { return dialling_.last_failure(); }
   Refusal refusal() const { return dialling_.refusal(); }
@@ -99,6 +102,8 @@ class Session final : DiallingUser, KeepAlivesUser {
   void on_connected() override;
   void on_message(const wire::ServerMessage& message) override;
   void on_lost(const std::string& reason, bool broken_protocol) override;
+  void on_overdue() override;
+  bool holds_lock() const override { return user_.holds_lock(); }
   void on_lease() override;
   void on_notice(const wire::Notice& notice) override;
 

@@ -13,6 +13,7 @@ namespace {
 constexpr size_t kReopenBytesMax = 512 << 10;  // of handles in one call, well below a frame's limit
 constexpr int64_t kRetryFirstMs = 50;
 constexpr int64_t kRetryMaxMs = 1'000;
+constexpr char kMayBeAnotherCell[] = "the server did not confirm that it belongs to the same cell";
 
 }  // namespace
 
@@ -34,6 +35,9 @@ void Session::on_message(const wire::ServerMessage& message) {
     case wire::ServerMessage::kReply:
       return welcomed() ? on_reply(message.reply())
                         : violated("received a reply to a call before the server's handshake response (Welcome)");
+    case wire::ServerMessage::kMembers:
+      if (welcomed()) dialling_.locator().learn(message.members());
+      break;
     case wire::ServerMessage::BODY_NOT_SET:
       break;
   }
@@ -41,13 +45,12 @@ void Session::on_message(const wire::ServerMessage& message) {
 
 void Session::on_elsewhere(const wire::Elsewhere& message) {
   ++figures_.redirections;
-  if (!message.master_host().empty() && message.master_port() <= UINT16_MAX) {
-    dialling_.locator().named({.host = message.master_host(), .port = static_cast<uint16_t>(message.master_port())});
-  }
+  dialling_.locator().redirected(message);
   lose_connection("not the master: " + message.reason());
 }
 
 void Session::on_session_over(const wire::SessionOver& message) {
+  if (!welcomed() && !dialling_.locator().is_of_cell(message.cell_uid())) return lose_connection(kMayBeAnotherCell);
   CONCLAVE_PROBE("chubby-client.session-over");
   dialling_.note_failure(message.reason());
   const bool opened = state_ != SessionState::opening && !ending_;
@@ -62,7 +65,11 @@ void Session::on_welcome(const wire::Welcome& message) {
   if (session_ != SessionId() && session != session_)
     return violated("the server's handshake response (Welcome) is for another session");
   if (message.epoch() < epoch_) return lose_connection("the server is no longer the master");
-  dialling_.welcomed();
+  // A server that resumes the session knows its password, which proves that it belongs to the cell.
+  if (session_ == SessionId() && !dialling_.locator().is_of_cell(message.members().cell_uid()))
+    return lose_connection(kMayBeAnotherCell);
+  dialling_.locator().learn(message.members());
+  dialling_.welcomed(Duration::millis(message.lease_ms()));
   ++figures_.connections;
   cell_ = message.cell();
   calls_.set_taken_by_master(message.calls_max());
@@ -73,7 +80,7 @@ void Session::on_welcome(const wire::Welcome& message) {
     session_ = session;
     password_ = message.password();
   }
-  keep_alives_.start(*link, session_, password_, epoch_, Duration::millis(message.lease_ms()));
+  keep_alives_.start(*link, session_, password_, epoch_, Duration::millis(message.lease_ms()), message.strict());
   pump();
 }
 

@@ -127,6 +127,8 @@ void Calls::dispatch(const AskedPtr& asked) {
       return locks_.release(asked);
     case wire::Call::kCheckSequencer:
       return locks_.check_sequencer(asked);
+    case wire::Call::kEvict:
+      return locks_.evict(asked);
     case wire::Call::kListLocks:
       return locks_.list(asked);
     case wire::Call::kEndSession:

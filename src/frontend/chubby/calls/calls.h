@@ -53,9 +53,9 @@ class Calls : private Parts {
 
   Admission admission_{executor_.memory(), settings_.limits};
   Locks locks_{*this};
-  OpenCalls open_calls_{*this};
+  OpenCalls open_calls_{*this, locks_};
   HandleCalls handle_calls_{*this, locks_};
-  NodeCalls node_calls_{*this};
+  NodeCalls node_calls_{*this, locks_};
   SessionCalls session_calls_{*this};
   PromiseCalls promise_calls_{*this};
   Throttle throttle_{*this, [this](const AskedPtr& asked) { begin_or_defer(asked); }};

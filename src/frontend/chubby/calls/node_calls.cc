@@ -62,14 +62,14 @@ void NodeCalls::answer_contents(const AskedPtr& asked, const Handle& handle, con
   wire::Reply reply;
   reply.mutable_contents()->set_contents(std::string(node.data));
   *reply.mutable_contents()->mutable_stat() = *stat_of(handle.path);
-  reply.set_cacheable(proxies_.let_cache(*asked, handle.path, node.kind));
+  reply.set_cacheable(!locks_.may_contend(handle) && proxies_.let_cache(*asked, handle.path, node.kind));
   replies_.answer(*asked, std::move(reply));
 }
 
 void NodeCalls::answer_stat(const AskedPtr& asked, const Handle& handle, const state::NodeView& node) {
   wire::Reply reply;
   *reply.mutable_stat() = *stat_of(handle.path);
-  reply.set_cacheable(proxies_.let_cache(*asked, handle.path, node.kind));
+  reply.set_cacheable(!locks_.may_contend(handle) && proxies_.let_cache(*asked, handle.path, node.kind));
   replies_.answer(*asked, std::move(reply));
 }
 

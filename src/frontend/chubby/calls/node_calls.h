@@ -6,13 +6,14 @@
 #include <string>
 #include <string_view>
 
+#include "frontend/chubby/locks/locks.h"
 #include "frontend/chubby/parts.h"
 
 namespace conclave::frontend::chubby {
 
 class NodeCalls : private Parts {
  public:
-  explicit NodeCalls(const Parts& parts) : Parts(parts) {}
+  NodeCalls(const Parts& parts, const Locks& locks) : Parts(parts), locks_(locks) {}
 
   void get_contents(const AskedPtr& asked);
   void get_stat(const AskedPtr& asked);
@@ -33,6 +34,8 @@ class NodeCalls : private Parts {
   void contents_set(const Asked& asked, const state::Outcome& outcome, const std::string& path);
   void acl_set(const Asked& asked);
   std::optional<wire::Stat> stat_of(std::string_view path) const;
+
+  const Locks& locks_;
 };
 
 }  // namespace conclave::frontend::chubby

@@ -170,7 +170,8 @@ void OpenCalls::opened(const Asked& asked, Zxid instance, bool created) {
   *opened.mutable_handle() = to_wire(handle, asked.session, state().cell_secret());
   opened.set_created(created);
   *opened.mutable_stat() = to_wire(*node, state().lock(open.path()), *acl);
-  reply.set_cacheable((open.mode() & wire::MODE_READ) != 0 && proxies_.let_cache(asked, open.path(), node->kind));
+  reply.set_cacheable((open.mode() & wire::MODE_READ) != 0 && !locks_.may_contend(handle) &&
+                      proxies_.let_cache(asked, open.path(), node->kind));
   replies_.answer(asked, std::move(reply));
 }
 

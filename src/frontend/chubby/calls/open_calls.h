@@ -3,13 +3,14 @@
 
 #include <string>
 
+#include "frontend/chubby/locks/locks.h"
 #include "frontend/chubby/parts.h"
 
 namespace conclave::frontend::chubby {
 
 class OpenCalls : private Parts {
  public:
-  explicit OpenCalls(const Parts& parts) : Parts(parts) {}
+  OpenCalls(const Parts& parts, const Locks& locks) : Parts(parts), locks_(locks) {}
 
   void open(const AskedPtr& asked);
 
@@ -24,6 +25,8 @@ class OpenCalls : private Parts {
   bool waits_for_reaping(const AskedPtr& asked, const state::NodeView& node, Step again);
   void opened(const Asked& asked, Zxid instance, bool created);
   wire::Code add(SessionId id, const Handle& handle, const state::Acl& acl);
+
+  const Locks& locks_;
 };
 
 }  // namespace conclave::frontend::chubby

@@ -32,6 +32,8 @@ uint64_t handle_in(const wire::Call& call) {
       return call.acquire().handle();
     case wire::Call::kAwaitLock:
       return call.await_lock().handle();
+    case wire::Call::kEvict:
+      return call.evict().handle();
     default:
       return 0;
   }

@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "frontend/chubby/costs.h"
 #include "frontend/chubby/memory_limits.h"
+#include "wire/chubby/keep_alive.h"
 
 namespace conclave::frontend::chubby {
 namespace {
@@ -14,11 +15,6 @@ constexpr size_t kNoticeBytesMax = 1 << 20;  // in one answer
 constexpr int kNoticesMax = 1000;            // in one answer, which bounds the work of its acknowledgement
 constexpr size_t kPushedMax = 16;            // notices at a time
 constexpr size_t kFarBehind = 100;           // unacknowledged notices
-
-// How long a KeepAlive waits (CH-68).
-constexpr Duration hold(Duration lease) {
-  return lease * 2 / 3;
-}
 
 // A handle becomes invalid only once, reading again would not reveal a conflict, and a FailOver would take as much
 // memory as one short event.
@@ -109,13 +105,16 @@ std::optional<ActedOn> Leases::acknowledge(SessionId id, const wire::KeepAlive& 
   return acted_on;
 }
 
-void Leases::wait(SessionId id, uint64_t keep_alive) {
+void Leases::wait(SessionId id, const wire::KeepAlive& keep_alive) {
   Lease& lease = leases_.at(id);
   const Instant now = clock_.now();
   const Duration length = sessions_.at(id).lease;
+  const bool strict = keep_alive.strict();
+  if (strict && !replica_.renew(id)) return;  // H4
   // A KeepAlive that was delayed, for example behind its client's calls, is still answered before the lease ends.
-  const Instant due = std::min(now + hold(length), lease.granted.value_or(now) + length * 5 / 6);
-  lease.keep_alive = {.number = keep_alive, .arrived = now, .due = due};
+  const Instant latest = lease.granted.value_or(now) + (strict ? length * 2 / 3 : length * 5 / 6);
+  const Instant due = std::min(now + wire::keep_alive_hold(length, strict), latest);
+  lease.keep_alive = {.number = keep_alive.number(), .arrived = now, .due = due, .strict = strict};
   // The first one of a connection is not held: its client may be in jeopardy.
   if (!lease.notices.empty() || !lease.granted) {
     answer(id, lease);
@@ -137,13 +136,16 @@ void Leases::answer(SessionId id, Lease& lease) {
 }
 
 void Leases::grant(SessionId id, Lease& lease, Instant asked, Budget& budget) {
-  if (!replica_.renew(id)) return;  // H4: the client hears of the end when that is applied
+  const bool strict = lease.keep_alive->strict;
+  if (!strict && !replica_.renew(id)) return;  // H4: the client hears of the end when that is applied
+  const Instant begin = strict ? lease.keep_alive->arrived : asked;
   const Session& session = sessions_.at(id);
   wire::ServerMessage message;
   wire::KeepAliveReply& reply = *message.mutable_keep_alive();
   reply.set_number(lease.keep_alive->number);
   reply.set_epoch(epoch_.value);
-  reply.set_held_us(static_cast<uint64_t>((asked - lease.keep_alive->arrived).us));
+  reply.set_held_us(static_cast<uint64_t>((begin - lease.keep_alive->arrived).us));
+  reply.set_strict(strict);
   reply.set_lease_us(static_cast<uint64_t>(session.lease.us));
   // As many as fit: the rest is told when these are acted on.
   size_t bytes = 0;
@@ -155,7 +157,7 @@ void Leases::grant(SessionId id, Lease& lease, Instant asked, Budget& budget) {
     lease.told = notice.sequence();
     if (notice.has_fail_over() && notice.sequence() == 1) steps_.reach(FailOverStep::telling);
   }
-  lease.granted = asked;
+  lease.granted = begin;
   lease.keep_alive.reset();
   budget.spend(kSendCost + bytes * cost::kByte);
   session.link->send(message);
@@ -242,7 +244,7 @@ void Leases::event(SessionId id, const wire::Event& event) {
   // Clients that are far behind count double, so they leave half of the room to those that keep up.
   const size_t queued = event_memory_.bytes() * (notices.size() < kFarBehind ? 1 : 2);
   const bool fits = has_room_for_event(account_, queued) || is_kept_without_room(event, notices.size());
-  if (notices.size() >= notices_max_ || !fits) return events_lost(id);
+  if ((notices.size() >= notices_max_ || !fits) && !event.evicted()) return events_lost(id);
   notices.event(event);
   event_memory_.add(notices.event_bytes() - before);
   notify(id, lease->second);
@@ -253,6 +255,12 @@ void Leases::events_lost(SessionId id) {
   if (lease == leases_.end()) return;
   lease->second.notices.events_lost(lease->second.told);
   notify(id, lease->second);
+}
+
+bool Leases::is_eviction_pending(SessionId id, uint64_t handle) const {
+  return std::ranges::any_of(leases_.at(id).notices.waiting(), [handle](const wire::Notice& notice) {
+    return notice.event().evicted() && notice.event().handle() == handle;
+  });
 }
 
 size_t Leases::notices() const {

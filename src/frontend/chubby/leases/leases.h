@@ -3,7 +3,8 @@
 //
 // Invariants:
 //   H1  No lease is granted before a barrier confirms that this is still the master; it counts from the time at which
-//       the barrier was requested.
+//       the barrier was requested. A strict lease counts from the arrival of the KeepAlive, so the session of a failed
+//       client ends one lease after its last message.
 //   H2  A session gets no lease while it has not acted on a notice that was sent on this connection (CH-69), and none
 //       in a datagram while it has any pending notice.
 //   H4  A session gets no lease once the master has decided its end, which takes a while to be applied: its locks are
@@ -54,7 +55,7 @@ class Leases {
   // Takes the word of a KeepAlive for what was acted on; then let it `wait`. Nothing: it gets no lease.
   std::optional<ActedOn> acknowledge(SessionId id, const wire::KeepAlive& keep_alive);
   // It is answered late in the lease, or at once if there is something to tell.
-  void wait(SessionId id, uint64_t keep_alive);
+  void wait(SessionId id, const wire::KeepAlive& keep_alive);
   // A request for a lease that came in a datagram (CH-98). `answer` is called at most once.
   void request(SessionId id, uint64_t number, Answer answer);
 
@@ -68,6 +69,8 @@ class Leases {
 
   // Has it acted on all that it was to be told?
   bool acted_on_all(SessionId id) const { return leases_.at(id).notices.empty(); }
+  // Returns whether the session has yet to acknowledge the eviction of this handle.
+  bool is_eviction_pending(SessionId id, uint64_t handle) const;
   // Not acted on, of all sessions.
   size_t notices() const;
 
@@ -76,6 +79,7 @@ class Leases {
     uint64_t number = 0;
     Instant arrived;
     Instant due;  // to be answered
+    bool strict = false;
     bool being_answered = false;
   };
   struct Lease {

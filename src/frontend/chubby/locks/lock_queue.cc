@@ -31,9 +31,10 @@ void LockQueue::serve(std::string_view path, Line& line) {
     if (!first && (waiter.mode == LockMode::exclusive || line.front().mode == LockMode::exclusive)) break;
     if (waiter.offered) continue;
     if (!desk_.is_free_for(path, waiter)) break;
-    waiter.until = desk_.offer(waiter);
+    const std::optional<Instant> until = desk_.offer(waiter);
+    waiter.until = until.value_or(Instant{0});
     waiter.offered = true;
-    offers_.emplace_back(waiter.until, Place(waiter.holder, path));
+    offers_.emplace(until ? offers_.end() : offers_.begin(), waiter.until, Place(waiter.holder, path));
   }
 }
 

@@ -43,8 +43,9 @@ class LockDesk {
  public:
   // Would it be granted the lock now?
   virtual bool is_free_for(std::string_view path, const Waiter& waiter) const = 0;
-  // Answers its call. Gives the end of the time in which it may take the lock.
-  virtual Instant offer(const Waiter& waiter) = 0;
+  // Answers its call. Gives the end of the time in which it may take the lock, or nothing if its client is
+  // disconnected: then it loses its turn at the next drop_late().
+  virtual std::optional<Instant> offer(const Waiter& waiter) = 0;
 
  protected:
   ~LockDesk() = default;

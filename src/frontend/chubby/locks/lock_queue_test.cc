@@ -45,7 +45,7 @@ class LockQueueTest : public testing::Test, private LockDesk {
   bool is_free_for(std::string_view, const Waiter& waiter) const override {
     return free_for == Free::all || (free_for == Free::readers && waiter.mode == LockMode::shared);
   }
-  Instant offer(const Waiter& waiter) override {
+  std::optional<Instant> offer(const Waiter& waiter) override {
     offered_.push_back(waiter.call);
     return Instant{10};
   }

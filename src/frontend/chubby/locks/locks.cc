@@ -110,9 +110,12 @@ bool Locks::is_free_for(std::string_view path, const Waiter& waiter) const {
   return verdict == state::LockVerdict::granted || verdict == state::LockVerdict::held_already;
 }
 
-Instant Locks::offer(const Waiter& waiter) {
+std::optional<Instant> Locks::offer(const Waiter& waiter) {
   replies_.answer(waiter.holder.session, waiter.call, wire::OK);
-  return clock_.now() + settings_.offer;
+  const auto session = sessions_.find(waiter.holder.session);
+  if (session != sessions_.end() && session->second.link != nullptr) return clock_.now() + settings_.offer;
+  job_.wake();
+  return std::nullopt;
 }
 
 // --- Release
@@ -137,6 +140,12 @@ bool Locks::is_held_by(std::string_view path, LockHolder holder) const {
   return lock != nullptr && lock->place_of(holder) != nullptr;
 }
 
+bool Locks::may_contend(const Handle& handle) const {
+  if (!handle.may(wire::MODE_WRITE)) return false;
+  const state::Lock* const lock = state().lock(handle.path);
+  return (lock != nullptr && !lock->places().empty()) || queue_.waiting(handle.path) != nullptr;
+}
+
 void Locks::handle_closed(std::string_view path, LockHolder holder) {
   if (const uint64_t waited = queue_.leave(path, holder); waited != 0) {
     replies_.answer(holder.session, waited, wire::CANCELLED);
@@ -147,7 +156,13 @@ void Locks::handle_is_back(std::string_view path, LockHolder holder) {
   if (is_held_by(path, holder)) tell_holders_of_waiters(path);
 }
 
+void Locks::lock_changed(std::string_view path) {
+  evictions_.lock_changed(path);
+  queue_.lock_changed(path);
+}
+
 void Locks::node_deleted(std::string_view path) {
+  evictions_.lock_changed(path);
   if (queue_.waiting(path) == nullptr) return;
   queue_.node_deleted(path);
   job_.run_now();

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "frontend/chubby/locks/conflicts.h"
+#include "frontend/chubby/locks/evictions.h"
 #include "frontend/chubby/locks/lock_queue.h"
 #include "frontend/chubby/parts.h"
 #include "wire/chubby/waits.h"
@@ -29,18 +30,22 @@ class Locks final : private LockDesk, private Parts {
   void release(const AskedPtr& asked);
   void check_sequencer(const AskedPtr& asked);
   void list(const AskedPtr& asked);
+  void evict(const AskedPtr& asked) { evictions_.evict(asked); }
   // Gives up the wait that began with this call, or the turn that it gave. Other calls are answered as usual.
   void cancel(SessionId session, uint64_t call);
 
   // --- handles
   bool is_held_by(std::string_view path, state::LockHolder holder) const;
+  // Returns whether the handle could take a lock that is held or awaited. Its reads are not cacheable then, because the
+  // next acquisition would have to wait for the cache of a contender that has failed.
+  bool may_contend(const Handle& handle) const;
   // It waits no longer for the lock of its node.
   void handle_closed(std::string_view path, state::LockHolder holder);
   // Presented to this master. If it has the lock it may not know of those who wait.
   void handle_is_back(std::string_view path, state::LockHolder holder);
 
   // --- the state has changed
-  void lock_changed(std::string_view path) { queue_.lock_changed(path); }
+  void lock_changed(std::string_view path);
   void node_deleted(std::string_view path);
   void on_tick(Instant now);
 
@@ -50,7 +55,7 @@ class Locks final : private LockDesk, private Parts {
  private:
   // LockDesk
   bool is_free_for(std::string_view path, const Waiter& waiter) const override;
-  Instant offer(const Waiter& waiter) override;
+  std::optional<Instant> offer(const Waiter& waiter) override;
 
   void turned_away(const AskedPtr& asked);
   void acquired(const Asked& asked, const std::string& path);
@@ -65,6 +70,7 @@ class Locks final : private LockDesk, private Parts {
 
   Instant next_look_{0};  // for deadlocks
   Conflicts conflicts_{*this};
+  Evictions evictions_{*this};
   LockQueue queue_{*this, executor_.memory()};
   env::Job job_{executor_, "removing lock waiters", [this](Budget& budget) { return remove_waiters(budget); }};
 };

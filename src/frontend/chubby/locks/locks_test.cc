@@ -374,7 +374,6 @@ TEST_F(LocksTest, CH_53_TheRecipeForAPrimary) {
   two.call(open);
   EXPECT_EQ(two.acquire(1).code(), wire::LOCK_HELD);
   const uint64_t announces = one.ask(TestClient::set_call(1, "one:80"));
-  two.heed();
   EXPECT_EQ(one.code(announces), wire::OK);
   EXPECT_THAT(two.told(), ElementsAre("1 content"));
   EXPECT_EQ(two.get(1).contents().contents(), "one:80");
@@ -391,6 +390,77 @@ TEST_F(LocksTest, CH_16_ARefusalOfADeposedMasterIsNoAnswer) {
   EXPECT_FALSE(three.code(attempt));
   replica.complete_syncs();
   EXPECT_EQ(three.code(attempt), wire::LOCK_HELD);
+}
+
+TEST_F(LocksTest, AHandoverDoesNotWaitForTheCacheOfADeadWaiter) {
+  TestClient holder = contender(), next = contender(), dead = client(), reader = client();
+  holder.acquire(1);
+  const uint64_t wait = next.await(1);
+  EXPECT_FALSE(dead.open(1, "/l").cacheable());
+  dead.await(1);
+  EXPECT_FALSE(dead.get(1).cacheable());
+  hang_up(dead);
+  holder.release(1);
+  EXPECT_EQ(next.code(wait), wire::OK);
+  EXPECT_EQ(next.code(next.ask(TestClient::acquire_call(1))), wire::OK);
+  EXPECT_TRUE(reader.open(1, "/l", kRead).cacheable());
+}
+
+TEST_F(LocksTest, ADisconnectedWaiterLosesItsTurnAtOnce) {
+  TestClient holder = contender(), dead = contender(), next = contender();
+  holder.acquire(1);
+  dead.await(1);
+  const uint64_t wait = next.await(1);
+  hang_up(dead);
+  holder.release(1);
+  EXPECT_EQ(next.code(wait), wire::OK);
+}
+
+TEST_F(LocksTest, ANewMasterDoesNotWaitForASessionWithoutACache) {
+  wire::Hello hello;
+  hello.set_no_cache(true);
+  TestClient dead = client(hello);
+  EXPECT_FALSE(dead.make(1, "/l").cacheable());
+  fail_over();
+  TestClient next = contender();
+  EXPECT_EQ(next.code(next.ask(TestClient::acquire_call(1))), wire::OK);
+}
+
+wire::Call evict_call(uint64_t generation) {
+  wire::Call call;
+  call.mutable_evict()->set_handle(1);
+  call.mutable_evict()->set_generation(generation);
+  return call;
+}
+
+TEST_F(LocksTest, AnEvictedHolderKeepsTheLockForALeaseAfterItKnows) {
+  TestClient holder = contender(/*events=*/0, /*delay_ms=*/2'000), admin = client();
+  const wire::Acquired lock = holder.acquire(1).acquired();
+  admin.open(1, "/l", wire::MODE_CHANGE_ACL);
+  const auto is_held_after = [&](Duration time) {
+    advance(time);
+    admin.call(evict_call(lock.generation()));
+    return admin.is_valid(lock.sequencer());
+  };
+  EXPECT_TRUE(is_held_after(Duration()));
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(is_held_after(Duration::seconds(20))) << "it has not acknowledged";
+  EXPECT_THAT(holder.told(), ElementsAre("1 handle-invalid"));
+  holder.keep_alive();
+  EXPECT_TRUE(is_held_after(Duration()));
+  EXPECT_TRUE(is_held_after(Duration::millis(13'999)));
+  EXPECT_FALSE(is_held_after(Duration::millis(1)));
+}
+
+TEST_F(LocksTest, AnEvictionNeedsPermissionAndSparesTheSuccessor) {
+  TestClient holder = contender(), next = contender(), admin = client();
+  const wire::Call evict = evict_call(holder.acquire(1).acquired().generation());
+  EXPECT_EQ(next.call(evict).code(), wire::WRONG_MODE);
+  admin.open(1, "/l", wire::MODE_CHANGE_ACL);
+  EXPECT_EQ(admin.call(evict).code(), wire::LOCK_HELD);
+  holder.close(1);
+  EXPECT_EQ(next.acquire(1).code(), wire::OK);
+  EXPECT_EQ(admin.call(evict).code(), wire::OK);
+  EXPECT_THAT(next.told(), ElementsAre("-"));
 }
 
 }  // namespace

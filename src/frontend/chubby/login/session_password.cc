@@ -29,4 +29,19 @@ bool is_session_password_of(BytesView cell_secret, SessionId session, std::strin
   return same_secret(session_password_of(cell_secret, session, user, password), password);
 }
 
+Bytes with_no_cache_mark(BytesView cell_secret, SessionId session, BytesView random) {
+  if (cell_secret.empty()) return Bytes(random);
+  Bytes text;
+  Encoder out(&text);
+  out.bytes("session without a cache");
+  out.fixed(session.value);
+  const auto digest = hmac_sha1(cell_secret, text);
+  return Bytes(reinterpret_cast<const char*>(digest.data()), kNonceBytes).append(random.substr(kNonceBytes));
+}
+
+bool has_no_cache_mark(BytesView cell_secret, SessionId session, BytesView password) {
+  if (cell_secret.empty() || password.size() != Password::kBytes) return false;
+  return same_secret(with_no_cache_mark(cell_secret, session, password), password);
+}
+
 }  // namespace conclave::frontend::chubby

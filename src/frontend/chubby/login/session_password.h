@@ -19,4 +19,9 @@ Bytes session_password_of(BytesView cell_secret, SessionId session, std::string_
 // Was it made for this user?
 bool is_session_password_of(BytesView cell_secret, SessionId session, std::string_view user, BytesView password);
 
+// The password also tells a new master that the session has no cache to wait for: its first 8 bytes are then an HMAC of
+// the session ID. This needs no new field in the replicated state, and a master of an earlier release simply waits.
+Bytes with_no_cache_mark(BytesView cell_secret, SessionId session, BytesView random);
+bool has_no_cache_mark(BytesView cell_secret, SessionId session, BytesView password);
+
 }  // namespace conclave::frontend::chubby

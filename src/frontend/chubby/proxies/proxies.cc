@@ -112,6 +112,7 @@ bool Proxies::let_cache(const Asked& asked, std::string_view path, std::optional
     return kind ? gate_.let_cache(cacher, path, *kind) : gate_.let_cache_absence(cacher, path);
   };
   const Session& session = sessions_.at(asked.session);
+  if (!session.may_cache) return false;
   if (session.route.direct() || !let(cacher_of(session.route.proxy))) return let(asked.session);
   wire::FromMaster message;
   wire::Cacheable& cacheable = *message.mutable_cacheable();

@@ -72,6 +72,7 @@ class TestClient {
     ask.set_number(++keep_alives);
     ask.set_epoch(epoch);
     ask.set_acknowledged(acknowledged);
+    ask.set_strict(strict);
     send(message);
   }
   // Under the next number; gives it.
@@ -106,6 +107,10 @@ class TestClient {
   std::optional<wire::Elsewhere> elsewhere() {
     auto message = take([](const wire::ServerMessage& m) { return m.has_elsewhere(); });
     return message ? std::optional(message->elsewhere()) : std::nullopt;
+  }
+  std::optional<wire::Members> members() {
+    auto message = take([](const wire::ServerMessage& m) { return m.has_members(); });
+    return message ? std::optional(message->members()) : std::nullopt;
   }
   // The reason; nothing: its session goes on.
   std::optional<std::string> over() {
@@ -266,6 +271,7 @@ class TestClient {
   uint64_t keep_alives = 0;  // on this connection
   uint64_t last_call = 0;
   uint64_t answered_below = 1;
+  bool strict = false;
 
  private:
   void read() {
@@ -326,9 +332,9 @@ class ChubbyTest : public testing::Test {
     return TestClient(&executor, pipe);
   }
   // With a new session, a lease, and a KeepAlive that waits.
-  TestClient client() {
+  TestClient client(wire::Hello hello = {}) {
     TestClient out = connect();
-    out.hello();
+    out.hello(std::move(hello));
     EXPECT_TRUE(out.welcomed());
     out.keep_alive();
     EXPECT_TRUE(out.lease());

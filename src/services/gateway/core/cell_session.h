@@ -25,6 +25,6 @@ class CellSession {
   virtual void end(Task done) = 0;
 };
 
-using OpenCellSession = std::function<std::unique_ptr<CellSession>(std::vector<chubby::Credential>)>;
+using OpenCellSession = std::function<std::unique_ptr<CellSession>(std::vector<chubby::Credential>, Duration ttl)>;
 
 }  // namespace conclave::gateway

@@ -126,8 +126,11 @@ void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
     credentials.push_back({.scheme = credential.scheme(), .secret = credential.secret()});
   }
   const uint64_t number = ++last_session_;
+  const Duration ttl = Duration::millis(begin.ttl_ms());
   auto& session = sessions_[number];
-  session = std::make_unique<Session>(number, to_hex(entropy_.bytes(kSecretBytes)), open_cell_(credentials), settings_);
+  session =
+      std::make_unique<Session>(number, to_hex(entropy_.bytes(kSecretBytes)), open_cell_(credentials, ttl), settings_);
+  session->ttl = ttl;
   session->credentials = std::move(credentials);
   session->heard(clock_.now());
   session->attach(&stream);
@@ -249,7 +252,7 @@ void Gateway::join_group(GroupStream& stream, const api::GroupJoin& join) {
                               settings_.sessions_max));
   }
   stream.session = session->number();
-  std::unique_ptr<CellSession> cell = open_cell_(session->credentials);
+  std::unique_ptr<CellSession> cell = open_cell_(session->credentials, session->ttl);
   auto client = std::make_unique<GroupClient>(group::Participant::World{.service = cell->service(),
                                                                         .network = *group_network_,
                                                                         .executor = executor_,

@@ -280,5 +280,17 @@ TEST_F(SmallGatewayTest, TooManyEventsBecomeOneThatSaysSo) {
   EXPECT_THAT(other.take(), ElementsAre("resumed", "event 3 EVENTS_LOST of 0"));
 }
 
+TEST_F(GatewayTest, AChosenTtlAppliesToBothHops) {
+  api::SessionRequest request;
+  request.mutable_begin()->set_ttl_ms(3'000);
+  gateway->on_request(stream, request);
+  settle();
+  keep_alive(stream, 1);
+  EXPECT_THAT(stream.take(), ElementsAre("begun", "lease 1 3000 ms"));
+  EXPECT_EQ(cell_sessions[0].ttl, Duration::seconds(3));
+  executor.advance(Duration::millis(3'200));
+  EXPECT_EQ(gateway->sessions(), 0U);
+}
+
 }  // namespace
 }  // namespace conclave::gateway

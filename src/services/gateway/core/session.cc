@@ -16,7 +16,7 @@ Session::Session(uint64_t number, const std::string& secret, std::unique_ptr<Cel
 
 Duration Session::lease(Instant now) const {
   const Duration rest = cell_->lease_end() - now;
-  return std::clamp(rest, Duration(), settings_.client_timeout);
+  return std::clamp(rest, Duration(), client_timeout());
 }
 
 void Session::greet(bool resumed) {
@@ -24,7 +24,7 @@ void Session::greet(bool resumed) {
   api::Begun& begun = *reply.mutable_begun();
   begun.set_session(token_);
   begun.set_grace_us(static_cast<uint64_t>(settings_.grace.us));
-  begun.set_client_timeout_us(static_cast<uint64_t>(settings_.client_timeout.us));
+  begun.set_client_timeout_us(static_cast<uint64_t>(client_timeout().us));
   begun.set_resumed(resumed);
   stream_->send(std::move(reply));
   for (const api::Event& event : events_) {

@@ -68,14 +68,17 @@ class Session {
   void heard(Instant now) { heard_ = now; }
   // The gateway itself stood still for so long: that is no silence of the client.
   void forgive(Duration stood_still) { heard_ = heard_ + stood_still; }
-  bool silent(Instant now) const { return now >= heard_ + settings_.client_timeout; }
+  bool silent(Instant now) const { return now >= heard_ + client_timeout(); }
   // What may be granted at `now`; 0: nothing (S1).
   Duration lease(Instant now) const;
 
   bool opened = false;                          // the cell has it
   std::vector<chubby::Credential> credentials;  // for the sessions of its process groups
+  Duration ttl;                                 // that the client chose; 0: none
 
  private:
+  Duration client_timeout() const { return ttl != Duration() ? ttl : settings_.client_timeout; }
+
   const uint64_t number_;
   const std::string token_;
   const Settings& settings_;

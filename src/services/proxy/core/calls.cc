@@ -24,8 +24,10 @@ const wire::Stat& stat_of_read(const wire::Reply& reply) {
 
 }  // namespace
 
-void Calls::welcomed(ClientId client, uint64_t frame_bytes_max) {
-  callers_[client].frame_bytes_max = frame_bytes_max == 0 ? wire::kUnaskedFrameBytesMax : frame_bytes_max;
+void Calls::welcomed(ClientId client, const wire::Hello& hello) {
+  Caller& caller = callers_[client];
+  caller.frame_bytes_max = hello.frame_bytes_max() == 0 ? wire::kUnaskedFrameBytesMax : hello.frame_bytes_max();
+  caller.may_cache = !hello.no_cache();
 }
 
 void Calls::forget(ClientId client) {
@@ -57,7 +59,7 @@ void Calls::on_call(ClientId client, wire::ClientMessage message) {
 // Null: only the master can answer the read. That includes one behind a call of its session that is not answered.
 const Calls::Handle* Calls::handle_to_read(const Caller& caller, const wire::Call& call) const {
   const bool is_proper = call.epoch() == epoch_ && call.number() != 0 && call.answered_below() <= call.number();
-  if (!is_proper || caller.others > 0 || caller.relayed.contains(call.number())) return nullptr;
+  if (!is_proper || !caller.may_cache || caller.others > 0 || caller.relayed.contains(call.number())) return nullptr;
   const auto handle = caller.handles.find(handle_of_read(call));
   return handle == caller.handles.end() ? nullptr : &handle->second;
 }
@@ -67,6 +69,8 @@ bool Calls::answer_from_cache(ClientId client, const Caller& caller, const wire:
   const SharedCache::Node* const node = handle == nullptr ? nullptr : cache_.find(handle->path, caller.identities);
   if (node == nullptr || node->stat.instance() != handle->instance) return false;
   if (call.has_get_contents() && !node->contents) return false;
+  // Contenders for a lock must not cache its node, and only the master knows whether the lock is in use.
+  if (handle->may_lock && node->stat.lock_generation() != 0) return false;
   wire::ServerMessage message;
   wire::Reply& reply = *message.mutable_reply();
   reply.set_number(call.number());
@@ -150,9 +154,11 @@ void Calls::learn(Caller& caller, const Relayed& call, const wire::Reply& reply,
     const bool reopened = i < reply.reopened().codes_size() && reply.reopened().codes(i) == wire::OK;
     const wire::Handle& known = reopened ? named : reply.opened().handle();
     if ((known.mode() & wire::MODE_READ) != 0) {
-      caller.handles[named.number()] = {.path = known.path(), .instance = known.instance()};
+      caller.handles[named.number()] = {
+          .path = known.path(), .instance = known.instance(), .may_lock = (known.mode() & wire::MODE_WRITE) != 0};
     } else if (call.is_read && cacheable != nullptr) {
-      caller.handles[named.number()] = {.path = cacheable->path(), .instance = stat_of_read(reply).instance()};
+      caller.handles.try_emplace(named.number(),
+                                 Handle{.path = cacheable->path(), .instance = stat_of_read(reply).instance()});
     }
   }
 }

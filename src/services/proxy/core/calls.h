@@ -35,8 +35,7 @@ class Calls {
         job_(
             executor, "reads of a proxy", [this](Budget& budget) { return wake_readers(budget); }, env::Lane::events) {}
 
-  // `frame_bytes_max`: as in its Hello.
-  void welcomed(ClientId client, uint64_t frame_bytes_max);
+  void welcomed(ClientId client, const wire::Hello& hello);
   // Also of a client that is not known.
   void forget(ClientId client);
 
@@ -58,6 +57,7 @@ class Calls {
   struct Handle {
     std::string path;
     uint64_t instance = 0;
+    bool may_lock = false;
   };
   // A call that the master has not answered.
   struct Relayed {
@@ -67,6 +67,7 @@ class Calls {
   };
   struct Caller {
     uint64_t frame_bytes_max = 0;
+    bool may_cache = true;
     std::vector<std::string> identities;
     absl::btree_map<uint64_t, Handle> handles;
     absl::btree_map<uint64_t, Relayed> relayed;  // but for those that wait for a lock

@@ -6,6 +6,7 @@
 #include "base/plant.h"
 #include "base/probe.h"
 #include "wire/chubby/datagram.h"
+#include "wire/chubby/keep_alive.h"
 
 namespace conclave::proxy {
 namespace {
@@ -40,7 +41,9 @@ void Leases::welcomed(ClientId client, const wire::Welcome& welcome) {
   lease.password = welcome.password();
   lease.length = Duration::millis(welcome.lease_ms());
   by_session_[lease.session] = client;
-  period_ = std::min(period_, period_of(lease.length));
+  if (period_of(lease.length) >= period_) return;
+  period_ = period_of(lease.length);
+  timer_.arm(period_, [this] { tick(); });
 }
 
 void Leases::forget(ClientId client) {
@@ -72,16 +75,20 @@ Result<std::vector<std::string>> Leases::on_keep_alive(ClientId client, const wi
                 "the client's KeepAlive does not acknowledge the notifications that the proxy sent to the client");
   }
   lease.acknowledged = keep_alive.acknowledged();
+  lease.is_first = is_first;
   std::vector<std::string> dropped = acknowledge(client, lease);
   const Instant now = clock_.now();
-  lease.keep_alive = {.number = keep_alive.number(), .arrived = now, .due = std::nullopt};
+  lease.keep_alive = {
+      .number = keep_alive.number(), .arrived = now, .due = std::nullopt, .strict = keep_alive.strict()};
   // The first one of a connection is not held: its client may be in jeopardy. The others are answered when the master
   // would answer them, at the latest.
   if (is_first || !lease.notices.empty()) {
     ask_for(client, lease);
     renew_soon();
   } else {
-    lease.keep_alive->due = now + lease.length * 2 / 3 - period_;
+    // The session of a strict one is renewed with the next batch, and the answer is held after that.
+    lease.keep_alive->due =
+        keep_alive.strict() ? now : now + wire::keep_alive_hold(lease.length, /*strict=*/false) - period_;
     due_.emplace(*lease.keep_alive->due, client);
   }
   return dropped;
@@ -154,6 +161,10 @@ void Leases::notify(ClientId client, wire::Notice notice) {
 
 void Leases::ask_for(ClientId client, Lease& lease) {
   if (const auto due = std::exchange(lease.keep_alive->due, std::nullopt)) due_.erase({*due, client});
+  if (const auto renewed = lease.keep_alive->renewed) {
+    renewed_.push_back({.keep_alives = {client}, .datagrams = {}, .sent = *renewed});
+    return job_.wake();
+  }
   next_.keep_alives.push_back(client);
   if (next_.keep_alives.size() + next_.datagrams.size() >= kRenewedTogetherMax) renew();
 }
@@ -211,7 +222,7 @@ env::Progress Leases::work(Budget& budget) {
     if (budget.is_spent()) return env::Progress::more;
     Renewal& renewal = renewed_.front();
     if (!renewal.keep_alives.empty()) {
-      grant(renewal.keep_alives.front(), renewal.sent);
+      grant_or_hold(renewal.keep_alives.front(), renewal.sent);
       renewal.keep_alives.pop_front();
     } else if (!renewal.datagrams.empty()) {
       grant(renewal.datagrams.front(), renewal.sent);
@@ -231,6 +242,17 @@ env::Progress Leases::work(Budget& budget) {
   return env::done_if(invalidations_.empty());
 }
 
+void Leases::grant_or_hold(ClientId client, Instant asked) {
+  const auto known = leases_.find(client);
+  if (known == leases_.end()) return;
+  Lease& lease = known->second;
+  KeepAlive& keep_alive = *lease.keep_alive;
+  if (!keep_alive.strict || keep_alive.renewed || lease.is_first || !lease.notices.empty()) return grant(client, asked);
+  keep_alive.renewed = asked;
+  keep_alive.due = keep_alive.arrived + wire::keep_alive_hold(lease.length, /*strict=*/true) - period_;
+  due_.emplace(*keep_alive.due, client);
+}
+
 void Leases::grant(ClientId client, Instant asked) {
   const auto known = leases_.find(client);
   if (known == leases_.end()) return;
@@ -241,6 +263,7 @@ void Leases::grant(ClientId client, Instant asked) {
   reply.set_epoch(epoch_);
   reply.set_held_us(static_cast<uint64_t>((asked - lease.keep_alive->arrived).us));
   reply.set_lease_us(static_cast<uint64_t>(lease.length.us));
+  reply.set_strict(lease.keep_alive->strict);
   // As many as fit: the rest is told when these are acted on.
   size_t bytes = 0;
   for (const wire::Notice& notice : lease.notices) {

@@ -58,6 +58,8 @@ class Leases {
     uint64_t number = 0;
     Instant arrived;
     std::optional<Instant> due;  // nothing: the master is being asked
+    bool strict = false;
+    std::optional<Instant> renewed = std::nullopt;  // when its lease began, if it is held after the renewal
   };
   struct Lease {
     int64_t session = 0;
@@ -68,6 +70,7 @@ class Leases {
     size_t told = 0;                       // of them
     std::optional<uint64_t> acknowledged;  // nothing: no KeepAlive has come yet
     std::optional<KeepAlive> keep_alive;   // waiting
+    bool is_first = false;                 // on its connection
     uint64_t requests = 0;                 // the highest number that came in a datagram
   };
   struct Datagram {
@@ -94,6 +97,7 @@ class Leases {
   void renew_soon();
   void renew();
   void tick();
+  void grant_or_hold(ClientId client, Instant asked);
   void grant(ClientId client, Instant asked);
   void grant(Datagram& datagram, Instant asked);
 

@@ -37,7 +37,8 @@ class Proxy::Client final : private env::ClientHoldings, public FramedStream {
   bool greeted = false;                        // its Hello has come
   bool welcomed = false;
   uint32_t lease_ms = 0;
-  ClientId id = 0;  // 0: the master does not know of it, or no longer
+  std::optional<uint32_t> members_version;  // that it has; nothing: it does not follow changes
+  ClientId id = 0;                          // 0: the master does not know of it, or no longer
 
  private:
   size_t held_bytes() const override { return pending_bytes(); }
@@ -220,6 +221,10 @@ void Proxy::on_keep_alive(Client& client, const wire::KeepAlive& keep_alive) {
   for (const std::string& path : *dropped) {
     if (relaying_->cachers.acknowledged(client.id, path)) tell_dropped(path);
   }
+  if (client.members_version && client.members_version != uplink_.members_version()) {
+    client.members_version = uplink_.members_version();
+    to_client(client.id, uplink_.members_frame());
+  }
 }
 
 void Proxy::turn_away(Client& client) {
@@ -351,7 +356,8 @@ Result<> Proxy::on_relayed(ClientId id, Bytes frame) {
   ++figures_.sessions;
   send_stranded_elsewhere(1);
   relaying_->leases.welcomed(id, message->welcome());
-  relaying_->calls.welcomed(id, std::exchange(client.hello, nullptr)->hello().frame_bytes_max());
+  if (client.hello->hello().learns_members()) client.members_version = uplink_.members_version();
+  relaying_->calls.welcomed(id, std::exchange(client.hello, nullptr)->hello());
   return {};
 }
 

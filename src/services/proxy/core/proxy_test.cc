@@ -344,5 +344,22 @@ TEST_F(ProxyTest, ConnectionsAreLimitedInNumberInSilenceAndInWhatTheyLeaveUnread
   EXPECT_TRUE(silent->closed);
 }
 
+TEST_F(ProxyTest, AStrictKeepAliveRenewsTheSessionFirstAndIsHeldAfterwards) {
+  link();
+  Peer peer = welcomed();
+  keep_alive(peer, /*strict=*/true);
+  renew();
+  EXPECT_THAT(told(peer), ElementsAre("lease"));
+  keep_alive(peer, /*strict=*/true);
+  executor.advance(kLease / 24);
+  EXPECT_THAT(renew(), ElementsAre(1));
+  EXPECT_THAT(told(peer), IsEmpty());
+  executor.advance(kLease / 4 - kLease / 24);
+  EXPECT_THAT(renew(), IsEmpty());
+  EXPECT_THAT(told(peer), ElementsAre("lease"));
+  EXPECT_TRUE(peer.lease.strict());
+  EXPECT_LE(peer.lease.held_us(), static_cast<uint64_t>(kLease.us / 24));
+}
+
 }  // namespace
 }  // namespace conclave::proxy

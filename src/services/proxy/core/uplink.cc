@@ -73,6 +73,7 @@ size_t Uplink::unsent_bytes() const {
 
 void Uplink::connect() {
   network_.connect(locator_.next(), kAttemptPatience, alive_.guard([this](Result<std::unique_ptr<env::Stream>> stream) {
+    if (!stream && stream.error().kind == ErrorKind::timed_out) locator_.timed_out();
     if (!stream) return on_end(stream.error().message);
     say_hello(*std::move(stream));
   }));
@@ -88,28 +89,33 @@ void Uplink::say_hello(std::unique_ptr<env::Stream> stream) {
   wire::Hello& hello = *message.mutable_hello();
   hello.set_protocol(wire::kProtocol);
   hello.set_cell(settings_.cell);
+  hello.set_cell_uid(locator_.cell_uid());
+  hello.set_learns_members(true);
   wire::Credential& mark = *hello.add_credentials();
   mark.set_scheme(std::string(wire::kProxyScheme));
   mark.set_secret(std::string(wire::kRelayVersion));
   link_->write(wire::frame_of(message));
-  timer_.arm(kAttemptPatience, [this] { link_->fail("the proxy's handshake with the server timed out"); });
+  timer_.arm(kAttemptPatience, [this] {
+    locator_.timed_out();
+    link_->fail("the proxy's handshake with the server timed out");
+  });
 }
 
 void Uplink::on_answer(BytesView bytes) {
   const auto message = wire::decode_server_message(bytes);
   if (!message) return link_->fail(message.error().message + ": check that --servers uses the lock service port");
-  if (message->has_session_over()) return on_refusal(message->session_over().reason());
   if (message->has_elsewhere()) {
-    const wire::Elsewhere& elsewhere = message->elsewhere();
-    if (!elsewhere.master_host().empty() && elsewhere.master_port() <= UINT16_MAX) {
-      locator_.named({.host = elsewhere.master_host(), .port = static_cast<uint16_t>(elsewhere.master_port())});
-    }
-    return link_->fail(elsewhere.reason());
+    locator_.redirected(message->elsewhere());
+    return link_->fail(message->elsewhere().reason());
   }
   const wire::Welcome& welcome = message->welcome();
+  if (!locator_.is_of_cell(message->has_welcome() ? welcome.members().cell_uid() : message->session_over().cell_uid()))
+    return link_->fail("the server did not confirm that it belongs to the same cell");
+  if (message->has_session_over()) return on_refusal(message->session_over().reason());
   if (welcome.epoch() == 0 || welcome.lease_ms() == 0) return link_->fail("invalid handshake reply from the server");
   linked_ = true;
   refusing_master_.reset();
+  locator_.learn(welcome.members());
   locator_.succeeded();
   log::info("proxy", "connected to the master",
             {{"master", env::to_string(locator_.last())}, {"cell", welcome.cell()}, {"epoch", welcome.epoch()}});
@@ -135,8 +141,19 @@ void Uplink::on_refusal(const std::string& reason) {
 void Uplink::on_relayed(BytesView bytes) {
   silent_looks_ = 0;
   auto message = wire::decode_from_master(bytes);
+  if (message && message->has_relayed() && message->relayed().client() == 0)
+    return on_members(message->relayed().frame());
   const Result<> taken = message ? user_.on_master(*std::move(message)) : std::unexpected(message.error());
   if (!taken) link_->fail(taken.error().message);
+}
+
+void Uplink::on_members(BytesView frame) {
+  auto message = wire::decode_server_message(frame.substr(std::min(frame.size(), kFrameLengthBytes)));
+  if (!message || !message->has_members()) return link_->fail("the master sent an invalid list of members");
+  locator_.learn(message->members());
+  message->mutable_members()->set_relayed(true);
+  members_frame_ = wire::frame_of(*message);
+  ++members_version_;
 }
 
 // The master answers several Renews in that time. Silence is counted in looks: a pause of this process is no fault of
@@ -145,6 +162,7 @@ void Uplink::watch_silence(Duration patience) {
   timer_.arm(patience / kLooks, [this, patience] {
     if (++silent_looks_ <= kLooks) return watch_silence(patience);
     CONCLAVE_PROBE("proxy.master-is-silent");
+    locator_.timed_out();
     link_->fail(fmt::format("no response from the master for {} ms", patience.ms()));
   });
 }

@@ -41,6 +41,10 @@ class Uplink {
   void send(const wire::FromProxy& message);
   size_t unsent_bytes() const;
 
+  // The master's list of members, in a frame for clients, and the number of its changes.
+  const Bytes& members_frame() const { return members_frame_; }
+  uint32_t members_version() const { return members_version_; }
+
   // A master that serves clients but not this proxy: it is of an earlier release, or does not trust it.
   const std::optional<env::Address>& refusing_master() const { return refusing_master_; }
   // Why there is no link, for a person.
@@ -54,6 +58,7 @@ class Uplink {
   void on_answer(BytesView bytes);
   void on_refusal(const std::string& reason);
   void on_relayed(BytesView bytes);
+  void on_members(BytesView frame);
   void on_end(const std::string& reason);
   void watch_silence(Duration patience);
 
@@ -70,6 +75,8 @@ class Uplink {
   int silent_looks_ = 0;
   std::optional<env::Address> refusing_master_;
   std::string trouble_ = "the proxy has just started";
+  Bytes members_frame_;
+  uint32_t members_version_ = 0;
   Instant next_warning_;
   Alive alive_;
 };

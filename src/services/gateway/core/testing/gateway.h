@@ -21,6 +21,7 @@ struct CellSessionRecord {
   chubby::Fake* fake = nullptr;
   Instant lease_end{0};
   std::vector<chubby::Credential> credentials;
+  Duration ttl;
   bool ended = false;    // in order
   bool dropped = false;  // destroyed
 };
@@ -85,9 +86,10 @@ class GatewayTest : public testing::Test {
   explicit GatewayTest(const Settings& settings = {}) : settings_(settings) {
     gateway = std::make_unique<Gateway>(
         clock, executor, entropy,
-        [this](std::vector<chubby::Credential> credentials) {
+        [this](std::vector<chubby::Credential> credentials, Duration ttl) {
           CellSessionRecord& record = cell_sessions.emplace_back();
           record.credentials = std::move(credentials);
+          record.ttl = ttl;
           record.lease_end = clock.time + kLease;
           auto session = std::make_unique<FakeCellSession>(cell, executor, &record);
           if (unreachable) {

@@ -171,8 +171,9 @@ class ProxyTest : public testing::Test {
     EXPECT_THAT(told(peer), testing::ElementsAre("one"));
     return peer;
   }
-  void keep_alive(Peer& peer) {
+  void keep_alive(Peer& peer, bool strict = false) {
     wire::ClientMessage message;
+    message.mutable_keep_alive()->set_strict(strict);
     message.mutable_keep_alive()->set_number(++peer.keep_alives);
     message.mutable_keep_alive()->set_epoch(kEpoch);
     message.mutable_keep_alive()->set_acknowledged(peer.acted_on);

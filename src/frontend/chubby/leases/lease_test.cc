@@ -257,5 +257,59 @@ TEST_F(LeaseTest, CH_66_ASessionThatCannotEndNowGoesOn) {
   EXPECT_EQ(one.open(1, "/").code(), wire::OK);
 }
 
+TEST_F(LeaseTest, AStrictLeaseCountsFromTheArrivalOfItsKeepAlive) {
+  TestClient one = greeted();
+  one.strict = true;
+  one.keep_alive();
+  ASSERT_TRUE(one.heed());
+  EXPECT_EQ(std::exchange(replica.touched, {}).size(), 2u);
+  advance(Duration::millis(2'900));
+  EXPECT_FALSE(one.lease());
+  advance(Duration::millis(200));
+  const auto lease = one.lease();
+  ASSERT_TRUE(lease);
+  EXPECT_TRUE(lease->strict());
+  EXPECT_EQ(lease->held_us(), 0u);
+  EXPECT_THAT(replica.touched, IsEmpty()) << "the client may have vanished while the KeepAlive was held";
+
+  replica.expiring = SessionId(one.session);
+  one.keep_alive();
+  advance(Duration::seconds(4));
+  EXPECT_FALSE(one.lease());
+}
+
+TEST_F(LeaseTest, AClientChoosesItsLeaseWithinTheLimits) {
+  const auto asking_for = [this](uint32_t lease_ms) {
+    TestClient out = connect();
+    wire::Hello hello;
+    hello.set_lease_ms(lease_ms);
+    out.hello(hello);
+    return out;
+  };
+  for (const uint32_t lease_ms : {1'000u, 60'000u}) {
+    const wire::Welcome welcome = asking_for(lease_ms).welcomed().value();
+    EXPECT_EQ(welcome.lease_ms(), lease_ms);
+    EXPECT_TRUE(welcome.strict());
+  }
+  for (const uint32_t lease_ms : {999u, 60'001u}) {
+    EXPECT_THAT(asking_for(lease_ms).over().value(), testing::HasSubstr("1000 to 60000 ms"));
+  }
+}
+
+TEST_F(LeaseTest, OnlyClientsThatAskAreToldOfNewMembers) {
+  wire::Hello hello;
+  hello.set_learns_members(true);
+  TestClient asking = client(hello), released = client();
+  EXPECT_FALSE(asking.members());
+  replica.peers.push_back({.id = ReplicaId(3), .front_ends = {{kLockService, {"three", 7003}}}});
+  replica.peers.push_back({.id = ReplicaId(4), .front_ends = {{kLockService, {"four", 7004}}}, .witness = true});
+  advance(Duration::seconds(9));
+  ASSERT_TRUE(asking.heed() && released.heed());
+  const wire::Members members = asking.members().value();
+  ASSERT_EQ(members.addresses_size(), 3);
+  EXPECT_EQ(members.addresses(2).host(), "three");
+  EXPECT_EQ(released.unread(), 0u);
+}
+
 }  // namespace
 }  // namespace conclave::frontend::chubby

@@ -1,0 +1,78 @@
+#include "frontend/chubby/locks/evictions.h"
+
+#include <ranges>
+
+#include "base/log.h"
+
+namespace conclave::frontend::chubby {
+
+void Evictions::evict(const AskedPtr& asked) {
+  requests_.confirm(asked, [this, asked] { answer(*asked); });
+}
+
+void Evictions::answer(const Asked& asked) {
+  constexpr size_t kHoldersAtOnce = 100;
+  const auto handle = handles_.find_for(asked.session, asked.call.evict().handle(), wire::MODE_CHANGE_ACL);
+  if (!handle) return replies_.answer(asked, handle.error());
+  const std::string path = (*handle)->path;
+  const auto acl = state().acl(path, state::super_identities());
+  if (!acl) return replies_.answer(asked, wire::HANDLE_INVALID);
+  if (!state().permitted(*acl, state::kAdmin, sessions_.at(asked.session).identities)) {
+    return replies_.answer(asked, wire::PERMISSION_DENIED);
+  }
+  const state::Lock* const lock = state().lock(path);
+  if (lock == nullptr || !lock->is_held() || lock->generation() != Zxid(asked.call.evict().generation())) {
+    return replies_.answer(asked, wire::OK);
+  }
+  for (const state::LockPlace& place : lock->places() | std::views::take(kHoldersAtOnce)) {
+    if (!place.lost && sessions_.contains(place.holder.session)) advance(asked, path, place);
+  }
+  replies_.answer(asked, wire::LOCK_HELD);
+}
+
+void Evictions::advance(const Asked& asked, const std::string& path, const state::LockPlace& place) {
+  const auto [session, handle] = place.holder;
+  const Session& by = sessions_.at(asked.session);
+  const auto [known, is_new] = deadlines_[path].try_emplace(place.holder);
+  if (is_new) {
+    log::info("chubby", "evicting a lock holder",
+              {{"path", path}, {"session", to_string(session)}, {"by", by.link != nullptr ? by.link->peer() : ""}});
+    if (audit::Log* const log = settings_.audit_log;
+        log != nullptr && log->wants(audit::Operation::release_lock, path)) {
+      log->add({.operation = audit::Operation::release_lock,
+                .result = audit::Result::invoked,
+                .session = asked.session,
+                .who = by.identities,
+                .node = path,
+                .reason = "eviction of session " + to_string(session)});
+    }
+    wire::Event event;
+    event.set_handle(handle);
+    event.set_kind(wire::Event::HANDLE_INVALID);
+    event.set_evicted(true);
+    return leases_.event(session, event);
+  }
+  std::optional<Instant>& deadline = known->second;
+  if (!deadline && !leases_.is_eviction_pending(session, handle)) {
+    deadline = clock_.now() + sessions_.at(session).lease + Duration::millis(place.delay_ms);
+  }
+  if (!deadline || clock_.now() < *deadline) return;
+  deadline.reset();  // If this request fails, it is repeated after another lease.
+  replica_.submit({.session = session,
+                   .identities = by.identities,
+                   .body = state::ReleaseLockRequest{.path = path, .instance = Zxid(), .handle = handle},
+                   .guard = std::nullopt,
+                   .call = {}},
+                  [](const replica::Reply&) {});
+}
+
+void Evictions::lock_changed(std::string_view path) {
+  const auto known = deadlines_.find(path);
+  if (known == deadlines_.end()) return;
+  const state::Lock* const lock = state().lock(path);
+  std::erase_if(known->second,
+                [lock](const auto& entry) { return lock == nullptr || lock->place_of(entry.first) == nullptr; });
+  if (known->second.empty()) deadlines_.erase(known);
+}
+
+}  // namespace conclave::frontend::chubby
