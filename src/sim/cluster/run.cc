@@ -182,7 +182,7 @@ class Run {
     for (uint32_t number = 0; number < cell_.clients(); ++number) {
       if (!cell_.client_host(number).running()) cell_.start_client(number);
     }
-    cell_.lock_crowd().end_faults();
+    cell_.lock_crowd().end_faults(/*members_have_changed=*/cell_.membership().version > 1);
     if (keys_ != nullptr) keys_->end_faults();
   }
 

@@ -31,6 +31,7 @@ LockCrowd::LockCrowd(World& world, const Plan& plan, std::vector<env::Address> r
       recorder_(recorder),
       random_(xxh3_64("lock crowd", static_cast<uint64_t>(plan.seed))) {
   for (uint32_t number = 0; number < size(); ++number) host(number);
+  for (uint32_t number = 1; number < size() && proxies_.size() == 0; number += 2) one_address_.insert(number);
   if (has_stranger()) stranger_host();
   if (plan.onlooker) onlooker_host();
   for (env::Address& proxy : proxies_.addresses()) all_servers_.push_back(std::move(proxy));
@@ -44,6 +45,7 @@ std::vector<uint32_t> LockCrowd::client_hosts() const {
 
 // Every third client knows the replicas as well, and moves between them and the proxies.
 std::vector<env::Address> LockCrowd::servers_of(uint32_t number) const {
+  if (one_address_.contains(number)) return {replicas_[number % replicas_.size()]};
   return proxies_.size() == 0 || number % 3 == 2 ? all_servers_ : proxies_.addresses();
 }
 
@@ -159,11 +161,14 @@ void LockCrowd::reconnect(uint32_t number) {
   }
 }
 
-void LockCrowd::end_faults() {
+void LockCrowd::end_faults(bool members_have_changed) {
   proxies_.end_faults();
   for (uint32_t number = 0; number < size(); ++number) {
     reconnect(number);
     host(number).resume();
+    // One address is enough only for a client that has had the chance to learn the others.
+    const bool could_learn = host(number).running() && program(number).has_met_cell() && !members_have_changed;
+    if (!could_learn && one_address_.erase(number) > 0 && host(number).running()) host(number).crash(Crash::kill);
     start(number);
   }
   if (plan_.onlooker) onlooker_host().resume();

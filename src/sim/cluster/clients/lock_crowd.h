@@ -34,7 +34,7 @@ class LockCrowd {
   // Strikes one now and then. Call it often.
   void maybe_strike();
   // What was done to them ends, and nothing more is.
-  void end_faults();
+  void end_faults(bool members_have_changed);
 
   // None of them may have a lease of a session that the cell has ended (CH-70, Y1). Call it often.
   void check_leases(const std::set<SessionId>& ended);
@@ -75,6 +75,7 @@ class LockCrowd {
   const uint32_t first_;
   ProxyHosts proxies_;
   std::vector<env::Address> all_servers_;  // replicas and proxies
+  std::set<uint32_t> one_address_;         // the clients that are configured with a single replica
   Findings& findings_;
   LockOracles oracles_;
   Recorder& recorder_;

@@ -5,7 +5,6 @@
 namespace conclave::sim {
 
 void LockOracles::believes(uint32_t client, const std::string& path, bool exclusive) {
-  ++figures.grants;
   auto& holders = beliefs_[path];
   for (const auto& [other, theirs] : holders) {
     if (other == client || (!theirs && !exclusive)) continue;

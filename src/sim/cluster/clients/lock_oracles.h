@@ -3,7 +3,8 @@
 //
 //   - Files: no read is stale (sim/check/history/files.h).
 //   - Beliefs: no two clients believe in a lock at once that excludes one of them. A client believes from the moment it
-//     is told until it lets go or is told of jeopardy. One that stands still cannot know, and is not asked (CH-38).
+//     is told until it lets go or is told of jeopardy, and again once its session is safe. One that stands still
+//     cannot know, and is not asked (CH-38).
 //   - Resources that locks guard: a value that a holder reads and, some time later, writes back, increased. Written
 //     with a sequencer that is verified, none is ever lost; written without, some are, when holders are slow or stand
 //     still.

@@ -39,7 +39,8 @@ LockProgram::LockProgram(const env::World& world, const Plan& plan, std::vector<
       random_(seed_of("lock client", plan, number, life)) {
   chubby::Options options{.replicas = std::move(replicas), .grace = plan.lock_grace};
   options.cache_locks = random_.chance(1, 4);
-  options.cache_entries_max = random_.chance(1, 4) ? 2 : options.cache_entries_max;
+  options.cache_entries_max = random_.chance(1, 4) ? 2 * random_.below(2) : options.cache_entries_max;
+  if (random_.chance(1, 4)) options.ttl = std::min(plan.lock_lease, Duration::seconds(2));
   client_ = std::make_unique<chubby::Client>(world_.clock, world_.executor, world_.network, world_.entropy,
                                              std::move(options));
   client_->on_session([this](chubby::SessionEvent event) { on_session(event); });
@@ -62,12 +63,18 @@ void LockProgram::add_figures(LockFigures& figures) const {
 }
 
 void LockProgram::on_session(chubby::SessionEvent event) {
-  if (event == chubby::SessionEvent::safe) return;
+  if (event == chubby::SessionEvent::safe) {
+    // It resumes its work, as `conclave lock` resumes a paused job.
+    if (leased_session() == SessionId()) return;
+    for (const auto& [path, exclusive] : held_) oracles_.believes(number_, path, exclusive);
+    return;
+  }
   oracles_.doubts_all(number_);
   if (event != chubby::SessionEvent::expired) return;
   ++oracles_.figures.expired;
   ++session_;
   readers_.clear();
+  held_.clear();
   locking_ = visible_ = set_up_ = false;
   world_.executor.schedule(kNewSessionPause, [this] {
     if (client_ != nullptr && client_->session_state() == chubby::SessionState::expired) client_->restart();
@@ -295,6 +302,8 @@ void LockProgram::on_lock(Handle handle, const std::string& path, bool exclusive
                              });
     return;
   }
+  ++oracles_.figures.grants;
+  held_[path] = exclusive;
   oracles_.believes(number_, path, exclusive);
   if (exclusive) return work(handle, path, outcome->sequencer);
   // Some read for long, while others come and go behind them.
@@ -318,6 +327,7 @@ void LockProgram::work(Handle handle, const std::string& path, const std::string
 
 void LockProgram::let_go(Handle handle, const std::string& path) {
   oracles_.doubts(number_, path);
+  held_.erase(path);
   locking_ = false;
   if (random_.chance(1, 2)) return close(handle);  // releases it
   client_->release(handle, counted<void>([this, handle](Outcome<void>) { close(handle); }));

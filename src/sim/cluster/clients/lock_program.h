@@ -32,6 +32,7 @@ class LockProgram {
   // Ends its session.
   void leave();
   bool gone() const { return gone_; }
+  bool has_met_cell() const { return client_ != nullptr && client_->figures().connections > 0; }
   size_t under_way() const { return under_way_; }
   // From now on writes all the time, besides.
   void start_probing() { probing_ = true; }
@@ -76,6 +77,7 @@ class LockProgram {
   std::unique_ptr<chubby::Client> client_;
   std::map<std::string, Handle> readers_;  // open for reading
   uint64_t session_ = 1;                   // counts them: what belongs to an expired one is dropped
+  std::map<std::string, bool> held_;       // its locks, and whether each is exclusive
   uint64_t writes_ = 0;
   size_t under_way_ = 0;
   bool set_up_ = false;
