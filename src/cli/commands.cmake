@@ -40,6 +40,8 @@ conclave_command(stat admin/chubby FIRST "show the generations, checksum and per
 conclave_command(acl admin/chubby FIRST "show or set the permissions of a node")
 conclave_command(lock admin/chubby FIRST "hold locks while a command runs: NAME... -- COMMAND...")
 conclave_command(elect admin/chubby FIRST "be the primary while a command runs, or show the primary")
+conclave_command(sequencer admin/chubby FIRST "check a fencing token")
+conclave_command(evict admin/chubby FIRST "take a lock away from its holder")
 conclave_command(events admin/chubby FIRST "print the events of a node until interrupted")
 conclave_command(locks admin/chubby FIRST "list locks, their holders, waiting sessions and deadlocks")
 conclave_command(sessions admin/chubby FIRST "list the sessions and their resources")

@@ -8,30 +8,37 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "os/process/signal_origin.h"
 
 namespace conclave::os {
 namespace {
 
 std::atomic<int> signal_pipe{-1};
+std::atomic<SignalOrigin> signal_origins[NSIG];
 
 // Async-signal-safe: a signal handler may do little but write.
-void tell_loop(int signal) {
+void tell_loop(int signal, siginfo_t* info, void* /*context*/) {
+  signal_origins[signal] = info->si_code == SI_KERNEL ? SignalOrigin::kernel : SignalOrigin::process;
   const int saved = errno;
   const auto byte = static_cast<unsigned char>(signal);
   [[maybe_unused]] const ssize_t n = write(signal_pipe.load(), &byte, 1);
   errno = saved;
 }
 
-void set_action(int signal, void (*action)(int)) {
+void catch_signal(int signal) {
   struct sigaction how{};
-  how.sa_handler = action;
-  how.sa_flags = SA_RESTART;
+  how.sa_sigaction = tell_loop;
+  how.sa_flags = SA_RESTART | SA_SIGINFO;
   sigemptyset(&how.sa_mask);
   const bool set = sigaction(signal, &how, nullptr) == 0;
   CONCLAVE_ASSERT(set);
 }
 
 }  // namespace
+
+SignalOrigin last_origin(int signal) {
+  return signal_origins[signal];
+}
 
 Signals::Signals(Loop& loop) : loop_(loop) {
   int ends[2] = {-1, -1};
@@ -45,7 +52,7 @@ Signals::Signals(Loop& loop) : loop_(loop) {
 }
 
 Signals::~Signals() {
-  for (const auto& [signal, handler] : handlers_) set_action(signal, SIG_DFL);
+  for (const auto& [signal, handler] : handlers_) std::signal(signal, SIG_DFL);
   signal_pipe = -1;
   loop_.unwatch(read_end_.get(), this);
 }
@@ -53,7 +60,7 @@ Signals::~Signals() {
 void Signals::on(const std::vector<int>& signals, Handler handler) {
   for (const int signal : signals) {
     handlers_[signal] = handler;
-    set_action(signal, tell_loop);
+    catch_signal(signal);
   }
 }
 

@@ -397,9 +397,9 @@ class Cell(Ensemble):
         engine = {"conclave.consensus.engine": self.engine} if self.engine else {}
         return super().default_settings() | addresses | engine | election_settings()
 
-    def chubby_hosts(self):
+    def chubby_hosts(self, *numbers):
         """HOST:PORT,... of the lock service, as its clients take it."""
-        return ",".join(f"{HOST}:{r.chubby_port}" for r in self.replicas.values())
+        return ",".join(f"{HOST}:{self.replicas[n].chubby_port}" for n in (numbers or self.replicas))
 
     def command(self, replica):
         return [str(self.binary), "server", "--zoo-cfg", str(replica.config)]

@@ -56,10 +56,10 @@ class Process:
 class Gateway(Process):
     """A gateway of the cell, with short times."""
 
-    def __init__(self, cell, *options, port=0, client_timeout_s=CLIENT_TIMEOUT_S, grace_s=GRACE_S):
+    def __init__(self, cell, *options, port=0, client_timeout_s=CLIENT_TIMEOUT_S, grace_s=GRACE_S, servers=""):
         self.port = port or free_ports(1)[0]
         self.target = f"{HOST}:{self.port}"
-        super().__init__(cell.binary.parent / "conclave-gateway", "--servers", cell.chubby_hosts(),
+        super().__init__(cell.binary.parent / "conclave-gateway", "--servers", servers or cell.chubby_hosts(),
                          "--listen", self.target,
                          "--client-timeout", int(client_timeout_s * 1000), "--grace", int(grace_s * 1000), *options)
         try:

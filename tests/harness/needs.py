@@ -45,7 +45,7 @@ NEEDS = {
     "replace": "gcc /usr/include/zookeeper/zookeeper.h",
     "monitoring": f"{ZOOKEEPER} /usr/share/java/jetty9-server.jar /usr/share/java/jackson-databind.jar",
     **dict.fromkeys(("dns", "registry"), "dig"),
-    **dict.fromkeys(("gateway", "proxy", "lock_tls"), GATEWAY),
+    **dict.fromkeys(("gateway", "proxy", "lock_tls", "lock_members"), GATEWAY),
     **dict.fromkeys(("differential", "member", "migrate", "ensemble_kill", "subtree", "mirror", "words", "audit"),
                     ZOOKEEPER),
 }

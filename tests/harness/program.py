@@ -51,6 +51,14 @@ class Program:
             if re.search(pattern, line):
                 return seen
 
+    def until_error(self, text):
+        """Waits until standard error contains the text."""
+        deadline = time.monotonic() + DEADLINE_S
+        while text not in "".join(self.errors):
+            if time.monotonic() > deadline:
+                raise Failed(f"standard error does not say '{text}': {''.join(self.errors)}")
+            time.sleep(0.02)
+
     def say(self, line):
         self.process.stdin.write(line + "\n")
         self.process.stdin.flush()

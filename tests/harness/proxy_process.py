@@ -13,11 +13,11 @@ RELAYS = "connected to the master"
 class Proxy:
     """It starts at once, and is killed at the end of a `with`. Its log is in the directory of the cell."""
 
-    def __init__(self, cell: Cell, options: Sequence[str] = ()) -> None:
+    def __init__(self, cell: Cell, options: Sequence[str] = (), servers: str = "") -> None:
         self.address = f"{HOST}:{free_ports(1)[0]}"
         self.log: pathlib.Path = cell.directory / f"proxy-{self.address}.log"
-        self.command = [str(conclave_binary()), "proxy", "--servers", cell.chubby_hosts(), "--listen", self.address,
-                        *options]
+        self.command = [str(conclave_binary()), "proxy", "--servers", servers or cell.chubby_hosts(),
+                        "--listen", self.address, *options]
         self.process = self.spawn()
 
     def spawn(self) -> subprocess.Popen[bytes]:

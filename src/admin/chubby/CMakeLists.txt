@@ -1,4 +1,4 @@
 conclave_module(admin/chubby SLOW
-  DEPS admin/session client/recipes client/chubby cli/command settings state/service os state/tree wire/chubby base
+  DEPS admin/session client/chubby cli/command settings state/service os state/tree wire/chubby base
        base/printing
   LIBS fmt::fmt TEST_DEPS sim/world)

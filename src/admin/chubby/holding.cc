@@ -1,188 +1,124 @@
 #include "admin/chubby/holding.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <signal.h>
 #include <utility>
 
-#include "admin/chubby/parents.h"
-#include "client/chubby/names.h"
-
 namespace conclave::cli {
+namespace {
 
-using chubby::Acquired;
-using chubby::CallCode;
-using chubby::CallError;
-using chubby::Event;
-using chubby::EventKind;
-using chubby::LockMode;
-using chubby::Opened;
-using chubby::OpenOptions;
-using chubby::Outcome;
-using chubby::SessionEvent;
+// The job is paused this long before its lease ends, or by a tenth of a shorter lease.
+constexpr Duration kPauseMargin = Duration::millis(500);
+constexpr Duration kLeasePollMin = Duration::millis(20);
 
-Holder::Holder(CellRun& run, HoldOptions options) : run_(run), options_(std::move(options)) {
-  run_.service().on_session([this](SessionEvent event) { on_session(event); });
-  run_.world().on_signal({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH},
-                         [this](int number) { on_signal(number); });
-  run_.world().on_signal({SIGCHLD}, [this](int) {
-    if (command_ != nullptr) command_->wake_if_stopped();
-  });
+bool is_ignored(int number) {
+  struct sigaction action{};
+  return sigaction(number, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
 }
 
-void Holder::prepare(std::move_only_function<void()> go) {
-  make_next_parents(options_.parents ? 0 : options_.names.size(), std::move(go));
-}
+}  // namespace
 
-void Holder::make_next_parents(size_t next, std::move_only_function<void()> go) {
-  if (next == options_.names.size()) return go();
-  make_parents(run_.service(), options_.names[next],
-               [this, next, go = std::move(go)](const std::expected<void, NameError>& made) mutable {
-                 if (over_) return;
-                 if (made) return make_next_parents(next + 1, std::move(go));
-                 run_.complain(Run::text_of(made.error().name, made.error().error));
-                 stop(kLockFailed);
-               });
+Holder::Holder(CellRun& run, HoldOptions options, Supervisor supervisor, std::function<void()> give_up)
+    : run_(run),
+      options_(std::move(options)),
+      give_up_(std::move(give_up)),
+      command_(run.world().loop(), std::move(supervisor),
+               options_.kills_leftovers ? std::optional(options_.kill_after) : std::nullopt, *this),
+      lease_timer_(run.executor()) {
+  run_.service().on_session([this](chubby::SessionEvent event) { on_session(event); });
+  std::vector<int> signals = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
+  std::erase_if(signals, is_ignored);  // as under nohup
+  run_.world().on_signal(signals, [this](int number) { on_signal(number); });
 }
 
 std::string Holder::names() const {
   return fmt::format("{}", fmt::join(options_.names, ", "));
 }
 
-void Holder::got(const std::vector<std::string>& names, const std::vector<std::string>& sequencers) {
+void Holder::start(const std::vector<HeldLock>& locks) {
   if (over_) return;
-  const blocking::TlsOptions tls = run_.options().tls.value_or(blocking::TlsOptions());
-  // Neither has line ends within.
-  std::vector<std::pair<std::string, std::string>> environment = {
-      {"CONCLAVE_SEQUENCER", fmt::format("{}", fmt::join(sequencers, "\n"))},
-      {"CONCLAVE_LOCK", fmt::format("{}", fmt::join(names, "\n"))},
-      {"CONCLAVE_SERVERS", run_.options().servers_text},
-      {"CONCLAVE_TLS_CA", tls.authorities},
-      {"CONCLAVE_TLS_CERT", tls.certificate},
-      {"CONCLAVE_TLS_KEY", tls.key}};
-  auto started =
-      HeldCommand::start(run_.world().loop(), {.arguments = options_.command, .environment = std::move(environment)},
-                         [this](int code) { on_exit(code); });
-  if (!started) {
-    run_.complain(started.error().message);
-    return on_exit(started.error().kind == ErrorKind::not_found ? kCommandNotFound : kCommandNotRun);
+  started_ = true;
+  std::string names, sequencers, generations;
+  for (const HeldLock& lock : locks) {
+    const char* const separator = names.empty() ? "" : "\n";
+    names += separator + lock.name;
+    sequencers += separator + lock.acquired.sequencer;
+    generations += separator + std::to_string(lock.acquired.generation);
   }
-  command_ = *std::move(started);
+  const blocking::TlsOptions tls = run_.options().tls.value_or(blocking::TlsOptions());
+  deadline_ = options_.in_jeopardy == InJeopardy::go_on ? kNoJobDeadline : safe_until();
+  command_.start({"CONCLAVE_LOCK=" + names, "CONCLAVE_SEQUENCER=" + sequencers, "CONCLAVE_GENERATION=" + generations,
+                  "CONCLAVE_SERVERS=" + run_.options().servers_text, "CONCLAVE_TLS_CA=" + tls.authorities,
+                  "CONCLAVE_TLS_CERT=" + tls.certificate, "CONCLAVE_TLS_KEY=" + tls.key},
+                 deadline_);
+  if (deadline_ != kNoJobDeadline) follow_lease();
+}
+
+Instant Holder::safe_until() const {
+  const chubby::Client& client = run_.first_to_expire();
+  return client.lease_end() - std::min(kPauseMargin, client.ttl() / 10);
+}
+
+void Holder::follow_lease() {
+  if (over_ || lost_) return;
+  if (const Instant until = safe_until(); until > deadline_) command_.run_until(deadline_ = until);
+  lease_timer_.arm(std::max((deadline_ - now()) / 16, kLeasePollMin), [this] { follow_lease(); });
 }
 
 void Holder::lost(const std::string& name, const std::string& why) {
   if (over_ || std::exchange(lost_, true)) return;
-  if (command_ == nullptr) {
-    run_.complain(fmt::format("{}: {}", name, why));
-    return stop(kLockFailed);
-  }
+  command_.end(now() + options_.kill_after);
   run_.complain(fmt::format("{}: the lock is lost: {}; stopping the command", name, why));
-  command_->end(options_.kill_after);
 }
 
-void Holder::failed(const std::string& name, const CallError& error) {
-  if (over_ || lost_) return;
-  run_.complain(Run::text_of(name, error, /*making=*/true));
-  const bool held = error.code == CallCode::lock_held || error.code == CallCode::lock_delayed;
-  stop(held ? kLockNotGot : kLockFailed);
+// The cell waits for the job only until the current lease ends.
+void Holder::evicted(const std::string& name) {
+  options_.kill_after = std::min(options_.kill_after, safe_until() - now());
+  lost(name, "an operator has evicted this holder");
 }
 
 void Holder::stop(int code) {
   if (!std::exchange(over_, true)) run_.finish(code);
 }
 
-void Holder::on_session(SessionEvent event) {
-  if (over_ || command_ == nullptr) return;
-  switch (event) {
-    case SessionEvent::jeopardy:
-      if (options_.in_jeopardy == InJeopardy::stop)
-        return lost(names(), "the session is in jeopardy (no master answers)");
-      run_.complain("session in jeopardy: no master answers, so the lock may be lost");
-      paused_ = options_.in_jeopardy == InJeopardy::pause && !lost_;
-      if (paused_) command_->signal(SIGSTOP);
-      return;
-    case SessionEvent::safe:
-      run_.complain("the session is safe again: a master answered, and the lock was kept");
-      if (std::exchange(paused_, false)) command_->signal(SIGCONT);
-      return;
-    case SessionEvent::expired:
-      return lost(names(), "the session has expired");
-  }
+void Holder::on_session(chubby::SessionEvent event) {
+  if (over_ || lost_ || !started_) return;
+  if (event == chubby::SessionEvent::expired) return lost(names(), "the session has expired");
+  if (options_.in_jeopardy != InJeopardy::go_on) return;
+  run_.complain(event == chubby::SessionEvent::jeopardy
+                    ? "session in jeopardy: no master answers, so the lock may be lost"
+                    : "the session is safe again: a master answered, and the lock was kept");
+}
+
+void Holder::on_paused(bool is_paused) {
+  paused_ = is_paused;
+  if (lost_) return;
+  if (options_.in_jeopardy == InJeopardy::stop) return lost(names(), "the session is in jeopardy (no master answers)");
+  run_.complain(is_paused ? "session in jeopardy: the lease was not renewed in time, so the command is paused"
+                          : "the session is safe again: the lock was kept, and the command is resumed");
+}
+
+void Holder::on_abandoned() {
+  lost(names(), "the lease expired while this process was suspended");
 }
 
 void Holder::on_signal(int number) {
-  if (command_ != nullptr) return command_->signal(number);
-  if (number != SIGWINCH) stop(128 + number);
+  if (!started_) {
+    if (number != SIGWINCH) stop(128 + number);
+  } else if (paused_ && !lost_ && is_stop_signal(number)) {
+    lost(names(), "a signal to stop arrived while the session was in jeopardy");
+  } else {
+    command_.forward(number);
+  }
 }
 
 void Holder::on_exit(int code) {
   if (std::exchange(over_, true)) return;
   if (lost_) return run_.finish(kLockLost);
-  give_up_();
+  if (started_) give_up_();
   run_.finish(code);
-}
-
-LockCommand::LockCommand(CellRun& run, const LockOptions& options)
-    : run_(run), options_(options), holder_(run, options.hold) {
-  holder_.give_up_by([this] {
-    for (const chubby::HandleId handle : handles_) run_.service().close(handle, nullptr);
-  });
-  if (options_.patience) {
-    run_.executor().schedule(*options_.patience, [this] {
-      if (holder_.over() || sequencers_.size() == locks_.size()) return;
-      run_.complain(fmt::format("{}: the lock was not acquired within {} ms", locks_[sequencers_.size()].name,
-                                options_.patience->ms()));
-      holder_.stop(kLockNotGot);
-    });
-  }
-  std::vector<chubby::LockName> names;
-  names.reserve(options_.hold.names.size());
-  for (const std::string& name : options_.hold.names) names.push_back({name});
-  auto order =
-      chubby::in_lock_order(names, options_.shared ? LockMode::shared : LockMode::exclusive, run_.options().home());
-  if (!order) {
-    holder_.failed(holder_.names(), order.error());
-    return;
-  }
-  locks_ = *std::move(order);
-  holder_.prepare([this] { open_next(); });
-}
-
-void LockCommand::open_next() {
-  if (holder_.over()) return;
-  if (sequencers_.size() == locks_.size()) {
-    std::vector<std::string> names;
-    names.reserve(locks_.size());
-    for (const chubby::LockName& lock : locks_) names.push_back(lock.name);
-    return holder_.got(names, sequencers_);
-  }
-  const chubby::LockName& lock = locks_[sequencers_.size()];
-  OpenOptions options{.mode = {.read = true, .write = true},
-                      .lock_delay_ms = static_cast<uint32_t>(options_.hold.lock_delay_ms),
-                      .creation = chubby::Creation::if_missing,
-                      .on_event = [this, &lock](const Event& event) {
-                        if (event.kind == EventKind::handle_invalid)
-                          holder_.lost(lock.name, "the lock file was removed");
-                      }};
-  run_.service().open(lock.name, std::move(options), [this, &lock](const Outcome<Opened>& opened) {
-    run_.reached();
-    if (!opened) return holder_.failed(lock.name, opened.error());
-    handles_.push_back(opened->handle);
-    acquire(lock);
-  });
-}
-
-void LockCommand::acquire(const chubby::LockName& lock) {
-  auto done = [this, &lock](const Outcome<Acquired>& acquired) {
-    if (!acquired) return holder_.failed(lock.name, acquired.error());
-    sequencers_.push_back(acquired->sequencer);
-    open_next();
-  };
-  if (options_.attempt) {
-    run_.service().try_acquire(handles_.back(), *lock.mode, std::move(done));
-  } else {
-    run_.service().acquire(handles_.back(), *lock.mode, std::move(done));
-  }
 }
 
 }  // namespace conclave::cli

@@ -1,101 +1,131 @@
 #include <algorithm>
-#include <fmt/format.h>
+#include <csignal>
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "admin/chubby/elect.h"
-#include "admin/chubby/holding.h"
+#include "admin/chubby/lock_command.h"
+#include "admin/chubby/primary.h"
 #include "admin/session/cell_arguments.h"
 #include "cli/command/command_line.h"
+#include "os/process/signal_origin.h"
 
 namespace conclave::cli {
 namespace {
 
+constexpr int64_t kOncePerMsMax = int64_t{366} * 86'400'000;
+
 constexpr char kHeldCodes[] =
-    "The command gets CONCLAVE_SEQUENCER, CONCLAVE_LOCK (the lock's path) and CONCLAVE_SERVERS in its environment. "
-    "Signals are forwarded to the command, and the command is stopped (SIGTERM, then SIGKILL) when the lock is lost. "
+    "The command gets CONCLAVE_LOCK (the lock's path), CONCLAVE_GENERATION and CONCLAVE_SEQUENCER (fencing tokens) and "
+    "CONCLAVE_SERVERS in its environment. Signals are forwarded to the command. All of its processes are paused before "
+    "the lease can expire, and stopped (SIGTERM, then SIGKILL) when the lock is lost. "
     "Exit codes: that of the command (128 plus the signal that ended it); 2 bad arguments; 123 the lock was not "
     "acquired; 124 the lock was lost; 125 the request was refused, or the cell did not answer; 126 the command cannot "
     "be run; 127 the command was not found.";
 
-void add_hold_options(CommandLine* command, HoldOptions* hold, std::string* jeopardy) {
-  command->add_flag("--parents,-p", hold->parents, "create missing parent directories");
+struct HoldArguments {
+  LockOptions lock;
+  std::vector<std::string> job;
+  std::string jeopardy;
+  Duration ttl;
+};
+
+void add_hold_options(CommandLine* command, HoldArguments* arguments) {
+  command->add_flag("--parents,-p", arguments->lock.parents, "create missing parent directories");
   command
-      ->add_option("--lock-delay", hold->lock_delay_ms,
+      ->add_option("--ttl", arguments->ttl,
+                   "session lease: how long the lock outlives a failed holder (default: set by the cell, usually 12s)")
+      ->range(1'000, 600'000);
+  command
+      ->add_option("--lock-delay", arguments->lock.lock_delay_ms,
                    "how long the lock stays unavailable after its holder's session expires (default 0: no delay)")
       ->unit(settings::kMilliseconds)
       ->range(0, 60'000);
   command
-      ->add_option(
-          "--jeopardy", *jeopardy,
-          "what happens to the command while no master is reachable: go (keep running, default), pause or stop")
+      ->add_option("--jeopardy", arguments->jeopardy,
+                   "what happens to the command when the lease cannot be renewed: pause (default), stop, or go (keep "
+                   "running; only for commands that use fencing)")
       ->choices({"go", "pause", "stop"}, Option::Case::ignored);
-  command->add_option("--kill-after", hold->kill_after, "time between sending SIGTERM and SIGKILL to the command")
+  command
+      ->add_option("--kill-after", arguments->lock.hold.kill_after,
+                   "time between SIGTERM and SIGKILL when the lock is lost; if given, also the time limit for "
+                   "processes that outlive a stopped command")
       ->unit(settings::kMilliseconds)
       ->range(0, 600'000)
       ->show_default();
-  command->after_dashes = &hold->command;
+  command->after_dashes = &arguments->job;
 }
 
 InJeopardy jeopardy_of(std::string_view word) {
-  return word == "pause" ? InJeopardy::pause : word == "stop" ? InJeopardy::stop : InJeopardy::go_on;
+  return word == "go" ? InJeopardy::go_on : word == "stop" ? InJeopardy::stop : InJeopardy::pause;
+}
+
+int run_under_lock(CommandLine* command, const HoldArguments& arguments, CellOptions at) {
+  LockOptions options = arguments.lock;
+  options.hold.in_jeopardy = jeopardy_of(arguments.jeopardy);
+  options.hold.kills_leftovers = command->given("--kill-after");
+  at.unreachable = kLockFailed;
+  at.ttl = arguments.ttl;
+  auto supervisor = fork_supervisor(arguments.job);
+  if (!supervisor) return refuse(supervisor.error(), kCommandNotRun);
+  const int code = run_on_cell(
+      std::move(at), [&](CellRun& run) { return std::make_shared<LockCommand>(run, options, *std::move(supervisor)); });
+  // After Ctrl-C, a calling script stops only if this process dies of the signal too.
+  if (code == 128 + SIGINT && os::last_origin(SIGINT) == os::SignalOrigin::kernel) raise(SIGINT);
+  return code;
 }
 
 }  // namespace
 
 void declare_lock(CommandLine* command) {
-  struct Arguments {
-    LockOptions lock;
-    std::string jeopardy;
-  };
-  auto* arguments = command->make<Arguments>();
+  auto* arguments = command->make<HoldArguments>();
   command
       ->add_option("name", arguments->lock.hold.names,
                    "files to lock, created if missing; either all locks are acquired or none")
       ->required()
       ->value_name("NODE");
-  add_hold_options(command, &arguments->lock.hold, &arguments->jeopardy);
-  command->add_flag("--shared", arguments->lock.shared, "acquire the lock in shared mode");
+  add_hold_options(command, arguments);
+  Option* const shared = command->add_flag("--shared", arguments->lock.shared, "acquire the lock in shared mode");
   command->add_flag("--try", arguments->lock.attempt, "fail at once if the lock is not free");
-  command->footer = std::string(
-                        "--timeout limits the time to acquire the lock. Without --timeout, `conclave lock` waits 10 s "
-                        "for the cell to answer, and then waits for the lock indefinitely.\n") +
-                    kHeldCodes;
+  command
+      ->add_option("--once-per", arguments->lock.once_per,
+                   "exit with 0 without running the command if any machine has started it in this period, even if that "
+                   "run failed")
+      ->range(1'000, kOncePerMsMax)
+      ->excludes(shared);
+  command->footer =
+      std::string(
+          "--timeout limits the time to acquire the lock. Without --timeout, `conclave lock` waits up to 10 s "
+          "for the cell to answer, and then waits for the lock indefinitely.\n") +
+      kHeldCodes;
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;
   command->example = "-p /jobs/nightly --timeout 30s -- ./report.sh";
   command->run = [=] {
-    LockOptions options = arguments->lock;
-    options.hold.in_jeopardy = jeopardy_of(arguments->jeopardy);
-    if (options.hold.command.empty()) return refuse("the command to run is missing: give it after --");
+    if (arguments->job.empty()) return refuse("the command to run is missing: give it after --");
+    if (command->given("--once-per") && arguments->lock.hold.names.size() > 1)
+      return refuse("--once-per works with one lock only");
     CellOptions at;
     if (const int code = cell_options(*cell, &at); code != 0) return code;
-    at.unreachable = kLockFailed;
-    if (cell->timeout_ms > 0) options.patience = at.patience;
+    if (cell->timeout_ms > 0) arguments->lock.patience = at.patience;
     at.patience = std::min(at.patience, CellOptions().patience);
     at.patience_is_for_all = false;
-    return run_on_cell(std::move(at), [&](CellRun& run) { return std::make_shared<LockCommand>(run, options); });
+    at.caches = false;
+    return run_under_lock(command, *arguments, std::move(at));
   };
 }
 
 void declare_elect(CommandLine* command) {
-  struct Arguments {
-    HoldOptions hold;
-    std::string id;
-    std::string jeopardy;
-    bool follow = false;
-  };
-  auto* arguments = command->make<Arguments>();
-  arguments->hold.names.resize(1);
-  command->add_option("name", arguments->hold.names.front(), "path of the election's lock file, created if missing")
+  auto* arguments = command->make<HoldArguments>();
+  auto* follow = command->make<bool>(false);
+  std::string& name = arguments->lock.hold.names.emplace_back();
+  command->add_option("name", name, "path of the election's lock file, created if missing")
       ->required()
       ->value_name("NODE");
-  add_hold_options(command, &arguments->hold, &arguments->jeopardy);
-  command->add_option("--id", arguments->id, "identity that this candidate publishes, such as its address")
+  add_hold_options(command, arguments);
+  command->add_option("--id", arguments->lock.identity, "identity that this candidate publishes, such as its address")
       ->value_name("ID");
-  command->add_flag("--follow", arguments->follow,
-                    "keep running and print each new primary (only if no command is given)");
+  command->add_flag("--follow", *follow, "keep running and print each new primary (only if no command is given)");
   command->footer = std::string(
                         "If no command is given, `conclave elect` prints the current primary; the exit code is 1 if "
                         "there is no primary, and 3 if the cell did not answer.\n") +
@@ -103,23 +133,18 @@ void declare_elect(CommandLine* command) {
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;
   command->example = "-p /app/primary --id web1:8000 -- ./serve";
-  command->run = [=] {
-    const std::vector<std::string>& behind = arguments->hold.command;
-    if (behind.empty() != arguments->id.empty()) return refuse("--id and a command after -- must be given together");
-    if (!behind.empty() && arguments->follow)
+  command->run = [=, &name] {
+    const bool is_candidate = !arguments->job.empty();
+    if (is_candidate == arguments->lock.identity.empty())
+      return refuse("--id and a command after -- must be given together");
+    if (is_candidate && *follow)
       return refuse("--follow cannot be used with a command to run (the arguments after --)");
     CellOptions at;
     if (const int code = cell_options(*cell, &at); code != 0) return code;
-    if (behind.empty()) {
-      return run_on_cell(std::move(at), [&](CellRun& run) {
-        return std::make_shared<PrimaryCommand>(run, arguments->hold.names.front(), arguments->follow);
-      });
-    }
-    at.unreachable = kLockFailed;
-    HoldOptions hold = arguments->hold;
-    hold.in_jeopardy = jeopardy_of(arguments->jeopardy);
+    at.caches = false;
+    if (is_candidate) return run_under_lock(command, *arguments, std::move(at));
     return run_on_cell(std::move(at),
-                       [&](CellRun& run) { return std::make_shared<ElectCommand>(run, hold, arguments->id); });
+                       [&](CellRun& run) { return std::make_shared<PrimaryCommand>(run, name, *follow); });
   };
 }
 

@@ -6,7 +6,7 @@ namespace conclave::cli {
 
 void declare_events(CommandLine* events) {
   auto* name = events->make<std::string>();
-  events->add_option("name", *name, "path of the node")->required()->value_name("NODE");
+  events->add_option("name", *name, "path of the node, which need not exist yet")->required()->value_name("NODE");
   events->footer =
       "Exit codes: 0 interrupted; 1 the request was refused, or the node was removed; 2 bad arguments; 3 the cell did "
       "not answer, or the session has expired.";

@@ -40,27 +40,39 @@ std::vector<wire::chubby::WaitLine> lines_of(const std::vector<LockInfo>& locks)
   return out;
 }
 
+void print_event(CellRun& run, std::string_view event, std::string_view child = {}) {
+  run.print(run.json() ? event_json(event, child, now_ms()) : event_text(event, child, now_ms()));
+}
+
+// A node that does not exist cannot be watched, so this polls for it.
+void watch_node(CellRun& run, const std::string& name, bool was_missing) {
+  if (run.finished()) return;
+  OpenOptions open{.events = {.contents = true, .children = true, .lock_acquired = true, .lock_conflict = true},
+                   .on_event = [&run](const Event& event) {
+                     print_event(run, to_string(event.kind), event.child);
+                     if (event.kind == EventKind::handle_invalid) run.finish(kCellRefused);
+                   }};
+  run.service().open(name, std::move(open), [&run, name, was_missing](const Outcome<Opened>& opened) {
+    if (!opened && opened.error().code != chubby::CallCode::no_node) return run.fail(name, opened.error());
+    run.reached();
+    if (opened) {
+      if (was_missing) print_event(run, "created");
+      return print_event(run, "watching");
+    }
+    if (!was_missing) run.complain(name + ": no such node; waiting for it to be created");
+    run.executor().schedule(Duration::millis(500), [&run, name] { watch_node(run, name, /*was_missing=*/true); });
+  });
+}
+
 }  // namespace
 
 void run_events(CellRun& run, const std::string& name) {
   run.world().on_signal({SIGINT, SIGTERM}, [&run](int) { run.finish(kCellDone); });
-  const auto say = [&run](std::string_view event, std::string_view child = {}) {
-    run.print(run.json() ? event_json(event, child, now_ms()) : event_text(event, child, now_ms()));
-  };
-  run.service().on_session([&run, say](SessionEvent event) {
-    say(to_string(event));
+  run.service().on_session([&run](SessionEvent event) {
+    print_event(run, to_string(event));
     if (event == SessionEvent::expired) run.finish(kCellUnreachable);
   });
-  OpenOptions open{.events = {.contents = true, .children = true, .lock_acquired = true, .lock_conflict = true},
-                   .on_event = [&run, say](const Event& event) {
-                     say(to_string(event.kind), event.child);
-                     if (event.kind == EventKind::handle_invalid) run.finish(kCellRefused);
-                   }};
-  run.service().open(name, std::move(open), [&run, name, say](const Outcome<Opened>& opened) {
-    if (!opened) return run.fail(name, opened.error());
-    run.reached();
-    say("watching");
-  });
+  watch_node(run, name, /*was_missing=*/false);
 }
 
 void run_locks(CellRun& run) {

@@ -111,6 +111,7 @@ int cell_options(const CellArguments& arguments, CellOptions* options) {
     options->patience = Duration::millis(arguments.timeout_ms);
     options->patience_is_for_all = true;
   }
+  options->waits_for_listener = arguments.timeout_ms > 0 || options->servers.size() > 1 || !options->cells.empty();
   options->json = arguments.json;
   if (const TlsFiles& files = arguments.tls; !files.authorities.empty()) {
     options->tls =
@@ -122,6 +123,7 @@ int cell_options(const CellArguments& arguments, CellOptions* options) {
 int run_with(const CellArguments& arguments, const std::function<void(CellRun&)>& start) {
   CellOptions options;
   if (const int code = cell_options(arguments, &options); code != 0) return code;
+  options.caches = false;
   return run_on_cell(std::move(options), [&](CellRun& run) {
     start(run);
     return nullptr;

@@ -42,6 +42,8 @@ chubby::Options client_options(const CellOptions& options, std::shared_ptr<const
   out.password = options.password;
   for (const std::string& user : options.users) out.credentials.push_back({.scheme = "digest", .secret = user});
   if (options.keep_session) out.idle_end = Duration();
+  if (!options.caches) out.cache_entries_max = 0;
+  out.ttl = options.ttl;
   return out;
 }
 
@@ -99,8 +101,12 @@ void CellRun::look_why() {
       complain(client().last_failure());
       return finish(options_.unreachable);
     }
+    if (asked && !options_.waits_for_listener && client().finds_no_listener()) {
+      complain("no answer from the cell: " + client().last_failure() + "; give --timeout to wait for it");
+      return finish(options_.unreachable);
+    }
     if (!asked) {
-      if (person || client().last_failure().contains("refused")) complain("no answer yet: " + client().last_failure());
+      if (person || client().finds_no_listener()) complain("no answer yet: " + client().last_failure());
       ask_for_strangers();
     }
   } else if (state == chubby::SessionState::safe && person && world_.env().clock.now() - begun_ > kAnswerLate) {
@@ -186,6 +192,7 @@ int run_on_cell(CellOptions options, const StartOnCell& start) {
 
 int serve_on_cell(process::Process& process, CellOptions options, const StartOnCell& start) {
   if (const auto started = process.start(); !started) return exit_status(started);
+  options.waits_for_listener = true;
   return run_in_world(process.world(), std::move(options), [&](CellRun& run) {
     process.on_readiness([&run]() -> std::string {
       if (run.client().session_state() == chubby::SessionState::safe) return {};

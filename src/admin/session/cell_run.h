@@ -35,6 +35,9 @@ struct CellOptions {
   int unreachable = kCellUnreachable;  // the exit code if it is
   bool quiet = false;                  // who asks says himself what is wrong
   bool keep_session = false;           // also while nothing is asked and no handle is open
+  bool caches = true;                  // If the process dies with a cache, other clients wait for its lease.
+  bool waits_for_listener = true;      // False: give up early if the only address refuses connections.
+  Duration ttl;                        // 0: the cell chooses
   // If a list of cells was given; `servers` are those of the first.
   std::vector<chubby::CellReplicas> cells;
 
@@ -61,6 +64,7 @@ class CellRun final : public Run {
 
   // Of several cells: of one that does not answer, else of the first.
   chubby::Client& client() { return cells_ ? cells_->slowest() : *client_; }
+  chubby::Client& first_to_expire() { return cells_ ? cells_->first_to_expire() : *client_; }
   // REQUIRES: a list of cells was given.
   chubby::Cells& cells() { return *cells_; }
   os::World& world() { return world_; }

@@ -46,7 +46,7 @@ Error spawn_error(std::string_view doing, int code) {
 void prepare_child(const SpawnOptions& options, pid_t parent) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(kExitNotRun);  // the parent died before the line above
-  setpgid(0, 0);
+  if (options.own_group) setpgid(0, 0);
   if (options.takes_terminal) give_terminal_to(getpid());
   for (int standard = 0; const int fd : options.standard_fds) {
     if (fd != SpawnOptions::kInherited)

@@ -19,10 +19,11 @@ struct SpawnOptions {
   std::vector<std::pair<std::string, std::string>> environment = {};       // overrides that of this process
   std::array<int, 3> standard_fds = {kInherited, kInherited, kInherited};  // input, output and error
   bool takes_terminal = false;
+  bool own_group = true;
 };
 
-// The child leads its own process group, so Ctrl-C does not reach it unless it takes the terminal. It starts with no
-// blocked signals, and is killed when the calling thread ends. The caller must wait for it.
+// With `own_group` the child leads a new process group, so Ctrl-C does not reach it unless it takes the terminal. It
+// starts with no blocked signals, and is killed when the calling thread ends. The caller must wait for it.
 // Errors: not_found or io, if the program cannot be run.
 Result<pid_t> spawn(SpawnOptions options);
 

@@ -1,12 +1,15 @@
 // `conclave-swarm follow`: the follower of client/rollout, with a real directory and a real command.
 #include "client/rollout/follow.h"
 
+#include <csignal>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <utility>
 
-#include "admin/chubby/held_command.h"
 #include "admin/rollout/terminal.h"
+#include "os/process/child_watch.h"
 #include "os/process/inheritance.h"
+#include "os/process/spawn.h"
 #include "process/process.h"
 #include "services/swarm/commands.h"
 #include "services/swarm/directory.h"
@@ -14,13 +17,50 @@
 namespace conclave::cli {
 namespace {
 
+// The user's command, which leads its own process group.
 class ChildCommand final : public rollout::Command {
  public:
-  explicit ChildCommand(std::unique_ptr<HeldCommand> child) : child_(std::move(child)) {}
-  void end(Duration timeout) override { child_->end(timeout); }
+  ChildCommand(os::Loop& loop, pid_t pid, bool has_terminal, std::function<void(int)> on_exit)
+      : loop_(loop),
+        pid_(pid),
+        has_terminal_(has_terminal),
+        on_exit_(std::move(on_exit)),
+        watch_(std::make_unique<os::ChildWatch>(loop, pid, [this] { reap(); })) {}
+  ~ChildCommand() override {
+    if (watch_ == nullptr) return;
+    kill(-pid_, SIGKILL);
+    waitpid(pid_, nullptr, 0);
+    forget();
+  }
+
+  void end(Duration timeout) override {
+    if (watch_ == nullptr) return;
+    kill(-pid_, SIGTERM);
+    kill(-pid_, SIGCONT);
+    loop_.cancel(kill_timer_);
+    kill_timer_ = loop_.schedule(timeout, [this] { kill(-pid_, SIGKILL); });
+  }
 
  private:
-  std::unique_ptr<HeldCommand> child_;
+  void reap() {
+    int status = 0;
+    if (waitpid(pid_, &status, WNOHANG) != pid_) return;
+    forget();
+    const auto on_exit = on_exit_;  // It may destroy *this.
+    on_exit(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
+  }
+  void forget() {
+    loop_.cancel(kill_timer_);
+    watch_.reset();
+    if (has_terminal_) os::give_terminal_to(getpgrp());
+  }
+
+  os::Loop& loop_;
+  const pid_t pid_;
+  const bool has_terminal_;
+  const std::function<void(int)> on_exit_;
+  env::TimerId kill_timer_ = 0;
+  std::unique_ptr<os::ChildWatch> watch_;  // null once the command has ended
 };
 
 rollout::Command::Start starter_of(os::Loop& loop, const std::vector<std::string>& words) {
@@ -29,11 +69,12 @@ rollout::Command::Start starter_of(os::Loop& loop, const std::vector<std::string
                         std::function<void(int)> on_exit) -> Result<std::unique_ptr<rollout::Command>> {
     // libtorrent opens its sockets without O_CLOEXEC, and a daemon that the command starts would keep them.
     os::close_all_on_exec();
-    auto child = HeldCommand::start(
-        loop, {.arguments = words, .environment = {{"CONCLAVE_RELEASE", version}, {"CONCLAVE_CONTENT", content}}},
-        std::move(on_exit));
-    if (!child) return std::unexpected(std::move(child.error()));
-    return std::make_unique<ChildCommand>(*std::move(child));
+    const bool has_terminal = tcgetpgrp(STDIN_FILENO) == getpgrp();
+    const auto pid = os::spawn({.arguments = words,
+                                .environment = {{"CONCLAVE_RELEASE", version}, {"CONCLAVE_CONTENT", content}},
+                                .takes_terminal = has_terminal});
+    if (!pid) return std::unexpected(pid.error());
+    return std::make_unique<ChildCommand>(loop, *pid, has_terminal, std::move(on_exit));
   };
 }
 
