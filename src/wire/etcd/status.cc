@@ -103,6 +103,7 @@ unsigned http_status(StatusCode code) {
     case resource_exhausted: return 429;
     case unimplemented: return 501;
     case unavailable: return 503;
+    case deadline_exceeded: return 504;
     case internal: case unknown: break;
   }
   // clang-format on

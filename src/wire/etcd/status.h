@@ -15,6 +15,7 @@ enum class StatusCode : uint8_t {
   ok = 0,
   unknown = 2,
   invalid_argument = 3,
+  deadline_exceeded = 4,
   not_found = 5,
   permission_denied = 7,
   resource_exhausted = 8,

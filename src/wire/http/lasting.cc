@@ -57,6 +57,7 @@ Result<RequestReader::Piece> RequestReader::take_head(BytesView* in) {
   head_.path = take_until('?', &target);
   head_.query = target;
   head_.needs_leader = head.line("grpc-metadata-hasleader") == "true";
+  head_.timeout = head.line("grpc-timeout");
   head_.authorization = head.line("authorization");
   head_.has_origin = head.lines.contains("origin");
   head_.takes_chunks = first != "HTTP/1.0";

@@ -17,6 +17,7 @@ struct RequestHead {
   std::string path;  // as it came, without the query
   std::string query;
   std::string authorization;
+  std::string timeout;            // Grpc-Timeout, of the etcd v3 API
   bool needs_leader = false;      // Grpc-Metadata-hasleader, of the etcd v3 API
   bool has_origin = false;        // a page of the web has made a browser send it
   bool is_last = false;           // the connection ends with the answer

@@ -103,13 +103,15 @@ void Layer::report_buffers(bool has_dropped_output, Bytes* for_handler) {
 // A stream does not report when its queue has left, so a congested one is polled, less and less often.
 void Layer::set_timer(bool is_congested) {
   const bool polls = interval_ <= kLongestPoll;
-  if (timer_ != 0 && (polls || !is_congested)) return;
+  if (timer_ != 0 && (polls || !is_congested) && timer_due_ <= session_->next_deadline()) return;
   executor_.cancel(timer_);
   const bool is_stuck = polls && under_->unsent_bytes() >= limits_.congested_bytes;
   interval_ = !is_congested ? kIdleInterval
               : is_stuck    ? std::clamp(interval_ * 2, kFirstPoll, kLongestPoll)
                             : kFirstPoll;
-  timer_ = executor_.schedule(interval_, [this] {
+  const Instant now = clock_.now();
+  timer_due_ = std::min(now + interval_, session_->next_deadline());
+  timer_ = executor_.schedule(std::max(timer_due_ - now, Duration{0}), [this] {
     timer_ = 0;
     session_->on_tick(clock_.now());
     pump();

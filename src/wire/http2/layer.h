@@ -61,7 +61,8 @@ class Layer final : public env::Stream, private env::StreamHandler {
   size_t unpumped_ = 0;  // the session's unsent bytes after the last pump, and all that was written since
   std::optional<api::RelayFrame> reported_;
   env::TimerId timer_ = 0;
-  Duration interval_{0};  // of that timer
+  Duration interval_{0};  // of that timer, unless the deadline of a call comes first
+  Instant timer_due_;
   Alive alive_;
 };
 

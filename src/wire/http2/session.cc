@@ -18,6 +18,7 @@ constexpr size_t kLargeRequestBytes = 16 << 10;  // S5
 constexpr size_t kUploadsMax = 4;
 constexpr int32_t kUploadWindowBytes = 4 << 20;
 constexpr size_t kPingsMax = 16;
+constexpr Duration kDeadlineScanPause = Duration::millis(20);
 constexpr Duration kServerSignLasts = Duration::seconds(1);
 constexpr Duration kClientSilenceMax = Duration::seconds(120);
 
@@ -66,6 +67,8 @@ void Session::on_header(std::string_view name, std::string_view value) {
                        value.starts_with("application/grpc+proto");
   } else if (name == "token" || (name == "authorization" && heading_.token.empty())) {
     heading_.token = value;
+  } else if (name == "grpc-timeout") {
+    heading_.timeout = value;
   } else if (name == "hasleader" || name == "grpc-metadata-hasleader") {
     heading_.needs_leader = value == "true";
   }
@@ -83,6 +86,7 @@ void Session::begin(int32_t id) {
   Call& call = calls_[id];
   if (!heading_.is_grpc) return begin_json(id, call);
   if (ending_) return finish(id, call, *ending_);
+  if (!set_deadline(id, call)) return;
   if (heading_.path == kHealthCheck || heading_.path == kHealthWatch) {
     call.kind = heading_.path == kHealthCheck ? Kind::health_check : Kind::health_watch;
     return;
@@ -106,7 +110,37 @@ void Session::begin_json(int32_t id, Call& call) {
     return send_page(id, call, 400, api::kTextType, "the request has no valid method\n");
   }
   if (ending_) return finish(id, call, *ending_);
+  if (method && !set_deadline(id, call)) return;
   begin_at_server(id, call, fmt::format("{} {}", heading_.method, heading_.path));
+}
+
+bool Session::set_deadline(int32_t id, Call& call) {
+  if (!heading_.timeout) return true;
+  const auto deadline = heading_.is_grpc ? api::grpc_deadline(*heading_.timeout, client_heard_)
+                                         : api::json_deadline(*heading_.timeout, client_heard_);
+  if (!deadline) {
+    finish(id, call, deadline.error());
+    return false;
+  }
+  call.deadline = *deadline;
+  next_deadline_ = std::min(next_deadline_, std::max(call.deadline, no_scan_before_));
+  return true;
+}
+
+void Session::end_late_calls(Instant now) {
+  no_scan_before_ = now + kDeadlineScanPause;
+  next_deadline_ = api::kNoDeadline;
+  for (auto& [id, call] : calls_) {
+    if (call.status) continue;
+    if (call.deadline > now) {
+      next_deadline_ = std::min(next_deadline_, std::max(call.deadline, no_scan_before_));
+      continue;
+    }
+    finish(id, call, api::deadline_exceeded_status());
+    // A status cannot follow half a message.
+    if (call.left > 0 && !call.requests.is_json())
+      nghttp2_submit_rst_stream(http2_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
+  }
 }
 
 void Session::begin_at_server(int32_t id, Call& call, std::string_view path) {
@@ -200,6 +234,7 @@ void Session::on_ping(const nghttp2_ping& ping) {
 }
 
 void Session::on_tick(Instant now) {
+  if (now >= next_deadline_) end_late_calls(now);
   if (now - client_heard_ < kClientSilenceMax) return;
   client_heard_ = now;
   nghttp2_submit_ping(http2_.get(), NGHTTP2_FLAG_NONE, nullptr);

@@ -8,6 +8,7 @@
 //   S4  The client gets no byte before the server has been heard, so that it does not choose one that hangs.
 //   S5  Only a few calls at a time may send a large request. Clients interleave them, so that otherwise many would be
 //       incomplete at once. The others wait by flow control.
+//   S6  A call ends when its grpc-timeout has passed, also if the client is paused or cut off and cannot cancel it.
 #pragma once
 
 #include <array>
@@ -21,6 +22,7 @@
 #include "base/codec/frame.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "wire/etcd/deadline.h"
 #include "wire/etcd/relay.h"
 #include "wire/http2/http2.h"
 #include "wire/http2/limits.h"
@@ -42,7 +44,10 @@ class Session {
   Bytes take_for_client(size_t room);
   Bytes take_for_server();
   // Pings a client that has long been silent: TCP finds out that a machine has gone only if something is sent.
+  // It also ends the calls whose deadlines have passed.
   void on_tick(Instant now);
+  // Returns when on_tick() should next check the deadlines, or api::kNoDeadline.
+  Instant next_deadline() const { return next_deadline_; }
 
   // Sends GOAWAY, and ends the calls that stream with `status`. The others get their answers.
   void drain(const api::Status& status);
@@ -66,6 +71,7 @@ class Session {
   enum class Kind : uint8_t { unary, stream, health_check, health_watch };
   struct Call {
     Kind kind = Kind::unary;
+    Instant deadline = api::kNoDeadline;
     RequestReader requests;
     size_t unacknowledged = 0;  // bytes of requests by which its window has yet to grow
     Bytes answers;              // with their prefixes; those before `sent` have left
@@ -82,6 +88,7 @@ class Session {
     std::string method;
     std::string path;
     std::string token;
+    std::optional<std::string> timeout;
     bool is_grpc = false;
     bool has_origin = false;
     bool needs_leader = false;
@@ -101,6 +108,9 @@ class Session {
   void begin(int32_t id);
   void begin_at_server(int32_t id, Call& call, std::string_view path);
   void begin_json(int32_t id, Call& call);
+  // Returns false if the call has ended, because its timeout is malformed or has already passed.
+  bool set_deadline(int32_t id, Call& call);
+  void end_late_calls(Instant now);
   // Calls `read(on_message)`, which returns a status, and ends the call if that is an error.
   template <class Read>
   void read_requests(int32_t id, Call& call, const Read& read);
@@ -135,6 +145,10 @@ class Session {
   std::vector<Ping> pings_;                          // that wait for a sign of the server
   uint64_t last_probe_ = 0;                          // even: the streams of clients are odd
   Instant client_heard_;
+  // Nearly all calls finish in time, so their deadlines are not kept in order. All calls are scanned when the earliest
+  // deadline passes, with a pause between scans.
+  Instant next_deadline_ = api::kNoDeadline;
+  Instant no_scan_before_{INT64_MIN};
   std::optional<Instant> server_heard_;
   std::optional<api::Status> ending_;  // since GOAWAY
   bool is_broken_ = false;

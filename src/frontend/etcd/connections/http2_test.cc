@@ -37,6 +37,17 @@ struct Direct {
   int32_t call(Method method, const Message& message) {
     return client.call(grpc_path(method), api::encode(api::Format::protobuf, message));
   }
+  template <class Message>
+  int32_t call_within(std::string_view timeout, Method method, const Message& message) {
+    const int32_t id =
+        client.call(grpc_path(method), api::encode(api::Format::protobuf, message), {{"grpc-timeout", timeout}});
+    exchange();
+    return id;
+  }
+  void wait(Duration time) {
+    world.executor.advance(time);
+    exchange();
+  }
   std::string http(std::string_view verb, std::string_view path, BytesView body = {},
                    const http2::GrpcClient::Metadata& fields = {}) {
     const int32_t id = client.begin(path, fields, "text/plain", verb);
@@ -81,6 +92,67 @@ TEST(EtcdHttp2, JsonAndPagesAreServedToo) {
   EXPECT_EQ(direct.http("HEAD", "/version"), "200 ");
   EXPECT_EQ(direct.http("GET", "/v3/kv/put"), "405 Method Not Allowed\n");
   EXPECT_EQ(direct.world.replica.state().keyspace().key_count(), 1U);
+}
+
+TEST(EtcdHttp2, AWaiterLeavesTheQueueAtItsDeadline) {
+  for (const Method method : {Method::lock, Method::campaign}) {
+    Direct direct;
+    const keys::Keyspace& keyspace = direct.world.replica.state().keyspace();
+    for (const int64_t lease : {1, 2, 3}) direct.world.elsewhere(keys::GrantRequest{lease, 600});
+    const int32_t holder = direct.call_within("1S", method, api::CampaignRequest{.name = "l", .lease = 1});
+    const int32_t patient = direct.call_within("99999999H", method, api::CampaignRequest{.name = "l", .lease = 2});
+    const int32_t waiter = direct.call_within("2S", method, api::CampaignRequest{.name = "l", .lease = 3});
+    direct.wait(Duration::millis(1900));
+    EXPECT_EQ(keyspace.key_count(), 3U);
+    direct.world.executor.advance(Duration::millis(150));
+    EXPECT_EQ(keyspace.key_count(), 2U);
+    direct.exchange();
+    EXPECT_EQ(direct.endings[holder].code, 0);
+    EXPECT_EQ(direct.endings[waiter].code, 4);
+    EXPECT_FALSE(direct.endings.contains(patient));
+  }
+}
+
+TEST(EtcdHttp2, StreamsEndAtTheirDeadlinesInEveryUnit) {
+  const std::map<std::string_view, int64_t> milliseconds = {{"99000000n", 99}, {"200000u", 200}, {"300m", 300},
+                                                            {"4S", 4000},      {"2M", 120'000},  {"1H", 3'600'000}};
+  Direct direct;
+  for (const auto& [timeout, ms] : milliseconds) {
+    const int32_t id = direct.call_within(timeout, Method::watch, api::WatchRequest{api::WatchCreate{.key = "a"}});
+    direct.wait(Duration::millis(ms - 30));
+    EXPECT_FALSE(direct.endings.contains(id)) << timeout;
+    direct.wait(Duration::millis(50));
+    EXPECT_EQ(direct.endings[id].code, 4) << timeout;
+    EXPECT_EQ(direct.world.server->figures().watches, 0U);
+  }
+}
+
+TEST(EtcdHttp2, ACallWithAMalformedOrZeroTimeoutHasNoEffect) {
+  Direct direct;
+  for (const std::string_view timeout : {"", "S", "5", "5s", "-5S", "1.5S", "123456789S"}) {
+    EXPECT_EQ(direct.endings[direct.call_within(timeout, Method::put, put("a"))].code, 13) << timeout;
+  }
+  EXPECT_EQ(direct.endings[direct.call_within("0n", Method::put, put("a"))].code, 4);
+  EXPECT_THAT(direct.http("POST", "/v3/kv/put", R"({"key":"YQ=="})", {{"grpc-timeout", "5s"}}), HasSubstr("400 "));
+  EXPECT_EQ(direct.world.replica.state().keyspace().key_count(), 0U);
+}
+
+TEST(EtcdHttp2, JsonOverHttp1HasDeadlinesToo) {
+  World world;
+  const auto pipe = world.network.connect({"10.0.0.9", 999});
+  int64_t lease = 0;
+  const auto lock_within = [&](const std::string& timeout) {
+    world.elsewhere(keys::GrantRequest{++lease, 600});
+    world.feed(*pipe, "POST /v3/lock/lock HTTP/1.1\r\nGrpc-Timeout: " + timeout + "\r\nContent-Length: 25\r\n\r\n" +
+                          R"({"name":"bA==","lease":)" + std::to_string(lease) + "}");
+    world.executor.advance(Duration::seconds(2));
+    return std::exchange(pipe->received, {});
+  };
+  EXPECT_THAT(lock_within("soon"), HasSubstr("HTTP/1.1 400"));
+  EXPECT_THAT(lock_within("999999999999H"), HasSubstr("HTTP/1.1 200"));
+  EXPECT_THAT(lock_within("1S"), HasSubstr("HTTP/1.1 504"));
+  EXPECT_EQ(world.replica.state().keyspace().key_count(), 1U);
+  EXPECT_EQ(lock_within("0S"), "");
 }
 
 TEST(EtcdHttp2, AStreamThatIsNotReadIsCountedAndHoldsUpNoOther) {

@@ -68,13 +68,21 @@ void JsonOverHttp::begin_request() {
   if (!method_ || !is_stream(*method_)) return;
   reading_since_.reset();
   begin_call(*method_);
-  calls_.on_begun(*CallPtr(call_));
+  admit_call();
 }
 
 void JsonOverHttp::begin_call(api::Method method) {
   call_ =
       calls_.begin(*this, {.method = method, .format = api::Format::json, .needs_leader = reader_.head().needs_leader},
                    origin_, reader_.head().authorization);
+}
+
+void JsonOverHttp::admit_call() {
+  const CallPtr call = call_;
+  const auto deadline = api::json_deadline(reader_.head().timeout, call->start().began);
+  if (!deadline) return call->finish(deadline.error());
+  deadline_ = *deadline;
+  calls_.on_begun(*call);
 }
 
 void JsonOverHttp::on_body(BytesView piece) {
@@ -103,7 +111,7 @@ void JsonOverHttp::on_end() {
   if (!method_) return answer_without_call();
   if (!is_stream(*method_)) begin_call(*method_);
   const CallPtr call = call_;
-  if (!is_stream(*method_)) calls_.on_begun(*call);
+  if (!is_stream(*method_)) admit_call();
   if (!is_stream(*method_) || !body.empty()) calls_.on_request(call, body);
   calls_.on_last_request(call);
 }
@@ -202,6 +210,7 @@ bool JsonOverHttp::on_tick(Instant now) {
     begin_request();
     read_on();
   }
+  if (call_ != nullptr && now >= deadline_) CallPtr(call_)->finish(api::deadline_exceeded_status());
   if (call_ != nullptr) end_if_late(*CallPtr(call_), now);
   if (!unread_.empty() && reader_.is_between_requests() && !reading_since_) read_on();
   if (reading_since_ && stream_.waits_for_memory()) reading_since_ = now;

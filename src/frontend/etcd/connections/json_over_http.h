@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "frontend/etcd/connections/protocol.h"
+#include "wire/etcd/deadline.h"
 #include "wire/etcd/json_text.h"
 #include "wire/http/lasting.h"
 
@@ -36,6 +37,8 @@ class JsonOverHttp final : public Protocol {
   void on_body(BytesView piece);
   void on_end();
   void begin_call(api::Method method);
+  // Sets the deadline of the call that has just begun, or ends it if it cannot be served.
+  void admit_call();
   void answer_without_call();
   // A whole answer.
   void answer(unsigned status, BytesView body, std::string_view fields);
@@ -53,8 +56,9 @@ class JsonOverHttp final : public Protocol {
   std::optional<api::Method> method_;  // of the request; nothing: it is no call
   std::optional<Instant> reading_since_;
   CallPtr call_;
-  bool waits_for_start_ = false;  // of the replica, after the head of a call
-  bool has_answer_ = false;       // or a part of it
+  Instant deadline_ = api::kNoDeadline;  // of that call
+  bool waits_for_start_ = false;         // of the replica, after the head of a call
+  bool has_answer_ = false;              // or a part of it
   bool is_within_message_ = false;
   bool is_closing_ = false;
   bool has_all_data_ = false;
