@@ -116,7 +116,10 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       digests_(world_, options_, *service_, driver_, roster_, transfer_, healing_),
       ranks_(static_cast<uint32_t>(options_.rank), options_.rank_wait),
       departure_(world_, options_, driver_, roster_, ranks_, requests_),
-      signs_(world_, options_, deadlines_, turns_),
+      signs_(world_, options_, deadlines_, driver_, turns_,
+             [this](uint64_t batch) {
+               for (ReplicaObserver* observer : observers_) observer->on_touches_confirmed(batch);
+             }),
       serving_(world_.clock, options_, roster_, signs_, requests_,
                [this](bool serving) {
                  if (serving) roster_.on_serving();
@@ -201,6 +204,7 @@ void Replica::finish_turn() {
   if (driver_.failed()) return;
   if (witness_log_ != nullptr) return witness_log_->maintain();
   requests_.flush();
+  signs_.flush(role_.master);
   keeper_.maintain();
 }
 
@@ -308,7 +312,13 @@ void Replica::apply(const state::Transaction& txn, const consensus::Entry& entry
 
 void Replica::on_reads_granted(const std::vector<consensus::ReadGrant>& reads) {
   requests_.on_reads_granted(reads);
+  for (const consensus::ReadGrant& read : reads) signs_.on_read_granted(read.token);
   turns_.end_soon();
+}
+
+void Replica::on_reads_refused(const std::vector<uint64_t>& tokens) {
+  requests_.on_reads_refused(tokens);
+  for (const uint64_t token : tokens) signs_.on_read_refused(token);
 }
 
 Result<> Replica::hand_over(ReplicaId to) {
@@ -387,13 +397,14 @@ void Replica::lead_if_ready() {
   wants_to_lead_ = false;
   requests_.lead(role_.ballot.epoch());
   for (ReplicaObserver* observer : observers_) observer->on_mastership(role_.ballot.epoch());
-  signs_.lead();
+  signs_.on_mastership_changed();
   turns_.end_soon();
 }
 
 void Replica::end_mastership() {
   if (!requests_.leads()) return;
   requests_.end();
+  signs_.on_mastership_changed();
   for (ReplicaObserver* observer : observers_) observer->on_mastership(std::nullopt);
 }
 

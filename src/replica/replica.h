@@ -88,7 +88,8 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
     if (options_.engine_observer != nullptr) options_.engine_observer->on_submitted(requests_.last_number());
   }
   void sync(Completion done) override { requests_.sync(std::move(done)); }
-  void touch(SessionId id) override { signs_.touch(id); }
+  uint64_t touch(SessionId id) override { return signs_.touch(id); }
+  void expedite_touches(uint64_t batch) override { signs_.expedite(batch); }
   bool renew(SessionId session) override { return deadlines_.touch(id(), session); }
   SessionId new_session_id() override;
   const state::Service& state() const override { return *service_; }
@@ -123,7 +124,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   env::Progress on_committed(const consensus::Entry& entry, Budget& budget) override;
   void on_caught_up() override { lead_if_ready(); }
   void on_reads_granted(const std::vector<consensus::ReadGrant>& reads) override;
-  void on_reads_refused(const std::vector<uint64_t>& tokens) override { requests_.on_reads_refused(tokens); }
+  void on_reads_refused(const std::vector<uint64_t>& tokens) override;
   void on_role(const consensus::RoleChange& reported) override;
   void on_snapshot_needed(const consensus::SnapshotNeeded& needed) override;
   void on_fatal(const Error& error) override;

@@ -154,6 +154,9 @@ class ReplicaObserver {
   // everything of earlier epochs is applied here, is not applied yet: it has the counter 1.
   virtual void on_mastership(std::optional<Epoch> /*epoch*/) {}
   virtual void on_role(const RoleReport& /*report*/) {}
+  // The master has received the heartbeats of all batches up to this one (ReplicaPort::touch), and had no successor at
+  // that time. A session that was still open then lasts for at least its timeout from the call of touch().
+  virtual void on_touches_confirmed(uint64_t /*batch*/) {}
 };
 
 // Stands before the log of the master: may this change be made now, or does a client still rely on the old state?
@@ -207,8 +210,11 @@ class ReplicaPort {
   virtual void sync(Completion done) = 0;
 
   // Any sign of life of the session's client; cheap, call it for every frame (it is told to the master in batches,
-  // which passes it over unless this replica owns the session).
-  virtual void touch(SessionId id) = 0;
+  // which passes it over unless this replica owns the session). Returns the number of the batch, or 0 if the heartbeat
+  // needs no confirmation.
+  virtual uint64_t touch(SessionId id) = 0;
+  // Sends this batch without waiting for the next regular report, because a response waits for its confirmation.
+  virtual void expedite_touches(uint64_t batch) = 0;
   // At the master, before it promises a client that its session lasts: the session has its whole time-out from now.
   // False: its end is decided, although state() may still have it, and nothing may be promised.
   [[nodiscard]] virtual bool renew(SessionId /*id*/) { return false; }

@@ -25,6 +25,8 @@ NEEDS = {
     "compare": "grpc.py",
     "etcd_import": "etcd",
     "etcdctl": "etcdctl",
+    "cut_off": ZOOKEEPER,
+    "grpc_timeout": "curl",
     "txn": f"{DATABASES} pgbouncer",
     "txn_python": f"{DATABASES} {GATEWAY} psycopg2.py pymysql.py",
     "client": DATABASES,

@@ -72,8 +72,24 @@ void Connection::on_data(BytesView bytes) {
 }
 
 void Connection::touch_session(Instant now) {
-  hub_->replica.touch(client_.session);
+  if (is_in_doubt(now)) watch_deadline();
+  heartbeats_.add(hub_->replica.touch(client_.session), now);
   if (client_.local) hub_->local_sessions.touch(client_.session, now);
+}
+
+bool Connection::is_in_doubt(Instant now) {
+  heartbeats_.confirm_up_to(hub_->confirmed_batch);
+  return !heartbeats_.is_fresh(now) && is_established() && !client_.local && !client_.read_only &&
+         !CONCLAVE_PLANT(cut_off_replica_keeps_clients);
+}
+
+bool Connection::withholds_output(Instant now) {
+  if (!is_in_doubt(now)) return false;
+  watch_deadline();
+  if (heartbeats_.may_send(now)) return false;
+  hub_->replica.expedite_touches(heartbeats_.newest_batch());
+  host_->awaits_confirmation(this);
+  return true;
 }
 
 bool Connection::on_frame(BytesView message) {
@@ -140,6 +156,7 @@ void Connection::resume_frames() {
   if (!frames_held_ || !takes_requests() || is_congested() || !catches_up()) return;
   frames_held_ = false;
   now_ = hub_->clock.now();
+  if (!heartbeats_.has_recent(now_)) touch_session(now_);  // its pings were not read
   const bool nested = std::exchange(in_on_data_, true);
   if (!delayed_frame_ || on_frame(*std::exchange(delayed_frame_, std::nullopt))) {
     const auto fed = frames_.resume([this](BytesView message) {
@@ -211,6 +228,7 @@ void Connection::on_connect_request(BytesView message) {
   timeout_ms_ = std::clamp<int64_t>(request.timeout_ms, hub_->settings.session_timeout_min_ms,
                                     hub_->settings.session_timeout_max_ms);
   state_ = State::waiting;
+  asked_at_ = now_;
   ++hub_->statistics.connect_requests;
   if (request.session == SessionId()) return create_session(request);
   resume_session(request);
@@ -305,7 +323,13 @@ void Connection::establish_or_refuse(bool known, int64_t timeout_ms) {
 
 void Connection::establish(int64_t timeout_ms) {
   timeout_ms_ = timeout_ms;
+  const Instant now = hub_->clock.now();
+  heartbeats_ = Heartbeats(Duration::millis(timeout_ms), asked_at_);
+  if (!client_.local && !client_.read_only && heartbeats_.must_close(now)) {
+    return close_now("the master took nearly the whole session timeout to grant the session", log::Level::info);
+  }
   state_ = State::established;
+  if (is_in_doubt(now)) touch_session(now);
   record(hub_->settings.audit_log, audit::Operation::open_session, {client_.session, client_.identities}, {});
   frames_.set_frame_bytes_max(hub_->settings.limits.frame_bytes_max);
   pipeline_ = std::make_unique<Pipeline>(hub_, &client_, &statistics_, static_cast<PipelineHost*>(this));
@@ -370,8 +394,12 @@ bool Connection::check_deadlines(Instant now) {
     close_now("timed out waiting for the rest of a request", log::Level::info);
   } else if (parts_at_ && now >= *parts_at_) {
     finish("this replica has left the cell");
+  } else if (is_in_doubt(now) && heartbeats_.must_close(now)) {
+    close_now("the session may expire soon: the master has confirmed no recent heartbeat of this client",
+              log::Level::info);
   }
-  deadline_watched_ = state_ == State::greeting || (!is_closed() && (partial_since_ || parts_at_ || waits));
+  deadline_watched_ =
+      state_ == State::greeting || (!is_closed() && (partial_since_ || parts_at_ || waits || is_in_doubt(now)));
   return deadline_watched_;
 }
 
@@ -379,7 +407,7 @@ void Connection::finish(std::string_view reason) {
   if (is_closed()) return;
   log::debug("zookeeper", "closing a connection", {{"client", to_string(peer())}, {"reason", reason}});
   hub_->delivery.catch_up(client_.number);
-  flush();
+  flush(/*is_last=*/true);
   if (is_closed()) return;
   leave(State::closing);
   if (long_ == nullptr) return stream_->close_after_writes();  // it gives up by itself if nothing moves

@@ -10,6 +10,7 @@
 //   C5  Answers are sent completely, however long; while the client has much left to read, no more requests are
 //       accepted. Long answers are made while the client reads them; later replies and events wait behind them.
 //   C6  A client that waits for memory keeps its session, and no deadline runs for it.
+//   C7  Output waits, and the connection closes, before the session can expire at the master (heartbeats.h).
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,7 @@
 #include "env/jobs.h"
 #include "frontend/zookeeper/answers/send_queue.h"
 #include "frontend/zookeeper/frame_ends.h"
+#include "frontend/zookeeper/heartbeats.h"
 #include "frontend/zookeeper/hub.h"
 #include "frontend/zookeeper/requests/pipeline.h"
 
@@ -40,6 +42,8 @@ class ConnectionHost {
   virtual void holds_session(Connection* connection) = 0;
   // flush_as_asked() is to be called soon.
   virtual void needs_flush(Connection* connection) = 0;
+  // ask_for_flush() is to be called when the master has confirmed more heartbeats.
+  virtual void awaits_confirmation(Connection* connection) = 0;
   // check_deadlines() is to be called now and then, until it returns false.
   virtual void has_deadline(Connection* connection) = 0;
   // Nothing of it is needed any more; destroy it after this turn.
@@ -68,8 +72,8 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   // Prefetches for flush_as_asked() of these three, which get their turns in this order.
   static void prefetch_for_flush(const Connection& next, const Connection& soon, const Connection& later);
   bool has_asked_for_flush() const { return flush_asked_; }
-  // Deadlines of connect, of partial frames, and of clients of a replica that has left the cell. False: there is none
-  // at present.
+  // Deadlines of connect, of partial frames, of heartbeats, and of clients of a replica that has left the cell. False:
+  // there is none at present.
   bool check_deadlines(Instant now);
   // Sends a whole frame that answers no request. REQUIRES: it is established.
   void send_event(BytesView frame);
@@ -158,7 +162,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   void refuse_expired();
   void send_connect_response(const wire::ConnectResponse& response);
   // Writes the output to the stream; drops the client if events pile up that it does not read.
-  void flush();
+  void flush(bool is_last = false);
   void give(Bytes bytes);
   void check_memory();
   // The client has much left to read.
@@ -169,6 +173,10 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   env::Progress send_long_answers(Budget& budget);
   void note_reading(Budget& budget);
   void touch_session(Instant now);
+  // Returns true if the session depends on the master, which has confirmed no recent heartbeat of it.
+  bool is_in_doubt(Instant now);
+  // Returns true if output has to wait (C7), and arranges for another flush in that case.
+  bool withholds_output(Instant now);
   // Cuts and handles what the reader held back; pauses or resumes the stream.
   void resume_frames();
   // Passes on the requests that have waited for their tenant, as far as there is room.
@@ -188,6 +196,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   std::shared_ptr<Connection*> self_;
   Client client_;
   ConnectionStatistics statistics_;
+  Heartbeats heartbeats_;
   FrameReader frames_;
   std::optional<Bytes> delayed_frame_;  // it waits for watch events, and comes before those in `frames_`
   std::unique_ptr<Pipeline> pipeline_;
@@ -204,6 +213,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   State state_ = State::greeting;
   State before_silence_ = State::greeting;
   Instant deadline_;  // greeting: for the connect request
+  Instant asked_at_;  // when the connect request arrived
   std::optional<Instant> parts_at_;
   std::optional<Instant> partial_since_;
   Instant now_;  // of the current on_data

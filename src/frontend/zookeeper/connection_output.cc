@@ -86,7 +86,7 @@ void Connection::answered_by(std::unique_ptr<LongAnswer> rest) {
   stream_->recount();
 }
 
-void Connection::flush() {
+void Connection::flush(bool is_last) {
   if (is_closed() || output_.empty()) return;
   const Limits& limits = hub_->settings.limits;
   const size_t unsent = unsent_bytes();
@@ -94,7 +94,8 @@ void Connection::flush() {
   if (std::min(events_unread_, unsent) > limits.unsent_bytes_max) {
     return close_now("the client is not reading: its pending events exceed clients.unsent_bytes_max", log::Level::info);
   }
-  long_ == nullptr ? give(std::exchange(output_, {})) : stream_->recount();
+  const bool sends = long_ == nullptr && (is_last || !withholds_output(hub_->clock.now()));
+  sends ? give(std::exchange(output_, {})) : stream_->recount();
   if (state_ == State::established) settle_reading();
 }
 
@@ -163,6 +164,7 @@ env::Progress Connection::send_long_answers(Budget& budget) {
     }
     return env::Progress::blocked;
   }
+  if (withholds_output(now)) return env::Progress::blocked;
   Bytes piece;
   const auto left = long_->write(std::min(unsent_max_ - unsent, kPieceBytes), budget, &piece);
   if (left == LongAnswer::Left::lost) {

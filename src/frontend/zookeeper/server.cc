@@ -263,6 +263,15 @@ void Server::on_serving_changed(bool serving) {
   }
 }
 
+void Server::on_touches_confirmed(uint64_t batch) {
+  hub_.confirmed_batch = batch;
+  if (withholding_.empty()) return;
+  gathering_.insert(gathering_.begin(), withholding_.begin(), withholding_.end());
+  gathered_ += withholding_.size();
+  withholding_.clear();
+  flushing_.wake();
+}
+
 // --- the connections speak
 
 void Server::holds_session(Connection* connection) {
@@ -277,6 +286,7 @@ void Server::gone(Connection* connection) {
   if (const auto held = sessions_.find(connection->session()); held != sessions_.end() && held->second == connection) {
     sessions_.erase(held);
   }
+  withholding_.erase(connection->number());
   const auto at = per_address_.find(connection->peer().host);
   if (--at->second.connections == 0) per_address_.erase(at);
   const auto self = connections_.find(connection->number());

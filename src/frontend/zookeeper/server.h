@@ -67,6 +67,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   void on_state_replaced() override;
   void on_serving_changed(bool serving) override;
   void on_mastership(std::optional<Epoch> epoch) override { hub_.leads = epoch.has_value(); }
+  void on_touches_confirmed(uint64_t batch) override;
 
   const ServerStatistics& statistics() const { return hub_.statistics; }
   size_t connection_count() const { return connections_.size(); }
@@ -87,6 +88,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   // ConnectionHost
   void holds_session(Connection* connection) override;
   void needs_flush(Connection* connection) override;
+  void awaits_confirmation(Connection* connection) override { withholding_.insert(connection->number()); }
   void has_deadline(Connection* connection) override;
   void gone(Connection* connection) override;
   std::unique_ptr<LongAnswer> four_letter_word(std::string_view word, BytesView argument,
@@ -125,6 +127,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   std::deque<Connection*> to_flush_;          // one that has left is not buried before its turn has come
   std::deque<WatcherId> gathering_;           // connections with events that wait for the end of a long delivery
   size_t gathered_ = 0;                       // how many of them, from the front, are due to be flushed
+  absl::btree_set<WatcherId> withholding_;    // their output waits for the master to confirm a heartbeat
   absl::btree_set<WatcherId> with_deadline_;  // idle clients have none: they must cost nothing but their pings
   WatcherId swept_ = 0;                       // the last of them that the present sweep has looked at
   std::deque<std::pair<WatcherId, std::string_view>> silenced_;  // with the reason

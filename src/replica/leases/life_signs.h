@@ -37,11 +37,11 @@ class LifeSigns {
   }
   // The master of this ballot from now on. One of another ballot than before has heard nothing yet.
   void on_master(consensus::Ballot ballot);
-  // We are the master: it waits for all sessions anew.
   void clear();
 
   // What to tell the master now, if anything.
   std::optional<wire::peer::Touches> report();
+  uint64_t next_number() const { return last_number_ + 1; }
   // The master has heard report `number`, and with it all that went before.
   void acknowledged(uint64_t number);
 

@@ -1,5 +1,6 @@
 #include "replica/leases/signs.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "base/plant.h"
@@ -7,29 +8,85 @@
 
 namespace conclave::replica {
 
-void Signs::touch(SessionId session) {
-  if (deadlines_.running()) {
-    deadlines_.touch(self_, session);
-  } else {
-    unheard_.touch(session, world_.clock.now());
-  }
+uint64_t Signs::touch(SessionId session) {
+  unheard_.touch(session, world_.clock.now());
+  return unheard_.next_number();
+}
+
+void Signs::expedite(uint64_t number) {
+  if (number < unheard_.next_number()) return;
+  is_urgent_ = true;
+  turns_.end_soon();
+}
+
+void Signs::on_mastership_changed() {
+  mastership_changed_at_ = world_.clock.now();
+  received_.clear();
+  confirming_.clear();
 }
 
 void Signs::report(ReplicaId master) {
-  if (master == ReplicaId() || master == self_) return;
-  if (CONCLAVE_PLANT(touches_not_sent)) return unheard_.clear();
-  if (const auto touches = unheard_.report()) world_.peers.send(master, encode(*touches));
+  if (master == ReplicaId()) return;
+  is_urgent_ = false;
+  if (master != self_ && CONCLAVE_PLANT(touches_not_sent)) return unheard_.clear();
+  const auto touches = unheard_.report();
+  if (!touches) return;
+  if (master == self_) return take(self_, *touches);
+  world_.peers.send(master, encode(*touches));
+}
+
+void Signs::flush(ReplicaId master) {
+  if (is_urgent_ && master != ReplicaId() && confirmed_ >= last_early_report_) {
+    last_early_report_ = unheard_.next_number();
+    report(master);
+  }
+  if (received_.empty() || !confirming_.empty()) return;
+  confirming_.swap(received_);
+  driver_.feed(consensus::ReadBarrier{++token_});
+}
+
+void Signs::take(ReplicaId from, const wire::peer::Touches& touches) {
+  if (!deadlines_.running()) return;
+  for (const SessionId session : touches.sessions) deadlines_.touch(from, session);
+  received_[from] = touches.number;
+}
+
+void Signs::on_read_granted(uint64_t token) {
+  if (token != token_) return;
+  for (const auto& [from, number] : std::exchange(confirming_, {})) {
+    if (from == self_) {
+      on_acknowledged(number);
+    } else {
+      world_.peers.send(from, encode(wire::peer::TouchesHeard{.number = number}));
+    }
+  }
+}
+
+// The next reports repeat these heartbeats.
+void Signs::on_read_refused(uint64_t token) {
+  if (token == token_) confirming_.clear();
+}
+
+void Signs::on_acknowledged(uint64_t number) {
+  if (number <= confirmed_ || number >= unheard_.next_number()) return;
+  unheard_.acknowledged(number);
+  confirmed_ = number;
+  on_confirmed_(number);
+}
+
+std::optional<Instant> Signs::unheard_since() const {
+  const auto since = unheard_.unheard_since();
+  if (!since || deadlines_.running()) return std::nullopt;
+  return std::max(*since, mastership_changed_at_);
 }
 
 void Signs::on_peer_frame(ReplicaId from, BytesView frame) {
   const auto message = heard(from, wire::peer::decode_sign_message(frame));
   if (!message) return;
   if (const auto* told = std::get_if<wire::peer::TouchesHeard>(&*message)) {
-    unheard_.acknowledged(told->number);
-  } else if (deadlines_.running()) {
-    const auto& touches = std::get<wire::peer::Touches>(*message);
-    for (const SessionId session : touches.sessions) deadlines_.touch(from, session);
-    world_.peers.send(from, encode(wire::peer::TouchesHeard{.number = touches.number}));
+    on_acknowledged(told->number);
+  } else {
+    take(from, std::get<wire::peer::Touches>(*message));
   }
   turns_.end_soon();
 }

@@ -1,12 +1,20 @@
-// Signs of life of the sessions' clients, from the replicas that they are connected to (LifeSigns) to the master
-// (Deadlines), on the channel `signs`. Loop thread only.
+// Carries the heartbeats of clients from the replica that they are connected to (LifeSigns) to the master (Deadlines),
+// on the channel `signs`. The master reports its own clients to itself in the same way. Loop thread only.
+//
+// The master acknowledges a report only after a read barrier. A deposed master therefore acknowledges nothing, and any
+// successor starts its session timers later than the heartbeats that were acknowledged.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
+#include <utility>
 
 #include "env/world.h"
 #include "replica/leases/deadlines.h"
 #include "replica/leases/life_signs.h"
+#include "replica/log/driver.h"
 #include "replica/options.h"
 #include "replica/turns.h"
 
@@ -14,34 +22,59 @@ namespace conclave::replica {
 
 class Signs final : public env::PeerReceiver {
  public:
-  Signs(env::World& world, const Options& options, Deadlines& deadlines, Turns& turns)
+  // `on_confirmed` gets the numbers of acknowledged reports, in rising order.
+  Signs(env::World& world, const Options& options, Deadlines& deadlines, Driver& driver, Turns& turns,
+        std::function<void(uint64_t)> on_confirmed)
       : world_(world),
         self_(options.consensus.self),
         deadlines_(deadlines),
+        driver_(driver),
         turns_(turns),
+        on_confirmed_(std::move(on_confirmed)),
         unheard_(world.entropy.u64() >> 1) {}
 
-  // A sign of life of one of this replica's clients.
-  void touch(SessionId session);
-  // This replica leads: it waits for all sessions anew.
-  void lead() { unheard_.clear(); }
+  // Records a heartbeat of one of this replica's clients, and returns the number of the report that will carry it.
+  uint64_t touch(SessionId session);
+  // Sends that report at the end of the turn. Only one such early report is in flight at a time.
+  void expedite(uint64_t number);
+  // This replica has become the master, or has stopped being it.
+  void on_mastership_changed();
   void follow(consensus::Ballot master) { unheard_.on_master(master); }
   // Tells the master, 0 if nobody knows it, what it has not heard. Call it a few times a second.
   void report(ReplicaId master);
+  // Call it at the end of each turn.
+  void flush(ReplicaId master);
+  // Both ignore the tokens of other read barriers.
+  void on_read_granted(uint64_t token);
+  void on_read_refused(uint64_t token);
 
-  // As LifeSigns has them.
-  std::optional<Instant> unheard_since() const { return unheard_.unheard_since(); }
+  // Returns since when a heartbeat has been waiting for another replica to acknowledge it.
+  std::optional<Instant> unheard_since() const;
   size_t size() const { return unheard_.size(); }
 
  private:
+  using Reports = std::map<ReplicaId, uint64_t>;  // the number of the latest report of each replica
+
   // env::PeerReceiver
   void on_peer_frame(ReplicaId from, BytesView frame) override;
+
+  void take(ReplicaId from, const wire::peer::Touches& touches);
+  void on_acknowledged(uint64_t number);
 
   env::World& world_;
   const ReplicaId self_;
   Deadlines& deadlines_;
+  Driver& driver_;
   Turns& turns_;
+  const std::function<void(uint64_t)> on_confirmed_;
   LifeSigns unheard_;
+  uint64_t confirmed_ = 0;
+  uint64_t last_early_report_ = 0;
+  bool is_urgent_ = false;
+  Instant mastership_changed_at_{INT64_MIN};
+  // At the master, these reports wait for the next read barrier and for the one in flight.
+  Reports received_, confirming_;
+  uint64_t token_ = uint64_t{1} << 63;  // the proposer's tokens count from 1
 };
 
 }  // namespace conclave::replica

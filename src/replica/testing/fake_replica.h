@@ -63,7 +63,12 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
     copies_.push_back(std::move(done));
     if (!hold_copies) executor_->post([this] { complete_copies(); });
   }
-  void touch(SessionId session) override { touched.push_back(session); }
+  uint64_t touch(SessionId session) override {
+    touched.push_back(session);
+    return touch_batch;
+  }
+  void expedite_touches(uint64_t batch) override { expedited_batch = batch; }
+  void confirm_touches() { observer_->on_touches_confirmed(touch_batch++); }
   bool renew(SessionId session) override {
     touch(session);
     return session != expiring;
@@ -198,6 +203,8 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   bool bootstrapping = false;
   std::vector<state::Request> requests;
   std::vector<SessionId> touched;
+  uint64_t touch_batch = 0;  // unless it is 0, heartbeats wait for confirm_touches()
+  uint64_t expedited_batch = 0;
   SessionId expiring;  // its end is decided, and not applied yet
   std::vector<uint64_t> released;
   size_t held_by_gate() const { return by_gate_.size(); }

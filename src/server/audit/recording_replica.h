@@ -26,7 +26,8 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
   void release(uint64_t ticket) override { replica_.release(ticket); }
   ReplicaId id() const override { return replica_.id(); }
   void sync(replica::Completion done) override { replica_.sync(std::move(done)); }
-  void touch(SessionId id) override { replica_.touch(id); }
+  uint64_t touch(SessionId id) override { return replica_.touch(id); }
+  void expedite_touches(uint64_t batch) override { replica_.expedite_touches(batch); }
   bool renew(SessionId id) override { return replica_.renew(id); }
   SessionId new_session_id() override { return replica_.new_session_id(); }
   const state::Service& state() const override { return replica_.state(); }

@@ -139,6 +139,7 @@ void Following::watch_leader() {
     if (over_) return;
     const int64_t ticks = learner_->is_synchronised() ? settings_.sync_limit : settings_.init_limit;
     if (world_.clock.now() - heard_ > settings_.tick * ticks) return end("timed out waiting for the leader");
+    expedite_touches(last_touched_batch_);
     watch_leader();
   }));
 }
@@ -167,6 +168,11 @@ Result<> Following::take(const Synced&) {
 }
 
 Result<> Following::take(const Revalidated& news) {
+  if (news.session == SessionId()) {
+    is_confirming_ = false;
+    for (replica::ReplicaObserver* observer : state_.observers()) observer->on_touches_confirmed(next_batch_ - 1);
+    return {};
+  }
   const auto code = news.valid ? state::Code::ok : state::Code::session_expired;
   waiting_.revalidated(news.session, {.outcome = {.code = code, .ops = {}}, .zxid = state_.tree().last_zxid()});
   return {};
@@ -192,7 +198,9 @@ void Following::submit(state::Request request, replica::Completion done) {
     });
   };
   if (const auto* resume = std::get_if<state::ResumeSessionRequest>(&request.body)) {
-    if (resume->password != apache::session_password(request.session)) return refuse(state::Code::session_expired);
+    if (request.session == SessionId() || resume->password != apache::session_password(request.session)) {
+      return refuse(state::Code::session_expired);
+    }
     waiting_.add_revalidation(request.session, std::move(done));
     learner_->revalidate(request.session, static_cast<int32_t>(resume->timeout_ms));
     return settle_soon();
@@ -220,9 +228,22 @@ void Following::sync(replica::Completion done) {
   settle_soon();
 }
 
-void Following::touch(SessionId session, int32_t timeout_ms) {
+uint64_t Following::touch(SessionId session, int32_t timeout_ms) {
   last_touched_ = session;
   learner_->touch(session, timeout_ms);
+  last_touched_batch_ = next_batch_;
+  return next_batch_;
+}
+
+// ZooKeeper's leader does not acknowledge heartbeats, but it handles a learner's packets in order. So its answer to a
+// revalidation of session 0, which never exists, confirms the heartbeats before it.
+void Following::expedite_touches(uint64_t batch) {
+  if (over_ || is_confirming_ || batch != next_batch_) return;
+  is_confirming_ = true;
+  ++next_batch_;
+  learner_->report_touches(state_.tree().last_zxid());
+  learner_->revalidate(SessionId(), 0);
+  settle_soon();
 }
 
 }  // namespace conclave::ensemble

@@ -21,7 +21,8 @@ class Following final : public Role {
 
   void submit(state::Request request, replica::Completion done) override;
   void sync(replica::Completion done) override;
-  void touch(SessionId session, int32_t timeout_ms) override;
+  uint64_t touch(SessionId session, int32_t timeout_ms) override;
+  void expedite_touches(uint64_t batch) override;
   size_t outstanding() const override { return waiting_.size(); }
 
  private:
@@ -58,6 +59,10 @@ class Following final : public Role {
   Instant heard_;
   WaitingRequests waiting_;
   SessionId last_touched_;
+  // Batches of heartbeats are numbered from the clock, so that they follow those of earlier roles.
+  uint64_t next_batch_ = static_cast<uint64_t>(world_.clock.now().us) + 1;
+  uint64_t last_touched_batch_ = 0;
+  bool is_confirming_ = false;  // the batch before the next one is in flight
   bool over_ = false, settle_asked_ = false, other_leads_ = false, leaving_ = false;
   Alive alive_;
 };

@@ -479,8 +479,11 @@ void Leading::submit(state::Request request, replica::Completion done) {
   settle_soon();
 }
 
-void Leading::touch(SessionId session, int32_t timeout_ms) {
+// No confirmation is needed: a leader that is cut off resigns after syncLimit, and its followers wait as long before
+// they elect a successor, which restarts every session timer.
+uint64_t Leading::touch(SessionId session, int32_t timeout_ms) {
   sessions_.touch(session, timeout_ms, world_.clock.now());
+  return 0;
 }
 
 void Leading::sync(replica::Completion done) {

@@ -27,7 +27,7 @@ class Leading final : public Role {
 
   void submit(state::Request request, replica::Completion done) override;
   void sync(replica::Completion done) override;
-  void touch(SessionId session, int32_t timeout_ms) override;
+  uint64_t touch(SessionId session, int32_t timeout_ms) override;
   size_t outstanding() const override { return own_.size() + syncs_.size(); }
   bool is_followed_by(int64_t server) const override { return leader_.has_in_step(server); }
   replica::CatchUps catch_ups() const override {

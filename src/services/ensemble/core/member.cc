@@ -279,9 +279,14 @@ void Member::sync(replica::Completion done) {
   role_->sync(std::move(done));
 }
 
-void Member::touch(SessionId id) {
-  if (!serving_) return;
-  if (const auto session = state_.tree().session(id)) role_->touch(id, static_cast<int32_t>(session->timeout_ms));
+uint64_t Member::touch(SessionId id) {
+  if (!serving_) return 0;
+  const auto session = state_.tree().session(id);
+  return session ? role_->touch(id, static_cast<int32_t>(session->timeout_ms)) : 0;
+}
+
+void Member::expedite_touches(uint64_t batch) {
+  if (serving_) role_->expedite_touches(batch);
 }
 
 void Member::copy_state(std::move_only_function<void(Result<std::unique_ptr<replica::StateCopy>>)> done) {

@@ -39,7 +39,8 @@ class Member final : public replica::ReplicaPort, private RoleHost {
   ReplicaId id() const override { return id_; }
   void submit(state::Request request, replica::Completion done) override;
   void sync(replica::Completion done) override;
-  void touch(SessionId id) override;
+  uint64_t touch(SessionId id) override;
+  void expedite_touches(uint64_t batch) override;
   SessionId new_session_id() override { return SessionId(next_session_++); }
   const state::Service& state() const override { return state_.tree(); }
   std::vector<replica::StateDigest> digests() const override { return state_.digests(); }

@@ -66,7 +66,8 @@ class Role {
   // REQUIRES of all: serving. Completions come later.
   virtual void submit(state::Request request, replica::Completion done) = 0;
   virtual void sync(replica::Completion done) = 0;
-  virtual void touch(SessionId session, int32_t timeout_ms) = 0;
+  virtual uint64_t touch(SessionId session, int32_t timeout_ms) = 0;
+  virtual void expedite_touches(uint64_t /*batch*/) {}
   virtual size_t outstanding() const = 0;
   // Does this server follow us, with all that we began with?
   virtual bool is_followed_by(int64_t /*server*/) const { return false; }

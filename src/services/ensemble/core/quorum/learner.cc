@@ -234,11 +234,15 @@ Result<> Learner::on(const InformAndActivate& said) {
 
 Result<> Learner::on(const Ping& said) {
   if (!is_synchronised() || durable_ < step_of_epoch_) return {};  // the leader wants an ACK first
-  PingAnswer answer{.last_proposed = said.last_proposed, .sessions = {}};
+  report_touches(said.last_proposed);
+  return {};
+}
+
+void Learner::report_touches(Zxid last_proposed) {
+  PingAnswer answer{.last_proposed = last_proposed, .sessions = {}};
   for (const auto& [session, timeout_ms] : touched_) answer.sessions.push_back({session, timeout_ms});
   touched_.clear();
   encode(answer, &out_);
-  return {};
 }
 
 Result<> Learner::on(const RevalidationAnswer& said) {

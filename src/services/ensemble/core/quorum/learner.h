@@ -98,6 +98,8 @@ class Learner {
   void revalidate(SessionId session, int32_t timeout_ms);
   // A sign of life, told with the next answer to a ping.
   void touch(SessionId session, int32_t timeout_ms) { touched_[session] = timeout_ms; }
+  // Sends the heartbeats now. A leader accepts the answer to a ping at any time.
+  void report_touches(Zxid last_proposed);
 
   Bytes take_bytes() { return std::exchange(out_, {}); }
   std::vector<DiskStep> take_disk() { return std::exchange(disk_, {}); }
