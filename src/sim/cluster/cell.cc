@@ -180,6 +180,7 @@ replica::Options Cell::options_of(ReplicaId id) const {
   options.consensus.election_timeout_max = plan_.election_timeout_max;
   options.consensus.leases = plan_.leases;
   options.consensus.clock_drift_ppm = plan_.clock_drift_ppm;
+  options.serving_grace = plan_.patience;
   options.consensus.learning = static_cast<consensus::Learning>(plan_.learning);
   options.consensus.slots_in_flight_max = static_cast<size_t>(plan_.slots_in_flight_max);
   options.consensus.message_bytes_max = static_cast<size_t>(plan_.message_bytes_max);

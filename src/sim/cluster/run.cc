@@ -82,12 +82,25 @@ class Run {
       cell_.digest_checks().observe();
       resources_.observe();
       lock_waits_.observe();
+      if (clocks_are_steady_) check_trusted_sessions();
       check_witnesses(cell_);
       if (repair_) repair_->observe();
       if (keys_ != nullptr) keys_->observe(cell_.master().has_value());
       if (clocks_are_steady_) cell_.lock_crowd().check_leases(cell_.log().ended_lock_sessions());
     }
     return false;
+  }
+
+  // A ZooKeeper client stays connected until its connection closes or its read timeout passes. A program such as a
+  // leader latch works for that long, so the session must not have expired.
+  void check_trusted_sessions() {
+    for (uint32_t number = 0; number < cell_.clients(); ++number) {
+      if (!cell_.client_host(number).running()) continue;
+      const SessionId session = cell_.client(number).trusted_session();
+      if (!cell_.log().has_ended(session)) continue;
+      findings_.add("expiry",
+                    fmt::format("session {:#x} has expired, and client {} is still connected", session.value, number));
+    }
   }
 
   void run_for(Duration time) {

@@ -22,7 +22,8 @@ ClientProgram::ClientProgram(const env::World& world, const Plan& plan, std::vec
       recorder_(recorder),
       scheduler_(scheduler),
       random_(seed_of("client", plan, number, life)),
-      workload_(plan, "c" + std::to_string(number) + (life == 1 ? "" : "." + std::to_string(life)), random_.u64()) {
+      workload_(plan, "c" + std::to_string(number) + (life == 1 ? "" : "." + std::to_string(life)), random_.u64()),
+      is_idle_(number < plan.idle_clients) {
   open_session();
   pause_then_ask();
 }
@@ -31,6 +32,11 @@ ClientProgram::~ClientProgram() = default;
 
 void ClientProgram::note_contact() {
   if (session_ != nullptr) session_->note_contact();
+}
+
+SessionId ClientProgram::trusted_session() const {
+  const client::Client& library = session_->library();
+  return !ending_ && library.state() == client::SessionState::connected ? library.session() : SessionId();
 }
 
 void ClientProgram::leave() {
@@ -86,7 +92,7 @@ void ClientProgram::ask_burst() {
   const bool alive = state == client::SessionState::connected || state == client::SessionState::connecting ||
                      state == client::SessionState::connected_read_only;
   if (leaving_) return end_session();  // when it was not connected
-  if (!asking_ || !set_up_ || !alive) return;
+  if (!asking_ || !set_up_ || !alive || (is_idle_ && !probing_)) return;
   if (probing_) session_->ask({.action = Action::sync, .path = "/r"});
   const auto most = static_cast<size_t>(plan_.pipelined);
   for (uint64_t n = random_.between(1, most); n > 0 && under_way() < most; --n) {

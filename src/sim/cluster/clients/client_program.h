@@ -23,6 +23,8 @@ class ClientProgram {
   // Asks for nothing more, and lets what is under way come to its end.
   void stop_asking() { asking_ = false; }
   bool has_session() const { return session_->library().session() != SessionId(); }
+  // Returns the session that the program relies on, because it is connected in read-write mode, or else 0.
+  SessionId trusted_session() const;
   // Ends its session and begins no other.
   void leave();
   bool gone() const { return gone_; }  // it has left
@@ -50,6 +52,7 @@ class ClientProgram {
   const Scheduler& scheduler_;
   Random random_;
   Workload workload_;
+  const bool is_idle_;
 
   std::unique_ptr<RecordedClient> session_;
   std::unique_ptr<RecordedClient> ended_;  // destroyed when its last call has returned

@@ -81,6 +81,7 @@ void LogRecorder::committed(const consensus::Entry& entry) {
     }
     const auto* closed = std::get_if<state::CloseSessionTxn>(&fact);
     const bool of_lock_service = closed != nullptr && lock_sessions_.contains(closed->id);
+    if (closed != nullptr) ended_sessions_.insert(closed->id);
     if (of_lock_service) ended_lock_sessions_.insert(closed->id);
     out.changes.push_back(of_lock_service ? check::Change(check::Other{}) : change_of(fact, files_left_out_));
   }

@@ -37,6 +37,7 @@ class LogRecorder {
   // Where the transaction stands; 0 if it never took effect.
   Index index_of(Zxid zxid) const;
   Zxid last() const { return log_.empty() ? Zxid() : log_.back().zxid; }
+  bool has_ended(SessionId session) const { return ended_sessions_.contains(session); }
   const std::set<SessionId>& ended_lock_sessions() const { return ended_lock_sessions_; }
   uint64_t skipped() const { return skipped_; }  // dropped by the primary-order rule
 
@@ -49,6 +50,7 @@ class LogRecorder {
   std::set<std::string> files_left_out_;
   std::set<SessionId> lock_sessions_;        // that were ever open
   std::set<SessionId> ended_lock_sessions_;  // in this incarnation of the cell
+  std::set<SessionId> ended_sessions_;       // likewise, of all clients
   uint64_t skipped_ = 0;
 };
 

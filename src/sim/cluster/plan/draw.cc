@@ -7,6 +7,7 @@
 #include "frontend/chubby/gate/fail_over.h"
 #include "sim/cluster/plan/archives.h"
 #include "sim/cluster/plan/foreign_disks.h"
+#include "sim/cluster/plan/idle_client.h"
 #include "sim/cluster/plan/keys.h"
 #include "sim/cluster/plan/lost_in_turn.h"
 #include "sim/cluster/plan/memory_faults.h"
@@ -456,7 +457,7 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
   Drawing drawing(seed, safety);
   switch (profile) {
     case Profile::swarm:
-      return drawing.swarm();
+      return seed % 2 == 0 ? with_idle_clients(drawing.swarm()) : drawing.swarm();
     case Profile::locks:
       return drawing.locks();
     case Profile::proxies:

@@ -38,8 +38,9 @@ struct Plan {
   Duration election_timeout_min = Duration::millis(200);
   Duration election_timeout_max = Duration::millis(400);
   bool leases = true;
-  int64_t clock_drift_ppm = 1000;  // what leases allow for; clock-rate faults stay within it
-  int64_t learning = 0;            // consensus::Learning
+  int64_t clock_drift_ppm = 1000;            // what leases allow for; clock-rate faults stay within it
+  int64_t learning = 0;                      // consensus::Learning
+  Duration patience = Duration::seconds(2);  // how long a replica serves without a master
   int64_t slots_in_flight_max = 16384;
   int64_t message_bytes_max = 1 << 20;
   int64_t transactions_in_flight_max = 8192;
@@ -61,6 +62,7 @@ struct Plan {
 
   // The clients.
   int64_t clients = 3;
+  int64_t idle_clients = 0;  // the first ones of them only ping during the faults, as the holder of a lock does
   Duration session_timeout = Duration::seconds(4);
   Duration pause_between_operations = Duration::millis(200);  // of each client, on average
   int64_t pipelined = 1;                                      // operations of one client under way
