@@ -23,7 +23,8 @@ struct Credential {
 struct KnownMembers {
   uint64_t cell_uid = 0;  // 0: nothing is known
   std::vector<env::Address> addresses = {};
-  bool relayed = false;  // they were learned through a proxy
+  bool relayed = false;      // they were learned through a proxy
+  env::Address silent = {};  // a configured address that has timed out, which new clients try last
 };
 
 struct Options {

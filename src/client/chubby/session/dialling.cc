@@ -8,6 +8,7 @@ namespace conclave::chubby {
 namespace {
 
 constexpr int64_t kPatienceGrowthMax = 4;  // times Options::connect_timeout
+constexpr int kHurriedTimeouts = 3;        // before the short timeout of a short lease grows
 constexpr Duration kPatienceMin = Duration::millis(100);
 
 }  // namespace
@@ -39,7 +40,8 @@ void Dialling::connect() {
     if (attempt != attempt_) return;
     // A session is opened through the log, which may be slow.
     const Duration most = options_.connect_timeout * (link_ != nullptr ? kPatienceGrowthMax : 1);
-    patience_ = std::max(patience_, std::min(patience_ * 2, most));
+    const bool is_hurried = patience_ < options_.connect_timeout && ++timeouts_ <= kHurriedTimeouts;
+    if (!is_hurried) patience_ = std::max(patience_, std::min(patience_ * 2, most));
     locator_.timed_out();
     go_on("no answer to Hello");
   });
@@ -85,6 +87,7 @@ void Dialling::on_stream(Result<std::unique_ptr<env::Stream>> stream) {
 
 void Dialling::welcomed(Duration lease) {
   timer_.cancel();
+  timeouts_ = 0;
   patience_ = std::min(options_.connect_timeout, std::max(lease / 6, kPatienceMin));
 }
 

@@ -85,6 +85,7 @@ class Dialling {
   std::string last_failure_;
   size_t refused_ = 0;           // in a row
   size_t refused_for_good_ = 0;  // likewise
+  int timeouts_ = 0;             // since the last Welcome
   uint64_t failures_ = 0;
   uint64_t no_listeners_ = 0;
   Alive alive_;

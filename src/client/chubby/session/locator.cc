@@ -10,6 +10,7 @@ namespace {
 
 constexpr int64_t kPauseFirstMs = 50;
 constexpr int64_t kPauseMaxMs = 1'000;
+constexpr size_t kConfiguredOnlyRounds = 5;  // Their pauses last about a second, which outlasts an election.
 
 bool lists(const std::vector<env::Address>& addresses, const env::Address& address) {
   return std::ranges::find(addresses, address) != addresses.end();
@@ -26,6 +27,8 @@ Locator::Locator(std::vector<env::Address> replicas, uint64_t seed, std::shared_
   for (size_t i = order_.size() - 1; i > 0; --i) {
     std::swap(order_[i], order_[static_cast<size_t>(random_.below(i + 1))]);
   }
+  update_order(/*may_bypass_proxy=*/false);
+  if (std::erase(order_, members_->silent) > 0) order_.push_back(members_->silent);
 }
 
 bool Locator::is_configured(const env::Address& address) const {
@@ -40,8 +43,12 @@ env::Address Locator::next(bool may_bypass_proxy) {
   update_order(may_bypass_proxy);
   hops_ = 0;
   ++attempts_;
-  ++unanswered_;
   if (position_ >= order_.size()) position_ = 0;
+  if (configured_only_ > 0 && (unanswered_ == 0 || !is_configured(last_))) {
+    --configured_only_;
+    while (!is_configured(order_[position_])) position_ = (position_ + 1) % order_.size();
+  }
+  ++unanswered_;
   last_ = order_[position_++];
   is_vouched_for_ = is_configured(last_);
   return last_;
@@ -75,8 +82,17 @@ void Locator::named(env::Address master) {
 void Locator::succeeded() {
   attempts_ = 0;
   hops_ = 0;
-  unanswered_ = 0;
+  note_answer();
   prefer_configured();
+  if (configured_only_ > 0) configured_only_ = kConfiguredOnlyRounds * order_.size();
+}
+
+void Locator::note_answer() {
+  unanswered_ = 0;
+  if (members_->silent == last_) members_->silent = {};
+  if (is_configured(last_)) return;
+  reaches_members_ = true;
+  configured_only_ = 0;
 }
 
 void Locator::prefer_configured() {
@@ -84,12 +100,13 @@ void Locator::prefer_configured() {
 }
 
 void Locator::timed_out() {
-  if (hops_ > 0) {
-    // The other members would name the same master. They get a turn now and then, in case that is outdated.
-    if (attempts_ % 3 != 0) prefer_configured();
-    return;
-  }
   if (!members_->relayed) update_order(/*may_bypass_proxy=*/false);
+  if (is_configured(last_)) {
+    members_->silent = last_;
+  } else if (!reaches_members_ && members_->cell_uid != 0) {
+    configured_only_ = kConfiguredOnlyRounds * order_.size();
+  }
+  if (hops_ > 0) return;  // The rotation continues, because the replica that named this one may be out of date.
   if (std::erase(order_, last_) > 0) order_.push_back(last_);
   if (!is_configured(last_)) {
     std::ranges::stable_partition(order_, [this](const env::Address& address) { return is_configured(address); });
@@ -106,7 +123,7 @@ void Locator::redirected(const wire::Elsewhere& message) {
   const uint64_t cell_uid = message.members().cell_uid();
   if (is_of_cell(cell_uid)) {
     is_vouched_for_ = true;
-    unanswered_ = 0;
+    note_answer();
     add_members(message.members());  // This replica may be behind, so its list removes nobody.
   } else if (cell_uid != 0) {
     if (!is_configured(last_) || unanswered_ <= 2 * order_.size()) return;
@@ -114,12 +131,13 @@ void Locator::redirected(const wire::Elsewhere& message) {
     return again();
   }
   if (message.master_host().empty() || message.master_port() > UINT16_MAX) return;
-  named({.host = message.master_host(), .port = static_cast<uint16_t>(message.master_port())});
+  env::Address master{.host = message.master_host(), .port = static_cast<uint16_t>(message.master_port())};
+  if (configured_only_ == 0 || is_configured(master)) named(std::move(master));
 }
 
 void Locator::learn(const wire::Members& members) {
   if (members.cell_uid() == 0) return;
-  *members_ = {};
+  *members_ = {.silent = members_->silent};
   add_members(members);
 }
 

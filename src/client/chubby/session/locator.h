@@ -3,7 +3,8 @@
 //
 // Invariants:
 //   M1  Configured addresses are never dropped. Learned ones may be unreachable behind NAT or a load balancer, so when
-//       one of them times out, a configured address is next.
+//       one of them times out, a configured address is next. If no learned one has ever answered, the client then stays
+//       with the configured ones for some rounds, as long as they answer.
 //   M2  A learned address never leads to another cell. A configured one does only if no member of the known cell has
 //       answered for two rounds, as after a restore.
 #pragma once
@@ -55,6 +56,7 @@ class Locator {
  private:
   void update_order(bool may_bypass_proxy);
   void prefer_configured();
+  void note_answer();
   void add_members(const wire::Members& members);
 
   const std::vector<env::Address> configured_;
@@ -63,7 +65,9 @@ class Locator {
   Random random_;
   env::Address last_;
   std::optional<env::Address> hint_;
-  bool is_vouched_for_ = false;  // last_ is configured, or a member of the cell has named it
+  bool is_vouched_for_ = false;   // last_ is configured, or a member of the cell has named it
+  bool reaches_members_ = false;  // an address that is not configured has answered
+  size_t configured_only_ = 0;    // attempts that are left until the other addresses are tried again
   size_t position_ = 0;
   size_t attempts_ = 0;    // of the rotation, since the last success
   size_t hops_ = 0;        // named ones, since the last attempt of the rotation

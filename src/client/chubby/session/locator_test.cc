@@ -58,11 +58,21 @@ TEST_F(LocatorTest, ASilentMasterIsAskedLast) {
   welcome(members("abc"));
   locator.timed_out();
   EXPECT_EQ(attempts(3), "bca");
+  EXPECT_EQ(Locator({{"a", 1}}, 2, shared).next().host, "b");
 }
 
 TEST_F(LocatorTest, M1_UnreachableMembersAlternateWithTheLoadBalancer) {
   welcome(members("xyz"));
   EXPECT_EQ(attempts(8, "xyz"), "axayazax");
+}
+
+TEST_F(LocatorTest, M1_ALoadBalancerIsAskedAgainIfTheNamedMasterIsUnreachable) {
+  std::string asked;
+  while (asked.size() < 23) {
+    asked += attempts(1, "xyz");
+    if (asked.back() == 'a') locator.redirected(elsewhere(members("xyz"), "x"));
+  }
+  EXPECT_EQ(asked, "ax" + std::string(20, 'a') + "x");
 }
 
 TEST_F(LocatorTest, OnlyALockHolderBypassesItsProxy) {

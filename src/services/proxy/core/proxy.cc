@@ -353,6 +353,7 @@ Result<> Proxy::on_relayed(ClientId id, Bytes frame) {
   if (std::exchange(client.welcomed, true))
     return fail(ErrorKind::invalid_argument, "the master answered a client's handshake twice");
   client.lease_ms = message->welcome().lease_ms();
+  uplink_.serve_lease(Duration::millis(client.lease_ms));
   ++figures_.sessions;
   send_stranded_elsewhere(1);
   relaying_->leases.welcomed(id, message->welcome());

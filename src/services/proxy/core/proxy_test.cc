@@ -344,6 +344,19 @@ TEST_F(ProxyTest, ConnectionsAreLimitedInNumberInSilenceAndInWhatTheyLeaveUnread
   EXPECT_TRUE(silent->closed);
 }
 
+TEST_F(ProxyTest, AShortLeaseMakesTheProxyLeaveASilentMasterSooner) {
+  link();
+  Peer peer = greeting();
+  peer.id = ++last_id;
+  wire::ServerMessage message;
+  message.mutable_welcome()->set_lease_ms(3'000);
+  tell(peer, message);
+  executor.advance(Duration::millis(450));
+  EXPECT_TRUE(proxy->linked());
+  executor.advance(Duration::millis(250));
+  EXPECT_FALSE(proxy->linked());
+}
+
 TEST_F(ProxyTest, AStrictKeepAliveRenewsTheSessionFirstAndIsHeldAfterwards) {
   link();
   Peer peer = welcomed();

@@ -48,6 +48,7 @@ Uplink::Uplink(const env::Clock& clock, env::Executor& executor, env::Network& n
       user_(user),
       locator_(settings.replicas, seed),
       timer_(executor),
+      attempt_patience_(kAttemptPatience),
       next_warning_(clock.now() + kFirstWarning) {}
 
 Uplink::~Uplink() = default;
@@ -71,12 +72,26 @@ size_t Uplink::unsent_bytes() const {
   return link_->stream().unsent_bytes();
 }
 
+void Uplink::serve_lease(Duration lease) {
+  if (lease >= shortest_lease_) return;
+  shortest_lease_ = lease;
+  const Duration patience = std::max(lease / 6, kSilenceMin);
+  attempt_patience_ = std::min(patience, kAttemptPatience);
+  watch_silence(patience);
+}
+
+void Uplink::on_timeout() {
+  locator_.timed_out();
+  attempt_patience_ = std::min(attempt_patience_ * 2, kAttemptPatience);
+}
+
 void Uplink::connect() {
-  network_.connect(locator_.next(), kAttemptPatience, alive_.guard([this](Result<std::unique_ptr<env::Stream>> stream) {
-    if (!stream && stream.error().kind == ErrorKind::timed_out) locator_.timed_out();
-    if (!stream) return on_end(stream.error().message);
-    say_hello(*std::move(stream));
-  }));
+  network_.connect(locator_.next(), attempt_patience_,
+                   alive_.guard([this](Result<std::unique_ptr<env::Stream>> stream) {
+                     if (!stream && stream.error().kind == ErrorKind::timed_out) on_timeout();
+                     if (!stream) return on_end(stream.error().message);
+                     say_hello(*std::move(stream));
+                   }));
 }
 
 void Uplink::say_hello(std::unique_ptr<env::Stream> stream) {
@@ -95,8 +110,8 @@ void Uplink::say_hello(std::unique_ptr<env::Stream> stream) {
   mark.set_scheme(std::string(wire::kProxyScheme));
   mark.set_secret(std::string(wire::kRelayVersion));
   link_->write(wire::frame_of(message));
-  timer_.arm(kAttemptPatience, [this] {
-    locator_.timed_out();
+  timer_.arm(attempt_patience_, [this] {
+    on_timeout();
     link_->fail("the proxy's handshake with the server timed out");
   });
 }
@@ -120,6 +135,7 @@ void Uplink::on_answer(BytesView bytes) {
   log::info("proxy", "connected to the master",
             {{"master", env::to_string(locator_.last())}, {"cell", welcome.cell()}, {"epoch", welcome.epoch()}});
   const Duration lease = Duration::millis(welcome.lease_ms());
+  shortest_lease_ = lease;
   silent_looks_ = 0;
   watch_silence(std::max(lease / 3, kSilenceMin));
   user_.on_linked(welcome.epoch(), lease);

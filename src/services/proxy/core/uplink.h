@@ -40,6 +40,8 @@ class Uplink {
   // REQUIRES: linked.
   void send(const wire::FromProxy& message);
   size_t unsent_bytes() const;
+  // A client with a shorter lease than the cell's needs a silent master to be replaced sooner. REQUIRES: linked.
+  void serve_lease(Duration lease);
 
   // The master's list of members, in a frame for clients, and the number of its changes.
   const Bytes& members_frame() const { return members_frame_; }
@@ -58,6 +60,7 @@ class Uplink {
   void on_answer(BytesView bytes);
   void on_refusal(const std::string& reason);
   void on_relayed(BytesView bytes);
+  void on_timeout();
   void on_members(BytesView frame);
   void on_end(const std::string& reason);
   void watch_silence(Duration patience);
@@ -73,6 +76,8 @@ class Uplink {
   bool linked_ = false;
   bool refused_ = false;  // this attempt
   int silent_looks_ = 0;
+  Duration shortest_lease_;  // on this link
+  Duration attempt_patience_;
   std::optional<env::Address> refusing_master_;
   std::string trouble_ = "the proxy has just started";
   Bytes members_frame_;
