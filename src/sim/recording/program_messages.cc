@@ -42,6 +42,8 @@ Words words_of(const chubby::Call& call) {
       return {"wait", "until the lock can be had"};
     case chubby::Call::kRelease:
       return {"release", "the lock"};
+    case chubby::Call::kEvict:
+      return {"evict", "the holder"};
     case chubby::Call::kCheckSequencer:
       return {"good?", call.check_sequencer().sequencer()};
     case chubby::Call::kEndSession:

@@ -11,7 +11,7 @@ void Evictions::evict(const AskedPtr& asked) {
 }
 
 void Evictions::answer(const Asked& asked) {
-  constexpr size_t kHoldersAtOnce = 100;
+  constexpr size_t kLocksAtOnce = 32, kHoldersAtOnce = 100;  // Others follow when the call is repeated.
   const auto handle = handles_.find_for(asked.session, asked.call.evict().handle(), wire::MODE_CHANGE_ACL);
   if (!handle) return replies_.answer(asked, handle.error());
   const std::string path = (*handle)->path;
@@ -24,46 +24,53 @@ void Evictions::answer(const Asked& asked) {
   if (lock == nullptr || !lock->is_held() || lock->generation() != Zxid(asked.call.evict().generation())) {
     return replies_.answer(asked, wire::OK);
   }
+  if (deadlines_.size() >= kLocksAtOnce && !is_evicting(path)) return replies_.answer(asked, wire::LOCK_HELD);
   for (const state::LockPlace& place : lock->places() | std::views::take(kHoldersAtOnce)) {
-    if (!place.lost && sessions_.contains(place.holder.session)) advance(asked, path, place);
+    if (!place.lost && deadlines_[path].try_emplace(place.holder).second) notify(asked, path, place.holder);
   }
   replies_.answer(asked, wire::LOCK_HELD);
 }
 
-void Evictions::advance(const Asked& asked, const std::string& path, const state::LockPlace& place) {
-  const auto [session, handle] = place.holder;
+void Evictions::notify(const Asked& asked, const std::string& path, state::LockHolder holder) {
   const Session& by = sessions_.at(asked.session);
-  const auto [known, is_new] = deadlines_[path].try_emplace(place.holder);
-  if (is_new) {
-    log::info("chubby", "evicting a lock holder",
-              {{"path", path}, {"session", to_string(session)}, {"by", by.link != nullptr ? by.link->peer() : ""}});
-    if (audit::Log* const log = settings_.audit_log;
-        log != nullptr && log->wants(audit::Operation::release_lock, path)) {
-      log->add({.operation = audit::Operation::release_lock,
-                .result = audit::Result::invoked,
-                .session = asked.session,
-                .who = by.identities,
-                .node = path,
-                .reason = "eviction of session " + to_string(session)});
+  log::info(
+      "chubby", "evicting a lock holder",
+      {{"path", path}, {"session", to_string(holder.session)}, {"by", by.link != nullptr ? by.link->peer() : ""}});
+  if (audit::Log* const log = settings_.audit_log; log != nullptr && log->wants(audit::Operation::release_lock, path)) {
+    log->add({.operation = audit::Operation::release_lock,
+              .result = audit::Result::invoked,
+              .session = asked.session,
+              .who = by.identities,
+              .node = path,
+              .reason = "eviction of session " + to_string(holder.session)});
+  }
+  wire::Event event;
+  event.set_handle(holder.handle);
+  event.set_kind(wire::Event::HANDLE_INVALID);
+  event.set_evicted(true);
+  leases_.event(holder.session, event);
+}
+
+void Evictions::on_tick(Instant now) {
+  for (auto& [path, holders] : deadlines_) {
+    const state::Lock* const lock = state().lock(path);
+    for (auto& [holder, deadline] : holders) {
+      const auto session = sessions_.find(holder.session);
+      const state::LockPlace* const place = lock != nullptr ? lock->place_of(holder) : nullptr;
+      if (session == sessions_.end() || place == nullptr) continue;
+      if (!deadline && !leases_.is_eviction_pending(holder.session, holder.handle)) {
+        deadline = now + session->second.lease + Duration::millis(place->delay_ms);
+      }
+      if (!deadline || now < *deadline) continue;
+      deadline.reset();  // If this request fails, it is repeated after another lease.
+      replica_.submit({.session = holder.session,
+                       .identities = state::super_identities(),
+                       .body = state::ReleaseLockRequest{.path = path, .instance = Zxid(), .handle = holder.handle},
+                       .guard = std::nullopt,
+                       .call = {}},
+                      [](const replica::Reply&) {});
     }
-    wire::Event event;
-    event.set_handle(handle);
-    event.set_kind(wire::Event::HANDLE_INVALID);
-    event.set_evicted(true);
-    return leases_.event(session, event);
   }
-  std::optional<Instant>& deadline = known->second;
-  if (!deadline && !leases_.is_eviction_pending(session, handle)) {
-    deadline = clock_.now() + sessions_.at(session).lease + Duration::millis(place.delay_ms);
-  }
-  if (!deadline || clock_.now() < *deadline) return;
-  deadline.reset();  // If this request fails, it is repeated after another lease.
-  replica_.submit({.session = session,
-                   .identities = by.identities,
-                   .body = state::ReleaseLockRequest{.path = path, .instance = Zxid(), .handle = handle},
-                   .guard = std::nullopt,
-                   .call = {}},
-                  [](const replica::Reply&) {});
 }
 
 void Evictions::lock_changed(std::string_view path) {

@@ -29,7 +29,8 @@ void Locks::acquire(const AskedPtr& asked) {
   Handle& handle = **found;
   const LockHolder holder{asked->session, handle.number};
   const LockMode mode = acquire.shared() ? LockMode::shared : LockMode::exclusive;
-  if (!is_held_by(handle.path, holder) && !queue_.may_try(handle.path, holder, mode, asked->call.number())) {
+  if (!is_held_by(handle.path, holder) &&
+      (evictions_.is_evicting(handle.path) || !queue_.may_try(handle.path, holder, mode, asked->call.number()))) {
     return requests_.confirm(asked, [this, asked] { turned_away(asked); });
   }
   ++handle.acquiring;
@@ -105,6 +106,7 @@ void Locks::cancel(SessionId session, uint64_t call) {
 bool Locks::is_free_for(std::string_view path, const Waiter& waiter) const {
   const state::Lock* const lock = state().lock(path);
   if (lock == nullptr) return true;
+  if (evictions_.is_evicting(path)) return false;
   executor_.jobs().charge(lock->places().size() * cost::kStep / 10);
   const state::LockVerdict verdict = lock->may_acquire(waiter.holder, waiter.mode);
   return verdict == state::LockVerdict::granted || verdict == state::LockVerdict::held_already;
@@ -189,6 +191,7 @@ void Locks::tell_holders_of_waiters(std::string_view path) {
 
 void Locks::on_tick(Instant now) {
   job_.run_now();
+  evictions_.on_tick(now);
   if (now < next_look_) return;
   next_look_ = now + kBetweenLooks;
   end_deadlocks();

@@ -439,16 +439,27 @@ TEST_F(LocksTest, AnEvictedHolderKeepsTheLockForALeaseAfterItKnows) {
   admin.open(1, "/l", wire::MODE_CHANGE_ACL);
   const auto is_held_after = [&](Duration time) {
     advance(time);
-    admin.call(evict_call(lock.generation()));
     return admin.is_valid(lock.sequencer());
   };
-  EXPECT_TRUE(is_held_after(Duration()));
-  for (int i = 0; i < 2; ++i) EXPECT_TRUE(is_held_after(Duration::seconds(20))) << "it has not acknowledged";
+  EXPECT_EQ(admin.call(evict_call(lock.generation())).code(), wire::LOCK_HELD);
+  EXPECT_TRUE(is_held_after(Duration::seconds(20))) << "it has not acknowledged";
   EXPECT_THAT(holder.told(), ElementsAre("1 handle-invalid"));
   holder.keep_alive();
-  EXPECT_TRUE(is_held_after(Duration()));
   EXPECT_TRUE(is_held_after(Duration::millis(13'999)));
-  EXPECT_FALSE(is_held_after(Duration::millis(1)));
+  EXPECT_FALSE(is_held_after(Duration::millis(100)));
+}
+
+TEST_F(LocksTest, NobodyJoinsASharedLockDuringAnEviction) {
+  TestClient holder = contender(), next = contender(), admin = client();
+  const uint64_t generation = holder.acquire(1, /*shared=*/true).acquired().generation();
+  admin.open(1, "/l", wire::MODE_CHANGE_ACL);
+  admin.call(evict_call(generation));
+  EXPECT_EQ(next.acquire(1, /*shared=*/true).code(), wire::LOCK_HELD);
+  const uint64_t wait = next.await(1, /*shared=*/true);
+  EXPECT_FALSE(next.code(wait));
+  holder.close(1);
+  EXPECT_EQ(next.code(wait), wire::OK);
+  EXPECT_GT(next.acquire(1, /*shared=*/true).acquired().generation(), generation);
 }
 
 TEST_F(LocksTest, AnEvictionNeedsPermissionAndSparesTheSuccessor) {
