@@ -101,6 +101,28 @@ def suspended(c):
         expect(holder.code() == 0, holder.error_text)
 
 
+def self_stopping_parent(c):
+    """`script` stops itself when its child was stopped, as su does."""
+    with start(c, "lock", "/parent", "--", "script", "-qc", "echo $$; read line; echo done", "/dev/null") as holder:
+        worker = int(holder.line())
+        holder.process.send_signal(signal.SIGSTOP)
+        wait_state(worker, "T")
+        holder.process.send_signal(signal.SIGCONT)
+        holder.say("")
+        holder.until("done")
+        expect(holder.code() == 0, holder.error_text)
+
+
+def nested(c):
+    """The job of an inner wrapper gets SIGTERM from that wrapper only."""
+    sender = ("import os, signal; signal.pthread_sigmask(signal.SIG_BLOCK, [15]); print('in', flush=True); "
+              "print(signal.sigwaitinfo([15]).si_pid == os.getppid())")
+    with start(c, "lock", "/outer", "--", c.cell.binary, "lock", "/inner", "--", sys.executable, "-c", sender) as outer:
+        outer.until("in")
+        outer.process.terminate()
+        expect(outer.line() == "True" and outer.code() == 0, outer.error_text)
+
+
 def jeopardy(c):
     """By default the job is paused while no master answers, and resumed afterwards."""
     job = (*SHORT, "--", "sh", "-c", "echo $$; exec cat")
@@ -243,6 +265,10 @@ def terminal(c):
         typed("fg\nthree\n", "three")
         typed("\x03", "@130@")
 
+        # `timeout` creates a process group of its own.
+        typed("$C lock /terminal -- timeout 1h sh -c 'echo in; exec sleep 600' &\n", "in\r")
+        typed("kill -HUP $!; wait $!\n", "@129@")
+
         # After the lease, `fg` must not let the job work again.
         typed(f"$C lock /terminal {' '.join(SHORT)} -- sh -c 'echo in; read line; echo worked'\n", "in")
         typed("\x1a", "Stopped.*@148@")
@@ -251,8 +277,9 @@ def terminal(c):
         expect("worked" not in shown, shown)
 
 
-CASES = {case.__name__: case for case in (killed, terminated, kill_after, daemon, suspended, jeopardy, dead_waiters,
-                                          follow, fencing, evict, once_per, refused_address, terminal)}
+CASES = {case.__name__: case for case in (
+    killed, terminated, kill_after, daemon, suspended, self_stopping_parent, nested, jeopardy, dead_waiters, follow,
+    fencing, evict, once_per, refused_address, terminal)}
 
 
 def main():

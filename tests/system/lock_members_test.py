@@ -20,7 +20,7 @@ from harness.timing import is_latency_run
 
 def hold(servers, path, *options, binary=None):
     holder = Program([binary or conclave_binary(), "lock", path, "--servers", servers, *options, "--",
-                      "sh", "-c", 'echo "$CONCLAVE_SEQUENCER"; cat'], os.environ)
+                      "sh", "-c", 'echo "$CONCLAVE_SEQUENCER"; exec sh'], os.environ)
     holder.sequencer = holder.line()
     expect(holder.sequencer, holder.error_text)
     return holder
@@ -47,6 +47,9 @@ def failover():
                 if is_latency_run():
                     time.sleep(2 * ttl_s)
                     expect(not holder.errors, f"after {fault.name}: {holder.errors}")
+                if fault == signal.SIGKILL:
+                    holder.say(f"{cell.binary} sequencer check --timeout 1m; echo $?")
+                    expect(holder.line() == "0", "a command in the job does not find the cell")
                 expect_reachable(cell, holder, "/lock")
             cell.kill(master)
             cell.start(master)
@@ -82,18 +85,27 @@ def another_cell():
             expect_reachable(cell, holder, "/lock")
 
 
-def expired_observer():
+def expired_sessions():
+    """An observer and a standby continue with new sessions."""
     with Cell(1, SHORT_LEASES) as cell:
         cell.begin()
         commands = Commands(cell)
-        commands.good("put", "/leader", "")
-        with commands.start("elect", "/leader", "--follow", "--json") as observer:
+
+        def wait_for_metric(name, value):
+            wait_for(lambda: cell.mntr(1)[f"zk_conclave_lock_{name}"] == value, DEADLINE_S, f"{value} {name}", 0.2)
+
+        with hold(cell.chubby_hosts(), "/leader") as holder, \
+                commands.start("elect", "/leader", "--follow", "--json") as observer, \
+                commands.start("elect", "/leader", "--id", "next", "--", "cat") as standby:
             observer.until("null")
-            observer.process.send_signal(signal.SIGSTOP)
-            wait_for(lambda: cell.mntr(1)["zk_conclave_lock_sessions"] == "0", DEADLINE_S, "its session expires", 0.2)
-            observer.process.send_signal(signal.SIGCONT)
-            with commands.start("elect", "/leader", "--id", "next", "--", "cat"):
-                observer.until("next")
+            wait_for_metric("waiters", "1")
+            for program in observer, standby:
+                program.process.send_signal(signal.SIGSTOP)
+            wait_for_metric("sessions", "1")
+            for program in observer, standby:
+                program.process.send_signal(signal.SIGCONT)
+            holder.finish()
+            observer.until("next")
 
 
 def releases():
@@ -124,5 +136,5 @@ def releases():
 
 
 if __name__ == "__main__":
-    CASES = (failover, proxy_and_gateway, another_cell, expired_observer, releases)
+    CASES = (failover, proxy_and_gateway, another_cell, expired_sessions, releases)
     sys.exit(run_chosen({case.__name__: case for case in CASES}, __doc__))

@@ -51,7 +51,7 @@ void Holder::start(const std::vector<HeldLock>& locks) {
   deadline_ = options_.in_jeopardy == InJeopardy::go_on ? kNoJobDeadline : safe_until();
   command_.start({"CONCLAVE_LOCK=" + names, "CONCLAVE_SEQUENCER=" + sequencers, "CONCLAVE_GENERATION=" + generations,
                   "CONCLAVE_SERVERS=" + run_.options().servers_text, "CONCLAVE_TLS_CA=" + tls.authorities,
-                  "CONCLAVE_TLS_CERT=" + tls.certificate, "CONCLAVE_TLS_KEY=" + tls.key},
+                  "CONCLAVE_TLS_CERT=" + tls.certificate, "CONCLAVE_TLS_KEY=" + tls.key, run_.members_for_child()},
                  deadline_);
   if (deadline_ != kNoJobDeadline) follow_lease();
 }

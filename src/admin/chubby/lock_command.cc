@@ -114,18 +114,24 @@ void LockCommand::start_job() {
   if (options_.once_per == Duration()) return holder_.start(held_);
   run_.service().get_contents(handles_.front(), step<Contents>(name, [this, write_and_start](const Contents& read) {
                                 if (const auto schedule = schedule_if_due(read))
-                                  write_and_start(schedule->record(*invoked_ms_));
+                                  write_and_start(schedule->record(*invoked_ms_ + (now() - invoked_at_).ms()));
                               }));
 }
 
 void LockCommand::on_event(const std::string& name, const chubby::Event& event) {
-  if (event.kind != chubby::EventKind::handle_invalid) return report_primary();
+  if (event.kind != chubby::EventKind::handle_invalid) {
+    // The reads of many standbys must not slow down the handover that they report.
+    if (!report_timer_.armed()) report_timer_.arm(Duration::millis(500), [this] { report_primary(); });
+    return;
+  }
+  if (!holder_.started() && event.evicted)
+    return start_again(name, "an operator has evicted this holder", Duration::seconds(1));
   if (!holder_.started()) return failed(name, {.code = CallCode::handle_invalid});
   event.evicted ? holder_.evicted(name) : holder_.lost(name, "the lock file was removed");
 }
 
 void LockCommand::report_primary() {
-  if (options_.identity.empty() || handles_.empty() || !held_.empty()) return;
+  if (holder_.over() || options_.identity.empty() || handles_.empty() || !held_.empty()) return;
   read_primary(run_, locks_.front().name, handles_.front(), [this](const Outcome<std::string>& primary) {
     if (!primary || !held_.empty() || std::exchange(primary_, *primary) == *primary) return;
     if (!primary_.empty()) run_.complain(primary_ + " is primary");
@@ -141,7 +147,10 @@ void LockCommand::read_cell_clock() {
       handle, step<Contents>(name, [this, &name, handle](const Contents& before) {
         if (!schedule_if_due(before)) return;
         auto stamped = step<Contents>(name, [this](const Contents& after) {
-          if (!invoked_ms_) invoked_ms_ = after.stat.modified_ms;
+          if (!invoked_ms_) {
+            invoked_ms_ = after.stat.modified_ms;
+            invoked_at_ = now();
+          }
           if (schedule_if_due(after)) acquire();
         });
         run_.service().set_contents(
@@ -171,22 +180,29 @@ std::optional<OncePer> LockCommand::schedule_if_due(const Contents& contents) {
 }
 
 void LockCommand::failed(const std::string& name, const chubby::CallError& error) {
-  if (error.code == CallCode::handle_invalid && !options_.attempt) return start_again(name);
+  if (error.code == CallCode::handle_invalid && !options_.attempt) {
+    // The lock went with its file, so the cell no longer knows when the former holder has stopped.
+    const Duration stopping = std::max(run_.first_to_expire().ttl(), options_.hold.kill_after);
+    return start_again(name, "the lock file was removed, and its holder needs time to stop",
+                       stopping + Duration::millis(options_.lock_delay_ms));
+  }
+  if (error.code == CallCode::session_expired && !options_.attempt && !handles_.empty()) {
+    return start_again(name, "the session expired while this command was waiting", Duration::millis(100));
+  }
   run_.complain(Run::text_of(name, error, /*making=*/true));
   const bool held = error.code == CallCode::lock_held || error.code == CallCode::lock_delayed;
   holder_.stop(held ? kLockNotGot : kLockFailed);
 }
 
-// The lock went with its file, so the cell no longer knows when the former holder has stopped.
-void LockCommand::start_again(const std::string& name) {
+void LockCommand::start_again(const std::string& name, std::string_view why, Duration delay) {
   ++round_;
   close_handles();
   held_.clear();
-  const Duration delay =
-      std::max(run_.first_to_expire().ttl(), options_.hold.kill_after) + Duration::millis(options_.lock_delay_ms);
-  run_.complain(fmt::format("{}: the lock file was removed; trying again in {} ms, so that its holder can stop first",
-                            name, delay.ms()));
-  run_.executor().schedule(delay, [this] { make_next_parents(0); });
+  run_.complain(fmt::format("{}: {}; trying again in {} ms", name, why, delay.ms()));
+  run_.executor().schedule(delay, [this] {
+    run_.service().restart();
+    make_next_parents(0);
+  });
 }
 
 void LockCommand::close_handles() {

@@ -42,8 +42,9 @@ class LockCommand {
   // Returns the schedule if the job is due. Otherwise it ends the run.
   std::optional<OncePer> schedule_if_due(const chubby::Contents& contents);
   void failed(const std::string& name, const chubby::CallError& error);
-  void start_again(const std::string& name);
+  void start_again(const std::string& name, std::string_view why, Duration delay);
   void close_handles();
+  Instant now() const { return run_.world().env().clock.now(); }
 
   CellRun& run_;
   const LockOptions options_;
@@ -53,7 +54,9 @@ class LockCommand {
   std::vector<HeldLock> held_;
   uint64_t round_ = 0;                 // counts the calls of start_again()
   std::optional<int64_t> invoked_ms_;  // the cell's time when this command first reached it
-  std::string primary_;                // as last reported
+  Instant invoked_at_{0};              // the same moment on our clock
+  chubby::Timer report_timer_{run_.executor()};
+  std::string primary_;  // as last reported
 };
 
 }  // namespace conclave::cli

@@ -66,7 +66,7 @@ int run_under_lock(CommandLine* command, const HoldArguments& arguments, CellOpt
   options.hold.kills_leftovers = command->given("--kill-after");
   at.unreachable = kLockFailed;
   at.ttl = arguments.ttl;
-  auto supervisor = fork_supervisor(arguments.job);
+  auto supervisor = fork_supervisor(arguments.job, options.hold.kill_after == Duration() ? SIGKILL : SIGTERM);
   if (!supervisor) return refuse(supervisor.error(), kCommandNotRun);
   const int code = run_on_cell(
       std::move(at), [&](CellRun& run) { return std::make_shared<LockCommand>(run, options, *std::move(supervisor)); });

@@ -4,7 +4,6 @@
 // starts jobs exactly on calendar boundaries, where two machines would fall into different periods.
 #pragma once
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,9 +26,9 @@ class OncePer {
 
   // A job may start a tenth of a period early, so that an early cron does not skip a whole period.
   int64_t earliest_ms() const { return due_ms_ - period_.ms() / 10; }
-  // Returns the record for a job that starts now. An early start does not move the following periods.
+  // Returns the record for a job that starts now. The periods move only if it is late by more than half of one.
   std::string record(int64_t now_ms) const {
-    return std::string(kPrefix) + std::to_string(std::max(now_ms, due_ms_)) + '\n';
+    return std::string(kPrefix) + std::to_string(now_ms - due_ms_ > period_.ms() / 2 ? now_ms : due_ms_) + '\n';
   }
 
  private:

@@ -39,6 +39,11 @@ TEST_F(OncePerTest, EarlyStartsDoNotAccumulate) {
   EXPECT_EQ(runs, 100);
 }
 
+TEST_F(OncePerTest, ALateStartDoesNotSkipTheNextPeriod) {
+  for (const int64_t minute : {0, 60 + 29, 120, 180 + 31}) EXPECT_EQ(runs_at(minute * 60'000), 1) << minute;
+  EXPECT_EQ(runs_at(4 * kHourMs), 0) << "the last run began less than half a period ago";
+}
+
 TEST_F(OncePerTest, OtherContentsAreNoRecord) {
   for (const char* text : {"17", "conclave-once-per/1 x", "conclave-once-per/1 9223372036854775807"}) {
     EXPECT_FALSE(OncePer::read(text, Duration::seconds(1))) << text;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "admin/session/inherited_members.h"
 #include "cli/command/output.h"
 #include "cli/command/print_text.h"
 #include "client/zookeeper/four_letter.h"
@@ -50,7 +51,8 @@ chubby::Options client_options(const CellOptions& options, std::shared_ptr<const
 CellRun::CellRun(os::World& world, CellOptions options, std::shared_ptr<const chubby::Encryption> encryption)
     : world_(world), options_(std::move(options)) {
   const env::World env = world.env();
-  const chubby::Options each = client_options(options_, std::move(encryption));
+  chubby::Options each = client_options(options_, std::move(encryption));
+  each.members = members_ = std::make_shared<chubby::KnownMembers>(inherited_members(options_.servers_text));
   if (options_.cells.empty()) {
     client_ = std::make_unique<chubby::Client>(env.clock, world.loop(), world.network(), env.entropy, each);
   } else {
@@ -65,6 +67,10 @@ CellRun::CellRun(os::World& world, CellOptions options, std::shared_ptr<const ch
 chubby::LockService& CellRun::service() {
   if (cells_) return *cells_;
   return *client_;
+}
+
+std::string CellRun::members_for_child() const {
+  return members_variable(*members_, options_.servers_text);
 }
 
 bool CellRun::terminal() const {

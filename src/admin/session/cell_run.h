@@ -67,6 +67,8 @@ class CellRun final : public Run {
   chubby::Client& first_to_expire() { return cells_ ? cells_->first_to_expire() : *client_; }
   // REQUIRES: a list of cells was given.
   chubby::Cells& cells() { return *cells_; }
+  // Returns the environment variable that passes the learned members to a child process.
+  std::string members_for_child() const;
   os::World& world() { return world_; }
   const CellOptions& options() const { return options_; }
   bool finished() const { return finished_; }
@@ -83,6 +85,7 @@ class CellRun final : public Run {
   void ask_who_is_waited_for(std::function<void(const std::string&)> tell);
 
   const CellOptions options_;
+  std::shared_ptr<chubby::KnownMembers> members_;
   std::unique_ptr<chubby::Client> client_;  // one of these two
   std::unique_ptr<chubby::Cells> cells_;
   env::TimerId patience_ = 0;

@@ -65,7 +65,8 @@ void HeldCommand::run_until(Instant deadline) const {
 }
 
 // A terminal that hangs up signals only its session leader, but keys reach the whole process group.
-void HeldCommand::forward(int number) const {
+void HeldCommand::forward(int number) {
+  if (number == SIGHUP || is_stop_signal(number)) signalled_at_ = os::Clock().now();
   const bool reached_group = number != SIGHUP && os::last_origin(number) == os::SignalOrigin::kernel;
   send_job_message(supervisor_.socket, reached_group ? JobOrder::terminal_signal : JobOrder::signal, number);
 }
@@ -104,7 +105,12 @@ void HeldCommand::on_command_exit(int status) {
   if (code_) return;  // Another process of the job has reused the PID.
   code_ = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
   if (is_ending_) return;
-  const bool was_told_to_stop = std::ranges::any_of(std::array{SIGTERM, SIGINT, SIGQUIT, SIGHUP}, has_arrived);
+  // A command that succeeds long after a SIGHUP or SIGINT has handled it, for example by reloading its configuration.
+  const bool has_handled_it =
+      status == 0 && signalled_at_ && os::Clock().now() - *signalled_at_ > kLeftoverWarningDelay;
+  const bool was_told_to_stop =
+      has_arrived(SIGTERM) ||
+      (std::ranges::any_of(std::array{SIGINT, SIGQUIT, SIGHUP}, has_arrived) && !has_handled_it);
   if (!was_told_to_stop && !WIFSIGNALED(status)) {
     send_job_message(supervisor_.socket, JobOrder::detach);
     return finish(*code_);

@@ -41,7 +41,7 @@ class HeldCommand final : private os::Watcher {
   // The job is paused from this instant on, unless it is given a later one.
   void run_until(Instant deadline) const;
   // Forwards a signal that this process has received.
-  void forward(int number) const;
+  void forward(int number);
   // Sends SIGTERM to all processes, and SIGKILL at `kill_at`.
   void end(Instant kill_at);
 
@@ -58,6 +58,7 @@ class HeldCommand final : private os::Watcher {
   JobListener& listener_;
   std::set<pid_t> unrelated_;  // descendants that this process has inherited through exec()
   chubby::Timer timer_;
+  std::optional<Instant> signalled_at_;
   std::optional<int> code_;
   bool is_ending_ = false;
 };

@@ -16,13 +16,15 @@ namespace conclave::cli {
 namespace {
 
 // Returns the fields of /proc/PID/stat from the third on. The second is a name, which may contain any character.
-std::string stat_fields(pid_t pid) {
+std::string stat_fields(pid_t pid, std::string* name = nullptr) {
   const os::Fd file(::open(("/proc/" + std::to_string(pid) + "/stat").c_str(), O_RDONLY | O_CLOEXEC));
   char buffer[2048];
   const ssize_t size = file ? ::read(file.get(), buffer, sizeof buffer) : 0;
   const std::string_view text(buffer, static_cast<size_t>(std::max<ssize_t>(size, 0)));
   const size_t name_end = text.rfind(") ");
-  return name_end == std::string_view::npos ? "" : std::string(text.substr(name_end + 2));
+  if (name_end == std::string_view::npos) return {};
+  if (name != nullptr) *name = text.substr(0, name_end).substr(text.find('(') + 1);
+  return std::string(text.substr(name_end + 2));
 }
 
 // `number` counts as in proc_pid_stat(5).
@@ -40,12 +42,14 @@ bool can_list_processes() {
 }
 
 std::optional<ProcessEntry> find_process(pid_t pid) {
-  const std::string fields = stat_fields(pid);
+  std::string name;
+  const std::string fields = stat_fields(pid, &name);
   if (fields.empty()) return std::nullopt;
   return ProcessEntry{.pid = pid,
                       .parent = stat_field<pid_t>(fields, 4),
                       .group = stat_field<pid_t>(fields, 5),
-                      .is_stopped = fields.front() == 'T'};
+                      .is_stopped = fields.front() == 'T',
+                      .name = std::move(name)};
 }
 
 std::vector<ProcessEntry> own_descendants() {

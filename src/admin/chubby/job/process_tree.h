@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <sys/types.h>
 #include <vector>
 
@@ -12,6 +13,7 @@ struct ProcessEntry {
   pid_t parent = 0;
   pid_t group = 0;
   bool is_stopped = false;
+  std::string name = {};
 };
 
 // Returns whether /proc is mounted and belongs to this PID namespace. The other functions require that.

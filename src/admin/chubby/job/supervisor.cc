@@ -22,11 +22,14 @@ namespace {
 
 // Only its parent is notified when a process is suspended, so the supervisor polls the wrapper's state.
 constexpr Duration kWrapperPollInterval = Duration::millis(100);
+constexpr Duration kThawingTime = Duration::seconds(3);
 constexpr int kFreezeRoundsMax = 100;
+constexpr char kSupervisorName[] = "lock-supervisor";
 
 class Supervision {
  public:
-  Supervision(os::Fd socket, os::SpawnOptions command) : socket_(std::move(socket)), command_(std::move(command)) {}
+  Supervision(os::Fd socket, os::SpawnOptions command, int loss_signal)
+      : socket_(std::move(socket)), command_(std::move(command)), loss_signal_(loss_signal) {}
 
   [[noreturn]] void run();
 
@@ -49,15 +52,18 @@ class Supervision {
   const bool has_proc_ = can_list_processes();
   os::Fd socket_;
   os::SpawnOptions command_;
+  const int loss_signal_;
   pid_t main_ = 0;           // 0: not started yet
   pid_t group_ = getpgrp();  // in which the command starts
   Instant deadline_{0};
   std::optional<Instant> kill_at_;
   std::optional<Instant> suspended_since_;
   std::set<pid_t> frozen_;  // without those that somebody else had stopped
+  std::optional<Instant> thawed_at_;
   bool is_paused_ = false;
   bool is_overdue_ = false;
   bool is_abandoned_ = false;
+  bool is_killed_ = false;
   bool was_denied_ = false;
 };
 
@@ -69,7 +75,7 @@ void Supervision::run() {
   sigaddset(&signals, SIGCHLD);
   const os::Fd children(signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
   prctl(PR_SET_CHILD_SUBREAPER, 1);
-  if (has_proc_) rename_this_process("lock-supervisor");  // so that `pkill -9 conclave` leaves it to clean up
+  if (has_proc_) rename_this_process(kSupervisorName);  // so that `pkill -9 conclave` leaves it to clean up
   for (;;) {
     pollfd inputs[] = {{.fd = socket_.get(), .events = POLLIN}, {.fd = children.get(), .events = POLLIN}};
     const bool has_news = poll(inputs, 2, timeout_ms()) > 0;
@@ -85,8 +91,10 @@ void Supervision::run() {
 int Supervision::timeout_ms() const {
   if (main_ == 0) return -1;
   const Duration left = kill_at_.value_or(deadline_) - clock_.now();
-  if (left <= Duration()) return is_overdue_ && !kill_at_ ? static_cast<int>(kWrapperPollInterval.ms()) : 10;
-  return static_cast<int>(std::min(left, kWrapperPollInterval).ms()) + 1;
+  const bool has_acted = kill_at_ ? is_killed_ : is_overdue_;
+  return static_cast<int>(
+             (has_acted ? kWrapperPollInterval : std::clamp(left, Duration(), kWrapperPollInterval)).ms()) +
+         1;
 }
 
 void Supervision::obey(const JobMessage<JobOrder>& order) {
@@ -115,7 +123,8 @@ void Supervision::obey(const JobMessage<JobOrder>& order) {
       if (!is_abandoned_) forward(SIGTERM, /*skips_own_group=*/false);
       for (const ProcessEntry& process : processes()) frozen_.insert(process.pid);
       is_paused_ = false;
-      return thaw();
+      thawed_at_.reset();
+      return;
     case JobOrder::detach:
       thaw();
       _exit(0);
@@ -130,7 +139,9 @@ void Supervision::start() {
   }
   main_ = *pid;
   if (command_.own_group) group_ = main_;
-  setsid();  // SIGKILL and SIGSTOP for the wrapper's process group must not reach the supervisor.
+  // SIGKILL and SIGSTOP for the wrapper's process group must not reach the supervisor. With a terminal it stays in the
+  // session, or a process group that the command creates would be orphaned and fail to read from the terminal.
+  command_.own_group ? setsid() : setpgid(0, 0);
 }
 
 void Supervision::exit_unstarted(int signal) {
@@ -152,9 +163,14 @@ void Supervision::reap() {
 
 void Supervision::review(bool has_news) {
   const Instant now = clock_.now();
-  if (kill_at_ && now >= *kill_at_) forward(SIGKILL, /*skips_own_group=*/false);
-  if (kill_at_ || is_abandoned_ || deadline_ == kNoJobDeadline) return;
+  if (kill_at_ && now >= *kill_at_) {
+    is_killed_ = true;
+    for (const ProcessEntry& process : processes()) send(process.pid, SIGKILL);
+    return;
+  }
   const bool is_suspended = is_wrapper_suspended(now);
+  if (kill_at_ || deadline_ == kNoJobDeadline) return thaw();
+  if (is_abandoned_) return;
   const bool was_overdue = std::exchange(is_overdue_, now >= deadline_);
   const bool was_paused = std::exchange(is_paused_, is_overdue_ || is_suspended);
   if (!is_paused_) {
@@ -162,9 +178,9 @@ void Supervision::review(bool has_news) {
   } else if (!was_paused || is_overdue_ != was_overdue || has_news) {
     freeze();  // The news may be that somebody else has continued the job.
   }
-  // The shell's `fg` will continue the job together with the wrapper, so the job must find the SIGTERM waiting.
+  // The shell's `fg` will continue the job together with the wrapper, so the job must find the signal waiting.
   if (is_overdue_ && is_suspended && !command_.own_group) {
-    forward(SIGTERM, /*skips_own_group=*/false);
+    for (const ProcessEntry& process : freeze()) send(process.pid, loss_signal_);
     is_abandoned_ = true;
     send_job_message(socket_, JobReport::abandoned);
   } else if (is_overdue_ != was_overdue) {
@@ -186,15 +202,25 @@ bool Supervision::is_wrapper_suspended(Instant now) {
 void Supervision::forward(int number, bool skips_own_group) {
   if (main_ == 0 && is_stop_signal(number)) exit_unstarted(number);
   if (main_ == 0) return;
-  const bool is_for_all = is_stop_signal(number) || number == SIGKILL;
-  // A frozen job cannot start a process that would miss the signal.
-  for (const ProcessEntry& process : number == SIGTERM ? freeze() : processes()) {
-    if (process.group == group_ ? !skips_own_group : is_for_all) send(process.pid, number);
+  const pid_t present_group = getpgid(main_);  // `timeout` creates a group of its own.
+  // A process that is forked meanwhile must not miss a SIGTERM. The kernel ensures that for a whole process group.
+  const std::vector<ProcessEntry> found = number == SIGTERM && !command_.own_group ? freeze() : processes();
+  if (command_.own_group) kill(-group_, number);
+  std::set<pid_t> nested;  // the jobs of inner wrappers, which forward the signal themselves
+  for (const ProcessEntry& process : found) {
+    if (process.name == kSupervisorName || nested.contains(process.parent)) {
+      nested.insert(process.pid);
+      continue;
+    }
+    const bool has_it = process.group == group_ && (skips_own_group || command_.own_group);
+    const bool is_meant = is_stop_signal(number) || process.group == group_ || process.group == present_group;
+    if (is_meant && !has_it) send(process.pid, number);
+    if (is_stop_signal(number) && process.is_stopped) frozen_.insert(process.pid);  // It has to run to act on it.
   }
-  if (!is_paused_) thaw();
 }
 
 std::vector<ProcessEntry> Supervision::freeze() {
+  thawed_at_.reset();
   for (int round = 1;; ++round) {
     const size_t before = frozen_.size();
     std::vector<ProcessEntry> found = processes();
@@ -205,14 +231,16 @@ std::vector<ProcessEntry> Supervision::freeze() {
   }
 }
 
-// Children continue first, because a shell or sudo that sees a stopped child acts on it.
+// Programs such as su and script stop themselves when they learn that their child was stopped. So children continue
+// first, and for a while a process that stops again is continued again.
 void Supervision::thaw() {
-  if (frozen_.empty()) return;
+  if (frozen_.empty() || (thawed_at_ && suspended_since_)) return;
   const std::vector<ProcessEntry> found = processes();
   for (const ProcessEntry& process : std::views::reverse(found)) {
-    if (frozen_.contains(process.pid)) send(process.pid, SIGCONT);
+    if (frozen_.contains(process.pid) && (process.is_stopped || !thawed_at_)) send(process.pid, SIGCONT);
   }
-  frozen_.clear();
+  if (!thawed_at_) thawed_at_ = clock_.now();
+  if (clock_.now() - *thawed_at_ >= kThawingTime) frozen_.clear();
 }
 
 std::vector<ProcessEntry> Supervision::processes() const {
@@ -228,7 +256,7 @@ bool Supervision::send(pid_t pid, int number) {
 
 }  // namespace
 
-Result<Supervisor> fork_supervisor(const std::vector<std::string>& command) {
+Result<Supervisor> fork_supervisor(const std::vector<std::string>& command, int loss_signal) {
   // With a terminal the job shares the wrapper's process group, so that prompts, pagers and job control work.
   const bool has_terminal = static_cast<bool>(os::Fd(::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)));
   if (!has_terminal) {
@@ -246,7 +274,7 @@ Result<Supervisor> fork_supervisor(const std::vector<std::string>& command) {
   if (pid < 0) return fail(ErrorKind::io, std::string("cannot start a process: ") + strerror(errno));
   if (pid > 0) return Supervisor{.pid = pid, .socket = std::move(ours)};
   ours.reset();
-  Supervision(std::move(theirs), {.arguments = command, .own_group = !has_terminal}).run();
+  Supervision(std::move(theirs), {.arguments = command, .own_group = !has_terminal}, loss_signal).run();
 }
 
 }  // namespace conclave::cli

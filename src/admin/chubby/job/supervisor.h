@@ -26,7 +26,8 @@ struct Supervisor {
   os::Fd socket;  // carries the messages of channel.h
 };
 
-// Forks the supervisor, which runs `command` when it is told to. Call it before starting any thread.
-Result<Supervisor> fork_supervisor(const std::vector<std::string>& command);
+// Forks the supervisor, which runs `command` when it is told to. Call it before starting any thread. `loss_signal`
+// is what a job gets first when it loses its lock.
+Result<Supervisor> fork_supervisor(const std::vector<std::string>& command, int loss_signal);
 
 }  // namespace conclave::cli
