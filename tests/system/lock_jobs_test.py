@@ -101,6 +101,24 @@ def suspended(c):
         expect(holder.code() == 0, holder.error_text)
 
 
+def forking(c):
+    """A fork() that is in progress when the job is paused creates a child that has missed the signal."""
+    forker = """import mmap, os
+memory = mmap.mmap(-1, 256 << 20, mmap.MAP_PRIVATE | mmap.MAP_POPULATE)
+print(os.getpid(), flush=True)
+for _ in range(200):
+    if os.fork() == 0:
+        os.execlp("sleep", "sleep", "600")
+os.wait()"""
+    with start(c, "lock", "/forking", "--", "sh", "-c", 'setsid "$@"; :', "-", sys.executable, "-c", forker) as holder:
+        parent = int(holder.line())
+        holder.process.send_signal(signal.SIGSTOP)
+        wait_state(parent, "T")
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            if stat(pid)[1] == parent:
+                wait_state(pid, "T")
+
+
 def self_stopping_parent(c):
     """`script` stops itself when its child was stopped, as su does."""
     with start(c, "lock", "/parent", "--", "script", "-qc", "echo $$; read line; echo done", "/dev/null") as holder:
@@ -277,9 +295,17 @@ def terminal(c):
         expect("worked" not in shown, shown)
 
 
+def terminal_without_shell(c):
+    """As under `ssh -t`, nobody could type `fg`, so Ctrl-Z must be ignored."""
+    with interactive_shell(c) as typed:
+        supervisor = int(typed("exec $C lock /no-shell -- sh -c 'echo $PPID; exec cat'\n", r"(\d+)\r")[1])
+        wait_for(lambda: os.getpgid(supervisor) == supervisor, DEADLINE_S, "the supervisor leaves the process group")
+        typed("\x1aalive\n", "alive")
+
+
 CASES = {case.__name__: case for case in (
-    killed, terminated, kill_after, daemon, suspended, self_stopping_parent, nested, jeopardy, dead_waiters, follow,
-    fencing, evict, once_per, refused_address, terminal)}
+    killed, terminated, kill_after, daemon, suspended, forking, self_stopping_parent, nested, jeopardy, dead_waiters,
+    follow, fencing, evict, once_per, refused_address, terminal, terminal_without_shell)}
 
 
 def main():

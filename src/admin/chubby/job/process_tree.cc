@@ -48,6 +48,7 @@ std::optional<ProcessEntry> find_process(pid_t pid) {
   return ProcessEntry{.pid = pid,
                       .parent = stat_field<pid_t>(fields, 4),
                       .group = stat_field<pid_t>(fields, 5),
+                      .terminal = stat_field<int>(fields, 7),
                       .is_stopped = fields.front() == 'T',
                       .name = std::move(name)};
 }

@@ -12,6 +12,7 @@ struct ProcessEntry {
   pid_t pid = 0;
   pid_t parent = 0;
   pid_t group = 0;
+  int terminal = 0;  // its device number; 0: none
   bool is_stopped = false;
   std::string name = {};
 };

@@ -22,7 +22,8 @@ namespace {
 
 // Only its parent is notified when a process is suspended, so the supervisor polls the wrapper's state.
 constexpr Duration kWrapperPollInterval = Duration::millis(100);
-constexpr Duration kThawingTime = Duration::seconds(3);
+// For this long after a pause or a resumption, every poll checks that it has reached all processes.
+constexpr Duration kSettlingTime = Duration::seconds(3);
 constexpr int kFreezeRoundsMax = 100;
 constexpr char kSupervisorName[] = "lock-supervisor";
 
@@ -50,6 +51,7 @@ class Supervision {
   const os::Clock clock_{};
   const pid_t wrapper_ = getppid();
   const bool has_proc_ = can_list_processes();
+  const int terminal_ = find_process(getpid()).value_or(ProcessEntry()).terminal;
   os::Fd socket_;
   os::SpawnOptions command_;
   const int loss_signal_;
@@ -59,6 +61,7 @@ class Supervision {
   std::optional<Instant> kill_at_;
   std::optional<Instant> suspended_since_;
   std::set<pid_t> frozen_;  // without those that somebody else had stopped
+  Instant frozen_at_{0};    // when the last process was added to them
   std::optional<Instant> thawed_at_;
   bool is_paused_ = false;
   bool is_overdue_ = false;
@@ -139,9 +142,10 @@ void Supervision::start() {
   }
   main_ = *pid;
   if (command_.own_group) group_ = main_;
-  // SIGKILL and SIGSTOP for the wrapper's process group must not reach the supervisor. With a terminal it stays in the
-  // session, or a process group that the command creates would be orphaned and fail to read from the terminal.
-  command_.own_group ? setsid() : setpgid(0, 0);
+  // SIGKILL and SIGSTOP for the wrapper's process group must not reach the supervisor. Under a shell with job control
+  // it stays in the session, or a process group that the command creates would be orphaned and fail to read from the
+  // terminal. Without such a shell, the wrapper's group has to remain orphaned, so that the kernel ignores Ctrl-Z.
+  command_.own_group || group_ == getsid(0) ? setsid() : setpgid(0, 0);
 }
 
 void Supervision::exit_unstarted(int signal) {
@@ -175,8 +179,8 @@ void Supervision::review(bool has_news) {
   const bool was_paused = std::exchange(is_paused_, is_overdue_ || is_suspended);
   if (!is_paused_) {
     thaw();
-  } else if (!was_paused || is_overdue_ != was_overdue || has_news) {
-    freeze();  // The news may be that somebody else has continued the job.
+  } else if (!was_paused || is_overdue_ != was_overdue || has_news || now - frozen_at_ < kSettlingTime) {
+    freeze();  // A fork() that was in progress may have ended, or somebody else may have continued the job.
   }
   // The shell's `fg` will continue the job together with the wrapper, so the job must find the signal waiting.
   if (is_overdue_ && is_suspended && !command_.own_group) {
@@ -220,14 +224,21 @@ void Supervision::forward(int number, bool skips_own_group) {
 }
 
 std::vector<ProcessEntry> Supervision::freeze() {
-  thawed_at_.reset();
+  if (std::exchange(thawed_at_, std::nullopt)) frozen_at_ = clock_.now();
+  if (command_.own_group) kill(-group_, SIGSTOP);
+  std::set<pid_t> seen;
   for (int round = 1;; ++round) {
-    const size_t before = frozen_.size();
+    const size_t before = seen.size();
     std::vector<ProcessEntry> found = processes();
     for (const ProcessEntry& process : found) {
-      if (!process.is_stopped && send(process.pid, SIGSTOP)) frozen_.insert(process.pid);
+      seen.insert(process.pid);
+      // sudo relays job control to a terminal of its own, and `fg` fails if the processes there are stopped.
+      if (!is_overdue_ && terminal_ != 0 && process.terminal != 0 && process.terminal != terminal_) continue;
+      const bool is_ours =
+          process.is_stopped ? command_.own_group && process.group == group_ : send(process.pid, SIGSTOP);
+      if (is_ours && frozen_.insert(process.pid).second) frozen_at_ = clock_.now();
     }
-    if (frozen_.size() == before || round == kFreezeRoundsMax) return found;
+    if (seen.size() == before || round == kFreezeRoundsMax) return found;
   }
 }
 
@@ -239,8 +250,9 @@ void Supervision::thaw() {
   for (const ProcessEntry& process : std::views::reverse(found)) {
     if (frozen_.contains(process.pid) && (process.is_stopped || !thawed_at_)) send(process.pid, SIGCONT);
   }
+  if (!thawed_at_ && command_.own_group) kill(-group_, SIGCONT);
   if (!thawed_at_) thawed_at_ = clock_.now();
-  if (clock_.now() - *thawed_at_ >= kThawingTime) frozen_.clear();
+  if (clock_.now() - *thawed_at_ >= kSettlingTime) frozen_.clear();
 }
 
 std::vector<ProcessEntry> Supervision::processes() const {

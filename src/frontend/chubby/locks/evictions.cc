@@ -1,5 +1,6 @@
 #include "frontend/chubby/locks/evictions.h"
 
+#include <fmt/format.h>
 #include <ranges>
 
 #include "base/log.h"
@@ -42,7 +43,7 @@ void Evictions::notify(const Asked& asked, const std::string& path, state::LockH
               .session = asked.session,
               .who = by.identities,
               .node = path,
-              .reason = "eviction of session " + to_string(holder.session)});
+              .reason = fmt::format("eviction of session {:#x}", static_cast<uint64_t>(holder.session.value))});
   }
   wire::Event event;
   event.set_handle(holder.handle);
