@@ -104,7 +104,7 @@ def suspended(c):
 def forking(c):
     """A fork() that is in progress when the job is paused creates a child that has missed the signal."""
     forker = """import mmap, os
-memory = mmap.mmap(-1, 256 << 20, mmap.MAP_PRIVATE | mmap.MAP_POPULATE)
+slow_to_copy = [mmap.mmap(-1, 4096) for _ in range(60_000)]
 print(os.getpid(), flush=True)
 for _ in range(200):
     if os.fork() == 0:
@@ -278,7 +278,7 @@ def terminal(c):
         typed(f"$C lock /terminal -- yes | (read line; {ask})\n", "Password:")
         typed("two\n", "got-two.*@0@")
 
-        typed("""bash -c '$C lock /terminal -- sh -c "echo in; exec cat"; exit 3'\n""", "in")
+        typed("""bash -c '$C lock /terminal -- sh -c "echo in; exec cat"; exit 3'\n""", "in\r")
         typed("\x1a", "Stopped.*@148@")
         typed("fg\nthree\n", "three")
         typed("\x03", "@130@")
@@ -288,7 +288,7 @@ def terminal(c):
         typed("kill -HUP $!; wait $!\n", "@129@")
 
         # After the lease, `fg` must not let the job work again.
-        typed(f"$C lock /terminal {' '.join(SHORT)} -- sh -c 'echo in; read line; echo worked'\n", "in")
+        typed(f"$C lock /terminal {' '.join(SHORT)} -- sh -c 'echo in; read line; echo worked'\n", "in\r")
         typed("\x1a", "Stopped.*@148@")
         c.good("lock", "/terminal", "--", "true")
         shown = typed("fg >/dev/null\n\n", ".*@124@")[0]
