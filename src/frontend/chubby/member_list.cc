@@ -10,9 +10,13 @@ const wire::Members& MemberList::current() {
   const Instant now = clock_.now();
   if (read_at_ && now - *read_at_ < kAgeMax) return members_;
   const replica::Status status = replica_.status();
-  if (status.cell_uid != CellUid()) read_at_ = now;
+  // The status of a new cell shows the identity a tick after the first clients can be served.
+  const CellUid uid = status.cell_uid != CellUid()
+                          ? status.cell_uid
+                          : conclave::cell_uid(replica_.cell(), replica_.state().cell_secret());
+  if (uid != CellUid()) read_at_ = now;
   wire::Members members;
-  members.set_cell_uid(status.cell_uid.value);
+  members.set_cell_uid(uid.value);
   for (const replica::PeerStatus& peer : status.peers) {
     const auto at = peer.front_ends.find(kLockService);
     if (peer.witness || at == peer.front_ends.end() || at->second.port == 0) continue;

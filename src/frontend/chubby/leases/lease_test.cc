@@ -296,6 +296,20 @@ TEST_F(LeaseTest, AClientChoosesItsLeaseWithinTheLimits) {
   }
 }
 
+TEST_F(LeaseTest, ANewCellSendsTheClientOfAnotherCellElsewhere) {
+  TestClient first = connect(), foreign = connect();
+  first.hello();
+  const uint64_t uid = first.welcomed().value().members().cell_uid();
+  ASSERT_NE(uid, 0u);
+  wire::Hello hello;
+  hello.set_cell_uid(uid);
+  client(hello);
+  hello.set_cell_uid(uid + 1);
+  hello.set_session(99);
+  foreign.hello(hello);
+  EXPECT_EQ(foreign.elsewhere().value().members().cell_uid(), uid);
+}
+
 TEST_F(LeaseTest, OnlyClientsThatAskAreToldOfNewMembers) {
   wire::Hello hello;
   hello.set_learns_members(true);
