@@ -127,7 +127,8 @@ def commands(machines: Machines) -> None:
     expect([line.split()[-1] for line in held.splitlines()] == ["/app/files/1/state", "/x", "/ls/b/x"], held)
     elect = ("elect", "/app/files/2/leader")
     primary = run(*elect, "--id", "me", "--", str(conclave_binary()), *elect)
-    expect(primary == "me\n", primary)
+    announcement, _, answer = primary.partition("\n")
+    expect("me is primary" in announcement and answer == "me\n", primary)
     run("put", "-p", "/acl/web", "sasl:web")
     for words, at, code, why in (
             (("acl", "/app/files", "set", "--read", "web"), cell_list(), 1, "/ls/b/acl/web is missing"),
