@@ -17,7 +17,7 @@ def some_of(known: list[str], or_none: bool = False) -> Callable[[str], list[str
     def parse(text: str) -> list[str]:
         names = [] if text == "none" and or_none else [name.strip().lower() for name in text.split(",")]
         if unknown := [name for name in names if name not in known]:
-            raise argparse.ArgumentTypeError(f"'{unknown[0]}' is none of {', '.join(known)}")
+            raise argparse.ArgumentTypeError(f"'{unknown[0]}' is not one of {', '.join(known)}")
         return list(dict.fromkeys(names))
 
     return parse
