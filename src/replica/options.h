@@ -40,6 +40,7 @@ struct HistoryOptions {
 
 struct Options {
   CellId cell;
+  bool restored = false;  // The cell was made by a restore or an import, so no replica may bootstrap it.
   consensus::EngineKind engine = consensus::EngineKind::paxos;
   // `members`: who is to found the cell, if it is to be a new one. `disk` is not looked at: the journal has it.
   consensus::Config consensus;

@@ -59,7 +59,7 @@ Result<std::unique_ptr<Replica>> Replica::open(const env::World& world, Options 
   storage::Identity& identity = recovered->identity;
   Founding founding(options.consensus.self, identity.disk, std::exchange(options.consensus.members, {}),
                     identity.founders.empty() ? options.founders : identity.founders, recovered->log.empty(),
-                    options.front_ends, world.entropy);
+                    options.front_ends, world.entropy, options.restored);
   if (founding.founders() != identity.founders) {  // of a cell of one, or told
     identity.founders = founding.founders();
     if (auto saved = storage::save_identity(world.journal_files, storage::kJournalDirectory, identity); !saved) {

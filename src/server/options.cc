@@ -101,6 +101,7 @@ replica::MemberAddresses addresses_of(const Configuration& configuration) {
 replica::Options replica_options(const Configuration& configuration, uint64_t seed) {
   replica::Options options = configuration.replica.options;
   options.cell = configuration.cell.id();
+  options.restored = !configuration.cell.incarnation.empty();
   complete(configuration, seed, &options.consensus);
   options.addresses = addresses_of(configuration);
   options.front_ends = options.addresses.at(options.consensus.self).front_ends;

@@ -77,6 +77,11 @@ def there_and_back(scratch: pathlib.Path) -> None:
     found = re.search(r"conclave\.cell\.incarnation=([0-9a-f]{16})", said)
     expect(found, f"no incarnation is printed: {said}")
     with Cell(settings={"conclave.cell.incarnation": found[1] if found else ""}) as cell:
+        cell.start()  # The data directories are still empty.
+        for replica in cell.replicas.values():
+            wait_for(lambda: "has no restored or imported data" in replica.log.read_text(), 10, cell.describe)
+            expect(not cell.mode(replica.number), "an empty cell serves clients")
+        cell.kill()
         begin_with(cell, made)
         client = connect(cell)
         expect(client.get_children("/lives") == [], "an ephemeral node outlives its client")

@@ -29,12 +29,13 @@ bool same_but_for_disks(const std::vector<Member>& a, const std::vector<Member>&
 }  // namespace
 
 Founding::Founding(ReplicaId self, DiskId disk, std::vector<Member> configured, std::vector<Member> founders,
-                   bool log_is_empty, FrontEnds front_ends, env::Entropy& entropy)
+                   bool log_is_empty, FrontEnds front_ends, env::Entropy& entropy, bool restored)
     : self_(self),
       disk_(disk),
       configured_(std::move(configured)),
       founders_(std::move(founders)),
       log_is_empty_(log_is_empty),
+      restored_(restored),
       front_ends_(std::move(front_ends)),
       entropy_(&entropy) {
   if (!founded() && all_agree()) founders_ = would_found();
@@ -58,7 +59,8 @@ bool Founding::has_other_role(const Member& member) const {
 }
 
 bool Founding::belongs_to_a_cell() const {
-  return !log_is_empty_ || std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.founded_without_us; });
+  return restored_ || !log_is_empty_ ||
+         std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.founded_without_us; });
 }
 
 bool Founding::may_found() const {
@@ -138,6 +140,7 @@ std::string Founding::waits_for() const {
     return "this replica has data of an existing cell but cannot vote, and is waiting for a voting member to connect; "
            "if the disks of all voters are lost, see conclave recover";
   }
+  if (restored_) return kRestoredWithoutData;
   std::string silent, different, with_log;
   for (const Member& member : configured_) {
     if (member.id == self_ || !member.voter) continue;

@@ -15,6 +15,7 @@
 //   N2  A replica whose log has entries founds no cell: it belongs to one, even if it does not know the members yet.
 //       So a possible founder accepts no entries, and its agreement stays valid. It may begin to accept entries only
 //       while it is connected to a member of a cell that was founded without it, and would not found one itself.
+//   N3  A restored cell is never founded here, because the restore has chosen its founders and written their disks.
 #pragma once
 
 #include <map>
@@ -33,13 +34,19 @@ inline constexpr const char* kLostDisk =
     "this replica has lost its disk and has no vote: remove it from the members, and add it again (conclave member "
     "replace)";
 
+inline constexpr const char* kRestoredWithoutData =
+    "cell.incarnation is set, but the data directory has no restored or imported data, so this replica can only join a "
+    "running cell. Check that replica.data_directory (dataDir) is the directory that the restore or import made for "
+    "this replica, and not its parent. To bootstrap an empty cell, remove cell.incarnation and use an empty directory";
+
 class Founding {
  public:
   // `configured`: who is to found the cell, sorted by id; without self, this replica is to be added to one. `founders`:
   // those of the cell, if it is known that this replica is one. `log_is_empty`: this replica never learned anything of
   // a cell. A cell whose only voter this is is founded at once.
   Founding(ReplicaId self, consensus::DiskId disk, std::vector<consensus::Member> configured,
-           std::vector<consensus::Member> founders, bool log_is_empty, FrontEnds front_ends, env::Entropy& entropy);
+           std::vector<consensus::Member> founders, bool log_is_empty, FrontEnds front_ends, env::Entropy& entropy,
+           bool restored = false);
 
   consensus::DiskId disk() const { return disk_; }
   bool founded() const { return !founders_.empty(); }
@@ -92,6 +99,7 @@ class Founding {
   const std::vector<consensus::Member> configured_;
   std::vector<consensus::Member> founders_;
   bool log_is_empty_;
+  const bool restored_;
   const FrontEnds front_ends_;
   env::Entropy* entropy_;
   std::map<ReplicaId, Peer> peers_;  // connected

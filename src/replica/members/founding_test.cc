@@ -382,5 +382,15 @@ TEST(Founding, FoundingsThatDisksKnowAreEqual) {
   EXPECT_GT(with_a_log_alone, 5u);
 }
 
+TEST(Founding, ARestoredCellIsNotFoundedOnEmptyDisks) {
+  Draws draws(1);
+  const Founding alone(kA, DiskId(1), {{kA}}, {}, true, {}, draws, /*restored=*/true);
+  EXPECT_FALSE(alone.founded());
+  EXPECT_EQ(alone.waits_for(), kRestoredWithoutData);
+  Founding of_three(kA, DiskId(1), kThree, {}, true, {}, draws, /*restored=*/true);
+  EXPECT_TRUE(of_three.introduction_to(kB, false).founders.empty());
+  EXPECT_TRUE(Founding(kA, DiskId(1), kThree, kThree, false, {}, draws, /*restored=*/true).founded());
+}
+
 }  // namespace
 }  // namespace conclave::replica::founding_test

@@ -136,10 +136,14 @@ TEST_F(CheckTest, ASubjectAsOpenSslPrintsItMatchesNoCertificate) {
 
 TEST_F(CheckTest, DataOfAnotherIncarnationOrReplicaIsNamedByItsCause) {
   const auto have = [this](uint64_t cell, uint8_t replica) {
-    write("data/journal/identity",
-          storage::encode_identity(
-              {.cell = CellId(cell), .replica = ReplicaId(replica), .disk = consensus::DiskId(7), .founders = {}}));
+    write("data/journal/identity", storage::encode_identity({.cell = CellId(cell),
+                                                             .replica = ReplicaId(replica),
+                                                             .disk = consensus::DiskId(7),
+                                                             .founders = {},
+                                                             .listed = true}));
   };
+  EXPECT_THAT(check("[cell]\nincarnation = \"0000000000001234\"\n"),
+              ElementsAre(AllOf(StartsWith("error"), HasSubstr("has no restored or imported data"))));
   have(0x1234, 1);
   EXPECT_THAT(check(""), ElementsAre(AllOf(HasSubstr("was restored or recovered, but cell.incarnation is not set"),
                                            HasSubstr("set cell.incarnation = \"0000000000001234\""))));

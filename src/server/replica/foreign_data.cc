@@ -25,6 +25,11 @@ std::string cause_of_outdated_data(const ReplicaSettings& replica) {
   return found && found->outdated ? fmt::format("{}: {}", replica.journal(), storage::kOutdatedDisk) : std::string();
 }
 
+bool lacks_restored_data(const CellSettings& cell, const ReplicaSettings& replica) {
+  const auto found = identity_on_disk(replica);
+  return !cell.incarnation.empty() && (!found || (found->founders.empty() && !found->listed));
+}
+
 std::string warning_of_lone_cell(const CellSettings& cell, const ReplicaSettings& replica) {
   const auto found = identity_on_disk(replica);
   if (!found || found->founders.size() != 1 || cell.members.size() <= 1) return {};

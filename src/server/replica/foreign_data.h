@@ -14,6 +14,9 @@ std::string cause_of_foreign_data(const CellSettings& cell, const ReplicaSetting
 // Returns what to do if a peer has found the disk to be an older copy of itself, or an empty string.
 std::string cause_of_outdated_data(const ReplicaSettings& replica);
 
+// Returns whether cell.incarnation is set, although the disk was neither restored nor added to the cell.
+bool lacks_restored_data(const CellSettings& cell, const ReplicaSettings& replica);
+
 // Returns a warning if the data directory holds a cell of one replica while the configuration lists more members, or an
 // empty string.
 std::string warning_of_lone_cell(const CellSettings& cell, const ReplicaSettings& replica);
