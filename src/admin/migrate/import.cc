@@ -10,6 +10,7 @@
 #include "admin/backup/source/source.h"
 #include "admin/migrate/core/apache_files.h"
 #include "admin/migrate/core/make_state.h"
+#include "admin/migrate/core/needed_settings.h"
 #include "base/printing/json.h"
 #include "base/server_number.h"
 #include "cli/command/output.h"
@@ -73,6 +74,8 @@ void print_findings(const std::string& from, const migrate::ApacheState& found, 
         "server's before you use it.\n",
         found.strayed.value);
   }
+  print_note("\nConclave does not read JVM flags. Copy ZooKeeper's -D properties into the cell's configuration.\n");
+  for (const std::string& needed : migrate::needed_settings(found.tree)) print_note("  {}\n", needed);
   print_note("\nUse the files of the server that has the latest transaction.\n");
 }
 
@@ -86,6 +89,7 @@ void print_json(const std::string& from, const migrate::ApacheState& found, bool
                         .number("nodes", found.tree.nodes().size())
                         .number("sessions", found.tree.sessions().size())
                         .raw("left_aside", json_strings(found.passed))
+                        .raw("needed_settings", json_strings(migrate::needed_settings(found.tree)))
                         .text("cut_off", cut_off_text(found))
                         .boolean("strayed", found.strayed != Zxid())
                         .boolean("running", runs));
