@@ -88,6 +88,7 @@ TEST(ZooCfg, EveryKeyWithAMeaning) {
       {"commitLogCount=600", [](auto& c) { return c.replica.options.entries_kept_in_memory == 600; }},
       {"preAllocSize=16384", [](auto& c) { return c.replica.options.journal_segment_bytes == 16 << 20; }},
       {"fsync.warningthresholdms=50", [](auto& c) { return c.replica.options.slow_sync.ms() == 50; }},
+      {"standaloneEnabled=false", [](auto& c) { return !c.clients.options.standalone_enabled; }},
       {"jute.maxbuffer=4194304", [](auto& c) { return c.clients.options.limits.frame_bytes_max == 4 << 20; }},
       {"jute.maxbuffer=0xfffff", [](auto& c) { return c.clients.options.limits.frame_bytes_max == 1'048'575; }},
       {"globalOutstandingLimit=10", [](auto& c) { return c.clients.options.limits.outstanding_requests_max == 10; }},
@@ -133,7 +134,6 @@ TEST(ZooCfg, ValuesWithAMeaningAndAWarning) {
 
 TEST(ZooCfg, AKeyWithoutMeaningIsNamedInAWarningWithItsLine) {
   for (const char* key : {"electionAlg=3",
-                          "standaloneEnabled=false",
                           "autopurge.purgeInterval=24",
                           "cnxTimeout=5",
                           "leaderServes=yes",

@@ -8,6 +8,7 @@ import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ZOOKEEPER = "java /usr/share/java/zookeeper.jar"
+CURATOR = f"{ZOOKEEPER} javac /usr/share/java/curator-framework.jar"
 GATEWAY = "GATEWAY grpc.py protoc"
 DATABASES = "DATABASES initdb mariadbd"
 CLIENTS = f"{ZOOKEEPER} javac gcc /usr/include/zookeeper/zookeeper.h node npm make"
@@ -41,7 +42,8 @@ NEEDS = {
     **dict.fromkeys(("page", "faults", "live"), "chromedriver"),
     "site": "chromedriver mkdocs",
     "views": "chromedriver ip",
-    "pod": "root ip curl",
+    "pod": f"root ip curl {CURATOR}",
+    "curator": CURATOR,
     "cells": "root ip",
     "repair": "root ip",
     "replace": "gcc /usr/include/zookeeper/zookeeper.h",

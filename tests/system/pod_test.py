@@ -22,6 +22,7 @@ from contextlib import contextmanager
 
 from harness.cases import expect, run_chosen
 from harness.cell import conclave_binary, wait_for
+from harness.curator_probe import curator
 from harness.steady_writer import SteadyWriter
 from harness.timing import election_toml
 
@@ -153,9 +154,12 @@ def members() -> str:
         pods.lose_volumes(1)  # before any membership is in the log
         pods.start(1)
         pods.expect_voters(3)
-        pods.api.replicas = 5
-        pods.start(3, 4)
-        pods.expect_voters(5)
+        with curator(f"{HOSTS.format(0)}:2181") as expect_hosts:
+            expect_hosts()
+            pods.api.replicas = 5
+            pods.start(3, 4)
+            pods.expect_voters(5)
+            expect_hosts()
         pods.api.replicas = 3
         pods.stop(3, 4)
         pods.expect_voters(3)

@@ -56,6 +56,8 @@ RUNS = {
     "corruption": [Run(FULL, 200, f"--samples 15 {SEED}"),
                    Run(ENGINES, 400, f"--samples 30 {SEED}", label="long"),
                    Run(ENGINES, 300, f"--samples 15 {SEED}", engine="raft", threads=True)],
+    "curator": [Run(FULL, 100),
+                Run(RELEASES, 100, only=("upgrade", "released_commands"))],
     "crash": [Run(QUICK, 120, f"--cycles 5 {SEED}", label="short"),
               Run(FULL, 200, f"--cycles 12 {SEED}"),
               Run(ENGINES, 300, f"--cycles 20 {SEED}", engine="raft", threads=True),

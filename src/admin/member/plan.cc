@@ -4,11 +4,13 @@
 #include <cctype>
 #include <fmt/ranges.h>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "base/codec/text.h"
 #include "settings/spelling/scalars.h"
+#include "wire/zookeeper/published_members.h"
 
 namespace conclave::cli {
 namespace {
@@ -39,6 +41,19 @@ std::string not_a_member(const MemberConfig& config, int64_t id) {
 ServerLine settled(ServerLine server) {
   if (server.election_port == 0 && !server.peers.empty()) server.election_port = server.peers.front().port;
   if (server.client && server.client->host.empty()) server.client->host = "0.0.0.0";
+  return server;
+}
+
+// Clients follow a list whose members all have an election port and a client address. A new member without an election
+// port would hide that list (published_members.h), so it gets the port that the others share.
+ServerLine with_shared_election_port(const MemberConfig& config, ServerLine server) {
+  std::set<uint16_t> ports;
+  for (const ServerLine& other : config.servers) {
+    if (!other.witness) ports.insert(has_election_port(other) && other.client ? other.election_port : 0);
+  }
+  if (!has_election_port(server) && !server.witness && ports.size() == 1 && !ports.contains(0)) {
+    server.election_port = *ports.begin();
+  }
   return server;
 }
 
@@ -122,7 +137,7 @@ Result<MemberSpec> parse_member_spec(std::string_view text) {
 }
 
 Result<MemberPlan> plan_add(const MemberConfig& config, const MemberSpec& spec) {
-  const ServerLine& server = spec.server;
+  const ServerLine server = with_shared_election_port(config, spec.server);
   if (const ServerLine* present = find(config, server.id)) {
     if (same(*present, server)) {
       return MemberPlan{.steps = {},
@@ -174,7 +189,7 @@ Result<MemberPlan> plan_replace(const MemberConfig& config, int64_t old_id, cons
     return invalid_plan(fmt::format("{}: there is nothing to replace; use conclave member add to add a replica",
                                     not_a_member(config, old_id)));
   }
-  ServerLine server = spec.server;
+  ServerLine server = with_shared_election_port(config, spec.server);
   if (!spec.role_given) {
     server.observer = old->observer && !old->witness;
     server.witness = old->witness;

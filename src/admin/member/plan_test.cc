@@ -41,6 +41,16 @@ std::string joining(const MemberStep& step) {
   return change_of(step, 1).joining.value_or("nobody");
 }
 
+TEST(MemberPlan, ANewMemberKeepsAListVisibleThatClientsFollow) {
+  MemberConfig config = four();
+  for (ServerLine& server : config.servers) server.election_port = 3888;
+  EXPECT_EQ(joining(step_of(plan_add(config, spec("5=h:1;h:2")))), "server.5=h:1:3888:participant;h:2");
+  EXPECT_EQ(joining(step_of(plan_replace(config, 3, spec("5=h:1;h:2")))), "server.5=h:1:3888:participant;h:2");
+  EXPECT_EQ(joining(step_of(plan_add(config, spec("5=h:1:7;h:2")))), "server.5=h:1:7:participant;h:2");
+  for (ServerLine& server : config.servers) server.client.reset();
+  EXPECT_EQ(joining(step_of(plan_add(config, spec("5=h:1;h:2")))), "server.5=h:1:1:participant;h:2");
+}
+
 TEST(MemberSpec, EveryForm) {
   const std::pair<const char*, const char*> cases[] = {
       {"5=h:1;2", "server.5=h:1:1:participant;0.0.0.0:2"},

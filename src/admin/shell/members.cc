@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "os/read_file.h"
 #include "settings/load.h"
+#include "wire/zookeeper/published_members.h"
 #include "wire/zookeeper/server_line.h"
 
 namespace conclave::cli {
@@ -91,7 +92,7 @@ CommandResult run_config(const Command& command, Access& access) {
   const auto node = access.get(kMemberConfigPath, command.has('w'));
   if (!node) return {.error = error_text(node.error(), kMemberConfigPath)};
   if (command.json) return {.output = config_json(*node), .watching = command.has('w')};
-  std::string out = node->data;
+  std::string out = stored_members(node->data);
   if (command.has('c')) {
     auto clients = client_addresses(node->data);
     if (!clients) return {.error = fmt::format("{}: {}", kMemberConfigPath, clients.error().message)};
@@ -108,7 +109,7 @@ CommandResult run_reconfig(const Command& command, Access& access) {
   const auto node = access.reconfig(*change);
   if (!node) return {.error = "reconfig: " + reconfig_error_text(node.error())};
   if (command.json) return {.output = config_json(*node)};
-  std::string out = fmt::format("Committed new configuration:\n{}\n", node->data);
+  std::string out = fmt::format("Committed new configuration:\n{}\n", stored_members(node->data));
   if (command.has('s')) out += stat_text(node->stat);
   return {.output = std::move(out)};
 }

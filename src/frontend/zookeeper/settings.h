@@ -82,6 +82,7 @@ struct Settings {
   bool read_only_mode_enabled = false;            // readonlymode.enabled
   bool skip_acl = false;                          // skipACL, for reads and watches; the state has it for writes
   bool reconfig_enabled = false;                  // reconfigEnabled
+  bool standalone_enabled = true;                 // standaloneEnabled
   bool quota_error = true;                        // false: system_error in its place, which old clients know
   std::string super_digest;                       // "super:" + base64 of SHA-1; empty: nobody is super
   // The release of ZooKeeper to behave like, where releases differ.

@@ -59,6 +59,8 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "clients that do not recognize -125."},
       {"clients.four_letter_words", "4lw.commands.whitelist", &s.options.four_letter_words, "words",
        "Four-letter words that the server answers (`*` means all)."},
+      {"clients.standalone", "standaloneEnabled", &s.options.standalone_enabled, "",
+       "Hide the address of a cell with one member from clients that follow `/zookeeper/config`, such as Curator."},
       {"clients.super_digest", "DigestAuthenticationProvider.superDigest", &s.options.super_digest, "super:hash",
        "Password digest of the super user, who has all permissions, as `super:HASH` (empty disables this login)."},
       {"clients.read_only_mode", "readonlymode.enabled", &s.options.read_only_mode_enabled, "",

@@ -47,7 +47,6 @@ constexpr IgnoredKey kIgnored[] = {
     {"leaderConnectDelayDuringRetryMs", kElection},
     {"connectToLearnerMasterLimit", kLearner},
     {"multiAddress.*", "a server.N line may always list several addresses"},
-    {"standaloneEnabled", "Conclave has no separate standalone mode"},
     {"autopurge.purgeInterval", "Conclave purges old snapshots whenever it has written a new snapshot"},
     {"snapshot.*", kSnapshots},
     {"snapshotSizeFactor", kSnapshots},
@@ -131,7 +130,8 @@ constexpr IgnoredKey kIgnored[] = {
      "digest authentication always uses SHA-1, so ACL entries made with another algorithm never match"},
     {"DigestAuthenticationProvider.enabled", "digest authentication is always enabled"},
     {"authProvider.*",
-     "Java auth providers are not supported; world, auth, digest, ip, sasl, x509 and super are built in"},
+     "Java auth providers are not loaded. SASL is disabled unless conclave.login.users names a JAAS file or "
+     "conclave.login.keytab a keytab; x509 needs only TLS, and world, auth, digest and ip are always enabled"},
     {"group.*", kVotes},
     {"weight.*", kVotes},
     {"oraclePath", kVotes},

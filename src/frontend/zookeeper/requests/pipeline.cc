@@ -422,7 +422,7 @@ void Pipeline::answer_write(const PendingRequest& pending) {
     const auto config = hub_->replica.state().get(std::string(kConfigPath), state::super_identities());
     const state::OpOutcome& set = outcome.ops.front();
     const BytesView members = pending.reply.last ? BytesView(set.path) : config ? config->data : BytesView();
-    writer.put(wire::GetDataResponse{members, to_wire(set.stat)});
+    write_members(pending.op, members, to_wire(set.stat), hub_->settings.standalone_enabled, &writer);
   } else {
     state::Stat checked;
     if (pending.op == OpCode::check) {

@@ -160,6 +160,7 @@ class Pipeline final : private WatchPort {
             .room = host_->room(/*recheck=*/false),
             .release = hub_->settings.release,
             .marks_ephemerals = client_->marks_ephemerals,
+            .standalone_enabled = hub_->settings.standalone_enabled,
             .watches = *this};
   }
   // long_reads.cc

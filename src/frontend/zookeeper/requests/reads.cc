@@ -9,6 +9,7 @@
 #include "frontend/zookeeper/requests/translate.h"
 #include "state/tree/path.h"
 #include "wire/zookeeper/follow.h"
+#include "wire/zookeeper/published_members.h"
 #include "wire/zookeeper/replies.h"
 #include "wire/zookeeper/requests.h"
 
@@ -61,7 +62,12 @@ ErrorCode exists(const NodeRead& request, const ReadContext& reader, wire::Write
     return code;
   }
   if (!stat) return ErrorCode::no_node;
-  out->put(to_wire(*stat));
+  if (request.path == state::kConfigPath) {
+    const BytesView stored = reader.state.get(request.path, state::super_identities())->data;
+    write_members(OpCode::exists, stored, to_wire(*stat), reader.standalone_enabled, out);
+  } else {
+    out->put(to_wire(*stat));
+  }
   return ErrorCode::ok;
 }
 
@@ -71,7 +77,9 @@ ErrorCode get_data(const NodeRead& request, const ReadContext& reader, wire::Wri
   const auto node = reader.state.get(request.path, reader.who);
   if (!node) return to_wire(node.error());
   const wire::Stat stat = reader.marks_ephemerals ? stat_to_wire(node->stat, node->kind) : to_wire(node->stat);
-  if (node->data.size() <= std::clamp(reader.room, kTinyBytes, kSmallDataBytes)) {
+  if (request.path == state::kConfigPath) {
+    write_members(OpCode::get_data, node->data, stat, reader.standalone_enabled, out);
+  } else if (node->data.size() <= std::clamp(reader.room, kTinyBytes, kSmallDataBytes)) {
     out->put(node->data_is_null ? std::nullopt : std::optional(node->data));
     out->put(stat);
   } else {
@@ -164,6 +172,13 @@ std::optional<WatchScope> scope_of(wire::WatcherType type, const wire::Release& 
 }
 
 }  // namespace
+
+void write_members(OpCode op, BytesView stored, wire::Stat stat, bool standalone_enabled, wire::Writer* out) {
+  const std::string published = wire::published_members(stored, standalone_enabled);
+  if (op != OpCode::exists) out->put(BytesView(published));
+  stat.data_length = static_cast<int32_t>(published.size());
+  out->put(stat);
+}
 
 ErrorCode run_read(OpCode op, wire::Reader* in, const ReadContext& reader, wire::Writer* out, ReplyTail* tail) {
   switch (op) {

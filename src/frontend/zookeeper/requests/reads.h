@@ -11,6 +11,7 @@
 #include "state/service/service.h"
 #include "wire/zookeeper/jute.h"
 #include "wire/zookeeper/protocol.h"
+#include "wire/zookeeper/records.h"
 #include "wire/zookeeper/release.h"
 
 namespace conclave::frontend::zookeeper {
@@ -40,6 +41,7 @@ struct ReadContext {
   size_t room;  // for bytes in the output; longer data is sent as a tail
   wire::Release release;
   bool marks_ephemerals;  // see wire::kMarkEphemerals
+  bool standalone_enabled;
   WatchPort& watches;
 };
 
@@ -48,6 +50,10 @@ struct ReplyTail {
   std::unique_ptr<LongAnswer> answer;
   size_t bytes = 0;
 };
+
+// Appends the body of a reply about /zookeeper/config, with the members as clients see them (published_members.h). The
+// tree keeps the text that earlier releases write, so the reply is the same under a master of any release.
+void write_members(wire::OpCode op, BytesView stored, wire::Stat stat, bool standalone_enabled, wire::Writer* out);
 
 // Runs the request whose body is `in` and appends the body of the reply to `out`, or sets `tail`. On an error both must
 // be thrown away: error replies carry no body. Permissions: getData, getChildren, getChildren2, getAllChildrenNumber

@@ -109,8 +109,7 @@ bool Pipeline::answer_parting(const PendingRequest& pending, BytesView body) {
   }
   Bytes reply;
   wire::Writer writer(&reply);
-  if (pending.op == OpCode::get_data) writer.put(BytesView(parting_->text));
-  writer.put(parting_->stat);
+  write_members(pending.op, parting_->text, parting_->stat, hub_->settings.standalone_enabled, &writer);
   send_header(pending, ErrorCode::ok, reply);
   return true;
 }
