@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "admin/chubby/lock_command.h"
+#include "admin/chubby/acquisition.h"
 #include "admin/chubby/primary.h"
 #include "admin/session/cell_arguments.h"
 #include "cli/command/command_line.h"
@@ -69,7 +69,7 @@ int run_under_lock(CommandLine* command, const HoldArguments& arguments, CellOpt
   auto supervisor = fork_supervisor(arguments.job, options.hold.kill_after == Duration() ? SIGKILL : SIGTERM);
   if (!supervisor) return refuse(supervisor.error(), kCommandNotRun);
   const int code = run_on_cell(
-      std::move(at), [&](CellRun& run) { return std::make_shared<LockCommand>(run, options, *std::move(supervisor)); });
+      std::move(at), [&](CellRun& run) { return std::make_shared<Acquisition>(run, options, *std::move(supervisor)); });
   // After Ctrl-C, a calling script stops only if this process dies of the signal too.
   if (code == 128 + SIGINT && os::last_origin(SIGINT) == os::SignalOrigin::kernel) raise(SIGINT);
   return code;

@@ -26,7 +26,7 @@ enum class JobReport : uint8_t {
   not_started,  // `value` is an ErrorKind, and `text` its message.
   paused,       // The time of `run_until` has passed.
   resumed,      // It was extended after that.
-  abandoned,    // That time has passed while the wrapper was suspended, and the job has a SIGTERM pending.
+  abandoned,    // That time has passed while the wrapper was suspended, and the job has been signalled to end.
   denied,       // The process `value` cannot be signalled.
   exited,       // `value` is the wait status of the command itself.
   empty,        // No process is left.

@@ -24,9 +24,9 @@ struct LockOptions {
 };
 
 // REQUIRES: lives until the run is over.
-class LockCommand {
+class Acquisition {
  public:
-  LockCommand(CellRun& run, const LockOptions& options, Supervisor supervisor);
+  Acquisition(CellRun& run, const LockOptions& options, Supervisor supervisor);
 
  private:
   // Returns a completion that calls `then` with the result, or handles the error.

@@ -1,4 +1,4 @@
-#include "admin/chubby/lock_command.h"
+#include "admin/chubby/acquisition.h"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -18,7 +18,7 @@ using chubby::LockMode;
 using chubby::Opened;
 using chubby::Outcome;
 
-LockCommand::LockCommand(CellRun& run, const LockOptions& options, Supervisor supervisor)
+Acquisition::Acquisition(CellRun& run, const LockOptions& options, Supervisor supervisor)
     : run_(run), options_(options), holder_(run, options.hold, std::move(supervisor), [this] {
         // Readers must not take this candidate for the primary once the next one has the lock.
         if (!options_.identity.empty()) run_.service().set_contents(handles_.front(), "", std::nullopt, nullptr);
@@ -46,7 +46,7 @@ LockCommand::LockCommand(CellRun& run, const LockOptions& options, Supervisor su
 }
 
 template <class T, class Then>
-chubby::Completion<T> LockCommand::step(const std::string& name, Then then) {
+chubby::Completion<T> Acquisition::step(const std::string& name, Then then) {
   return [this, name, round = round_, then = std::move(then)](const Outcome<T>& outcome) {
     if (holder_.over() || round != round_) return;
     run_.reached();
@@ -54,7 +54,7 @@ chubby::Completion<T> LockCommand::step(const std::string& name, Then then) {
   };
 }
 
-void LockCommand::make_next_parents(size_t next) {
+void Acquisition::make_next_parents(size_t next) {
   if (holder_.over()) return;
   if (!options_.parents || next == locks_.size()) return open_next();
   make_parents(run_.service(), locks_[next].name, [this, next](const std::expected<void, NameError>& made) {
@@ -64,7 +64,7 @@ void LockCommand::make_next_parents(size_t next) {
   });
 }
 
-void LockCommand::open_next() {
+void Acquisition::open_next() {
   if (held_.size() == locks_.size()) return start_job();
   const std::string& name = locks_[held_.size()].name;
   chubby::OpenOptions options{.mode = {.read = true, .write = true},
@@ -81,7 +81,7 @@ void LockCommand::open_next() {
                       }));
 }
 
-void LockCommand::acquire() {
+void Acquisition::acquire() {
   const chubby::LockName& lock = locks_[held_.size()];
   auto done = step<Acquired>(lock.name, [this, &lock](const Acquired& acquired) {
     held_.push_back({.name = lock.name, .acquired = acquired});
@@ -94,7 +94,7 @@ void LockCommand::acquire() {
   }
 }
 
-void LockCommand::start_job() {
+void Acquisition::start_job() {
   const Duration wanted = run_.options().ttl, granted = run_.first_to_expire().ttl();
   if (wanted != Duration() && granted != wanted) {
     run_.complain(fmt::format("the master runs an older release that ignores --ttl; the lease is {} ms", granted.ms()));
@@ -118,7 +118,7 @@ void LockCommand::start_job() {
                               }));
 }
 
-void LockCommand::on_event(const std::string& name, const chubby::Event& event) {
+void Acquisition::on_event(const std::string& name, const chubby::Event& event) {
   if (event.kind != chubby::EventKind::handle_invalid) {
     // The reads of many standbys must not slow down the handover that they report.
     if (!report_timer_.armed()) report_timer_.arm(Duration::millis(500), [this] { report_primary(); });
@@ -130,7 +130,7 @@ void LockCommand::on_event(const std::string& name, const chubby::Event& event) 
   event.evicted ? holder_.evicted(name) : holder_.lost(name, "the lock file was removed");
 }
 
-void LockCommand::report_primary() {
+void Acquisition::report_primary() {
   if (holder_.over() || options_.identity.empty() || handles_.empty() || !held_.empty()) return;
   read_primary(run_, locks_.front().name, handles_.front(), [this](const Outcome<std::string>& primary) {
     if (!primary || !held_.empty() || std::exchange(primary_, *primary) == *primary) return;
@@ -140,7 +140,7 @@ void LockCommand::report_primary() {
 
 // The cell stamps every write with its time, so this rewrites the file unchanged. If another client writes first, its
 // stamp is just as recent.
-void LockCommand::read_cell_clock() {
+void Acquisition::read_cell_clock() {
   const std::string& name = locks_.front().name;
   const chubby::HandleId handle = handles_.front();
   run_.service().get_contents(
@@ -165,7 +165,7 @@ void LockCommand::read_cell_clock() {
       }));
 }
 
-std::optional<OncePer> LockCommand::schedule_if_due(const Contents& contents) {
+std::optional<OncePer> Acquisition::schedule_if_due(const Contents& contents) {
   const auto schedule = OncePer::read(contents.contents, options_.once_per);
   if (!schedule) {
     run_.complain(holder_.names() + ": --once-per keeps its record in the lock file, but the file contains other data");
@@ -179,7 +179,7 @@ std::optional<OncePer> LockCommand::schedule_if_due(const Contents& contents) {
   return holder_.over() ? std::nullopt : schedule;
 }
 
-void LockCommand::failed(const std::string& name, const chubby::CallError& error) {
+void Acquisition::failed(const std::string& name, const chubby::CallError& error) {
   if (error.code == CallCode::handle_invalid && !options_.attempt) {
     // The lock went with its file, so the cell no longer knows when the former holder has stopped.
     const Duration stopping = std::max(run_.first_to_expire().ttl(), options_.hold.kill_after);
@@ -194,7 +194,7 @@ void LockCommand::failed(const std::string& name, const chubby::CallError& error
   holder_.stop(held ? kLockNotGot : kLockFailed);
 }
 
-void LockCommand::start_again(const std::string& name, std::string_view why, Duration delay) {
+void Acquisition::start_again(const std::string& name, std::string_view why, Duration delay) {
   ++round_;
   close_handles();
   held_.clear();
@@ -205,7 +205,7 @@ void LockCommand::start_again(const std::string& name, std::string_view why, Dur
   });
 }
 
-void LockCommand::close_handles() {
+void Acquisition::close_handles() {
   for (const chubby::HandleId handle : std::exchange(handles_, {})) run_.service().close(handle, nullptr);
 }
 
