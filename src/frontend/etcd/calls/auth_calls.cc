@@ -115,6 +115,7 @@ void AuthCalls::change_with_password(const CallPtr& call, keys::UsersChange chan
   const size_t bytes = change.user.size() + password.size();
   cell_.after_sync(call, bytes, [this, call, change = std::move(change), password = std::move(password)]() mutable {
     if (!cell_.admits(*call, true)) return;
+    change.password = "!";  // This stands in for the hash, because an empty one would mean removing the password.
     if (const keys::Code code = cell_.keyspace().users().check(change); code != keys::Code::ok)
       return call->finish(code);
     hash_and_change(call, std::move(change), std::move(password));
