@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <microhttpd.h>
 #include <poll.h>
+#include <strings.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <system_error>
@@ -56,9 +57,33 @@ MHD_Result answer(MHD_Connection* connection, const HttpAnswer& answer) {
   return queued;
 }
 
-std::string_view value_of(MHD_Connection* connection, MHD_ValueKind kind, const char* name) {
-  const char* const value = connection == nullptr ? nullptr : MHD_lookup_connection_value(connection, kind, name);
-  return value == nullptr ? "" : value;
+struct HeaderLines {
+  const char* name;
+  std::optional<std::string_view> last = {};
+  bool differ = false;
+};
+
+HeaderLines find_header(MHD_Connection* connection, const char* name) {
+  HeaderLines lines{.name = name};
+  const auto visit = [](void* context, MHD_ValueKind, const char* key, const char* value) {
+    auto& found = *static_cast<HeaderLines*>(context);
+    if (strcasecmp(key, found.name) != 0) return MHD_YES;
+    const std::string_view line = value == nullptr ? "" : value;
+    found.differ = found.differ || found.last.value_or(line) != line;
+    found.last = line;
+    return MHD_YES;
+  };
+  if (connection != nullptr) MHD_get_connection_values(connection, MHD_HEADER_KIND, visit, &lines);
+  return lines;
+}
+
+// These headers decide about access or framing, and a proxy might have checked another line than the one that we use.
+const char* ambiguous_header(MHD_Connection* connection) {
+  for (const char* const name : {"Host", "Origin", "Sec-Fetch-Site", "Authorization", "X-Conclave-Token",
+                                 "Content-Type", "Content-Length", "Transfer-Encoding"}) {
+    if (find_header(connection, name).differ) return name;
+  }
+  return nullptr;
 }
 
 void put_addresses(MHD_Connection* connection, HttpRequest* request) {
@@ -73,11 +98,13 @@ void put_addresses(MHD_Connection* connection, HttpRequest* request) {
 }  // namespace
 
 std::string_view HttpRequest::query(const char* name) const {
-  return value_of(connection, MHD_GET_ARGUMENT_KIND, name);
+  const char* const value =
+      connection == nullptr ? nullptr : MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, name);
+  return value == nullptr ? "" : value;
 }
 
 std::string_view HttpRequest::header(const char* name) const {
-  return value_of(connection, MHD_HEADER_KIND, name);
+  return find_header(connection, name).last.value_or("");
 }
 
 // What the library calls, always on our thread.
@@ -92,6 +119,10 @@ struct HttpServer::Callbacks {
     }
     // The first call is for the head, an answer to which would end the connection.
     if (*begun == nullptr) {
+      if (const char* const name = ambiguous_header(connection)) {
+        return answer(connection, {.status = MHD_HTTP_BAD_REQUEST,
+                                   .body = fmt::format("the request has conflicting {} headers\n", name)});
+      }
       *begun = new std::string();
       return MHD_YES;
     }

@@ -38,6 +38,7 @@ class HttpRequest {
   bool is_encrypted = false;
 
   // Of the query, unescaped; of the head, whatever the case of its name. "": there is none.
+  // If a header is repeated, header() returns its last line, which is the one that the nearest proxy has added.
   std::string_view query(const char* name) const;
   std::string_view header(const char* name) const;
 
@@ -57,8 +58,8 @@ struct HttpAnswer {
 struct HttpLimits {
   unsigned connections_max = 32;
   unsigned connections_per_address_max = 16;
-  size_t connection_bytes_max = 16 << 10;
-  size_t body_max = 64 << 10;  // of a POST; more is refused with 413
+  size_t connection_bytes_max = 80 << 10;  // The library copies cookies, so this allows 32 KiB of them.
+  size_t body_max = 64 << 10;              // of a POST; more is refused with 413
   std::chrono::seconds idle_max{15};
   std::chrono::milliseconds answer_max{30'000};
 };

@@ -1,6 +1,7 @@
 // Over real sockets of this machine.
 #include "server/http/http_server.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include "server/testing/http_client.h"
@@ -65,9 +66,24 @@ TEST_F(HttpServerTest, ATakenPortIsAnError) {
   EXPECT_THAT(second.error().message, HasSubstr("in use"));
 }
 
+TEST_F(HttpServerTest, TheLastLineOfAHeaderCountsUnlessItMustBeUnique) {
+  listen();
+  EXPECT_THAT(ask("GET /a", "X-More: browser\r\nx-more: proxy\r\n"), EndsWith("at /aproxy"));
+  EXPECT_THAT(ask("GET /a", "X-More: browser\r\nX-More:\r\n"), EndsWith("at /a"));
+  for (const char* name : {"Host", "Origin", "Sec-Fetch-Site", "Authorization", "X-Conclave-Token", "Content-Type"}) {
+    EXPECT_THAT(ask("GET /a", fmt::format("{0}: a\r\n{0}: b\r\n", name)), StartsWith("HTTP/1.1 400 ")) << name;
+  }
+  EXPECT_THAT(ask("GET /a", "Authorization: a\r\nAuthorization: a\r\n"), StartsWith("HTTP/1.1 200 "));
+}
+
+TEST_F(HttpServerTest, LargeCookiesAreAccepted) {
+  listen();
+  EXPECT_THAT(ask("GET /a", "Cookie: sso=" + std::string(32 << 10, 'x') + "\r\n"), EndsWith("at /a"));
+}
+
 TEST_F(HttpServerTest, LongHeadsAreRefused) {
   listen();
-  const std::string answer = ask("GET /", "X: " + std::string(20 << 10, 'x') + "\r\n");
+  const std::string answer = ask("GET /", "X: " + std::string(HttpLimits().connection_bytes_max, 'x') + "\r\n");
   EXPECT_THAT(answer, testing::Not(HasSubstr(" 200 ")));
 }
 

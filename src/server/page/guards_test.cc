@@ -110,6 +110,7 @@ TEST_F(GuardsTest, BehindAProxyWithTlsOnlyAVerifiedLoginSeesAnything) {
     EXPECT_THAT(ask(line, https + "X-Conclave-Token: verified\r\n"), StartsWith("HTTP/1.1 200 ")) << line;
   }
   from = door.proxies.front() = "127.0.0.1";
+  EXPECT_THAT(ask("GET /v1/nodes", https + "X-Forwarded-Proto: http\r\n"), StartsWith("HTTP/1.1 403 "));
   EXPECT_THAT(ask("GET /v1/nodes", "X-Forwarded-Proto: https, http\r\n"), StartsWith("HTTP/1.1 403 "));
 }
 
