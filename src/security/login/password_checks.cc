@@ -32,6 +32,7 @@ PasswordChecks::~PasswordChecks() {
 void PasswordChecks::check(uint64_t asker, Claim claim, std::shared_ptr<const Accounts> accounts, Done done) {
   claim.address = env::subscriber_of(claim.address);
   Waiting one{.claim = std::move(claim), .accounts = std::move(accounts), .done = std::move(done)};
+  one.fingerprint = fingerprint_of(one.claim.password, one.accounts->mark_of(one.claim.user));
   if (const auto verdict = screen(&one)) return one.done(*verdict);
   if (!has_room(one) || !waiting_at_.emplace(asker, one.claim.address).second) return one.done(Verdict::later);
   Queue& queue = queues_[one.claim.address];
@@ -49,7 +50,7 @@ std::optional<PasswordChecks::Verdict> PasswordChecks::screen(Waiting* one) {
   if (one->counted) return std::nullopt;
   const Claim& claim = one->claim;
   const bool may_guess =
-      guesses_.allows(claim.address, claim.user, clock_.now()) || CONCLAVE_PLANT(guesses_without_end);
+      guesses_.allows(claim.address, claim.user, one->fingerprint, clock_.now()) || CONCLAVE_PLANT(guesses_without_end);
   const auto known = known_.find(claim.user);
   const bool is_known = known != known_.end() && known->second.mark == one->accounts->mark_of(claim.user);
   if (is_known && same_secret(known->second.trace, trace_of(claim.password)) &&
@@ -58,7 +59,7 @@ std::optional<PasswordChecks::Verdict> PasswordChecks::screen(Waiting* one) {
     return Verdict::good;
   }
   if (!may_guess) return Verdict::later;
-  if (is_known) guesses_.note_wrong(claim.address, claim.user, clock_.now());
+  if (is_known) guesses_.note_wrong(claim.address, claim.user, one->fingerprint, clock_.now());
   one->counted = is_known;
   return std::nullopt;
 }
@@ -120,7 +121,7 @@ void PasswordChecks::decided(Waiting one, Verdict verdict, Duration took) {
     known_[claim.user] = {.mark = one.accounts->mark_of(claim.user), .trace = trace_of(claim.password)};
     note_good(claim);
   } else if (verdict == Verdict::wrong && !one.counted) {
-    guesses_.note_wrong(claim.address, claim.user, clock_.now());
+    guesses_.note_wrong(claim.address, claim.user, one.fingerprint, clock_.now());
   }
   rest_ = executor_.schedule(verdict == Verdict::wrong ? std::min(took, kRestMax) : Duration(), [this] {
     working_ = false;
@@ -132,6 +133,10 @@ void PasswordChecks::decided(Waiting one, Verdict verdict, Duration took) {
 void PasswordChecks::note_good(const Claim& claim) {
   if (regulars_.size() >= kRegularsMax) regulars_.erase(regulars_.begin());
   regulars_.insert(pair_of(claim));
+}
+
+uint32_t PasswordChecks::fingerprint_of(BytesView password, BytesView mark) {
+  return static_cast<uint32_t>(xxh3_64(trace_of(password).append(mark)));
 }
 
 Bytes PasswordChecks::trace_of(BytesView password) {

@@ -61,6 +61,9 @@ class PasswordChecks {
 
   // For a caller that also checks passwords of another kind, so that all count against one limit.
   GuessLimit& guesses() { return guesses_; }
+  // Returns a keyed hash of an attempted password. `mark` changes with the user's real password, so that an attempt
+  // that was wrong before the change is not a repeat after it.
+  uint32_t fingerprint_of(BytesView password, BytesView mark);
 
  private:
   static constexpr size_t kRegularsMax = 100'000;
@@ -69,6 +72,7 @@ class PasswordChecks {
     Claim claim;
     std::shared_ptr<const Accounts> accounts;
     Done done;
+    uint32_t fingerprint = 0;
     bool counted = false;  // it is known to be wrong, and waits only so that every refusal takes as long
 
     size_t bytes() const { return kLoginBytes + claim.user.size() + claim.password.size(); }

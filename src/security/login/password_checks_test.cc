@@ -98,10 +98,27 @@ TEST_F(PasswordChecksTest, WrongPasswordsThatArriveTogetherStopAtTheLimit) {
 }
 
 TEST_F(PasswordChecksTest, GuessesForOneUserLockOutNeitherOtherUsersNorOtherAddresses) {
-  for (int i = 0; i < 100; ++i) log_in("u0", "guess");
+  for (int i = 0; i < 100; ++i) log_in("u0", std::to_string(i));
   EXPECT_EQ(log_in("u0", "u0"), later);
   EXPECT_EQ(log_in("u1", "u1"), good);
   EXPECT_EQ(log_in("u0", "u0", "10.0.0.2"), good);
+}
+
+TEST_F(PasswordChecksTest, ARepeatedPasswordIsOneGuessAndCostsFewHashes) {
+  for (int i = 0; i < 1000; ++i) ask(user(i % 10), "old");
+  EXPECT_EQ(hash(), GuessLimit::kPerSubscriberMax);
+  EXPECT_EQ(log_in("u0", "u0"), good);
+  for (int i = 0; i < 100; ++i) ask("u1", std::to_string(i));
+  EXPECT_EQ(hash(), GuessLimit::kPerUserMax - 1);
+  EXPECT_EQ(log_in("u1", "u1"), later);
+}
+
+TEST_F(PasswordChecksTest, APasswordThatWasTriedTooEarlyWorksOnceItIsSet) {
+  for (int i = 0; i < 100; ++i) log_in("u0", "new");
+  EXPECT_EQ(count(wrong), GuessLimit::kPerUserMax);
+  const auto made = PasswordHash::make("new", Bytes(PasswordHash::kSaltBytes, 't'), {.log_n = 1, .r = 1, .p = 1});
+  accounts = std::make_shared<const Accounts>(Accounts::read(with_account("", "u0", &*made)).value());
+  EXPECT_EQ(log_in("u0", "new"), good);
 }
 
 TEST_F(PasswordChecksTest, GuessesForManyUsersHaveALimitToo) {
@@ -118,7 +135,7 @@ TEST_F(PasswordChecksTest, ARememberedPasswordCannotBeGuessedWithoutALimit) {
   for (size_t i = 0; i < GuessLimit::kPerUserMax; ++i) checks.forget(ask("u0", std::to_string(i)));
   EXPECT_EQ(log_in("u0", "u0"), later);
 
-  for (int i = 0; i < 100; ++i) log_in("u0", "guess", "10.0.0.2");
+  for (int i = 0; i < 100; ++i) log_in("u0", std::to_string(i), "10.0.0.2");
   EXPECT_EQ(log_in("u0", "u0", "10.0.0.2"), good) << "the user has logged in from there before";
 }
 
@@ -133,10 +150,10 @@ TEST_F(PasswordChecksTest, AnAddressThatFloodsTheQueueLeavesRoomAndTurnsForOther
 TEST(GuessLimitTest, RemembersABoundedNumberOfSubscribers) {
   GuessLimit limit;
   const Instant now{0};
-  for (size_t i = 0; i < GuessLimit::kSubscribersMax; ++i) limit.note_wrong(std::to_string(i), "ann", now);
-  EXPECT_TRUE(limit.allows("0", "ann", now));
-  EXPECT_FALSE(limit.allows("another", "ann", now));
-  EXPECT_TRUE(limit.allows("another", "ann", now + GuessLimit::kWithin));
+  for (size_t i = 0; i < GuessLimit::kSubscribersMax; ++i) limit.note_wrong(std::to_string(i), "ann", 1, now);
+  EXPECT_TRUE(limit.allows("0", "ann", 1, now));
+  EXPECT_FALSE(limit.allows("another", "ann", 1, now));
+  EXPECT_TRUE(limit.allows("another", "ann", 1, now + GuessLimit::kWithin));
 }
 
 }  // namespace

@@ -182,12 +182,21 @@ TEST_F(PageTest, AChildWhoseStatIsProtectedIsListedByName) {
 TEST_F(PageTest, WrongPasswordsAreFew) {
   start();
   for (int i = 0; i < 10; ++i) {
-    EXPECT_THAT(post("/v1/login", {{"user", "alice"}, {"password", "wrong"}}), HasSubstr("401 wrong user or password"));
-    EXPECT_THAT(post("/v1/login", {{"user", "super"}, {"password", "wrong"}}), HasSubstr("401 wrong user or password"));
+    const std::string guess = std::to_string(i);
+    EXPECT_THAT(post("/v1/login", {{"user", "alice"}, {"password", guess}}), HasSubstr("401 wrong user or password"));
+    EXPECT_THAT(post("/v1/login", {{"user", "super"}, {"password", guess}}), HasSubstr("401 wrong user or password"));
   }
   EXPECT_THAT(post("/v1/login", {{"user", "alice"}, {"password", "secret"}}), HasSubstr("429 "));
   EXPECT_THAT(post("/v1/login", {{"user", "super"}, {"password", "secret"}}), HasSubstr("429 "));
   EXPECT_NE(log_in("root", "secret"), "") << "another user";
+}
+
+TEST_F(PageTest, ARepeatedWrongPasswordDoesNotBlockTheRightOne) {
+  start();
+  for (int i = 0; i < 12; ++i) {
+    EXPECT_THAT(post("/v1/login", {{"user", "alice"}, {"password", "old"}}), HasSubstr(i < 10 ? "401 " : "429 "));
+  }
+  EXPECT_NE(log_in("alice", "secret"), "");
 }
 
 TEST_F(PageTest, LoginsAreFewButDoNotKeepVerifiedUsersOut) {

@@ -38,10 +38,13 @@ void PageLogins::prove(const Attempt& attempt, Done done) {
   if (user.empty() || user.contains(':')) {
     return done(std::unexpected(refusal(400, "the user name must not be empty or contain a colon")));
   }
-  if (!checks_.guesses().allows(guesser, user, clock_.now())) return done(std::unexpected(too_many_guesses()));
+  const uint32_t fingerprint = checks_.fingerprint_of(password, mark_of(user));
+  if (!checks_.guesses().allows(guesser, user, fingerprint, clock_.now()))
+    return done(std::unexpected(too_many_guesses()));
   Claim claim{.user = user,
               .host = login::ip_id(attempt.host),
               .guesser = guesser,
+              .fingerprint = fingerprint,
               .is_remote = attempt.is_remote,
               .who = {},
               .mark = mark_of(user),
@@ -64,7 +67,7 @@ void PageLogins::prove(const Attempt& attempt, Done done) {
   }
   const bool is_super = !rules_.super_digest.empty() && rules_.super_digest.starts_with(user + ":");
   if (secret != nullptr || is_super) {
-    checks_.guesses().note_wrong(guesser, user, clock_.now());
+    checks_.guesses().note_wrong(guesser, user, fingerprint, clock_.now());
     return refuse(claim);
   }
   accept(std::move(claim), "digest");
@@ -111,7 +114,7 @@ void PageLogins::accept(Claim claim, std::string_view scheme) {
   const bool is_verified = scheme == "sasl" || claim.who.front().scheme == "super";
   if (!lets_in(claim.who) ||
       (claim.is_remote && !is_verified)) {  // counts too, or the limit would show which users exist
-    checks_.guesses().note_wrong(claim.guesser, claim.user, clock_.now());
+    checks_.guesses().note_wrong(claim.guesser, claim.user, claim.fingerprint, clock_.now());
     return refuse(claim);
   }
   claim.done(Proved{.name = std::string(scheme) + ":" + claim.user,

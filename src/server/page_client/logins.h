@@ -64,6 +64,7 @@ class PageLogins {
   struct Claim {
     std::string user, host;
     std::string guesser;  // for the limit of wrong passwords
+    uint32_t fingerprint = 0;
     bool is_remote = false;
     state::Identities who;  // proved already: a digest
     std::string mark;       // mark_of(user) before the password was checked
