@@ -42,6 +42,14 @@ void set_option(int fd, int level, int option, int value) {
   setsockopt(fd, level, option, &value, sizeof(value));
 }
 
+// Accepted connections inherit these options. One whose client has vanished is closed after five minutes of silence.
+void enable_keepalive(int listener) {
+  set_option(listener, SOL_SOCKET, SO_KEEPALIVE, 1);
+  set_option(listener, IPPROTO_TCP, TCP_KEEPIDLE, 30);
+  set_option(listener, IPPROTO_TCP, TCP_KEEPINTVL, 30);
+  set_option(listener, IPPROTO_TCP, TCP_KEEPCNT, 9);
+}
+
 // A bound socket: of the first address that can be had. `doing` words the error.
 Result<Fd> open_local(const env::Address& address, int type, std::string_view doing) {
   auto candidates = look_up(address, AI_PASSIVE);
@@ -64,6 +72,7 @@ Result<Fd> open_local(const env::Address& address, int type, std::string_view do
     }
     // For datagrams it would let a second socket take the port, and with it the datagrams.
     if (type == SOCK_STREAM) set_option(fd.get(), SOL_SOCKET, SO_REUSEADDR, 1);
+    if (type == SOCK_STREAM) enable_keepalive(fd.get());
     if (family == AF_INET6)
       set_option(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, address.host.empty() || address.host == "::" ? 0 : 1);
     if (bind(fd.get(), candidate.get(), candidate.size) == 0 &&

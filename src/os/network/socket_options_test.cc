@@ -81,6 +81,11 @@ TEST(SocketOptions, ConnectionsOfClients) {
     if (option(fd, SOL_SOCKET, SO_ACCEPTCONN) == 0) {
       EXPECT_EQ(option(fd, IPPROTO_TCP, TCP_NODELAY), 1);
     }
+    if (local_address(fd).port != port) continue;
+    EXPECT_EQ(option(fd, SOL_SOCKET, SO_KEEPALIVE), 1);
+    const int idle = option(fd, IPPROTO_TCP, TCP_KEEPIDLE), pause = option(fd, IPPROTO_TCP, TCP_KEEPINTVL);
+    EXPECT_EQ(idle + pause * option(fd, IPPROTO_TCP, TCP_KEEPCNT), 300);
+    EXPECT_EQ(option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT), 0) << "a client that reads slowly must keep its connection";
   }
 }
 
