@@ -35,17 +35,26 @@ std::string percent_encoded(std::string_view text) {
   return out;
 }
 
-api::Status MessageReader::feed(BytesView bytes, size_t bytes_max, const std::function<void(BytesView)>& on_message) {
+api::Status MessageReader::feed(BytesView bytes, size_t bytes_max, const std::function<void(BytesView)>& on_message,
+                                Inflater* inflater) {
   const bool continues = !pending_.empty();
   if (continues) bytes = pending_.append(bytes);
   while (bytes.size() >= kPrefixBytes) {
-    if (bytes.front() != '\0') {
-      return {api::StatusCode::unimplemented, "conclave: compressed messages are not supported; turn compression off"};
+    const bool is_gzip = bytes.front() == '\1' && inflater != nullptr;
+    if (bytes.front() != '\0' && !is_gzip) {
+      return {api::StatusCode::unimplemented, "conclave: compressed messages must use gzip"};
     }
     const size_t length = announced_length(bytes);
     if (length > bytes_max) return api::message_too_long(length, bytes_max);
     if (bytes.size() < kPrefixBytes + length) break;
-    on_message(bytes.substr(kPrefixBytes, length));
+    const BytesView message = bytes.substr(kPrefixBytes, length);
+    if (is_gzip) {
+      const auto plain = inflater->decompress(message, bytes_max);
+      if (!plain) return plain.error();
+      on_message(*plain);
+    } else {
+      on_message(message);
+    }
     bytes.remove_prefix(kPrefixBytes + length);
   }
   if (!continues || bytes.size() < pending_.size()) Bytes(bytes).swap(pending_);

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "wire/etcd/status.h"
+#include "wire/http2/inflater.h"
 
 namespace conclave::http2 {
 
@@ -25,9 +26,10 @@ std::string percent_encoded(std::string_view text);
 // Cuts the data of one call into messages. Memory follows the bytes that arrived, not the length that was announced.
 class MessageReader {
  public:
-  // A message is valid during the call of `on_message`. Returns how the call must end if a message is compressed or
-  // longer than `bytes_max`; no more may be fed then.
-  api::Status feed(BytesView bytes, size_t bytes_max, const std::function<void(BytesView)>& on_message);
+  // A message is valid during the call of `on_message`. Returns how the call must end if a message is longer than
+  // `bytes_max` or cannot be decompressed; no more may be fed then. `inflater` is null unless the call uses gzip.
+  api::Status feed(BytesView bytes, size_t bytes_max, const std::function<void(BytesView)>& on_message,
+                   Inflater* inflater = nullptr);
   // Of a message that has arrived in part.
   size_t pending_bytes() const { return pending_.size(); }
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <vector>
+#include <zlib.h>
 
 namespace conclave::http2 {
 namespace {
@@ -29,6 +30,42 @@ TEST(GrpcFraming, LongAndCompressedMessagesAreRefusedByTheirPrefix) {
   EXPECT_EQ(MessageReader().feed("\0\0\0\1\1"sv, 256, none), api::message_too_long(257, 256));
   EXPECT_EQ(MessageReader().feed("\0\xff\xff\xff\xff"sv, 256, none), api::message_too_long(UINT32_MAX, 256));
   EXPECT_EQ(MessageReader().feed("\1\0\0\0\0"sv, 256, none).code, api::StatusCode::unimplemented);
+}
+
+Bytes as_gzip(Bytes plain) {
+  z_stream stream{};
+  EXPECT_EQ(deflateInit2(&stream, 1, Z_DEFLATED, 16 + MAX_WBITS, 8, Z_DEFAULT_STRATEGY), Z_OK);
+  Bytes out(deflateBound(&stream, plain.size()), '\0');
+  stream.next_in = reinterpret_cast<Bytef*>(plain.data());
+  stream.avail_in = static_cast<uInt>(plain.size());
+  stream.next_out = reinterpret_cast<Bytef*>(out.data());
+  stream.avail_out = static_cast<uInt>(out.size());
+  EXPECT_EQ(deflate(&stream, Z_FINISH), Z_STREAM_END);
+  out.resize(stream.total_out);
+  deflateEnd(&stream);
+  return out;
+}
+
+TEST(GrpcFraming, AGzipMessageMustBeValidAndFitAfterDecompression) {
+  Inflater inflater;
+  const Bytes plain(64 << 10, 'x'), packed = as_gzip(plain);
+  EXPECT_TRUE(inflater.decompress(packed, plain.size()).value() == plain);
+  EXPECT_EQ(inflater.decompress(as_gzip(""), 0).value(), "");
+  EXPECT_EQ(inflater.decompress(packed, plain.size() - 1).error().code, api::StatusCode::resource_exhausted);
+  for (const Bytes& broken : {Bytes(), plain, packed.substr(0, packed.size() - 1), packed + "x"}) {
+    EXPECT_EQ(inflater.decompress(broken, plain.size()).error().code, api::StatusCode::internal);
+  }
+}
+
+TEST(GrpcFraming, OneReadDecompressesABoundedAmount) {
+  Inflater inflater;
+  const Bytes half = as_gzip(Bytes(Inflater::kBytesPerRead / 2, 'x'));
+  for (int i = 0; i < 10; ++i) EXPECT_FALSE(inflater.decompress(half, 100)) << "this stops early, and so costs little";
+  EXPECT_TRUE(inflater.decompress(half, SIZE_MAX));
+  EXPECT_TRUE(inflater.decompress(half, SIZE_MAX));
+  EXPECT_FALSE(inflater.decompress(half, SIZE_MAX));
+  inflater.begin_read();
+  EXPECT_TRUE(inflater.decompress(half, SIZE_MAX));
 }
 
 TEST(GrpcFraming, TextOfAStatusIsPercentEncoded) {

@@ -5,7 +5,7 @@
 namespace conclave::http2 {
 
 api::Status RequestReader::feed(BytesView bytes, const api::RequestSizes& sizes, const OnMessage& on_message) {
-  if (!is_json()) return grpc_.feed(bytes, sizes.protobuf(), on_message);
+  if (!is_json()) return grpc_.feed(bytes, sizes.protobuf(), on_message, inflater_);
   while (!bytes.empty()) {
     const auto end = framing_ == Framing::json_objects ? splitter_.end_in(bytes) : std::nullopt;
     if (!end && framing_ == Framing::json_objects && !splitter_.begun()) break;  // only white space is left

@@ -18,7 +18,9 @@ class RequestReader {
   };
   using OnMessage = std::function<void(BytesView)>;
 
-  explicit RequestReader(Framing framing = Framing::grpc) : framing_(framing) {}
+  // `inflater` is null unless the call uses gzip. It must outlive the reader.
+  explicit RequestReader(Framing framing = Framing::grpc, Inflater* inflater = nullptr)
+      : framing_(framing), inflater_(inflater) {}
 
   // A message is valid during the call of `on_message`. After an error the call must end with it.
   api::Status feed(BytesView bytes, const api::RequestSizes& sizes, const OnMessage& on_message);
@@ -31,6 +33,7 @@ class RequestReader {
 
  private:
   Framing framing_;
+  Inflater* inflater_;
   MessageReader grpc_;
   api::JsonSplitter splitter_;
   Bytes json_;

@@ -48,7 +48,11 @@ Session::Call* Session::find(int32_t id) {
 
 Result<> Session::from_client(BytesView bytes, Instant now) {
   client_heard_ = now;
-  const ssize_t taken = give_input(http2_.get(), bytes);
+  inflater_.begin_read();
+  ssize_t taken = 0;
+  header_filter_.feed(bytes, [&](BytesView filtered) {
+    if (taken >= 0) taken = give_input(http2_.get(), filtered);
+  });
   if (taken >= 0) return {};
   is_broken_ = true;
   return fail(ErrorKind::corrupt, fmt::format("HTTP/2: {}", nghttp2_strerror(static_cast<int>(taken))));
@@ -67,6 +71,8 @@ void Session::on_header(std::string_view name, std::string_view value) {
                        value.starts_with("application/grpc+proto");
   } else if (name == "token" || (name == "authorization" && heading_.token.empty())) {
     heading_.token = value;
+  } else if (name == "grpc-encoding") {
+    heading_.is_gzip = value == "gzip";
   } else if (name == "grpc-timeout") {
     heading_.timeout = value;
   } else if (name == "hasleader" || name == "grpc-metadata-hasleader") {
@@ -85,6 +91,7 @@ void Session::on_frame(const nghttp2_frame& frame) {
 void Session::begin(int32_t id) {
   Call& call = calls_[id];
   if (!heading_.is_grpc) return begin_json(id, call);
+  if (heading_.is_gzip) call.requests = RequestReader(RequestReader::Framing::grpc, &inflater_);
   if (ending_) return finish(id, call, *ending_);
   if (!set_deadline(id, call)) return;
   if (heading_.path == kHealthCheck || heading_.path == kHealthWatch) {

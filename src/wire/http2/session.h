@@ -24,6 +24,7 @@
 #include "base/time.h"
 #include "wire/etcd/deadline.h"
 #include "wire/etcd/relay.h"
+#include "wire/http2/header_filter.h"
 #include "wire/http2/http2.h"
 #include "wire/http2/limits.h"
 #include "wire/http2/request_reader.h"
@@ -63,7 +64,9 @@ class Session {
   // Returns the part of that which only waits for the windows of single calls, and so holds up no other call.
   size_t stalled_bytes() const { return stalled_bytes_; }
   // Incomplete requests, and the streams that the server does not count: health calls, and calls that it has finished.
-  size_t partial_bytes() const { return partial_bytes_ + (calls_.size() - calls_at_server_) * kStreamBytes; }
+  size_t partial_bytes() const {
+    return partial_bytes_ + header_filter_.pending_bytes() + (calls_.size() - calls_at_server_) * kStreamBytes;
+  }
 
  private:
   static constexpr size_t kStreamBytes = 768;  // here and in libnghttp2
@@ -90,6 +93,7 @@ class Session {
     std::string token;
     std::optional<std::string> timeout;
     bool is_grpc = false;
+    bool is_gzip = false;
     bool has_origin = false;
     bool needs_leader = false;
   };
@@ -133,6 +137,8 @@ class Session {
   Call* find(int32_t id);
 
   const Limits limits_;
+  HeaderFilter header_filter_;
+  Inflater inflater_;
   std::unordered_map<int32_t, Call> calls_;  // by the number of their stream, which is their number at the server too
   size_t calls_at_server_ = 0;
   Heading heading_;

@@ -9,6 +9,9 @@ namespace {
 constexpr size_t kAnswerBytesMax = (1024 + 64) << 20;  // above the highest etcd.answer_bytes_max, below "HTTP"
 constexpr int32_t kConnectionWindowBytes = 16 << 20;
 constexpr uint64_t kResetsPerSecondMax = 100'000;
+// libnghttp2 closes a connection whose header block needs more than nine frames. Clients that honor this setting fail
+// only the call instead.
+constexpr uint32_t kHeaderListBytesMax = 144 << 10;
 
 Session& session_of(void* user_data) {
   return *static_cast<Session*>(user_data);
@@ -70,8 +73,10 @@ Session::Session(const Limits& limits, Instant now) : limits_(limits), frames_(k
   nghttp2_option_del(options);
   if (failed != 0) throw std::bad_alloc();
   http2_.reset(made);
-  const std::array<nghttp2_settings_entry, 2> settings = {
-      {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits.calls_max}, {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}}};
+  const std::array<nghttp2_settings_entry, 3> settings = {
+      {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits.calls_max},
+       {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1},
+       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, kHeaderListBytesMax}}};
   nghttp2_submit_settings(made, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
   nghttp2_session_set_local_window_size(made, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes);
   api::write_frame(api::kAcceptParts, &for_server_);
