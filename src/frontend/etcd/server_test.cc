@@ -178,6 +178,51 @@ TEST_F(EtcdServerTest, ALivenessProbeNeedsNeitherAQuorumNorFreeMemory) {
   EXPECT_THAT(answer("GET /health?exclude=NOSPACE&serializable=true HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 200"));
 }
 
+TEST_F(EtcdServerTest, ReadinessNeedsAQuorumButNoFreeMemory) {
+  const auto get = [&](std::string_view target) {
+    const Bytes all = answer(fmt::format("GET {} HTTP/1.1\r\n\r\n", target));
+    return all.substr(9, 4) + all.substr(all.find("\r\n\r\n") + 4);
+  };
+  world.state_bytes_max = 100;
+  EXPECT_EQ(get("/readyz"), "200 ok\n");
+  world.replica.set_serving(false);
+  EXPECT_THAT(get("/readyz"), StartsWith("503 [+]data_corruption ok\n"));
+  EXPECT_EQ(get("/readyz/linearizable_read"), "503 [-]linearizable_read failed: etcdserver: no leader\n\n");
+  for (const char* target :
+       {"/readyz?exclude=linearizable_read", "/readyz?serializable=true", "/readyz/serializable_read", "/livez"}) {
+    EXPECT_EQ(get(target), "200 ok\n") << target;
+  }
+}
+
+TEST_F(EtcdServerTest, KeepAlivesWaitForAMasterAndKeepTheirOrder) {
+  for (const int64_t lease : {1, 2, 3}) world.elsewhere(keys::GrantRequest{lease, 60});
+  world.replica.hold = true;
+  const uint64_t stream = client.call(Method::lease_keep_alive, api::LeaseId{1});
+  world.replica.set_serving(false);
+  client.send(stream, api::LeaseId{2});
+  world.replica.fail_held(0, state::Code::connection_loss);
+  world.replica.hold = false;
+  world.executor.advance(Duration::seconds(6));
+  EXPECT_TRUE(client.responses<api::LeaseResponse>(stream).empty());
+  world.replica.set_serving(true);
+  client.send(stream, api::LeaseId{3});
+  world.executor.advance(Duration::millis(100));
+  std::vector<int64_t> renewed;
+  for (const auto& response : client.responses<api::LeaseResponse>(stream)) renewed.push_back(response.id);
+  EXPECT_THAT(renewed, ElementsAre(1, 2, 3));
+  EXPECT_EQ(client.status(stream), "open");
+}
+
+TEST_F(EtcdServerTest, WaitingKeepAlivesAreLimitedInNumberAndTime) {
+  world.replica.set_serving(false);
+  const auto renew = [&] { return client.call(Method::lease_keep_alive, api::LeaseId{1}); };
+  const std::vector waiting{renew(), renew(), renew()};
+  EXPECT_EQ(client.status(renew()), "etcdserver: no leader");
+  EXPECT_EQ(client.status(waiting.back()), "open");
+  world.executor.advance(Duration::seconds(8));
+  for (const uint64_t call : waiting) EXPECT_EQ(client.status(call), "etcdserver: no leader");
+}
+
 TEST(EtcdLimits, RequestsAndTransactionsMayBeAsLargeAsConfigured) {
   World world{{.limits = {.request_sizes = {4 << 20}, .txn_operations_max = 200}}};
   Client client(world);

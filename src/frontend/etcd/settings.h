@@ -36,6 +36,7 @@ struct Settings {
   Limits limits;
   bool peers_use_tls = false;
   bool certificate_users = false;  // a client certificate logs its client in
+  bool keep_alive_needs_login = false;
 };
 
 }  // namespace conclave::frontend::etcd

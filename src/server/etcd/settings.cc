@@ -42,6 +42,9 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
       {"etcd.certificate_users", "", &s.options.certificate_users, "",
        "Log a client without a token in as the etcd user that the common name (CN) of its certificate names. This does "
        "not apply to clients of `conclave etcd grpc` or of a proxy."},
+      {"etcd.keep_alive_needs_login", "", &s.options.keep_alive_needs_login, "",
+       "Refuse lease keep-alives without a valid login while authentication is enabled. Clients must then log in again "
+       "after a refused keep-alive, which Patroni 4.0.7 and earlier do not do."},
       {"etcd.history_ms", "", &history.age_max, "ms",
        "Age at which the master compacts old versions of keys (0 means compaction by size only).", 0, 3650 * kDay},
       {"etcd.history_bytes", "", &history.bytes_max, "bytes",

@@ -14,10 +14,12 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from typing import Any
 
+import grpc
+
 from draw import Draw
 from harness.cases import expect, options, run_cases
 from harness.cell import wait_for
-from harness.etcd_sides import DEADLINE_S, Json, Side, as_json, both_sides, fields_of
+from harness.etcd_sides import DEADLINE_S, Json, Side, as_json, both_sides, fields_of, protobuf
 
 WAYS = ("json", "grpc")
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
@@ -259,6 +261,37 @@ def json_forms(pair: Pair) -> None:
     expect(pair.equal("an unknown path", lambda side: side.http("/v3/kv/nothing", b"{}")[0]) == 404, "404")
 
 
+def transport(pair: Pair) -> None:
+    """Compressed requests and large metadata are served, and do not disturb a watch on the same connection."""
+    def put(side: Side, value: bytes, **call_options: object) -> grpc.StatusCode:
+        call = side.channel.unary_unary("/etcdserverpb.KV/Put")
+        return call.future(protobuf("Put", {"key": b"t", "value": value}), DEADLINE_S, **call_options).code()
+
+    def ask(side: Side) -> list[object]:
+        with side.stream("watch", [{"create_request": {"key": b"t"}}], "grpc") as answers:
+            next(answers)
+            found: list[object] = [put(side, bytes(3 << 20), compression=grpc.Compression.Gzip)]
+            for call_options in ({"compression": grpc.Compression.Gzip}, {"metadata": [("trace", "x" * 100_000)]},
+                                 {"metadata": [(f"trace-{n}", "x" * 1000) for n in range(100)]}):
+                code = put(side, b"value" * 1000, **call_options)
+                expect(code == grpc.StatusCode.OK, f"{call_options!r:.60}: {code}")
+                found.append(comparable(next(answers)))
+            return found
+    pair.equal("gzip and metadata", ask)
+
+
+def probes(pair: Pair) -> None:
+    def get(side: Side, target: str) -> tuple[int, list[bytes]]:
+        status, body = side.http(target, b"", "GET")
+        return status, sorted(body.split(b"\n")) if status == 200 else []
+
+    # Early releases of etcd 3.5 lack the check non_learner.
+    for target in ("/readyz", "/readyz?verbose&exclude=non_learner", "/readyz/linearizable_read?verbose=1",
+                   "/readyz?verbose&exclude=non_learner&exclude=data_corruption&exclude=unknown", "/readyz/unknown",
+                   "/readyzz", "/livez", "/livez?verbose", "/livez/serializable_read", "/livez/linearizable_read"):
+        pair.equal(target, lambda side: get(side, target))
+
+
 def cluster(pair: Pair) -> None:
     own = "version dbSize leader raftIndex raftTerm raftAppliedIndex dbSizeInUse 2 3 4 5 6 7 9"
     pair.both_ways("maintenance/status", {}, own)
@@ -350,6 +383,8 @@ def users(pair: Pair) -> None:
         side.token = token
     pair.refused("kv/range", {"key": b"u/z"}, "invalid auth token")
     pair.log_in("root", "secret")
+    pair.call("auth/user/changepw", {"name": "root", "password": "another"})
+    pair.log_in("root", "another")
     pair.call("auth/disable", {})
     pair.log_in("", "")
     pair.both_ways("kv/range", EVERYTHING)
@@ -384,7 +419,7 @@ def differences(pair: Pair) -> None:
 
 
 def main() -> int:
-    plain = (watch_edges, limits, leases, locks, json_forms, cluster, users, differences)
+    plain = (watch_edges, limits, leases, locks, json_forms, transport, probes, cluster, users, differences)
     parser = options(["random", "watches", *(case.__name__ for case in plain)], __doc__)
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
     parser.add_argument("--requests", type=int, default=1500)

@@ -12,6 +12,8 @@ namespace conclave::frontend::etcd {
 namespace {
 
 constexpr size_t kSortedLeasesMax = 1000;  // the master sorts a list by expiry in one step
+constexpr Duration kRenewalRetryPause = Duration::millis(50);
+constexpr size_t kRenewalRetriesPerTurn = 256;
 
 bool is_about_no_lease(const Cell::Answer& answer) {
   return answer && answer->code == keys::Code::lease_not_found;
@@ -98,15 +100,53 @@ void LeaseCalls::revoke(const CallPtr& call, const api::LeaseId& request) {
 }
 
 void LeaseCalls::keep_alive(const CallPtr& call, const api::LeaseId& request) {
+  Renewal renewal{call, request.id, ++renewals_, cell_.context().clock.now() + cell_.settings().request_timeout};
+  const bool might_overtake = call->unanswered > 0 && !postponed_.empty();
   ++call->unanswered;
-  cell_.ask(encode(keys::Request{cell_.lasting_caller(*call), keys::RenewRequest{request.id}}),
-            [this, call, id = request.id](const Cell::Answer& answer) {
-              --call->unanswered;
-              const api::Status status = status_of(answer);
-              if (!status.ok() && !is_about_no_lease(answer)) return call->finish(status);
-              call->send(api::LeaseResponse{cell_.header(answer->revision), id, answer->ttl_seconds});
-              end_if_answered(*call);
-            });
+  might_overtake ? postpone(std::move(renewal)) : renew(std::move(renewal));
+}
+
+// The etcd version that a cell reports checks no login here, and clients such as Patroni rely on that.
+void LeaseCalls::renew(Renewal renewal) {
+  const keys::Caller caller =
+      cell_.settings().keep_alive_needs_login ? cell_.lasting_caller(*renewal.call) : keys::Caller::cell();
+  Bytes request = encode(keys::Request{caller, keys::RenewRequest{renewal.lease}});
+  cell_.ask(std::move(request), [this, renewal = std::move(renewal)](const Cell::Answer& answer) {
+    Call& call = *renewal.call;
+    const api::Status status = status_of(answer);
+    const bool lacks_master = !answer && status.code == api::StatusCode::unavailable;
+    if (lacks_master && !call.start().needs_leader) return postpone(renewal);
+    --call.unanswered;
+    if (!status.ok() && !is_about_no_lease(answer)) return call.finish(status);
+    call.send(api::LeaseResponse{cell_.header(answer->revision), renewal.lease, answer->ttl_seconds});
+    end_if_answered(call);
+  });
+}
+
+void LeaseCalls::postpone(Renewal renewal) {
+  if (postponed_.size() >= cell_.settings().limits.calls_max) return renewal.call->finish(api::Trouble::no_leader);
+  const uint64_t number = renewal.number;
+  postponed_.emplace(number, std::move(renewal));
+  retry_after(kRenewalRetryPause);
+}
+
+void LeaseCalls::retry_after(Duration pause) {
+  if (std::exchange(is_retry_scheduled_, true)) return;
+  cell_.context().executor.schedule(pause, alive_.guard([this] { retry_postponed(); }));
+}
+
+void LeaseCalls::retry_postponed() {
+  is_retry_scheduled_ = false;
+  const Context& context = cell_.context();
+  const bool is_removed = context.replica.status().outside;
+  for (size_t count = 0; !postponed_.empty(); ++count) {
+    if (count == kRenewalRetriesPerTurn) return retry_after(Duration::millis(1));
+    const bool gives_up = is_removed || context.clock.now() >= postponed_.begin()->second.deadline;
+    if (!gives_up && !context.replica.serving()) return retry_after(kRenewalRetryPause);
+    Renewal renewal = std::move(postponed_.extract(postponed_.begin()).mapped());
+    if (gives_up) renewal.call->finish(api::Trouble::no_leader);
+    if (renewal.call->is_open()) renew(std::move(renewal));
+  }
 }
 
 void LeaseCalls::end_if_answered(Call& call) {

@@ -2,6 +2,8 @@
 // only.
 #pragma once
 
+#include <map>
+
 #include "frontend/etcd/calls/long_answers.h"
 #include "frontend/etcd/core/cell.h"
 
@@ -13,7 +15,8 @@ class LeaseCalls {
 
   void grant(const CallPtr& call, const api::LeaseGrantRequest& request);
   void revoke(const CallPtr& call, const api::LeaseId& request);
-  // One request of the stream. A lease that is not there is no error: its response has no TTL.
+  // One request of the stream. A lease that is not there is no error: its response has no TTL. Many clients never
+  // reopen the stream, so the request waits for a master until the request timeout.
   void keep_alive(const CallPtr& call, const api::LeaseId& request);
   // Ends the stream if it has all its requests, and these their responses.
   static void end_if_answered(Call& call);
@@ -21,11 +24,26 @@ class LeaseCalls {
   void list(const CallPtr& call);
 
  private:
+  struct Renewal {
+    CallPtr call;
+    int64_t lease;
+    uint64_t number;
+    Instant deadline;
+  };
+
+  void renew(Renewal renewal);
+  void postpone(Renewal renewal);
+  void retry_after(Duration pause);
+  void retry_postponed();
   void reply_with_keys(const CallPtr& call, api::TimeToLiveResponse response);
   void list_by_id(const CallPtr& call);
 
   Cell& cell_;
   LongAnswers& long_answers_;
+  std::map<uint64_t, Renewal> postponed_;  // The key is the number, so they are in order of arrival.
+  uint64_t renewals_ = 0;
+  bool is_retry_scheduled_ = false;
+  Alive alive_;
 };
 
 }  // namespace conclave::frontend::etcd

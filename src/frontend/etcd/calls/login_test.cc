@@ -15,7 +15,8 @@ using ::testing::HasSubstr;
 
 class EtcdLoginTest : public ::testing::Test {
  protected:
-  EtcdLoginTest() {
+  explicit EtcdLoginTest(bool keep_alive_needs_login = false)
+      : world({.certificate_users = true, .keep_alive_needs_login = keep_alive_needs_login}) {
     root.call(Method::user_add, api::UserAddRequest{.name = "root", .options = api::UserOptions{.no_password = true}});
     root.call(Method::user_grant_role, api::GrantRoleRequest{"root", "root"});
     root.call(Method::user_add, api::UserAddRequest{.name = "ann", .password = "hers"});
@@ -36,7 +37,7 @@ class EtcdLoginTest : public ::testing::Test {
     return client.status(client.call(Method::put, put(key)));
   }
 
-  World world{{.certificate_users = true}};
+  World world;
   Client root{world, true, "CN=root,O=Example"};
   Client ann{world};
 };
@@ -66,7 +67,48 @@ TEST_F(EtcdLoginTest, ATokenExpiresOnlyWhenItIsNotUsed) {
   EXPECT_EQ(try_put(ann, "a"), "etcdserver: invalid auth token");
 }
 
-TEST_F(EtcdLoginTest, OpenStreamsSurviveANewPasswordButNotTheirUser) {
+TEST_F(EtcdLoginTest, TheOnlyAdministratorCanChangeItsPassword) {
+  EXPECT_EQ(root.status(root.call(Method::user_change_password, api::PasswordRequest{"root", "new", ""})), "");
+  EXPECT_EQ(ann.status(log_in(ann, "root", "new")), "");
+}
+
+TEST_F(EtcdLoginTest, OnlyKeepAlivesNeedNoValidToken) {
+  root.call(Method::lease_grant, api::LeaseGrantRequest{.ttl = 100, .id = 1});
+  log_in(ann, "ann", "hers");
+  world.clock.time = world.clock.time + Duration::seconds(3601);
+  Client anonymous(world);
+  for (Client* const client : {&ann, &anonymous}) {
+    EXPECT_EQ(client->responses<api::LeaseResponse>(client->call(Method::lease_keep_alive, api::LeaseId{1})).at(0).ttl,
+              100);
+    const char* const refusal = client == &ann ? "etcdserver: invalid auth token" : "etcdserver: user name is empty";
+    EXPECT_EQ(try_put(*client, "a"), refusal);
+    for (const Method method : {Method::lease_revoke, Method::lease_time_to_live}) {
+      EXPECT_EQ(client->status(client->call(method, api::LeaseId{1})), refusal);
+    }
+  }
+}
+
+TEST_F(EtcdLoginTest, EnablingAuthenticationEndsAWatchStreamThatTakesNoMoreRequests) {
+  root.call(Method::auth_disable, api::Empty{});
+  const api::WatchRequest request{api::WatchCreate{.key = "a"}};
+  const uint64_t open = ann.call(Method::watch, request), half_closed = ann.call(Method::watch, request);
+  ann.write({.kind = api::RelayFrame::Kind::end, .call = half_closed});
+  root.call(Method::auth_enable, api::Empty{});
+  for (const uint64_t call : {open, half_closed}) EXPECT_TRUE(ann.responses<api::WatchResponse>(call).at(1).canceled);
+  EXPECT_EQ(ann.status(open), "open");
+  EXPECT_EQ(ann.status(half_closed), "etcdserver: user name is empty");
+}
+
+class EtcdStrictLoginTest : public EtcdLoginTest {
+ protected:
+  EtcdStrictLoginTest() : EtcdLoginTest(/*keep_alive_needs_login=*/true) {}
+};
+
+TEST_F(EtcdStrictLoginTest, AKeepAliveNeedsALogin) {
+  EXPECT_EQ(ann.status(ann.call(Method::lease_keep_alive, api::LeaseId{1})), "etcdserver: user name is empty");
+}
+
+TEST_F(EtcdStrictLoginTest, OpenStreamsSurviveANewPasswordButNotTheirUser) {
   log_in(ann, "ann", "hers");
   ann.call(Method::lease_grant, api::LeaseGrantRequest{.ttl = 100, .id = 1});
   const uint64_t renewals = ann.call(Method::lease_keep_alive, api::LeaseId{1});

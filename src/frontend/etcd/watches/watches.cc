@@ -178,8 +178,12 @@ bool Watches::is_permitted(Watch& watch) {
   if (std::exchange(watch.users_changes, users_changes_) == users_changes_) return true;
   if (CONCLAVE_PLANT(watch_outlives_permission)) return true;
   const keys::Code code = check_right(cell_.lasting_caller(watch.call), watch.span);
-  if (code != keys::Code::ok) cancel(watch, {.header = cell_.header(), .cancel_reason = reason_of(code)});
-  return code == keys::Code::ok;
+  if (code == keys::Code::ok) return true;
+  Call& call = watch.call;
+  cancel(watch, {.header = cell_.header(), .cancel_reason = reason_of(code)});
+  // Such a stream can never deliver anything again. Patroni 4.0 ignores the cancellation, and would wait on it forever.
+  if (call.has_all_requests && streams_.at(&call).watches.empty()) call.finish(code);
+  return false;
 }
 
 // --- changes
