@@ -25,6 +25,7 @@ NEEDS = {
     "doctor": "root ip cc",
     "compare": "grpc.py",
     "etcd_import": "etcd",
+    "etcd_regression": "grpc.py",
     "etcdctl": "etcdctl",
     "cut_off": ZOOKEEPER,
     "grpc_timeout": "curl",

@@ -74,6 +74,7 @@ RUNS = {
     "engine": [Run(FULL, 60, only=tuple(f"{case} on Multi-Paxos" for case in ("shown", "flag", "journal", "peers"))),
                Run(ENGINES, 120)],
     "ensemble_kill": [Run(FULL, 150, f"--cycles 2 {SEED}")],
+    "etcd_regression": [Run(RELEASES, 400, SEED)],
     "etcdctl": [Run(QUICK, 150, threads=True, only=("put, get, del, txn, compaction", "watch and progress", "leases",
                                                     "watch and lock through kill -9")),
                 Run(FULL, 200, threads=True),
@@ -158,6 +159,7 @@ RUNS = {
                 Run(RELEASES, 200, only=("released",))],
     "words": [Run(FULL, 240),
               Run(LATENCY, 60, only=("a_follower_that_hangs_is_not_synced",))],
+    "zk_regression": [Run(RELEASES, 300, SEED)],
     "zoo_cfg": [Run(FULL, 100)],
     # Parts of ./dev test --long start the following programs without pytest (tools/dev/long.sh).
     "ensemble": [],
