@@ -37,7 +37,7 @@ class Server::Impl final : replica::ReplicaObserver {
 
   void stop() {
     listeners_.clear();
-    for (const auto& [number, connection] : connections_) connection->end(status_of(api::Trouble::stopped));
+    end_connections();
   }
 
   void reset_root_password(std::string hash, std::function<void(Result<>)> done) {
@@ -118,17 +118,25 @@ class Server::Impl final : replica::ReplicaObserver {
   // Many clients never open a watch again, so streams survive an outage unless they require a leader.
   void on_serving_changed(bool serving) override {
     if (serving) return note_readiness();
-    const bool is_removed = context_.replica.status().outside;
+    if (is_removed()) return end_connections();
     for (const auto& [number, connection] : connections_) {
-      connection->visit_calls([is_removed](Call& call) {
+      connection->visit_calls([](Call& call) {
         const bool waits = waits_for_others(call.method());
         if (call.start().needs_leader && has_many_responses(call.method()) && (waits || is_stream(call.method()))) {
           call.finish(api::Trouble::no_leader);
-        } else if (is_removed && waits) {
-          call.finish(api::Trouble::timed_out);  // clients resume after this error
         }
       });
     }
+  }
+
+  // A removed member of etcd exits. Kubernetes and Patroni rely on that: they leave an endpoint when its connections
+  // fail, but not when its calls do.
+  bool is_removed() const {
+    return !context_.replica.serving() && cell_.keyspace().is_open() && context_.replica.status().outside;
+  }
+
+  void end_connections() {
+    for (const auto& [number, connection] : connections_) connection->end(status_of(api::Trouble::stopped));
   }
 
   // A replica that finds no quorum after a restart must still report its status, and save a snapshot.
@@ -142,6 +150,7 @@ class Server::Impl final : replica::ReplicaObserver {
   bool is_on() const { return !settings_.listen.empty(); }
 
   void accept(std::unique_ptr<env::Stream> stream) {
+    if (is_removed()) return;
     const bool are_too_many = connections_.size() >= settings_.limits.connections_max;
     if (are_too_many || !cell_.buffers().has_room_for_connection()) {
       if (!std::exchange(told_of_connections_, true)) {

@@ -138,10 +138,9 @@ void LeaseCalls::retry_after(Duration pause) {
 void LeaseCalls::retry_postponed() {
   is_retry_scheduled_ = false;
   const Context& context = cell_.context();
-  const bool is_removed = context.replica.status().outside;
   for (size_t count = 0; !postponed_.empty(); ++count) {
     if (count == kRenewalRetriesPerTurn) return retry_after(Duration::millis(1));
-    const bool gives_up = is_removed || context.clock.now() >= postponed_.begin()->second.deadline;
+    const bool gives_up = context.clock.now() >= postponed_.begin()->second.deadline;
     if (!gives_up && !context.replica.serving()) return retry_after(kRenewalRetryPause);
     Renewal renewal = std::move(postponed_.extract(postponed_.begin()).mapped());
     if (gives_up) renewal.call->finish(api::Trouble::no_leader);

@@ -64,8 +64,7 @@ Watches::Stream::Stream(Watches& all, CallPtr its_call)
 // --- requests
 
 void Watches::on_request(const CallPtr& call, api::WatchRequest request) {
-  const replica::ReplicaPort& replica = cell_.context().replica;
-  if (!is_readable() || (!replica.serving() && replica.status().outside)) {
+  if (!is_readable()) {
     // Clients open the next stream at once, maybe here again.
     const api::Status status =
         call->start().needs_leader ? cell_.why_unavailable() : status_of(api::Trouble::timed_out);

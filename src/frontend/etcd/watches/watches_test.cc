@@ -289,15 +289,18 @@ TEST_F(WatchesTest, OnlyStreamsThatRequireALeaderEndWithoutAQuorum) {
   for (const uint64_t call : {plain, later}) EXPECT_THAT(told(call), ElementsAre("a2 @2"));
 }
 
-TEST_F(WatchesTest, ARemovedReplicaSendsItsWatchersAway) {
+TEST_F(WatchesTest, ARemovedReplicaClosesConnectionsUntilItIsAddedAgain) {
+  client.needs_leader = true;
   const uint64_t call = watch({.key = "a"});
   world.replica.waits_for = "it was removed";
   world.replica.set_serving(false);
-  EXPECT_EQ(client.status(call), "etcdserver: request timed out");
-  const uint64_t next = watch({.key = "a"});
+  EXPECT_EQ(client.status(call), status_of(api::Trouble::stopped).text);
+  EXPECT_TRUE(client.pipe->closed);
+  EXPECT_TRUE(world.network.connect({"10.0.0.9", 1})->closed);
   world.executor.advance(Duration::seconds(1));
-  EXPECT_EQ(client.status(next), "etcdserver: request timed out");
   EXPECT_EQ(world.server->figures().watches, 0U);
+  world.replica.waits_for.clear();
+  EXPECT_FALSE(world.network.connect({"10.0.0.9", 2})->closed);
 }
 
 TEST_F(WatchesTest, AnAutomaticCompactionCancelsOnlyWatchesThatMayHaveMissedSomething) {
