@@ -66,6 +66,8 @@ conclave_find(conclave_missing libedit-dev editline/readline.h EDIT_LIBRARY edit
 conclave_find(conclave_missing libmicrohttpd-dev microhttpd.h MICROHTTPD_LIBRARY microhttpd)
 conclave_find(conclave_missing libldns-dev ldns/ldns.h LDNS_LIBRARY ldns)
 conclave_find(conclave_missing libnghttp2-dev nghttp2/nghttp2.h NGHTTP2_LIBRARY nghttp2)
+conclave_find(conclave_missing libcrypt-dev crypt.h CRYPT_LIBRARY crypt)
+conclave_find(conclave_missing libyaml-dev yaml.h YAML_LIBRARY yaml)
 conclave_find(conclave_missing libcli11-dev CLI/CLI.hpp)
 conclave_find(conclave_missing libtomlplusplus-dev toml++/toml.h)
 conclave_find(conclave_missing nlohmann-json3-dev nlohmann/json.hpp)

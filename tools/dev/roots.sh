@@ -19,14 +19,16 @@ make_root() {
 # The libraries of the group `build` for arm64, unpacked but not installed (cmake/aarch64.cmake).
 arm64_libraries() {
   local libraries link
-  [[ -d $ROOTS/arm64 ]] && return 0
   libraries="$(group_lines build | awk '$1 ~ /-dev$|^valgrind$/ { printf "%s,", $1 }')libc6-dev,libstdc++6"
+  grep -qsxF "$libraries" "$ROOTS/arm64.packages" && [[ -d $ROOTS/arm64 ]] && return 0
+  as_root rm -rf "$ROOTS/arm64" "$ROOTS/arm64.packages" || return 1
   make_root arm64 "$CODENAME" --variant=extract --architectures=arm64 \
     --skip=check/qemu --include="$libraries" || return 1
   find "$ROOTS/arm64" -type l -lname '/*' | while read -r link; do
     as_root ln -sfnr "$ROOTS/arm64$(readlink "$link")" "$link" || return 1
   done || return 1
-  as_root find "$ROOTS/arm64" -type d -empty -delete  # qemu-user would open them instead of the machine's, such as /tmp
+  # qemu-user would open empty directories instead of the machine's, such as /tmp.
+  as_root find "$ROOTS/arm64" -type d -empty -delete && echo "$libraries" >"$ROOTS/arm64.packages"
 }
 
 # in_root NAME COMMAND...: as root, in that system, with this source tree at /src and a build directory of its own. The
