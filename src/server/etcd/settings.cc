@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "settings/ranges.h"
+#include "settings/spelling/scalars.h"
 #include "wire/http/server.h"
 
 namespace conclave::server {
@@ -33,8 +34,8 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
        "API has been enabled, Conclave releases without that API cannot read the cell's data.",
        0, kPortMax},
       {"etcd.address", "", &s.address, "host",
-       "Listen address of the etcd API (empty means every interface). Until authentication is enabled, anyone who "
-       "reaches this address can read and write all keys."},
+       "Listen address of the etcd API, or several separated by commas (empty means every interface). Until "
+       "authentication is enabled, anyone who reaches such an address can read and write all keys."},
       {"etcd.url", "", &s.options.url, "URL",
        "Client URL to advertise in the member list; if empty, the URL is built from `port` and either `address` or "
        "this member's host. If you run `conclave etcd grpc`, advertise that program's URL."},
@@ -95,8 +96,13 @@ void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Re
     return;
   }
   const auto port = static_cast<uint16_t>(s.port);
-  s.options.listen = {{.host = s.address, .port = port}};
-  if (tls_only && !s.tls && !http::is_loopback(s.address)) {
+  std::vector<std::string> hosts = settings::parse_list(s.address);
+  if (hosts.empty()) hosts = {s.address};
+  s.options.listen.clear();
+  for (const std::string& one : hosts) s.options.listen.push_back({.host = one, .port = port});
+  const auto remote = std::ranges::find_if_not(hosts, http::is_loopback);
+  const std::string& address = remote == hosts.end() ? hosts.front() : *remote;
+  if (tls_only && !s.tls && !http::is_loopback(address)) {
     report.warn("etcd.port", "the etcd API accepts connections without TLS even though tls.only is set: set etcd.tls");
   }
   std::string& url = s.options.url;
@@ -106,9 +112,9 @@ void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Re
       report.error("etcd.url", fmt::format("'{}' is not a URL of the form http://host:2379", url));
     return;
   }
-  const bool is_everywhere = s.address.empty() || s.address == "0.0.0.0" || s.address == "::";
-  url = fmt::format("{}://{}", s.tls ? "https" : "http", env::to_string({is_everywhere ? host : s.address, port}));
-  if (http::is_loopback(s.address) && !http::is_loopback(host)) {
+  const bool is_everywhere = address.empty() || address == "0.0.0.0" || address == "::";
+  url = fmt::format("{}://{}", s.tls ? "https" : "http", env::to_string({is_everywhere ? host : address, port}));
+  if (http::is_loopback(address) && !http::is_loopback(host)) {
     report.warn("etcd.port", fmt::format("the advertised etcd client URL {} is unreachable from other machines: set "
                                          "etcd.address, or etcd.url if you run `conclave etcd grpc`",
                                          url));
@@ -116,8 +122,10 @@ void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Re
 }
 
 Places places_of(const EtcdSettings& s) {
-  if (s.port == 0) return {};
-  return {{.setting = "etcd.port", .path = {}, .address = {.host = s.address, .port = static_cast<uint16_t>(s.port)}}};
+  Places places;
+  for (const env::Address& address : s.options.listen)
+    places.push_back({.setting = "etcd.port", .path = {}, .address = address});
+  return places;
 }
 
 }  // namespace conclave::server
