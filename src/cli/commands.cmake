@@ -56,7 +56,8 @@ conclave_command(migrate admin/migrate MAIN "move from Apache ZooKeeper to Concl
 conclave_command("migrate join" services/ensemble MAIN "run one server of a working ensemble of Apache ZooKeeper")
 
 set(group "Run services beside a cell")
-conclave_command(etcd admin/etcd PROGRAM "import the data of etcd, or relay the etcd v3 API")
+conclave_command(etcd admin/etcd PROGRAM "import the data or configuration of etcd, or relay the etcd v3 API")
+conclave_command("etcd convert" admin/etcd/convert PROGRAM "convert the configuration of an etcd member for a replica")
 conclave_command("etcd grpc" services/relay PROGRAM "relay the etcd v3 API of one replica, with separate TLS settings")
 conclave_command(gateway services/gateway APART "serve the lock service over gRPC" IF HAS_GATEWAY)
 conclave_command(proxy services/proxy PROGRAM "connect many lock clients to the master, with a cache")

@@ -1,0 +1,81 @@
+#include "admin/etcd/convert/convert.h"
+
+#include <filesystem>
+#include <fmt/format.h>
+#include <utility>
+
+#include "admin/etcd/convert/parts.h"
+#include "base/printing/printable.h"
+#include "server/configuration.h"
+
+namespace conclave::cli::etcd_convert {
+namespace {
+
+// etcd's directory is the way back, and tools such as `kubeadm reset` delete everything in it.
+void choose_directory(Conversion& c, std::string directory, const OwnMember& self) {
+  if (directory.empty()) {
+    directory =
+        self.place_on_host == 0 ? "/var/lib/conclave" : fmt::format("/var/lib/conclave-{}", self.place_on_host + 1);
+  }
+  const auto normal = [](const std::string& path) {
+    return std::filesystem::path(path + "/").lexically_normal().string();
+  };
+  for (const char* const name : {"data-dir", "wal-dir"}) {
+    if (c.peek(name).empty() || !normal(directory).starts_with(normal(c.peek(name)))) continue;
+    c.error(name, "the replica's data must be outside this directory: choose another one with --data-directory");
+  }
+  c.set_text("replica.data_directory", directory);
+  c.warn(
+      "data-dir",
+      fmt::format(
+          "the cell starts in {} without keys or users, and with authentication disabled: see `conclave etcd import`",
+          directory));
+}
+
+// Applies the server's own checks, except those of files and ports, which may belong to another machine.
+void check_result(const std::string& toml, const settings::FileReader& read, settings::Problems* problems) {
+  const std::string name = "the converted configuration";
+  settings::Problems found;
+  server::load_toml(
+      name, [&](const std::string& path) { return path == name ? Result<std::string>(toml) : read(path); }, &found);
+  for (const settings::Problem& problem : found.sorted()) problems->add({problem.severity, {}, problem.reason});
+}
+
+std::string toml_of(const Options& options, const settings::FileReader& read, settings::Problems* problems) {
+  GivenSettings given = read_sources(options.sources, read, problems);
+  if (problems->has_errors()) return {};
+  if (given.empty()) {
+    problems->error({},
+                    "no etcd setting was found: give --config-file, --env-file, ETCD_* variables, or flags after --. "
+                    "For etcd's defaults, add -- --name=default");
+    return {};
+  }
+  Conversion c(std::move(given), options.ignored, problems);
+  if (c.text("proxy", "off") != "off") c.error("proxy", "this is the configuration of a v2 proxy, not of a member");
+  const OwnMember self = convert_members(c, options.members);
+  choose_directory(c, options.data_directory, self);
+  convert_security(c, convert_listeners(c, self), self.peers_use_tls);
+  convert_tuning(c);
+  c.report_unused();
+  if (!problems->has_errors()) check_result(c.toml(), read, problems);
+  return c.toml();
+}
+
+}  // namespace
+
+Converted convert(const Options& options, const settings::FileReader& read) {
+  settings::Problems problems;
+  const std::string toml = toml_of(options, read, &problems);
+  Converted result;
+  for (const settings::Problem& problem : problems.sorted()) {
+    if (problems.has_errors() && problem.severity == settings::Problem::Severity::warning) continue;
+    result.lines.push_back(printable(to_string(problem)));
+  }
+  if (problems.has_errors()) return result;
+  result.toml = "# Written by `conclave etcd convert`.\n";
+  for (const std::string& line : result.lines) result.toml += fmt::format("# {}\n", line);
+  result.toml += toml;
+  return result;
+}
+
+}  // namespace conclave::cli::etcd_convert

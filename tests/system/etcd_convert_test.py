@@ -1,0 +1,84 @@
+#!/usr/bin/python3
+"""`conclave etcd convert`: each member converts its own configuration, and the results form one cell.
+
+    etcd_convert_test.py [--only NAME]
+"""
+import contextlib
+import json
+import pathlib
+import re
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+
+from harness.cases import expect, run_chosen
+from harness.cell import HOST, conclave_binary, free_ports
+from harness.certificates import Authority
+from harness.children import child
+from harness.keys_cell import DEADLINE_S, Api
+
+
+def convert(*arguments, code=0, stdout=subprocess.PIPE):
+    done = subprocess.run([str(conclave_binary()), "etcd", "convert", *map(str, arguments)], stdout=stdout,
+                          stderr=subprocess.PIPE, text=True, timeout=DEADLINE_S, check=False)
+    expect(done.returncode == code, f"{arguments}: exit code {done.returncode}\n{done.stderr}")
+    return done
+
+
+def arguments_for(form, settings, tls, file):
+    flat = settings | tls | {f"peer-{name}": value for name, value in tls.items()}
+    if form == "flags":
+        return ["--", *(f"--{name}={value}" for name, value in flat.items())]
+    if form == "variables":
+        file.write_text("".join(f'ETCD_{name.upper().replace("-", "_")}="{value}"\n' for name, value in flat.items()))
+        return ["--env-file", file]
+    file.write_text(json.dumps(settings | {"client-transport-security": tls, "peer-transport-security": tls}))
+    return ["--config-file", file]
+
+
+def listens(host, port):
+    with socket.socket() as probe:
+        return probe.connect_ex((host, port)) == 0
+
+
+def one_cell():
+    with contextlib.ExitStack() as stack:
+        directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        certificate, key = Authority(directory).sign("member")
+        tls = {"cert-file": certificate, "key-file": key, "trusted-ca-file": str(directory / "authority.pem")}
+        forms, ports = ("yaml", "flags", "variables"), free_ports(3)
+        members = [(form, f"https://{HOST}:{port}") for form, port in zip(forms, free_ports(3))]
+        for number, ((form, peer), port) in enumerate(zip(members, ports)):
+            settings = {"name": form, "log-level": "error", "listen-peer-urls": peer,
+                        "initial-cluster": ",".join(map("=".join, members[number:] + members[:number])),
+                        "listen-client-urls": f"https://127.0.0.2:{port},https://{HOST}:{port}",
+                        "advertise-client-urls": f"https://{HOST}:{port}"}
+            toml = convert("--data-directory", directory / form,
+                           *arguments_for(form, settings, tls, directory / "source")).stdout
+            config = directory / f"{form}.toml"
+            config.write_text(re.sub(r"port = 218\d\n", f"port = {free_ports(1)[0]}\n", toml))
+            command = [str(conclave_binary()), "server", "--config", str(config)]
+            server = stack.enter_context(subprocess.Popen(child(command)))
+            stack.callback(server.kill)
+
+        anonymous, certified = (ssl.create_default_context(cafile=tls["trusted-ca-file"]) for _ in range(2))
+        certified.load_cert_chain(certificate, key)
+        Api(ports[0], certified).put(b"key", b"value")
+        for port in ports:
+            expect(Api(port, certified).get(b"key") == b"value", f"port {port} belongs to another cell")
+            expect("code" in Api(port, anonymous).attempt("kv/range", key=b"key"), "a read without a certificate")
+            expect(listens("127.0.0.2", port) and not listens("127.0.0.3", port), "it listens on other addresses")
+
+
+def exit_codes():
+    expect(not convert("--", "--peer-cert-allowed-cn=etcd", code=2).stdout, "a refused conversion has a result")
+    convert("--ignore", "peer-cert-allowed-cn", "--", "--peer-cert-allowed-cn=etcd")
+    expect("larger than" in convert("--env-file", "/dev/zero", code=2).stderr, "the input has no bound")
+    with open("/dev/full", "wb") as full:
+        convert("--", "--name=a", code=1, stdout=full)
+
+
+if __name__ == "__main__":
+    sys.exit(run_chosen({case.__name__: case for case in (one_cell, exit_codes)}, __doc__))
