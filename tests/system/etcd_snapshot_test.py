@@ -130,6 +130,54 @@ def from_etcd():
         expect(copy.revision() == source.revision() + 1, f"revision {copy.revision()} after {source.revision()}")
 
 
+def passwords():
+    """Passwords get from etcd into a cell, and from the cell's snapshot into etcd and into another cell."""
+    known = {"root": "secret", "unicode": "пароль $x", "long": "0123456789" * 7 + "ab"}
+
+    def check(api):
+        api.call("auth/enable")
+        for name, password in known.items():
+            for wrong in (password[:-1], password[:71] + "\0x"):
+                expect("token" not in api.answer("auth/authenticate", name=name, password=wrong), f"{name}: {wrong!r}")
+            api.call("auth/authenticate", name=name, password=password)
+        for password in ("", "unused"):
+            expect("token" not in api.answer("auth/authenticate", name="none", password=password), "none logs in")
+
+    with both() as (source, cell), KeysCell(1) as other:
+        other.start()
+        for name, password in (known | {"present": "old"}).items():
+            source.add_user(name, password, name)
+        source.call("auth/user/add", name="none", options={"no_password": True})
+        source.answer("auth/user/changepw", name="none", password="unused")
+        file, copy = cell.directory / "snapshot.db", cell.api()
+        Etcdctl(source.url)(f"snapshot save {file}")
+        copy.call("auth/user/add", name="present", password="new")
+        said = cell.conclave("etcd", "import", "--from-file", file, "--to", copy.url)
+        expect("passwords of 3 of the 5 users" in said and "user present is not copied" in said, said)
+
+        costly = b"$2a$%d$" + b"a" * 53
+        copy.call("auth/user/add", name="slow", hashedPassword=costly % 14)
+        for bad in (costly % 15, (costly % 10)[:-1], b"secret"):
+            refusal = copy.answer("auth/user/changepw", name="root", hashedPassword=bad)
+            expect(refusal.get("code") == 3, f"{bad!r}: {refusal}")
+        accounts = copy.users_and_roles()
+        Etcdctl(copy.url)(f"snapshot save {file}")
+        check(copy)
+        expect("code" in copy.answer("auth/user/changepw", name="root", hashedPassword=costly % 10), "needs no login")
+
+        other.wait_open()
+        other.conclave("etcd", "import", "--from-file", file, "--to", other.api().url)
+        check(other.api())
+        other.api().log_in("present", "new")
+        process, etcd = restored(cell, file)
+        with process:
+            try:
+                expect(etcd.users_and_roles()[0] == accounts[0], f"etcd has {etcd.users_and_roles()}")
+                check(etcd)
+            finally:
+                process.kill()
+
+
 if __name__ == "__main__":
-    sys.exit(run_chosen({case.__name__: case for case in (into_etcd, without_quorum, large_values, from_etcd)},
-                        __doc__))
+    sys.exit(run_chosen({case.__name__: case for case in (into_etcd, without_quorum, large_values, from_etcd,
+                                                          passwords)}, __doc__))

@@ -29,6 +29,7 @@ WITH_SUPER = {"DigestAuthenticationProvider.superDigest": SUPER_DIGEST}
 AS_SUPER = ("--auth", f"digest:{SUPER}")
 SHORT_LOG = {"snapCount": 50, "conclave.storage.log_bytes_in_memory": MIB, "conclave.storage.segment_bytes": MIB,
              "conclave.storage.snapshot_share_percent": 0}
+BCRYPT_OF_SECRET = b"$2a$04$conclaveconclaveconcle847WVfL/eJppPO0CmB8FDNbxEQ3eu2."
 WITHOUT_KEYS = "c20c01e"
 
 
@@ -147,6 +148,8 @@ def backups() -> None:
         cell.start()
         cell.wait_open()
         fill(api)
+        api.call("auth/user/add", name="root", hashedPassword=BCRYPT_OF_SECRET)
+        api.call("auth/user/grant", user="root", role="root")
         earlier = state_of(api)
         cell.conclave("backup", "archive", folder / "archive", "--from", replica.data_dir)
         said = says(", 150 keys at", "backup", "save", folder / "early", "--from", replica.data_dir)
@@ -182,6 +185,8 @@ def backups() -> None:
             with api.watch(seen + 1) as messages:
                 expect(next(messages).get("compact_revision") == str(api.revision()), "an old watch goes on")
             seen = api.put(b"new")
+            api.call("auth/enable")
+            api.call("auth/authenticate", name="root", password="secret")
             cell.kill()
 
 

@@ -72,6 +72,7 @@ class Import {
   Census of_source_;
   Census of_cell_;  // before the import
   UsersAndRoles users_;
+  size_t passwords_ = 0;  // that were copied
   int64_t revision_ = 0;  // of the copy
   bool has_written_ = false;
   std::vector<uint64_t> digests_;  // of the copied keys, in their order
@@ -136,6 +137,7 @@ Outcome<> Import::look_at_source() {
   }
   if (!users) return std::unexpected(users.error());
   users_ = *std::move(users);
+  for (const std::string& line : users_.warnings) print_error("warning: {}\n", line);
   return {};
 }
 
@@ -297,9 +299,10 @@ Outcome<> Import::finish() {
 }
 
 Outcome<> Import::copy_users() {
-  const auto differences = add_users(cell_, users_);
-  if (!differences) return std::unexpected(differences.error());
-  for (const std::string& line : *differences) print_text(stderr, fmt::format("warning: {}\n", line));
+  const auto added = add_users(cell_, users_);
+  if (!added) return std::unexpected(added.error());
+  passwords_ = added->passwords;
+  for (const std::string& line : added->warnings) print_error("warning: {}\n", line);
   return {};
 }
 
@@ -405,10 +408,14 @@ void Import::report() const {
     say("all leases restart with their full TTL; the first expires in {} s unless its client renews it",
         shortest->second);
   }
-  if (!users_.users.empty()) {
-    say("passwords cannot be copied: set them with `etcdctl user passwd`, starting with root. The import does not "
-        "enable authentication: until `etcdctl auth enable`, any client may read and write all keys");
+  if (users_.users.empty()) return;
+  if (source_.is_file()) {
+    say("copied the passwords of {} of the {} users{}", passwords_, users_.users.size(),
+        passwords_ == users_.users.size() ? "" : "; `etcdctl user passwd` sets the others");
+  } else {
+    say("only an import from a snapshot copies passwords: set them with `etcdctl user passwd`, starting with root");
   }
+  say("the import does not enable authentication: until `etcdctl auth enable`, any client may read and write all keys");
 }
 
 }  // namespace

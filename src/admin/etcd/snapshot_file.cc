@@ -67,11 +67,16 @@ Result<> SnapshotFile::load() {
     if (key.ends_with("CompactRev")) revision_ = std::max(revision_, bolt::revision_in(value).value_or(0));
     return {};
   };
+  const auto take_user = [this](const api::StoredUser& user) {
+    users_[user.name] = user.roles;
+    // etcd 3.4 stores a new password even for a user with this option, but never accepts it.
+    const bool has_no_password = user.password_hash.empty() || (user.options && user.options->no_password);
+    if (!has_no_password) password_hashes_[user.name] = user.password_hash;
+  };
   for (const Result<bool>& read :
        {reader->read_bucket("meta", take_compaction),
         read_records<api::StoredLease>(*reader, "lease", [this](auto lease) { ttls_[lease.id] = lease.ttl; }),
-        read_records<api::StoredUser>(*reader, "authUsers",
-                                      [this](const auto& user) { users_[user.name] = user.roles; }),
+        read_records<api::StoredUser>(*reader, "authUsers", take_user),
         read_records<api::StoredRole>(*reader, "authRoles",
                                       [this](const auto& role) { roles_[role.name] = role.permissions; })}) {
     if (!read) return std::unexpected(read.error());

@@ -25,6 +25,8 @@ class SnapshotFile {
   Bytes answer(api::Method method, BytesView request) const;
   // A copy of etcd's database file has none.
   bool has_checksum() const { return has_checksum_; }
+  // By user name. Users who cannot log in with a password are absent.
+  const std::map<std::string, std::string>& password_hashes() const { return password_hashes_; }
 
  private:
   explicit SnapshotFile(BytesView mapped) : mapped_(mapped) {}
@@ -39,6 +41,7 @@ class SnapshotFile {
   std::map<Bytes, BytesView> keys_;  // with the record of their newest version
   std::map<int64_t, int64_t> ttls_;
   std::map<std::string, std::vector<std::string>> users_;
+  std::map<std::string, std::string> password_hashes_;
   std::map<std::string, std::vector<keys::Permission>> roles_;
 };
 

@@ -55,6 +55,8 @@ class Store {
   Outcome<> identify();
   bool is_cell() const { return is_cell_; }
   bool is_file() const { return !options_.file.empty(); }
+  // REQUIRES: is_file(), and identify() has succeeded.
+  const SnapshotFile& file() const { return *file_; }
   const std::string& version() const { return version_; }
   // Logs in, and checks that all servers are of one cluster. REQUIRES: identify() has succeeded.
   Outcome<> open();

@@ -4,6 +4,10 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "base/codec/base64.h"
+#include "base/printing/printable.h"
+#include "security/login/password_hash.h"
+
 namespace conclave::cli::etcd_import {
 namespace {
 
@@ -28,6 +32,36 @@ Outcome<> add_role(Store& cell, const std::string& role, const std::vector<keys:
   return added;
 }
 
+std::string password_not_copied(const std::string& user, std::string_view why) {
+  return fmt::format("the password of user {} is not copied: {}", printable(user), why);
+}
+
+void read_password_hashes(const SnapshotFile& file, UsersAndRoles* all) {
+  for (const auto& [user, hash] : file.password_hashes()) {
+    if (const auto parsed = login::PasswordHash::parse(hash)) {
+      all->password_hashes[user] = hash;
+    } else {
+      all->warnings.push_back(password_not_copied(user, parsed.error().message));
+    }
+  }
+}
+
+Outcome<> add_with_password(Store& cell, const std::string& user, const std::string& hash, AddedUsers* result) {
+  const auto added = cell.ask<api::HeaderResponse>(
+      Method::user_add, api::UserAddRequest{.name = user, .hashed_password = base64_encode(hash)});
+  if (added) {
+    ++result->passwords;
+  } else if (added.error().status == api::status_of(Code::user_exists)) {
+    result->warnings.push_back(password_not_copied(user, "the user already exists in the cell"));
+  } else if (added.error().status.code == api::StatusCode::unimplemented) {
+    result->warnings.push_back(password_not_copied(user, "the replica runs an older release"));
+  } else {
+    return std::unexpected(added.error());
+  }
+  return {};
+}
+
+// Creates the user without a password, unless it exists, and grants the roles.
 Outcome<> add_user(Store& cell, const std::string& user, const std::vector<std::string>& roles) {
   const api::UserAddRequest request{.name = user, .options = api::UserOptions{.no_password = true}};
   Outcome<> added = change(cell, Method::user_add, request, Code::user_exists);
@@ -66,10 +100,15 @@ Outcome<UsersAndRoles> read_users(Store& store) {
     if (!got) return std::unexpected(got.error());
     all.users[user] = std::move(got->roles);
   }
+  if (store.is_file()) read_password_hashes(store.file(), &all);
   return all;
 }
 
-Outcome<std::vector<std::string>> add_users(Store& cell, const UsersAndRoles& wanted) {
+Outcome<AddedUsers> add_users(Store& cell, const UsersAndRoles& wanted) {
+  AddedUsers result;
+  for (const auto& [user, hash] : wanted.password_hashes) {
+    if (auto added = add_with_password(cell, user, hash, &result); !added) return std::unexpected(added.error());
+  }
   for (const auto& [role, permissions] : wanted.roles) {
     if (auto added = add_role(cell, role, permissions); !added) return std::unexpected(added.error());
   }
@@ -78,10 +117,9 @@ Outcome<std::vector<std::string>> add_users(Store& cell, const UsersAndRoles& wa
   }
   const auto found = read_users(cell);
   if (!found) return std::unexpected(found.error());
-  std::vector<std::string> differences;
-  compare(wanted.roles, found->roles, "role", "permissions", &differences);
-  compare(wanted.users, found->users, "user", "roles", &differences);
-  return differences;
+  compare(wanted.roles, found->roles, "role", "permissions", &result.warnings);
+  compare(wanted.users, found->users, "user", "roles", &result.warnings);
+  return result;
 }
 
 }  // namespace conclave::cli::etcd_import

@@ -1,4 +1,4 @@
-// Copies users and roles. The API does not give out passwords.
+// Copies users and roles. Only a snapshot has password hashes; the API does not give them out.
 #pragma once
 
 #include <map>
@@ -12,12 +12,19 @@ namespace conclave::cli::etcd_import {
 struct UsersAndRoles {
   std::map<std::string, std::vector<keys::Permission>> roles;
   std::map<std::string, std::vector<std::string>> users;  // with their roles
+  std::map<std::string, std::string> password_hashes;
+  std::vector<std::string> warnings;  // one for each hash that a cell would refuse
+};
+
+struct AddedUsers {
+  size_t passwords = 0;
+  std::vector<std::string> warnings;
 };
 
 Outcome<UsersAndRoles> read_users(Store& store);
 
-// Only adds: a user or role that the cell has keeps its password, roles and permissions. Returns a line for each that
+// Only adds: a user or role that the cell has keeps its password, roles and permissions. Warns of each that
 // differs from the source afterwards.
-Outcome<std::vector<std::string>> add_users(Store& cell, const UsersAndRoles& wanted);
+Outcome<AddedUsers> add_users(Store& cell, const UsersAndRoles& wanted);
 
 }  // namespace conclave::cli::etcd_import

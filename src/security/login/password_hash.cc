@@ -8,6 +8,7 @@
 #include "base/codec/base64.h"
 #include "base/codec/text.h"
 #include "base/crypto/secret.h"
+#include "security/login/bcrypt.h"
 
 namespace conclave::login {
 namespace {
@@ -76,7 +77,13 @@ Result<PasswordHash> PasswordHash::make(BytesView password, Bytes salt, const Co
 
 Result<PasswordHash> PasswordHash::parse(std::string_view text) {
   const auto wrong = [](std::string_view what) { return fail(ErrorKind::invalid_argument, std::string(what)); };
-  if (!text.starts_with(kBegin)) return wrong("expected a password hash that begins with $scrypt$");
+  if (const auto cost = bcrypt_cost(text)) {
+    if (*cost <= kBcryptCostMax) return PasswordHash(text);
+    return wrong(
+        fmt::format("the password hash would take too long to check: its bcrypt cost is {}, and the limit is {}", *cost,
+                    kBcryptCostMax));
+  }
+  if (!text.starts_with(kBegin)) return wrong("expected a password hash that begins with $scrypt$, or a bcrypt hash");
   text.remove_prefix(kBegin.size());
   std::string_view costs = take_until('$', &text);
   Cost cost;
@@ -95,11 +102,13 @@ Result<PasswordHash> PasswordHash::parse(std::string_view text) {
 }
 
 std::string PasswordHash::text() const {
+  if (!bcrypt_.empty()) return bcrypt_;
   return fmt::format("{}ln={},r={},p={}${}${}", kBegin, cost_.log_n, cost_.r, cost_.p, without_padding(salt_),
                      without_padding(key_));
 }
 
 bool PasswordHash::fits(BytesView password) const {
+  if (!bcrypt_.empty()) return bcrypt_matches(bcrypt_, password);
   return same_secret(derive(password, salt_, cost_, key_.size()), key_);
 }
 

@@ -2,6 +2,8 @@
 // form is the usual one of other programs: base64 without padding.
 //
 //   $scrypt$ln=14,r=8,p=5$SALT$HASH
+//
+// A bcrypt hash (bcrypt.h) can be parsed and checked too.
 #pragma once
 
 #include <cstdint>
@@ -39,9 +41,11 @@ class PasswordHash {
 
  private:
   PasswordHash(const Cost& cost, Bytes salt, Bytes key) : cost_(cost), salt_(std::move(salt)), key_(std::move(key)) {}
+  explicit PasswordHash(std::string_view bcrypt) : bcrypt_(bcrypt) {}
 
   Cost cost_;
   Bytes salt_, key_;
+  std::string bcrypt_;  // If this is not empty, it is the whole hash.
 };
 
 }  // namespace conclave::login

@@ -268,7 +268,9 @@ struct StoredLease {
 };
 struct StoredUser {
   std::string name;
+  std::string password_hash;
   std::vector<std::string> roles;
+  std::optional<UserOptions> options;
 };
 struct StoredRole {
   std::string name;

@@ -208,7 +208,9 @@ void fields(LeaderRequest& m, auto& f) { f(1, "name", m.name); }
 void fields(LeaderResponse& m, auto& f) { f(1, "header", m.header); f(2, "kv", m.kv); }
 
 void fields(StoredLease& m, auto& f) { f(1, "ID", m.id); f(2, "TTL", m.ttl); }
-void fields(StoredUser& m, auto& f) { f(1, "name", m.name); f(3, "roles", m.roles); }
+void fields(StoredUser& m, auto& f) {
+  f(1, "name", m.name); f(2, "password", m.password_hash); f(3, "roles", m.roles); f(4, "options", m.options);
+}
 void fields(StoredRole& m, auto& f) { f(1, "name", m.name); f(2, "keyPermission", m.permissions); }
 // clang-format on
 

@@ -5,18 +5,13 @@
 #include <utility>
 
 #include "base/checksum.h"
+#include "base/codec/base64.h"
 #include "frontend/etcd/core/tokens.h"
 
 namespace conclave::frontend::etcd {
 namespace {
 
 using Kind = keys::UsersChange::Kind;
-
-api::Status no_hashes() {
-  return {
-      api::StatusCode::unimplemented,
-      "conclave: hashed passwords are not supported: send the password itself, and the server hashes it with scrypt"};
-}
 
 api::Status nobody_could_log_in() {
   return {api::StatusCode::failed_precondition,
@@ -100,12 +95,16 @@ void AuthCalls::lock_root_password_and_enable(const CallPtr& call) {
 void AuthCalls::add_user(const CallPtr& call, api::UserAddRequest request) {
   keys::UsersChange added{.kind = Kind::add_user, .user = std::move(request.name)};
   if (request.options && request.options->no_password) return change(call, std::move(added));
-  if (!request.hashed_password.empty()) return call->finish(no_hashes());
+  if (request.password.empty() && !request.hashed_password.empty())
+    return change_with_hash(call, std::move(added), request.hashed_password);
   change_with_password(call, std::move(added), std::move(request.password));
 }
 
 void AuthCalls::change_password(const CallPtr& call, api::PasswordRequest request) {
-  if (!request.hashed_password.empty()) return call->finish(no_hashes());
+  if (request.password.empty() && !request.hashed_password.empty()) {
+    return change_with_hash(call, {.kind = Kind::change_password, .user = std::move(request.name)},
+                            request.hashed_password);
+  }
   change_with_password(call, {.kind = Kind::change_password, .user = std::move(request.name)},
                        std::move(request.password));
 }
@@ -141,6 +140,18 @@ void AuthCalls::hash_and_change(const CallPtr& call, keys::UsersChange change, s
         change.password = **hash;
         if (call->is_open()) this->change(call, std::move(change));
       }));
+}
+
+void AuthCalls::change_with_hash(const CallPtr& call, keys::UsersChange change, std::string_view base64) {
+  constexpr size_t kEncodedBytesMax = 512;
+  const auto hash =
+      login::PasswordHash::parse(base64.size() > kEncodedBytesMax ? Bytes() : base64_decode(base64).value_or(Bytes()));
+  if (!hash) {
+    return call->finish(
+        {api::StatusCode::invalid_argument, "conclave: hashedPassword (Base64): " + hash.error().message});
+  }
+  change.password = hash->text();
+  this->change(call, std::move(change));
 }
 
 // --- reads

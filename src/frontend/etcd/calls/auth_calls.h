@@ -26,6 +26,7 @@ class AuthCalls {
   void lock_root_password_and_enable(const CallPtr& call);
   void change_with_password(const CallPtr& call, keys::UsersChange change, std::string password);
   void hash_and_change(const CallPtr& call, keys::UsersChange change, std::string password);
+  void change_with_hash(const CallPtr& call, keys::UsersChange change, std::string_view base64);
   void send_user(Call& call, const std::string& name) const;
   void send_role(Call& call, const std::string& name) const;
   void send_names(Call& call) const;

@@ -15,6 +15,14 @@
 namespace conclave::frontend::etcd {
 namespace {
 
+api::StoredRole stored_form(const std::string& name, const keys::Users::Role& role) {
+  return {name, role};
+}
+
+api::StoredUser stored_form(const std::string& name, const keys::Users::User& user) {
+  return {name, user.password, {user.roles.begin(), user.roles.end()}, api::UserOptions()};
+}
+
 // The file is written twice from the same moment of the keyspace: first to learn its head, then to send it.
 class SnapshotFile {
  public:
@@ -29,23 +37,33 @@ class SnapshotFile {
 
   keys::Pin pin() const { return keyspace_.pin(first_change_); }
   size_t scratch_bytes() const { return keys_.scratch_bytes() + lease_count_ * sizeof(keys::GrantRequest); }
-  size_t bytes() const { return (64 << 10) + (walk_ ? walk_->bytes() : 0); }
+  size_t bytes() const { return (64 << 10) + accounts_.bytes + (walk_ ? walk_->bytes() : 0); }
 
   // Each returns true when it is complete.
   bool prepare(Budget& budget);
   bool send_next(Call& call, Budget& budget);
 
  private:
-  enum class Stage : uint8_t { keys, deletions, leases };
+  enum class Stage : uint8_t { roles, users, keys, deletions, leases };
   struct Pass {
     bolt::Writer writer;
-    Stage stage = Stage::keys;
+    Stage stage = Stage::roles;
     int64_t revision = 0;  // of the last record
     int64_t place = 0;
-    uint64_t next = 0;  // of the changes, or of the leases
+    uint64_t next = 0;  // of the changes, leases, roles or users
+  };
+  using Records = std::deque<std::pair<std::string, Bytes>>;
+  struct Accounts {
+    uint64_t revision = 0;
+    Records roles = {}, users = {};
+    size_t bytes = 0;
+    bool are_complete = false;
   };
 
   bool collect_leases(Budget& budget);
+  bool collect_accounts(Budget& budget);
+  bool write_records(const Records& records, Budget& budget);
+  void end_bucket(std::string_view name, Stage next);
   bool write(Budget& budget);
   void add_version(const keys::Entry& entry, Budget& budget);
   void end_file();
@@ -63,6 +81,7 @@ class SnapshotFile {
   bool are_sorted_ = false;
   std::optional<keys::LeaseWalk> walk_;
   std::array<std::deque<keys::GrantRequest>, 2> leases_;  // as bytes, negative IDs sort after the others
+  Accounts accounts_;
   Pass pass_;
   Bytes head_;  // until it is sent
   uint64_t left_ = 0;
@@ -71,7 +90,7 @@ class SnapshotFile {
 
 bool SnapshotFile::prepare(Budget& budget) {
   size_t looked_at = 0;
-  if (!collect_leases(budget)) return false;
+  if (!collect_accounts(budget) || !collect_leases(budget)) return false;
   if (are_sorted_ = are_sorted_ || keys_.prepare(budget, &looked_at); !are_sorted_) return false;
   if (!write(budget)) return pass_.writer.take(), false;
   head_ = pass_.writer.finish();
@@ -92,6 +111,25 @@ bool SnapshotFile::collect_leases(Budget& budget) {
   return !walk_;
 }
 
+// Users and roles have no old versions, so the copy starts again if they change between two turns.
+bool SnapshotFile::collect_accounts(Budget& budget) {
+  if (accounts_.are_complete) return true;
+  const keys::Users& users = keyspace_.users();
+  if (accounts_.revision != users.revision()) accounts_ = {.revision = users.revision()};
+  const auto collect = [&](const auto& named, Records& records) {
+    for (auto at = records.empty() ? named.begin() : named.upper_bound(records.back().first); at != named.end(); ++at) {
+      if (budget.is_spent()) return false;
+      Bytes& value = records.emplace_back(at->first, Bytes()).second;
+      api::write_protobuf(stored_form(at->first, at->second), &value);
+      accounts_.bytes += sizeof(Records::value_type) + at->first.size() + value.capacity();
+      budget.spend(cost::kUpdate + 2 * value.size() * cost::kByte);
+    }
+    return true;
+  };
+  accounts_.are_complete = collect(users.roles(), accounts_.roles) && collect(users.users(), accounts_.users);
+  return accounts_.are_complete;
+}
+
 bool SnapshotFile::send_next(Call& call, Budget& budget) {
   const bool is_last = write(budget);
   if (is_last) pass_.writer.finish();
@@ -105,6 +143,14 @@ bool SnapshotFile::send_next(Call& call, Budget& budget) {
 
 // The last revision is the compacted one, from which a watch may still start. So its deletions belong in the file.
 bool SnapshotFile::write(Budget& budget) {
+  if (pass_.stage == Stage::roles) {
+    if (!write_records(accounts_.roles, budget)) return false;
+    end_bucket("authRoles", Stage::users);
+  }
+  if (pass_.stage == Stage::users) {
+    if (!write_records(accounts_.users, budget)) return false;
+    end_bucket("authUsers", Stage::keys);
+  }
   if (pass_.stage == Stage::keys) {
     if (!keys_.read(budget, [&](const keys::Entry& entry) { add_version(entry, budget); })) return false;
     pass_.stage = Stage::deletions;
@@ -117,9 +163,7 @@ bool SnapshotFile::write(Budget& budget) {
       const bool is_gone = change.is_deletion() && change.key->at({.revision = revision_}) == nullptr;
       if (is_gone) add_version(change.entry(), budget);
     }
-    pass_.writer.end_bucket("key");
-    pass_.stage = Stage::leases;
-    pass_.next = 0;
+    end_bucket("key", Stage::leases);
   }
   for (const size_t positive = leases_[0].size(); pass_.next < positive + leases_[1].size(); ++pass_.next) {
     if (budget.is_spent()) return false;
@@ -131,6 +175,22 @@ bool SnapshotFile::write(Budget& budget) {
     budget.spend(2 * cost::kItem);
   }
   end_file();
+  return true;
+}
+
+void SnapshotFile::end_bucket(std::string_view name, Stage next) {
+  pass_.writer.end_bucket(name);
+  pass_.stage = next;
+  pass_.next = 0;
+}
+
+bool SnapshotFile::write_records(const Records& records, Budget& budget) {
+  for (; pass_.next < records.size(); ++pass_.next) {
+    if (budget.is_spent()) return false;
+    const auto& [name, value] = records[pass_.next];
+    pass_.writer.add(name, value);
+    budget.spend(cost::kUpdate + 2 * value.size() * cost::kByte);
+  }
   return true;
 }
 
