@@ -81,6 +81,7 @@ struct Options {
   Duration forward_retry = Duration::millis(1000);  // forwarded and unanswered for this long: sent again
   Duration serving_grace = Duration::seconds(2);    // without a master for this long: clients are told
   Duration slow_sync = Duration::millis(1000);
+  std::function<void(Duration)> on_sync = nullptr;  // is called with the duration of each sync of the journal
   // Newcomers without progress for this long: the change of members is given up.
   Duration newcomer_patience = Duration::seconds(60);
   // A master hands over to a voter of a higher rank that has been in step for this long (ranks.h).

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "process/metrics.h"
 
 namespace conclave::server {
 
@@ -47,6 +48,8 @@ class Part {
   virtual void abandon(bool started) { static_cast<void>(started); }
 
   virtual std::vector<PartFigures> figures() const { return {}; }
+  // Returns the metrics that mntr and the console do not need, with their full names.
+  virtual std::vector<process::Metric> exported_metrics() const { return {}; }
 };
 
 }  // namespace conclave::server

@@ -149,8 +149,9 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
   auto& page = add<PagePart>(c.http, page_head(c), keys_open, world, replica, clients, locks, login, registry);
   add<KeysPagePart>(page);
   add<CellPart>(c.cell, world, replica, all_figures, clients, past, page, diagnose);
-  auto& http = add<HttpPart>(c.http, c.tls, world, replica, clients, tls, all_figures,
-                             [&page](const HttpRequest& request) { return page.answer(request); });
+  auto& http = add<HttpPart>(
+      c.http, c.tls, world, replica, clients, tls, all_figures, [this] { return exported_metrics(); },
+      [&page](const HttpRequest& request) { return page.answer(request); });
   auto& etcd = add<EtcdPart>(
       c.etcd, c.replica.data_directory, tree_bytes_max, [&http] { return http.metrics(); }, tenants, world, replica,
       audit, tls);
@@ -180,6 +181,12 @@ std::vector<PartFigures> Parts::figures() const {
     for (PartFigures& some : part->figures()) figures.push_back(std::move(some));
   }
   return figures;
+}
+
+std::vector<process::Metric> Parts::exported_metrics() const {
+  std::vector<process::Metric> all;
+  for (const auto& part : parts_) std::ranges::move(part->exported_metrics(), std::back_inserter(all));
+  return all;
 }
 
 }  // namespace conclave::server

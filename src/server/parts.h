@@ -43,6 +43,7 @@ class Parts {
     return added;
   }
   std::vector<PartFigures> figures() const;
+  std::vector<process::Metric> exported_metrics() const;
 
   std::vector<std::unique_ptr<Part>> parts_;
   std::function<OpenPorts()> open_ports_;

@@ -11,7 +11,7 @@ namespace conclave::frontend::chubby {
 constexpr size_t kEventsQueuedMax = 100'000;
 
 Master::Master(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica,
-               const Settings& settings, Unsettled& unsettled, Epoch epoch, Task on_ready)
+               const Settings& settings, Unsettled& unsettled, metrics::CallTable& counts, Epoch epoch, Task on_ready)
     : clock_(clock),
       replica_(replica),
       tenants_(settings.tenants.get()),
@@ -28,7 +28,7 @@ Master::Master(const env::Clock& clock, env::Executor& executor, replica::Replic
       proxies_(replica, sessions_, lease_barrier_, gate_),
       events_(executor, handles_, leases_, kEventsQueuedMax),
       reaper_(executor, replica, handles_, steps_, epoch, settings.unopened_grace),
-      replies_(clock, sessions_, settings.limits, settings.audit_log),
+      replies_(clock, sessions_, settings.limits, counts, settings.audit_log),
       listings_(executor, replies_),
       requests_(replica, sessions_, read_barrier_, replies_, unsettled, epoch),
       calls_(Parts{.clock_ = clock,

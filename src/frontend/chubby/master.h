@@ -42,9 +42,10 @@ struct MasterFigures {
 
 class Master {
  public:
-  // `unsettled` is that of all masterships of this replica. `on_ready` is called once, when ready() becomes true.
+  // `unsettled` and `counts` span all masterships of this replica. `on_ready` is called once, when ready() becomes
+  // true.
   Master(const env::Clock& clock, env::Executor& executor, replica::ReplicaPort& replica, const Settings& settings,
-         Unsettled& unsettled, Epoch epoch, Task on_ready);
+         Unsettled& unsettled, metrics::CallTable& counts, Epoch epoch, Task on_ready);
   Master(const Master&) = delete;
   Master& operator=(const Master&) = delete;
 

@@ -150,7 +150,7 @@ void Server::on_mastership(std::optional<Epoch> epoch) {
   ++term_;
   members_.invalidate();
   if (epoch) {
-    master_ = std::make_unique<Master>(clock_, executor_, replica_, settings_, unsettled_, *epoch,
+    master_ = std::make_unique<Master>(clock_, executor_, replica_, settings_, unsettled_, calls_, *epoch,
                                        [this] { upkeep_.wake(); });
   }
   proxy_links_.finish_all();

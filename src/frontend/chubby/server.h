@@ -53,6 +53,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   bool admit(const state::Transaction& txn, uint64_t ticket) override;
 
   ServerFigures figures() const;
+  const metrics::CallTable& calls() const { return calls_; }
   // Null: this replica is not the master.
   const Master* master() const { return master_.get(); }
   // Where the client of a session is connected here; empty: nowhere.
@@ -119,6 +120,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   MemberList members_{clock_, replica_};
   login::PasswordChecks passwords_;
   Unsettled unsettled_;
+  metrics::CallTable calls_ = new_call_table();
   std::unique_ptr<Master> master_;  // null: this replica is not
   Disposal disposal_;
   env::Job upkeep_;

@@ -130,23 +130,43 @@ void Server::answer(uint64_t number, Answer answer) {
   auto taken = pending_.extract(number);
   if (taken.empty()) return;  // it came too late
   Pending& pending = taken.mapped();
-  send(pending.query, answer, pending.limit, pending.reply);
+  send(pending.query, answer, pending.limit, pending.reply,
+       outside_.clock.now() - (pending.deadline - options_.patience));
   finish_if_idle();
 }
 
-void Server::send(const Query& query, const Answer& answer, size_t limit, Reply& reply) {
+void Server::send(const Query& query, const Answer& answer, size_t limit, Reply& reply, Duration waited) {
   Written written = write_answer(query, answer, limit);
   if (written.truncated && limit == kTcpBytesMax) {
     ++figures_.too_large;
-    count(Rcode::server_failure);
+    count(query, Rcode::server_failure, waited);
     return reply(write_answer(query, {.rcode = Rcode::server_failure}, limit).message);
   }
   if (written.truncated) ++figures_.truncated;
-  count(answer.rcode);
+  count(query, answer.rcode, waited);
   reply(std::move(written.message));
 }
 
-void Server::count(Rcode rcode) {
+metrics::CallTable Server::new_call_table() {
+  static const metrics::Labels methods("method", {{Type::a, "A"},
+                                                  {Type::aaaa, "AAAA"},
+                                                  {Type::srv, "SRV"},
+                                                  {Type::txt, "TXT"},
+                                                  {Type::ns, "NS"},
+                                                  {Type::soa, "SOA"},
+                                                  {Type::any, "ANY"}});
+  static const metrics::Labels results("code", {{Rcode::no_error, "NOERROR"},
+                                                {Rcode::format_error, "FORMERR"},
+                                                {Rcode::server_failure, "SERVFAIL"},
+                                                {Rcode::no_such_name, "NXDOMAIN"},
+                                                {Rcode::not_implemented, "NOTIMP"},
+                                                {Rcode::refused, "REFUSED"},
+                                                {Rcode::bad_version, "BADVERS"}});
+  return {methods, results};
+}
+
+void Server::count(const Query& query, Rcode rcode, Duration waited) {
+  calls_.record(query.question ? static_cast<int>(query.question->type) : 0, rcode, waited);
   switch (rcode) {
     case Rcode::no_error:
       ++figures_.answered;

@@ -15,6 +15,7 @@
 #include <set>
 #include <vector>
 
+#include "base/metrics/call_table.h"
 #include "client/chubby/lock_service.h"
 #include "env/clock.h"
 #include "env/executor.h"
@@ -67,6 +68,8 @@ class Server final : TcpHost {
   // What is listened on, in the order of the options; both have the same port.
   std::vector<env::Address> addresses() const;
   const ServerFigures& figures() const { return figures_; }
+  // The method of a query is the type of record that it asks for.
+  const metrics::CallTable& calls() const { return calls_; }
   size_t under_way() const { return look_ups_; }
 
  private:
@@ -83,6 +86,7 @@ class Server final : TcpHost {
   };
 
   Server(const Outside& outside, ServerOptions options) : outside_(outside), options_(std::move(options)) {}
+  static metrics::CallTable new_call_table();
   Result<> listen(const env::Address& address);
   void on_datagram(size_t endpoint, const env::Address& from, BytesView message);
   void accept(std::unique_ptr<env::Stream> stream);
@@ -94,16 +98,17 @@ class Server final : TcpHost {
   bool take(BytesView message, bool datagram, Reply reply);
   void look_up(Query query, size_t limit, Reply reply);
   void answer(uint64_t number, Answer answer);
-  void send(const Query& query, const Answer& answer, size_t limit, Reply& reply);
+  void send(const Query& query, const Answer& answer, size_t limit, Reply& reply, Duration waited = {});
   void arm_timer();
   void on_timer();
   void on_session(conclave::chubby::SessionEvent event);
-  void count(Rcode rcode);
+  void count(const Query& query, Rcode rcode, Duration waited);
   void finish_if_idle();
 
   const Outside outside_;
   const ServerOptions options_;
   ServerFigures figures_;
+  metrics::CallTable calls_ = new_call_table();
   std::unique_ptr<Responder> responder_;
   std::vector<Endpoint> endpoints_;
   std::map<uint64_t, std::unique_ptr<TcpConnection>> connections_;

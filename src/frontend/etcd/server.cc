@@ -98,9 +98,15 @@ class Server::Impl final : replica::ReplicaObserver {
   }
 
   ServerFigures figures() const {
-    return {connections_.size(), cell_.under_way() + calls_.long_answers(), watches_.size(), watches_.behind(),
-            calls_.requests()};
+    return {connections_.size(),
+            cell_.under_way() + calls_.long_answers(),
+            watches_.size(),
+            watches_.behind(),
+            calls_.requests(),
+            calls_.cluster().database_bytes(),
+            calls_.cluster().quota_bytes()};
   }
+  const CallMetrics& call_metrics() { return cell_.call_metrics(); }
 
  private:
   static constexpr Duration kTick = Duration::millis(100);
@@ -245,6 +251,9 @@ std::vector<env::Address> Server::addresses() const {
 }
 ServerFigures Server::figures() const {
   return impl_->figures();
+}
+const CallMetrics& Server::call_metrics() const {
+  return impl_->call_metrics();
 }
 
 }  // namespace conclave::frontend::etcd

@@ -15,12 +15,16 @@
 
 namespace conclave::frontend::etcd {
 
+struct CallMetrics;
+
 struct ServerFigures {
   size_t connections = 0;
   size_t under_way = 0;  // requests that wait for the cell, or whose long answers are being sent
   size_t watches = 0;
   size_t watches_behind = 0;
   uint64_t requests = 0;  // since the start
+  uint64_t database_bytes = 0;
+  std::optional<uint64_t> quota_bytes;  // is empty without a memory limit
 };
 
 // A watch, as the console lists it.
@@ -59,6 +63,7 @@ class Server {
 
   std::vector<env::Address> addresses() const;
   ServerFigures figures() const;
+  const CallMetrics& call_metrics() const;
 
  private:
   class Impl;

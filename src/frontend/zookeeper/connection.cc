@@ -364,6 +364,8 @@ void Connection::refuse_expired() {
 }
 
 void Connection::send_connect_response(const wire::ConnectResponse& response) {
+  const auto result = response.timeout_ms > 0 ? wire::ErrorCode::ok : wire::ErrorCode::session_expired;
+  hub_->calls.record(wire::OpCode::create_session, result, hub_->clock.now() - asked_at_);
   wire::ConnectResponse sent = response;
   if (!client_read_only_) sent.read_only.reset();
   FrameWriter frame(&output_);

@@ -44,6 +44,7 @@ struct Hub {
   Followers followers{};
   ServerStatistics statistics{};
   RequestTimes request_times{};
+  metrics::CallTable calls = new_call_table();
   LongReads long_reads{executor};
   LocalSessions local_sessions{executor.memory()};
   RefusalLog refusals{};

@@ -121,6 +121,11 @@ TEST_F(FrontEndTest, ASyncThatFailsDropsTheWritesBehindIt) {
   executor.run();
   EXPECT_TRUE(client.closed());
   EXPECT_TRUE(replica.requests.empty());
+  const metrics::CallTable& calls = server->calls();
+  for (const OpCode op : {OpCode::sync, OpCode::create}) {
+    EXPECT_EQ(calls.count(calls.methods().index_of(op), calls.results().index_of(wire::ErrorCode::connection_loss)),
+              1u);
+  }
 }
 
 TEST_F(FrontEndTest, ACompletionOutOfOrderWaitsForTheOnesBeforeIt) {

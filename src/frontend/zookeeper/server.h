@@ -75,6 +75,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   size_t local_session_count() const { return hub_.local_sessions.size(); }
   // It looks at every connection, so it is for tests and simulations.
   ServerFigures figures() const;
+  const metrics::CallTable& calls() const { return hub_.calls; }
   const RequestTimes& request_times() const { return hub_.request_times; }
   const WatchManager& watches() const { return hub_.watches; }
   const Connections& connections() const { return connections_; }

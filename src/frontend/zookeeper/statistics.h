@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "base/metrics/call_table.h"
 #include "base/recent_times.h"
 #include "base/time.h"
 #include "replica/replica_port.h"
@@ -56,6 +57,9 @@ struct RequestTimes {
   RecentTimes reads;    // and pings and syncs
   RecentTimes updates;  // what goes through the log
 };
+
+// Returns a table for opcodes and error codes (requests/counting.cc). The handshake counts as OpCode::create_session.
+metrics::CallTable new_call_table();
 
 struct ConnectionStatistics {
   Latencies latencies;

@@ -104,13 +104,18 @@ uint64_t Peers::features(ReplicaId id) const {
 
 void Peers::send(ReplicaId to, Bytes frame) {
   const auto it = peers_.find(to);
-  if (it == peers_.end() || it->second.link == nullptr) return;
+  if (it == peers_.end()) return;
   Peer& peer = it->second;
+  if (peer.link == nullptr) {
+    ++peer.traffic.send_failures;
+    return;
+  }
   const bool too_long = frame.size() > peer.frame_bytes_max;
   // A long frame counts for half of the queue: it must leave some time.
   const size_t takes = std::min(frame.size(), options_.queue_bytes_max / 2);
   if (too_long || peer.link->unsent_bytes() + takes > options_.queue_bytes_max) {
     ++peer.frames_dropped;
+    ++peer.traffic.send_failures;
     if (may_log("dropped " + to_string(to))) {
       log::warning("os",
                    too_long ? "dropped a message that is too large for the peer's release: upgrade the peer"
@@ -119,7 +124,14 @@ void Peers::send(ReplicaId to, Bytes frame) {
     }
     return;
   }
+  peer.traffic.sent_bytes += frame.size();
   peer.link->send_frame(std::move(frame));
+}
+
+std::map<ReplicaId, PeerTraffic> Peers::traffic() const {
+  std::map<ReplicaId, PeerTraffic> all;
+  for (const auto& [id, peer] : peers_) all.emplace(id, peer.traffic);
+  return all;
 }
 
 void Peers::dial_later(ReplicaId id, Duration pause) {
@@ -392,6 +404,7 @@ void Peers::take_down(ReplicaId id) {
 }
 
 void Peers::on_frame(PeerLink& link, BytesView frame) {
+  if (const auto it = peers_.find(link.peer()); it != peers_.end()) it->second.traffic.received_bytes += frame.size();
   deliver(link.peer(), frame);
 }
 

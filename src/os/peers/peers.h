@@ -45,6 +45,13 @@ struct PeerOptions {
                       env::kKnowsWitnesses | env::kKeepsKeys | env::kReadsFinalized;
 };
 
+// The frames exchanged with one peer, over all its connections.
+struct PeerTraffic {
+  uint64_t sent_bytes = 0;
+  uint64_t received_bytes = 0;
+  uint64_t send_failures = 0;
+};
+
 class Peers final : public env::PeerNetwork, private PeerLinkOwner {
  public:
   // Binds the listening address, so that a bad one fails here; connections wait until start().
@@ -70,6 +77,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   // Where replicas of the cell may be whose place ours has taken. Each is knocked at, so that it hears of that.
   void set_former_replicas(std::vector<env::Address> addresses) { former_ = std::move(addresses); }
 
+  std::map<ReplicaId, PeerTraffic> traffic() const;
   // Accepted connections that are not known to be a replica's yet.
   const Newcomers& newcomers() const { return *newcomers_; }
   // The address that is listened on (with the port that was free, if 0 was asked for).
@@ -89,6 +97,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
     uint32_t failures = 0;  // in a row
     uint64_t frames_dropped = 0;
     uint64_t features = 0;
+    PeerTraffic traffic;
   };
 
   static constexpr Duration kLogPause = Duration::seconds(30);

@@ -181,7 +181,8 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
                                         .engine = consensus::number_of(options.engine),
                                         .engine_title = consensus::title_of,
                                         .segment_bytes = segment_bytes(options),
-                                        .slow_sync = options.slow_sync},
+                                        .slow_sync = options.slow_sync,
+                                        .on_sync = options.on_sync},
                                        recovered.snapshot, {.take = replay, .bytes_kept = options.log_bytes_in_memory});
   if (!opened) return std::unexpected(opened.error());
   if (unreadable) return std::unexpected(*unreadable);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "process/call_metrics.h"
+
 namespace conclave::server {
 
 ClientsPart::ClientsPart(frontend::zookeeper::Settings settings, std::vector<env::Address> secure, os::World& world,
@@ -57,6 +59,11 @@ std::vector<env::Address> ClientsPart::plain_addresses() const {
   std::vector<env::Address> addresses = server_->addresses();
   addresses.resize(addresses.size() - secure_.size());  // these were added last
   return addresses;
+}
+
+std::vector<process::Metric> ClientsPart::exported_metrics() const {
+  if (server_ == nullptr) return {};
+  return process::call_metrics("zookeeper", server_->calls());
 }
 
 }  // namespace conclave::server

@@ -27,6 +27,7 @@ class ClientsPart final : public Part {
   Result<> start() override;
   void stop() override { server_->stop(); }
   std::vector<PartFigures> figures() const override;
+  std::vector<process::Metric> exported_metrics() const override;
 
   // REQUIRES: started.
   const frontend::zookeeper::Server& server() const { return *server_; }

@@ -31,6 +31,7 @@ Result<> EtcdPart::start() {
       !listening)
     return listening;
   if (password_worker_ != nullptr) {
+    standard_metrics_ = std::make_unique<StandardEtcdMetrics>(world_, replica_, *server_);
     root_reset_ = std::make_unique<RootReset>(data_directory_, env.executor, *password_worker_, *server_);
   }
   for (const env::Address& address : server_->addresses()) {
@@ -61,6 +62,11 @@ std::vector<PartFigures> EtcdPart::figures() const {
       {.kind = PartFigures::Kind::counter,
        .help = "etcd v3 API requests received by this replica",
        .figures = {{"etcd_requests", figures.requests}}}};
+}
+
+std::vector<process::Metric> EtcdPart::exported_metrics() const {
+  if (standard_metrics_ == nullptr) return {};
+  return standard_metrics_->collect();
 }
 
 }  // namespace conclave::server

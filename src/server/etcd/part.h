@@ -13,6 +13,7 @@
 #include "server/audit/part.h"
 #include "server/etcd/root_reset.h"
 #include "server/etcd/settings.h"
+#include "server/etcd/standard_metrics.h"
 #include "server/part.h"
 #include "server/replica/part.h"
 #include "server/tls/part.h"
@@ -38,6 +39,7 @@ class EtcdPart final : public Part {
   Result<> start() override;
   void stop() override { server_->stop(); }
   std::vector<PartFigures> figures() const override;
+  std::vector<process::Metric> exported_metrics() const override;
 
   // Null before the start.
   frontend::etcd::Server* server() const { return server_.get(); }
@@ -58,7 +60,8 @@ class EtcdPart final : public Part {
   TlsPart& tls_;
   std::unique_ptr<os::Worker> password_worker_;  // null: the API is off
   std::unique_ptr<frontend::etcd::Server> server_;
-  std::unique_ptr<RootReset> root_reset_;  // null: the API is off
+  std::unique_ptr<StandardEtcdMetrics> standard_metrics_;  // null: the API is off
+  std::unique_ptr<RootReset> root_reset_;                  // null: the API is off
 };
 
 }  // namespace conclave::server

@@ -36,6 +36,7 @@ struct Figures {
   std::string members;  // as /zookeeper/config has them
 
   std::vector<PartFigures> parts;
+  std::vector<process::Metric> exported;
   History::Counts history;
 
   // Returns the figure of a part by its name, or 0.

@@ -211,6 +211,7 @@ std::vector<Metric> metrics_of(const Figures& figures, const ProcessUsage& proce
   add_process(figures, process, list);
   add_digests(figures.replica.digests, list);
   add_own(figures, process, list);
+  list.append(figures.exported);
   return list.take();
 }
 

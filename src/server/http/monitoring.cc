@@ -1,5 +1,6 @@
 #include "server/http/monitoring.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
@@ -72,19 +73,21 @@ HttpAnswer answer_path(std::string_view path, OnDemand<Figures>& figures, Listin
 
 Monitoring::Monitoring(const env::World& world, replica::ReplicaPort& replica,
                        const frontend::zookeeper::Server& clients, frontend::zookeeper::Settings settings,
-                       std::function<std::vector<PartFigures>()> parts, HttpServer::Handler page)
+                       std::function<std::vector<PartFigures>()> parts,
+                       std::function<std::vector<process::Metric>()> exported, HttpServer::Handler page)
     : settings_(std::move(settings)),
       page_(std::move(page)),
       clock_(world.clock),
       history_(world.clock, replica),
-      take_figures_(
-          [this, &clock = world.clock, &replica, &clients, started = world.clock.now(), parts = std::move(parts)] {
-            Figures figures = take_figures(replica, clients, settings_, clock.now());
-            figures.uptime = clock.now() - started;
-            figures.parts = parts();
-            figures.history = history_.counts();
-            return figures;
-          }),
+      take_figures_([this, &clock = world.clock, &replica, &clients, started = world.clock.now(),
+                     parts = std::move(parts), exported = std::move(exported)] {
+        Figures figures = take_figures(replica, clients, settings_, clock.now());
+        figures.uptime = clock.now() - started;
+        figures.parts = parts();
+        figures.exported = exported();
+        figures.history = history_.counts();
+        return figures;
+      }),
       figures_(world.executor, take_figures_),
       listings_(world.executor, replica, clients) {}
 
@@ -137,10 +140,12 @@ void Monitoring::listen(const env::Address& address, bool usual, HttpServer::Han
              {{"address", env::to_string(address)}, {"reason", server.error().message}});
 }
 
+// A few scrapes in quick succession get current values. Beyond those, the page is rebuilt once in each interval.
 const std::string& Monitoring::metrics_on_loop() {
-  if (clock_.now() < metrics_until_) return metrics_;
+  constexpr Duration kInterval = Duration::millis(OnDemand<Figures>::kFresh.count());
+  if (clock_.now() + kInterval * 2 < metrics_until_) return metrics_;
   metrics_ = prometheus_text(metrics_of(take_figures_(), process_usage(settings_)));
-  metrics_until_ = clock_.now() + Duration::millis(OnDemand<Figures>::kFresh.count());
+  metrics_until_ = std::max(metrics_until_, clock_.now()) + kInterval;
   return metrics_;
 }
 

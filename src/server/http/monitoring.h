@@ -24,10 +24,10 @@ HttpAnswer answer_path(std::string_view path, OnDemand<Figures>& figures, Listin
 class Monitoring {
  public:
   // `settings` are those of `clients`. Replica and clients outlive it. `parts`: what all parts of the server tell.
-  // `page`: answers at / and below /v1/.
+  // `exported` returns their Part::exported_metrics(). `page`: answers at / and below /v1/.
   Monitoring(const env::World& world, replica::ReplicaPort& replica, const frontend::zookeeper::Server& clients,
              frontend::zookeeper::Settings settings, std::function<std::vector<PartFigures>()> parts,
-             HttpServer::Handler page);
+             std::function<std::vector<process::Metric>()> exported, HttpServer::Handler page);
   ~Monitoring();
 
   // Where it cannot listen it says so in the log: a server is worth more than its figures.

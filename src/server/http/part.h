@@ -21,10 +21,10 @@ namespace conclave::server {
 
 class HttpPart final : public Part {
  public:
-  // `figures`: of all parts. References outlive *this.
+  // `figures` and `exported` cover all parts. References outlive *this.
   HttpPart(const HttpSettings& settings, const TlsSettings& tls_settings, os::World& world, ReplicaPart& replica,
            const ClientsPart& clients, const TlsPart& tls, std::function<std::vector<PartFigures>()> figures,
-           HttpServer::Handler page)
+           std::function<std::vector<process::Metric>()> exported, HttpServer::Handler page)
       : settings_(settings),
         tls_settings_(tls_settings),
         world_(world),
@@ -32,11 +32,12 @@ class HttpPart final : public Part {
         clients_(clients),
         tls_(tls),
         figures_(std::move(figures)),
+        exported_(std::move(exported)),
         page_(std::move(page)) {}
 
   Result<> start() override {
     monitoring_ = std::make_unique<Monitoring>(world_.env(), replica_.replica(), clients_.server(), clients_.settings(),
-                                               figures_, page_);
+                                               figures_, exported_, page_);
     monitoring_->listen(settings_);
     if (settings_.tls_port == 0) return {};
     secure_.emplace(world_.loop(), [this] {
@@ -57,6 +58,7 @@ class HttpPart final : public Part {
   const ClientsPart& clients_;
   const TlsPart& tls_;
   std::function<std::vector<PartFigures>()> figures_;
+  std::function<std::vector<process::Metric>()> exported_;
   HttpServer::Handler page_;
   std::unique_ptr<Monitoring> monitoring_;
   std::optional<SecureConsole> secure_;

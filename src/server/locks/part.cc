@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "process/call_metrics.h"
+
 namespace conclave::server {
 
 LocksPart::LocksPart(frontend::chubby::Settings settings, os::World& world, ReplicaPart& replica, PastPart& past,
@@ -48,6 +50,11 @@ std::vector<PartFigures> LocksPart::figures() const {
        .figures = {{"lock_fail_overs_pending", figures.master.fail_overs_pending}}},
       {.help = "Step that the master has reached in the nine-step lock service failover",
        .figures = {{"lock_fail_over_step", static_cast<uint64_t>(figures.master.step)}}}};
+}
+
+std::vector<process::Metric> LocksPart::exported_metrics() const {
+  if (server_ == nullptr) return {};
+  return process::call_metrics("lock", server_->calls());
 }
 
 }  // namespace conclave::server

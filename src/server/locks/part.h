@@ -25,6 +25,7 @@ class LocksPart final : public Part {
   Result<> start() override;
   void stop() override { server_->stop(); }
   std::vector<PartFigures> figures() const override;
+  std::vector<process::Metric> exported_metrics() const override;
 
   // REQUIRES of both: started.
   const frontend::chubby::Server& server() const { return *server_; }

@@ -27,6 +27,7 @@ ReplicaPart::ReplicaPart(const CellSettings& cell, const ReplicaSettings& settin
       failed_(std::move(failed)),
       watch_(world.env().clock) {
   options_.engine_observer = &observers_;
+  options_.on_sync = [this](Duration time) { sync_times_.add(time); };
 }
 
 ReplicaPart::~ReplicaPart() {

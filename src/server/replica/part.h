@@ -1,9 +1,11 @@
 // The replica itself: its share of the cell's log and tree.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <memory>
 
+#include "base/metrics/histogram.h"
 #include "os/world.h"
 #include "replica/replica.h"
 #include "server/audit/part.h"
@@ -39,8 +41,14 @@ class ReplicaPart final : public Part {
   replica::ReplicaPort& port();
 
   const RecentLog& recent_log() const { return recent_log_; }
+  const metrics::Histogram& sync_times() const { return sync_times_; }
 
  private:
+  // These are the buckets of the same histogram in etcd.
+  static constexpr auto kSyncBounds =
+      std::to_array<int64_t>({1'000, 2'000, 4'000, 8'000, 16'000, 32'000, 64'000, 128'000, 256'000, 512'000, 1'024'000,
+                              2'048'000, 4'096'000, 8'192'000});
+
   void watch_joining();
 
   const CellSettings& cell_;
@@ -52,6 +60,7 @@ class ReplicaPart final : public Part {
   Failed failed_;
   WriteWatch watch_;
   RecentLog recent_log_;
+  metrics::Histogram sync_times_{kSyncBounds};
   EngineObservers observers_{{&watch_, &recent_log_}};
   std::unique_ptr<replica::Replica> replica_;
   std::unique_ptr<RecordingReplica> recording_;  // null: nothing is recorded

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "os/open_files.h"
+#include "process/call_metrics.h"
 
 namespace conclave::cli {
 namespace {
@@ -77,9 +78,12 @@ void DnsCommand::on_zone(const Zone& zone, const Outcome& opened) {
 
 std::vector<process::Metric> DnsCommand::metrics() const {
   const ServerFigures& figures = server_->figures();
-  return {process::counter("dns_queries", figures.udp_queries + figures.tcp_queries, "Queries over UDP and TCP"),
-          process::counter("dns_failures", figures.failed, "Queries that were answered with SERVFAIL"),
-          process::gauge("dns_queries_in_progress", server_->under_way(), "Queries in progress")};
+  std::vector<process::Metric> all = process::call_metrics("dns", server_->calls());
+  all.insert(all.end(),
+             {process::counter("dns_queries", figures.udp_queries + figures.tcp_queries, "Queries over UDP and TCP"),
+              process::counter("dns_failures", figures.failed, "Queries that were answered with SERVFAIL"),
+              process::gauge("dns_queries_in_progress", server_->under_way(), "Queries in progress")});
+  return all;
 }
 
 void DnsCommand::stop() {

@@ -256,6 +256,7 @@ class JournalImpl final : public Journal {
       records_ += job->batch.records();
       bytes_appended_ += job->batch.bytes().size();
       syncs_.add(*job->result, clock_.now());
+      if (options_.on_sync) options_.on_sync(*job->result);
       if (*job->result >= options_.slow_sync) {
         CONCLAVE_PROBE("journal.slow-sync");
         log::warning("journal", "slow sync", {{"ms", job->result->ms()}, {"bytes", job->batch.bytes().size()}});

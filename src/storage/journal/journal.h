@@ -34,7 +34,8 @@ struct JournalOptions {
   // Recycled files kept ready, or as many as are in use if that is more: what one snapshot makes needless the log until
   // the next one fills again, and to remove a file and allocate another takes a disk tens of milliseconds.
   size_t spare_segments_max = 2;
-  Duration slow_sync = Duration::millis(1000);  // a sync slower than this is logged
+  Duration slow_sync = Duration::millis(1000);      // a sync slower than this is logged
+  std::function<void(Duration)> on_sync = nullptr;  // is called with the duration of each sync
 };
 
 struct JournalFigures {

@@ -351,7 +351,9 @@ size_t Session::read_answers(int32_t id, uint8_t* into, size_t room, uint32_t* f
 
 void Session::finish(int32_t id, Call& call, api::Status status) {
   if (call.status) return;
-  leave_server(id, call);
+  // The server counts the call under the code that the client gets.
+  if (call.at_server) tell_server(FrameKind::cancel, id, Bytes(1, static_cast<char>(status.code)));
+  set_at_server(call, false);
   call.status = std::move(status);
   if (call.requests.is_json()) return finish_json(id, call);
   if (call.has_headers) {

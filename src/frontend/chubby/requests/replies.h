@@ -11,6 +11,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "base/metrics/call_table.h"
 #include "env/clock.h"
 #include "frontend/chubby/disposal.h"
 #include "frontend/chubby/requests/asked.h"
@@ -25,11 +26,15 @@ namespace conclave::frontend::chubby {
 inline constexpr std::string_view kNoRoom =
     "no room for the write: a quota, a tenant's limit or the memory limit of the data tree has been reached";
 
+// Returns a table for wire::Call::BodyCase and wire::Code.
+metrics::CallTable new_call_table();
+
 class Replies {
  public:
   // `log`: gets who opened what; null: nobody wants to know.
-  Replies(const env::Clock& clock, const Sessions& sessions, const Limits& limits, audit::Log* log = nullptr)
-      : clock_(clock), sessions_(sessions), limits_(limits), log_(log) {}
+  Replies(const env::Clock& clock, const Sessions& sessions, const Limits& limits, metrics::CallTable& counts,
+          audit::Log* log = nullptr)
+      : clock_(clock), sessions_(sessions), limits_(limits), counts_(counts), log_(log) {}
 
   // Has this call come before, and no answer yet?
   bool is_expected(SessionId session, uint64_t call) const;
@@ -37,7 +42,7 @@ class Replies {
   size_t in_progress(SessionId session) const;
   // It has come. False: the session has as many others as it may have; answer that.
   bool expect(SessionId session, const wire::Call& call);
-  void session_ended(SessionId session) { expected_.erase(session); }
+  void session_ended(SessionId session);
 
   // Answers BUSY and returns true if memory is too short for an answer of this size. The client then asks again.
   bool is_put_off(SessionId session, uint64_t call, size_t bytes);
@@ -46,7 +51,7 @@ class Replies {
   void answer(const Asked& asked, wire::Reply reply);
   void answer(SessionId session, uint64_t call, wire::Code code, std::string message = {});
   // The answer is a frame already, in one or several pieces.
-  void answer(SessionId session, uint64_t call, std::span<Bytes> frame);
+  void answer(SessionId session, uint64_t call, std::span<Bytes> frame, wire::Code code = wire::OK);
 
   // Calls without an answer.
   size_t size() const;
@@ -55,9 +60,13 @@ class Replies {
   void dispose(Disposal& disposal) { disposal.take(expected_); }
 
  private:
+  struct Begun {
+    wire::Call::BodyCase method;
+    Instant at;
+  };
   // A client may wait long for a lock, and must be able to do everything else meanwhile.
   struct Expected {
-    absl::btree_set<uint64_t> calls;
+    absl::btree_map<uint64_t, Begun> calls;
     absl::btree_set<uint64_t> waits;  // those of them that wait for a lock
   };
 
@@ -67,6 +76,7 @@ class Replies {
   const env::Clock& clock_;
   const Sessions& sessions_;
   const Limits& limits_;
+  metrics::CallTable& counts_;
   audit::Log* const log_;
   absl::btree_map<SessionId, Expected> expected_;
   uint64_t work_ = 0;

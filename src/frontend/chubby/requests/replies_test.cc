@@ -33,7 +33,8 @@ class RepliesTest : public testing::Test {
   Link first, second;
   Sessions sessions{{kSession, {.lease = {}, .identities = {}, .link = &first}}};
   env::FakeClock clock;
-  Replies replies{clock, sessions, limits};
+  metrics::CallTable counts = new_call_table();
+  Replies replies{clock, sessions, limits, counts};
 };
 
 TEST_F(RepliesTest, A1_ACallIsAnsweredOnceWhereItsClientIsThen) {
@@ -54,6 +55,24 @@ TEST_F(RepliesTest, A1_NobodyIsAnsweredWhenTheSessionHasEnded) {
   replies.answer(kSession, 1, wire::OK);
   EXPECT_EQ(first.frames.size(), 0u);
   EXPECT_EQ(replies.size(), 0u);
+}
+
+TEST_F(RepliesTest, EachCallIsCountedOnceWithItsDuration) {
+  expect(1, /*waits=*/true);
+  expect(2, /*waits=*/true);
+  env::FakeExecutor(&clock).advance(Duration::seconds(3));
+  replies.answer(kSession, 1, wire::BUSY);
+  replies.answer(kSession, 1, wire::BUSY);
+  replies.session_ended(kSession);
+  const size_t method = counts.methods().index_of(wire::Call::kAwaitLock);
+  EXPECT_EQ(counts.count(method, counts.results().index_of(wire::BUSY)), 1u);
+  EXPECT_EQ(counts.count(method, counts.results().index_of(wire::CANCELLED)), 1u);
+  EXPECT_EQ(counts.times(method).sum_seconds(), 6);
+}
+
+TEST_F(RepliesTest, EveryMethodAndCodeHasALabel) {
+  EXPECT_EQ(static_cast<int>(counts.methods().other()), wire::Call::descriptor()->oneof_decl(0)->field_count());
+  EXPECT_EQ(static_cast<int>(counts.results().other()), wire::Code_descriptor()->value_count());
 }
 
 TEST_F(RepliesTest, WaitsForLocksAreCountedApart) {

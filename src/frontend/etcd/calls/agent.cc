@@ -14,7 +14,7 @@ void Agent::begin(api::Method method, Done<Response> done) {
   start.is_internal = true;
   start.tenant_of_events = tenant_of_events;
   start.caller = services_.cell.lasting_caller(*client_);
-  inner_ = std::make_shared<Call>(static_cast<Carrier&>(*this), std::move(start));
+  inner_ = std::make_shared<Call>(static_cast<Carrier&>(*this), std::move(start), services_.cell.call_metrics());
   inner_->was_logged_in = client_->was_logged_in;
   done_ = [done = std::move(done)](std::expected<Bytes, api::Status> message) {
     if (!message) return done(std::unexpected(std::move(message.error())));

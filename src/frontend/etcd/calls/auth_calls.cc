@@ -71,6 +71,7 @@ void AuthCalls::check_password(const CallPtr& call, const api::PasswordRequest& 
 void AuthCalls::change(const CallPtr& call, keys::UsersChange change) {
   std::string words(to_string(change.kind));
   for (const std::string* const name : {&change.user, &change.role}) words += name->empty() ? "" : " " + *name;
+  call->count_as_proposal();
   cell_.ask(encode(keys::Request{call->caller(), std::move(change)}),
             [this, call, words = std::move(words)](const Cell::Answer& answer) {
               const bool locks_out = call->method() == api::Method::auth_enable && answer &&

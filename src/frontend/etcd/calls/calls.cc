@@ -42,7 +42,7 @@ CallPtr Calls::begin(Carrier& carrier, Call::Start start, const Origin& origin, 
   }
   start.began = context.clock.now();
   start.sizes = cell_.settings().limits.request_sizes;
-  return std::make_shared<Call>(carrier, std::move(start));
+  return std::make_shared<Call>(carrier, std::move(start), cell_.call_metrics());
 }
 
 void Calls::on_begun(Call& call) const {
@@ -52,6 +52,7 @@ void Calls::on_begun(Call& call) const {
 void Calls::on_request(const CallPtr& call, BytesView request) {
   if (!call->is_open() || call->has_all_requests) return;
   ++requests_;
+  cell_.call_metrics().received_bytes += request.size();
   const Method method = call->method();
   call->has_all_requests = !is_stream(method);
   if (const keys::Users& users = cell_.keyspace().users(); users.enabled() && !call->was_logged_in) {

@@ -39,6 +39,7 @@ class Calls {
   const Alive& alive() const { return alive_; }
   Cell& cell() const { return cell_; }
   bool is_full() const { return cluster_.is_full(); }
+  const ClusterCalls& cluster() const { return cluster_; }
   size_t long_answers() const { return long_answers_.size(); }
   uint64_t requests() const { return requests_; }
 

@@ -26,6 +26,11 @@ std::string_view alternative_to(api::Method method) {
   }
 }
 
+// The NOSPACE alarm is raised when less than this is left.
+uint64_t alarm_margin(uint64_t state_bytes_max) {
+  return std::min<uint64_t>(api::kWriteBytesMax, state_bytes_max / 32);
+}
+
 }  // namespace
 
 void ClusterCalls::member_list(const CallPtr& call, const api::MemberListRequest& request) {
@@ -52,13 +57,26 @@ bool ClusterCalls::is_full() const {
   const Context& context = cell_.context();
   const uint64_t room =
       keys::room_in(cell_.keyspace(), context.replica.state().memory_bytes(), 0, context.state_bytes_max());
-  return room < std::min<uint64_t>(api::kWriteBytesMax, context.state_bytes_max() / 32);
+  return room < alarm_margin(context.state_bytes_max());
+}
+
+uint64_t ClusterCalls::database_bytes() const {
+  constexpr uint64_t kEmptyBytes = 4096;  // clients divide by the size
+  return cell_.keyspace().memory_bytes() + kEmptyBytes;
+}
+
+// The keyspace shares its limit with the tree, so the quota shrinks as the tree grows.
+std::optional<uint64_t> ClusterCalls::quota_bytes() const {
+  const uint64_t limit = cell_.context().state_bytes_max();
+  if (limit >= INT64_MAX) return std::nullopt;
+  if (is_full()) return database_bytes();
+  return database_bytes() + limit -
+         std::min<uint64_t>(limit, cell_.context().replica.state().memory_bytes() + alarm_margin(limit));
 }
 
 void ClusterCalls::status(Call& call) const {
-  constexpr uint64_t kEmptyBytes = 4096;  // clients divide by the size
   const replica::Status replica = cell_.context().replica.status();
-  const auto bytes = static_cast<int64_t>(cell_.keyspace().memory_bytes() + kEmptyBytes);
+  const auto bytes = static_cast<int64_t>(database_bytes());
   api::StatusResponse response{.header = cell_.header(),
                                .version = std::string(kEtcdVersion),
                                .db_size = bytes,

@@ -1,6 +1,7 @@
 // Members, status and maintenance, as far as they have a meaning here. Loop thread only.
 #pragma once
 
+#include <optional>
 #include <string_view>
 
 #include "frontend/etcd/calls/long_answers.h"
@@ -28,6 +29,9 @@ class ClusterCalls {
 
   // Puts of some size are refused now.
   bool is_full() const;
+  uint64_t database_bytes() const;
+  // Returns the value of database_bytes() at which is_full() holds, or nothing if the memory has no limit.
+  std::optional<uint64_t> quota_bytes() const;
 
  private:
   void send_members(Call& call) const;

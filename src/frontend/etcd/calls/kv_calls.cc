@@ -123,6 +123,7 @@ void KvCalls::answer_read(const CallPtr& call, keys::TxnRequest txn, size_t byte
 }
 
 void KvCalls::write(CallPtr call, keys::Request request) {
+  call->count_as_proposal();
   Bytes encoded = encode(request);
   const size_t bytes = encoded.size();
   const size_t searched = keys_searched_by(std::get<keys::TxnRequest>(request.body), cell_.keyspace());
@@ -228,6 +229,7 @@ void KvCalls::record(const Call& call, const keys::TxnRequest& txn, const Cell::
 }
 
 void KvCalls::compact(const CallPtr& call, const api::RevisionRequest& request) {
+  call->count_as_proposal();
   cell_.ask(encode(keys::Request{call->caller(), keys::CompactRequest{request.revision}}),
             [this, call, revision = request.revision](const Cell::Answer& answer) {
               const bool is_done =
@@ -239,6 +241,7 @@ void KvCalls::compact(const CallPtr& call, const api::RevisionRequest& request) 
 }
 
 void KvCalls::import_keys(const CallPtr& call, keys::ImportRequest request) {
+  call->count_as_proposal();
   cell_.ask(encode(keys::Request{call->caller(), std::move(request)}), [this, call](const Cell::Answer& answer) {
     const api::Status status = status_of(answer);
     cell_.record(*call, Operation::import_keys, {}, status);

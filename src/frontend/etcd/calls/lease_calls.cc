@@ -83,6 +83,7 @@ struct LeaseIds {
 
 void LeaseCalls::grant(const CallPtr& call, const api::LeaseGrantRequest& request) {
   const int64_t id = request.id != 0 ? request.id : static_cast<int64_t>(cell_.context().entropy.u64() >> 1 | 1);
+  call->count_as_proposal();
   cell_.ask(encode(keys::Request{call->caller(), keys::GrantRequest{id, request.ttl}}),
             [this, call, id](const Cell::Answer& answer) {
               if (const api::Status status = status_of(answer); !status.ok()) return call->finish(status);
@@ -91,6 +92,7 @@ void LeaseCalls::grant(const CallPtr& call, const api::LeaseGrantRequest& reques
 }
 
 void LeaseCalls::revoke(const CallPtr& call, const api::LeaseId& request) {
+  call->count_as_proposal();
   cell_.ask(encode(keys::Request{call->caller(), keys::RevokeRequest{request.id}}),
             [this, call, id = request.id](const Cell::Answer& answer) {
               const api::Status status = status_of(answer);

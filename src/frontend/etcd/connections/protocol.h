@@ -46,8 +46,8 @@ class Protocol : public Carrier {
     calls_.cell().context().executor.post(
         calls_.alive().guard([&calls = calls_, call = std::move(call)] { calls.on_ended(*call); }));
   }
-  void abandon(Call& call) {
-    call.abandon();
+  void abandon(Call& call, api::StatusCode code = kCanceled) {
+    call.abandon(code);
     calls_.on_ended(call);
   }
 

@@ -76,7 +76,7 @@ bool Relayed::take(const api::RelayFrame& frame) {
     if (assembly_ && assembly_->call == frame.call) assembly_.reset();
     open_.erase(open);
     account_calls();
-    abandon(*call);
+    abandon(*call, frame.bytes.empty() ? kCanceled : static_cast<api::StatusCode>(frame.bytes.front()));
   } else {
     open->second.paused = frame.kind == FrameKind::pause;
   }
@@ -92,7 +92,11 @@ void Relayed::begin(const api::RelayFrame& frame) {
                   {api::StatusCode::unimplemented, fmt::format("unknown method {}", frame.bytes.substr(0, 200))});
   const bool lasts = is_stream(*method) || waits_for_others(*method);
   if (open_.size() >= kCallsMax || (lasts && !has_room_for_stream())) {
-    return finish(frame.call, status_of(api::Trouble::too_many_requests));
+    const api::Status refusal = status_of(api::Trouble::too_many_requests);
+    CallMetrics& counts = calls_.cell().call_metrics();
+    counts.on_started(*method);
+    counts.handled.record(*method, refusal.code, Duration());
+    return finish(frame.call, refusal);
   }
   next_to_time_out_ = std::min(next_to_time_out_, frame.call);
   const CallPtr call = calls_.begin(*this,

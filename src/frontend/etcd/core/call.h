@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "frontend/etcd/core/call_metrics.h"
 #include "security/tenants/tenant.h"
 #include "state/keys/users.h"
 #include "wire/etcd/codec.h"
@@ -57,7 +58,11 @@ class Call {
     tenants::Tenant* tenant_of_events = nullptr;  // for an internal watch
   };
 
-  Call(Carrier& carrier, Start start) : carrier_(&carrier), start_(std::move(start)) {}
+  // `metrics` must exist for as long as the call is open.
+  Call(Carrier& carrier, Start start, CallMetrics& metrics)
+      : carrier_(&carrier), start_(std::move(start)), metrics_(metrics) {
+    if (!start_.is_internal) metrics_.on_started(start_.method);
+  }
 
   const Start& start() const { return start_; }
   api::Method method() const { return start_.method; }
@@ -72,6 +77,7 @@ class Call {
   size_t message_bytes_max() const { return carrier_->message_bytes_max(); }
   void send_part(Part part) {
     if (tenant != nullptr) tenant->count_sent(part.bytes.size(), start_.began);
+    if (!start_.is_internal) metrics_.sent_bytes += part.bytes.size();
     carrier_->send(start_.number, std::move(part));
   }
   // Between these two, send() only queues its messages (C2).
@@ -101,14 +107,20 @@ class Call {
     if (start_.is_certified && status.code == api::StatusCode::unauthenticated)
       return finish(keys::Code::permission_denied);
     if (defers_) take_deferred();
+    count_end(status.code);
     if (is_open()) std::exchange(carrier_, nullptr)->finish(start_.number, status);
   }
   void finish(keys::Code code) { finish(api::status_of(code)); }
   void finish(api::Trouble trouble) { finish(api::status_of(trouble)); }
-  // The client has gone.
-  void abandon() {
+  // The client has gone, or the HTTP/2 layer has answered it with `code`.
+  void abandon(api::StatusCode code = kCanceled) {
     take_deferred();
+    count_end(code);
     carrier_ = nullptr;
+  }
+  // The call asks the master for a change. It counts as a pending proposal until it ends.
+  void count_as_proposal() {
+    if (is_open() && !std::exchange(is_proposal_, true)) ++metrics_.proposals_pending;
   }
 
   // Of a stream: its requests without a response, and whether more may come.
@@ -123,6 +135,12 @@ class Call {
  private:
   static constexpr size_t kDeferredBytesMax = 64 << 10;
 
+  void count_end(api::StatusCode code) {
+    if (!is_open()) return;
+    if (is_proposal_) metrics_.on_proposal_ended(code);
+    if (!start_.is_internal) metrics_.handled.record(start_.method, code, metrics_.clock.now() - start_.began);
+  }
+
   std::vector<Bytes> take_deferred() {
     if (is_open()) carrier_->deferred_bytes -= std::exchange(deferred_bytes_, 0);
     defers_ = false;
@@ -131,6 +149,8 @@ class Call {
 
   Carrier* carrier_;
   const Start start_;
+  CallMetrics& metrics_;
+  bool is_proposal_ = false;
   bool defers_ = false;
   std::vector<Bytes> deferred_;
   size_t deferred_bytes_ = 0;

@@ -41,6 +41,7 @@ class Cell {
 
   const Context& context() const { return context_; }
   const Settings& settings() const { return settings_; }
+  CallMetrics& call_metrics() { return call_metrics_; }
   env::ClientBuffers& buffers() { return buffers_; }
   const keys::Keyspace& keyspace() const { return context_.replica.state().keyspace(); }
   CompactionOrigin& compactions() { return compactions_; }
@@ -112,6 +113,7 @@ class Cell {
 
   const Context& context_;
   const Settings& settings_;
+  CallMetrics call_metrics_{context_.clock};
   env::ClientBuffers buffers_;
   std::vector<Waiting> gathered_;
   std::deque<Search> searches_;              // not sent yet

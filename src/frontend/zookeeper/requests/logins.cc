@@ -7,7 +7,7 @@
 
 namespace conclave::frontend::zookeeper {
 
-void Pipeline::authenticate_now(int32_t xid, wire::Reader* in) {
+void Pipeline::authenticate_now(int32_t xid, wire::Reader* in, Instant received) {
   const auto packet = in->get<wire::AuthPacket>();
   // Each write carries all identities. A few short ones are taken however little memory is left.
   const size_t bytes_after = identity_bytes_ + packet.auth.size();
@@ -22,28 +22,29 @@ void Pipeline::authenticate_now(int32_t xid, wire::Reader* in) {
     identity_bytes_ += bytes;
     hub_->identity_memory.add(bytes);
   }
-  put_reply({.xid = xid, .zxid = Zxid(), .error = proved ? wire::ErrorCode::ok : wire::ErrorCode::auth_failed});
+  put_reply(wire::OpCode::auth, received,
+            {.xid = xid, .zxid = Zxid(), .error = proved ? wire::ErrorCode::ok : wire::ErrorCode::auth_failed});
   if (proved) return record_login(wire::ErrorCode::ok);
   end_refused_login(packet.scheme, room ? "the addAuth request has an unknown scheme or invalid credentials"
                                         : "the connection has too many authenticated identities");
 }
 
 // ZooKeeperServer.processSasl
-void Pipeline::answer_sasl_now(int32_t xid, wire::Reader* in) {
+void Pipeline::answer_sasl_now(int32_t xid, wire::Reader* in, Instant received) {
   const auto request = in->get<wire::SaslRequest>();
   if (!in->ok() || !request.token) {
     closed_ = true;
     return host_->drop("the client sent a SASL request without a token");
   }
   if (client_->identities.size() >= hub_->settings.limits.identities_max) {
-    return answer_sasl(xid, fail(ErrorKind::limit, "the connection has too many authenticated identities"));
+    return answer_sasl(xid, received, fail(ErrorKind::limit, "the connection has too many authenticated identities"));
   }
   logging_in_ = true;
   sasl_.step(*request.token, hub_->settings.login, hub_->entropy,
-             [this, xid](const Result<sasl::Answer>& answer) { answer_sasl(xid, answer); });
+             [this, xid, received](const Result<sasl::Answer>& answer) { answer_sasl(xid, received, answer); });
 }
 
-void Pipeline::answer_sasl(int32_t xid, const Result<sasl::Answer>& answer) {
+void Pipeline::answer_sasl(int32_t xid, Instant received, const Result<sasl::Answer>& answer) {
   logging_in_ = false;
   if (closed_) return;
   const Login& login = hub_->settings.login;
@@ -52,12 +53,13 @@ void Pipeline::answer_sasl(int32_t xid, const Result<sasl::Answer>& answer) {
       add_user(answer->user, login, &client_->identities);
       record_login(wire::ErrorCode::ok);
     }
-    put_reply({.xid = xid, .zxid = Zxid()},
+    put_reply(wire::OpCode::sasl, received, {.xid = xid, .zxid = Zxid()},
               wire::SaslResponse{.token = answer->token ? std::optional<BytesView>(*answer->token) : std::nullopt});
     return host_->progressed();
   }
   const bool needed = std::ranges::find(login.schemes, "sasl") != login.schemes.end();
-  put_reply({.xid = xid,
+  put_reply(wire::OpCode::sasl, received,
+            {.xid = xid,
              .zxid = Zxid(),
              .error = needed ? wire::ErrorCode::session_closed_require_sasl_auth : wire::ErrorCode::auth_failed},
             wire::SaslResponse{.token = std::nullopt});
@@ -65,8 +67,9 @@ void Pipeline::answer_sasl(int32_t xid, const Result<sasl::Answer>& answer) {
 }
 
 // AuthenticationHelper.enforceAuthentication
-void Pipeline::refuse_stranger(int32_t xid) {
-  put_reply({.xid = xid, .zxid = Zxid(), .error = wire::ErrorCode::session_closed_require_sasl_auth});
+void Pipeline::refuse_stranger(const wire::RequestHeader& header, Instant received) {
+  put_reply(header.op, received,
+            {.xid = header.xid, .zxid = Zxid(), .error = wire::ErrorCode::session_closed_require_sasl_auth});
   std::string schemes;
   for (const std::string& scheme : hub_->settings.login.schemes) schemes += (schemes.empty() ? "" : " or ") + scheme;
   end_refused_login(schemes, "the client sent a request without authenticating");

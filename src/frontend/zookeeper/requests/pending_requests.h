@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -44,6 +45,7 @@ inline size_t long_read_weight(const PendingRequest& request) {
 class PendingRequests {
  public:
   size_t size() const { return queue_.size() - head_; }
+  std::span<const PendingRequest> all() const { return std::span(queue_).subspan(head_); }
   size_t bytes() const { return bytes_; }
   // With what each request takes in this queue and at the replica.
   static size_t memory_of(const PendingRequest& request) { return request.bytes + kRequestBytes; }

@@ -71,6 +71,7 @@ Pipeline::Pipeline(Hub* hub, Client* client, ConnectionStatistics* statistics, P
 Pipeline::~Pipeline() {
   hub_->statistics.outstanding -= outstanding();
   hub_->identity_memory.remove(identity_bytes_);
+  count_unanswered();
   take_reading();
   // The replica still holds the writes of a client that did not wait for their replies.
   link_->when_released =
@@ -101,9 +102,9 @@ void Pipeline::on_request(BytesView message, Instant received, ErrorCode refused
   if (client_->local && !client_->read_only && hub_->replica.alone()) upgrade_session();
   const BytesView body = in.rest();
   const OpcodeRow row = row_in(hub_->settings.release, header.op);
-  if (row.handling == Handling::auth) return authenticate_now(header.xid, &in);
-  if (row.handling == Handling::sasl) return answer_sasl_now(header.xid, &in);
-  if (!is_let_in(client_->identities, hub_->settings.login)) return refuse_stranger(header.xid);
+  if (row.handling == Handling::auth) return authenticate_now(header.xid, &in, received);
+  if (row.handling == Handling::sasl) return answer_sasl_now(header.xid, &in, received);
+  if (!is_let_in(client_->identities, hub_->settings.login)) return refuse_stranger(header, received);
   if (parting_ != nullptr && row.handling != Handling::ping && row.handling != Handling::read) {
     closed_ = true;
     return host_->drop("this replica has left the cell");
@@ -322,7 +323,8 @@ void Pipeline::answer(const PendingRequest& pending) {
     record_refusal(hub_->settings.audit_log, pending.op, {client_->session, client_->identities}, pending.refused);
     if (row_in(hub_->settings.release, pending.op).handling != Handling::deny)
       return send_header(pending, pending.refused);
-    put_reply({.xid = pending.xid, .zxid = wire::kNotificationZxid, .error = pending.refused});
+    put_reply(pending.op, pending.received,
+              {.xid = pending.xid, .zxid = wire::kNotificationZxid, .error = pending.refused});
     closed_ = true;
     return host_->finish("unsupported opcode");
   }
@@ -368,6 +370,7 @@ void Pipeline::reply_to_read(const PendingRequest& pending, BytesView body, std:
   }
   if (code == ErrorCode::quota_exceeded) {
     // Too many watches. No client expects an error here, and some continue as if they had the watch.
+    count_call(pending.op, code, pending.received);
     frame.cancel();
     closed_ = true;
     return host_->drop(no_room_for_watch(hub_->watches.limit_met()));
@@ -387,7 +390,7 @@ void Pipeline::reply_to_read(const PendingRequest& pending, BytesView body, std:
     return send_header(pending, code);
   }
   frame.finish(tail.bytes);
-  replied(pending, out->size() - start + tail.bytes);
+  replied(pending, ErrorCode::ok, out->size() - start + tail.bytes);
   if (tail.bytes > 0) host_->answered_by(std::move(tail.answer));
 }
 
@@ -395,6 +398,7 @@ void Pipeline::reply_to_read(const PendingRequest& pending, BytesView body, std:
 bool Pipeline::drop_if_unknown(const PendingRequest& pending) {
   const state::Code code = pending.reply.outcome.code;
   if (code != state::Code::connection_loss && code != state::Code::session_moved) return false;
+  count_call(pending.op, to_wire(code), pending.received);
   closed_ = true;
   host_->drop(code == state::Code::session_moved ? "the session moved to another replica"
                                                  : "lost contact with the master while requests were in flight");
@@ -433,7 +437,8 @@ void Pipeline::answer_write(const PendingRequest& pending) {
     write_outcome(pending.op, pending.ops, outcome, checked, &writer);
   }
   frame.finish();
-  replied(pending, out->size() - start);
+  // A multi that has failed reports its error in the body.
+  replied(pending, to_wire(outcome.code), out->size() - start);
 }
 
 void Pipeline::send_header(const PendingRequest& pending, ErrorCode error, BytesView body) {
@@ -443,25 +448,7 @@ void Pipeline::send_header(const PendingRequest& pending, ErrorCode error, Bytes
   wire::Writer(out).put(wire::ReplyHeader{.xid = pending.xid, .zxid = reply_zxid(pending.reply.zxid), .error = error});
   out->append(body);
   frame.finish();
-  replied(pending, out->size() - start);
-}
-
-void Pipeline::replied(const PendingRequest& pending, size_t frame_bytes) {
-  const Instant now = hub_->clock.now();
-  const Duration latency = now - pending.received;
-  const OpcodeRow row = row_of(pending.op);
-  RequestTimes& times = hub_->request_times;
-  (is_update(row.handling) ? times.updates : times.reads).add(latency, now);
-  hub_->statistics.latencies.add(latency);
-  hub_->statistics.responses.add(frame_bytes);
-  ++hub_->statistics.sent;
-  statistics_->latencies.add(latency);
-  ++statistics_->sent;
-  statistics_->last_operation = row.letters.empty() ? "NA" : row.letters.data();
-  statistics_->last_xid = pending.xid;
-  statistics_->last_zxid = zxid_sent_.value;
-  statistics_->last_response_ms = now.us / 1000;
-  statistics_->last_latency_ms = latency.ms();
+  replied(pending, error, out->size() - start);
 }
 
 Zxid Pipeline::reply_zxid(Zxid at_least) {

@@ -84,7 +84,9 @@ class Pipeline final : private WatchPort {
   // One frame of the client. Unless `refused` is ok, that is the answer.
   void on_request(BytesView message, Instant received, wire::ErrorCode refused = wire::ErrorCode::ok);
   // Answers a ping ahead of all other requests.
-  void answer_ping_now() { put_reply({.xid = wire::kXidPing, .zxid = reply_zxid(Zxid())}); }
+  void answer_ping_now() {
+    put_reply(wire::OpCode::ping, hub_->clock.now(), {.xid = wire::kXidPing, .zxid = reply_zxid(Zxid())});
+  }
   // The connection takes no more requests until this is false again.
   bool full() const;
   // The client asked to close its session: what comes after is not looked at.
@@ -122,10 +124,10 @@ class Pipeline final : private WatchPort {
   // Ready, and without what only some requests have.
   static PendingRequest pending_of(const wire::RequestHeader& header, BytesView body, Instant received);
   // logins.cc: who is who.
-  void authenticate_now(int32_t xid, wire::Reader* in);
-  void answer_sasl_now(int32_t xid, wire::Reader* in);
-  void answer_sasl(int32_t xid, const Result<sasl::Answer>& answer);
-  void refuse_stranger(int32_t xid);
+  void authenticate_now(int32_t xid, wire::Reader* in, Instant received);
+  void answer_sasl_now(int32_t xid, wire::Reader* in, Instant received);
+  void answer_sasl(int32_t xid, Instant received, const Result<sasl::Answer>& answer);
+  void refuse_stranger(const wire::RequestHeader& header, Instant received);
   void end_refused_login(std::string_view scheme, std::string_view reason);
   void record_login(wire::ErrorCode code);
   // Answers now if nothing is before it, else queues.
@@ -170,9 +172,9 @@ class Pipeline final : private WatchPort {
   void answer_write(const PendingRequest& pending);
   // `body`: of the answer, if it is known already.
   void send_header(const PendingRequest& pending, wire::ErrorCode error, BytesView body = {});
-  // A reply that is no part of the order: its zxid is not the last applied and it counts for no latency.
+  // A reply that is no part of the order: its zxid is not the last applied and mntr's latencies omit it.
   template <class... Body>
-  void put_reply(const wire::ReplyHeader& header, const Body&... body) {
+  void put_reply(wire::OpCode op, Instant received, const wire::ReplyHeader& header, const Body&... body) {
     FrameWriter frame(host_->output());
     wire::Writer writer(host_->output());
     writer.put(header);
@@ -180,8 +182,13 @@ class Pipeline final : private WatchPort {
     frame.finish();
     ++hub_->statistics.sent;
     ++statistics_->sent;
+    count_call(op, header.error, received);
   }
-  void replied(const PendingRequest& pending, size_t frame_bytes);
+  // counting.cc
+  void replied(const PendingRequest& pending, wire::ErrorCode result, size_t frame_bytes);
+  void count_call(wire::OpCode op, wire::ErrorCode result, Instant received);
+  void count_unanswered();
+
   Zxid reply_zxid(Zxid at_least);
   replica::Completion completion(uint64_t number);
 

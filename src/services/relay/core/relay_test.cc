@@ -80,6 +80,10 @@ class RelayTest : public testing::Test {
         FrameReader(api::frame_bytes_max({})).feed(std::exchange(server_.pipe->received, {}), [&](BytesView one) {
           const api::RelayFrame frame = api::read_frame(one).value();
           std::string text = fmt::format("{} {}", kNames.at(std::to_underlying(frame.kind)), frame.call);
+          if (frame.kind == api::RelayFrame::Kind::cancel && frame.bytes.size() == 1) {
+            frames.push_back(fmt::format("{} code {:d}", text, frame.bytes.front()));
+            return true;
+          }
           if (frame.bytes.size() > 100) text += fmt::format(" of {}", frame.bytes.size());
           if (!frame.bytes.empty() && frame.bytes.size() <= 100) text += fmt::format(" {}", frame.bytes);
           if (!frame.token.empty()) text += fmt::format(" as {}", frame.token);
@@ -159,14 +163,14 @@ TEST_F(RelayTest, ResetCancelsAtTheServerHoweverOften) {
 TEST_F(RelayTest, BadMessagesEndTheirCallAlone) {
   start_grpc();
   client_->call(kPut, Bytes((2 << 20) + 1, 'x'));
-  EXPECT_THAT(at_server(), ElementsAre("begin 1 /etcdserverpb.KV/Put", "cancel 1"));
+  EXPECT_THAT(at_server(), ElementsAre("begin 1 /etcdserverpb.KV/Put", "cancel 1 code 8"));
   EXPECT_EQ(endings_[1], "8 grpc: received message larger than max (2097153 vs. 2097152)");
   client_->send_unframed(client_->begin(kPut), "\1\0\0\0\1x"sv);
   const int32_t cut = client_->begin(kPut);
   client_->send_unframed(cut, "\0\0\0\0\2x"sv);
   client_->end(cut);
-  EXPECT_THAT(at_server(), testing::UnorderedElementsAre("begin 3 /etcdserverpb.KV/Put", "cancel 3",
-                                                         "begin 5 /etcdserverpb.KV/Put", "cancel 5"));
+  EXPECT_THAT(at_server(), testing::UnorderedElementsAre("begin 3 /etcdserverpb.KV/Put", "cancel 3 code 12",
+                                                         "begin 5 /etcdserverpb.KV/Put", "cancel 5 code 13"));
   EXPECT_THAT(endings_[3], testing::StartsWith("12 conclave: compressed"));
   EXPECT_EQ(endings_[5], "13 conclave: the gRPC request message is truncated");
   client_->call(kPut, Bytes(2 << 20, 'x'));
@@ -307,7 +311,7 @@ TEST_F(RelayTest, StopEndsStreamsAndAwaitsOtherCalls) {
   client_->call(kPut, "a");
   at_server();
   relay_->stop();
-  EXPECT_THAT(at_server(), ElementsAre("cancel 1"));
+  EXPECT_THAT(at_server(), ElementsAre("cancel 1 code 14"));
   EXPECT_TRUE(client_->has_goaway);
   EXPECT_EQ(endings_[1], "14 etcdserver: server stopped");
   EXPECT_FALSE(pipe_->closed);
