@@ -27,6 +27,7 @@ NEEDS = {
     "etcd_import": "etcd",
     "etcd_regression": "grpc.py",
     "etcdctl": "etcdctl",
+    "call_metrics": "etcdctl",
     "cut_off": ZOOKEEPER,
     "grpc_timeout": "curl",
     "txn": f"{DATABASES} pgbouncer",

@@ -7,7 +7,6 @@ import contextlib
 import json
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 
@@ -16,25 +15,10 @@ from harness.cell import HOST, Cell, free_ports, wait_for
 from harness.certificates import HOSTS, Authority
 from harness.commands import run
 from harness.kazoo_clients import Kazoo
+from harness.slow_disk import preload_slow_disk
 from harness.witness_cell import WitnessCell
 
 DEADLINE_S = 40
-# A replica's syncs hang while its working directory has the file `hang`, and take 200 ms with the file `slow`.
-SLOW_DISK = r"""
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <sys/uio.h>
-#include <unistd.h>
-static void delay(void) {
-  while (access("hang", F_OK) == 0) usleep(10000);
-  if (access("slow", F_OK) == 0) usleep(200000);
-}
-int fdatasync(int fd) { delay(); return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(fd); }
-ssize_t pwritev2(int fd, const struct iovec* parts, int count, off_t at, int flags) {
-  delay();
-  return ((__typeof__(&pwritev2))dlsym(RTLD_NEXT, "pwritev2"))(fd, parts, count, at, flags);
-}
-"""
 
 
 class ZonedCell(Cell):
@@ -131,9 +115,7 @@ def layout():
 
 def disk():
     with ZonedCell() as cell:
-        cell.variables["LD_PRELOAD"] = cell.directory / "slow_disk.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", cell.directory / "slow_disk.so"], input=SLOW_DISK,
-                       text=True, check=True)
+        preload_slow_disk(cell)
         cell.start()
         with client_of(cell) as client:
             finds(cell, None)  # the first backup would hang too

@@ -39,6 +39,8 @@ RUNS = {
                Run(FULL, 150)],
     "bench": [Run(FULL, 240),
               Run(LATENCY, 120, only=("idle sessions", "paced", "fail-over", "within TLS"))],
+    "call_metrics": [Run(QUICK, 60, only=("front_ends",)),
+                     Run(FULL, 60)],
     "chubby": [Run(QUICK, 120, only=("files", "zookeeper", "locks", "election", "events")),
                Run(FULL, 240, "--kills 5"),
                Run(ENGINES, 200, "--kills 10", only=("survives",), engine="raft", threads=True),

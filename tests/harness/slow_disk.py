@@ -1,0 +1,27 @@
+"""Delays a replica's syncs by 200 ms while its directory has a file `slow`, and blocks them while it has `hang`."""
+import subprocess
+
+from harness.cell import Cell
+
+SLOW_DISK = r"""
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <sys/uio.h>
+#include <unistd.h>
+static void delay(void) {
+  while (access("hang", F_OK) == 0) usleep(10000);
+  if (access("slow", F_OK) == 0) usleep(200000);
+}
+int fdatasync(int fd) { delay(); return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(fd); }
+ssize_t pwritev2(int fd, const struct iovec* parts, int count, off_t at, int flags) {
+  delay();
+  return ((__typeof__(&pwritev2))dlsym(RTLD_NEXT, "pwritev2"))(fd, parts, count, at, flags);
+}
+"""
+
+
+def preload_slow_disk(cell: Cell) -> None:
+    """Takes effect when the replicas start."""
+    library = cell.directory / "slow_disk.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=SLOW_DISK, text=True, check=True)
+    cell.variables["LD_PRELOAD"] = library
