@@ -5,8 +5,10 @@ from page_text import bullets, escaped, page
 
 # The headings of a server's metrics, by the prefixes of their names. The first match applies.
 TOPICS = {
+    "etcd-compatible metrics": ("etcd_", "grpc_server_"),
     "Lock service": ("conclave_lock_",),
     "etcd API": ("conclave_etcd_",),
+    "ZooKeeper API": ("conclave_zookeeper_",),
     "Memory": ("conclave_memory_", "conclave_tree_"),
     "Tenants": ("conclave_tenant_",),
     "Backups": ("conclave_backup_",),
