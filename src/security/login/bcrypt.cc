@@ -26,7 +26,7 @@ bool bcrypt_matches(std::string_view hash, BytesView password) {
   const std::string phrase(password.substr(0, kSignificantBytes));
   const auto scratch = std::make_unique<crypt_data>();
   const char* const computed = crypt_rn(phrase.c_str(), wanted.c_str(), scratch.get(), sizeof(crypt_data));
-  // The library stops at a zero byte, so it would accept the right password followed by anything.
+  // The library stops at a NUL byte, so it would accept the right password followed by anything.
   return computed != nullptr && same_secret(computed, wanted) && !phrase.contains('\0');
 }
 
