@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable
 
 from harness.cell import ROOT
-from network import Unavailable
+from harness.network import Unavailable
 
 ENGINES = ["paxos", "raft", "zab"]
 

@@ -16,8 +16,8 @@ from collections.abc import Iterable, Iterator
 
 from checks import processes
 from harness.cell import four_letter_word
+from harness.network import Network, Unavailable, address, run
 from history import History
-from network import Network, Unavailable, address, run
 
 SERVERS = range(1, 7)        # machines for five replicas and one that joins
 CLIENTS = range(101, 104)    # machines with a gateway and clients of ZooKeeper's protocol

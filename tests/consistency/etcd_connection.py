@@ -13,7 +13,7 @@ import grpc
 
 from cluster import ETCD_PORT
 from harness.etcd_sides import CALLS, Json, as_json, fields_of, protobuf
-from network import address
+from harness.network import address
 
 # The fields of the responses that the clients look at. Each has a number and a type; a star marks a list.
 RESPONSES = {

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterator
 
 from cluster import CLIENT_PORT, CLIENTS, LEASE_MS, PEER_PORT, SERVERS, Cluster, Service
-from network import address, between, run
+from harness.network import address, between, run
 
 Pairs = list[tuple[int, int]]
 

@@ -9,8 +9,8 @@ from cluster import CLIENT_PORT, CLIENTS, LOCKS_PORT, PEER_PORT, Cluster
 from faults import Stuck
 from harness.beats import Beats, Tenure
 from harness.client_programs import CLASS_PATH, JAVA
+from harness.network import Network, address
 from history import History
-from network import Network, address
 
 REPLICAS = [1, 2, 3]
 REPLICA_OF = dict(zip(CLIENTS, REPLICAS))  # The programs of a client machine are given this replica's address only.

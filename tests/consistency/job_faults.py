@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from faults import SHAPES
+from harness.network import between
 from job_cell import REPLICA_OF, REPLICAS, WRAPPERS, JobCell
-from network import between
 
 LONG_S = (21, 25)  # A lease of 12 s ends, and the successor has time to work.
 SHORT_S = (1, 13)

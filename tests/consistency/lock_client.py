@@ -9,8 +9,8 @@ from typing import Any
 import conclave
 from checks.locks import EXCLUSIVE, SHARED
 from cluster import GATEWAY_PORT, LEASE_MS
+from harness.network import address
 from history import CACHED, FAILED, LOCKS, MISMATCH, OK, UNKNOWN, Op
-from network import address
 from workload import LOCKS_AT, REGISTERS, Workload
 
 REFUSALS = (conclave.Code.GENERATION_MISMATCH, conclave.Code.NODE_EXISTS)

@@ -14,9 +14,9 @@ from checks import judge
 from cluster import CLIENTS, ETCD_PORT, Cluster
 from etcd_client import EtcdClient, EtcdWatcher
 from faults import UPGRADE, Nemesis, Stuck
+from harness.network import Network
 from history import History, Op
 from lock_client import LockClient
-from network import Network
 from report import Found
 from workload import SET_SIZE, Workload
 from zookeeper_client import ZooKeeperClient

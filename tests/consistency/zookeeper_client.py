@@ -11,10 +11,10 @@ from typing import Any
 
 from checks.bank import ACCOUNTS, OPENING_BALANCE
 from cluster import CLIENT_PORT, SERVERS
+from harness.network import address
 from harness.zk_wire import protocol
 from harness.zk_wire.connection import Closed, Connection
 from history import MISMATCH, OK, UNKNOWN, ZOOKEEPER, Op
-from network import address
 from workload import PLAIN, PRESENT, REGISTERS, Workload
 
 OPEN = [(31, "world", "anyone")]

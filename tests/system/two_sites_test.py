@@ -30,9 +30,9 @@ from cluster import CLIENT_PORT, SERVERS, Cluster
 from faults import member
 from harness.cases import expect, options, run_cases
 from harness.cell import conclave_binary, four_letter_word, wait_for
+from harness.network import Network, address, between, isolate
 from harness.timing import election_settings
 from history import History
-from network import Network, address, between, isolate
 
 DEADLINE_S = 60
 NORTH_CLIENT, SOUTH_CLIENT = 101, 102

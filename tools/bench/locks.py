@@ -20,12 +20,10 @@ from typing import NamedTuple
 
 from etcd_sides import ask, note, print_table
 from harness.beats import PAUSE_S, Beats, build_job, overlaps
-from harness.cell import ROOT, Cell, Ensemble, EnsembleError, wait_for
+from harness.cell import Cell, Ensemble, EnsembleError, wait_for
 from harness.debian_packages import PEER_SUITE, etcd_program, unpack
+from harness.network import Unavailable, isolate, run
 from systems import EtcdEnsemble, InvalidRun
-
-sys.path.append(str(ROOT / "tests" / "consistency"))
-from network import Unavailable, isolate, run
 
 BEAT_MS = 5
 QUEUE_S = 1.5  # A waiter gets this long to join the queue.
