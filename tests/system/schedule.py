@@ -164,10 +164,9 @@ RUNS = {
     "zk_regression": [Run(RELEASES, 300, SEED)],
     "zoo_cfg": [Run(FULL, 100)],
     # Parts of ./dev test --long start the following programs without pytest (tools/dev/long.sh).
+    "coredns": [],
     "ensemble": [],
-    "kubernetes": [],
     "memory_limit": [],
-    "patroni": [],
 }
 
 # These programs count the checks of a workload and do not use cases.py to run them. Each is one case for pytest.

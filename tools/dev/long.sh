@@ -1,7 +1,7 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
 LONG_PARTS=(simulation plants engines latency slow traces fuzz analyzer releases asan tsan threads races packages
-  release image kubernetes patroni debian13 arm64 peers consistency memory backups lab)
+  release image kubernetes applications debian13 arm64 peers consistency memory backups lab)
 RACE_TESTS=({threads,tls,secure_clients,lock_tls,peer_tls,sasl,client,clients/clients,words,manners,etcdctl,proxy}_test.py
   failover)
 
@@ -49,13 +49,14 @@ long_races() {
 
 long_kubernetes() {
   setup_groups full image containers && need_programs kubectl kubelet coredns && build_preset release conclave &&
-    "$PYTHON" -B -u "$ROOT/tests/system/kubernetes_test.py" &&
+    "$PYTHON" -B -u "$ROOT/tests/system/coredns_test.py" &&
     as_root env PATH="$PATH" "$PYTHON" -B -u "$ROOT/tests/containers/store_test.py"
 }
 
-long_patroni() {
-  setup_groups patroni && build_preset release conclave && "$PYTHON" -B -u "$ROOT/tests/system/patroni_test.py" &&
-    "$PYTHON" -B -u "$ROOT/tests/system/patroni_test.py" --from-etcd
+long_applications() {
+  setup_groups applications && provide_old_releases && build_preset release conclave &&
+    as_root env PATH="$PATH" CONCLAVE_OLD_RELEASES="${CONCLAVE_OLD_RELEASES:-}" \
+      "$PYTHON" -B -u "$ROOT/tests/applications/run"
 }
 
 long_peers() {
