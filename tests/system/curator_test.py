@@ -15,7 +15,7 @@ from harness.children import child
 from harness.commands import conclave
 from harness.curator_probe import curator
 from harness.kazoo_clients import Kazoo, started
-from harness.released import COMMITS, unpack
+from harness.released import COMMITS, PREVIOUS, unpack
 from harness.superuser import AS_SUPER, SUPER_DIGEST
 from harness.timing import election_toml
 
@@ -33,8 +33,9 @@ class TomlCell(Cell):
                           for r in self.replicas.values() if r.number in (1, 2, replica.number))
         replica.config = replica.directory / "conclave.toml"
         replica.config.write_text(
-            f'[cell]\nreconfig = true\n{members}[replica]\nid = {replica.number}\ndata_directory = "{replica.data_dir}"\n'
-            f'[clients]\nsuper_digest = "{SUPER_DIGEST}"\n[http]\nenabled = false\n[consensus]\n{election_toml()}\n{more}')
+            f'[cell]\nreconfig = true\n{members}[replica]\nid = {replica.number}\n'
+            f'data_directory = "{replica.data_dir}"\n[clients]\nsuper_digest = "{SUPER_DIGEST}"\n'
+            f'[http]\nenabled = false\n[consensus]\n{election_toml()}\n{more}')
 
     def command(self, replica):
         return [str(self.binary), "server", "--config", str(replica.config)]
@@ -71,8 +72,8 @@ def toml():
         authority.pack(*authority.sign("client"), "client.p12")
         trusted, _ = authority.files("authority")
         port, = free_ports(1)
-        cell.configure(cell.replicas[1],
-                       f'[tls]\nport = {port}\ncertificate = "{certificate}"\nkey = "{key}"\nauthorities = "{trusted}"\n')
+        cell.configure(cell.replicas[1], f'[tls]\nport = {port}\ncertificate = "{certificate}"\nkey = "{key}"\n'
+                                         f'authorities = "{trusted}"\n')
         start_two(cell)
         with started(Kazoo(cell.hosts(1))) as client:
             client.create(CHROOT)
@@ -114,7 +115,7 @@ def standalone():
 def upgrade():
     """An upgraded replica serves Curator under a master of the previous release, whose commands still work."""
     with TomlCell() as cell:
-        cell.binary = old = unpack("6f3f721e", cell.directory / "previous")
+        cell.binary = old = unpack(PREVIOUS, cell.directory / "previous")
         start_two(cell)
         subprocess.run([old, *adding(cell)], check=True)
         master = cell.wait_serving()
@@ -125,8 +126,8 @@ def upgrade():
         cell.wait_serving()
         with curator(cell.hosts(follower)) as expect_hosts:
             expect_hosts()
-            subprocess.run([old, "member", "remove", "--servers", cell.hosts(follower), *AS_SUPER, str(follower % 3 + 1)],
-                           check=True)
+            third = str(follower % 3 + 1)
+            subprocess.run([old, "member", "remove", "--servers", cell.hosts(follower), *AS_SUPER, third], check=True)
             expect_hosts()
 
 
