@@ -17,6 +17,7 @@ from harness.cases import expect, run_chosen
 from harness.cell import HOST, conclave_binary, free_ports
 from harness.certificates import Authority
 from harness.children import child
+from harness.commands import conclave
 from harness.keys_cell import DEADLINE_S, Api
 
 
@@ -58,7 +59,8 @@ def one_cell():
             toml = convert("--data-directory", directory / form,
                            *arguments_for(form, settings, tls, directory / "source")).stdout
             config = directory / f"{form}.toml"
-            config.write_text(re.sub(r"port = 218\d\n", f"port = {free_ports(1)[0]}\n", toml))
+            admin_port, = free_ports(1)
+            config.write_text(re.sub(r"port = 218\d\n", f"port = {admin_port}\n", toml))
             command = [str(conclave_binary()), "server", "--config", str(config)]
             server = stack.enter_context(subprocess.Popen(child(command)))
             stack.callback(server.kill)
@@ -70,6 +72,7 @@ def one_cell():
             expect(Api(port, certified).get(b"key") == b"value", f"port {port} belongs to another cell")
             expect("code" in Api(port, anonymous).attempt("kv/range", key=b"key"), "a read without a certificate")
             expect(listens("127.0.0.2", port) and not listens("127.0.0.3", port), "it listens on other addresses")
+        conclave("upgrade", "finalize", "--yes", "--servers", f"{HOST}:{admin_port}", code=1)  # It has no login.
 
 
 def exit_codes():

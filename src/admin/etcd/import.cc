@@ -415,7 +415,8 @@ void Import::report() const {
   } else {
     say("only an import from a snapshot copies passwords: set them with `etcdctl user passwd`, starting with root");
   }
-  say("the import does not enable authentication: until `etcdctl auth enable`, any client may read and write all keys");
+  say("the import does not enable authentication: unless `etcdctl auth enable` is run, any client may read and write "
+      "all keys");
 }
 
 }  // namespace

@@ -86,6 +86,7 @@ Result<> change_cell(const MemberOptions& options, const state::CellChange& chan
       !good) {
     return good;
   }
+  if (!session.is_open()) return std::unexpected(config.error());
   const auto changed = session.change_cell(encode(change));
   if (changed && change.enabled == true) tell_of_pause(options);
   if (changed) return {};

@@ -36,6 +36,8 @@ class MemberSession final : public MemberCell {
 
   // Opens the session and shows the identities. Errors: no server is reached in time, an identity is refused.
   Result<> open();
+  // A failed read closes the session.
+  bool is_open() const { return access_ != nullptr; }
   // More servers of the cell: where to go when the session is lost, and whom to ask for progress.
   void know(const std::vector<env::Address>& servers);
   const std::vector<env::Address>& servers() const { return servers_; }
@@ -45,9 +47,9 @@ class MemberSession final : public MemberCell {
   Outcome<std::string> change(const client::MemberChange& change, const std::function<void()>& meanwhile) override;
   std::string progress() override;
   bool pause() override;
-  // REQUIRES: open() has succeeded.
+  // REQUIRES: is_open().
   Outcome<void> transfer_mastership(int64_t to) { return access_->transfer_mastership(to); }
-  // REQUIRES: open() has succeeded.
+  // REQUIRES: is_open().
   Outcome<void> change_cell(BytesView change) { return access_->change_cell(change); }
 
  private:

@@ -230,6 +230,11 @@ void Roster::renew_peers() {
   };
   for (const consensus::Member& member : current().members) add(member.id, members_.all().addresses);
   for (const ReplicaId id : current().outgoing) add(id, members_.all().addresses);
+  // Container images list their own server as 0.0.0.0, and a membership change stores the master's list.
+  for (const auto& [id, address] : table.replicas) {
+    if ((address.host == "0.0.0.0" || address.host == "::") && options_.addresses.contains(id))
+      add(id, options_.addresses);
+  }
   if (!known || probing_) {
     for (const auto& [id, address] : options_.addresses) add(id, options_.addresses);
     for (const consensus::Member& member : founding_.configured()) add(member.id, options_.addresses);

@@ -101,6 +101,7 @@ constexpr IgnoredKey kIgnored[] = {
     {"kerberos.*", "Conclave does not canonicalize Kerberos host names through DNS"},
     {"sasl.*", "the Server section of the JAAS file is always used"},
     {"security.*", "Kerberos names cannot be rewritten, except to remove the host and realm"},
+    {"java.security.auth.login.config", "name the JAAS file in conclave.login.users to enable SASL"},
     {"kinit", kKeytab},
     {"requireKerberosConfig", kKeytab},
     {"jaasLoginRenew", kKeytab},

@@ -12,7 +12,10 @@ bool has_election_port(const ServerLine& server) {
 std::string published_members(std::string_view stored, bool standalone_enabled) {
   const auto servers = parse_server_lines(stored);
   if (!servers) return std::string(stored);
-  const auto is_invalid = [](const ServerLine& server) { return !server.witness && !has_election_port(server); };
+  const auto is_invalid = [](const ServerLine& server) {
+    const std::string& host = server.peers.front().host;
+    return !server.witness && (!has_election_port(server) || host == "0.0.0.0" || host == "::");
+  };
   const bool hide_all = (standalone_enabled && servers->size() == 1) || std::ranges::any_of(*servers, is_invalid);
   std::string text = fmt::format("\n{}", stored);
   size_t line = 0;

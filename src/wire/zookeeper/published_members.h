@@ -17,8 +17,8 @@ namespace conclave::wire::zookeeper {
 // Conclave's own way has none.
 bool has_election_port(const ServerLine& server);
 
-// Hides each witness. Hides all members if another member has no election port, because a part of the list would send
-// every client to that part, or if the cell has one member and `standalone_enabled`.
+// Hides each witness. Hides all members if another member has no election port or has a wildcard host, because a part
+// of the list would send every client to that part, or if the cell has one member and `standalone_enabled`.
 std::string published_members(std::string_view stored, bool standalone_enabled);
 
 // Reverses published_members.

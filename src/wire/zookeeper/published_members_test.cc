@@ -29,6 +29,13 @@ TEST(PublishedMembers, OneMemberWithoutAnElectionPortHidesAll) {
                    "," + kFirst + "," + kSecond + "," + kWithoutElectionPort);
 }
 
+TEST(PublishedMembers, AWildcardHostHidesAll) {
+  const std::string wildcard = "server.2=0.0.0.0:2888:3888:participant;0.0.0.0:2181\n";
+  expect_published(kFirst + wildcard, true, "," + kFirst + "," + wildcard);
+  const std::string named = "server.2=b:2888:3888:participant;0.0.0.0:2181\n";
+  expect_published(kFirst + named, true, kFirst + named);
+}
+
 TEST(PublishedMembers, AWitnessHidesOnlyItself) {
   expect_published(kFirst + kSecond + kWitness, true, kFirst + kSecond + "," + kWitness);
 }

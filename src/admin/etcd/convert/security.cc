@@ -13,6 +13,12 @@ void require_file(Conversion& c, std::string_view key, std::string_view name, st
   c.set_path(key, c.text(name), name);
 }
 
+void convert_revocation(Conversion& c, std::string_view key, std::string_view name) {
+  if (c.peek(name).empty()) return;
+  c.set_path(key, c.text(name), name);
+  c.warn(name, "unlike etcd, the cell refuses every certificate once this list has expired: renew it in time");
+}
+
 void convert_versions_and_ciphers(Conversion& c) {
   std::vector<std::string> versions;
   for (const auto& [name, otherwise] : {std::pair("tls-min-version", "TLS1.2"), {"tls-max-version", "TLS1.3"}}) {
@@ -47,7 +53,7 @@ void convert_client_tls(Conversion& c) {
   const bool names_users = c.boolean("client-cert-auth");
   const bool needs_certificates = names_users || !c.peek("trusted-ca-file").empty();
   c.set_text("tls.client_certificates", needs_certificates ? "need" : "none");
-  c.set_path("tls.revocation", c.text("client-crl-file"), "client-crl-file");
+  convert_revocation(c, "tls.revocation", "client-crl-file");
   if (!needs_certificates) return;
   require_file(c, "tls.authorities", "trusted-ca-file",
                "client-cert-auth requires it, because the cell does not use the system's CAs");
@@ -68,7 +74,7 @@ void convert_peer_tls(Conversion& c) {
   require_file(c, "tls.peer_certificate", "peer-cert-file", kWhy);
   require_file(c, "tls.peer_key", "peer-key-file", kWhy);
   require_file(c, "tls.peer_authorities", "peer-trusted-ca-file", kWhy);
-  c.set_path("tls.peer_revocation", c.text("peer-crl-file"), "peer-crl-file");
+  convert_revocation(c, "tls.peer_revocation", "peer-crl-file");
   constexpr std::string_view kFixed = "not converted for peers: replicas always use TLS 1.3 with AES-GCM";
   if (!c.peek("cipher-suites").empty()) c.warn("cipher-suites", kFixed);
   if (c.peek("tls-max-version") == "TLS1.2") c.warn("tls-max-version", kFixed);
