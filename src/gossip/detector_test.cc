@@ -260,8 +260,9 @@ TEST_F(GossipTest, G2_WhoWasAwayForLongTellsNobodyWhatItKnew) {
 }
 
 TEST_F(GossipTest, WhoLeavesSaysSoAtOnce) {
+  known_.take(alive(MemberId(0x4000000000000004), 1, "c"));
   const Output output = gossip().leave(now_);
-  ASSERT_EQ(output.packets.size(), 2U);
+  ASSERT_EQ(output.packets.size(), 3U) << "A and B may be leaving too";
   for (const Packet& packet : output.packets) {
     EXPECT_EQ(std::get<Tell>(packet.message).updates.front().life, Life::left);
   }

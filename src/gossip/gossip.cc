@@ -37,7 +37,8 @@ Output Gossip::tick(Instant now) {
     take(suspicion, true);
     state_.send(suspicion.value, Tell{.updates = {suspicion}});  // it contradicts before the rumour is round
   }
-  if (due(round_at_, state_.config.round, now) && !was_away() && detector_.hears_anybody()) tell_rumours();
+  if (due(round_at_, state_.config.round, now) && !was_away() && detector_.hears_anybody())
+    tell_rumours(state_.config.fanout);
   anti_entropy_.tick(detector_);
   return finish();
 }
@@ -88,7 +89,9 @@ bool Gossip::set(Instant now, std::string name, Bytes value) {
 Output Gossip::leave(Instant now) {
   state_.now = now;
   say({}, Life::left, state_.config.address);
-  tell_rumours();
+  // The process may exit before the next round, and so may the members that it tells.
+  constexpr uint32_t kLeaveFanout = 16;
+  tell_rumours(kLeaveFanout);
   return finish();
 }
 
@@ -174,12 +177,12 @@ Table::Taken Gossip::contradict(const Update& update) {
   return Table::Taken::outdated;
 }
 
-void Gossip::tell_rumours() {
+void Gossip::tell_rumours(uint32_t fanout) {
   if (rumours_.empty()) return;
   const std::vector<Update> updates = rumours_.next(state_.table);
   if (updates.empty()) return;
   std::vector<MemberId> told{state_.config.self};
-  for (uint32_t i = 0; i < state_.config.fanout; ++i) {
+  for (uint32_t i = 0; i < fanout; ++i) {
     const Member* member = state_.table.any(state_.random, [&](const Member& one) {
       return life(one.id) <= Life::suspected && std::ranges::find(told, one.id) == told.end();
     });

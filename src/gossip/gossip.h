@@ -69,7 +69,7 @@ class Gossip {
   Table::Taken contradict(const Update& update);
   void say(std::string name, Life life, Bytes value);
   void spread(const Update& update);
-  void tell_rumours();
+  void tell_rumours(uint32_t fanout);
   void receive(const Packet& from, const Tell& tell);
 
   State state_;
