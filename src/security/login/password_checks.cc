@@ -55,10 +55,14 @@ std::optional<PasswordChecks::Verdict> PasswordChecks::screen(Waiting* one) {
   const bool is_known = known != known_.end() && known->second.mark == one->accounts->mark_of(claim.user);
   if (is_known && same_secret(known->second.trace, trace_of(claim.password)) &&
       (may_guess || regulars_.contains(pair_of(claim)))) {
-    note_good(claim);
+    note_good(*one);
     return Verdict::good;
   }
-  if (!may_guess) return Verdict::later;
+  if (!may_guess) {
+    const auto regular = regulars_.find(pair_of(claim));
+    if (regular != regulars_.end() && --regular->second == 0) regulars_.erase(regular);
+    return Verdict::later;
+  }
   if (is_known) guesses_.note_wrong(claim.address, claim.user, one->fingerprint, clock_.now());
   one->counted = is_known;
   return std::nullopt;
@@ -119,7 +123,7 @@ void PasswordChecks::decided(Waiting one, Verdict verdict, Duration took) {
   const Claim& claim = one.claim;
   if (verdict == Verdict::good) {
     known_[claim.user] = {.mark = one.accounts->mark_of(claim.user), .trace = trace_of(claim.password)};
-    note_good(claim);
+    note_good(one);
   } else if (verdict == Verdict::wrong && !one.counted) {
     guesses_.note_wrong(claim.address, claim.user, one.fingerprint, clock_.now());
   }
@@ -130,9 +134,10 @@ void PasswordChecks::decided(Waiting one, Verdict verdict, Duration took) {
   one.done(verdict);
 }
 
-void PasswordChecks::note_good(const Claim& claim) {
+void PasswordChecks::note_good(const Waiting& one) {
+  if (!guesses_.allows(one.claim.address, one.claim.user, one.fingerprint, clock_.now())) return;
   if (regulars_.size() >= kRegularsMax) regulars_.erase(regulars_.begin());
-  regulars_.insert(pair_of(claim));
+  regulars_[pair_of(one.claim)] = kRefusalsOfRegularMax;
 }
 
 uint32_t PasswordChecks::fingerprint_of(BytesView password, BytesView mark) {

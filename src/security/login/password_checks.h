@@ -67,6 +67,7 @@ class PasswordChecks {
 
  private:
   static constexpr size_t kRegularsMax = 100'000;
+  static constexpr uint32_t kRefusalsOfRegularMax = 100;
 
   struct Waiting {
     Claim claim;
@@ -94,7 +95,7 @@ class PasswordChecks {
   void move_ahead(const Claim& verified);
   void start();
   void decided(Waiting one, Verdict verdict, Duration took);
-  void note_good(const Claim& claim);
+  void note_good(const Waiting& one);
   // What is kept of a good password.
   Bytes trace_of(BytesView password);
 
@@ -111,8 +112,9 @@ class PasswordChecks {
   GuessLimit guesses_;
   std::map<std::string, Known, std::less<>> known_;  // by user
   // Hashes of the pairs of user and subscriber that have logged in. Only these may use a known password while the limit
-  // is reached: for anybody else that would be a way to guess without a limit.
-  std::set<uint64_t> regulars_;
+  // is reached: for anybody else that would be a way to guess without a limit. Each refused attempt tells that its
+  // password was wrong, so a pair has only so many left until it logs in below the limit again.
+  std::map<uint64_t, uint32_t> regulars_;
   Bytes key_;  // empty: not needed yet
   env::TimerId rest_ = 0;
   Alive alive_;

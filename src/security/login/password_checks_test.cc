@@ -137,6 +137,10 @@ TEST_F(PasswordChecksTest, ARememberedPasswordCannotBeGuessedWithoutALimit) {
 
   for (int i = 0; i < 100; ++i) log_in("u0", std::to_string(i), "10.0.0.2");
   EXPECT_EQ(log_in("u0", "u0", "10.0.0.2"), good) << "the user has logged in from there before";
+  for (int i = 100; i < 110; ++i) log_in("u0", std::to_string(i), "10.0.0.2");
+  EXPECT_EQ(log_in("u0", "u0", "10.0.0.2"), later) << "the exemption has a limit too";
+  executor.advance(GuessLimit::kWithin);
+  EXPECT_EQ(log_in("u0", "u0", "10.0.0.2"), good);
 }
 
 TEST_F(PasswordChecksTest, AnAddressThatFloodsTheQueueLeavesRoomAndTurnsForOthers) {
