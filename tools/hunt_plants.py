@@ -1,11 +1,12 @@
 #!/usr/bin/python3
 """The simulator against the planted bugs: each must be found within its bound of seeds, by a seed that passes without it.
 
-usage: hunt_plants.py PROGRAM [--jobs N] [--rare | --only NAME] [--measure SEEDS] [--escapes]
+usage: hunt_plants.py PROGRAM [--jobs N] [--rare | --undirected | --only NAME] [--measure SEEDS] [--escapes]
 
 PROGRAM is conclave_planted. tools/plant_hunt.toml has the bounds, and for each bug that the simulator is not asked to
 find the reason. The common bugs are hunted by default, and the others with --rare. --measure runs so many seeds without
 stopping at the first find, and prints how many of them find each bug.
+--undirected leaves out the bugs that a directed test catches, unless they are hunted on several engines.
 --escapes shows what the checkers are for: it stops listening to the one that found a bug, hunts again, and so on, until
 the bug escapes. N bugs are hunted at once, on a core each. Closes with `N passed, M failed`.
 """
@@ -104,13 +105,18 @@ def main():
     parser.add_argument("program")
     parser.add_argument("--jobs", type=int, default=2)
     parser.add_argument("--rare", action="store_true")
+    parser.add_argument("--undirected", action="store_true")
     parser.add_argument("--only")
     parser.add_argument("--measure", type=int)
     parser.add_argument("--escapes", action="store_true")
     arguments = parser.parse_args()
-    names = [bug.name for bug in plants.catalogue(Path(__file__).resolve().parent.parent)]
+    root = Path(__file__).resolve().parent.parent
+    names = [bug.name for bug in plants.catalogue(root)]
     table = tomllib.loads(HUNT.read_text(encoding="utf-8"))
     errors = [] if arguments.measure else check_table(table, names)
+    if arguments.undirected:
+        undirected = plants.undirected(root)
+        names = [name for name in names if name in undirected or len(table.get(name, {}).get("engines", ())) > 1]
     hunts = [(name, row) for name in names for row in rows_of(table.get(name, {})) if is_chosen(arguments, name, row)]
     if not hunts:
         errors.append(f"no hunt in {HUNT.name} matches the arguments")

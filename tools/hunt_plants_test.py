@@ -35,6 +35,12 @@ class Hunts(unittest.TestCase):
         self.assertRegex(self.hunt(0, FINDS), r"^common: .*\ncommon \(raft\): .*\n1 passed, 0 failed\n$")
         self.assertRegex(self.hunt(0, FINDS, "--rare"), r"^seldom: found by seed 2.*\n1 passed, 0 failed\n$")
 
+    def test_a_bug_with_a_directed_test_can_be_left_out(self):
+        table = TABLE.replace(", rare = true", "")
+        for undirected, hunted in (([], 1), (["seldom"], 2)):
+            with mock.patch("plants.undirected", return_value=undirected):
+                self.assertIn(f"{hunted} passed", self.hunt(0, FINDS, "--undirected", table=table))
+
     def test_a_miss_on_one_engine_fails(self):
         self.assertIn("common (raft): not found within 300", self.hunt(1, "[ $3 = raft ] || " + FINDS))
 

@@ -5,7 +5,7 @@ usage: plants.py check [ROOT]              the catalogue, the sites, CMake and d
        plants.py absent PROGRAM CONTROL    PROGRAM contains nothing of them; CONTROL, which holds the catalogue, does
        plants.py try BUILD [NAME...]       runs every planted unit test program under each bug; prints which tests fail
        plants.py verify BUILD [ROOT]       the tests that docs/internals/planted-bugs.md names fail with their bug on, pass without
-       plants.py directed BUILD [ROOT]     like verify, but runs only the directed tests of the rare bugs
+       plants.py directed BUILD [ROOT]     like verify, but runs only the directed tests
        plants.py scenarios PROGRAM [ROOT]  each file of tests/scenarios fails with the bugs on that its header names;
                                            PROGRAM is conclave with all of them
 
@@ -16,8 +16,7 @@ What `check` holds:
 4. The table of docs/internals/planted-bugs.md has the catalogue's rows, in its order.
 5. A bug with sites in several engines is noticed in each: by a test that the table names, or by the simulator
    (tools/plant_hunt.toml). One site that is noticed says nothing of the others.
-6. A rare bug, which is any bug that CI does not hunt, has a scenario or a directed unit test. For such a bug, random
-   runs do not count in rule 5 either.
+6. A rare bug has a scenario or a directed unit test. For such a bug, random runs do not count in rule 5 either.
 """
 
 import ctypes
@@ -77,15 +76,19 @@ def hunts(root: Path) -> dict[str, dict]:
 
 
 def is_common(hunt: dict) -> bool:
-    """Returns whether the simulator finds the bug so often that CI hunts it."""
+    """Returns whether the simulator finds the bug so often that CI can hunt it."""
     return "seeds" in hunt and not hunt.get("rare")
 
 
 def directed_rows(root: Path) -> list[tuple[Bug, list[str]]]:
-    """Returns each rare bug with its directed unit tests."""
-    table = hunts(root)
-    return [(bug, [test for test in tests if not RANDOM_TEST.search(test)])
-            for bug, tests in page_rows(root) if not is_common(table.get(bug.name, {}))]
+    """Returns each bug with its directed unit tests."""
+    return [(bug, [test for test in tests if not RANDOM_TEST.search(test)]) for bug, tests in page_rows(root)]
+
+
+def undirected(root: Path) -> list[str]:
+    """Returns the bugs that have neither a scenario nor a directed unit test."""
+    in_scenarios = {bug for scenario in (root / "tests/scenarios").rglob("*.txt") for bug in twins(scenario)}
+    return [bug.name for bug, tests in directed_rows(root) if not tests and bug.name not in in_scenarios]
 
 
 def cpu_seconds(pid: int) -> float:
@@ -148,7 +151,7 @@ def engines_noticed(root, tests, hunt):
 def check_engines(root, sites):
     table = hunts(root)
     errors = []
-    for bug, tests in (dict(page_rows(root)) | dict(directed_rows(root))).items():
+    for bug, tests in directed_rows(root):
         engines = {name.split("/")[1] for name in sites.get(bug.name, ()) if name.startswith("consensus/")} - {"parts"}
         for engine in sorted(engines - engines_noticed(root, tests, table.get(bug.name, {})) if len(engines) > 1 else ()):
             errors.append(f"{PAGE}: {bug.name} has a site in {engine}, and no test or hunt that notices it there")
@@ -156,9 +159,9 @@ def check_engines(root, sites):
 
 
 def check_rare(root: Path) -> list[str]:
-    in_scenarios = {bug for scenario in (root / "tests/scenarios").rglob("*.txt") for bug in twins(scenario)}
-    return [f"{PAGE}: CI does not hunt {bug.name}, so it needs a scenario or a directed unit test"
-            for bug, tests in directed_rows(root) if not tests and bug.name not in in_scenarios]
+    table = hunts(root)
+    return [f"{PAGE}: CI does not hunt {name}, so it needs a scenario or a directed unit test"
+            for name in undirected(root) if not is_common(table.get(name, {}))]
 
 
 def check(root):
@@ -204,9 +207,12 @@ def check(root):
 
 def traces(program, names):
     """What a program holds of planted bugs: their names, their symbols, the variable that selects one."""
-    data = Path(program).read_bytes()
     markers = [name.encode() for name in names] + [b"conclave5plant", b"CONCLAVE_PLANT"]
-    return {marker.decode() for marker in markers if marker in data}
+    search = subprocess.run(["grep", "-azF", "-e", b"\n".join(markers), program], stdout=subprocess.PIPE,
+                            env=os.environ | {"LC_ALL": "C"})
+    if search.returncode != 1:  # 1 means that nothing was found.
+        search.check_returncode()
+    return {marker.decode() for marker in markers if marker in search.stdout}
 
 
 def absent(program, control, names):

@@ -8,11 +8,11 @@
 # The unit tests run the first seeds of groups, and of mirrors on Multi-Paxos.
 CAMPAIGNS='
 profile       engines         quick  full      long      faults  twice  evidence
-swarm         paxos           1..20  21..130   1..620    -       10     linear checker N
+swarm         paxos           1..20  21..50    1..620    -       10     linear checker N
 swarm         raft            1..20  21..38    1..150    -       12     linear checker N
 swarm         zab             1..20  -         1..12     60s     25     linear checker N
-locks         paxos           1..3   4..20     1..100    -       10     files judged N
-members       paxos,raft      -      1..22     1..108    -       12     linear checker N
+locks         paxos           1..2   3..8      1..100    -       10     files judged N
+members       paxos,raft      -      1..10     1..108    -       12     linear checker N
 members       zab             -      1..3      1..12     60s     25     linear checker N
 keys          paxos,raft,zab  1..3   -         1..8      20s     15     etcd v3 API: answers N
 bulk          paxos,raft,zab  -      1..2      1..4      8s      15     etcd v3 API: answers N
@@ -25,9 +25,9 @@ archives      paxos,raft,zab  -      2..3      1..8      30s     25     points r
 repair        paxos,raft,zab  -      2..3      1..8      60s     15     linear checker N
 digests       paxos,raft,zab  -      1..3      1..12     40s     12     digests compared N
 standard      paxos           -      1..5      1..20     -       0      linear checker N
-gossip        paxos           -      1..500    1..2000   -       10     N faults, N packets
+gossip        paxos           -      1..250    1..2000   -       10     N faults, N packets
 spread        paxos           -      1..5      1..20     -       15     N changes in order
-flows         paxos           -      1..55     1..220    60s     10     N steps of the programs
+flows         paxos           -      1..25     1..220    60s     10     N steps of the programs
 rollouts      paxos           -      1..3      1..12     -       12     N switches of a machine
 groups        paxos           -      101..140  101..260  -       10     N views, N messages
 mirrors       raft            -      101..110  101..140  30s     12     N states of copies checked
@@ -124,13 +124,12 @@ simulations_quick() {
   counted_phase "simulation" sim_cases campaigns quick
 }
 
-# Also needs conclave-explore, conclave-scenario, conclave_planted and planted_tests.
+# Also needs conclave-explore, conclave_planted and planted_tests.
 simulations_full() {
   counted_phase "more simulation" sim_cases campaigns full
   counted_phase "exploration" sim_cases explorations 250000
-  counted_phase "scenario seeds" sim_cases scenario_seeds 1
-  counted_phase "common planted bugs" hunt_plants
-  counted_phase "rare planted bugs" plants directed "$ROOT/build/release"
+  counted_phase "hunted planted bugs" hunt_plants --undirected
+  counted_phase "directed planted bugs" plants directed "$ROOT/build/release"
   check "planted scenarios" plants scenarios "$ROOT/build/release/conclave_planted"
 }
 
@@ -140,12 +139,13 @@ simulations_long() {
   counted_phase "long simulation" sim_cases campaigns long
   check "simulation minimums" "$PYTHON" "$ROOT/tools/sim_gate.py" "$SIM_OUT"
   counted_phase "deep exploration" sim_cases explorations 1000000
-  counted_phase "more scenario seeds" sim_cases scenario_seeds 2..3
+  counted_phase "scenario seeds" sim_cases scenario_seeds 1..3
 }
 
 # Needs conclave_planted and planted_tests.
 planted_bugs_long() {
   counted_phase "planted unit tests" plants verify "$ROOT/build/release"
+  counted_phase "hunts for common bugs" hunt_plants
   counted_phase "hunts for rare bugs" hunt_plants --rare
 }
 
