@@ -124,6 +124,16 @@ TEST(Reconfiguration, ReplicasOfEarlierReleasesHearOfTheLockServiceAlone) {
   EXPECT_EQ(known(), (FrontEnds{{kLockService, {"d", 3}}}));
 }
 
+TEST(Reconfiguration, AMasterThatListsItselfByAWildcardStaysReachable) {
+  TestCell cell =
+      cell_with_spare([](Options& options) { options.addresses[options.consensus.self].peers[0].host = "0.0.0.0"; });
+  const ReplicaId master = cell.wait_for_master();
+  ASSERT_EQ(code(cell.write(master, reconfig(joins(kD)))), Code::ok);
+  ASSERT_TRUE(cell.converge());
+  const env::PeerTable& table = dynamic_cast<sim::Peers&>(cell.process(cell.follower()).world.peers).table();
+  EXPECT_EQ(table.replicas.at(master).host, sim::World::address(master.value, TestCell::kPeerPort).host);
+}
+
 TEST(Reconfiguration, TheWholeListLeavesOutWhoIsNotInIt) {
   TestCell cell = cell_with_spare();
   const ReplicaId master = cell.wait_for_master();

@@ -45,14 +45,17 @@ ServerLine settled(ServerLine server) {
 }
 
 // Clients follow a list whose members all have an election port and a client address. A new member without an election
-// port would hide that list (published_members.h), so it gets the port that the others share.
+// port would hide that list (published_members.h), so it gets that of another member. Nobody listens on it.
 ServerLine with_shared_election_port(const MemberConfig& config, ServerLine server) {
   std::set<uint16_t> ports;
   for (const ServerLine& other : config.servers) {
     if (!other.witness) ports.insert(has_election_port(other) && other.client ? other.election_port : 0);
   }
-  if (!has_election_port(server) && !server.witness && ports.size() == 1 && !ports.contains(0)) {
-    server.election_port = *ports.begin();
+  if (server.witness || ports.contains(0)) return server;
+  const ServerLine* const present = find(config, server.id);
+  if (present != nullptr && !has_election_port(server)) server.election_port = present->election_port;
+  for (const uint16_t port : ports) {
+    if (!has_election_port(server)) server.election_port = port;
   }
   return server;
 }

@@ -47,6 +47,9 @@ TEST(MemberPlan, ANewMemberKeepsAListVisibleThatClientsFollow) {
   EXPECT_EQ(joining(step_of(plan_add(config, spec("5=h:1;h:2")))), "server.5=h:1:3888:participant;h:2");
   EXPECT_EQ(joining(step_of(plan_replace(config, 3, spec("5=h:1;h:2")))), "server.5=h:1:3888:participant;h:2");
   EXPECT_EQ(joining(step_of(plan_add(config, spec("5=h:1:7;h:2")))), "server.5=h:1:7:participant;h:2");
+  config.servers.back().election_port = 3889;
+  EXPECT_EQ(joining(step_of(plan_add(config, spec("5=h:1;h:2")))), "server.5=h:1:3888:participant;h:2");
+  EXPECT_EQ(joining(step_of(plan_add(config, spec("5=h:3888;h:2")))), "server.5=h:3888:3889:participant;h:2");
   for (ServerLine& server : config.servers) server.client.reset();
   EXPECT_EQ(joining(step_of(plan_add(config, spec("5=h:1;h:2")))), "server.5=h:1:1:participant;h:2");
 }

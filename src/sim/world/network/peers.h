@@ -79,6 +79,7 @@ class Peers final : public env::PeerNetwork {
   uint64_t features(ReplicaId /*peer*/) const override { return features_; }
   // As if the others were of a release that has these alone.
   void set_features(uint64_t features) { features_ = features; }
+  const env::PeerTable& table() const { return table_; }
   // Bytes sent to the peer that has most of them to come.
   size_t queued_bytes_most() const;
   void crash();
