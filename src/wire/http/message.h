@@ -31,7 +31,7 @@ struct Response {
   friend bool operator==(const Response&, const Response&) = default;
 };
 
-inline constexpr size_t kHeadBytesMax = 8 << 10;
+inline constexpr size_t kHeadBytesMax = 32 << 10;
 
 // What has been received so far. Nothing: more has to come. Errors say which status to answer (kind `limit`: 413) and
 // why. What a request has behind its head is read and passed over, up to `body_max`.
