@@ -37,7 +37,8 @@ inline constexpr const char* kLostDisk =
 inline constexpr const char* kRestoredWithoutData =
     "cell.incarnation is set, but the data directory has no restored or imported data, so this replica can only join a "
     "running cell. Check that replica.data_directory (dataDir) is the directory that the restore or import made for "
-    "this replica, and not its parent. To bootstrap an empty cell, remove cell.incarnation and use an empty directory";
+    "this replica, and not its parent, and that replica.journal_directory (dataLogDir) is not set. To bootstrap an "
+    "empty cell, remove cell.incarnation and use an empty directory";
 
 class Founding {
  public:
