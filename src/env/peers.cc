@@ -24,8 +24,8 @@ Bytes PeerNetwork::credentials_for(ReplicaId peer) const {
   return admission_ == nullptr ? Bytes() : admission_->credentials_for(peer);
 }
 
-std::string PeerNetwork::objection_to(ReplicaId peer, BytesView credentials) const {
-  return admission_ == nullptr ? std::string() : admission_->objection_to(peer, credentials);
+std::string PeerNetwork::objection_to(ReplicaId peer, uint64_t features, BytesView credentials) const {
+  return admission_ == nullptr ? std::string() : admission_->objection_to(peer, features, credentials);
 }
 
 }  // namespace conclave::env

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/codec/data_format.h"
 #include "base/ids.h"
 #include "env/channel.h"
 #include "env/network.h"
@@ -33,8 +34,15 @@ enum PeerFeature : uint64_t {
   kComparesDigests = 128,      // listens on the channel `digests`
   kKnowsWitnesses = 256,       // takes members that vote and have no tree
   kKeepsKeys = 512,            // reads the requests, facts and snapshots of the keyspace
-  kReadsFinalized = 1024,      // reads the data of a finalized cell: its record, and checkpoints of leases
+  kReadsFormat2 = 1024,        // reads DataFormat::v2
+  kReadsFormat3 = 2048,        // reads DataFormat::v3
 };
+
+// Returns the newest data format that a replica with these features can read.
+constexpr DataFormat newest_format_of(uint64_t features) {
+  if ((features & kReadsFormat3) != 0) return DataFormat::v3;
+  return (features & kReadsFormat2) != 0 ? DataFormat::v2 : DataFormat::v1;
+}
 
 // The listener on a channel.
 class PeerReceiver {
@@ -55,7 +63,7 @@ class PeerAdmission {
   // Returns why the peer must not connect, in words for both sides, or an empty string. It is called for every attempt
   // of a replica of this CellId, also for one that fails for another reason. `credentials` is empty if the peer's
   // release sends none. It must not change the connections.
-  virtual std::string objection_to(ReplicaId peer, BytesView credentials) = 0;
+  virtual std::string objection_to(ReplicaId peer, uint64_t features, BytesView credentials) = 0;
 };
 
 class PeerNetwork {
@@ -85,7 +93,7 @@ class PeerNetwork {
   void tell_up(ReplicaId peer) const;
   void tell_down(ReplicaId peer) const;
   Bytes credentials_for(ReplicaId peer) const;
-  std::string objection_to(ReplicaId peer, BytesView credentials) const;
+  std::string objection_to(ReplicaId peer, uint64_t features, BytesView credentials) const;
 
  private:
   std::array<PeerReceiver*, kChannels> receivers_{};

@@ -17,8 +17,10 @@ namespace {
 constexpr BytesView kMagic = "CNCLIDNT";
 constexpr uint32_t kVersion = 2;
 constexpr uint32_t kVersionWithWitnesses = 3;  // only of a witness, or if one is among the founders
-constexpr uint32_t kVersionFinalized = 4;  // has the fields of version 3, and makes earlier releases refuse the disk
-constexpr size_t kCopyBytes = 4096;        // a copy each in a sector of its own, so that one damage leaves the other
+// From data format 2 on, each has a version with the fields of version 3, so that earlier releases refuse the disk.
+constexpr uint32_t kVersionAboveFormat = 2;
+constexpr uint32_t kVersionMax = static_cast<uint32_t>(kNewestDataFormat) + kVersionAboveFormat;
+constexpr size_t kCopyBytes = 4096;  // a copy each in a sector of its own, so that one damage leaves the other
 constexpr size_t kHeaderBytes = 8 + 4 + 4 + 8;
 constexpr const char* kName = "identity";
 
@@ -54,9 +56,9 @@ Result<std::optional<Identity>> decode_copy(BytesView copy) {
   const auto checksum = header.fixed<uint64_t>();
   const BytesView body = header.raw(length);
   if (!header.ok() || xxh3_64(body, version) != checksum) return std::nullopt;
-  if (version < kVersion || version > kVersionFinalized) {
+  if (version < kVersion || version > kVersionMax) {
     return fail(ErrorKind::unsupported, fmt::format("unsupported format version {}; this build reads versions {} to {}",
-                                                    version, kVersion, kVersionFinalized));
+                                                    version, kVersion, kVersionMax));
   }
   Decoder in(body);
   Identity identity;
@@ -66,7 +68,7 @@ Result<std::optional<Identity>> decode_copy(BytesView copy) {
   const BytesView founders = in.bytes();
   identity.listed = in.boolean();
   identity.witness = version >= kVersionWithWitnesses && in.boolean();
-  identity.finalized = version == kVersionFinalized;
+  if (version > kVersionWithWitnesses) identity.format = static_cast<DataFormat>(version - kVersionAboveFormat);
   if (!in.done() || identity.disk == consensus::DiskId()) return std::nullopt;
   if (!read_trailer(header.rest(), &identity)) return std::nullopt;
   if (!founders.empty()) {
@@ -96,7 +98,8 @@ Bytes encode_identity(const Identity& identity) {
                 : consensus::encode_membership({.version = 1, .members = identity.founders, .outgoing = {}}));
   out.boolean(identity.listed);
   const bool witnesses = identity.witness || std::ranges::any_of(identity.founders, &consensus::Member::witness);
-  const uint32_t version = identity.finalized ? kVersionFinalized : witnesses ? kVersionWithWitnesses : kVersion;
+  uint32_t version = witnesses ? kVersionWithWitnesses : kVersion;
+  if (identity.format > DataFormat::v1) version = static_cast<uint32_t>(identity.format) + kVersionAboveFormat;
   if (version >= kVersionWithWitnesses) out.boolean(identity.witness);
   Bytes copy(kMagic);
   Encoder header(&copy);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/codec/data_format.h"
 #include "base/crypto/cell_uid.h"
 #include "base/result.h"
 #include "consensus/api/membership.h"
@@ -32,7 +33,7 @@ struct Identity {
   bool witness = false;                     // the disk of a witness, for good
   CellUid uid;                              // of the cell whose data this is
   bool outdated = false;                    // a peer knew that this disk had held more than it does
-  bool finalized = false;                   // the data has what release e81863dc cannot read
+  DataFormat format = DataFormat::v1;       // of the cell
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 

@@ -24,6 +24,7 @@ from harness.timing import etcd_timeout_line
 
 Json = dict[str, Any]
 Case = Callable[[], str | None]
+BCRYPT_OF_SECRET = b"$2a$04$conclaveconclaveconcle847WVfL/eJppPO0CmB8FDNbxEQ3eu2."
 DEADLINE_S = 60
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 UNAVAILABLE = 14

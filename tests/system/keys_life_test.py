@@ -18,7 +18,7 @@ from collections.abc import Iterator
 from harness.cases import expect
 from harness.cell import wait_for
 from harness.commands import incarnation_in
-from harness.keys_cell import DEADLINE_S, EVERYTHING, UNAVAILABLE, Api, Json, KeysCell, run_short_or_long
+from harness.keys_cell import BCRYPT_OF_SECRET, DEADLINE_S, EVERYTHING, UNAVAILABLE, Api, Json, KeysCell, run_short_or_long
 from harness.released import unpack
 from harness.superuser import SUPER, SUPER_DIGEST
 from harness.witness_cell import WitnessCell
@@ -29,7 +29,6 @@ WITH_SUPER = {"DigestAuthenticationProvider.superDigest": SUPER_DIGEST}
 AS_SUPER = ("--auth", f"digest:{SUPER}")
 SHORT_LOG = {"snapCount": 50, "conclave.storage.log_bytes_in_memory": MIB, "conclave.storage.segment_bytes": MIB,
              "conclave.storage.snapshot_share_percent": 0}
-BCRYPT_OF_SECRET = b"$2a$04$conclaveconclaveconcle847WVfL/eJppPO0CmB8FDNbxEQ3eu2."
 WITHOUT_KEYS = "c20c01e"
 
 

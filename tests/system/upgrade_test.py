@@ -1,10 +1,11 @@
 #!/usr/bin/python3
-"""An upgrade from release e81863dc can be rolled back until it is finalized.
+"""An upgrade from an earlier release can be rolled back until it is finalized.
 
 Prints the cases and `N passed, M failed`.
 """
 import base64
 import contextlib
+import functools
 import itertools
 import shutil
 import sys
@@ -18,8 +19,8 @@ from kazoo.retry import KazooRetry
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, conclave_binary, wait_for
 from harness.commands import run
-from harness.keys_cell import DEADLINE_S, KeysCell
-from harness.released import unpack
+from harness.keys_cell import BCRYPT_OF_SECRET, DEADLINE_S, KeysCell
+from harness.released import PREVIOUS, unpack
 from harness.superuser import AS_SUPER, SUPER_DIGEST
 from harness.timing import hang_guard
 
@@ -28,11 +29,11 @@ SETTINGS = {"reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest
 
 
 class MixedCell(KeysCell):
-    """The new release has lease checkpoints and backups enabled, which the old one does not know."""
+    """The new release has lease checkpoints and backups enabled, which e81863dc does not know."""
 
-    def __init__(self):
+    def __init__(self, release):
         super().__init__(settings=SETTINGS, client_addresses=True)
-        self.old, self.new = unpack("e81863dc", self.directory / "old"), conclave_binary()
+        self.old, self.new = unpack(release, self.directory / "old"), conclave_binary()
 
     def launch(self, number, program):
         self.stop(number)
@@ -52,8 +53,11 @@ class MixedCell(KeysCell):
     def status(self):
         return run("status", self.hosts()).stdout
 
-    def finalize(self, *more, code=0):
-        return run("upgrade", "finalize", "--servers", self.hosts(1, 2), *AS_SUPER, *more, code=code).stderr
+    def finalize(self, *more, code=0, at=(1, 2)):
+        return run("upgrade", "finalize", "--servers", self.hosts(*at), *AS_SUPER, *more, code=code).stderr
+
+    def add_imported_user(self):
+        return self.api(1).answer("auth/user/add", name="imported", hashedPassword=BCRYPT_OF_SECRET)
 
 
 class Writer(threading.Thread):
@@ -72,8 +76,8 @@ class Writer(threading.Thread):
             time.sleep(0.005)
 
 
-def there_and_back():
-    with MixedCell() as cell, contextlib.ExitStack() as cleanup:
+def there_and_back(release):
+    with MixedCell(release) as cell, contextlib.ExitStack() as cleanup:
         for number in cell.replicas:
             cell.launch(number, cell.old)
         cell.wait_open()
@@ -96,11 +100,16 @@ def there_and_back():
             cleanup.callback(setattr, writer, "stopped", True)
 
         cell.roll(cell.new, (1, 2))
-        expect(f"{cell.hosts(3)} runs an older release" in cell.finalize("--yes", code=1), "a mixed cell is finalized")
+        for asked in (1, 3):
+            said = cell.finalize("--yes", code=1, at=[asked])
+            expect(f"{cell.hosts(3)} runs an older release" in said, said)
+        expect("rollback: possible" in cell.status(), cell.status)
         cell.roll(cell.new, (3,))
         expect("rollback: possible" in cell.status(), cell.status)
-        said = run("repair", "enable", "--servers", cell.hosts(), *AS_SUPER, code=1).stderr
-        expect("upgrade finalize" in said, said)
+        lacks_repair = release == "e81863dc"
+        said = run("repair", "enable", "--servers", cell.hosts(), *AS_SUPER, code=int(lacks_repair)).stderr
+        expect(("upgrade finalize" in said) == lacks_repair, said)
+        expect("upgrade finalize" in cell.add_imported_user().get("message", ""), "a bcrypt hash is stored too early")
         cell.stop(3)
         expect("not reachable" in cell.finalize("--yes", code=1), "it is finalized while a member is down")
         cell.roll(cell.new, (3,))
@@ -109,8 +118,9 @@ def there_and_back():
         cell.roll(cell.new)
         expect("nothing was changed" in cell.finalize(code=1) and "rollback: possible" in cell.status(), "not asked")
         cell.finalize("--yes")
-        cell.finalize("--yes")
+        cell.finalize("--yes", at=[1])
         expect("rollback: not possible" in cell.status(), cell.status)
+        expect("code" not in cell.add_imported_user(), "the finalized cell refuses a bcrypt hash")
         for writer in writers:
             writer.stopped = True
             writer.join()
@@ -132,8 +142,8 @@ def there_and_back():
                          for writer, what in zip(writers, ("ZooKeeper writes", "etcd writes"))) + "; none lost"
 
 
-def new_cell_refuses_the_old_release():
-    with MixedCell() as cell:
+def new_cell_refuses_the_old_release(release):
+    with MixedCell(release) as cell:
         for number in cell.replicas:
             cell.launch(number, cell.new)
         cell.wait_open()
@@ -160,4 +170,6 @@ def new_cell_refuses_the_old_release():
 
 
 if __name__ == "__main__":
-    sys.exit(run_chosen({case.__name__: case for case in (there_and_back, new_cell_refuses_the_old_release)}, __doc__))
+    sys.exit(run_chosen({f"{case.__name__}_{release}": functools.partial(case, release)
+                         for case in (there_and_back, new_cell_refuses_the_old_release)
+                         for release in ("e81863dc", PREVIOUS)}, __doc__))

@@ -54,7 +54,8 @@ Outcome<> add_with_password(Store& cell, const std::string& user, const std::str
   } else if (added.error().status == api::status_of(Code::user_exists)) {
     result->warnings.push_back(password_not_copied(user, "the user already exists in the cell"));
   } else if (added.error().status.code == api::StatusCode::unimplemented) {
-    result->warnings.push_back(password_not_copied(user, "the replica runs an older release"));
+    result->warnings.push_back(
+        password_not_copied(user, "the cell runs an older release, or its upgrade is not finalized"));
   } else {
     return std::unexpected(added.error());
   }

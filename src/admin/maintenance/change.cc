@@ -36,7 +36,7 @@ std::string why_not_upgraded(const MemberOptions& options, const MemberConfig& c
     const std::string address = env::to_string(replica.address);
     if (!replica.works()) {
       text += fmt::format("; {}: {}", address, replica.problem);
-    } else if (replica.text("without_tls").empty()) {
+    } else if (!replica.number("data_format")) {
       text += fmt::format("; {} runs an older release", address);
     }
   }
@@ -90,9 +90,10 @@ Result<> change_cell(const MemberOptions& options, const state::CellChange& chan
   const auto changed = session.change_cell(encode(change));
   if (changed && change.enabled == true) tell_of_pause(options);
   if (changed) return {};
-  return fail(ErrorKind::unavailable, changed.error() == ErrorCode::unimplemented
-                                          ? why_not_upgraded(options, config.value_or(MemberConfig()))
-                                          : explain(changed.error(), change));
+  const bool is_too_new =
+      changed.error() == ErrorCode::unimplemented || changed.error() == ErrorCode::marshalling_error;
+  return fail(ErrorKind::unavailable, is_too_new ? why_not_upgraded(options, config.value_or(MemberConfig()))
+                                                 : explain(changed.error(), change));
 }
 
 }  // namespace conclave::cli

@@ -112,7 +112,7 @@ void declare_upgrade(CommandLine* command) {
   finalize->run = [arguments] {
     if (!arguments->yes) print_note("A finalized cell cannot be rolled back to an earlier release. Finalize? [y/N] ");
     if (!arguments->yes && !answered_yes()) return refuse("nothing was changed", kExitFailed);
-    return run(*arguments, {.finalizes = true}, "the cell is finalized");
+    return run(*arguments, {.format = kNewestDataFormat, .finalizes = true}, "the cell is finalized");
   };
 }
 

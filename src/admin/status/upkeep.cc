@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <tuple>
 
 namespace conclave::cli {
 
@@ -24,9 +25,9 @@ std::string age_text(int64_t seconds) {
 
 std::string upkeep_text(const CellReport& cell) {
   if (cell.spans_cells()) return {};
-  // Finalizing cannot be undone, so a replica that reports it is right. Otherwise the master's report is used.
+  // The data format only rises, so the replica that reports the newest is right. Release 0.2.0 does not report it.
   const auto knowledge = [](const ReplicaReport& replica) {
-    return std::pair(replica.number("finalized"), replica.leads());
+    return std::tuple(replica.number("data_format"), replica.number("finalized"), replica.leads());
   };
   const auto best = std::ranges::max_element(cell.replicas, {}, knowledge);
   if (best == cell.replicas.end() || !best->number("finalized")) return {};

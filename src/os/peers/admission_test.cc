@@ -21,7 +21,7 @@ class Side final : public env::PeerAdmission, public env::PeerReceiver {
     peers->admit_by(this);
   }
   Bytes credentials_for(ReplicaId /*peer*/) const override { return cell; }
-  std::string objection_to(ReplicaId /*peer*/, BytesView credentials) override {
+  std::string objection_to(ReplicaId /*peer*/, uint64_t /*features*/, BytesView credentials) override {
     heard = credentials;
     return credentials == cell ? "" : "it is of another cell";
   }

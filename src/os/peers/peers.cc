@@ -336,7 +336,8 @@ std::string Peers::objection(const Hello& hello, ReplicaId expected) const {
 void Peers::on_hello(PeerLink& link, const Hello& hello) {
   if (on_successor_ && succeeds(hello.cell, options_.cell)) on_successor_(hello.cell);
   const bool is_for_us = hello.cell == options_.cell && hello.to == options_.self && hello.from != options_.self;
-  const std::string not_admitted = is_for_us ? objection_to(hello.from, hello.credentials) : std::string();
+  const std::string not_admitted =
+      is_for_us ? objection_to(hello.from, hello.features, hello.credentials) : std::string();
   const bool answer = link.dialled();
   if (!answer && hello.status == Hello::Status::knock) {
     on_knock(link, hello);

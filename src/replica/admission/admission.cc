@@ -71,15 +71,18 @@ Bytes Admission::credentials_for(ReplicaId peer) const {
   return encode(own(peer, driver_.status()));
 }
 
-std::string Admission::objection_to(ReplicaId peer, BytesView credentials) {
+std::string Admission::objection_to(ReplicaId peer, uint64_t features, BytesView credentials) {
   if (!stopping_.empty()) return stopping_;
   const auto message = wire::peer::decode_member_message(credentials);
   const auto* const theirs = message ? std::get_if<Credentials>(&*message) : nullptr;
   too_old_.erase(peer);
-  if (theirs != nullptr) return judge(peer, *theirs);
-  admitted_.erase(peer);
-  refused_.erase(peer);
-  if (!credentials.empty() || !roster_.is_finalized()) return {};
+  if (theirs == nullptr) {
+    admitted_.erase(peer);
+    refused_.erase(peer);
+  } else if (std::string objection = judge(peer, *theirs); !objection.empty()) {
+    return objection;
+  }
+  if (env::newest_format_of(features) >= roster_.data_format()) return {};
   too_old_[peer] = world_.clock.now();
   return fmt::format("replica {} {}", name_of(peer), kTooOld);
 }
@@ -157,6 +160,9 @@ void Admission::on_tick() {
   for (auto& [id, peer] : admitted_) {
     const bool connected = world_.peers.connected(id);
     peer_left = (std::exchange(peer.connected, connected) && !connected) || peer_left;
+    if (connected && env::newest_format_of(world_.peers.features(id)) < roster_.data_format()) {
+      post([this, id] { world_.peers.disconnect(id); });  // It connected before the cell was finalized.
+    }
     if (!connected || (!reports && peer.sent.cell == roster_.cell_uid())) continue;
     const Credentials credentials = own(id, engine);
     if (std::exchange(peer.sent, credentials) != credentials) world_.peers.send(id, encode(credentials));

@@ -7,8 +7,8 @@
 //   A2  A replica stops if a majority of the voters in its configuration belongs to one other cell, and no member of
 //       its own cell is connected. A replica that has a voter's number but another address is not that voter.
 //   A3  A replica stops for good if a peer knows that its disk has held more of the committed log than it holds now.
-//   A4  A finalized cell admits no peer of a release without credentials, which could not read its data. Other cells
-//       admit such a peer unchecked.
+//   A4  A cell admits no peer whose release cannot read its data format. A1 to A3 do not apply to a peer whose release
+//       sends no credentials.
 #pragma once
 
 #include <functional>
@@ -46,7 +46,7 @@ class Admission final : public env::PeerAdmission {
   ~Admission() override { *alive_ = false; }
 
   Bytes credentials_for(ReplicaId peer) const override;
-  std::string objection_to(ReplicaId peer, BytesView credentials) override;
+  std::string objection_to(ReplicaId peer, uint64_t features, BytesView credentials) override;
 
   // Takes credentials that arrive on an open connection.
   void on_credentials(ReplicaId peer, const wire::peer::Credentials& credentials);

@@ -46,8 +46,12 @@ Roster::~Roster() {
   *alive_ = false;
 }
 
+DataFormat Roster::data_format() const {
+  return std::max(identity_.format, service_.data_format());
+}
+
 bool Roster::all_have(env::PeerFeature feature) const {
-  if (is_finalized() && feature <= env::kReadsFinalized) return true;
+  if (data_format() >= DataFormat::v2 && feature <= env::kReadsFormat2) return true;
   return std::ranges::all_of(current().members, [&](const consensus::Member& member) {
     return member.id == self_ || (world_.peers.features(member.id) & feature) != 0;
   });
@@ -104,7 +108,10 @@ void Roster::restored() {
 }
 
 void Roster::on_tick() {
-  if (is_finalized() && !std::exchange(identity_.finalized, true)) save_identity([] {});
+  if (identity_.format < data_format()) {
+    identity_.format = data_format();
+    save_identity([] {});
+  }
   const Instant time = world_.clock.now();
   if (std::ranges::any_of(leavers_, [&](const auto& leaver) { return leaver.second <= time; })) renew_peers();
 }

@@ -56,8 +56,8 @@ class Roster final : public env::PeerReceiver {
   void log_begins() { founding_.log_begins(); }
   // It knows its cell, which does not list it.
   bool left_out() const { return cell_known() && !current().concerns(self_); }
-  // The cell writes the data format of this release, and admits no replica of an earlier one.
-  bool is_finalized() const { return identity_.finalized || !service_.cell_record().empty(); }
+  // The cell admits no replica that cannot read this format.
+  DataFormat data_format() const;
   // Do all members of the cell understand it?
   bool all_have(env::PeerFeature feature) const;
   // In its cell, or in the configuration while it knows none.

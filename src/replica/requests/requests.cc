@@ -81,18 +81,18 @@ state::Code Requests::objection_to(const state::CellChange& change) const {
     const bool is_observer = members.find(id) != nullptr && !members.is_voter(id) && !members.is_witness(id);
     if (!is_observer) return state::Code::bad_arguments;
   }
-  if (roster_.is_finalized()) return state::Code::ok;
+  if (roster_.data_format() >= change.format) return state::Code::ok;
   if (!change.finalizes) return state::Code::bad_version;
   // A member that is down may have been rolled back since it last connected.
-  const auto is_upgraded = [this](const consensus::Member& member) {
-    return reads_finalized(member.id) && (member.id == self_ || world_.peers.connected(member.id));
+  const auto is_upgraded = [&](const consensus::Member& member) {
+    return newest_format_of(member.id) >= change.format && (member.id == self_ || world_.peers.connected(member.id));
   };
   if (members.joint()) return state::Code::reconfig_in_progress;
   return std::ranges::all_of(members.members, is_upgraded) ? state::Code::ok : state::Code::unimplemented;
 }
 
-bool Requests::reads_finalized(ReplicaId member) const {
-  return member == self_ || (world_.peers.features(member) & env::kReadsFinalized) != 0;
+DataFormat Requests::newest_format_of(ReplicaId member) const {
+  return member == self_ ? kNewestDataFormat : env::newest_format_of(world_.peers.features(member));
 }
 
 void Requests::sync(Completion done) {
@@ -108,15 +108,15 @@ void Requests::release(uint64_t ticket) {
 void Requests::lead(Epoch epoch) {
   Bytes secret = service_.cell_secret().empty() ? world_.entropy.bytes(state::kCellSecretBytes) : Bytes();
   // All voters have met to bootstrap the cell. Observers were not waited for.
-  const auto is_current = [this](const consensus::Member& member) {
-    return reads_finalized(member.id) || (!member.voter && !world_.peers.connected(member.id));
-  };
-  const bool finalizes = finalizes_new_cell_ && service_.last_zxid() == Zxid() &&
-                         std::ranges::all_of(roster_.current().members, is_current);
-  proposer_.begin(epoch, std::move(secret), finalizes ? encode(state::CellRecord()) : Bytes());
+  DataFormat format = kNewestDataFormat;
+  for (const consensus::Member& member : roster_.current().members) {
+    if (member.voter || world_.peers.connected(member.id)) format = std::min(format, newest_format_of(member.id));
+  }
+  const bool finalizes = finalizes_new_cell_ && service_.last_zxid() == Zxid();
+  proposer_.begin(epoch, std::move(secret), finalizes ? state::first_record(format) : Bytes());
   reconfiguration_.begin();
   members_to_publish_ = true;
-  if (checkpoints_leases_ && !finalizes && !roster_.is_finalized()) {
+  if (checkpoints_leases_ && (finalizes ? format : roster_.data_format()) < DataFormat::v2) {
     log::warning("replica", "lease checkpoints are not written until you run conclave upgrade finalize");
   }
 }
@@ -145,7 +145,7 @@ std::expected<bool, state::Code> Requests::reconfigured(const state::ReconfigReq
 }
 
 bool Requests::may_checkpoint_leases() const {
-  return checkpoints_leases_ && roster_.is_finalized();
+  return checkpoints_leases_ && roster_.data_format() >= DataFormat::v2;
 }
 
 // --- what the log says

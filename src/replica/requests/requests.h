@@ -107,7 +107,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
 
   state::Code objection_to(const state::Request& request) const;
   state::Code objection_to(const state::CellChange& change) const;
-  bool reads_finalized(ReplicaId member) const;
+  DataFormat newest_format_of(ReplicaId member) const;
   void on_answers(wire::peer::Answers answers);
   void answer_who_left(const state::Applied& applied, Index index);
   void publish_members();

@@ -33,7 +33,9 @@ std::string repair_summary(const state::CellRecord& record, int64_t now_ms, bool
 
 std::vector<std::pair<std::string, std::string>> record_facts(BytesView bytes, int64_t now_ms, bool may_reconfigure) {
   const state::CellRecord record = state::record_of(bytes);
-  std::vector<std::pair<std::string, std::string>> facts{{"finalized", bytes.empty() ? "0" : "1"},
+  const DataFormat format = state::data_format_of(bytes);
+  std::vector<std::pair<std::string, std::string>> facts{{"finalized", format == kNewestDataFormat ? "1" : "0"},
+                                                         {"data_format", std::to_string(static_cast<int>(format))},
                                                          {"repair", repair_summary(record, now_ms, may_reconfigure)}};
   for (const auto& [id, mark] : record.marks) {
     facts.emplace_back("mark." + name_of(id), mark == state::Mark::spare ? "spare" : "learner");

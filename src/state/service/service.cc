@@ -10,6 +10,7 @@
 #include "state/service/snapshot_cursor.h"
 #include "state/service/snapshot_loader.h"
 #include "state/tree/path.h"
+#include "state/txn/cell_record.h"
 
 namespace conclave::state {
 
@@ -98,6 +99,9 @@ void Service::set_membership(BytesView payload) {
   impl_->state.membership = Bytes(payload);
 }
 
+DataFormat Service::data_format() const {
+  return data_format_of(cell_record());
+}
 BytesView Service::cell_record() const {
   return impl_->state.cell_record;
 }
@@ -345,7 +349,8 @@ uint64_t Service::subtree_bytes(std::string_view name) const {
 }
 
 uint8_t Service::snapshot_version() const {
-  if (!cell_record().empty() || !keyspace().checkpoints().empty()) return 3;
+  if (data_format() == DataFormat::v3) return 4;
+  if (data_format() == DataFormat::v2 || !keyspace().checkpoints().empty()) return 3;
   return keyspace().is_open() ? 2 : 1;
 }
 bool Service::knows_changes() const {

@@ -26,6 +26,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/codec/data_format.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/work/budget.h"
@@ -143,6 +144,7 @@ class Service {
   // The bytes of the CellRecord (state/txn/cell_record.h). Empty: the cell is not finalized. Valid until the next
   // apply.
   BytesView cell_record() const;
+  DataFormat data_format() const;
   // Payload of the last membership entry that was applied (consensus/api/membership.h); opaque here, in snapshots, and
   // not in the digest: it has no zxid. Empty: the founding membership is in force. Valid until the next one.
   BytesView membership() const;

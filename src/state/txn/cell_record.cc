@@ -66,7 +66,7 @@ std::string CellRecord::zone_of(ReplicaId id) const {
 
 std::expected<Bytes, Code> change_record(BytesView bytes, const CellChange& change, bool is_from_master,
                                          int64_t now_ms) {
-  if (bytes.empty() && !change.finalizes) return std::unexpected(Code::bad_version);
+  if (data_format_of(bytes) < change.format && !change.finalizes) return std::unexpected(Code::bad_version);
   const bool has_masters_parts = !change.zones.empty() || change.begins || change.ends || !change.event.empty();
   if (!has_valid_times(change) || (has_masters_parts && !is_from_master) || change.marks.contains(ReplicaId())) {
     return std::unexpected(Code::bad_arguments);
@@ -74,6 +74,7 @@ std::expected<Bytes, Code> change_record(BytesView bytes, const CellChange& chan
   CellRecord record = record_of(bytes);
   if (record.pending ? change.begins.has_value() : change.ends) return std::unexpected(Code::reconfig_in_progress);
 
+  record.format = std::max(record.format, change.format);
   RepairPolicy& policy = record.policy;
   policy = {.enabled = change.enabled.value_or(policy.enabled),
             .replace_after = change.replace_after.value_or(policy.replace_after),
@@ -96,6 +97,10 @@ std::expected<Bytes, Code> change_record(BytesView bytes, const CellChange& chan
 
 CellRecord record_of(BytesView bytes) {
   return bytes.empty() ? CellRecord() : decode_cell_record(bytes).value();
+}
+
+Bytes first_record(DataFormat format) {
+  return format == DataFormat::v1 ? Bytes() : encode(CellRecord{.format = format});
 }
 
 std::string duration_text(Duration duration) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/codec/data_format.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/time.h"
@@ -63,6 +64,7 @@ struct RepairEvent {
 struct CellRecord {
   static constexpr size_t kEventsMax = 50;
 
+  DataFormat format = DataFormat::v2;
   RepairPolicy policy = {};
   int64_t paused_until_ms = 0;
   std::map<ReplicaId, Mark> marks = {};         // none is Mark::none
@@ -78,6 +80,8 @@ struct CellRecord {
 
 // A request to change the record. What it does not name stays as it is.
 struct CellChange {
+  // The format that the change needs, and that `finalizes` enables. A release that does not know it refuses the change.
+  DataFormat format = DataFormat::v2;
   bool finalizes = false;
   std::optional<bool> enabled = {};
   std::optional<Duration> replace_after = {};
@@ -111,6 +115,11 @@ Result<CellRecord> decode_cell_record(BytesView bytes);
 Result<CellChange> decode_cell_change(BytesView bytes);
 // Returns the defaults for a cell that is not finalized. REQUIRES: `bytes` are those of a state.
 CellRecord record_of(BytesView bytes);
+inline DataFormat data_format_of(BytesView bytes) {
+  return bytes.empty() ? DataFormat::v1 : static_cast<DataFormat>(bytes.front());
+}
+// Returns the record of a new cell, which is empty in format 1.
+Bytes first_record(DataFormat format);
 
 // "90 s", "5 min", "2 h".
 std::string duration_text(Duration duration);

@@ -7,9 +7,6 @@
 namespace conclave::state {
 namespace {
 
-// The data format that a finalized cell of this release writes. Format 1 is that of e81863dc, which has no record.
-constexpr uint8_t kDataFormat = 2;
-
 // Each of these two visits the same list of fields, so that writing and reading cannot differ.
 struct RecordWriter {
   Encoder out;
@@ -111,9 +108,9 @@ void RecordReader::operator()(RepairEvent& value) {
   visit_event(*this, value);
 }
 
-RecordWriter begin_writing(Bytes* bytes) {
+RecordWriter begin_writing(DataFormat format, Bytes* bytes) {
   RecordWriter writer{Encoder(bytes)};
-  writer.out.u8(kDataFormat);
+  writer.out.u8(std::to_underlying(format));
   return writer;
 }
 
@@ -121,13 +118,15 @@ template <class Value>
 Result<Value> decode_with(BytesView bytes, auto visit_fields) {
   RecordReader reader{Decoder(bytes)};
   const uint8_t format = reader.in.u8();
-  if (format > kDataFormat) {
+  constexpr uint8_t kNewest = std::to_underlying(kNewestDataFormat);
+  if (format > kNewest) {
     return fail(ErrorKind::unsupported,
-                fmt::format("the cell has data format {}, and this release reads up to {}", format, kDataFormat));
+                fmt::format("the cell has data format {}, and this release reads up to {}", format, kNewest));
   }
-  Value value;
+  Value value{.format = static_cast<DataFormat>(format)};
   visit_fields(reader, value);
-  if (format != kDataFormat || !reader.in.done()) return fail(ErrorKind::corrupt, "the cell record is malformed");
+  if (value.format < DataFormat::v2 || !reader.in.done())
+    return fail(ErrorKind::corrupt, "the cell record is malformed");
   return value;
 }
 
@@ -135,14 +134,14 @@ Result<Value> decode_with(BytesView bytes, auto visit_fields) {
 
 Bytes encode(const CellRecord& record) {
   Bytes bytes;
-  RecordWriter writer = begin_writing(&bytes);
+  RecordWriter writer = begin_writing(record.format, &bytes);
   visit_record(writer, record);
   return bytes;
 }
 
 Bytes encode(const CellChange& change) {
   Bytes bytes;
-  RecordWriter writer = begin_writing(&bytes);
+  RecordWriter writer = begin_writing(change.format, &bytes);
   visit_change(writer, change);
   return bytes;
 }

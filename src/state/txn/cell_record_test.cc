@@ -34,7 +34,7 @@ TEST(CellRecord, IsReadAsItWasWrittenAndNotInPart) {
 }
 
 TEST(CellRecord, ALaterDataFormatIsRefusedInATransactionToo) {
-  Bytes record = encode(CellRecord());
+  Bytes record = first_record(kNewestDataFormat);
   for (const bool is_later : {false, true}) {
     if (is_later) ++record.front();
     Bytes bytes;
@@ -42,6 +42,19 @@ TEST(CellRecord, ALaterDataFormatIsRefusedInATransactionToo) {
     EXPECT_EQ(decode_transaction(bytes).has_value(), !is_later);
   }
   EXPECT_EQ(decode_cell_record(record).error().kind, ErrorKind::unsupported);
+}
+
+TEST(CellRecord, OnlyFinalizingRaisesTheFormatAndNothingLowersIt) {
+  using enum DataFormat;
+  const auto format_after = [](DataFormat before, const CellChange& change) {
+    return data_format_of(change_record(first_record(before), change, false, 0).value());
+  };
+  EXPECT_EQ(format_after(v2, {.enabled = true}), v2);
+  EXPECT_EQ(format_after(v1, {.format = v2, .finalizes = true}), v2);
+  EXPECT_EQ(format_after(v1, {.format = v3, .finalizes = true}), v3);
+  EXPECT_EQ(format_after(v2, {.format = v3, .finalizes = true}), v3);
+  EXPECT_EQ(format_after(v3, {.format = v2, .finalizes = true}), v3);
+  EXPECT_EQ(refusal(first_record(v2), {.format = v3, .enabled = true}), Code::bad_version);
 }
 
 TEST(CellRecord, RefusesChangesThatDoNotFit) {

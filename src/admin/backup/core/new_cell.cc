@@ -68,10 +68,10 @@ Result<NewCell> begin_incarnation(state::Service& service, const storage::Snapsh
   Closer closer(service, ballot.epoch(), clock);
   const bool has_secret = !service.cell_secret().empty();
   // A state without a secret comes from ZooKeeper. The repair settings of a former cell are about its former members.
-  const bool is_finalized = !has_secret || !service.cell_record().empty();
+  const DataFormat format = has_secret ? service.data_format() : kNewestDataFormat;
   closer.run(SessionId(),
              state::EpochStartRequest{.secret = has_secret ? Bytes() : entropy.bytes(state::kCellSecretBytes),
-                                      .record = is_finalized ? encode(state::CellRecord()) : Bytes()});
+                                      .record = state::first_record(format)});
   for (const state::SessionView& session : service.sessions()) {
     const SessionId id = session.id;
     if (CONCLAVE_PLANT(former_sessions_go_on)) break;

@@ -144,6 +144,10 @@ void AuthCalls::hash_and_change(const CallPtr& call, keys::UsersChange change, s
 }
 
 void AuthCalls::change_with_hash(const CallPtr& call, keys::UsersChange change, std::string_view base64) {
+  if (cell_.context().replica.state().data_format() < DataFormat::v3) {
+    return call->finish({api::StatusCode::unimplemented,
+                         "conclave: hashed passwords need a finalized upgrade: run `conclave upgrade finalize`"});
+  }
   constexpr size_t kEncodedBytesMax = 512;
   const auto hash =
       login::PasswordHash::parse(base64.size() > kEncodedBytesMax ? Bytes() : base64_decode(base64).value_or(Bytes()));

@@ -186,8 +186,8 @@ void PeerMesh::connect(ReplicaId low, ReplicaId high) {
 
 // Both sides see the other's credentials, as a refusal carries them too.
 bool PeerMesh::admit_each_other(const Peers& a, const Peers& b) {
-  const bool a_admits = a.objection_to(b.self_, b.credentials_for(a.self_)).empty();
-  const bool b_admits = b.objection_to(a.self_, a.credentials_for(b.self_)).empty();
+  const bool a_admits = a.objection_to(b.self_, a.features(b.self_), b.credentials_for(a.self_)).empty();
+  const bool b_admits = b.objection_to(a.self_, b.features(a.self_), a.credentials_for(b.self_)).empty();
   return a_admits && b_admits;
 }
 

@@ -1,0 +1,17 @@
+// The data format of a cell: what it may write, and therefore which releases can read its data. Only
+// `conclave upgrade finalize` raises it (ADR 29).
+#pragma once
+
+#include <cstdint>
+
+namespace conclave {
+
+enum class DataFormat : uint8_t {
+  v1 = 1,  // release e81863dc
+  v2 = 2,  // release 0.2.0: the cell record and lease checkpoints
+  v3 = 3,  // bcrypt hashes of etcd users
+};
+
+inline constexpr DataFormat kNewestDataFormat = DataFormat::v3;
+
+}  // namespace conclave
