@@ -140,5 +140,12 @@ TEST(ChubbyAddresses, AnObserverNeedsNone) {
   EXPECT_THAT(toml(kReplica + member(1, "chubby = \"a:7001\"") + member(2, "voter = false")).problems, IsEmpty());
 }
 
+TEST(MemberAddresses, AWildcardHostGetsAWarningIfThereAreOtherMembers) {
+  const std::string alone = "dataDir=/d\nserver.1=0.0.0.0:2888:3888;2181\n";
+  EXPECT_THAT(zoo(alone).problems, IsEmpty());
+  EXPECT_THAT(zoo(alone + "server.2=b:2888:3888;2181\nserver.3=c:2888:3888;2181\n").problems,
+              Contains(HasSubstr("warning: member 1 has a wildcard host")));
+}
+
 }  // namespace
 }  // namespace conclave::server::chubby_test

@@ -23,8 +23,13 @@ std::vector<std::string> peers_of(const ServerLine& server) {
 ReplicaReport report_of(const ServerLine& server, const CellReport& cell) {
   const auto address = client_address_of(server);
   const auto found = std::ranges::find_if(cell.replicas, [&](const ReplicaReport& r) { return r.address == address; });
-  if (found != cell.replicas.end()) return *found;
-  return {.address = {}, .problem = "the member list has no client address for this member", .mode = {}, .figures = {}};
+  std::string problem = "the member list has no client address for this member";
+  if (found != cell.replicas.end()) {
+    const int64_t id = found->number("id").value_or(server.id);
+    if (id == server.id) return *found;
+    problem = fmt::format("replica {} answers at the address of this member", id);
+  }
+  return {.address = {}, .problem = std::move(problem), .mode = {}, .figures = {}};
 }
 
 }  // namespace

@@ -42,6 +42,13 @@ TEST(MemberList, WhereTlsReachesAMember) {
   EXPECT_EQ(secure_addresses(on_one_host, {{"a", 2281}}), on_one_host);
 }
 
+TEST(MemberList, AnotherReplicaAtTheAddressIsNotTakenForTheMember) {
+  MemberList list = three();
+  for (ReplicaReport& replica : list.cell.replicas) replica.figures["id"] = "1";
+  EXPECT_THAT(members_text(list), HasSubstr("1   voter     leader"));
+  EXPECT_THAT(members_text(list), HasSubstr("member 2: replica 1 answers at the address of this member"));
+}
+
 TEST(MemberList, Table) {
   EXPECT_EQ(members_text(three()),
             "ID  ROLE      STATE     PEER      CLIENT\n"

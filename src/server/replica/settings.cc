@@ -11,6 +11,7 @@
 #include "base/checksum.h"
 #include "base/codec/text.h"
 #include "base/server_number.h"
+#include "env/address.h"
 #include "settings/spelling/scalars.h"
 
 namespace conclave::server {
@@ -136,6 +137,17 @@ void check_peer_type(const std::vector<settings::MemberSetting>& members, int64_
   }
 }
 
+// The master publishes its own list, so commands on other machines would take the wildcard for their own machine.
+void check_wildcard_hosts(const std::vector<settings::MemberSetting>& members, Report& report) {
+  if (members.size() == 1) return;
+  for (const settings::MemberSetting& member : members) {
+    if (member.peer_addresses.empty() || !env::is_every_address(member.peer_addresses.front().host)) continue;
+    report.warn(member.where, fmt::format("member {} has a wildcard host, so commands such as conclave status cannot "
+                                          "find it: list it by the name or address that the other members use",
+                                          member.id));
+  }
+}
+
 void check_consensus(const replica::Options& options, Report& report) {
   const consensus::Config& config = options.consensus;
   if (config.election_timeout_min.ms() > config.election_timeout_max.ms()) {
@@ -188,6 +200,7 @@ void check(CellSettings& cell, ReplicaSettings& replica, Report& report) {
   check_members(cell.members, report);
   find_self(cell.members, replica, report);
   check_peer_type(cell.members, replica.id, report);
+  check_wildcard_hosts(cell.members, report);
   check_consensus(replica.options, report);
 }
 
