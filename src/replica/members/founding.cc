@@ -137,7 +137,10 @@ std::string Founding::waits_for() const {
     return "this replica is not a member of the cell yet: add it (conclave member add)";
   }
   if (!log_is_empty_) {
-    return "this replica has data of an existing cell but cannot vote, and is waiting for a voting member to connect; "
+    return std::string(
+               "this replica has data of an existing cell but cannot vote, and is waiting for a voting member to "
+               "connect; ") +
+           (restored_ ? "if the data was just restored, remove replica.journal_directory (dataLogDir); " : "") +
            "if the disks of all voters are lost, see conclave recover";
   }
   if (restored_) return kRestoredWithoutData;
