@@ -160,6 +160,7 @@ class PatroniOnZooKeeper(Patroni):
         Expected("Failed to create /service/shop/initialize.*NodeExistsError", "The other node was first.", "start"),
         Expected(r"kazoo.exceptions.(ConnectionLoss|SessionExpiredError)|Error communicating with DCS",
                  "Patroni fails its own requests while it reconnects. A real expiry would demote the primary."),
+        Expected(r"get\(timeout=1\).*KazooTimeoutError", "Patroni waits only 1 s for the hung replica.", "hang"),
     ]
 
 
@@ -180,6 +181,8 @@ class PatroniOnEtcd(Patroni):
                  "Unlike etcd, a cell cancels a watch that loses its permission. Patroni then logs in.", "auth-enable"),
         Expected(r"EtcdException: POST /v3/kv/put request failed",
                  "After such a failure, Patroni publishes its state only in its next cycle."),
+        Expected("/kv/put.*etcdserver: no leader",
+                 "A cell refuses a write that etcd lets time out. Patroni moves with its next keep-alive.", "cut-off"),
         Expected("Invalid auth token", "Patroni then logs in again.", "same-password old-token"),
     ]
 
