@@ -138,6 +138,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
           std::back_inserter(facts));
     }
     if (!backup.problem().empty()) facts.emplace_back("backup_problem", backup.problem());
+    facts.emplace_back("data_format_max", std::to_string(static_cast<int>(kNewestDataFormat)));
     facts.emplace_back("without_tls", to_string(remote_ports(open_ports_())));
     return facts;
   };

@@ -8,6 +8,7 @@ import contextlib
 import functools
 import itertools
 import shutil
+import subprocess
 import sys
 import threading
 import time
@@ -169,7 +170,27 @@ def new_cell_refuses_the_old_release(release):
         wait_for(lambda: run(*add, code=None).returncode == 0, DEADLINE_S, "it is added after its upgrade", 0.5)
 
 
+def import_warns_until_finalized():
+    with MixedCell(PREVIOUS) as cell, KeysCell(1) as source:
+        source.start()
+        source.wait_open()
+        source.api().call("auth/user/add", name="imported", hashedPassword=BCRYPT_OF_SECRET)
+        file = source.directory / "snapshot"
+        subprocess.run(["etcdctl", "--endpoints", source.api().url, "snapshot", "save", file], check=True)
+        for number in cell.replicas:
+            cell.launch(number, cell.old)
+        cell.wait_open()
+        cell.roll(cell.new)
+        command = ("etcd", "import", "--from-file", file, "--to", cell.api(1).url)
+        expect("no password is copied" in run(*command, "--dry-run").stderr, "the dry run does not warn")
+        cell.finalize("--yes", at=[1])
+        done = run(*command)
+        expect("passwords of 1 of the 1 users" in done.stdout + done.stderr, done)
+
+
+CASES = {f"{case.__name__}_{release}": functools.partial(case, release)
+         for case in (there_and_back, new_cell_refuses_the_old_release) for release in ("e81863dc", PREVIOUS)}
+CASES["import_warns_until_finalized"] = import_warns_until_finalized
+
 if __name__ == "__main__":
-    sys.exit(run_chosen({f"{case.__name__}_{release}": functools.partial(case, release)
-                         for case in (there_and_back, new_cell_refuses_the_old_release)
-                         for release in ("e81863dc", PREVIOUS)}, __doc__))
+    sys.exit(run_chosen(CASES, __doc__))

@@ -147,6 +147,12 @@ Outcome<> Import::look_at_cell() {
     if (names.error().status.code != api::StatusCode::permission_denied) return std::unexpected(names.error());
     return end_with(Exit::refused, names.error().message + ": an import needs the root role");
   }
+  if (!users_.password_hashes.empty() && refuses_password_hashes(cell_)) {
+    users_.password_hashes.clear();
+    print_error(
+        "warning: no password is copied until the cell is upgraded and you run `conclave upgrade finalize`. "
+        "Before you repeat the import, delete the users that it has created\n");
+  }
   const auto all = count_keys(cell_, range_of({}));
   if (!all) return std::unexpected(all.error());
   of_cell_ = *all;

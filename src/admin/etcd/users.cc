@@ -53,9 +53,6 @@ Outcome<> add_with_password(Store& cell, const std::string& user, const std::str
     ++result->passwords;
   } else if (added.error().status == api::status_of(Code::user_exists)) {
     result->warnings.push_back(password_not_copied(user, "the user already exists in the cell"));
-  } else if (added.error().status.code == api::StatusCode::unimplemented) {
-    result->warnings.push_back(
-        password_not_copied(user, "the cell runs an older release, or its upgrade is not finalized"));
   } else {
     return std::unexpected(added.error());
   }
@@ -103,6 +100,12 @@ Outcome<UsersAndRoles> read_users(Store& store) {
   }
   if (store.is_file()) read_password_hashes(store.file(), &all);
   return all;
+}
+
+bool refuses_password_hashes(Store& cell) {
+  // No cell can add this user, who has no name.
+  const auto tried = cell.ask<api::HeaderResponse>(Method::user_add, api::UserAddRequest{.hashed_password = "-"});
+  return !tried && tried.error().status.code == api::StatusCode::unimplemented;
 }
 
 Outcome<AddedUsers> add_users(Store& cell, const UsersAndRoles& wanted) {

@@ -23,6 +23,9 @@ struct AddedUsers {
 
 Outcome<UsersAndRoles> read_users(Store& store);
 
+// A cell refuses them until its upgrade from release 0.2.0 is finalized.
+bool refuses_password_hashes(Store& cell);
+
 // Only adds: a user or role that the cell has keeps its password, roles and permissions. Warns of each that
 // differs from the source afterwards.
 Outcome<AddedUsers> add_users(Store& cell, const UsersAndRoles& wanted);

@@ -36,7 +36,7 @@ std::string why_not_upgraded(const MemberOptions& options, const MemberConfig& c
     const std::string address = env::to_string(replica.address);
     if (!replica.works()) {
       text += fmt::format("; {}: {}", address, replica.problem);
-    } else if (!replica.number("data_format")) {
+    } else if (replica.number("data_format_max") < static_cast<int64_t>(kNewestDataFormat)) {
       text += fmt::format("; {} runs an older release", address);
     }
   }

@@ -33,6 +33,9 @@ std::string upkeep_text(const CellReport& cell) {
   if (best == cell.replicas.end() || !best->number("finalized")) return {};
   std::string out = best->number("finalized") == 1 ? "rollback: not possible, because the cell is finalized\n"
                                                    : "rollback: possible until you run `conclave upgrade finalize`\n";
+  if (const auto format = best->number("data_format"); format && best->number("finalized") == 0) {
+    out += fmt::format("data format: {}\n", *format);
+  }
   if (best->text("repair") != "disabled") out += fmt::format("automatic repair: {}\n", best->text("repair"));
   if (const ReplicaReport* const newest = newest_backup(cell)) {
     const auto age = newest->number("backup_age_seconds");
