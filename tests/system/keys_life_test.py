@@ -18,7 +18,8 @@ from collections.abc import Iterator
 from harness.cases import expect
 from harness.cell import wait_for
 from harness.commands import incarnation_in
-from harness.keys_cell import BCRYPT_OF_SECRET, DEADLINE_S, EVERYTHING, UNAVAILABLE, Api, Json, KeysCell, run_short_or_long
+from harness.keys_cell import (BCRYPT_OF_SECRET, DEADLINE_S, EVERYTHING, UNAVAILABLE, Api, Json, KeysCell,
+                               run_short_or_long)
 from harness.released import unpack
 from harness.superuser import SUPER, SUPER_DIGEST
 from harness.witness_cell import WitnessCell

@@ -89,9 +89,9 @@ TEST(MemberSpec, EveryError) {
 
 TEST(MemberPlans, Add) {
   const MemberStep step = step_of(plan_add(four(), spec("5=e:50;52")));
-  EXPECT_EQ(joining(step), "server.5=e:50:50:participant;0.0.0.0:52");
+  EXPECT_EQ(joining(step), "server.5=e:50:11:participant;0.0.0.0:52");
   EXPECT_THAT(step.leaving, IsEmpty());
-  EXPECT_EQ(step.done, "5 is a member now, as voter: server.5=e:50:50:participant;0.0.0.0:52");
+  EXPECT_EQ(step.done, "5 is a member now, as voter: server.5=e:50:11:participant;0.0.0.0:52");
 
   // As it is already, in whichever words.
   for (const char* same : {"1=a:10:11;12", "1=a:10:11;0.0.0.0:12", "4=d:40:41:observer;d:42"}) {

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "wire/http/message.h"
+
 namespace conclave::http {
 namespace lasting_test {
 
@@ -36,8 +38,8 @@ TEST(LastingTest, WhatOthersMightReadDifferentlyIsRefused) {
   EXPECT_EQ(post("Transfer-Encoding: gzip\r\n\r\n"), "!");
   EXPECT_EQ(post("Content-Length: -1\r\n\r\n"), "!");
   EXPECT_EQ(post("Transfer-Encoding: chunked\r\n\r\n1\r\nab\r\n"), "[/]a!");
-  EXPECT_EQ(post("Transfer-Encoding: chunked\r\n\r\n" + Bytes(10'000, '0')), "[/]!");
-  EXPECT_EQ(post("X: " + Bytes(10'000, 'x')), "!");
+  EXPECT_EQ(post("Transfer-Encoding: chunked\r\n\r\n" + Bytes(kHeadBytesMax + 1, '0')), "[/]!");
+  EXPECT_EQ(post("X: " + Bytes(kHeadBytesMax + 1, 'x')), "!");
 }
 
 }  // namespace lasting_test
