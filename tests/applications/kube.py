@@ -33,6 +33,8 @@ class Kubernetes(Application):
                  "A restarted API server removes its own address first, and there is no other.", "import"),
         Expected("keepalive ping failed to receive ACK|FinishRequest: post-timeout activity",
                  "Calls to the hung replica time out, or fail when the client drops the connection.", "hang"),
+        Expected("Failed to update lease.*Timeout|unable to sync kubernetes service: no API server IP addresses",
+                 "The API server's own periodic writes wait at the hung replica, as they do with etcd.", "hang"),
         Expected("code = Unavailable desc = (error reading from server|transport is closing)",
                  "The client does not repeat a write that was in flight at a killed replica.", "kill kill-each"),
     ]

@@ -30,6 +30,7 @@ REQUEST_FAILED = "ERROR: (Request to server|Failed to get list of machines|watch
 class Patroni(Application):
     timeout_s = 30
     observe_s = timeout_s + 3
+    timing = {"loop_wait": 5}
     error = r"\S+ \S+ (ERROR|CRITICAL): "
     primary = None  # its identity after the last step
 
@@ -47,7 +48,7 @@ class Patroni(Application):
         config = self.write(name, "patroni.yml", json.dumps({
             "scope": "shop", "name": name, "restapi": {"listen": rest, "connect_address": rest},
             self.section: {"hosts": self.service.hosts().split(","), **(tls and tls | self.secure_settings)},
-            "bootstrap": {"dcs": {"synchronous_mode": True, "loop_wait": 5, "postgresql": {"use_pg_rewind": True}},
+            "bootstrap": {"dcs": {"synchronous_mode": True, **self.timing, "postgresql": {"use_pg_rewind": True}},
                           "initdb": ["no-sync", {"auth": "trust"}]},
             "postgresql": {"listen": database, "connect_address": database, "data_dir": str(home / "data"),
                            "pgpass": str(home / "pgpass"), "bin_dir": str(package_file("usr/lib/postgresql/*/bin")),
@@ -154,6 +155,11 @@ class Patroni(Application):
 class PatroniOnZooKeeper(Patroni):
     name = "patroni-zookeeper"
     section = "zookeeper"
+    # kazoo can reconnect to the hung replica, and then waits for a third of the session timeout. With Patroni's default
+    # retry_timeout, that demotes the primary, on ZooKeeper too.
+    timeout_s = 40
+    observe_s = timeout_s + 3
+    timing = {"ttl": timeout_s, "loop_wait": 4, "retry_timeout": 18}
     secure = {"tls": True}  # This release has no SASL, so its certificate is its login.
     secure_settings = {"use_ssl": True, "set_acls": {f"CN={USER}": ["ALL"]}}
     expected = [
@@ -176,6 +182,7 @@ class PatroniOnEtcd(Patroni):
         Expected(f"{REQUEST_FAILED}.*timed out", "The replica does not respond.", "hang hang-each old-token cut-off"),
         Expected(f"{REQUEST_FAILED}.*(Connection (refused|reset|broken|aborted)|RemoteDisconnected|ECONNRESET|EOF)",
                  "The replica has stopped.", "kill kill-all replace upgrade"),
+        Expected("watchprefix failed.*InvalidChunkLength", "Patroni closes its own watch when it changes servers."),
         Expected("watchprefix failed.*etcdserver: server stopped", "The replica is shutting down.", "replace upgrade"),
         Expected("watchprefix failed.*user name is empty",
                  "Unlike etcd, a cell cancels a watch that loses its permission. Patroni then logs in.", "auth-enable"),
