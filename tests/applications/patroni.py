@@ -100,7 +100,7 @@ class Patroni(Application):
         self.repeat(lambda: expect(not all(map(self.is_primary, ("one", "two", "one"))), "there are two primaries"))
         for name in NODES:  # Both compete to initialize the cluster.
             self.launch(name)
-        self.until(self.is_ready, "Patroni has a primary and a synchronous standby")
+        self.until(self.is_ready_after_reload, "Patroni has a primary and a synchronous standby")
         expect(self.sql(self.leader(), "CREATE TABLE rows (n int)") is not None, "the table cannot be created")
         self.until(lambda: "Sync Standby" in self.patronictl("list"), "patronictl lists the standby")
 
@@ -112,6 +112,14 @@ class Patroni(Application):
         return any(self.sql(primary, "SELECT sync_state FROM pg_stat_replication") == ["sync"]
                    and self.has_role(primary, "primary") and self.has_role(standby, "synchronous")
                    for primary, standby in (NODES, NODES[::-1]))
+
+    def is_ready_after_reload(self):
+        """Patroni 3.0.2 drops a ZooKeeper watch event that arrives while it reads the cluster, which is likely while
+        both nodes start. A request for /cluster makes it read the keys and set its watches again.
+        """
+        for port in REST_PORTS.values():
+            fetch(f"http://127.0.0.1:{port}/cluster")
+        return self.is_ready()
 
     def leader(self):
         return next(filter(self.is_primary, NODES), None)

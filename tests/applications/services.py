@@ -94,11 +94,11 @@ class Service(Processes):
         return None
 
     def master(self):
-        """Waits until every member serves."""
+        """Waits until every member serves. A master that was paused still calls itself the leader for a moment."""
         def found():
             self.check_running()
-            roles = {self.role(number): number for number in self.members}
-            return None not in roles and roles.get("leader")
+            roles = [self.role(number) for number in self.members]
+            return None not in roles and roles.count("leader") == 1 and self.members[roles.index("leader")]
         return until(found, f"all replicas of {self.name} serve")
 
     def used_by(self, pid):

@@ -19,6 +19,8 @@ class Solr(Application):
         TLS_RESET,
         Expected(r"(SolrCmdDistributor|DistributedUpdatesAsync).*(Connection refused|ClosedChannel|EOFExc|reset)",
                  "The other node forwards updates to the killed one until its session expires.", "failover"),
+        Expected(r"PeerSyncWithLeader .* Requested \d+ updated from .* but retrieved",
+                 "The restarted node gets too few updates from the other node, and copies its index.", "failover"),
         Expected(r"\$ConnectionLossException|Cannot talk to ZooKeeper", "A request fails while the client reconnects."),
     ]
 
@@ -78,8 +80,18 @@ class Solr(Application):
         expect(self.ask(f"{COLLECTIONS}CREATEALIAS&name=alias{len(self.progress)}&collections=items"),
                "the Overseer does not process its queue")
         if not self.service.setup.tls:  # The status page sends its four-letter commands without TLS.
-            status = (self.ask("admin/zookeeper/status") or {}).get("zkStatus", {})
-            # After a replacement, Solr rightly warns that its connection string is outdated.
-            errors = [error for error in status.get("errors", []) if not error.startswith("Your ZK connection string")]
-            roles = sorted(str(server.get("zk_server_state")) for server in status.get("details", []))
-            expect(not errors and roles == ["follower", "follower", "leader"], f"status page: {errors}, {roles}")
+            for name in NODES:
+                self.check_status_page(name)
+
+    def check_status_page(self, name):
+        """A node that was started before a replacement rightly reports errors, because its zkHost is outdated."""
+        status = (self.ask("admin/zookeeper/status", nodes=[name]) or {}).get("zkStatus", {})
+        roles = {server["host"]: server.get("zk_server_state") for server in status.get("details", [])}
+        members = self.service.hosts().split(",")
+        known = [host for host in members if host in status.get("zkHost", "")]
+        shown = sorted(str(roles.get(host)) for host in known)
+        if known == members:
+            is_right = not status.get("errors") and shown == ["follower", "follower", "leader"]
+        else:
+            is_right = shown in (["follower", "follower"], ["follower", "leader"])
+        expect(is_right, f"status page of {name}: {status.get('errors')}, {roles}")
