@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -42,6 +43,14 @@ Error spawn_error(std::string_view doing, int code) {
   return {code == ENOENT ? ErrorKind::not_found : ErrorKind::io, fmt::format("{}: {}", doing, strerror(code))};
 }
 
+// Returns 0 at the end of the input.
+int receive_code(const Fd& socket) {
+  int code = 0;
+  while (::read(socket.get(), &code, sizeof code) < 0 && errno == EINTR) {
+  }
+  return code;
+}
+
 // Runs between fork() and exec(), so it may only make system calls.
 void prepare_child(const SpawnOptions& options, pid_t parent) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -70,27 +79,29 @@ void give_terminal_to(pid_t group) {
 
 Result<pid_t> spawn(SpawnOptions options) {
   int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(spawn_error("cannot create a pipe", errno));
-  const Fd read_end(ends[0]);
-  Fd write_end(ends[1]);
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+    return std::unexpected(spawn_error("cannot create a socket", errno));
+  }
+  const Fd parent_end(ends[0]);
+  Fd child_end(ends[1]);
   std::vector<std::string> environment = environment_with(options.environment);
   const std::vector<char*> argv = pointers(options.arguments), envp = pointers(environment);
 
   const pid_t parent = getpid();
   const pid_t pid = fork();
   if (pid < 0) return std::unexpected(spawn_error("cannot start a process", errno));
-  int error = 0;
   if (pid == 0) {
     prepare_child(options, parent);
+    receive_code(child_end);  // waits for the parent's shutdown()
     execvpe(options.file.empty() ? argv.front() : options.file.c_str(), argv.data(), envp.data());
-    error = errno;
-    [[maybe_unused]] const ssize_t written = ::write(write_end.get(), &error, sizeof error);
+    const int error = errno;
+    [[maybe_unused]] const ssize_t written = ::write(child_end.get(), &error, sizeof error);
     _exit(kExitNotRun);
   }
-  write_end = Fd();
-  // A successful exec() closes the pipe without writing to it.
-  while (::read(read_end.get(), &error, sizeof error) < 0 && errno == EINTR) {
-  }
+  child_end = Fd();
+  if (options.after_fork) options.after_fork();
+  shutdown(parent_end.get(), SHUT_WR);
+  const int error = receive_code(parent_end);  // A successful exec() closes the socket without writing to it.
   if (error == 0) return pid;
   waitpid(pid, nullptr, 0);
   if (options.takes_terminal) give_terminal_to(getpgrp());

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <string>
 #include <sys/types.h>
 #include <utility>
@@ -20,6 +21,7 @@ struct SpawnOptions {
   std::array<int, 3> standard_fds = {kInherited, kInherited, kInherited};  // input, output and error
   bool takes_terminal = false;
   bool own_group = true;
+  std::function<void()> after_fork = {};  // runs in this process; the program starts when it has returned
 };
 
 // With `own_group` the child leads a new process group, so Ctrl-C does not reach it unless it takes the terminal. It

@@ -135,6 +135,10 @@ void Supervision::obey(const JobMessage<JobOrder>& order) {
 }
 
 void Supervision::start() {
+  // SIGKILL and SIGSTOP for the wrapper's process group must not reach the supervisor. Under a shell with job control
+  // it stays in the session, or a process group that the command creates would be orphaned and fail to read from the
+  // terminal. Without such a shell, the wrapper's group has to remain orphaned, so that the kernel ignores Ctrl-Z.
+  command_.after_fork = [this] { command_.own_group || group_ == getsid(0) ? setsid() : setpgid(0, 0); };
   const auto pid = os::spawn(command_);
   if (!pid) {
     send_job_message(socket_, JobReport::not_started, static_cast<int64_t>(pid.error().kind), pid.error().message);
@@ -142,10 +146,6 @@ void Supervision::start() {
   }
   main_ = *pid;
   if (command_.own_group) group_ = main_;
-  // SIGKILL and SIGSTOP for the wrapper's process group must not reach the supervisor. Under a shell with job control
-  // it stays in the session, or a process group that the command creates would be orphaned and fail to read from the
-  // terminal. Without such a shell, the wrapper's group has to remain orphaned, so that the kernel ignores Ctrl-Z.
-  command_.own_group || group_ == getsid(0) ? setsid() : setpgid(0, 0);
 }
 
 void Supervision::exit_unstarted(int signal) {
