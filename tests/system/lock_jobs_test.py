@@ -121,13 +121,16 @@ os.wait()"""
 
 def self_stopping_parent(c):
     """`script` stops itself when its child was stopped, as su does."""
-    with start(c, "lock", "/parent", "--", "script", "-qc", "echo $$; read line; echo done", "/dev/null") as holder:
+    # `script` misses an exit whose SIGCHLD merges with that of the resumption, so the worker waits in between.
+    job = "echo $$; read line; echo done; read line"
+    with start(c, "lock", "/parent", "--", "script", "-qc", job, "/dev/null") as holder:
         worker = int(holder.line())
         holder.process.send_signal(signal.SIGSTOP)
         wait_state(worker, "T")
         holder.process.send_signal(signal.SIGCONT)
         holder.say("")
         holder.until("done")
+        holder.say("")
         expect(holder.code() == 0, holder.error_text)
 
 
