@@ -100,6 +100,8 @@ class World {
 
   // Hears every frame that a replica gives to a connection to another one; for measuring.
   void listen_to_peers(PeerMesh::Listener listener) { mesh_.listen(std::move(listener)); }
+  // No peer frame that has been sent so far is replayed afterwards.
+  void forget_peer_frames() { mesh_.faults().forget_frames(); }
   // Likewise all that one host sends to another over a connection.
   void listen_to_connections(Fabric::Listener listener) { fabric_.listen(std::move(listener)); }
 

@@ -107,6 +107,7 @@ std::optional<Heritage> make_incarnation(Cell& former, SavedState& saved, consen
     if (!written) complain(former, "cannot be written: " + written.error().message);
     world.host(id).disk().restore(workbench.disk());
   }
+  world.forget_peer_frames();  // The new cell has another ID, so its handshake keeps these frames out.
   return Heritage{.world = &world,
                   .first_client = former.clients_end(),
                   .cell = made->at.cell,

@@ -30,6 +30,7 @@ class PeerFaults {
   bool carried(ReplicaId from, ReplicaId to, const LinkOptions& link, const Bytes& frame) {
     return !link.frame_faults() || carried_in_spite(from, to, link, frame);
   }
+  void forget_frames() { remembered_.clear(); }
 
  private:
   // Recent frames of one link, for replays; remembered while its rate is not zero.
