@@ -69,6 +69,25 @@ TEST_F(HandshakeTest, AClientWithoutACertificateIsRefusedWhereOneIsNeeded) {
   EXPECT_EQ(reason(client_), "TLS: the server requires a client certificate, but none was sent");
 }
 
+TEST_F(HandshakeTest, APauseOfTheProcessDoesNotDelayHandshakes) {
+  struct PausingClock final : env::Clock {
+    Instant now() const override { return time = time + Duration::seconds(3); }
+    int64_t wall_ms() const override { return wall; }
+    mutable Instant time{0};
+    int64_t wall = 0;
+  } clock;
+  const env::World env = server_world();
+  clock.wall = env.clock.wall_ms();
+  Network network(clock, env.executor, env.network, context(server_credentials()), {});
+  const auto listener =
+      network.listen({.host = "", .port = kPort}, [this](auto stream) { server_.take(std::move(stream)); });
+  connect(client_credentials());
+  client_.write("hello");
+  run();
+  EXPECT_EQ(server_.text, "hello");
+  server_ = {};
+}
+
 TEST_F(HandshakeTest, AClientsCertificateMustBeGood) {
   const Made other = make_authority("another authority");
   const std::pair<Credentials, const char*> cases[] = {

@@ -132,7 +132,7 @@ void TlsStream::shake_hands() {
   const unsigned long error = ERR_peek_error();
   handshake_bytes_ += before - wire_.in.size();
   if (terms_.turnstile != nullptr) {
-    const Duration took = clock_.now() - begun;
+    const Duration took = std::min(clock_.now() - begun, Turnstile::kStepMax);
     handshake_took_ = handshake_took_ + took;
     terms_.turnstile->spend(took);
     if (done == 1) terms_.turnstile->give_back(handshake_took_);

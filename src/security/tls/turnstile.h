@@ -25,6 +25,8 @@ class Turnstile {
   // The time of hundreds of handshakes with the slowest curve.
   static constexpr Duration kDebtMax = Duration::millis(500);
   static constexpr int64_t kShare = 10;
+  // A step that seems to take longer includes a pause of the process, which is not work.
+  static constexpr Duration kStepMax = Duration::millis(50);
 
   Turnstile(const env::Clock& clock, env::Executor& executor)
       : clock_(clock), executor_(executor), reckoned_(clock.now()) {}
