@@ -139,6 +139,7 @@ void EngineBase::stand_for(ReplicaId from, Ballot master) {
 void EngineBase::end_lead(const char* reason) {
   for (const uint64_t token : lead()->take_reads()) engine_->outbox.output().reads_refused.push_back(token);
   drop_lead();
+  engine_->patience.deposed(engine_->now);
   engine_->reason = reason;
   candidacy_->rest(Duration{0}, engine_->config.heartbeat * 2);
 }

@@ -8,7 +8,9 @@
 //      teaches nothing: who crashed stays suspected.
 //   3  Less than a tick is no delay, and the room is never more than kRoomMax. Without Config::distance_max there is
 //      none, nor before there ever was anybody to listen to: then clocks may jump.
-//   4  No promise to a lease and no lease depends on any of this.
+//   4  An outage is not a delay: neither a pause that is longer than kRoomMax, nor one during which this replica was
+//      replaced as the master.
+//   5  No promise to a lease and no lease depends on any of this.
 // Volatile. Pure.
 #pragma once
 
@@ -24,7 +26,10 @@ namespace conclave::consensus {
 class Patience {
  public:
   explicit Patience(const Config& config)
-      : tick_(config.tick), heartbeat_(config.heartbeat), max_(std::min(config.distance_max, kRoomMax)) {}
+      : tick_(config.tick),
+        heartbeat_(config.heartbeat),
+        timeout_(config.election_timeout_min),
+        max_(std::min(config.distance_max, kRoomMax)) {}
 
   // The room that timeouts leave.
   Duration get() const;
@@ -36,7 +41,7 @@ class Patience {
 
   // Whoever is listened to, a master or a quorum, was heard at `at`.
   void heard(Instant at) {
-    if (heard_ < at) late(at - std::exchange(heard_, at) - heartbeat_ - tick_);
+    if (heard_ < at) paused(at - std::exchange(heard_, at) - heartbeat_ - tick_);
   }
   // Somebody else is listened to from now on.
   void listen(Instant now) { heard_ = now; }
@@ -53,10 +58,16 @@ class Patience {
   // Something took so much longer than it should.
   void late(Duration delay) { lately_ = std::max(lately_, delay); }
 
+  // This replica is no longer the master.
+  void deposed(Instant now);
+
   void fold(StateFold& fold) const;
 
  private:
   bool listens() const { return heard_.us != INT64_MIN / 2; }
+  void paused(Duration time) {
+    if (time <= kRoomMax) late(time);
+  }
 
   static constexpr Duration kRoomMax = Duration::seconds(1);
   static constexpr int64_t kRoom = 4;  // times the longest delay: as TCP takes four times the deviation (RFC 6298)
@@ -64,7 +75,9 @@ class Patience {
 
   Duration tick_;
   Duration heartbeat_;
+  Duration timeout_;
   Duration max_;
+  Instant resumed_at_{INT64_MIN / 2};  // after a pause that was longer than the election timeout
   Instant ticked_at_{INT64_MIN / 2};
   Duration told_{0};  // since then, by passes()
   Instant heard_{INT64_MIN / 2};

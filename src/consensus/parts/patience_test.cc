@@ -64,6 +64,30 @@ TEST_F(PatienceTest, TimeInWhichAReplicaStoodStillIsToldOnce) {
   EXPECT_EQ(patience.passes(ms(now + 15), true), Duration{0});
 }
 
+TEST_F(PatienceTest, AnOutageIsNotADelay) {
+  quiet(now + 100);
+  patience.writes(1, ms(now));
+  now += 3000;
+  EXPECT_GT(patience.passes(ms(now), true), Duration::seconds(2));
+  patience.heard(ms(now));
+  patience.written(1, ms(now));
+  EXPECT_EQ(patience.get(), Duration{0});
+}
+
+TEST_F(PatienceTest, AMasterForgetsOnlyThePauseDuringWhichItWasReplaced) {
+  quiet(now + 100);
+  now += 500;
+  patience.passes(ms(now), false);
+  patience.deposed(ms(now));
+  quiet(now + 100);
+  EXPECT_EQ(patience.get(), Duration{0});
+  now += 500;
+  patience.passes(ms(now), true);
+  quiet(now + 500);
+  patience.deposed(ms(now));
+  EXPECT_EQ(patience.get(), Duration::seconds(1));
+}
+
 TEST(Patience, BeforeAnybodyWasListenedToClocksMayJump) {
   Patience patience{Config()};
   EXPECT_EQ(patience.passes(ms(1000), true), Duration{0});
