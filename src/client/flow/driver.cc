@@ -26,7 +26,7 @@ Driver::Driver(Parts parts, Config config)
       streams_(executor_, parts_.world.network, parts_.world.entropy, *this, parts_.disk.owner().flow, config_.name),
       reachability_(
           parts_.world, parts_.cell, config_, parts_.network,
-          [this](const Name& peer) { return machine_->waits_for(peer); },
+          [this](const Name& peer) { return machine_->waits_for(peer); }, parts_.undeliverable,
           [this](Error error) { fail_with(std::move(error)); }) {
   config_.seed = parts_.world.entropy.u64();
   config_.key = parts_.world.entropy.bytes(wire::seal::kKeyBytes);

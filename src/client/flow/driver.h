@@ -33,6 +33,7 @@ class Driver final : Streams::Events {
     Outside* outside;  // null: there is nobody
     std::move_only_function<void(Error)> failed;
     std::string network = {};  // Seat::Taker::network
+    std::function<void(const std::string&)> undeliverable = nullptr;
   };
 
   // `config`: without address, place, seed and key.

@@ -77,7 +77,7 @@ class Runner final : Cell {
     Outside* outside = nullptr;
   };
   Runner(const env::World& world, chubby::LockService& service, const Options& options,
-         std::vector<std::string>& failures)
+         std::vector<std::string>& failures, std::vector<std::string>& warnings)
       : program_(options.name),
         lifecycle_({.world = world,
                     .cell = *this,
@@ -87,7 +87,8 @@ class Runner final : Cell {
                     .ended =
                         [&failures, name = options.name](const Result<Lifecycle::End>& how) {
                           if (!how) failures.push_back(name + ": " + how.error().message);
-                        }},
+                        },
+                    .undeliverable = [&warnings](const std::string& why) { warnings.push_back(why); }},
                    {.flow = kFlow,
                     .config = {.name = options.name,
                                .keep = options.keep,
@@ -143,7 +144,7 @@ class DriverTest : public testing::TestWithParam<Keep> {
                                                       .outside = name == "a"   ? static_cast<Outside*>(&source)
                                                                  : name == "d" ? &sink
                                                                                : nullptr},
-                                      failures);
+                                      failures, warnings);
     });
   }
 
@@ -161,7 +162,7 @@ class DriverTest : public testing::TestWithParam<Keep> {
   std::vector<std::unique_ptr<chubby::Fake>> sessions;
   Source source;
   Sink sink;
-  std::vector<std::string> failures;
+  std::vector<std::string> failures, warnings;
 };
 
 TEST_P(DriverTest, TheResultIsRightWhoeverCrashes) {
@@ -241,6 +242,20 @@ TEST_P(DriverTest, MessagesForALoopbackAddressOfAnotherMachineAreAnError) {
   world.run_for(Reachability::kTimeout * 2);
   EXPECT_THAT(failures, testing::UnorderedElementsAre(testing::ContainsRegex("^a: .*`b` listens on 127.0.0.1:"),
                                                       testing::ContainsRegex("^c: .*`d` listens on 0.0.0.0:")));
+}
+
+TEST_P(DriverTest, ACutBetweenRunningProcessesIsReportedOnceAndRetried) {
+  world.cut(1, 2);
+  boot(1, "a");
+  boot(2, "b");
+  boot(3, "c");
+  boot(4, "d");
+  source.there = kPosts;
+  world.run_for(Reachability::kTimeout * 3);
+  EXPECT_THAT(warnings, testing::ElementsAre(testing::HasSubstr("`a` has no connection to `b` at ")));
+  world.end_faults();
+  EXPECT_TRUE(world.run_until([this] { return !sink.taken.empty(); }, Duration::seconds(60)));
+  EXPECT_THAT(failures, testing::IsEmpty());
 }
 
 // As after a reboot, which makes the machine look like another one.

@@ -21,7 +21,8 @@ void Lifecycle::make_driver() {
                                                    .program = parts_.program,
                                                    .outside = parts_.outside,
                                                    .failed = [this](Error error) { fail_with(std::move(error)); },
-                                                   .network = settings_.network},
+                                                   .network = settings_.network,
+                                                   .undeliverable = parts_.undeliverable},
                                      settings_.config);
 }
 

@@ -29,6 +29,8 @@ class Lifecycle {
     Outside* outside = nullptr;
     std::function<void()> wake;              // for Outside::begin(); has wake() called on the loop
     std::function<void(Result<End>)> ended;  // is called once, and must not destroy *this
+    // It is called with the reason, once for each outage, when messages do not reach a running process.
+    std::function<void(const std::string&)> undeliverable = nullptr;
   };
   struct Settings {
     std::string flow;

@@ -1,5 +1,6 @@
-// Ends a process whose messages can never reach a running process, because one of the two listens on a loopback address
-// and they are on different machines. Two such processes that exchange no messages are left alone. Loop thread only.
+// Warns when messages do not reach a running process. It ends this process if they never can, because one of the two
+// listens on a loopback address and they are on different machines. Processes that exchange no messages are left alone.
+// Loop thread only.
 #pragma once
 
 #include <functional>
@@ -25,17 +26,25 @@ class Reachability {
 
   // `network`: Seat::Taker::network of this process. `waits_for`: Machine::waits_for(). `failed` may destroy *this.
   Reachability(const env::World& world, Cell& cell, const Config& self, std::string network,
-               std::function<bool(const Name&)> waits_for, std::function<void(Error)> failed)
+               std::function<bool(const Name&)> waits_for, std::function<void(const std::string&)> warn,
+               std::function<void(Error)> failed)
       : world_(world),
         cell_(cell),
         self_(self),
         network_(std::move(network)),
         waits_for_(std::move(waits_for)),
+        warn_(std::move(warn)),
         failed_(std::move(failed)) {}
 
   void follow(const Record& record);
 
  private:
+  struct Outage {
+    uint64_t life = 0;
+    Instant since;
+    bool is_reported = false;
+  };
+
   void check_later();
   void on_network(const Entry& other, const std::string& network);
 
@@ -44,9 +53,10 @@ class Reachability {
   const Config& self_;
   const std::string network_;
   const std::function<bool(const Name&)> waits_for_;
+  const std::function<void(const std::string&)> warn_;
   const std::function<void(Error)> failed_;
-  std::vector<Entry> suspects_;  // processes to which the connection would go through a loopback address
-  std::map<Name, Instant> conflict_since_;
+  std::vector<Entry> others_;
+  std::map<Name, Outage> outages_;
   bool has_timer_ = false;
   Alive alive_;
 };

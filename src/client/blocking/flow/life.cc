@@ -1,5 +1,6 @@
 #include "client/blocking/flow/life.h"
 
+#include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
@@ -29,6 +30,12 @@ std::string this_network() {
   std::error_code error;
   const std::filesystem::path space = std::filesystem::read_symlink("/proc/thread-self/ns/net", error);
   return boot.empty() || error ? "" : fmt::format("{} {}", boot, space.string());
+}
+
+// Most programs install no log, and a flow that has stalled gives no other sign.
+void print_unless_logged(const std::string& why) {
+  if (log::enabled(log::Level::warning)) return;
+  (void)std::fputs(fmt::format("conclave flow: cannot deliver messages: {}\n", why).c_str(), stderr);
 }
 
 }  // namespace
@@ -123,7 +130,8 @@ Result<uint64_t> Life::open(const std::string& network) {
                                                                 [this](Result<End> how) {
                                                                   end_ = std::move(how);
                                                                   world_->stop();
-                                                                }},
+                                                                },
+                                                            .undeliverable = print_unless_logged},
                                            Lifecycle::Settings{.flow = flow_,
                                                                .config = {.name = name_,
                                                                           .keep = options_.keep,
