@@ -20,7 +20,7 @@ conclave_merge(LIBRARY processes settings process registry page/recording wire/h
 conclave_merge(LIBRARY command_line cli/command cli/manual cli/options)
 conclave_merge(LIBRARY client_commands admin/session admin/chubby)
 conclave_merge(LIBRARY cell_commands admin/shell admin/member admin/status admin/doctor admin/dev admin/why
-  admin/backup admin/backup/source server/command)
+  admin/backup admin/backup/source cli/server)
 conclave_merge(LIBRARY other_commands admin/maintenance admin/user admin/inspect admin/migrate admin/group)
 conclave_merge(LIBRARY subtrees admin/subtree admin/subtree/nodes)
 conclave_merge(LIBRARY main_services services/agent services/dns services/ensemble)
@@ -33,8 +33,8 @@ conclave_merge(TESTS base base base/printing base/version env)
 conclave_merge(TESTS os os os/log)
 conclave_merge(TESTS consensus consensus/api consensus/parts consensus/paxos consensus/raft consensus/zab consensus/factory)
 conclave_merge(TESTS state state/keys state/tree state/session state/lock state/txn)
-conclave_merge(TESTS wire wire/apache wire/bolt wire/chubby wire/etcd wire/flow wire/gossip wire/group wire/http wire/http2
-  wire/peer wire/seal wire/zookeeper)
+conclave_merge(TESTS wire wire/admin wire/apache wire/bolt wire/chubby wire/etcd wire/flow wire/gossip wire/group wire/http
+  wire/http2 wire/peer wire/seal wire/zookeeper)
 conclave_merge(TESTS security security/audit security/login security/sasl security/tenants security/tls)
 conclave_merge(TESTS algorithms commit commit/testing flow gossip group group/testing)
 conclave_merge(TESTS client_recipes client/flow client/recipes client/rollout client/rollout/core client/subtree)
@@ -43,7 +43,7 @@ conclave_merge(TESTS client_blocking client/blocking client/blocking/flow client
 conclave_merge(TESTS programs cli/command cli/manual page page/recording process registry settings)
 conclave_merge(TESTS admin_data admin/backup admin/backup/core admin/backup/source admin/inspect admin/migrate/core
   admin/site)
-conclave_merge(TESTS admin admin/chubby admin/dev admin/doctor admin/etcd admin/flow admin/group admin/member
+conclave_merge(TESTS admin admin/chubby admin/dev health admin/etcd admin/flow admin/group admin/member
   admin/rollout admin/session admin/shell admin/status admin/subtree admin/subtree/nodes admin/why)
 conclave_merge(TESTS services services/agent services/ensemble services/pod)
 conclave_merge(TESTS services_core services/gateway/core services/mirror/core services/proxy/core services/relay/core

@@ -17,6 +17,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not serve clients."
           description: Run `conclave doctor`.
+      - alert: ConclaveReplicaFailed
+        expr: >-
+          max by (job, replica, cause, peer)
+          (conclave_problem{cause!~"behind|disk_low|disk_slow|memory_low|no_lock_service"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replica {{ $labels.replica }} of {{ $labels.job }} has the problem {{ $labels.cause }}."
+          description: Run `conclave doctor`, which names the fix.
+      - alert: ConclaveReplicaDegraded
+        expr: >-
+          max by (job, replica, cause)
+          (conclave_problem{cause=~"behind|disk_low|disk_slow|memory_low|no_lock_service"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replica {{ $labels.replica }} of {{ $labels.job }} has the problem {{ $labels.cause }}."
+          description: Run `conclave doctor`, which names the fix.
       - alert: ConclaveVoterMissing
         expr: quorum_size - 1 > synced_followers
         for: 5m

@@ -13,7 +13,7 @@
 
 set(group "Run a cell")
 conclave_command(dev admin/dev FIRST "run a whole cell on this machine")
-conclave_command(server server/command FIRST "run one replica")
+conclave_command(server cli/server FIRST "run one replica")
 conclave_command(pod services/pod PROGRAM "run and probe a replica in a container or a Kubernetes pod")
 
 set(group "Operate a cell")

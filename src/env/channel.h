@@ -23,8 +23,9 @@ enum class Channel : uint8_t {
   figures,    // what a page shows of each replica
   digests,    // of the state, to compare
   witnesses,  // what a witness may forget, and where its log goes on
+  health,     // whether a replica makes progress, and which peers it hears
 };
-constexpr size_t kChannels = 8;
+constexpr size_t kChannels = 9;
 
 constexpr std::optional<Channel> channel_of(uint8_t type) {
   constexpr std::array kFirstTypes{Channel::engine,    Channel::requests,  Channel::requests,

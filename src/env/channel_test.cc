@@ -25,7 +25,8 @@ TEST(ChannelOf, EachHasSixteenMore) {
   EXPECT_EQ(channel_of(111), Channel::figures);
   EXPECT_EQ(channel_of(112), Channel::digests);
   EXPECT_EQ(channel_of(128), Channel::witnesses);
-  EXPECT_EQ(channel_of(144), std::nullopt);
+  EXPECT_EQ(channel_of(144), Channel::health);
+  EXPECT_EQ(channel_of(160), std::nullopt);
   EXPECT_EQ(channel_of(255), std::nullopt);
 }
 

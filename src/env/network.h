@@ -65,6 +65,8 @@ class Stream {
   virtual void set_priority(Priority /*priority*/) {}
   // Whether nobody on the way can read or change what goes through from now on.
   virtual bool encrypted() const { return false; }
+  // Returns whether TLS has ended the connection, for example because of a certificate.
+  virtual bool has_tls_error() const { return false; }
   // Its literal address, whatever name was connected to.
   virtual const Address& peer() const = 0;
   // The subject of the client's certificate, as access control lists have it. Empty: it has none.

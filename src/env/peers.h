@@ -36,6 +36,7 @@ enum PeerFeature : uint64_t {
   kKeepsKeys = 512,            // reads the requests, facts and snapshots of the keyspace
   kReadsFormat2 = 1024,        // reads DataFormat::v2
   kReadsFormat3 = 2048,        // reads DataFormat::v3
+  kSendsVitals = 4096,         // uses the channel `health`, and reports a typed status
 };
 
 // Returns the newest data format that a replica with these features can read.

@@ -1,5 +1,6 @@
 #include "replica/departure.h"
 
+#include <tuple>
 #include <utility>
 
 namespace conclave::replica {
@@ -27,18 +28,19 @@ void Departure::wait(Instant until, Task done) {
   });
 }
 
-// The best informed of the connected voters takes over, so that the cell pauses for a round trip only. The engine gives
+// The best informed of the healthy voters takes over, so that the cell pauses for a round trip only. The engine gives
 // an attempt up after an election timeout: it may have been too busy, or the other one, with a snapshot for instance.
-void Departure::hand_over() {
+bool Departure::hand_over() {
   const Instant now = world_.clock.now();
-  if (now < hand_over_at_) return;
+  if (now < hand_over_at_) return false;
   hand_over_at_ = now + options_.consensus.election_timeout_max;
   ReplicaId target;
-  std::pair<uint32_t, Index> best;
+  std::tuple<bool, bool, uint32_t, Index> best;
   const consensus::EngineStatus engine = driver_.status();
   for (const auto& peer : engine.peers) {
     // The rank counts among those that have all committed entries: it saves a second change of master.
-    const std::pair merit(peer.match >= engine.committed ? ranks_.of(peer.id, now) : 0U, peer.match);
+    const std::tuple merit(progress_.is_successor(peer), progress_.peers().serves_locks(peer.id),
+                           peer.match >= engine.committed ? ranks_.of(peer.id, now) : 0U, peer.match);
     if (peer.id != options_.consensus.self && world_.peers.connected(peer.id) && merit >= best) {
       const consensus::Member* member = roster_.current().find(peer.id);
       if (member == nullptr || !member->voter || member->witness) continue;
@@ -47,6 +49,7 @@ void Departure::hand_over() {
     }
   }
   if (target != ReplicaId()) driver_.feed(consensus::TransferLead{target});
+  return true;
 }
 
 }  // namespace conclave::replica

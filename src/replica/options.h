@@ -36,6 +36,8 @@ struct HistoryOptions {
   Duration age_max{0};                       // 0: age alone drops nothing
   Duration age_min = Duration::seconds(60);  // younger versions stay, whatever they take
   uint64_t bytes_max = 256 << 20;            // a server that knows its memory sets its own
+  // The history also shrinks to keep the state below this size, for which the smallest disk of the cell has room.
+  std::function<uint64_t()> state_bytes_max = [] { return UINT64_MAX; };
 };
 
 struct Options {
@@ -82,6 +84,15 @@ struct Options {
   Duration serving_grace = Duration::seconds(2);    // without a master for this long: clients are told
   Duration slow_sync = Duration::millis(1000);
   std::function<void(Duration)> on_sync = nullptr;  // is called with the duration of each sync of the journal
+  // A replica whose disk or state makes no progress for this long has failed (vitals/fitness.h).
+  Duration stall_timeout{0};  // 0: five election timeouts. Either way it is at least a second.
+  // The free space is measured at this interval, and an idle disk is probed at twice that. 0 disables both.
+  Duration disk_check_interval = Duration::millis(500);
+  // Only the master serves the lock service, so a replica that cannot hands over to one that can.
+  std::function<bool()> serves_locks = [] { return true; };
+  // Before it bootstraps a cell, a replica waits this long for the configured observers. They may have become the
+  // voters of an existing cell since the configuration was written.
+  Duration bootstrap_wait{0};
   // Newcomers without progress for this long: the change of members is given up.
   Duration newcomer_patience = Duration::seconds(60);
   // A master hands over to a voter of a higher rank that has been in step for this long (ranks.h).

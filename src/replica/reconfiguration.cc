@@ -224,6 +224,11 @@ void Reconfiguration::give_up(std::string why, Code code) {
   finish(std::unexpected(code));
 }
 
+wire::admin::Change Reconfiguration::progress() const {
+  if (members_.current().joint() || settling_ || change_.wanted()) return wire::admin::Change::running;
+  return failure_.empty() ? wire::admin::Change::none : wire::admin::Change::failed;
+}
+
 std::string Reconfiguration::state() const {
   const consensus::Membership& now = members_.current();
   if (now.joint()) return "changing the voters: " + to_string(now);

@@ -44,6 +44,7 @@ class Reconfiguration {
   bool under_way() const { return change_.wanted() || settling_ || handing_over(); }
   // One line for people: "none", "adding 4: 1200 of 5000 entries", "failed: ...".
   std::string state() const;
+  wire::admin::Change progress() const;
 
  private:
   struct Asked {

@@ -1,7 +1,6 @@
 #include "replica/replica.h"
 
 #include <algorithm>
-#include <fmt/format.h>
 
 #include "base/log.h"
 #include "base/plant.h"
@@ -59,7 +58,7 @@ Result<std::unique_ptr<Replica>> Replica::open(const env::World& world, Options 
   storage::Identity& identity = recovered->identity;
   Founding founding(options.consensus.self, identity.disk, std::exchange(options.consensus.members, {}),
                     identity.founders.empty() ? options.founders : identity.founders, recovered->log.empty(),
-                    options.front_ends, world.entropy, options.restored);
+                    options.front_ends, world.entropy, options.restored, options.bootstrap_wait > Duration{0});
   if (founding.founders() != identity.founders) {  // of a cell of one, or told
     identity.founders = founding.founders();
     if (auto saved = storage::save_identity(world.journal_files, storage::kJournalDirectory, identity); !saved) {
@@ -84,7 +83,7 @@ Result<std::unique_ptr<Replica>> Replica::open(const env::World& world, Options 
 Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recovered, Founding founding,
                  std::unique_ptr<consensus::Engine> engine)
     : world_(world),
-      options_(std::move(options)),
+      options_(with_disk_limits(std::move(options))),
       turns_(world_.executor, [this] { finish_turn(); }),
       service_(std::move(recovered.service)),
       snapshots_(std::move(recovered.snapshots)),
@@ -115,7 +114,7 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       healing_(world_, options_, *service_, *snapshots_, driver_, roster_, keeper_, transfer_, loader_, *this),
       digests_(world_, options_, *service_, driver_, roster_, transfer_, healing_),
       ranks_(static_cast<uint32_t>(options_.rank), options_.rank_wait),
-      departure_(world_, options_, driver_, roster_, ranks_, requests_),
+      departure_(world_, options_, driver_, roster_, ranks_, progress_, requests_),
       signs_(world_, options_, deadlines_, driver_, turns_,
              [this](uint64_t batch) {
                for (ReplicaObserver* observer : observers_) observer->on_touches_confirmed(batch);
@@ -137,7 +136,7 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
   roster_.on_credentials([this](ReplicaId peer, const wire::peer::Credentials& credentials) {
     admission_.on_credentials(peer, credentials);
   });
-  if (!snapshots_->list().empty()) keeper_.adopted(snapshots_->list().front());
+  if (!snapshots_->list().empty()) keeper_.adopted(snapshots_->list().front(), recovered.snapshot_state_bytes);
   keeper_.on_replayed(driver_.applied().value - recovered.snapshot.value, recovered.applied_bytes);
 }
 
@@ -169,14 +168,15 @@ void Replica::stop(Duration patience, Task done) {
 
 // A witness has no state to derive the identity from, so it takes that of its master.
 void Replica::note_cell() {
-  roster_.note_cell(witness_log_ == nullptr ? cell_uid(options_.cell, service_->cell_secret())
-                                            : admission_.uid_of(role_.master));
+  roster_.note_cell(!mode_.is_witness() ? cell_uid(options_.cell, service_->cell_secret())
+                                        : admission_.uid_of(role_.master));
 }
 
 void Replica::listen() {
   world_.peers.open(env::Channel::members, &roster_);
   world_.peers.open(env::Channel::engine, &driver_);
-  if (witness_log_ != nullptr) return world_.peers.open(env::Channel::witnesses, witness_log_.get());
+  world_.peers.open(env::Channel::health, progress_.receiver());
+  if (mode_.is_witness()) return world_.peers.open(env::Channel::witnesses, witness_log_.get());
   world_.peers.open(env::Channel::witnesses, &witness_peers_);
   world_.peers.open(env::Channel::snapshots, &transfer_);
   world_.peers.open(env::Channel::requests, &requests_);
@@ -202,7 +202,7 @@ SessionId Replica::new_session_id() {
 
 void Replica::finish_turn() {
   if (driver_.failed()) return;
-  if (witness_log_ != nullptr) return witness_log_->maintain();
+  if (mode_.is_witness()) return witness_log_->maintain();
   requests_.flush();
   signs_.flush(role_.master);
   keeper_.maintain();
@@ -225,52 +225,44 @@ void Replica::tick() {
     mind_ranks();
     if (!healing() && !departure_.begun()) repair_.on_tick(role_.master, is_fit());
   }
+  if (progress_.is_due()) mind_progress();
   requests_.on_tick();
   upkeep_.on_tick(driver_.backlog_bytes() + requests_.bytes_in_flight());
   keeper_.account();
   lease_timers_.run_now();
   reconfiguration_.advance(time);
-  if (witness_log_ == nullptr) witness_peers_.on_tick();
+  if (!mode_.is_witness()) witness_peers_.on_tick();
   laggards_.on_tick();
   transfer_.on_tick();
   roster_.on_tick();
   if (roster_.cell_uid() == CellUid() && !loader_.active()) note_cell();
   admission_.on_tick();
-  if (!loader_.active() || healing_.active()) digests_.on_tick();
-  if (healing_.active() && role_.role == consensus::Role::master) departure_.hand_over();
+  if (mode_.state() != Mode::State::loading) digests_.on_tick();
+  if (mode_.state() == Mode::State::healing && role_.role == consensus::Role::master) departure_.hand_over();
   serving_.review();
+  check_mode();
   turns_.end_now();
 }
 
-bool Replica::is_fit() const {
-  return serving_.serves() && !transfer_.receiving() && driver_.status().damaged == 0;
-}
-
-// The master hands over to a higher rank; a follower that is fit to lead tells the master its own.
-void Replica::mind_ranks() {
-  if (departure_.begun()) return;
-  if (role_.role == consensus::Role::master) {
-    if (!ranks_.outranked() || reconfiguration_.under_way()) return;
-    const auto successor = ranks_.successor(driver_.status(), roster_.current(), now());
-    if (!successor) return;
-    log::info("replica", "transferring leadership to a replica with a higher rank", {{"to", name_of(*successor)}});
-    return driver_.feed(consensus::TransferLead{*successor});
-  }
-  if (options_.rank == 0 || role_.role != consensus::Role::follower || role_.master == ReplicaId()) return;
-  if (is_fit() && (world_.peers.features(role_.master) & env::kHearsRanks) != 0) {
-    world_.peers.send(role_.master, encode(wire::peer::Rank{static_cast<uint32_t>(options_.rank)}));
-  }
+void Replica::check_mode() const {
+  CONCLAVE_ASSERT(mode_.is_witness() == (witness_log_ != nullptr));
+  CONCLAVE_ASSERT((mode_.state() == Mode::State::healing) == healing_.active());
+  CONCLAVE_ASSERT(!loader_.active() || mode_.replaces_state());
+  CONCLAVE_ASSERT(!serving_.serves() || mode_.has_usable_state());
+  CONCLAVE_ASSERT((mode_.lead() == Mode::Lead::active) == requests_.leads());
+  CONCLAVE_ASSERT(mode_.lead() == Mode::Lead::none || role_.role == consensus::Role::master);
 }
 
 // --- the engine's outputs
 
 env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budget) {
-  if (witness_log_ != nullptr) return on_committed_at_witness(entry);
-  if (is_paused_ || loader_.active() || healing_.is_replacing()) return env::Progress::blocked;
+  if (mode_.is_witness()) return on_committed_at_witness(entry);
+  const bool holds = mode_.state() == Mode::State::healing && !healing_.is_replacing();
+  if (mode_.state() != Mode::State::applying && !holds) return env::Progress::blocked;
   if (keeper_.holds_up_applying()) return turns_.end_soon(), env::Progress::blocked;
   const auto txn = transaction_of(entry);
   if (!txn && !is_readable_without_transaction(entry)) return stop_at_unreadable(entry);
-  if (txn && !healing_.active()) {
+  if (txn && !holds) {
     // Each transaction may take a whole slice, so that only large ones are ever applied in part.
     const int64_t slice = world_.executor.jobs().slice();
     Budget own(slice);
@@ -287,12 +279,12 @@ env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budge
     requests_.on_members(roster_.apply(entry));
     serving_.review();
     turns_.end_soon();
-  } else if (healing_.active()) {
+  } else if (holds) {
     healing_.hold(entry);
   } else if (txn) {
     apply(*txn, entry);
   }
-  if (!healing_.active()) digests_.on_applied(entry.index);
+  if (!holds) digests_.on_applied(entry.index);
   return env::Progress::done;
 }
 
@@ -319,26 +311,6 @@ void Replica::on_reads_granted(const std::vector<consensus::ReadGrant>& reads) {
 void Replica::on_reads_refused(const std::vector<uint64_t>& tokens) {
   requests_.on_reads_refused(tokens);
   for (const uint64_t token : tokens) signs_.on_read_refused(token);
-}
-
-Result<> Replica::hand_over(ReplicaId to) {
-  if (role_.role != consensus::Role::master) {
-    return fail(ErrorKind::unavailable, role_.master == ReplicaId()
-                                            ? "no master is known"
-                                            : fmt::format("replica {} is the master", name_of(role_.master)));
-  }
-  if (to == id() || !roster_.current().is_voter(to)) {
-    return fail(ErrorKind::invalid_argument,
-                fmt::format("replica {} is not a voter, or is already the master", name_of(to)));
-  }
-  if (roster_.current().is_witness(to)) {
-    return fail(ErrorKind::invalid_argument, fmt::format("replica {} is a witness", name_of(to)));
-  }
-  if (!world_.peers.connected(to)) {
-    return fail(ErrorKind::unavailable, fmt::format("replica {} is not connected", name_of(to)));
-  }
-  driver_.feed(consensus::TransferLead{to});
-  return {};
 }
 
 void Replica::suspected(ReplicaId peer) {
@@ -375,10 +347,10 @@ void Replica::on_role(const consensus::RoleChange& reported) {
   const bool parted = roster_.left_out() && !leads && !follows && !was_master;
   if (!parted) requests_.on_master(leads || follows ? role.master : ReplicaId(), role.ballot.epoch());
   if (leads) leads_since_ = now();
-  wants_to_lead_ = leads;
+  mode_.set_lead(leads ? Mode::Lead::elected : Mode::Lead::none);
   if (leads) {
     lead_if_ready();
-    if (wants_to_lead_) end_mastership();  // of an earlier epoch
+    if (mode_.lead() == Mode::Lead::elected) end_mastership();  // of an earlier epoch
   } else if (follows) {
     signs_.follow(role.ballot);
   }
@@ -393,8 +365,9 @@ void Replica::on_role(const consensus::RoleChange& reported) {
 
 // The evaluator needs everything of earlier epochs applied. A replica that heals hands over instead.
 void Replica::lead_if_ready() {
-  if (!wants_to_lead_ || healing() || driver_.applied() < driver_.committed()) return;
-  wants_to_lead_ = false;
+  if (mode_.lead() != Mode::Lead::elected || !mode_.has_usable_state() || driver_.applied() < driver_.committed())
+    return;
+  mode_.set_lead(Mode::Lead::active);
   requests_.lead(role_.ballot.epoch());
   for (ReplicaObserver* observer : observers_) observer->on_mastership(role_.ballot.epoch());
   signs_.on_mastership_changed();
@@ -403,6 +376,7 @@ void Replica::lead_if_ready() {
 
 void Replica::end_mastership() {
   if (!requests_.leads()) return;
+  if (mode_.lead() == Mode::Lead::active) mode_.set_lead(Mode::Lead::none);
   requests_.end();
   signs_.on_mastership_changed();
   for (ReplicaObserver* observer : observers_) observer->on_mastership(std::nullopt);
@@ -417,10 +391,11 @@ void Replica::on_fatal(const Error& error) {
 
 void Replica::install(const storage::SnapshotFile& file) {
   const env::Activity activity(world_.executor, "loading a snapshot");
-  if (healing_.active()) return healing_.on_snapshot(file);
+  if (mode_.state() == Mode::State::healing) return healing_.on_snapshot(file);
   keeper_.abandon();
   end_mastership();
   const auto waits = [this] {
+    mode_.begin_replacing(Mode::State::loading);
     transfer_.close();
     serving_.on_replacing(true);
   };
@@ -436,10 +411,11 @@ void Replica::install(const storage::SnapshotFile& file) {
 
 // The state is that of the file now. One that heals may be behind what the engine has given out.
 void Replica::adopt(const storage::SnapshotFile& file) {
+  if (mode_.replaces_state()) mode_.end_replacing();  // A small snapshot is loaded within one turn.
   const bool ahead = file.meta.index > driver_.applied() || CONCLAVE_PLANT(overtaken_snapshot_installed);
   note_cell();
   if (ahead) roster_.restored();
-  keeper_.adopted(file);
+  keeper_.adopted(file, service_->memory_bytes());
   digests_.on_state_replaced();
   requests_.on_state_replaced();
   for (ReplicaObserver* observer : observers_) observer->on_state_replaced();
@@ -451,6 +427,7 @@ void Replica::adopt(const storage::SnapshotFile& file) {
 
 void Replica::on_healing_begins() {
   end_mastership();
+  mode_.begin_replacing(Mode::State::healing);
   serving_.on_replacing(true);
 }
 
@@ -475,7 +452,7 @@ void Replica::on_outdated_disk(const Error& error) {
 }
 
 void Replica::copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) {
-  if (witness_log_ == nullptr) return copies_.begin(std::move(done));
+  if (!mode_.is_witness()) return copies_.begin(std::move(done));
   world_.executor.post([done = std::move(done)]() mutable {
     done(fail(ErrorKind::unsupported, "this replica is a witness and stores no data to back up"));
   });

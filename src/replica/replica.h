@@ -26,6 +26,7 @@
 #include "replica/log/state_loader.h"
 #include "replica/members/roster.h"
 #include "replica/memory/upkeep.h"
+#include "replica/mode.h"
 #include "replica/options.h"
 #include "replica/ranks.h"
 #include "replica/reconfiguration.h"
@@ -34,6 +35,7 @@
 #include "replica/requests/requests.h"
 #include "replica/serving.h"
 #include "replica/turns.h"
+#include "replica/vitals/progress_watch.h"
 #include "replica/witness/log_gap.h"
 #include "replica/witness/witness_log.h"
 #include "replica/witness/witness_peers.h"
@@ -77,7 +79,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   void add_observer(ReplicaObserver* observer) override { observers_.push_back(observer); }
   void remove_observer(ReplicaObserver* observer) override { std::erase(observers_, observer); }
   void pause_applying(bool is_paused) override {
-    is_paused_ = is_paused;
+    mode_.set_delivering(is_paused);
     if (!is_paused) driver_.resume_applying();
   }
   void set_gate(ChangeGate* gate) override { requests_.set_gate(gate); }
@@ -95,7 +97,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   const state::Service& state() const override { return *service_; }
   void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) override;
   bool serving() const override { return serving_.serves(); }
-  bool healing() const override { return healing_.active() || loader_.active(); }
+  bool healing() const override { return mode_.replaces_state(); }
   CellId cell() const override { return options_.cell; }
   bool alone() const override { return roster_.current().members.size() == 1; }
   Status status() const override;
@@ -112,6 +114,8 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   void suspected(ReplicaId peer);
   // As state::Service::limit_subtrees.
   void limit_subtrees(std::vector<state::SubtreeLimit> limits) { service_->limit_subtrees(std::move(limits)); }
+  // Returns the size beyond which the master refuses writes, because the disks of the cell have no room.
+  uint64_t state_bytes_max_on_disk() const { return progress_.state_bytes_max(); }
   Upkeep& upkeep() { return upkeep_; }
   // What the engine reported last: its role, ballot and master.
   const consensus::RoleChange& role() const { return role_; }
@@ -146,6 +150,9 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   void hear_nobody();
   void finish_turn();
   void tick();
+  void check_mode() const;
+  Options with_disk_limits(Options options);
+  void mind_progress();
   bool is_fit() const;
   void mind_ranks();
   void install(const storage::SnapshotFile& file);
@@ -156,10 +163,12 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   env::Progress on_committed_at_witness(const consensus::Entry& entry);
   env::Progress stop_at_unreadable(const consensus::Entry& entry);
   void start_log_anew(const storage::SnapshotFile& file);
+  PeerStatus status_of(const consensus::Member& member, const consensus::EngineStatus& engine) const;
   Instant now() const { return world_.clock.now(); }
 
   env::World world_;
   const Options options_;
+  Mode mode_{options_.consensus.witness};
   Turns turns_;
   std::unique_ptr<state::Service> service_;
   std::unique_ptr<storage::SnapshotStore> snapshots_;
@@ -169,8 +178,10 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   Reconfiguration reconfiguration_;
   Deadlines deadlines_;
   Requests requests_;
-  Repair repair_{world_, options_, *service_, roster_, admission_, driver_, reconfiguration_, requests_};
   SnapshotKeeper keeper_;
+  ProgressWatch progress_{world_, options_, *service_, roster_, driver_, keeper_};
+  Repair repair_{world_,  options_,         *service_, roster_, admission_, progress_.peers(),
+                 driver_, reconfiguration_, requests_};
   SnapshotCopies copies_;
   Laggards laggards_;
   SnapshotTransfer transfer_;
@@ -192,8 +203,6 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
 
   consensus::RoleChange role_;
   bool master_known_ = false;
-  bool is_paused_ = false;        // an observer is not finished with the last transaction
-  bool wants_to_lead_ = false;    // the engine is the master, and the state has yet to catch up
   Duration recovery_{0};          // from the disk
   bool may_be_leftover_ = false;  // a cell of one, configured as a member of a larger cell
   uint64_t elections_ = 0;

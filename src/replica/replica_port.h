@@ -24,6 +24,8 @@
 #include "base/time.h"
 #include "env/network.h"
 #include "state/service/service.h"
+#include "wire/admin/conditions.h"
+#include "wire/peer/vitals.h"
 
 namespace conclave::replica {
 
@@ -56,6 +58,17 @@ struct PeerStatus {
   Duration since_heard{-1};  // negative: never
   bool synced = false;       // master only: it follows, and has answered of late
   bool witness = false;
+  wire::admin::Link link = wire::admin::Link::down;
+  bool has_lost_disk = false;
+  bool is_behind = false;  // master only: it has not synced what was committed seconds ago
+  std::optional<wire::peer::Vitals> vitals = {};
+};
+
+struct DiskStatus {
+  std::optional<uint64_t> free_bytes = {};
+  uint64_t journal_bytes = 0;
+  uint64_t snapshot_bytes = 0;
+  bool has_refused = false;  // As the master, it has refused a write for lack of disk space in the last minute.
 };
 
 // What is known about the state of this replica, from comparing digests and from scrubbing.
@@ -111,6 +124,10 @@ struct Status {
   uint64_t witness_log_bytes = 0;  // of the committed entries in that log
   DigestStatus digests;
   CellUid cell_uid;
+  wire::admin::Wait wait = wire::admin::Wait::nothing;     // `waits_for` explains it.
+  wire::admin::Change change = wire::admin::Change::none;  // `member_change` explains it.
+  bool is_withdrawn = false;                               // It has failed, so no client may use it, even to read.
+  DiskStatus disk = {};
 };
 
 // The digest of the state after this transaction, to compare servers.

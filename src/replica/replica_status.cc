@@ -52,18 +52,23 @@ Status Replica::status() const {
       .snapshot_zxid = {},
       .member_version = roster_.current().version,
       .member_change = reconfiguration_.state(),
-      .waits_for = roster_.waits_for(),
       .peers = {},
       .digests = digests_.status(),
       .cell_uid = roster_.cell_uid(),
+      .change = reconfiguration_.progress(),
+      .is_withdrawn = serving_.is_withdrawn(),
+      .disk = progress_.disk_status(),
   };
+  Waiting waiting = roster_.waits_for();
   if (std::string foreign = master_known_ ? "" : admission_.waits_for(); !foreign.empty()) {
-    status.waits_for = std::move(foreign);
+    waiting = {Wait::foreign, std::move(foreign)};
   }
-  status.outside = !status.waits_for.empty();
+  status.outside = static_cast<bool>(waiting);
   status.bootstrapping = status.outside && roster_.met().may_found();
-  if (!status.outside) status.waits_for = gap_.text(now());
-  status.witness = witness_log_ != nullptr;
+  if (std::string gap = gap_.text(now()); !waiting && !gap.empty()) waiting = {Wait::log_gap, std::move(gap)};
+  status.wait = waiting.cause;
+  status.waits_for = std::move(waiting.text);
+  status.witness = mode_.is_witness();
   if (status.witness) status.witness_log_bytes = witness_log_->bytes();
   if (!snapshots_->list().empty()) {
     const storage::SnapshotMeta& newest = snapshots_->list().front().meta;
@@ -76,31 +81,42 @@ Status Replica::status() const {
   } else if (serving_.has_master()) {
     status.standing = role_.role == consensus::Role::observer ? Standing::observer : Standing::follower;
   }
-  const auto to_env = [](const state::HostPort& at) { return env::Address{at.host, at.port}; };
-  const bool has_cell = roster_.cell_known();
-  const MemberAddresses& addresses = has_cell ? roster_.members().all().addresses : options_.addresses;
-  for (const consensus::Member& member : has_cell ? roster_.current().members : roster_.met().configured()) {
-    PeerStatus peer{.id = member.id, .voter = member.voter, .witness = member.witness};
-    if (const auto address = addresses.find(member.id); address != addresses.end()) {
-      if (!address->second.peers.empty()) peer.peer_address = to_env(address->second.peers.front());
-      if (address->second.client) peer.client_address = to_env(*address->second.client);
-      peer.front_ends = address->second.front_ends;
-    }
-    peer.connected = member.id == options_.consensus.self || world_.peers.connected(member.id);
-    const auto known = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);
-    if (known != engine.peers.end()) {
-      peer.match = known->match;
-      peer.since_heard = known->since_heard;
-      // A replica with another disk than the listed one follows the log, but cannot vote.
-      const consensus::DiskId disk = roster_.met().disk_of(member.id);
-      const bool has_lost_disk =
-          disk != consensus::DiskId() && member.disk != consensus::DiskId() && disk != member.disk;
-      peer.synced = peer.connected && !(member.voter && has_lost_disk) && peer.since_heard >= Duration{0} &&
-                    peer.since_heard <= longest_silence(options_.consensus.election_timeout_max);
-    }
-    status.peers.push_back(std::move(peer));
+  for (const consensus::Member& member :
+       roster_.cell_known() ? roster_.current().members : roster_.met().configured()) {
+    status.peers.push_back(status_of(member, engine));
   }
   return status;
+}
+
+PeerStatus Replica::status_of(const consensus::Member& member, const consensus::EngineStatus& engine) const {
+  using wire::admin::Link;
+  PeerStatus peer{.id = member.id, .voter = member.voter, .witness = member.witness};
+  const bool is_listed = roster_.cell_known() && !admission_.has_moved(member.id);
+  const MemberAddresses& addresses = is_listed ? roster_.members().all().addresses : options_.addresses;
+  if (const auto address = addresses.find(member.id); address != addresses.end()) {
+    const auto to_env = [](const state::HostPort& at) { return env::Address{at.host, at.port}; };
+    if (!address->second.peers.empty()) peer.peer_address = to_env(address->second.peers.front());
+    if (address->second.client) peer.client_address = to_env(*address->second.client);
+    peer.front_ends = address->second.front_ends;
+  }
+  peer.connected = member.id == options_.consensus.self || world_.peers.connected(member.id);
+  peer.link = progress_.peers().hears(member.id) ? Link::up
+              : admission_.is_too_old(member.id) ? Link::too_old
+              : admission_.is_foreign(member.id) ? Link::foreign
+                                                 : Link::down;
+  if (const Vitals* const vitals = progress_.peers().of(member.id)) peer.vitals = *vitals;
+  // A replica with another disk than the listed one follows the log, but cannot vote.
+  const consensus::DiskId disk = roster_.met().disk_of(member.id);
+  peer.has_lost_disk = disk != consensus::DiskId() && member.disk != consensus::DiskId() && disk != member.disk;
+  const auto known = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);
+  if (known == engine.peers.end()) return peer;
+  peer.match = known->match;
+  peer.since_heard = known->since_heard;
+  peer.is_behind = !progress_.keeps_up(*known);
+  const bool has_failed = (member.voter && peer.has_lost_disk) || (peer.vitals && peer.vitals->has_failed);
+  peer.synced = peer.connected && !has_failed && peer.since_heard >= Duration{0} &&
+                peer.since_heard <= longest_silence(options_.consensus.election_timeout_max);
+  return peer;
 }
 
 }  // namespace conclave::replica

@@ -21,7 +21,7 @@ void Replica::start_log_anew(const storage::SnapshotFile& file) {
 
 void Replica::on_snapshot_needed(const consensus::SnapshotNeeded& needed) {
   if (loader_.active()) return;  // the engine asks again
-  if (witness_log_ == nullptr) {
+  if (!mode_.is_witness()) {
     if (roster_.current().is_witness(needed.to)) return witness_peers_.on_needed(needed.to, needed.at_least);
     return transfer_.on_needed(needed.to, needed.at_least);
   }

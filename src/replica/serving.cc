@@ -23,6 +23,12 @@ void Serving::on_replacing(bool replacing) {
   review();
 }
 
+void Serving::on_withdrawn(bool is_withdrawn) {
+  if (std::exchange(is_withdrawn_, is_withdrawn) == is_withdrawn) return;
+  if (is_withdrawn && !serves_) tell_(false);  // This closes the connections of read-only clients.
+  review();
+}
+
 // It counts from the first sign of life that no master has heard, not from when that was noticed.
 void Serving::review() {
   if (options_.consensus.witness) return;
@@ -38,6 +44,7 @@ void Serving::review() {
     return change(false, "this replica is not a member of the cell");
   }
   left_at_.reset();
+  if (is_withdrawn_) return change(false, "this replica makes no progress, so its clients must use another one");
   const Instant long_ago = now - options_.serving_grace;
   const auto unheard_since = signs_.unheard_since();
   const bool heard = !unheard_since || *unheard_since >= long_ago;

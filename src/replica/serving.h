@@ -27,6 +27,9 @@ class Serving {
   void on_master(bool known);
   // While the state is being replaced nobody is served.
   void on_replacing(bool replacing);
+  // A replica that has failed serves nobody either.
+  void on_withdrawn(bool is_withdrawn);
+  bool is_withdrawn() const { return is_withdrawn_; }
   // Call it regularly, and when the members have changed.
   void review();
 
@@ -42,6 +45,7 @@ class Serving {
   bool serves_ = false;
   bool has_master_ = false;
   bool replacing_ = false;
+  bool is_withdrawn_ = false;
   Instant master_lost_at_{0};       // valid while it serves without one
   std::optional<Instant> left_at_;  // it has left the cell
 };

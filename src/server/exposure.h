@@ -14,6 +14,7 @@ struct OpenPorts {
   std::vector<env::Address> clients, lock_service, replicas;
   std::string http;  // separated by spaces, or "off"
   std::vector<env::Address> etcd = {};
+  friend bool operator==(const OpenPorts&, const OpenPorts&) = default;
 };
 
 // "clients 10.0.0.1:2181, replicas 10.0.0.1:2888"; "none".

@@ -110,6 +110,7 @@ replica::Options replica_options(const Configuration& configuration, uint64_t se
   options.zone = configuration.replica.zone;
   options.finalizes_new_cell = true;
   options.may_repair = configuration.cell.reconfig;
+  if (configuration.cell.reconfig) options.bootstrap_wait = Duration::seconds(10);
   return options;
 }
 
@@ -137,13 +138,15 @@ frontend::zookeeper::Settings front_end_settings(const Configuration& configurat
   settings.version = zookeeper_version();
   settings.version.replace(0, settings.version.find('-'), to_string(settings.release));
   settings.environment_lines = environment_lines;
-  settings.process_figures = [data = replica.data_directory, journal = replica.journal()] {
-    return frontend::zookeeper::ProcessFigures{
-        .file_descriptors_open = process::file_descriptors_open(),
-        .file_descriptors_max = os::open_files_max(),
-        .snapshot_bytes = directory_bytes(data + "/snapshots"),
-        .journal_bytes = directory_bytes(journal + "/journal"),
-    };
+  settings.open_files = [] {
+    return frontend::zookeeper::ProcessFigures{process::file_descriptors_open(), os::open_files_max()};
+  };
+  settings.process_figures = [open_files = settings.open_files, data = replica.data_directory,
+                              journal = replica.journal()] {
+    frontend::zookeeper::ProcessFigures figures = open_files();
+    figures.snapshot_bytes = directory_bytes(data + "/snapshots");
+    figures.journal_bytes = directory_bytes(journal + "/journal");
+    return figures;
   };
   return settings;
 }

@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "process/metrics.h"
+#include "wire/admin/status.h"
 
 namespace conclave::server {
 
@@ -47,6 +48,8 @@ class Part {
   // The server ends without leaving: it could not start, or its disk failed.
   virtual void abandon(bool started) { static_cast<void>(started); }
 
+  // Adds what it knows to the typed status. REQUIRES: all parts have started.
+  virtual void describe(wire::admin::ReplicaStatus* /*status*/) const {}
   virtual std::vector<PartFigures> figures() const { return {}; }
   // Returns the metrics that mntr and the console do not need, with their full names.
   virtual std::vector<process::Metric> exported_metrics() const { return {}; }

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/version/version.h"
 #include "os/read_file.h"
+#include "replica/vitals/report.h"
 #include "server/audit/part.h"
 #include "server/backup/part.h"
 #include "server/clients/part.h"
@@ -106,7 +107,7 @@ void log_exposure(const Configuration& c, const OpenPorts& open) {
 
 }  // namespace
 
-Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, Diagnose diagnose,
+Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
              std::function<void(const Error&)> failed, std::function<void(const std::string& why)> superseded) {
   const auto all_figures = [this] { return figures(); };
   auto& audit = add<AuditPart>(c.audit, c.replica.id);
@@ -120,7 +121,17 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
     return limit->tree_bytes_max() == 0 ? state::EvaluatorSettings::kNoLimit : limit->tree_bytes_max_now();
   };
   options.evaluator.state_bytes_max_now = tree_bytes_max;
+  options.serves_locks = [this] { return serves_locks_(); };
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
+  const auto status = [this, &replica, settings = changed_shared_settings(c)] {
+    wire::admin::ReplicaStatus whole = report_of(replica.replica());
+    whole.build = build_name();
+    whole.settings.insert(settings.begin(), settings.end());
+    if (const OpenPorts ports = remote_ports(open_ports_()); ports != remote_ports({}))
+      whole.services.without_tls = to_string(ports);
+    for (const auto& part : parts_) part->describe(&whole);
+    return whole;
+  };
   auto& network = add<NetworkPart>(c.network, world);
   add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
   const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
@@ -142,6 +153,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
     facts.emplace_back("without_tls", to_string(remote_ports(open_ports_())));
     return facts;
   };
+  client_settings.status = [status] { return encode(status()); };
   auto& clients = add<ClientsPart>(std::move(client_settings), secure_addresses(c), world, replica, past, audit, tls,
                                    login, all_figures);
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
@@ -149,15 +161,25 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
   const bool keys_open = c.etcd.port != 0 && !(c.etcd.tls && c.tls.client_certificates == "need");
   auto& page = add<PagePart>(c.http, page_head(c), keys_open, world, replica, clients, locks, login, registry);
   add<KeysPagePart>(page);
-  add<CellPart>(c.cell, world, replica, all_figures, clients, past, page, diagnose);
+  const auto complete = [this, status](Figures* taken) {
+    taken->parts = figures();
+    taken->status = status();
+  };
+  add<CellPart>(c.cell, world, replica, complete, clients, past, page);
   auto& http = add<HttpPart>(
-      c.http, c.tls, world, replica, clients, tls, all_figures, [this] { return exported_metrics(); },
+      c.http, c.tls, world, replica, clients, tls, complete, [this] { return exported_metrics(); },
       [&page](const HttpRequest& request) { return page.answer(request); });
+  // The quota is never 0, because alerts divide by it.
+  const auto quota = [tree_bytes_max, &replica] {
+    return std::min<uint64_t>(tree_bytes_max(), std::max<uint64_t>(replica.replica().state_bytes_max_on_disk(), 32));
+  };
   auto& etcd = add<EtcdPart>(
-      c.etcd, c.replica.data_directory, tree_bytes_max, [&http] { return http.metrics(); }, tenants, world, replica,
-      audit, tls);
+      c.etcd, c.replica.data_directory, quota, [&http] { return http.metrics(); }, tenants, world, replica, audit, tls);
   page.show_keys_of([&etcd] { return etcd.server(); });
 
+  serves_locks_ = [&world, &tls, listens = c.locks_listen().has_value(), needs_tls = c.tls.lock_service == "only"] {
+    return listens && (!needs_tls || tls.context().expires_s() > world.env().clock.wall_ms() / 1000);
+  };
   open_ports_ = [&c, &world, &clients, &locks, &http, &etcd] {
     OpenPorts open{.clients = clients.plain_addresses(), .lock_service = {}, .replicas = {}, .http = http.addresses()};
     if (c.tls.lock_service != "only") open.lock_service = locks.addresses();

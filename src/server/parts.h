@@ -10,7 +10,6 @@
 #include "os/world.h"
 #include "server/configuration.h"
 #include "server/exposure.h"
-#include "server/page_health/diagnose.h"
 #include "server/part.h"
 #include "server/process/service_manager.h"
 
@@ -20,7 +19,7 @@ class Parts {
  public:
   // `failed`: the disk does, and the server has to stop. `superseded`: the cell goes on elsewhere, with the same
   // effect. References outlive *this.
-  Parts(const Configuration& configuration, os::World& world, ServiceManager& manager, Diagnose diagnose,
+  Parts(const Configuration& configuration, os::World& world, ServiceManager& manager,
         std::function<void(const Error&)> failed, std::function<void(const std::string& why)> superseded);
   // Backwards: each may use those before it.
   ~Parts();
@@ -47,6 +46,7 @@ class Parts {
 
   std::vector<std::unique_ptr<Part>> parts_;
   std::function<OpenPorts()> open_ports_;
+  std::function<bool()> serves_locks_;
   std::function<void()> introduce_;
 };
 

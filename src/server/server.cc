@@ -21,12 +21,11 @@ namespace {
 
 class Server {
  public:
-  Server(const Configuration& configuration, process::Process& process, ServiceManager& manager, Diagnose diagnose)
+  Server(const Configuration& configuration, process::Process& process, ServiceManager& manager)
       : process_(process),
         manager_(manager),
         parts_(
-            configuration, process.world(), manager, diagnose,
-            [this](const Error& error) { on_storage_failure(error); },
+            configuration, process.world(), manager, [this](const Error& error) { on_storage_failure(error); },
             [this](const std::string& why) { end_at_once(ServerExit::superseded, why); }) {}
 
   Result<> start() {
@@ -103,7 +102,7 @@ class Server {
 
 }  // namespace
 
-ServerExit run_server(const Configuration& configuration, process::Process& process, Diagnose diagnose) {
+ServerExit run_server(const Configuration& configuration, process::Process& process) {
   os::make_room_for_clients(
       "server", connections_max(configuration),
       configuration.etcd.port == 0
@@ -123,7 +122,7 @@ ServerExit run_server(const Configuration& configuration, process::Process& proc
     return ServerExit::superseded;
   }
   if (const auto started = process.start(world_options(configuration)); !started) return cannot_start(started.error());
-  Server server(configuration, process, manager, diagnose);
+  Server server(configuration, process, manager);
   if (const auto started = server.start(); !started) return cannot_start(started.error());
   return server.run();
 }

@@ -3,7 +3,6 @@
 
 #include "process/process.h"
 #include "server/configuration.h"
-#include "server/page_health/diagnose.h"
 
 namespace conclave::server {
 
@@ -18,6 +17,6 @@ enum class ServerExit : int {
 };
 
 // Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. It starts `process`.
-ServerExit run_server(const Configuration& configuration, process::Process& process, Diagnose diagnose);
+ServerExit run_server(const Configuration& configuration, process::Process& process);
 
 }  // namespace conclave::server

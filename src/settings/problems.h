@@ -18,6 +18,7 @@ struct Problem {
   Severity severity = Severity::error;
   SourceLine where;
   std::string reason;
+  bool is_only_for_cells = false;  // A member of a ZooKeeper ensemble supports the setting, or checks it itself.
 };
 
 // "zoo.cfg:12: error: tickTime: ..."

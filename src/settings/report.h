@@ -43,6 +43,7 @@ class Report {
   void warn(std::string_view setting, std::string_view reason);
   void error(const SourceLine& where, std::string reason) { problems_.error(where, std::move(reason)); }
   void warn(const SourceLine& where, std::string reason) { problems_.warn(where, std::move(reason)); }
+  void add(const Problem& problem) { problems_.add(problem); }
 
  private:
   std::string file_;

@@ -11,6 +11,7 @@
 #include "wire/peer/request_messages.h"
 #include "wire/peer/sign_messages.h"
 #include "wire/peer/snapshot_messages.h"
+#include "wire/peer/vitals.h"
 #include "wire/peer/witness_messages.h"
 
 namespace conclave::fuzz {
@@ -157,6 +158,11 @@ Result<Bytes> reread(BytesView frame) {
       return reread(decode_digest_message, frame);
     case env::Channel::witnesses:
       return reread(decode_witness_message, frame);
+    case env::Channel::health: {
+      const auto decoded = decode_vitals(frame);
+      if (!decoded) return std::unexpected(decoded.error());
+      return encode(*decoded);
+    }
     case env::Channel::engine: {
       const auto decoded = decode_engine_message(frame);
       if (!decoded) return std::unexpected(decoded.error());

@@ -1,4 +1,5 @@
 """Delays a replica's syncs by 200 ms while its directory has a file `slow`, and blocks them while it has `hang`."""
+import pathlib
 import subprocess
 
 from harness.cell import Cell
@@ -6,10 +7,11 @@ from harness.cell import Cell
 SLOW_DISK = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <stdlib.h>
 #include <sys/uio.h>
 #include <unistd.h>
 static void delay(void) {
-  while (access("hang", F_OK) == 0) usleep(10000);
+  while (access(getenv("HANG_FILE") ?: "hang", F_OK) == 0) usleep(10000);
   if (access("slow", F_OK) == 0) usleep(200000);
 }
 int fdatasync(int fd) { delay(); return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(fd); }
@@ -20,8 +22,12 @@ ssize_t pwritev2(int fd, const struct iovec* parts, int count, off_t at, int fla
 """
 
 
+def slow_disk_library(directory: pathlib.Path) -> pathlib.Path:
+    library = directory / "slow_disk.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=SLOW_DISK, text=True, check=True)
+    return library
+
+
 def preload_slow_disk(cell: Cell) -> None:
     """Takes effect when the replicas start."""
-    library = cell.directory / "slow_disk.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=SLOW_DISK, text=True, check=True)
-    cell.variables["LD_PRELOAD"] = library
+    cell.variables["LD_PRELOAD"] = slow_disk_library(cell.directory)

@@ -22,6 +22,7 @@ RISING = "0+1x70"
 FAULTS = [
     ("ConclaveServerDown", "up", 0),
     ("ConclaveNotServing", "conclave_serving", 0),
+    ("ConclaveReplicaFailed", "conclave_problem", 1),
     ("ConclaveVoterMissing", "synced_followers", 1),
     ("ConclaveMasterChanged", "election_time_count", RISING),
     ("ConclaveReplicaLagging", "conclave_peer_lag", 200_000),
@@ -51,13 +52,13 @@ def scrape(cell, number):
     url = f"http://{HOST}:{cell.replicas[number].http_port}/metrics"
     with urllib.request.urlopen(url, timeout=hang_guard(20)) as page:
         found = re.findall(r"(?m)^(\w+)(?:\{(.*)\})? (\S+)$", page.read().decode())
-    return [("up", "", "1"), *(sample for sample in found if sample[0] in RULES.read_text())]
+    return [("up", "", "1"), *(one for one in found if one[0] in RULES.read_text() and "slow" not in one[1])]
 
 
 def scenario(samples, firing, **changed):
     expect(set(changed) <= {name for name, _, _ in samples}, f"the server has no metric {changed}")
     # This machine's disk may really be slow. "No gap" must be earlier than the backups, whose times can be negative.
-    changed = {"fsynctime": 1, "conclave_backup_gap_time_seconds": -2 * DAY} | changed
+    changed = {"fsynctime": 1, "conclave_problem": 0, "conclave_backup_gap_time_seconds": -2 * DAY} | changed
     values = [str(changed.get(name, value)) for name, _, value in samples]
     series = [{"series": f'{name}{{job="conclave",instance="a",{labels}}}',
                "values": value if value == RISING else f"{value}+0x70"}
@@ -90,10 +91,13 @@ def rules():
         scenarios = [scenario(samples, alert, **{name: value}) for alert, name, value in FAULTS]
         scenarios += [scenario(samples, None), *(scenario(samples, None, **{name: value}) for name, value in HARMLESS)]
         scenarios.append(scenario([*samples, ("conclave_build_info", 'build="other"', 1)], "ConclaveUpgradeUnfinished"))
+        degraded = [("conclave_problem", 'replica="2",cause="disk_low"', 1)]
+        scenarios.append(scenario(degraded, "ConclaveReplicaDegraded", conclave_problem=1))
         tests = cell.directory / "tests.yml"
         tests.write_text(json.dumps({"rule_files": [str(RULES)], "tests": scenarios}))
         promtool("test", "rules", tests)
-    expect({alert for alert, _, _ in FAULTS} | {"ConclaveUpgradeUnfinished"} == set(ALERTS), "an alert has no test")
+    tested = {alert for alert, _, _ in FAULTS} | {"ConclaveUpgradeUnfinished", "ConclaveReplicaDegraded"}
+    expect(tested == set(ALERTS), "an alert has no test")
 
 
 def documented():

@@ -123,9 +123,9 @@ def disk():
             hang = cell.replicas[slow].directory / "hang"
             hang.touch()
             client.create("/a")
-            finds(cell, "lag", f"voter {slow}")
+            finds(cell, "disk", f"replica {slow} has a stalled disk")
             hang.rename(hang.with_name("slow"))  # one slow sync among many does not move the 99th percentile
-            finds(cell, "disk", f"replica {slow} ")
+            finds(cell, "disk", f"replica {slow} ({cell.hosts(slow)}) has a slow disk")
 
 
 def memory():
@@ -169,12 +169,15 @@ def security():
     with serving() as cell:
         etcd_port, tls_port = free_ports(2)
         cell.restart(2, {"conclave.etcd.port": etcd_port, "conclave.etcd.address": "0.0.0.0"})
+        for number in (1, 3):
+            cell.restart(number, {"conclave.etcd.port": free_ports(1)[0]})
         finds(cell, "tls", f"without TLS: etcd 0.0.0.0:{etcd_port}")
         authority = Authority(cell.directory)
         authority.make("server", "/CN=server", "-x509", "-days", "10", "-CA", "authority.pem", "-CAkey",
                        "authority.key", "-addext", "basicConstraints=CA:FALSE", "-addext", HOSTS)
         certificate, key = authority.files("server")
         cell.restart(2, {"secureClientPort": tls_port, "secureClientPortAddress": HOST, "portUnification": "true",
+                         "conclave.etcd.port": etcd_port,
                          "conclave.tls.certificate": certificate, "conclave.tls.key": key,
                          "conclave.tls.authorities": authority.files("authority")[0]})
         said = finds(cell, "certificate", "for clients of replica 2")

@@ -102,7 +102,7 @@ class Commands:
 
 class Proxy:
     """Stands in front of a server and is in the way of the first reconfig: it loses the answer (`lose`), or hands the request on
-    only after so many more mntr requests (`hold`). `says`: what mntr tells of a change through it."""
+    only after so many more mntr requests (`hold`). `says`: what the status tells of a change through it."""
 
     def __init__(self, port, lose=False, hold=0, says=""):
         self.port, = free_ports(1)
@@ -136,7 +136,7 @@ class Proxy:
     def _up(self, client, server, state):
         try:
             while data := client.recv(65536):
-                state["word"] |= data == b"mntr"
+                state["word"] |= data.startswith(b"cell") and bool(self.says)
                 self.polls += data == b"mntr"
                 first = not self.met and self._is_reconfig(data)
                 self.met |= first
@@ -159,7 +159,7 @@ class Proxy:
         return len(data) >= 12 and int.from_bytes(data[8:12], "big") == OP_RECONFIG and data[4:8] != b"\0\0\0\0"
 
     def _down(self, server, client, state):
-        answer = b""  # to mntr
+        answer = b""  # to the status request
         try:
             while data := server.recv(65536):
                 if state["word"]:
@@ -167,8 +167,9 @@ class Proxy:
                 elif not state["silent"]:
                     client.sendall(data)
             if state["word"]:
-                lines = [line for line in answer.decode().splitlines(True) if not (self.says and line.startswith("zk_member_change\t"))]
-                client.sendall("".join([*lines, self.says]).encode())
+                lines, label, status = answer.partition(b"conclave_status\t")
+                status = json.loads(status) | {"change": {"state": 1, "text": self.says}}
+                client.sendall(lines + label + json.dumps(status).encode() + b"\n")
             client.shutdown(socket.SHUT_RDWR)
         except OSError:
             pass
@@ -339,7 +340,7 @@ def late_answer(cell, c):
     """While there is no answer the command tells what the leader says, and it gives up when the time is over."""
     port = cell.replicas[cell.master()].client_port
     cell.start(NEW)
-    with Proxy(port, hold=3, says=f"zk_member_change\tadding {NEW}: 1200 of 5000 entries\n") as proxy:
+    with Proxy(port, hold=3, says=f"adding {NEW}: 1200 of 5000 entries") as proxy:
         code, out, errors = c.run("add", cell.spec(NEW), servers=proxy.address)
         expect(code == 0 and errors == f"adding {NEW}: 1200 of 5000 entries\n" and f"{NEW} is a member now" in out, f"{code} {out}{errors}")
         text = c.good("list", auth=None, servers=proxy.address)

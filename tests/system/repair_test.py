@@ -11,7 +11,7 @@ import sys
 import time
 
 from harness.cases import expect, run_chosen
-from harness.cell import wait_for
+from harness.cell import Cell, free_ports, wait_for
 from harness.commands import run
 from harness.manual.machines import network
 from harness.superuser import AS_SUPER, SUPER_DIGEST
@@ -177,6 +177,25 @@ def duplicate_id():
         expect("readmits" not in run("why", "repair", *servers).stdout, "the other machine was admitted")
 
 
+def all_addresses_change():
+    """A membership change has stored the addresses, and then all machines get new ones."""
+    settings = {"reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest": SUPER_DIGEST}
+    with Cell(3, settings, client_addresses=True) as cell:
+        cell.begin()
+        run("member", "replace", 3, cell.spec(3), "--servers", cell.hosts(3), *AS_SUPER)
+        cell.wait_serving()
+        cell.stop()
+        for replica in cell.replicas.values():
+            replica.peer_ports = free_ports(2)
+        for replica in cell.replicas.values():
+            cell.configure(replica)
+        cell.begin()
+        members = ",".join(f"server.{cell.spec(number)}" for number in cell.replicas)
+        run("shell", *AS_SUPER, cell.hosts(), "reconfig", "-members", members)
+        listed = run("member", "list", "--servers", cell.hosts()).stdout
+        expect(all(f":{replica.peer_ports[0]}" in listed for replica in cell.replicas.values()), listed)
+
+
 def without_reconfig():
     """The setting stops a repair that was enabled before, which can then still be disabled."""
     with WitnessCell(witnesses=[], replicas=3, settings={"skipACL": "yes", "reconfigEnabled": "true"}) as cell:
@@ -201,5 +220,5 @@ def without_reconfig():
 
 
 if __name__ == "__main__":
-    CASES = machines_destroyed, emptied_disks, duplicate_id, without_reconfig
+    CASES = machines_destroyed, emptied_disks, duplicate_id, all_addresses_change, without_reconfig
     sys.exit(run_chosen({case.__name__: case for case in CASES}, __doc__))

@@ -94,6 +94,7 @@ RUNS = {
                 Run(LATENCY, 120, only=("refusals", "survives", "stops"))],
     "group": [Run(FULL, 150, SEED)],
     "guards": [Run(FULL, 120)],
+    "health": [Run(FULL, 300)],
     "identity": [Run(FULL, 150),
                  Run(RELEASES, 200, only=("upgrade_and_roll_back",))],
     "kerberos": [Run(FULL, 100)],

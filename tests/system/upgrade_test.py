@@ -101,6 +101,10 @@ def there_and_back(release):
             cleanup.callback(setattr, writer, "stopped", True)
 
         cell.roll(cell.new, (1, 2))
+        if release == PREVIOUS:
+            run("member", "can-stop", 3, "--servers", cell.hosts(), "--timeout", DEADLINE_S)
+            wait_for(lambda: "failures tolerated: 1" in cell.status(), DEADLINE_S, cell.status, 0.2)
+        expect(subprocess.run([cell.old, "status", cell.hosts()], capture_output=True).returncode == 0, "old status")
         for asked in (1, 3):
             said = cell.finalize("--yes", code=1, at=[asked])
             expect(f"{cell.hosts(3)} runs an older release" in said, said)

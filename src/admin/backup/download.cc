@@ -13,7 +13,6 @@
 #include "admin/session/ask.h"
 #include "admin/session/reach.h"
 #include "admin/session/session_access.h"
-#include "client/zookeeper/four_letter.h"
 #include "os/world.h"
 
 namespace conclave::cli {
@@ -116,6 +115,7 @@ Result<> fetch(const env::Address& server, SessionAccess& access, env::File& fil
 Result<storage::SnapshotTotals> download_from(const env::Address& server, const RunningCell& cell, os::Files& files,
                                               const std::string& name) {
   client::Options options;
+  options.is_operator = true;
   options.servers = {server};
   options.session_timeout = kDownloadSessionTimeout;
   auto access = SessionAccess::open(std::move(options), cell.tls, {}, kDownloadCallTimeout);
@@ -140,32 +140,12 @@ Result<storage::SnapshotTotals> download_from(const env::Address& server, const 
   return totals;
 }
 
-// What each says of itself; empty: nothing.
-Result<std::vector<std::string>> ask_srvr(const std::vector<env::Address>& servers, const TlsContext& tls) {
-  auto world = os::World::create({});
-  if (!world) return std::unexpected(world.error());
-  CellNetwork network((*world)->env(), tls);
-  std::vector<std::string> answers(servers.size());
-  size_t unanswered = servers.size();
-  for (size_t i = 0; i < servers.size(); ++i) {
-    client::ask_four_letter_word((*world)->loop(), network.get(), servers[i], "srvr", kProbeTimeout,
-                                 [&, i](Result<std::string> answer) {
-                                   if (answer) answers[i] = *std::move(answer);
-                                   if (--unanswered == 0) (*world)->stop();
-                                 });
-  }
-  (*world)->run();
-  return answers;
-}
-
 }  // namespace
 
-std::vector<env::Address> followers_first(const std::vector<env::Address>& servers,
-                                          const std::vector<std::string>& answers) {
+std::vector<env::Address> followers_first(const CellReport& cell) {
   std::vector<env::Address> order, last;
-  for (size_t i = 0; i < servers.size(); ++i) {
-    const bool leads = answers[i].contains("\nMode: leader");
-    (leads ? last : order).push_back(servers[i]);
+  for (const ReplicaReport& replica : cell.replicas) {
+    (replica.leads() || replica.status.has_failed() ? last : order).push_back(replica.address);
   }
   order.insert(order.end(), last.begin(), last.end());
   return order;
@@ -174,14 +154,14 @@ std::vector<env::Address> followers_first(const std::vector<env::Address>& serve
 Result<Download> download_backup(const RunningCell& cell, os::Files& files, const std::string& name) {
   std::vector<env::Address> servers = cell.servers;
   if (servers.size() > 1) {
-    if (const auto reports = ask_replicas(servers, cell.tls, kProbeTimeout); reports && reports->spans_cells()) {
+    const auto reports = ask_replicas(servers, cell.tls, kProbeTimeout, cell.auth);
+    if (!reports) return std::unexpected(reports.error());
+    if (reports->spans_cells()) {
       return fail(ErrorKind::invalid_argument,
                   "the servers belong to different cells, so nothing was saved. conclave status --wide shows the cell "
                   "identity of each server; list the servers of one cell only");
     }
-    const auto answers = ask_srvr(servers, cell.tls);
-    if (!answers) return std::unexpected(answers.error());
-    servers = followers_first(servers, *answers);
+    servers = followers_first(*reports);
   }
   setpriority(PRIO_PROCESS, 0, kBackground);
   std::string refusals;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "admin/session/cell_network.h"
+#include "admin/session/report.h"
 #include "base/result.h"
 #include "env/network.h"
 #include "os/files/files.h"
@@ -28,8 +29,7 @@ struct Download {
 // and says on standard error how far it is. The error tells of each server why not.
 Result<Download> download_backup(const RunningCell& cell, os::Files& files, const std::string& name);
 
-// The one that leads the cell comes last; else in the order given. `answers`: to the word srvr.
-std::vector<env::Address> followers_first(const std::vector<env::Address>& servers,
-                                          const std::vector<std::string>& answers);
+// Returns the addresses in their order, but with the master and failed replicas last.
+std::vector<env::Address> followers_first(const CellReport& cell);
 
 }  // namespace conclave::cli

@@ -7,10 +7,10 @@ namespace {
 
 TEST(DownloadBackup, AsksTheMasterLast) {
   const env::Address a{"a", 1}, b{"b", 1}, c{"c", 1};
-  const std::string leader = "Zookeeper version: 3.8\nMode: leader\n", follower = "Zxid: 0x1\nMode: follower\n";
-  EXPECT_EQ(followers_first({a, b, c}, {leader, "", follower}), (std::vector{b, c, a}));
-  EXPECT_EQ(followers_first({a, b}, {follower, follower}), (std::vector{a, b}));
-  EXPECT_EQ(followers_first({a}, {leader}), std::vector{a});
+  const wire::admin::ReplicaStatus leader{.role = wire::admin::Role::master};
+  EXPECT_EQ(followers_first({{{.address = a, .status = leader}, {b}, {c}}}), (std::vector{b, c, a}));
+  EXPECT_EQ(followers_first({{{a}, {b}}}), (std::vector{a, b}));
+  EXPECT_EQ(followers_first({{{.address = a, .status = leader}}}), std::vector{a});
 }
 
 }  // namespace

@@ -31,6 +31,7 @@ std::unexpected<Error> of_cell(const LocalCell& cell, const Error& error) {
 
 Result<std::unique_ptr<SessionAccess>> connect_to(const LocalCell& cell, const CellsBackupOptions& options) {
   client::Options session;
+  session.is_operator = true;
   session.servers = {cell.local};
   auto access = SessionAccess::open(std::move(session), options.tls, {}, kCellPatience);
   if (!access) return access;

@@ -11,6 +11,7 @@
 #include "base/printing/json.h"
 #include "base/printing/layout.h"
 #include "cli/command/print_text.h"
+#include "health/problems.h"
 
 namespace conclave::cli {
 namespace {
@@ -36,7 +37,7 @@ std::string cells_text(const Reports& reports) {
     const auto leaders = report.leaders();
     const ReplicaReport* const master = leaders.size() == 1 ? leaders.front() : nullptr;
     const auto figure = [master](std::string_view key) {
-      return std::string(master != nullptr ? master->text(key) : "-");
+      return std::string(master != nullptr ? master->figure(key) : "-");
     };
     rows.push_back({name, master != nullptr ? env::to_string(master->address) : "-",
                     fmt::format("{} of {}", std::ranges::count_if(report.replicas, &ReplicaReport::serves),
@@ -44,8 +45,10 @@ std::string cells_text(const Reports& reports) {
                     figure("zxid"), figure("znode_count"), figure("global_sessions")});
     for (const ReplicaReport& replica : report.replicas) {
       if (!replica.works())
-        problems += fmt::format("{}: {}: {}\n", name, env::to_string(replica.address), replica.problem);
+        problems += fmt::format("{}: {}: {}\n", name, env::to_string(replica.address), replica.problem());
     }
+    for (const health::Problem& problem : problems_of(report))
+      problems += fmt::format("{}: {}\n", name, summary_of(problem));
     if (!report.healthy()) problems += fmt::format("{}: {}\n", name, report.verdict());
   }
   std::string text = columns_text(rows) + problems;
@@ -83,7 +86,7 @@ int run_cells_status(const std::vector<LocalCell>& cells, const TlsContext& tls,
   for (const LocalCell& cell : cells) {
     CellReport& report = reports[cell.name];
     for (size_t i = 0; i < cell.replicas.size(); ++i) report.replicas.push_back(*next++);
-    find_master(tls, timeout, &report);
+    find_master({.tls = tls, .timeout = timeout}, &report);
   }
   const bool healthy = std::ranges::all_of(reports, [](const auto& one) { return one.second.healthy(); });
   print_text(stdout, json ? cells_json(reports, healthy) : cells_text(reports));

@@ -4,7 +4,7 @@
 #include "admin/chubby/rights.h"
 #include "client/chubby/testing/fake.h"
 
-namespace conclave::cli {
+namespace conclave::cli::file_commands_test {
 namespace {
 
 using namespace chubby;
@@ -191,4 +191,4 @@ TEST_F(FilesTest, ALostSessionIsAnUnreachableCell) {
 }
 
 }  // namespace
-}  // namespace conclave::cli
+}  // namespace conclave::cli::file_commands_test

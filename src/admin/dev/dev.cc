@@ -19,9 +19,9 @@
 #include "admin/dev/child.h"
 #include "admin/dev/claim.h"
 #include "admin/dev/plan.h"
-#include "admin/session/report.h"
 #include "cli/command/output.h"
 #include "client/zookeeper/four_letter.h"
+#include "health/four_letter.h"
 #include "os/log/log_line.h"
 #include "os/process/deferred_stop.h"
 #include "os/world.h"
@@ -105,7 +105,7 @@ class Dev {
     std::unique_ptr<FILE, CloseFile> log;
     std::unique_ptr<Child> child;  // destroyed first: it writes to the log
     std::unique_ptr<Child> relay;  // likewise; null without --etcd
-    std::string mode;              // as it said last
+    bool leads = false;            // as it said last
   };
   Replica& replica(int id) { return replicas_[static_cast<size_t>(id - 1)]; }
 
@@ -194,7 +194,7 @@ class Dev {
 
   void on_exit(int id, const std::string& how) {
     --alive_;
-    replica(id).mode.clear();
+    replica(id).leads = false;
     if (!stopping_) {
       fmt::print("replica {} has died: {}; its log is {}\n", id, how, plan_.log_path(id));
       if (alive_ == 0) {
@@ -220,7 +220,7 @@ class Dev {
   }
 
   void on_answer(int id, const Result<std::string>& answer) {
-    replica(id).mode = read_report(plan_.client_address(id), answer).mode;
+    replica(id).leads = health::read_report(plan_.client_address(id), {answer}).leads();
     if (--pending_ > 0) return;
     if (!stopping_) report_master();
     poll_timer_ = world_.loop().schedule(kPollPause, [this] { poll(); });
@@ -230,8 +230,7 @@ class Dev {
   void report_master() {
     int master = 0;
     for (int id = 1; id <= plan_.replicas; ++id) {
-      const std::string& mode = replica(id).mode;
-      if ((mode == "leader" || mode == "standalone") && (master == 0 || id != reported_master_)) master = id;
+      if (replica(id).leads && (master == 0 || id != reported_master_)) master = id;
     }
     if (master == reported_master_) return;
     if (master != 0) {

@@ -3,9 +3,7 @@
 #include <fmt/format.h>
 #include <thread>
 
-#include "admin/doctor/checks.h"
 #include "admin/member/find_master.h"
-#include "admin/session/ask.h"
 #include "admin/session/named_servers.h"
 #include "base/printing/layout.h"
 #include "base/printing/printable.h"
@@ -14,55 +12,43 @@
 #include "cli/options/addresses.h"
 #include "cli/options/common_options.h"
 #include "cli/options/tls_files.h"
+#include "health/findings.h"
+#include "health/roll.h"
 
 namespace conclave::cli {
 namespace {
 
-using doctor::Finding;
+using health::Finding;
 
 constexpr int kExitWarning = 1, kExitCritical = 3;
 
 struct DoctorArguments {
   std::string servers;
+  std::vector<std::string> auth;
   TlsFiles tls;
   Duration timeout = Duration::seconds(2);
 };
 
-Result<doctor::Observations> observe(const std::vector<env::Address>& servers, const TlsContext& tls,
-                                     Duration timeout) {
-  auto cell = ask_replicas(servers, tls, timeout);
-  if (!cell) return std::unexpected(cell.error());
-  find_members(tls, timeout, &*cell);
-  doctor::Observations seen{.cell = *std::move(cell), .master_a_second_later = {}};
-  if (const auto masters = seen.cell.leaders(); masters.size() == 1 && !masters.front()->text("followers").empty()) {
-    std::this_thread::sleep_for(std::chrono::seconds(1));
-    auto later = ask_replicas({masters.front()->address}, tls, timeout);
-    if (!later) return std::unexpected(later.error());
-    seen.master_a_second_later = std::move(later->replicas.front());
-  }
-  seen.now_s = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
-  return seen;
-}
-
-std::string_view severity_of(const Finding& finding) {
-  return finding.is_critical ? "critical" : "warning";
+// It looks twice, because a master of an older release does not report which followers are behind.
+Result<CellReport> observe(const MemberOptions& options) {
+  auto before = ask_cell(options);
+  const ReplicaReport* const master = before ? before->master() : nullptr;
+  if (master == nullptr || !master->status.lists_followers || master->status.members.size() == 1) return before;
+  std::this_thread::sleep_for(std::chrono::seconds(1));
+  auto cell = ask_cell(options);
+  if (cell) measure_lag(*before, &*cell);
+  return cell;
 }
 
 void print(const std::vector<Finding>& findings, size_t replicas) {
   if (invocation().json) {
     std::vector<JsonObject> objects(findings.size());
-    std::ranges::transform(findings, objects.begin(), [](const Finding& finding) {
-      return JsonObject()
-          .text("check", finding.check)
-          .text("severity", severity_of(finding))
-          .text("problem", printable(finding.problem))
-          .text("fix", finding.fix);
-    });
+    std::ranges::transform(findings, objects.begin(), [](const Finding& finding) { return json_of(finding); });
     return print_json_result(JsonObject().number("replicas_checked", replicas).objects("findings", objects));
   }
   for (const Finding& finding : findings) {
-    print_text(stdout, wrapped(fmt::format("{:8}  {}\n    fix:  {}\n\n", severity_of(finding),
-                                           printable(finding.problem), finding.fix),
+    print_text(stdout, wrapped(fmt::format("{:8}  {}\n    fix:  {}\n\n", finding.severity(), printable(finding.problem),
+                                           finding.fix),
                                kScreenWidth));
   }
   const auto counted = [](size_t count, std::string_view noun) {
@@ -77,10 +63,12 @@ int run(const DoctorArguments& arguments) {
   if (!servers) return refuse(servers.error());
   const auto tls = read_tls(arguments.tls);
   if (!tls) return refuse(tls.error());
-  const auto seen = observe(*servers, *tls, arguments.timeout);
+  if (auto good = check_auth(arguments.auth); !good) return refuse(good.error());
+  const auto seen = observe({*servers, *tls, arguments.auth, arguments.timeout});
   if (!seen) return refuse(seen.error(), kExitCritical);
-  const std::vector<Finding> findings = doctor::diagnose(*seen);
-  print(findings, static_cast<size_t>(std::ranges::count_if(seen->cell.replicas, &ReplicaReport::works)));
+  const std::vector<Finding> findings =
+      diagnose(*seen, std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()));
+  print(findings, static_cast<size_t>(std::ranges::count_if(seen->replicas, &ReplicaReport::works)));
   return findings.empty() ? 0 : findings.front().is_critical ? kExitCritical : kExitWarning;
 }
 
@@ -92,6 +80,7 @@ void declare_doctor(CommandLine* command) {
   command->add_option("--timeout", arguments->timeout, "time to wait for each server's reply (default 2s)")
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
+  add_auth_option(command, &arguments->auth, "credentials of the super user, if the servers do not permit mntr");
   add_tls_options(command, &arguments->tls);
   add_json_option(command);
   command->footer =

@@ -32,11 +32,13 @@ Result<> check_observer(const MemberConfig& config, int64_t id) {
 std::string why_not_upgraded(const MemberOptions& options, const MemberConfig& config) {
   std::string text = "every member must be running this release";
   for (const ReplicaReport& replica :
-       ask_replicas(addresses_to_ask(config, options), options.tls, kStatusTimeout).value_or(CellReport()).replicas) {
+       ask_replicas(addresses_to_ask(config, options), options.tls, kStatusTimeout, options.auth)
+           .value_or(CellReport())
+           .replicas) {
     const std::string address = env::to_string(replica.address);
     if (!replica.works()) {
-      text += fmt::format("; {}: {}", address, replica.problem);
-    } else if (replica.number("data_format_max") < static_cast<int64_t>(kNewestDataFormat)) {
+      text += fmt::format("; {}: {}", address, replica.problem());
+    } else if (replica.status.data_format_max < static_cast<int64_t>(kNewestDataFormat)) {
       text += fmt::format("; {} runs an older release", address);
     }
   }
@@ -46,9 +48,10 @@ std::string why_not_upgraded(const MemberOptions& options, const MemberConfig& c
 // Changing a time during maintenance must not end the pause.
 void tell_of_pause(const MemberOptions& options) {
   for (const ReplicaReport& replica :
-       ask_replicas(options.servers, options.tls, kStatusTimeout).value_or(CellReport()).replicas) {
-    std::string_view repair = replica.text("repair");
-    if (!repair.starts_with("paused")) continue;
+       ask_replicas(options.servers, options.tls, kStatusTimeout, options.auth).value_or(CellReport()).replicas) {
+    const auto& upkeep = replica.status.upkeep;
+    if (!upkeep || upkeep->repair != wire::admin::Repair::paused) continue;
+    std::string_view repair = upkeep->repair_text;
     return print_note("automatic repair stays {}, unless you run `conclave repair resume`\n",
                       printable(take_until(';', &repair)));
   }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "client/zookeeper/types.h"
+#include "wire/admin/conditions.h"
 
 namespace conclave::cli {
 
@@ -22,7 +23,7 @@ class MemberCell {
   // answered before the time was over, and may yet take effect.
   virtual Outcome<std::string> change(const client::MemberChange& change, const std::function<void()>& meanwhile) = 0;
   // What the leader says of a change under way; empty if it says nothing, or is not reached.
-  virtual std::string progress() = 0;
+  virtual wire::admin::MemberChange progress() = 0;
   // Waits about a second. False: the time is over.
   virtual bool pause() = 0;
 };

@@ -12,8 +12,6 @@ namespace {
 
 using client::ErrorCode;
 
-constexpr std::string_view kNoChange = "none";  // what a leader says between changes
-
 std::unexpected<Error> unavailable(std::string why) {
   return fail(ErrorKind::unavailable, std::move(why));
 }
@@ -24,8 +22,8 @@ class Progress {
   Progress(MemberCell& cell, const MemberVoice& voice) : cell_(cell), voice_(voice) {}
 
   void look() {
-    std::string now = cell_.progress();
-    if (now == kNoChange) now.clear();
+    auto [state, now] = cell_.progress();
+    if (state == wire::admin::Change::none) now.clear();
     if (!now.empty() && now != told_) voice_.tell(now);
     told_ = std::move(now);
   }
@@ -79,8 +77,8 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
   }
   // The leader knows best why it gave up, such as that a newcomer is a witness and was not added as one.
   const bool may_know = answer.error() == ErrorCode::bad_arguments && !step.joining.empty();
-  if (std::string said = may_know ? cell.progress() : ""; said.starts_with("failed: ")) {
-    return unavailable(std::move(said));
+  if (auto said = may_know ? cell.progress() : wire::admin::MemberChange(); said.state == wire::admin::Change::failed) {
+    return unavailable(std::move(said.text));
   }
   return unavailable(std::string(reconfig_error_text(answer.error())) +
                      (may_know ? " (a finalized cell also refuses a replica of an older release)" : ""));

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "admin/member/list.h"
+#include "health/four_letter.h"
 
 namespace conclave::cli {
 namespace member_change {
@@ -32,11 +33,11 @@ class ScriptedCell final : public MemberCell {
     for (int i = 0; i < seconds; ++i) meanwhile();
     return next(&answers);
   }
-  std::string progress() override {
-    if (said.empty()) return "";
+  wire::admin::MemberChange progress() override {
+    if (said.empty()) return {};
     std::string out = said.front();
     said.pop_front();
-    return out;
+    return health::read_status("zk_member_change\t" + out).change;
   }
   bool pause() override { return pauses-- > 0; }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "admin/member/arguments.h"
+#include "admin/member/can_stop.h"
 #include "admin/member/run.h"
 #include "admin/member/transfer.h"
 #include "admin/session/ask.h"
@@ -24,6 +25,7 @@ struct MemberArguments : ConnectionArguments {
 };
 
 using Arguments = MemberArguments*;
+using wire::admin::Mark;
 
 // What stands in the arguments is read before the cell is asked: a mistake in it is one of usage.
 Result<std::vector<int64_t>> read_ids(const MemberArguments& arguments) {
@@ -66,6 +68,13 @@ int run_transfer(const MemberArguments& arguments) {
   return id ? exit_status(transfer_mastership(*options, *id)) : refuse(id.error());
 }
 
+int run_can_stop(const MemberArguments& arguments) {
+  const auto options = read_options(arguments);
+  if (!options) return refuse(options.error());
+  const auto id = read_id(arguments);
+  return id ? exit_status(check_can_stop(*options, *id)) : refuse(id.error());
+}
+
 using MakePlan = std::function<Result<MemberPlan>(const MemberConfig&)>;
 
 int run_change(const MemberArguments& arguments, const Result<MakePlan>& plan) {
@@ -93,13 +102,17 @@ Result<MakePlan> promote_plan(const MemberArguments& arguments) {
   return [id = *id](const MemberConfig& config) { return plan_promote(config, id); };
 }
 
-// Returns "spare", "learner" or "". Returns nothing if no replica could be asked.
-std::optional<std::string> mark_of(const MemberOptions& options, int64_t id) {
-  const CellReport cell = ask_replicas(options.servers, options.tls, Duration::seconds(2)).value_or(CellReport());
-  const auto newest =
-      std::ranges::max_element(cell.replicas, {}, [](const auto& one) { return one.number("applied"); });
-  if (newest == cell.replicas.end() || !newest->number("applied")) return std::nullopt;
-  return std::string(newest->mark_of(id));
+// Returns nothing if no replica could be asked.
+std::optional<Mark> mark_of(const MemberOptions& options, int64_t id) {
+  const CellReport cell =
+      ask_replicas(options.servers, options.tls, Duration::seconds(2), options.auth).value_or(CellReport());
+  const auto applied = [](const ReplicaReport& one) {
+    return one.serves() && one.status.log ? std::optional(one.status.log->applied) : std::nullopt;
+  };
+  const auto newest = std::ranges::max_element(cell.replicas, {}, applied);
+  if (newest == cell.replicas.end() || !applied(*newest)) return std::nullopt;
+  const wire::admin::Member* const member = newest->status.find(id);
+  return member == nullptr ? Mark::none : member->mark;
 }
 
 Result<> mark_as_spare(const MemberOptions& options, int64_t id) {
@@ -118,12 +131,12 @@ int run_replace(const MemberArguments& arguments) {
   if (!old_id) return refuse(old_id.error());
   auto spec = read_spec(arguments);
   if (!spec) return refuse(spec.error());
-  const auto mark = spec->role_given ? std::string() : mark_of(*options, *old_id);
+  const auto mark = spec->role_given ? Mark::none : mark_of(*options, *old_id);
   bool was_observer = false;
   const int code = change_members(*options, invocation().json, [&](const MemberConfig& config) {
     const auto old = std::ranges::find(config.servers, *old_id, &ServerLine::id);
     was_observer = old != config.servers.end() && old->observer && !old->witness;
-    spec->role_given |= mark == "learner" && old != config.servers.end() && !old->witness;
+    spec->role_given |= mark == Mark::learner && old != config.servers.end() && !old->witness;
     return plan_replace(config, *old_id, *spec);
   });
   if (code == 0 && was_observer && !mark) {
@@ -133,7 +146,7 @@ int run_replace(const MemberArguments& arguments) {
         "repair. If it replaces a spare or a learner, run `conclave repair mark {0} spare` or `learner`\n",
         spec->server.id);
   }
-  if (code != 0 || mark != "spare") return code;
+  if (code != 0 || mark != Mark::spare) return code;
   const auto marked = mark_as_spare(*options, spec->server.id);
   if (marked && !invocation().json) print_note("{} is a spare\n", spec->server.id);
   return exit_status(marked);
@@ -198,6 +211,18 @@ void declare_member(CommandLine* command) {
   transfer->footer = "The command waits for 30 s at most, even with a longer --timeout.";
   transfer->example = "2 --auth digest:super:PASSWORD";
   transfer->run = [arguments = transfer_arguments] { return run_transfer(*arguments); };
+
+  CommandLine* const can_stop =
+      command->add_subcommand("can-stop", "check that the cell keeps its quorum without a member");
+  auto* const can_stop_arguments = can_stop->make<MemberArguments>();
+  add_connection_options(can_stop, can_stop_arguments, Duration::seconds(5), "5s");
+  can_stop->add_option("id", can_stop_arguments->id, "ID of the member to stop")->required()->value_name("ID");
+  can_stop->footer =
+      "The command repeats the check until it succeeds or --timeout has passed. Exit codes: 0 the member can be "
+      "stopped; "
+      "1 it cannot, or that is unknown; 2 bad arguments.";
+  can_stop->example = "2 --timeout 5m";
+  can_stop->run = [=] { return run_can_stop(*can_stop_arguments); };
 }
 
 }  // namespace conclave::cli

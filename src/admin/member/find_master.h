@@ -1,18 +1,16 @@
-// Who asks a follower alone still wants to know who is master.
+// Finds the rest of a cell from the replicas that the user has named. Blocks, for about `options.timeout` per step.
 #pragma once
 
-#include "admin/session/cell_network.h"
+#include "admin/member/session.h"
 #include "admin/session/report.h"
-#include "base/time.h"
 
 namespace conclave::cli {
 
-// Adds the master to the report of a cell if it is none of the replicas that were asked: they know the members. Blocks,
-// at most about `timeout` a step. `tls`: how they were asked.
-void find_master(const TlsContext& tls, Duration timeout, CellReport* cell);
+// Adds the master to the report of a cell if it is none of the replicas that were asked: they know the members.
+void find_master(MemberOptions options, CellReport* cell);
 
-// Adds the other members that the replicas in the report know. Replicas of releases up to 0.2.0 and ZooKeeper servers
-// do not list them, so there it adds only the master.
-void find_members(const TlsContext& tls, Duration timeout, CellReport* cell);
+// Asks `options.servers`, and then the other members that they list. ZooKeeper and the first releases do not list them,
+// so there it adds only the master.
+Result<CellReport> ask_cell(const MemberOptions& options);
 
 }  // namespace conclave::cli

@@ -25,11 +25,11 @@ ReplicaReport report_of(const ServerLine& server, const CellReport& cell) {
   const auto found = std::ranges::find_if(cell.replicas, [&](const ReplicaReport& r) { return r.address == address; });
   std::string problem = "the member list has no client address for this member";
   if (found != cell.replicas.end()) {
-    const int64_t id = found->number("id").value_or(server.id);
+    const int64_t id = found->status.id.value_or(server.id);
     if (id == server.id) return *found;
     problem = fmt::format("replica {} answers at the address of this member", id);
   }
-  return {.address = {}, .problem = std::move(problem), .mode = {}, .figures = {}};
+  return {.reach = health::Reach::unreachable, .error = std::move(problem)};
 }
 
 }  // namespace
@@ -62,9 +62,9 @@ std::vector<env::Address> secure_addresses(std::vector<env::Address> listed, con
   return listed;
 }
 
-std::string change_of_members(const CellReport& cell) {
+wire::admin::MemberChange change_of_members(const CellReport& cell) {
   for (const ReplicaReport* leader : cell.leaders()) {
-    if (const auto text = leader->text("member_change"); !text.empty()) return std::string(text);
+    if (!leader->status.change.text.empty()) return leader->status.change;
   }
   return {};
 }
@@ -75,17 +75,18 @@ std::string members_text(const MemberList& list) {
   for (const ServerLine& server : list.config.servers) {
     const ReplicaReport report = report_of(server, list.cell);
     const auto client = client_address_of(server);
-    rows.push_back({std::to_string(server.id), std::string(role_of(server)), report.works() ? report.mode : "-",
+    rows.push_back({std::to_string(server.id), std::string(role_of(server)),
+                    std::string(report.works() ? report.mode() : "-"),
                     fmt::format("{}", fmt::join(peers_of(server), "|")), client ? env::to_string(*client) : "-"});
-    if (!report.works()) notes += fmt::format("member {}: {}\n", server.id, report.problem);
+    if (!report.works()) notes += fmt::format("member {}: {}\n", server.id, report.problem());
   }
   std::string out = columns_text(rows) + notes + fmt::format("version: {:x}\n", list.config.version);
-  if (const std::string change = change_of_members(list.cell); !change.empty()) out += "change: " + change + "\n";
+  if (const std::string change = change_of_members(list.cell).text; !change.empty()) out += "change: " + change + "\n";
   return out;
 }
 
 std::string members_json(const MemberList& list) {
-  const std::string change = change_of_members(list.cell);
+  const std::string change = change_of_members(list.cell).text;
   std::string out = fmt::format("{{\"version\": \"{:x}\", \"change\": {}, \"members\": [", list.config.version,
                                 change.empty() ? "null" : json_string(change));
   std::string_view separator;
@@ -98,8 +99,8 @@ std::string members_json(const MemberList& list) {
         "{}{{\"id\": {}, \"role\": \"{}\", \"peers\": [{}], \"election_port\": {}, \"client\": {}, \"serves\": {}, "
         "\"mode\": {}, \"problem\": {}, \"line\": {}}}",
         separator, server.id, role_of(server), fmt::join(peers, ", "), server.election_port,
-        client ? json_string(env::to_string(*client)) : "null", report.serves(), json_string(report.mode),
-        json_string(report.problem), json_string(format_server_line(server)));
+        client ? json_string(env::to_string(*client)) : "null", report.serves(), json_string(report.mode()),
+        json_string(report.problem()), json_string(format_server_line(server)));
     separator = ", ";
   }
   return out + "]}\n";

@@ -21,7 +21,7 @@ std::vector<env::Address> client_addresses_of(const wire::zookeeper::MemberConfi
 std::vector<env::Address> secure_addresses(std::vector<env::Address> listed, const std::vector<env::Address>& given);
 
 // What a leader among these says of a change of members; empty: none of them leads, or it says nothing.
-std::string change_of_members(const CellReport& cell);
+wire::admin::MemberChange change_of_members(const CellReport& cell);
 
 struct MemberList {
   wire::zookeeper::MemberConfig config;

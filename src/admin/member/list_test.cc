@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "health/four_letter.h"
+
 namespace conclave::cli {
 namespace member_list {
 namespace {
@@ -11,7 +13,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 ReplicaReport report(const env::Address& address, std::string_view state, std::string_view more = "") {
-  return read_report(address, "zk_server_state\t" + std::string(state) + "\n" + std::string(more));
+  return health::read_report(address, {"zk_server_state\t" + std::string(state) + "\n" + std::string(more)});
 }
 
 MemberList three() {
@@ -22,7 +24,7 @@ MemberList three() {
                                                          "version=10000000a")
                         .value(),
           .cell = {{report({"a", 12}, "leader"), report({"b", 22}, "follower"),
-                    read_report({"d", 42}, fail(ErrorKind::io, "refused"))}}};
+                    health::read_report({"d", 42}, {fail(ErrorKind::io, "refused")})}}};
 }
 
 TEST(MemberList, WhereClientsReachAMember) {
@@ -44,7 +46,7 @@ TEST(MemberList, WhereTlsReachesAMember) {
 
 TEST(MemberList, AnotherReplicaAtTheAddressIsNotTakenForTheMember) {
   MemberList list = three();
-  for (ReplicaReport& replica : list.cell.replicas) replica.figures["id"] = "1";
+  for (ReplicaReport& replica : list.cell.replicas) replica.status.id = 1;
   EXPECT_THAT(members_text(list), HasSubstr("1   voter     leader"));
   EXPECT_THAT(members_text(list), HasSubstr("member 2: replica 1 answers at the address of this member"));
 }
@@ -63,12 +65,12 @@ TEST(MemberList, Table) {
 
 TEST(MemberList, WhatTheLeaderSaysOfAChange) {
   MemberList list = three();
-  EXPECT_EQ(change_of_members(list.cell), "");
+  EXPECT_EQ(change_of_members(list.cell).text, "");
   // A former leader says what was.
   list.cell.replicas[1] = report({"b", 22}, "follower", "zk_member_change\tadding 9\n");
-  EXPECT_EQ(change_of_members(list.cell), "");
+  EXPECT_EQ(change_of_members(list.cell).text, "");
   list.cell.replicas[0] = report({"a", 12}, "leader", "zk_member_change\tadding 4: 1200 of 5000 entries\n");
-  EXPECT_EQ(change_of_members(list.cell), "adding 4: 1200 of 5000 entries");
+  EXPECT_EQ(change_of_members(list.cell).text, "adding 4: 1200 of 5000 entries");
   EXPECT_THAT(members_text(list), HasSubstr("\nversion: 10000000a\nchange: adding 4: 1200 of 5000 entries\n"));
   EXPECT_THAT(members_json(list), HasSubstr("\"change\": \"adding 4: 1200 of 5000 entries\""));
 }

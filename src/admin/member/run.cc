@@ -31,7 +31,7 @@ int list_members(const MemberOptions& options, bool json) {
   MemberSession session(options);
   auto config = begin(options, &session);
   if (!config) return refuse(config.error(), kExitFailed);
-  auto cell = ask_replicas(session.servers(), options.tls, std::min(options.timeout, kWordPatience));
+  auto cell = ask_replicas(session.servers(), options.tls, std::min(options.timeout, kWordPatience), options.auth);
   if (!cell) return refuse(cell.error(), kExitFailed);
   // The list is told by the addresses that stand in it.
   const auto listed = client_addresses_of(*config), asked = addresses_to_ask(*config, options);

@@ -97,9 +97,9 @@ MemberSession::Outcome<std::string> MemberSession::change(const client::MemberCh
   return std::move(node->data);
 }
 
-std::string MemberSession::progress() {
-  const auto cell = ask_replicas(servers_, options_.tls, kInterval);
-  return cell ? change_of_members(*cell) : "";
+wire::admin::MemberChange MemberSession::progress() {
+  const auto cell = ask_replicas(servers_, options_.tls, kInterval, options_.auth);
+  return change_of_members(cell.value_or(CellReport()));
 }
 
 bool MemberSession::pause() {

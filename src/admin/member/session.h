@@ -45,7 +45,7 @@ class MemberSession final : public MemberCell {
   Outcome<std::string> read() override;
   // REQUIRES: open, or the last read, succeeded.
   Outcome<std::string> change(const client::MemberChange& change, const std::function<void()>& meanwhile) override;
-  std::string progress() override;
+  wire::admin::MemberChange progress() override;
   bool pause() override;
   // REQUIRES: is_open().
   Outcome<void> transfer_mastership(int64_t to) { return access_->transfer_mastership(to); }

@@ -10,6 +10,7 @@
 #include "cli/command/output.h"
 #include "cli/command/print_text.h"
 #include "client/zookeeper/four_letter.h"
+#include "health/four_letter.h"
 #include "process/process.h"
 
 namespace conclave::cli {
@@ -135,7 +136,7 @@ void CellRun::ask_for_strangers() {
         world_.loop(), world_.network(), server, "ruok", kSilenceMax,
         [this, waits, servers](const Result<std::string>& answer) {
           // A full proxy answers too, with a frame of the lock service.
-          const bool is_zookeeper = answer && (*answer == "imok" || answer->starts_with("ruok is not executed"));
+          const bool is_zookeeper = answer && health::answers_ruok(*answer);
           if (!is_zookeeper || ++strangers_ < servers.size()) return;
           if (!waits()) return;
           complain(

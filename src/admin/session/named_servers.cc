@@ -57,7 +57,7 @@ Result<std::vector<env::Address>> zookeeper_servers(const std::string& text, con
   auto servers = parse_servers(text);
   if (!servers || !files.authorities.empty() || !may_be_others(text, *servers, kZooKeeperPort)) return servers;
   const auto cell = ask_replicas(*servers, nullptr, kPatience);
-  const bool others = cell && std::ranges::any_of(cell->replicas, &ReplicaReport::foreign) &&
+  const bool others = cell && std::ranges::any_of(cell->replicas, &ReplicaReport::is_foreign) &&
                       std::ranges::none_of(cell->replicas, &ReplicaReport::serves);
   if (!others) return servers;
   auto clients = ask_lock_service(*servers);
@@ -72,7 +72,7 @@ Result<std::vector<env::Address>> lock_servers(const std::string& text, const Tl
   const auto cell = ask_replicas(*servers, *tls, kPatience);
   if (!cell) return servers;
   for (const ReplicaReport& replica : cell->replicas) {
-    if (auto named = parse_servers(std::string(replica.text("lock_service")), kChubbyPort)) return named;
+    if (auto named = parse_servers(replica.status.services.lock_addresses, kChubbyPort)) return named;
   }
   return servers;
 }

@@ -16,13 +16,13 @@ Result<> reach(SessionAccess& access, const std::vector<env::Address>& servers, 
   const Duration at_once = std::min(patience, kFirstReport);
   if (access.wait_connected(at_once)) return {};
   const CellReport cell = ask_replicas(servers, tls, kFirstReport).value_or(CellReport());
-  const bool foreign = !cell.replicas.empty() && std::ranges::all_of(cell.replicas, &ReplicaReport::foreign);
+  const bool foreign = !cell.replicas.empty() && std::ranges::all_of(cell.replicas, &ReplicaReport::is_foreign);
   if (foreign) {
     const ReplicaReport& first = cell.replicas.front();
-    return fail(ErrorKind::unavailable, env::to_string(first.address) + ": " + first.problem);
+    return fail(ErrorKind::unavailable, env::to_string(first.address) + ": " + first.problem());
   }
   for (const ReplicaReport& replica : cell.replicas) {
-    if (say && !replica.serves()) say(env::to_string(replica.address) + ": " + replica.problem);
+    if (say && !replica.serves()) say(env::to_string(replica.address) + ": " + replica.problem());
   }
   if (access.wait_connected(patience - at_once)) return {};
   return fail(ErrorKind::unavailable, "no server could be reached; the last server tried: " + access.last_failure());

@@ -33,6 +33,7 @@ SessionAccess::SessionAccess(std::unique_ptr<os::World> world, client::Options o
       events_(std::move(events)),
       patience_(patience) {
   const env::World env = world_->env();
+  options.is_operator = true;
   options.seed = env.entropy.u64();
   client_ = std::make_unique<client::Client>(env.clock, env.executor, network_.get(), std::move(options));
   world_->loop().post([this] {

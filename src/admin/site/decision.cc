@@ -5,8 +5,8 @@
 #include <fmt/ranges.h>
 #include <functional>
 
-#include "admin/session/report.h"
 #include "base/ids.h"
+#include "health/four_letter.h"
 
 namespace conclave::cli {
 namespace {
@@ -24,15 +24,14 @@ bool is_quorum(const std::vector<SiteMember>& members, const std::function<bool(
   });
 }
 
-// The words of replica/witness/log_gap.cc, which released replicas use too.
 bool reports_gap(const SiteMember& member) {
-  return member.waits_for.contains("lacks committed entries");
+  return member.waiting.cause == wire::admin::Wait::log_gap;
 }
 
 // A replica that has lost its disk, or does not know that it is a member, answers but does not vote.
 bool takes_part(const SiteMember& member) {
   if (member.local) return !member.lost_disk;
-  return member.silence.empty() && (member.waits_for.empty() || reports_gap(member));
+  return member.silence.empty() && (!member.waiting || reports_gap(member));
 }
 
 // A witness helps to elect only a full replica that has everything that the witness has discarded.
@@ -79,18 +78,16 @@ void take_answer(const Result<std::string>& cell, SiteMember* member) {
     member->silence = cell.error().message;
     return;
   }
-  ReplicaReport report;
-  add_cell(cell, &report);
-  member->serves = report.number("serving") == 1;
-  if (report.text("waits_for") != "nothing") member->waits_for = report.text("waits_for");
-  member->lost_disk = member->lost_disk || member->waits_for.contains("has lost its disk");
-  if (!member->local) member->identity = report.text("cell_identity");
-  if (!member->local) member->committed = static_cast<uint64_t>(report.number("committed").value_or(0));
-  if (member->witness) member->log_start = static_cast<uint64_t>(report.number("snapshot").value_or(0));
-  const auto zxid = report.number("applied_zxid");
-  const auto last = report.number("last");
-  if (member->local || !zxid || !last) return;
-  member->end = {.epoch = Zxid(static_cast<uint64_t>(*zxid)).epoch().value, .index = static_cast<uint64_t>(*last)};
+  const wire::admin::ReplicaStatus status = health::read_status(*cell);
+  const wire::admin::Log log = status.log.value_or(wire::admin::Log());
+  member->serves = status.serves && status.role != wire::admin::Role::read_only;
+  member->waiting = status.waiting;
+  member->lost_disk = member->lost_disk || status.waiting.cause == wire::admin::Wait::lost_disk;
+  if (member->witness) member->log_start = log.snapshot;
+  if (member->local) return;
+  member->identity = status.cell_identity;
+  member->committed = log.committed;
+  if (status.zxid && status.log) member->end = {.epoch = Zxid(*status.zxid).epoch().value, .index = log.last};
 }
 
 Result<> may_go_on(const std::vector<SiteMember>& members, const std::vector<int64_t>& lost) {

@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "env/network.h"
+#include "wire/admin/conditions.h"
 
 namespace conclave::cli {
 
@@ -33,14 +34,14 @@ struct SiteMember {
 
   std::string silence;  // why it does not answer; empty: it does
   bool serves = false;
-  std::optional<LogEnd> end;  // nothing: it does not tell
-  uint64_t committed = 0;     // the index up to which it knows its log to be committed
-  uint64_t log_start = 0;     // of a witness: it has discarded the entries up to this index
-  std::string waits_for;      // why it takes no part in elections or cannot win one; empty: it names no reason
-  bool copies_log = false;    // its engine continues from the end of its log, and not from `committed`
+  std::optional<LogEnd> end;     // nothing: it does not tell
+  uint64_t committed = 0;        // the index up to which it knows its log to be committed
+  uint64_t log_start = 0;        // of a witness: it has discarded the entries up to this index
+  wire::admin::Waiting waiting;  // why it takes no part in elections or cannot win one
+  bool copies_log = false;       // its engine continues from the end of its log, and not from `committed`
 };
 
-// Takes the member's answer to the four-letter word `cell`. The end of the local log stays that of its disk.
+// Takes the member's answer to health::status_request(). The end of the local log stays that of its disk.
 void take_answer(const Result<std::string>& cell, SiteMember* member);
 
 // `lost`: the numbers of the members that the operator gives up. The error says what to do instead.

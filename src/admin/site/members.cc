@@ -8,6 +8,7 @@
 #include "base/server_number.h"
 #include "client/zookeeper/four_letter.h"
 #include "consensus/factory/engine_kind.h"
+#include "health/four_letter.h"
 #include "os/world.h"
 #include "replica/members/members.h"
 #include "server/options.h"
@@ -76,7 +77,7 @@ Result<> ask_members(const TlsContext& tls, Duration timeout, std::vector<SiteMe
   CellNetwork network((*world)->env(), tls);
   size_t unanswered = members->size();
   for (SiteMember& member : *members) {
-    client::ask_four_letter_word((*world)->loop(), network.get(), member.client, "cell", timeout,
+    client::ask_four_letter_word((*world)->loop(), network.get(), member.client, health::status_request(), timeout,
                                  [&, asked = &member](Result<std::string> answer) {
                                    // A server that hangs up is there, though it does not understand the question.
                                    if (!answer && answer.error().kind == ErrorKind::closed) answer = "";

@@ -51,7 +51,7 @@ void print_members(const std::vector<SiteMember>& members) {
     print_note("replica {:<3} {:<8} {:<21} {}{}\n", member.number, role, env::to_string(member.client), state,
                member.local ? " (this one)" : "");
     if (member.log_start != 0) print_note("  this replica has discarded its log up to index {}\n", member.log_start);
-    if (!member.waits_for.empty()) print_note("  it reports: {}\n", member.waits_for);
+    if (member.waiting) print_note("  it reports: {}\n", member.waiting.text);
   }
 }
 

@@ -1,3 +1,3 @@
 conclave_module(admin/status SLOW
-  DEPS admin/member admin/session cli/options cli/command
+  DEPS health admin/member admin/session cli/options cli/command
   LIBS fmt::fmt)

@@ -2,11 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include "health/four_letter.h"
+
 namespace conclave::cli {
 namespace {
 
 ReplicaReport at(uint16_t port, const std::string& version) {
-  return read_report({"a", port}, "zk_version\t" + version + "\nzk_server_state\tfollower\n");
+  return health::read_report({"a", port}, {"zk_version\t" + version + "\nzk_server_state\tfollower\n"});
 }
 
 TEST(Builds, AreOneOrNamedWithThoseWhoRunThem) {

@@ -2,7 +2,6 @@
 #include <fmt/ranges.h>
 
 #include "admin/member/find_master.h"
-#include "admin/session/ask.h"
 #include "admin/session/named_servers.h"
 #include "admin/session/report.h"
 #include "admin/status/builds.h"
@@ -19,6 +18,7 @@ namespace {
 struct StatusArguments {
   std::string servers;
   std::vector<std::string> named;  // the same, without the option
+  std::vector<std::string> auth;
   TlsFiles tls;
   int64_t timeout_ms = 2'000;
   bool json = false;
@@ -34,14 +34,13 @@ int run(const StatusArguments& arguments) {
   if (!servers) return refuse(servers.error());
   const auto tls = read_tls(arguments.tls);
   if (!tls) return refuse(tls.error());
-  const Duration timeout = Duration::millis(arguments.timeout_ms);
-  auto cell = ask_replicas(*servers, *tls, timeout);
+  if (auto good = check_auth(arguments.auth); !good) return refuse(good.error());
+  const auto cell = ask_cell({*servers, *tls, arguments.auth, Duration::millis(arguments.timeout_ms)});
   if (!cell) return refuse(cell.error(), 1);
-  find_members(*tls, timeout, &*cell);
   print_text(stdout, arguments.json ? json_text(*cell) : table_text(*cell, arguments.wide));
   if (!arguments.json) print_text(stdout, builds_text(*cell) + upkeep_text(*cell));
   if (const ReplicaReport& named = cell->replicas.front();
-      servers->size() == 1 && named.works() && named.text("members").empty()) {
+      servers->size() == 1 && named.works() && named.status.members.empty()) {
     print_text(stderr,
                "note: this server does not list the other members; give the addresses of all members to check the "
                "whole cell\n");
@@ -60,6 +59,7 @@ void declare_status(CommandLine* command) {
       ->unit(settings::kMilliseconds)
       ->range(1, 600'000);
   command->add_flag("--wide,-w", arguments->wide, "show all columns, even if they do not fit the screen");
+  add_auth_option(command, &arguments->auth, "credentials of the super user, if the servers do not permit mntr");
   add_tls_options(command, &arguments->tls);
   add_json_option(command, &arguments->json);
   command->footer =

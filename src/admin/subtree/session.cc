@@ -77,8 +77,8 @@ Result<> SubtreeSession::reach(const SubtreeServers& servers) {
   if (connected()) return {};
   const CellReport cell = ask_replicas(servers.servers, servers.tls, kSilenceMax).value_or(CellReport());
   for (const ReplicaReport& replica : cell.replicas) {
-    const std::string problem = env::to_string(replica.address) + ": " + replica.problem;
-    if (std::ranges::all_of(cell.replicas, &ReplicaReport::foreign)) return fail(ErrorKind::unavailable, problem);
+    const std::string problem = env::to_string(replica.address) + ": " + replica.problem();
+    if (std::ranges::all_of(cell.replicas, &ReplicaReport::is_foreign)) return fail(ErrorKind::unavailable, problem);
     if (!replica.serves()) refuse(problem);
   }
   wait_connected(kPatience - kSilenceMax);

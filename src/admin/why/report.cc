@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "admin/session/report.h"
 #include "base/printing/printable.h"
+#include "health/four_letter.h"
 #include "os/log/log_line.h"
 #include "server/past/json_member.h"
 #include "settings/server_line.h"
@@ -37,7 +37,7 @@ std::string refusal(const Result<std::string>& past, const Result<std::string>& 
   if (srvr && srvr->starts_with("This ZooKeeper instance")) {
     return "is not connected to a master, and keeps no event history because it runs an older release";
   }
-  return read_report({}, srvr, tls).problem;
+  return health::read_report({}, {.mntr = srvr, .tls = tls}).problem();
 }
 
 // Sentences of the replicas about now, each once, with those who say it if they do not agree.

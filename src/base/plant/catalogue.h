@@ -126,6 +126,12 @@ namespace conclave::plant {
   X(voter_replaced_early, "", "replica/repair/plan.cc", "a voter is replaced as soon as it stops answering", "repair") \
   X(all_spares_promoted_at_once, "", "replica/repair/repair.cc", "one repair gives a vote to every healthy spare",     \
     "repair")                                                                                                          \
+  X(unfinished_sync_not_measured, "", "replica/vitals/progress_watch.cc",                                              \
+    "a sync that never completes goes unnoticed", "diagnosis")                                                         \
+  X(stalled_master_stays, "", "replica/replica_fitness.cc", "a master with a hung disk does not hand over",            \
+    "progress")                                                                                                        \
+  X(stalled_follower_serves, "", "replica/replica_fitness.cc", "a follower with a hung disk keeps its clients",        \
+    "progress")                                                                                                        \
   X(archive_gap_ignored, "", "admin/backup/core/archive.cc",                                                           \
     "after a catch-up by snapshot the archive continues with the log alone", "archive")                                \
   X(earlier_state_restored, "", "admin/backup/core/history.cc",                                                        \

@@ -16,16 +16,6 @@ struct TreeUse {
   uint64_t overwritten_bytes = 0;  // the same without deleted keys; it is limited to half of `limit` (keys::room_in)
   bool has_refused = false;        // a write was refused for memory in the last minute
 
-  // `figure` returns the value of a metric by its name, or 0 if the replica does not report it.
-  static TreeUse from(auto figure) {
-    return {.bytes = figure("tree_bytes"),
-            .limit = figure("tree_bytes_max"),
-            .has_keys = figure("etcd_keys") != 0,
-            .history_bytes = figure("etcd_history_bytes"),
-            .overwritten_bytes = figure("tree_overwritten_bytes"),
-            .has_refused = figure("tree_recently_full") != 0};
-  }
-
   // A full tree stays a little below its limit.
   bool is_full() const { return limit != 0 && bytes >= limit - limit / 20; }
   bool is_history_full() const { return limit != 0 && overwritten_bytes >= limit / 5 * 2; }

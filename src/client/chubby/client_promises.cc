@@ -20,7 +20,7 @@ template <class T>
 Completion<T> for_new_masters(Completion<T> done) {
   return [done = std::move(done)](Outcome<T> outcome) mutable {
     const bool unknown = !outcome && outcome.error().code == CallCode::bad_argument &&
-                         outcome.error().message == "a call of an unknown kind";
+                         outcome.error().message == wire::kUnknownCallRefusal;
     if (unknown) {
       outcome = failed(CallCode::not_supported,
                        "the cell's master runs an older release: upgrade its replicas to the release of this client");

@@ -58,7 +58,7 @@ Client::Client(const env::Clock& clock, env::Executor& executor, env::Network& n
       network_(network),
       options_(std::move(options)),
       rotation_(options_.servers, options_.seed),
-      password_(kPasswordBytes, '\0'),
+      password_(options_.is_operator ? Bytes(kOperatorPassword) : Bytes(kPasswordBytes, '\0')),
       timeout_(options_.session_timeout),
       frames_(options_.frame_bytes_max) {}
 

@@ -39,6 +39,7 @@ struct Options {
   bool read_only = false;                                        // be content with a server that serves reads only
   size_t frame_bytes_max = std::numeric_limits<int32_t>::max();  // of a reply: a list may be as long as can be said
   uint64_t seed = 1;                                             // of the order of servers and of pauses
+  bool is_operator = false;  // It may use a reserved connection of a server that has reached its limit.
 };
 
 class Client {

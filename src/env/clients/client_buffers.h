@@ -25,7 +25,11 @@ class ClientBuffers {
   ClientBuffers(const ClientBuffers&) = delete;
   ClientBuffers& operator=(const ClientBuffers&) = delete;
 
-  bool has_room_for_connection() const { return connections_.may_keep(kConnectionBytes); }
+  // Each front end always gets a small share, so that the clients of one cannot lock out those of the others.
+  bool has_room_for_connection() const {
+    return connections_.may_keep(kConnectionBytes) ||
+           connections_.bytes() + kConnectionBytes <= executor_.memory().buffers_max() / 32;
+  }
   // *this and `holdings` outlive the stream. Its destructor does not use `holdings`.
   std::unique_ptr<ClientStream> track(std::unique_ptr<Stream> stream, const ClientHoldings& holdings) {
     return std::make_unique<ClientStream>(*this, std::move(stream), holdings);

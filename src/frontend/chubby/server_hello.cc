@@ -28,7 +28,7 @@ void Server::on_hello(Connection* connection, const wire::Hello& hello) {
     return refuse(connection, fmt::format("this server requires protocol version {}", wire::kProtocol));
   }
   if (!hello.cell().empty() && hello.cell() != settings_.cell) {
-    return refuse(connection, "this is the cell " + settings_.cell);
+    return refuse(connection, fmt::format("{}{}", wire::kOtherCellRefusal, settings_.cell));
   }
   if (hello.members_only()) return send_elsewhere(connection, "no session was requested");
   if (master_ == nullptr) return send_elsewhere(connection, "this replica is not the master");
@@ -63,7 +63,7 @@ void Server::answer_hello(Connection* connection, const wire::Hello& hello) {
     } else if (whole && credential.scheme() == "sasl" && user_and_password.empty() && secret.size() <= kUserBytesMax) {
       user_and_password = secret;
     } else {
-      return refuse_login(connection, "credentials of a scheme that is not known, or malformed");
+      return refuse_login(connection, fmt::format("{}, or malformed", wire::kUnknownSchemeRefusal));
     }
   }
   if (user_and_password.empty()) return let_in(connection, std::move(asked));

@@ -124,7 +124,7 @@ class Server::Impl final : replica::ReplicaObserver {
   // Many clients never open a watch again, so streams survive an outage unless they require a leader.
   void on_serving_changed(bool serving) override {
     if (serving) return note_readiness();
-    if (is_removed()) return end_connections();
+    if (turns_clients_away()) return end_connections();
     for (const auto& [number, connection] : connections_) {
       connection->visit_calls([](Call& call) {
         const bool waits = waits_for_others(call.method());
@@ -136,9 +136,11 @@ class Server::Impl final : replica::ReplicaObserver {
   }
 
   // A removed member of etcd exits. Kubernetes and Patroni rely on that: they leave an endpoint when its connections
-  // fail, but not when its calls do.
-  bool is_removed() const {
-    return !context_.replica.serving() && cell_.keyspace().is_open() && context_.replica.status().outside;
+  // fail, but not when its calls do. The same therefore applies to a replica that has failed.
+  bool turns_clients_away() const {
+    if (context_.replica.serving()) return false;
+    const replica::Status status = context_.replica.status();
+    return status.is_withdrawn || (status.outside && cell_.keyspace().is_open());
   }
 
   void end_connections() {
@@ -156,7 +158,7 @@ class Server::Impl final : replica::ReplicaObserver {
   bool is_on() const { return !settings_.listen.empty(); }
 
   void accept(std::unique_ptr<env::Stream> stream) {
-    if (is_removed()) return;
+    if (turns_clients_away()) return;
     const bool are_too_many = connections_.size() >= settings_.limits.connections_max;
     if (are_too_many || !cell_.buffers().has_room_for_connection()) {
       if (!std::exchange(told_of_connections_, true)) {

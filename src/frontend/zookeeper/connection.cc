@@ -201,12 +201,15 @@ void Connection::on_connect_request(BytesView message) {
   wire::Reader in(message);
   const wire::ConnectRequest request = decode_connect_request(&in);
   if (!in.ok()) return close_now("malformed connect request", log::Level::info);
+  if (request.password != wire::kOperatorPassword && !host_->admits_application(*this)) {
+    return close_now("too many connections");
+  }
   stream_->keep();
   add_certified(stream_->certified_subject(), hub_->settings.login, &client_.identities);
   client_read_only_ = request.read_only;
   client_.read_only = host_->read_only_mode();
   if (!hub_->replica.serving() && !client_.read_only) {
-    return close_now("refused a client: no master is known", log::Level::info);
+    return close_now("refused a client: no master is known, or this replica has failed", log::Level::info);
   }
   if (client_.read_only && !request.read_only.value_or(false)) {
     return close_now("refused a client that does not accept read-only mode", log::Level::info);

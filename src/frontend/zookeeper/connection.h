@@ -51,6 +51,8 @@ class ConnectionHost {
   // The answer to a four-letter word; null for an unknown word.
   virtual std::unique_ptr<LongAnswer> four_letter_word(std::string_view word, BytesView argument,
                                                        const Connection& asked) = 0;
+  // Returns false if the connection is one of those that are reserved for operators, and counts the refusal.
+  virtual bool admits_application(const Connection& connection) = 0;
   // Is this server in read-only mode now?
   virtual bool read_only_mode() const = 0;
 };
@@ -107,6 +109,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   bool is_local() const { return client_.local; }
   bool is_read_only() const { return client_.read_only; }
   bool is_encrypted() const { return stream_->encrypted(); }
+  std::string certified_subject() const { return stream_->certified_subject(); }
   // The client asked for its session to be closed; the reply is still to come.
   bool is_closing_session() const { return pipeline_ != nullptr && pipeline_->closing(); }
   int64_t timeout_ms() const { return timeout_ms_; }

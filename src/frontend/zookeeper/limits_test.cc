@@ -17,10 +17,25 @@ TEST_F(FrontEndTest, ConnectionsPerAddressAndInTotal) {
   EXPECT_TRUE(open("10.0.0.1").closed());
   TestClient c = connected("10.0.0.2");
   EXPECT_FALSE(c.closed());
-  EXPECT_TRUE(open("10.0.0.3").closed());
+  EXPECT_FALSE(open("10.0.0.3").connect());
   hang_up(a);
   EXPECT_FALSE(open("10.0.0.1").closed());
   EXPECT_EQ(server->statistics().connections_rejected, 2u);
+}
+
+TEST_F(FrontEndTest, FourLetterWordsAreAnsweredAtTheConnectionLimit) {
+  start({.limits = {.connections_max = 1}});
+  const TestClient application = connected();
+  EXPECT_TRUE(word("srvr").contains("Mode: "));
+  EXPECT_FALSE(application.closed());
+}
+
+TEST_F(FrontEndTest, OperatorsHaveABoundedReserveOfConnections) {
+  start({.limits = {.connections_max = 1}});
+  const TestClient application = connected();
+  for (int i = 0; i < 32; ++i) EXPECT_TRUE(open().connect({.timeout_ms = 10'000, .password = wire::kOperatorPassword}));
+  EXPECT_TRUE(open().closed());
+  EXPECT_FALSE(application.closed());
 }
 
 TEST_F(FrontEndTest, WhoAsksForNothingMakesRoomForOthers) {
@@ -33,7 +48,7 @@ TEST_F(FrontEndTest, WhoAsksForNothingMakesRoomForOthers) {
   TestClient elsewhere = connected("10.0.0.2");
   TestClient last = connected("10.0.0.3");
   EXPECT_TRUE(second.closed());
-  EXPECT_TRUE(open("10.0.0.4").closed()) << "all have asked for something";
+  EXPECT_FALSE(open("10.0.0.4").connect()) << "all have asked for something";
   for (const TestClient& one : {client, next, elsewhere, last}) EXPECT_FALSE(one.closed());
 }
 
@@ -250,7 +265,7 @@ TEST_F(FrontEndTest, WatchesAndConnectionsStayWithinTheirShareOfMemory) {
   std::vector<TestClient> clients;
   clients.reserve(4);
   for (int i = 0; i < 4; ++i) clients.push_back(connected());
-  EXPECT_TRUE(open().closed());
+  EXPECT_FALSE(open().connect());
   const Bytes path = "/" + Bytes(20'000, 'a');
   clients[0].call(OpCode::exists, PathWatchRequest{path, true});
   EXPECT_GT(executor.memory().used(env::Use::watches), path.size());

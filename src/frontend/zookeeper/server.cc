@@ -1,6 +1,7 @@
 #include "frontend/zookeeper/server.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/log.h"
 #include "base/probe.h"
@@ -63,31 +64,50 @@ std::vector<env::Address> Server::addresses() const {
   return out;
 }
 
-bool Server::admit(const env::Address& peer) {
+bool Server::is_full() const {
+  const size_t limit = hub_.settings.limits.connections_max;
+  return !hub_.buffers.has_room_for_connection() || (limit > 0 && connections_.size() - reserved_.size() >= limit);
+}
+
+bool Server::admit(const env::Address& peer, WatcherId number) {
+  constexpr size_t kReservedConnections = 32;
   const Limits& limits = hub_.settings.limits;
   const auto known = per_address_.find(peer.host);
   const size_t here = known == per_address_.end() ? 0 : known->second.connections;
   const bool address_full = limits.connections_per_address_max > 0 && here >= limits.connections_per_address_max;
+  if (address_full && !make_room(known->second.greeting)) return note_refusal(peer, address_full), false;
+  auto ordinary = with_deadline_ | std::views::filter([this](WatcherId one) { return !reserved_.contains(one); });
+  if (!is_full() || make_room(ordinary)) return true;
+  if (reserved_.size() >= kReservedConnections && !make_room(reserved_)) return note_refusal(peer, false), false;
+  reserved_.insert(number);
+  return true;
+}
+
+bool Server::admits_application(const Connection& connection) {
+  if (!is_full()) reserved_.erase(connection.number());
+  if (!reserved_.contains(connection.number())) return true;
+  note_refusal(connection.peer(), /*is_address_full=*/false);
+  return false;
+}
+
+void Server::note_refusal(const env::Address& peer, bool is_address_full) {
   const bool lacks_memory = !hub_.buffers.has_room_for_connection();
-  const bool full = lacks_memory || (limits.connections_max > 0 && connections_.size() >= limits.connections_max);
-  if (!address_full && !full) return true;
-  if (address_full ? make_room(known->second.greeting) : make_room(with_deadline_)) return true;
   ++hub_.statistics.connections_rejected;
   if (const auto left_out = hub_.refusals.admit(Refusal::too_many, hub_.clock.now())) {
     log::warning("zookeeper",
-                 address_full   ? "too many connections from one address"
-                 : lacks_memory ? "too many connections: memory.bytes is too low"
-                                : "too many connections",
+                 is_address_full ? "too many connections from one address"
+                 : lacks_memory  ? "too many connections: memory.bytes is too low"
+                                 : "too many connections",
                  {{"client", to_string(peer)},
-                  {"max", address_full ? limits.connections_per_address_max : connections_.size()},
+                  {"max", is_address_full ? hub_.settings.limits.connections_per_address_max
+                                          : connections_.size() - reserved_.size()},
                   {"left_out", *left_out}});
   }
-  return false;
 }
 
 // The oldest that has asked for nothing yet is closed: who holds connections open keeps nobody out who has a question.
 template <class Numbers>
-bool Server::make_room(const Numbers& among) {
+bool Server::make_room(Numbers& among) {
   for (const WatcherId number : among) {
     const auto found = connections_.find(number);
     if (found == connections_.end() || !found->second->is_greeting()) continue;
@@ -99,7 +119,7 @@ bool Server::make_room(const Numbers& among) {
 }
 
 void Server::accept(std::unique_ptr<env::Stream> stream, const state::Identities& proved) {
-  if (!admit(stream->peer())) return;  // destroying the stream closes it
+  if (!admit(stream->peer(), last_number_ + 1)) return;  // destroying the stream closes it
   const WatcherId number = ++last_number_;
   FromAddress& here = per_address_[stream->peer().host];
   ++here.connections;
@@ -287,6 +307,7 @@ void Server::gone(Connection* connection) {
     sessions_.erase(held);
   }
   withholding_.erase(connection->number());
+  reserved_.erase(connection->number());
   const auto at = per_address_.find(connection->peer().host);
   if (--at->second.connections == 0) per_address_.erase(at);
   const auto self = connections_.find(connection->number());
@@ -310,7 +331,7 @@ void Server::has_deadline(Connection* connection) {
 bool Server::read_only_mode() const {
   if (!hub_.settings.read_only_mode_enabled || hub_.replica.serving() || hub_.replica.healing()) return false;
   const replica::Status status = hub_.replica.status();
-  return (!status.outside || status.bootstrapping) && !status.witness;
+  return (!status.outside || status.bootstrapping) && !status.witness && !status.is_withdrawn;
 }
 
 Bytes Server::report(std::string_view word) {
@@ -329,7 +350,8 @@ std::unique_ptr<LongAnswer> Server::four_letter_word(std::string_view word, Byte
                                                   .started = started_,
                                                   .read_only = read_only_mode(),
                                                   .encrypted = asked.is_encrypted(),
-                                                  .argument = argument});
+                                                  .argument = argument,
+                                                  .subject = asked.certified_subject()});
 }
 
 // --- turns and timers

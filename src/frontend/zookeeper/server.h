@@ -84,6 +84,9 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   const Settings& settings() const { return hub_.settings; }
   // The answer to `mntr` or to `cell`, whether clients may ask for it or not.
   Bytes report(std::string_view word);
+  bool read_only_mode() const override;
+  // Returns whether only the reserved connections are left.
+  bool is_full() const;
 
  private:
   // ConnectionHost
@@ -94,7 +97,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   void gone(Connection* connection) override;
   std::unique_ptr<LongAnswer> four_letter_word(std::string_view word, BytesView argument,
                                                const Connection& asked) override;
-  bool read_only_mode() const override;
+  bool admits_application(const Connection& connection) override;
 
   // Delivery::Host
   void tell_watcher(WatcherId watcher, BytesView frame, const state::Acl& acl) override;
@@ -109,9 +112,10 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   env::Progress bury(Budget& budget);
   env::Progress sweep(Budget& budget);
   void sweep_later();
-  bool admit(const env::Address& peer);
+  bool admit(const env::Address& peer, WatcherId number);
+  void note_refusal(const env::Address& peer, bool is_address_full);
   template <class Numbers>
-  bool make_room(const Numbers& among);
+  bool make_room(Numbers& among);
   // The established connection of this session, or null.
   Connection* connection_of(SessionId session) const;
 
@@ -125,9 +129,10 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
     std::vector<WatcherId> greeting;  // of them, those that had asked for nothing when the last one came; by age
   };
   std::map<std::string, FromAddress> per_address_;
-  std::deque<Connection*> to_flush_;          // one that has left is not buried before its turn has come
-  std::deque<WatcherId> gathering_;           // connections with events that wait for the end of a long delivery
-  size_t gathered_ = 0;                       // how many of them, from the front, are due to be flushed
+  absl::btree_set<WatcherId> reserved_;  // These were accepted beyond the limit, for four-letter words and operators.
+  std::deque<Connection*> to_flush_;     // one that has left is not buried before its turn has come
+  std::deque<WatcherId> gathering_;      // connections with events that wait for the end of a long delivery
+  size_t gathered_ = 0;                  // how many of them, from the front, are due to be flushed
   absl::btree_set<WatcherId> withholding_;    // their output waits for the master to confirm a heartbeat
   absl::btree_set<WatcherId> with_deadline_;  // idle clients have none: they must cost nothing but their pings
   WatcherId swept_ = 0;                       // the last of them that the present sweep has looked at

@@ -109,8 +109,12 @@ struct Settings {
   int64_t sync_limit = 5;
   std::function<std::vector<std::string>()> environment_lines;  // of envi, "key=value"; empty: none
   std::function<ProcessFigures()> process_figures;              // empty: zeroes
+  // The same without the sizes of the directories, so it does not block on a hung disk.
+  std::function<ProcessFigures()> open_files = [] { return ProcessFigures(); };
   // The answer to the word `past`, with what came behind it; empty: there is no such word.
   std::function<std::string(std::string_view question)> past;
+  // Returns the encoded wire::admin::ReplicaStatus; empty: this server has none.
+  std::function<std::string()> status;
   // Begins to transfer the mastership; empty: this server cannot.
   std::function<Result<>(ReplicaId to)> hand_over;
   // What mntr and cell tell of the other front ends of this process; empty: nothing.

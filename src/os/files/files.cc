@@ -305,7 +305,9 @@ Result<> Files::lock() {
   // The process id is for the message above only; the lock itself is the kernel's and dies with the process.
   const std::string pid = std::to_string(getpid());
   if (ftruncate(fd.get(), 0) != 0) return errno_fail(errno, "resize", full("LOCK"));
-  if (pwrite(fd.get(), pid.data(), pid.size(), 0) < 0) return errno_fail(errno, "write", full("LOCK"));
+  if (pwrite(fd.get(), pid.data(), pid.size(), 0) < 0 && errno != ENOSPC && errno != EDQUOT) {
+    return errno_fail(errno, "write", full("LOCK"));
+  }
   lock_ = std::move(fd);
   return {};
 }
@@ -313,6 +315,7 @@ Result<> Files::lock() {
 Result<uint64_t> Files::free_bytes() {
   struct statvfs status{};
   if (fstatvfs(root_.get(), &status) != 0) return errno_fail(errno, "statfs", path_);
+  if (status.f_blocks == 0) return INT64_MAX;  // The file system has no size, as ramfs and some FUSE file systems.
   return uint64_t{status.f_bavail} * status.f_frsize;
 }
 

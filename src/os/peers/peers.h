@@ -42,7 +42,8 @@ struct PeerOptions {
   Duration dead_after = Duration::seconds(5);  // TCP_USER_TIMEOUT and keepalive
   uint64_t features = env::kTakesLongFrames | env::kSessionTimeoutsChange | env::kMembersByZxid | env::kKeepsPromises |
                       env::kKnowsFrontEnds | env::kTellsFigures | env::kHearsRanks | env::kComparesDigests |
-                      env::kKnowsWitnesses | env::kKeepsKeys | env::kReadsFormat2 | env::kReadsFormat3;
+                      env::kKnowsWitnesses | env::kKeepsKeys | env::kReadsFormat2 | env::kReadsFormat3 |
+                      env::kSendsVitals;
 };
 
 // The frames exchanged with one peer, over all its connections.

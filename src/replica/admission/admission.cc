@@ -191,6 +191,13 @@ bool Admission::has_other_address(ReplicaId peer) const {
   return known != admitted_.end() && is_stranger(peer, known->second.theirs);
 }
 
+bool Admission::has_moved(ReplicaId peer) const {
+  return std::ranges::any_of(admitted_, [&](const auto& one) {
+    return (peer == self_ || peer == one.first) && roster_.has_moved(one.first) &&
+           one.second.theirs.address == address_hash(roster_.configured_addresses(), one.first);
+  });
+}
+
 bool Admission::is_isolated() const {
   return std::ranges::none_of(roster_.current().members, [this](const consensus::Member& member) {
     return member.id != self_ && world_.peers.connected(member.id);
@@ -199,6 +206,7 @@ bool Admission::is_isolated() const {
 
 // One peer alone is never believed: it is as likely to have the wrong data as this replica.
 bool Admission::is_outvoted_by(CellUid uid) const {
+  if (roster_.current().members.size() > 1 && roster_.has_other_voters_than_configured()) return false;
   size_t voters = 0;
   size_t foreign = 0;
   for (const consensus::Member& member : roster_.met().configured()) {

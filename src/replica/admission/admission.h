@@ -5,7 +5,8 @@
 //   A1  Replicas of different cells do not connect, even if the cells have the same name. They compare the identities
 //       of their cells, or, while one of them does not know its own yet, the founders.
 //   A2  A replica stops if a majority of the voters in its configuration belongs to one other cell, and no member of
-//       its own cell is connected. A replica that has a voter's number but another address is not that voter.
+//       its own cell is connected. A replica that has a voter's number but another address is not that voter. The
+//       configuration does not count if the cell has other voters by now, because their machines may have been emptied.
 //   A3  A replica stops for good if a peer knows that its disk has held more of the committed log than it holds now.
 //   A4  A cell admits no peer whose release cannot read its data format. A1 to A3 do not apply to a peer whose release
 //       sends no credentials.
@@ -58,6 +59,10 @@ class Admission final : public env::PeerAdmission {
   CellUid uid_of(ReplicaId peer) const;
   // Returns whether the peer last connected with another configured address than the one that the cell has for it.
   bool has_other_address(ReplicaId peer) const;
+  // Returns whether this replica and the peer run at their configured addresses, which the cell does not list yet.
+  bool has_moved(ReplicaId peer) const;
+  // A1: the peer was refused a moment ago.
+  bool is_foreign(ReplicaId peer) const { return refused_.contains(peer); }
   // A4: the peer was refused a moment ago.
   bool is_too_old(ReplicaId peer) const { return too_old_.contains(peer); }
   // Explains to an operator why this replica is alone, if it only meets replicas of another cell. Empty otherwise.

@@ -138,6 +138,20 @@ TEST_P(WrongData, ReplicasOfAnotherCellAtOtherAddressesDoNotStopAHealthyOne) {
   EXPECT_EQ(data_at(cell_->at(master_of(*cell_)), "/present1"), "v");
 }
 
+TEST_P(WrongData, ACellOnTheEmptiedMachinesOfFormerVotersDoesNotStopThePromotedSpare) {
+  const auto with_spare = [](Options& options) { options.consensus.members.back().voter = false; };
+  const auto other = make(1, 4, "/other", 1, with_spare);
+  cell_ = make(2, 4, "/present", 1, with_spare);
+  std::vector<consensus::Member> members = cell_->at(kOne).membership().members;
+  for (consensus::Member& member : members) member.voter = member.id != kOne;
+  ASSERT_TRUE(cell_->at(master_of(*cell_)).change_members({.members = members, .addresses = {}}));
+  cell_->world.run_for(Duration::seconds(5));
+  ASSERT_TRUE(cell_->at(kFour).membership().is_voter(kFour));
+  for (const ReplicaId id : {kOne, kTwo, kThree}) restart_with(id, copy_of(*other, id));
+  cell_->world.run_for(Duration::seconds(10));
+  EXPECT_FALSE(cell_->process(kFour).fatal);
+}
+
 TEST_P(WrongData, ACellThatCommittedNothingIsKnownByItsFounders) {
   TestCell former(1, 3, [](Options& options) { options.engine = GetParam(); });
   ASSERT_TRUE(former.world.run_until([&] { return former.at(kTwo).membership().version != 0; }, Duration::seconds(5)));

@@ -135,7 +135,7 @@ std::optional<state::KeysRequest> Deadlines::look_at_history() {
   const Instant now = clock_.now();
   if (!history_.note(service_.keyspace(), now) || !running_) return std::nullopt;
   // Puts are refused when the history has half of the limit, whatever `etcd.history_bytes` says (keys::room_in).
-  const uint64_t bytes_max = options_.evaluator.state_limit();
+  const uint64_t bytes_max = std::min<uint64_t>(options_.evaluator.state_limit(), options_.history.state_bytes_max());
   const keys::Keyspace& keyspace = service_.keyspace();
   // Clients may still need old versions, so only as many go as it takes to get back to a comfortable size.
   const uint64_t others =

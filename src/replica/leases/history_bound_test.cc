@@ -9,7 +9,7 @@ namespace history_bound_test {
 
 // A write of 1,000 bytes every second: revision 2 at second 0.
 struct Writes {
-  explicit Writes(HistoryOptions options) : bound(options) {}
+  explicit Writes(const HistoryOptions& options) : bound(options) {}
   void go_on(int seconds) {
     for (; seconds > 0; --seconds) {
       now = now + Duration::seconds(1);

@@ -52,6 +52,8 @@ class SlowJournal final : public storage::Journal {
   explicit SlowJournal(std::deque<Task>* writes) : writes_(writes) {}
   void append(const consensus::Persist&, Task done) override { writes_->push_back(std::move(done)); }
   void release(Index) override {}
+  void adapt(const storage::JournalBudget& /*budget*/) override {}
+  storage::JournalUsage usage() const override { return {}; }
   void on_failure(std::move_only_function<void(Error)> handler) override { fail = std::move(handler); }
   storage::JournalFigures figures() const override { return {}; }
   storage::JournalHoldings holdings() const override { return {}; }

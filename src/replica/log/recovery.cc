@@ -118,6 +118,7 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
     if (result) {
       recovered.log.snapshot_index = file.meta.index;
       recovered.log.snapshot_ballot = file.meta.ballot;
+      recovered.snapshot_state_bytes = recovered.service->memory_bytes();
       loaded = true;
       break;
     }
@@ -182,7 +183,8 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
                                         .engine_title = consensus::title_of,
                                         .segment_bytes = segment_bytes(options),
                                         .slow_sync = options.slow_sync,
-                                        .on_sync = options.on_sync},
+                                        .on_sync = options.on_sync,
+                                        .waits_for_space = true},
                                        recovered.snapshot, {.take = replay, .bytes_kept = options.log_bytes_in_memory});
   if (!opened) return std::unexpected(opened.error());
   if (unreadable) return std::unexpected(*unreadable);

@@ -39,6 +39,8 @@ struct SnapshotKeeper::Job {
   std::unique_ptr<storage::SnapshotWriter> writer;
   std::vector<std::move_only_function<void()>> waiting;
   Instant began;
+  uint64_t state_bytes = 0;
+  uint64_t file_bytes = 0;
   Index applied;                              // after the last slice
   Instant applied_at;                         // about when that changed last
   std::optional<storage::SnapshotFile> base;  // where nodes are still to be taken over from
@@ -76,6 +78,7 @@ void SnapshotKeeper::on_replayed(uint64_t entries, uint64_t payload_bytes) {
 
 bool SnapshotKeeper::due() const {
   if (abandoned_) return false;
+  if (is_due_for_space_) return true;
   if (entries_since_ < options_.snapshot_entries && bytes_since_ < options_.snapshot_bytes) return false;
   // Replicas apply the same log: they take their turns, so that a cell is never slowed by all of them at once.
   const uint64_t turn = 8 + options_.consensus.self.value % 4;
@@ -85,7 +88,8 @@ bool SnapshotKeeper::due() const {
 // Whatever changed once is written again each time. When that has come to as much as the whole state, the next snapshot
 // begins anew: what changed and is still now is written a last time.
 bool SnapshotKeeper::continues() const {
-  return base_ && service_.knows_changes() && repeated_ < state_bytes_ && state_bytes_ > options_.snapshot_slice_bytes;
+  return base_ && !budget_.is_tight && service_.knows_changes() && repeated_ < state_bytes_ &&
+         state_bytes_ > options_.snapshot_slice_bytes;
 }
 
 // Then what we have is old: there will soon be more to write, or a peer sends its own.
@@ -111,6 +115,9 @@ size_t SnapshotKeeper::held_bytes() const {
 }
 
 void SnapshotKeeper::begin_interval() {
+  is_due_for_space_ = has_failed_ = false;
+  began_at_ = world_.clock.now();
+  appended_before_ = driver_.journal().usage().bytes_appended;
   entries_since_ = 0;
   bytes_since_ = 0;
   state_bytes_ =
@@ -128,7 +135,7 @@ bool SnapshotKeeper::is_paid() const {
 // Compacted keys cannot be freed before the snapshot has written them, and they must not fill the memory meanwhile.
 bool SnapshotKeeper::is_urgent() const {
   const uint64_t held = service_.keyspace().bytes_held_by_snapshot();
-  return held_bytes() > held_bytes_max() / 2 ||
+  return budget_.is_tight || held_bytes() > held_bytes_max() / 2 ||
          (held > 0 && service_.memory_bytes() + 8 * held > options_.evaluator.state_limit());
 }
 
@@ -179,6 +186,7 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
                .zxid = service_.last_zxid(),
                .taken_ms = world_.clock.wall_ms()};
   job->began = world_.clock.now();
+  job->state_bytes = service_.memory_bytes();
   auto writer = store_.begin(job->meta, storage::SnapshotVersion{service_.snapshot_version()});
   if (!writer) {
     log::error("replica", "cannot begin a snapshot", {{"reason", writer.error().message}});
@@ -269,6 +277,7 @@ void SnapshotKeeper::reuse(uint64_t piece, Instant began) {
 // Goes on at once when nobody else has work to do. Otherwise each byte of log pays for one written, so that what a
 // snapshot costs is spread over all writes until the next one is due.
 void SnapshotKeeper::written(uint64_t bytes, Duration worked) {
+  job_->file_bytes = job_->writer->size();
   job_->written += bytes;
   job_->slice += bytes;
   job_->worked = job_->worked + worked;
@@ -279,7 +288,8 @@ void SnapshotKeeper::written(uint64_t bytes, Duration worked) {
   if (std::exchange(job_->applied, driver_.applied()) != driver_.applied()) job_->applied_at = now;
   if (now - job_->applied_at >= kIdleAfter || is_paid() || is_urgent()) return step();
   const int share = job_->waiting.empty() ? kShareWhenBusy : kShareForPeers;
-  job_->pause = world_.executor.schedule(worked * (share - 1), [this] {
+  // The measured time may include a pause of the process or of the disk.
+  job_->pause = world_.executor.schedule(std::min(worked * (share - 1), Duration::seconds(1)), [this] {
     job_->pause = 0;
     step();
   });
@@ -309,6 +319,7 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
                {"taken_over", job->taken_over + job->reused},
                {"ms", (now - job->began).ms()}});
     newest_ = file->meta.index;
+    newest_state_bytes_ = job->state_bytes;
     base_ = *file;
     pieces_ = {*file, std::move(job->pieces.places)};
     if (job->taken_over > 0) repeated_ += job->written - job->taken_over - job->reused;
@@ -321,6 +332,8 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
 }
 
 void SnapshotKeeper::failed(const Error& error) {
+  has_failed_ = true;
+  if (error.kind == ErrorKind::no_space) newest_state_bytes_ = 0;  // The data may be less compressible than it was.
   retry_at_ = world_.clock.now() + kRetryAfterFailure;
   for (Wanted& wanted : std::exchange(wanted_, {})) wanted.done(std::unexpected(error));
 }
@@ -350,6 +363,48 @@ void SnapshotKeeper::trim() {
   });
 }
 
+void SnapshotKeeper::set_budget(const SnapshotBudget& budget) {
+  const bool was_full = std::exchange(budget_, budget).is_full;
+  const storage::JournalUsage journal = driver_.journal().usage();
+  const bool may_help = budget.is_full && world_.clock.now() - began_at_ >= Duration::seconds(2);
+  if ((was_full && !budget.is_full) || (may_help && budget.has_room)) retry_at_ = Instant{0};
+  const bool is_outdated = entries_since_ > 0 || has_failed_;
+  is_due_for_space_ =
+      is_outdated && (journal.bytes_appended - appended_before_ >= budget.log_bytes_max || journal.is_held || may_help);
+  if (is_purging_) return;
+  if (budget.is_tight && store_.list().size() > 2) {
+    is_purging_ = true;
+    store_.purge(store_.list().size() - 1, [this](const Result<size_t>& /*removed*/) { is_purging_ = false; });
+  } else if ((budget.is_full || journal.is_held) && !busy() && (!is_outdated || waits_after_failure())) {
+    keep_only_newest();
+  }
+}
+
+// This is the last resort, when no further snapshot can free space. The store first checks that the file is intact.
+void SnapshotKeeper::keep_only_newest() {
+  const auto is_first = [this](Index index) {
+    return !store_.list().empty() && store_.list().front().meta.index == index;
+  };
+  if (abandoned_ || options_.consensus.witness || newest_ == kept_alone_ || !is_first(newest_)) return;
+  is_purging_ = true;
+  kept_alone_ = newest_;
+  store_.purge(1, [this, is_first](const Result<size_t>& removed) {
+    is_purging_ = false;
+    if (removed && !abandoned_ && is_first(kept_alone_)) driver_.journal().release(kept_alone_);
+  });
+}
+
+SnapshotUsage SnapshotKeeper::usage() const {
+  SnapshotUsage usage{.bytes = job_ == nullptr ? 0 : job_->file_bytes, .newest_state_bytes = newest_state_bytes_};
+  const std::vector<storage::SnapshotFile>& files = store_.list();
+  for (size_t i = 0; i < files.size(); ++i) {
+    usage.bytes += files[i].size;
+    if (i < 2) usage.essential_bytes += files[i].size;
+  }
+  if (!files.empty()) usage.newest_bytes = files.front().size;
+  return usage;
+}
+
 void SnapshotKeeper::abandon() {
   abandoned_ = true;
   postponed_.reset();  // the engine asks again
@@ -359,7 +414,8 @@ void SnapshotKeeper::abandon() {
   for (auto& done : job->waiting) done();
 }
 
-void SnapshotKeeper::adopted(const storage::SnapshotFile& file) {
+void SnapshotKeeper::adopted(const storage::SnapshotFile& file, uint64_t state_bytes) {
+  newest_state_bytes_ = state_bytes;
   newest_ = file.meta.index;
   base_ = file;
   pieces_ = {};

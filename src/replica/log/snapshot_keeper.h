@@ -4,6 +4,7 @@
 // longer needed. Loop thread only.
 //
 // The journal is kept back to the oldest snapshot but one, so that a damaged newest snapshot costs nothing but time.
+// Only a full disk makes the replica give that up.
 #pragma once
 
 #include <algorithm>
@@ -23,6 +24,20 @@
 #include "storage/snapshots/snapshot_store.h"
 
 namespace conclave::replica {
+
+struct SnapshotUsage {
+  uint64_t bytes = 0;            // of all files, including the one that is being written
+  uint64_t essential_bytes = 0;  // of the two newest, which are deleted only if the disk is full
+  uint64_t newest_bytes = 0;
+  uint64_t newest_state_bytes = 0;  // the memory of the state in the newest file, or 0 to assume no compression
+};
+
+struct SnapshotBudget {
+  uint64_t log_bytes_max = UINT64_MAX;  // A snapshot is due when the journal has grown by this much.
+  bool is_tight = false;  // Snapshots are written whole and at full speed, and older ones are deleted early.
+  bool is_full = false;   // Any change is worth a snapshot, because that lets older files go.
+  bool has_room = true;   // The next snapshot is expected to fit.
+};
 
 class SnapshotKeeper {
  public:
@@ -56,10 +71,15 @@ class SnapshotKeeper {
   void take(std::move_only_function<void(Result<storage::SnapshotFile>)> done);
   // The state is about to be replaced: gives up a snapshot under way, and takes none until adopted().
   void abandon();
-  // The state is that of a snapshot from elsewhere (start, peer).
-  void adopted(const storage::SnapshotFile& file);
+  // The state is that of a snapshot from elsewhere (start, peer), which took `state_bytes` of memory when it was
+  // loaded.
+  void adopted(const storage::SnapshotFile& file, uint64_t state_bytes);
   // Gives back what the snapshots that are there make needless: older ones, and the journal behind them.
   void trim();
+  void set_budget(const SnapshotBudget& budget);
+  SnapshotUsage usage() const;
+  // Returns whether work is in progress, or about to begin, after which more of the journal can be released.
+  bool is_freeing_space() const { return busy() || is_purging_ || (due() && !waits_after_failure()); }
 
   Index newest() const { return newest_; }
   TimeSummary times() const { return times_.summary(world_.clock.now()); }
@@ -92,6 +112,7 @@ class SnapshotKeeper {
   }
   bool continues() const;
   void begin_interval();
+  void keep_only_newest();
   void give_back();
   void step();
   void take_over();
@@ -107,6 +128,14 @@ class SnapshotKeeper {
   storage::SnapshotStore& store_;
   Driver& driver_;
 
+  SnapshotBudget budget_;
+  bool is_due_for_space_ = false;
+  bool is_purging_ = false;
+  bool has_failed_ = false;       // the last attempt
+  Index kept_alone_;              // Everything before this snapshot was deleted to free space.
+  Instant began_at_{0};           // of the last snapshot
+  uint64_t appended_before_ = 0;  // to the journal, at that time
+  uint64_t newest_state_bytes_ = 0;
   uint64_t entries_since_ = 0;
   uint64_t bytes_since_ = 0;
   uint64_t state_bytes_ = 0;  // about what it was when the newest one was begun

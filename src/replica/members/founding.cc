@@ -29,13 +29,14 @@ bool same_but_for_disks(const std::vector<Member>& a, const std::vector<Member>&
 }  // namespace
 
 Founding::Founding(ReplicaId self, DiskId disk, std::vector<Member> configured, std::vector<Member> founders,
-                   bool log_is_empty, FrontEnds front_ends, env::Entropy& entropy, bool restored)
+                   bool log_is_empty, FrontEnds front_ends, env::Entropy& entropy, bool restored, bool awaits_observers)
     : self_(self),
       disk_(disk),
       configured_(std::move(configured)),
       founders_(std::move(founders)),
       log_is_empty_(log_is_empty),
       restored_(restored),
+      awaits_observers_(awaits_observers),
       front_ends_(std::move(front_ends)),
       entropy_(&entropy) {
   if (!founded() && all_agree()) founders_ = would_found();
@@ -78,7 +79,7 @@ bool Founding::all_agree() const {
   const std::vector<Member> ours = would_found();
   if (find(ours, self_) == nullptr) return false;
   return std::ranges::all_of(ours, [&](const Member& member) {
-    if (!member.voter) return true;
+    if (!member.voter) return !awaits_observers_ || disk_of(member.id) != DiskId();
     if (member.disk == DiskId()) return false;
     return member.id == self_ || peers_.at(member.id).would_found == ours;
   });
@@ -131,19 +132,26 @@ Founding::Heard Founding::on_introduction(ReplicaId from, const Introduction& sa
   return news ? Heard::news : courtesy;
 }
 
-std::string Founding::waits_for() const {
-  if (lists_another_disk_) return kLostDisk;
+bool Founding::stop_awaiting_observers() {
+  if (!std::exchange(awaits_observers_, false) || founded() || !all_agree()) return false;
+  founders_ = would_found();
+  return true;
+}
+
+Waiting Founding::waits_for() const {
+  if (lists_another_disk_) return {Wait::lost_disk, kLostDisk};
   if (founded_without_us_ != ReplicaId() || find(configured_, self_) == nullptr) {
-    return "this replica is not a member of the cell yet: add it (conclave member add)";
+    return {Wait::membership, "this replica is not a member of the cell yet: add it (conclave member add)"};
   }
   if (!log_is_empty_) {
-    return std::string(
-               "this replica has data of an existing cell but cannot vote, and is waiting for a voting member to "
-               "connect; ") +
-           (restored_ ? "if the data was just restored, remove replica.journal_directory (dataLogDir); " : "") +
-           "if the disks of all voters are lost, see conclave recover";
+    return {
+        Wait::voter,
+        std::string("this replica has data of an existing cell but cannot vote, and is waiting for a voting member to "
+                    "connect; ") +
+            (restored_ ? "if the data was just restored, remove replica.journal_directory (dataLogDir); " : "") +
+            "if the disks of all voters are lost, see conclave recover"};
   }
-  if (restored_) return kRestoredWithoutData;
+  if (restored_) return {Wait::voter, kRestoredWithoutData};
   std::string silent, different, with_log;
   for (const Member& member : configured_) {
     if (member.id == self_ || !member.voter) continue;
@@ -157,14 +165,21 @@ std::string Founding::waits_for() const {
     }
   }
   if (!with_log.empty()) {
-    return "not bootstrapping a new cell, because replicas " + with_log +
-           " already belong to one: start the replicas that have its data, or, if their disks are lost, see conclave "
-           "recover";
+    return {
+        Wait::voter,
+        "not bootstrapping a new cell, because replicas " + with_log +
+            " already belong to one: start the replicas that have its data, or, if their disks are lost, see conclave "
+            "recover"};
   }
   if (!different.empty())
-    return "replicas " + different + " are configured with a different member list than this replica";
-  return "a new cell is bootstrapped when all its voters have connected; not connected yet: " +
-         (silent.empty() ? "none" : silent);
+    return {Wait::bootstrap,
+            "replicas " + different + " are configured with a different member list than this replica"};
+  if (silent.empty() && awaits_observers_) {
+    return {Wait::bootstrap,
+            "a new cell is bootstrapped in a few seconds, unless an observer has the data of an existing one"};
+  }
+  return {Wait::bootstrap, "a new cell is bootstrapped when all its voters have connected; not connected yet: " +
+                               (silent.empty() ? "none" : silent)};
 }
 
 }  // namespace conclave::replica

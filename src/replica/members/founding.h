@@ -26,9 +26,13 @@
 #include "base/codec/front_ends.h"
 #include "consensus/api/membership.h"
 #include "env/entropy.h"
+#include "wire/admin/conditions.h"
 #include "wire/peer/introduction.h"
 
 namespace conclave::replica {
+
+using wire::admin::Wait;
+using wire::admin::Waiting;
 
 inline constexpr const char* kLostDisk =
     "this replica has lost its disk and has no vote: remove it from the members, and add it again (conclave member "
@@ -47,7 +51,7 @@ class Founding {
   // a cell. A cell whose only voter this is is founded at once.
   Founding(ReplicaId self, consensus::DiskId disk, std::vector<consensus::Member> configured,
            std::vector<consensus::Member> founders, bool log_is_empty, FrontEnds front_ends, env::Entropy& entropy,
-           bool restored = false);
+           bool restored = false, bool awaits_observers = false);
 
   consensus::DiskId disk() const { return disk_; }
   bool founded() const { return !founders_.empty(); }
@@ -77,8 +81,11 @@ class Founding {
   };
   Heard on_introduction(ReplicaId from, const wire::peer::Introduction& introduction, bool cell_known);
 
-  // For people: why this replica knows no cell yet.
-  std::string waits_for() const;
+  // Ends the wait of Options::bootstrap_wait. Returns true if that has founded the cell.
+  bool stop_awaiting_observers();
+
+  // Returns why this replica knows no cell yet.
+  Waiting waits_for() const;
 
  private:
   struct Peer {
@@ -101,6 +108,7 @@ class Founding {
   std::vector<consensus::Member> founders_;
   bool log_is_empty_;
   const bool restored_;
+  bool awaits_observers_;
   const FrontEnds front_ends_;
   env::Entropy* entropy_;
   std::map<ReplicaId, Peer> peers_;  // connected

@@ -175,7 +175,7 @@ TEST(Founding, ACellBeginsWhenAllItsVotersHaveMet) {
   while (town.deliver(kA, kB) || town.deliver(kB, kA)) {
   }
   EXPECT_EQ(town.founded(), 0u) << "two of three may be the rest of a cell whose third member knows it";
-  EXPECT_THAT(town.at(kA).waits_for(), HasSubstr("not connected yet: 3"));
+  EXPECT_THAT(town.at(kA).waits_for().text, HasSubstr("not connected yet: 3"));
   town.settle();
   EXPECT_EQ(town.founded(), 3u);
   const std::vector<Member> all = {{kA, true, DiskId(1)}, {kB, true, DiskId(2)}, {kC, true, DiskId(3)}};
@@ -191,7 +191,7 @@ TEST(Founding, AReplicaAloneFoundsAtOnce) {
   EXPECT_FALSE(Founding(kA, DiskId(5), {}, {}, true, {}, draws).founded());
   Founding member(kA, DiskId(5), {{kA}}, {}, false, {}, draws);
   EXPECT_FALSE(member.founded()) << "it has a log: that of its cell, which has grown around it (N2)";
-  EXPECT_THAT(member.waits_for(), HasSubstr("has data of an existing cell"));
+  EXPECT_THAT(member.waits_for().text, HasSubstr("has data of an existing cell"));
 }
 
 TEST(Founding, WhoLostItsDiskIsToldSo) {  // B38
@@ -202,7 +202,7 @@ TEST(Founding, WhoLostItsDiskIsToldSo) {  // B38
   EXPECT_FALSE(town.at(kC).founded());
   town.settle();
   EXPECT_FALSE(town.at(kC).founded());
-  EXPECT_THAT(town.at(kC).waits_for(), HasSubstr("lost its disk"));
+  EXPECT_THAT(town.at(kC).waits_for().text, HasSubstr("lost its disk"));
 }
 
 TEST(Founding, OneOfTwoThatLostTheirDisksDoesNotFoundWithTheOther) {  // B38
@@ -233,15 +233,15 @@ TEST(Founding, DisksLostOneAfterTheOtherMakeNoSecondCell) {  // N2
   }
   ASSERT_TRUE(town.holds_log(kA));
   EXPECT_EQ(town.founded(), 0u) << "the first one has the tree";
-  EXPECT_THAT(town.at(kA).waits_for(), HasSubstr("lost its disk"));
-  EXPECT_THAT(town.at(kC).waits_for(), HasSubstr("replicas 1, 2 already belong to one"));
+  EXPECT_THAT(town.at(kA).waits_for().text, HasSubstr("lost its disk"));
+  EXPECT_THAT(town.at(kC).waits_for().text, HasSubstr("replicas 1, 2 already belong to one"));
   for (const ReplicaId id : {kA, kB, kC}) {
     town.stop(id);
     town.start(id);
     town.settle();
   }
   EXPECT_EQ(town.founded(), 0u) << "nor after restarts";
-  EXPECT_THAT(town.at(kA).waits_for(), HasSubstr("has data of an existing cell"));
+  EXPECT_THAT(town.at(kA).waits_for().text, HasSubstr("has data of an existing cell"));
 }
 
 TEST(Founding, AnObserverKnowsOfTheCellWhoseVotersLostTheirDisks) {
@@ -256,6 +256,15 @@ TEST(Founding, AnObserverKnowsOfTheCellWhoseVotersLostTheirDisks) {
   town.start(kB);
   town.settle();
   EXPECT_EQ(town.founded(), 1u);
+}
+
+TEST(Founding, VotersWaitAWhileForAnObserverThatMayHaveTheData) {
+  Draws draws(1);
+  Founding voter(kA, DiskId(1), {{kA}, {kB, false}}, {}, true, {}, draws, /*restored=*/false,
+                 /*awaits_observers=*/true);
+  EXPECT_FALSE(voter.founded());
+  EXPECT_TRUE(voter.stop_awaiting_observers());
+  EXPECT_TRUE(voter.founded());
 }
 
 TEST(Founding, WhoKnowsAFoundingTakesNoOther) {
@@ -287,7 +296,7 @@ TEST(Founding, OthersThatAreConfiguredDifferentlyAreNamed) {
   const uint64_t call = founding.introduction_to(kB, false).call;
   founding.on_introduction(kB, {.call = 9, .heard = call, .disk = DiskId(2), .founders = {{kA}, {kB}, {kC}, {kD}}},
                            false);
-  EXPECT_THAT(founding.waits_for(), HasSubstr("replicas 2 are configured with a different member list"));
+  EXPECT_THAT(founding.waits_for().text, HasSubstr("replicas 2 are configured with a different member list"));
 }
 
 TEST(Founding, ANewcomerIsToldToBeAdded) {
@@ -298,7 +307,7 @@ TEST(Founding, ANewcomerIsToldToBeAdded) {
   EXPECT_EQ(founding.on_introduction(kB, {.call = 9, .heard = call, .disk = DiskId(2), .founded = true}, false),
             Founding::Heard::answer);
   EXPECT_FALSE(founding.founded());
-  EXPECT_THAT(founding.waits_for(), HasSubstr("member add"));
+  EXPECT_THAT(founding.waits_for().text, HasSubstr("member add"));
   EXPECT_EQ(founding.disk_of(kB), DiskId(2));
 }
 
@@ -386,7 +395,7 @@ TEST(Founding, ARestoredCellIsNotFoundedOnEmptyDisks) {
   Draws draws(1);
   const Founding alone(kA, DiskId(1), {{kA}}, {}, true, {}, draws, /*restored=*/true);
   EXPECT_FALSE(alone.founded());
-  EXPECT_EQ(alone.waits_for(), kRestoredWithoutData);
+  EXPECT_EQ(alone.waits_for().text, kRestoredWithoutData);
   Founding of_three(kA, DiskId(1), kThree, {}, true, {}, draws, /*restored=*/true);
   EXPECT_TRUE(of_three.introduction_to(kB, false).founders.empty());
   EXPECT_TRUE(Founding(kA, DiskId(1), kThree, kThree, false, {}, draws, /*restored=*/true).founded());

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/plant.h"
 #include "base/server_number.h"
+#include "env/address.h"
 #include "replica/peer_words.h"
 
 namespace conclave::replica {
@@ -21,7 +22,9 @@ env::Address peer_address(const state::HostPort& at) {
 
 std::string names_of(const std::vector<consensus::Member>& members) {
   std::string names;
-  for (const consensus::Member& member : members) names += (names.empty() ? "" : ",") + name_of(member.id);
+  for (const consensus::Member& member : members) {
+    names += (names.empty() ? "" : ",") + name_of(member.id) + (member.voter ? "" : ":observer");
+  }
   return names;
 }
 
@@ -62,10 +65,45 @@ bool Roster::has_witnesses() const {
   return std::ranges::any_of(founding_.configured(), &consensus::Member::witness);
 }
 
+bool Roster::has_other_voters_than_configured() const {
+  return cell_known() && current().voters() != consensus::Membership{.members = founding_.configured()}.voters();
+}
+
+bool Roster::has_moved(ReplicaId id) const {
+  const auto differs = [this](ReplicaId member) {
+    const auto configured = options_.addresses.find(member), listed = members_.all().addresses.find(member);
+    if (configured == options_.addresses.end() || listed == members_.all().addresses.end()) return false;
+    const auto &ours = configured->second.peers, &theirs = listed->second.peers;
+    return !ours.empty() && !theirs.empty() && ours.front() != theirs.front() &&
+           !env::is_every_address(ours.front().host);
+  };
+  return differs(self_) && differs(id);
+}
+
+// After all machines have been given new addresses, the cell cannot be told so before it has a quorum. The side that
+// accepts a connection alternates more slowly, because with TLS both sides must use the same address at the same time.
+void Roster::try_other_addresses(Instant now) {
+  if (now < next_address_) return;
+  next_address_ = now + Duration::seconds(3);
+  if (address_rounds_ == 0 && has_moved(self_)) {
+    log::warning("replica", "the cell lists another peer address for this replica than its configuration does",
+                 {{"help", "if the address has changed, update the member list (docs/operate/membership.md)"}});
+  }
+  const bool is_slow_round = address_rounds_++ % 3 == 0;
+  for (const consensus::Member& member : current().members) {
+    const ReplicaId id = member.id;
+    if (id == self_ || !has_moved(id) || world_.peers.connected(id) || (id > self_ && !is_slow_round)) continue;
+    if (at_configured_address_.erase(id) == 0) at_configured_address_.insert(id);
+    renew_peers();
+  }
+}
+
 void Roster::start() {
+  voters_met_at_ = world_.clock.now();
+  next_address_ = world_.clock.now() + Duration::seconds(1);
   renew_peers();
   if (!cell_known())
-    log::info("replica", "this replica has not joined or bootstrapped a cell yet", {{"waits_for", waits_for()}});
+    log::info("replica", "this replica has not joined or bootstrapped a cell yet", {{"waits_for", waits_for().text}});
 }
 
 void Roster::on_serving() {
@@ -97,7 +135,7 @@ bool Roster::apply(const consensus::Entry& entry) {
   for (const ReplicaId id : before.outgoing) leavers_[id] = until;
   renew_peers();
   note_listed();
-  if (left_out() && before.concerns(self_)) log::warning("replica", waits_for());
+  if (left_out() && before.concerns(self_)) log::warning("replica", waits_for().text);
   return true;
 }
 
@@ -113,6 +151,12 @@ void Roster::on_tick() {
     save_identity([] {});
   }
   const Instant time = world_.clock.now();
+  const auto is_absent = [this](const consensus::Member& one) {
+    return one.voter && founding_.disk_of(one.id) == consensus::DiskId();
+  };
+  if (!cell_known() && std::ranges::any_of(founding_.configured(), is_absent)) voters_met_at_ = time;
+  if (time - voters_met_at_ >= options_.bootstrap_wait && founding_.stop_awaiting_observers()) finish_founding();
+  try_other_addresses(time);
   if (std::ranges::any_of(leavers_, [&](const auto& leaver) { return leaver.second <= time; })) renew_peers();
 }
 
@@ -141,16 +185,20 @@ void Roster::on_introduction(ReplicaId from, const wire::peer::Introduction& int
     case Founding::Heard::news:
       return introduce_to_all();
     case Founding::Heard::founded:
-      // It votes only when its disk will remember that it may.
-      identity_.founders = founding_.founders();
-      return save_identity([this] {
-        members_.founded(founding_.founders());
-        renew_peers();
-        log::info("replica", "bootstrapped a new cell", {{"membership", to_string(current())}});
-        on_founded_(founding_.founders());
-        introduce_to_all();
-      });
+      return finish_founding();
   }
+}
+
+void Roster::finish_founding() {
+  // It votes only when its disk will remember that it may.
+  identity_.founders = founding_.founders();
+  save_identity([this] {
+    members_.founded(founding_.founders());
+    renew_peers();
+    log::info("replica", "bootstrapped a new cell", {{"membership", to_string(current())}});
+    on_founded_(founding_.founders());
+    introduce_to_all();
+  });
 }
 
 // Do the members list this very disk?
@@ -239,8 +287,9 @@ void Roster::renew_peers() {
   for (const ReplicaId id : current().outgoing) add(id, members_.all().addresses);
   // Container images list their own server as 0.0.0.0, and a membership change stores the master's list.
   for (const auto& [id, address] : table.replicas) {
-    if ((address.host == "0.0.0.0" || address.host == "::") && options_.addresses.contains(id))
-      add(id, options_.addresses);
+    const bool is_wildcard =
+        address.port != 0 && env::is_every_address(address.host) && options_.addresses.contains(id);
+    if (is_wildcard || (at_configured_address_.contains(id) && has_moved(id))) add(id, options_.addresses);
   }
   if (!known || probing_) {
     for (const auto& [id, address] : options_.addresses) add(id, options_.addresses);
@@ -250,20 +299,23 @@ void Roster::renew_peers() {
   world_.peers.set_peers(std::move(table));
 }
 
-std::string Roster::waits_for() const {
+Waiting Roster::waits_for() const {
   if (left_out()) {
-    return "this replica is not a member of the cell (members version " + std::to_string(current().version) +
-           "): add it (conclave member add), or, if it was removed, stop it";
+    return {Wait::membership, "this replica is not a member of the cell (members version " +
+                                  std::to_string(current().version) +
+                                  "): add it (conclave member add), or, if it was removed, stop it"};
   }
   const consensus::Member* self = current().find(self_);
-  if (self != nullptr && self->disk != consensus::DiskId() && self->disk != founding_.disk()) return kLostDisk;
+  if (self != nullptr && self->disk != consensus::DiskId() && self->disk != founding_.disk())
+    return {Wait::lost_disk, kLostDisk};
   if (self != nullptr && self->witness != options_.consensus.witness) {
-    return std::string(self->witness
-                           ? "this server is configured as a full replica, but the cell lists it as a witness"
-                           : "this server is configured as a witness, but the cell lists it as a full replica") +
-           ", so it cannot vote: remove it from the members, and add it again with the correct role";
+    return {
+        Wait::wrong_role,
+        std::string(self->witness ? "this server is configured as a full replica, but the cell lists it as a witness"
+                                  : "this server is configured as a witness, but the cell lists it as a full replica") +
+            ", so it cannot vote: remove it from the members, and add it again with the correct role"};
   }
-  return cell_known() ? std::string() : founding_.waits_for();
+  return cell_known() ? Waiting() : founding_.waits_for();
 }
 
 }  // namespace conclave::replica

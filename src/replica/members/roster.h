@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -64,8 +65,12 @@ class Roster final : public env::PeerReceiver {
   bool has_witnesses() const;
   // It was a member until a moment ago, and is still connected.
   bool has_left(ReplicaId id) const { return leavers_.contains(id); }
-  // For people: why this replica is no member of a cell; empty: it is one.
-  std::string waits_for() const;
+  // Returns why this replica is not a member of a cell, if it is not.
+  Waiting waits_for() const;
+  // Returns whether the cell has other voters than the configuration lists, as after a repair.
+  bool has_other_voters_than_configured() const;
+  // Returns whether the configuration has another peer address than the cell, for both this replica and that member.
+  bool has_moved(ReplicaId id) const;
 
   // Tells the network whom to connect with, before that is started, and the log what this replica waits for.
   void start();
@@ -87,6 +92,8 @@ class Roster final : public env::PeerReceiver {
   void on_peer_down(ReplicaId peer) override { founding_.on_down(peer); }
 
   void on_introduction(ReplicaId from, const wire::peer::Introduction& introduction);
+  void finish_founding();
+  void try_other_addresses(Instant now);
   bool known_by_name() const;
   void introduce(ReplicaId to);
   void introduce_to_all();
@@ -103,6 +110,10 @@ class Roster final : public env::PeerReceiver {
   storage::Identity identity_;  // as the disk has it, or will when what is under way is done
   Founding founding_;
   Members members_;
+  Instant voters_met_at_{0};                   // Options::bootstrap_wait counts from this time.
+  std::set<ReplicaId> at_configured_address_;  // These peers are dialled there, instead of at their listed address.
+  Instant next_address_{0};
+  uint64_t address_rounds_ = 0;
   bool probing_ = false;
   bool compared_ = false;                 // with the configuration
   std::map<ReplicaId, Instant> leavers_;  // no members any more, and to be parted from then

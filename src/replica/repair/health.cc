@@ -35,10 +35,16 @@ bool Health::is_misplaced(const consensus::Member& member) const {
   return has_other_disk(member) && admission_.has_other_address(member.id);
 }
 
+wire::admin::Ailment Health::failure_of(ReplicaId member) const {
+  const Vitals* const vitals = vitals_.of(member);
+  return vitals != nullptr && vitals->has_failed ? vitals->ailment : wire::admin::Ailment::none;
+}
+
 Condition Health::condition_of(const consensus::Member& member, const Peer& peer,
                                const consensus::EngineStatus& engine) const {
   if (member.id == options_.consensus.self) return Condition::healthy;
   if (has_other_disk(member)) return is_misplaced(member) ? Condition::silent : Condition::lost_disk;
+  if (failure_of(member.id) != wire::admin::Ailment::none) return Condition::silent;
   const Duration patience = longest_silence(options_.consensus.election_timeout_max);
   const auto follower = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);
   if (follower == engine.peers.end() || follower->since_heard < Duration{0} || follower->since_heard > patience) {

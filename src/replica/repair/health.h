@@ -13,13 +13,15 @@
 #include "replica/members/roster.h"
 #include "replica/options.h"
 #include "replica/repair/plan.h"
+#include "replica/vitals/peer_vitals.h"
 
 namespace conclave::replica {
 
 class Health {
  public:
-  Health(const env::World& world, const Options& options, const Roster& roster, const Admission& admission)
-      : world_(world), options_(options), roster_(roster), admission_(admission) {}
+  Health(const env::World& world, const Options& options, const Roster& roster, const Admission& admission,
+         const PeerVitals& vitals)
+      : world_(world), options_(options), roster_(roster), admission_(admission), vitals_(vitals) {}
 
   void forget();
   void on_healthy(ReplicaId peer, const std::string& zone);
@@ -27,6 +29,8 @@ class Health {
   std::vector<MemberHealth> look(const consensus::EngineStatus& engine, const state::CellRecord& record);
   // Returns whether the process with this member's ID has another disk and another address than the member.
   bool is_misplaced(const consensus::Member& member) const;
+  // Returns why the member has failed although it answers, or Ailment::none.
+  wire::admin::Ailment failure_of(ReplicaId member) const;
 
  private:
   struct Peer {
@@ -45,6 +49,7 @@ class Health {
   const Options& options_;
   const Roster& roster_;
   const Admission& admission_;
+  const PeerVitals& vitals_;
   std::map<ReplicaId, Peer> peers_;
   // A member keeps up if it has `goal_`, which was committed one to two seconds ago.
   Index goal_, next_goal_;

@@ -21,7 +21,7 @@ namespace conclave::replica {
 enum class Condition : uint8_t {
   unknown,    // for example, it is catching up
   healthy,    // it answers, keeps up with the log and is fit to vote
-  silent,     // it does not answer
+  silent,     // it does not answer, or reports that it has failed
   lost_disk,  // it runs with another disk than the membership lists
 };
 

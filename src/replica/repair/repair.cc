@@ -21,7 +21,8 @@ using Kind = RepairAction::Kind;
 constexpr Duration kWritePatience = Duration::seconds(1);
 constexpr Duration kRetryPause = Duration::seconds(60);
 
-std::string reason_for(const RepairAction& action, const state::CellRecord& record, bool is_misplaced) {
+std::string reason_for(const RepairAction& action, const state::CellRecord& record, bool is_misplaced,
+                       wire::admin::Ailment failure) {
   const std::string member = name_of(action.member);
   if (action.kind == Kind::promote) {
     return fmt::format("The master promotes learner {}, because it has been caught up for {}.", member,
@@ -37,6 +38,9 @@ std::string reason_for(const RepairAction& action, const state::CellRecord& reco
   return fmt::format("The master replaces replica {} with spare {}{}, because replica {} has {} for {}.", member,
                      name_of(action.spare), place, member,
                      is_misplaced ? "had a new disk and another peer address than the listed one"
+                     : failure == wire::admin::Ailment::disk_stalled  ? "had a stalled disk"
+                     : failure == wire::admin::Ailment::disk_full     ? "had a full disk"
+                     : failure != wire::admin::Ailment::none          ? "made no progress"
                      : record.mark_of(action.member) == Mark::learner ? "not been fit to vote"
                                                                       : "not answered",
                      duration_text(record.policy.replace_after));
@@ -117,7 +121,8 @@ void Repair::begin(const RepairAction& action) {
   PendingRepair pending{.action = action, .disk = member.disk.value, .voter = member.voter, .witness = member.witness};
   const MemberAddresses& addresses = roster_.members().all().addresses;
   if (addresses.contains(member.id)) pending.address = addresses.at(member.id);
-  write({.begins = std::move(pending), .event = reason_for(action, record_, health_.is_misplaced(member))});
+  write({.begins = std::move(pending),
+         .event = reason_for(action, record_, health_.is_misplaced(member), health_.failure_of(member.id))});
 }
 
 void Repair::carry_on(const PendingRepair& pending, const std::vector<MemberHealth>& members) {

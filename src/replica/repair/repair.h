@@ -24,7 +24,8 @@ namespace conclave::replica {
 class Repair {
  public:
   Repair(const env::World& world, const Options& options, const state::Service& service, const Roster& roster,
-         const Admission& admission, const Driver& driver, Reconfiguration& reconfiguration, Requests& requests)
+         const Admission& admission, const PeerVitals& vitals, const Driver& driver, Reconfiguration& reconfiguration,
+         Requests& requests)
       : world_(world),
         options_(options),
         service_(service),
@@ -32,7 +33,7 @@ class Repair {
         driver_(driver),
         reconfiguration_(reconfiguration),
         requests_(requests),
-        health_(world, options, roster, admission) {}
+        health_(world, options, roster, admission, vitals) {}
 
   void on_healthy(ReplicaId peer, const std::string& zone) { health_.on_healthy(peer, zone); }
   // Call it four times a second while the state is whole. `master`: 0 if none is known.

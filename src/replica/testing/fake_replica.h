@@ -89,6 +89,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
     out.outside = !waits_for.empty();
     out.bootstrapping = bootstrapping;
     out.waits_for = waits_for;
+    if (out.outside) out.wait = wire::admin::Wait::other;
     return out;
   }
 

@@ -43,7 +43,7 @@ void WitnessPeers::on_tick() {
   const Instant now = world_.clock.now();
   if (on_disk == reported_ && now < report_again_at_) return;
   // Only a replica that can be elected makes up for what a witness forgets.
-  if (!roster_.current().is_voter(self_) || !roster_.waits_for().empty()) return;
+  if (!roster_.current().is_voter(self_) || roster_.waits_for()) return;
   reported_ = on_disk;
   report_again_at_ = now + kReportAgain;
   for (const ReplicaId witness : witnesses) send(witness, encode(wire::peer::CommittedOnDisk{on_disk}));

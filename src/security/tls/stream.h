@@ -60,6 +60,7 @@ class TlsStream final : public env::Stream, private env::StreamHandler {
     if (under_ != nullptr) under_->set_priority(priority);
   }
   bool encrypted() const override { return state_ == State::open; }
+  bool has_tls_error() const override { return reason_.has_value(); }
   void end_data() override;
   void close_after_writes() override;
   const env::Address& peer() const override { return peer_; }

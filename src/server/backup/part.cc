@@ -96,6 +96,11 @@ void BackupPart::on_done(const Result<std::string>& output) {
     if (key == "archive_problem") note(value, &archive_problem_);
     if (key == "backup_problem") on_backup_failed(value);
     if (key == "gap") log::warning("backup", "the archive has a gap, which cannot be restored", {{"entries", value}});
+    if (key == "lock_problem") {
+      log::warning("backup",
+                   "file locks in backup.directory do not reach other machines: mount it without nolock or local_lock",
+                   {{"other_replica", value}});
+    }
     if (key == "deleted") log::info("backup", "deleted an expired backup or archive", {{"path", value}});
     if (key == "gap_ms") gap_ms_ = parse_number<int64_t>(value).value_or(0);
     if (key == "saved") {
@@ -131,6 +136,16 @@ void BackupPart::note(std::string_view why, std::string* problem) {
   if (std::exchange(logged_, *problem) != *problem) {
     log::error("backup", "a scheduled backup failed", {{"directory", settings_.directory}, {"reason", why}});
   }
+}
+
+void BackupPart::describe(wire::admin::ReplicaStatus* status) const {
+  if (settings_.directory.empty()) return;
+  status->backups = wire::admin::Backups{.taken_at = backup_ms_ / 1000,
+                                         .archived_at = archived_ms_ / 1000,
+                                         .gap_at = gap_ms_ / 1000,
+                                         .interval_s = settings_.interval.ms() / 1000,
+                                         .problem = problem()};
+  if (backup_ms_ != 0) status->backups->age_s = std::max<int64_t>(world_.env().clock.wall_ms() - backup_ms_, 0) / 1000;
 }
 
 std::vector<PartFigures> BackupPart::figures() const {

@@ -25,6 +25,7 @@ class BackupPart final : public Part {
   Result<> start() override { return {}; }
   void begin() override;
   void stop() override;
+  void describe(wire::admin::ReplicaStatus* status) const override;
   std::vector<PartFigures> figures() const override;
 
   // Why the last attempt to archive or to back up failed, in one line; empty if it did not.

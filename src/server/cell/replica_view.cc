@@ -57,7 +57,7 @@ ReplicaView view_of(const Figures& figures, std::string_view role) {
                    .reads = figures.reads.count,
                    .lease_valid = status.lease_valid,
                    .followers = {},
-                   .memory_warning = figures.memory_warning(),
+                   .memory_warning = tree_limit_warning(figures.status.memory),
                    .lock_connections = figures.of_part("lock_connections"),
                    .etcd_connections = figures.of_part("etcd_connections")};
   if (status.standing != replica::Standing::master) return view;

@@ -41,6 +41,11 @@ Result<> EtcdPart::start() {
   return {};
 }
 
+void EtcdPart::describe(wire::admin::ReplicaStatus* status) const {
+  status->services.has_etcd = settings_.port != 0;
+  status->services.refuses_connections |= server_->figures().connections >= settings_.options.limits.connections_max;
+}
+
 std::vector<PartFigures> EtcdPart::figures() const {
   if (server_ == nullptr) return {};
   const keys::Keyspace& keyspace = replica_.replica().state().keyspace();

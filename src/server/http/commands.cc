@@ -14,7 +14,6 @@
 namespace conclave::server {
 namespace {
 
-namespace wire = conclave::wire::zookeeper;
 namespace zookeeper = frontend::zookeeper;
 using OrderedJson = nlohmann::ordered_json;
 using zookeeper::ServerMode;
@@ -125,25 +124,25 @@ void server_stats(const Asked& asked, OrderedJson& out) {
   out["node_count"] = asked.figures.nodes;
 }
 
-std::vector<wire::ServerLine> servers_of(const Figures& figures) {
-  return wire::parse_server_lines(figures.members).value_or(std::vector<wire::ServerLine>());
+std::vector<wire::zookeeper::ServerLine> servers_of(const Figures& figures) {
+  return wire::zookeeper::parse_server_lines(figures.members).value_or(std::vector<wire::zookeeper::ServerLine>());
 }
 
 void voting_view(const Asked& asked, OrderedJson& out) {
   OrderedJson& config = out["current_config"] = OrderedJson::object();
   if (!in_ensemble(asked.figures.mode)) return;
-  for (const wire::ServerLine& server : servers_of(asked.figures)) {
+  for (const wire::zookeeper::ServerLine& server : servers_of(asked.figures)) {
     if (server.observer) continue;
     OrderedJson peers = OrderedJson::array(), elections = OrderedJson::array();
-    for (const wire::HostPort& peer : server.peers) {
-      peers.push_back(wire::format_host_port(peer));
+    for (const wire::zookeeper::HostPort& peer : server.peers) {
+      peers.push_back(wire::zookeeper::format_host_port(peer));
       elections.push_back(
-          wire::format_host_port({peer.host, server.election_port != 0 ? server.election_port : peer.port}));
+          wire::zookeeper::format_host_port({peer.host, server.election_port != 0 ? server.election_port : peer.port}));
     }
     config[std::to_string(server.id)] = {
         {"server_addresses", peers},
         {"election_addresses", elections},
-        {"client_address", server.client ? wire::format_host_port(*server.client) : ""},
+        {"client_address", server.client ? wire::zookeeper::format_host_port(*server.client) : ""},
         {"learner_type", "participant"}};
   }
 }

@@ -1,7 +1,5 @@
 #include "server/http/figures.h"
 
-#include "base/printing/tree_limit.h"
-
 namespace conclave::server {
 
 uint64_t Figures::of_part(std::string_view name) const {
@@ -13,18 +11,15 @@ uint64_t Figures::of_part(std::string_view name) const {
   return 0;
 }
 
-std::string Figures::memory_warning() const {
-  return tree_limit_warning(TreeUse::from([this](std::string_view name) { return of_part(name); }));
-}
-
 Figures take_figures(const replica::ReplicaPort& replica, const frontend::zookeeper::Server& clients,
                      const frontend::zookeeper::Settings& settings, Instant now) {
   const state::Service& state = replica.state();
   Figures figures;
   figures.replica = replica.status();
   figures.serving = replica.serving();
-  figures.mode = frontend::zookeeper::server_mode(
-      figures.replica, settings.read_only_mode_enabled && !figures.serving && !replica.healing());
+  figures.mode =
+      frontend::zookeeper::server_mode(figures.replica, settings.read_only_mode_enabled && !figures.serving &&
+                                                            !replica.healing() && !figures.replica.is_withdrawn);
   figures.clients = clients.statistics();
   figures.reads = clients.request_times().reads.summary(now);
   figures.updates = clients.request_times().updates.summary(now);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,7 @@ namespace conclave::server {
 
 struct Figures {
   replica::Status replica;
+  wire::admin::ReplicaStatus status;
   bool serving = false;
   frontend::zookeeper::ServerMode mode = frontend::zookeeper::ServerMode::standalone;
   Duration uptime{0};
@@ -41,9 +43,10 @@ struct Figures {
 
   // Returns the figure of a part by its name, or 0.
   uint64_t of_part(std::string_view name) const;
-  // Empty if the tree has room.
-  std::string memory_warning() const;
 };
+
+// Sets `parts` and `status`, which need all parts of the server.
+using CompleteFigures = std::function<void(Figures*)>;
 
 // Loop thread only; `now` is that of the clock that the replica has.
 Figures take_figures(const replica::ReplicaPort& replica, const frontend::zookeeper::Server& clients,

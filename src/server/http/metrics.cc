@@ -8,6 +8,8 @@
 
 #include "base/server_number.h"
 #include "base/version/version.h"
+#include "health/problems.h"
+#include "health/tolerance.h"
 
 namespace conclave::server {
 namespace {
@@ -155,7 +157,30 @@ void add_digests(const replica::DigestStatus& digests, List& list) {
   list.counter("conclave_scrubs", digests.scrubs, "Completed checksum verifications of the whole state");
 }
 
-void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
+// A replica that is cut off would blame all others, so only the master reports the problems of its peers.
+void add_health(const wire::admin::ReplicaStatus& status, List& list) {
+  const health::CellReport cell{{{.status = status}}};
+  constexpr std::string_view kHelp =
+      "1 for each current problem, with the labels `replica` and `cause`, and `peer` for a link";
+  list.gauge("conclave_problem", 0, kHelp, fmt::format(R"(replica="{}",cause="none")", status.id.value_or(0)));
+  for (const health::Problem& problem : problems_of(cell)) {
+    if (problem.replica != status.id && cell.master() == nullptr) continue;
+    list.gauge("conclave_problem", 1, kHelp,
+               fmt::format(R"(replica="{}",cause="{}"{})", problem.replica.value_or(0), health::name_of(problem.cause),
+                           problem.peer ? fmt::format(R"(,peer="{}")", *problem.peer) : ""));
+  }
+  if (const auto failures = failures_tolerated(cell)) {
+    list.gauge("conclave_failures_tolerated", *failures, "Further voters that can fail without stopping the cell");
+  }
+  if (status.disk.free_bytes)
+    list.gauge("conclave_disk_free_bytes", *status.disk.free_bytes, "Free space on the fuller of the replica's disks");
+  if (status.disk.data_bytes_max) {
+    list.gauge("conclave_disk_tree_bytes_max", *status.disk.data_bytes_max,
+               "Size of the tree for which the disk has room, or 0 if the disk is full");
+  }
+}
+
+void add_own(const Figures& figures, List& list) {
   const replica::Status& replica = figures.replica;
   list.gauge("conclave_build_info", 1, "Always 1; the labels identify the build",
              fmt::format("build=\"{}\",engine=\"{}\"", build_name(), replica.engine));
@@ -170,8 +195,8 @@ void add_own(const Figures& figures, const ProcessUsage& process, List& list) {
   list.gauge("conclave_damaged", replica.damaged, "Corrupt log entries being repaired from peers");
   list.gauge("conclave_lease_valid", replica.lease_valid, "1 if this replica holds the master's read lease");
   list.gauge("conclave_member_version", replica.member_version, "Version of the list of members");
-  list.gauge("conclave_journal_bytes", process.files.journal_bytes, "Bytes of the journal on disk");
-  list.gauge("conclave_snapshot_bytes", process.files.snapshot_bytes, "Bytes of the snapshots on disk");
+  list.gauge("conclave_journal_bytes", replica.disk.journal_bytes, "Bytes of the journal on disk");
+  list.gauge("conclave_snapshot_bytes", replica.disk.snapshot_bytes, "Bytes of the snapshots on disk");
   for (const replica::PeerStatus& peer : replica.peers) {
     if (peer.id == replica.self) continue;
     list.gauge("conclave_peer_connected", peer.connected, "1 if the peer in the `replica` label is connected",
@@ -210,7 +235,8 @@ std::vector<Metric> metrics_of(const Figures& figures, const ProcessUsage& proce
   add_cell(figures, list);
   add_process(figures, process, list);
   add_digests(figures.replica.digests, list);
-  add_own(figures, process, list);
+  add_health(figures.status, list);
+  add_own(figures, list);
   list.append(figures.exported);
   return list.take();
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "health/verdict.h"
 #include "server/http/commands.h"
 #include "server/http/metrics.h"
 #include "server/http/proxies.h"
@@ -27,25 +28,9 @@ std::string command_links() {
   return out;
 }
 
-// A replica that serves but cannot vote is not ready: a rolling replacement has to stop here.
-HttpAnswer readiness(const Figures& figures) {
-  const std::string& waits_for = figures.replica.waits_for;
-  if (frontend::zookeeper::works_as_witness(figures.replica)) return {.body = "ready: a witness\n"};
-  if (const replica::DigestStatus& digests = figures.replica.digests;
-      digests.verdict == replica::DigestStatus::Verdict::healing) {
-    return {.status = kUnavailable, .body = fmt::format("not ready: replica state is corrupt: {}\n", digests.why)};
-  }
-  if (figures.serving && waits_for.empty()) {
-    // A rolling upgrade has to stop at a replica that starts with too little memory. But a cell whose tree fills up
-    // stays ready, and so does every master, because clients have to reach it to delete data.
-    const std::string warning = figures.memory_warning();
-    if (figures.of_part("tree_never_fitted") != 0 && figures.replica.standing != replica::Standing::master) {
-      return {.status = kUnavailable, .body = fmt::format("not ready: {}\n", warning)};
-    }
-    return {.body = warning.empty() ? "ready\n" : fmt::format("ready, but {}\n", warning)};
-  }
-  return {.status = kUnavailable,
-          .body = fmt::format("not ready: {}\n", waits_for.empty() ? "no master is known" : waits_for)};
+// It reads no directory, so it works while the disk hangs.
+std::string metrics_text(const Figures& figures, const frontend::zookeeper::Settings& settings) {
+  return prometheus_text(metrics_of(figures, {.files = settings.open_files(), .usage = process::read_usage()}));
 }
 
 }  // namespace
@@ -64,17 +49,19 @@ HttpAnswer answer_path(std::string_view path, OnDemand<Figures>& figures, Listin
         .status = kUnavailable,
         .body =
             "this server's event loop did not respond in time: the server is overloaded, stalled or shutting down\n"};
-  if (path == "/health") return {.body = "ok\n"};
-  if (path == "/ready") return readiness(*now);
-  const ProcessUsage process = process_usage(settings);
-  if (command) return answer_command(path.substr(kCommandsPath.size() + 1), *now, process, settings, listings);
-  return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = prometheus_text(metrics_of(*now, process))};
+  // A restart does not cure a hung or full disk, so the liveness check still succeeds.
+  const health::Readiness readiness = health::readiness_of(now->status);
+  if (path == "/health") return {.body = now->status.has_failed() ? "running, but " + readiness.text + "\n" : "ok\n"};
+  if (path == "/ready") return {.status = readiness.is_ready ? 200 : kUnavailable, .body = readiness.text + "\n"};
+  if (command)
+    return answer_command(path.substr(kCommandsPath.size() + 1), *now, process_usage(settings), settings, listings);
+  return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_text(*now, settings)};
 }
 
 Monitoring::Monitoring(const env::World& world, replica::ReplicaPort& replica,
                        const frontend::zookeeper::Server& clients, frontend::zookeeper::Settings settings,
-                       std::function<std::vector<PartFigures>()> parts,
-                       std::function<std::vector<process::Metric>()> exported, HttpServer::Handler page)
+                       CompleteFigures parts, std::function<std::vector<process::Metric>()> exported,
+                       HttpServer::Handler page)
     : settings_(std::move(settings)),
       page_(std::move(page)),
       clock_(world.clock),
@@ -83,7 +70,7 @@ Monitoring::Monitoring(const env::World& world, replica::ReplicaPort& replica,
                      parts = std::move(parts), exported = std::move(exported)] {
         Figures figures = take_figures(replica, clients, settings_, clock.now());
         figures.uptime = clock.now() - started;
-        figures.parts = parts();
+        parts(&figures);
         figures.exported = exported();
         figures.history = history_.counts();
         return figures;
@@ -144,7 +131,7 @@ void Monitoring::listen(const env::Address& address, bool usual, HttpServer::Han
 const std::string& Monitoring::metrics_on_loop() {
   constexpr Duration kInterval = Duration::millis(OnDemand<Figures>::kFresh.count());
   if (clock_.now() + kInterval * 2 < metrics_until_) return metrics_;
-  metrics_ = prometheus_text(metrics_of(take_figures_(), process_usage(settings_)));
+  metrics_ = metrics_text(take_figures_(), settings_);
   metrics_until_ = std::max(metrics_until_, clock_.now()) + kInterval;
   return metrics_;
 }

@@ -26,7 +26,7 @@ class Monitoring {
   // `settings` are those of `clients`. Replica and clients outlive it. `parts`: what all parts of the server tell.
   // `exported` returns their Part::exported_metrics(). `page`: answers at / and below /v1/.
   Monitoring(const env::World& world, replica::ReplicaPort& replica, const frontend::zookeeper::Server& clients,
-             frontend::zookeeper::Settings settings, std::function<std::vector<PartFigures>()> parts,
+             frontend::zookeeper::Settings settings, CompleteFigures parts,
              std::function<std::vector<process::Metric>()> exported, HttpServer::Handler page);
   ~Monitoring();
 

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "frontend/zookeeper/testing/fakes.h"
+#include "replica/vitals/report.h"
 
 namespace conclave::server {
 namespace {
@@ -58,6 +59,7 @@ class MonitoringTest : public testing::Test {
     AtOnce loop;
     OnDemand<Figures> figures(loop, [&] {
       Figures now = take_figures(replica, *server, settings, clock.now());
+      now.status = report_of(replica);
       now.parts = {{.help = "Waiters", .figures = {{"lock_waiters", 7}}},
                    {.kind = PartFigures::Kind::counter, .help = "Records", .figures = {{"audit_dropped", 8}}}};
       return now;

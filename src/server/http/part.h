@@ -23,7 +23,7 @@ class HttpPart final : public Part {
  public:
   // `figures` and `exported` cover all parts. References outlive *this.
   HttpPart(const HttpSettings& settings, const TlsSettings& tls_settings, os::World& world, ReplicaPart& replica,
-           const ClientsPart& clients, const TlsPart& tls, std::function<std::vector<PartFigures>()> figures,
+           const ClientsPart& clients, const TlsPart& tls, CompleteFigures figures,
            std::function<std::vector<process::Metric>()> exported, HttpServer::Handler page)
       : settings_(settings),
         tls_settings_(tls_settings),
@@ -57,7 +57,7 @@ class HttpPart final : public Part {
   ReplicaPart& replica_;
   const ClientsPart& clients_;
   const TlsPart& tls_;
-  std::function<std::vector<PartFigures>()> figures_;
+  CompleteFigures figures_;
   std::function<std::vector<process::Metric>()> exported_;
   HttpServer::Handler page_;
   std::unique_ptr<Monitoring> monitoring_;

@@ -24,9 +24,13 @@ Result<> LocksPart::start() {
   settings_.audit_log = audit_.log();
   settings_.connection_ended = past_.note_connections();
   const env::World env = world_.env();
-  server_ = std::make_unique<frontend::chubby::Server>(env.clock, env.executor, env.entropy, replica_.port(),
-                                                       std::move(settings_));
+  server_ =
+      std::make_unique<frontend::chubby::Server>(env.clock, env.executor, env.entropy, replica_.port(), settings_);
   return server_->listen(tls_.lock_service());
+}
+
+void LocksPart::describe(wire::admin::ReplicaStatus* status) const {
+  status->services.refuses_connections |= server_->figures().connections >= settings_.limits.connections_max;
 }
 
 std::vector<PartFigures> LocksPart::figures() const {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "env/clients/client_buffers.h"
 #include "state/keys/keyspace.h"
 
 namespace conclave::server {
@@ -108,20 +109,35 @@ void MemoryPart::give_back() {
   Allocator::trim();
 }
 
+void MemoryPart::describe(wire::admin::ReplicaStatus* status) const {
+  const state::Service& state = replica_.replica().state();
+  const keys::Keyspace& keyspace = state.keyspace();
+  const uint64_t limit = limit_->tree_bytes_max();
+  status->memory = {.bytes = state.memory_bytes(),
+                    .limit = limit,
+                    .has_keys = keyspace.key_count() != 0,
+                    .history_bytes = keyspace.history_bytes(),
+                    .overwritten_bytes = keyspace.history_bytes() - keyspace.deleted_bytes(),
+                    .has_refused = refusals_->is_recently_full()};
+  status->never_fitted = !has_fitted_ && limit != 0 && !fits(state, limit);
+  status->services.refuses_connections |=
+      !world_.loop().memory().may_keep(env::Use::connections, env::ClientBuffers::kConnectionBytes);
+}
+
 std::vector<PartFigures> MemoryPart::figures() const {
-  const uint64_t used = replica_.replica().state().memory_bytes(), limit = limit_->tree_bytes_max();
-  const keys::Keyspace& keyspace = replica_.replica().state().keyspace();
+  wire::admin::ReplicaStatus status;
+  describe(&status);
+  const TreeUse& data = status.memory;
   std::vector<PartFigures> all{
-      {.help = "Memory used by the tree", .figures = {{"tree_bytes", used}}},
-      {.help = "Memory limit of the tree, or 0 if unknown", .figures = {{"tree_bytes_max", limit}}},
+      {.help = "Memory used by the tree", .figures = {{"tree_bytes", data.bytes}}},
+      {.help = "Memory limit of the tree, or 0 if unknown", .figures = {{"tree_bytes_max", data.limit}}},
       {.help = "Memory used by overwritten values of etcd keys, which may take half of the tree's limit",
-       .figures = {{"tree_overwritten_bytes", keyspace.history_bytes() - keyspace.deleted_bytes()}}},
+       .figures = {{"tree_overwritten_bytes", data.overwritten_bytes}}},
       {.help = "1 if this replica has refused a write in the last minute because of the tree's memory limit",
        .figures = {{"tree_recently_full", refusals_->is_recently_full() ? 1 : 0}}},
       {.help = "Memory available to the server, or 0 if unknown", .figures = {{"memory_bytes", limit_->bytes()}}},
       {.help = "1 if the tree has exceeded its memory limit by over 10% continuously since start-up",
-       .figures = {{"tree_never_fitted",
-                    !has_fitted_ && limit != 0 && !fits(replica_.replica().state(), limit) ? 1 : 0}},
+       .figures = {{"tree_never_fitted", status.never_fitted ? 1 : 0}},
        .in_mntr = false},
       {.kind = PartFigures::Kind::counter,
        .help = "Writes that this replica refused as master because the tree had reached its memory limit",

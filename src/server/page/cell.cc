@@ -8,7 +8,7 @@
 #include "base/codec/text.h"
 #include "base/server_number.h"
 #include "commit/names.h"
-#include "server/cell/verdict.h"
+#include "health/verdict.h"
 #include "server/page_health/upkeep.h"
 #include "server/past/json_member.h"
 #include "server/past/sentences.h"
@@ -61,34 +61,6 @@ const ReplicaView* view_of_master(const CellPage::Look& look) {
   if (master == look.figures.replica.self) return &look.self;
   const auto told = look.others.find(master);
   return told == look.others.end() || told->second.view.part != "master" ? nullptr : &told->second.view;
-}
-
-CellState state_of(const CellPage::Look& look) {
-  const replica::Status& status = look.figures.replica;
-  const ReplicaView* const master = view_of_master(look);
-  CellState cell{.self = look.self.id,
-                 .waits_for = status.outside ? status.waits_for : "",
-                 .master = look.self.master,
-                 .master_tells = master != nullptr,
-                 .members = {},
-                 .why_no_master = status.outside ? "" : status.waits_for};
-  int64_t voters = 0, in_step = 0;
-  for (const replica::PeerStatus& peer : status.peers) {
-    MemberState& member = cell.members.emplace_back(
-        MemberState{.id = name_of(peer.id), .voter = peer.voter, .reachable = peer.connected});
-    const auto told = look.others.find(peer.id);
-    if (peer.id == status.self) member.memory_warning = look.self.memory_warning;
-    if (told != look.others.end()) member.memory_warning = told->second.view.memory_warning;
-    if (master != nullptr && member.id != master->id) {
-      const auto known = std::ranges::find(master->followers, member.id, &ReplicaView::Follower::id);
-      member.in_step = known != master->followers.end() && known->in_step;
-      if (member.in_step) member.behind = master->last - std::min(master->last, known->match);
-    }
-    voters += member.voter;
-    in_step += member.voter && member.in_step;
-  }
-  cell.master_has_quorum = master == nullptr || in_step > voters / 2;
-  return cell;
 }
 
 std::string address_host(const replica::PeerStatus& peer) {
@@ -205,7 +177,8 @@ CellPage::CellPage(const env::World& world, const replica::ReplicaPort& replica,
       waiters_(waiters),
       sources_(std::move(sources)),
       told_(world.peers, [this](std::string_view what) { return answer(what); }),
-      findings_(world.clock, replica, told_, sources_.findings),
+      findings_(
+          world, told_, [this] { return sources_.figures().status; }, sources_.word),
       follow_(world.clock, world.executor, replica, watch, told_),
       points_(
           world.clock, world.executor, sources_.figures, [this] { return past_.role(); },
@@ -246,6 +219,7 @@ CellPage::Look CellPage::look() {
             .repair = sources_.repair()};
   const auto& stalls = past_.stalls().rows();
   look.stalls.assign(stalls.end() - static_cast<ptrdiff_t>(std::min(stalls.size(), kStallsMax)), stalls.end());
+  look.cell = findings_.look(look.figures.status);
   look.self = view_of(look.figures, past_.role());
   std::erase_if(heard_, [&](const auto& heard) { return now - heard.second.at > kFresh; });
   look.writes_s = writes_.update(now, look.self.applied);
@@ -281,7 +255,7 @@ CellPage::History CellPage::history() const {
 
 OrderedJson CellPage::answer(std::string_view what) const {
   if (what == kWaiters) return waiters_.tell();
-  if (what == Findings::kQuestion) return findings_.tell();
+  if (OrderedJson status = findings_.tell(what); !status.is_null()) return status;
   if (what != kFigures && what != kFiguresAndMasters) return follow_.answer(what);
   OrderedJson json = to_json(view_of(sources_.figures(), past_.role()));
   if (what == kFigures) return json;
@@ -305,7 +279,7 @@ void CellPage::hear(ReplicaId from, const OrderedJson& json) {
 
 OrderedJson CellPage::cell_json(const Look& look) {
   const replica::Status& status = look.figures.replica;
-  const Verdict verdict = judge(state_of(look));
+  const health::Verdict verdict = judge(look.cell, look.figures.status);
   OrderedJson replicas = OrderedJson::array();
   for (const replica::PeerStatus& peer : status.peers) replicas.push_back(replica_json(look, peer));
   return {

@@ -34,7 +34,7 @@ class CellPage {
     std::function<Figures()> figures;                 // of this server
     std::function<std::optional<size_t>()> machines;  // of the registry; nothing: this replica is no member
     std::function<std::string()> repair;              // as `conclave status` shows it
-    Findings::Sources findings;
+    Findings::Word word;
   };
   // References outlive it.
   CellPage(const env::World& world, const replica::ReplicaPort& replica, WriteWatch& watch, Past& past,
@@ -60,6 +60,7 @@ class CellPage {
     state::CellRecord record;
     std::string repair;
     std::vector<Stall> stalls;  // the latest
+    health::CellReport cell;
   };
   static nlohmann::ordered_json cell_json(const Look& look);
 

@@ -20,37 +20,32 @@ namespace conclave::server {
 class CellPart final : public Part {
  public:
   // References outlive *this.
-  CellPart(const CellSettings& settings, os::World& world, ReplicaPart& replica,
-           std::function<std::vector<PartFigures>()> figures, ClientsPart& clients, PastPart& past, PagePart& page,
-           Diagnose diagnose)
+  CellPart(const CellSettings& settings, os::World& world, ReplicaPart& replica, CompleteFigures figures,
+           ClientsPart& clients, PastPart& past, PagePart& page)
       : settings_(settings),
         world_(world),
         replica_(replica),
         figures_(std::move(figures)),
         clients_(clients),
         past_(past),
-        page_(page),
-        diagnose_(diagnose) {}
+        page_(page) {}
 
   Result<> start() override {
     const env::World env = world_.env();
     const auto figures = [this, &clock = env.clock] {
       Figures taken = take_figures(replica_.replica(), clients_.server(), clients_.settings(), clock.now());
-      taken.parts = figures_();
+      figures_(&taken);
       return taken;
     };
     const auto repair = [this, &clock = env.clock] {
       return repair_summary(state::record_of(replica_.replica().state().cell_record()), clock.wall_ms(),
                             settings_.reconfig);
     };
-    const auto own_words = [this] {
-      return ReplicaWords{{}, clients_.server().report("mntr"), clients_.server().report("cell")};
-    };
-    cell_ = std::make_unique<CellPage>(env, replica_.replica(), replica_.watch(), past_.past(), page_.waiters(),
-                                       CellPage::Sources{.figures = figures,
-                                                         .machines = [this] { return page_.count_machines(); },
-                                                         .repair = repair,
-                                                         .findings = {own_words, diagnose_}});
+    const auto word = [this](std::string_view name) { return clients_.server().report(name); };
+    cell_ = std::make_unique<CellPage>(
+        env, replica_.replica(), replica_.watch(), past_.past(), page_.waiters(),
+        CellPage::Sources{
+            .figures = figures, .machines = [this] { return page_.count_machines(); }, .repair = repair, .word = word});
     page_.offer(cell_->paths(page_.client()));
     return {};
   }
@@ -63,11 +58,10 @@ class CellPart final : public Part {
   const CellSettings& settings_;
   os::World& world_;
   ReplicaPart& replica_;
-  const std::function<std::vector<PartFigures>()> figures_;
+  const CompleteFigures figures_;
   ClientsPart& clients_;
   PastPart& past_;
   PagePart& page_;
-  const Diagnose diagnose_;
   std::unique_ptr<CellPage> cell_;
 };
 

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "health/testing/reports.h"
+
 namespace conclave::server {
 namespace {
 
@@ -29,6 +31,11 @@ CellPage::Look look() {
   ReplicaView master{.id = "2", .part = "master", .ballot = "3.2", .master = "2", .last = 95, .followers = {}};
   master.followers = {{.id = "1", .in_step = true, .match = 94, .heard_ms = 3}, {.id = "3", .heard_ms = 700}};
   look.others[ReplicaId(2)] = {.view = master, .age = Duration::millis(40)};
+  health::TestReports reports(3);
+  reports.master = 2;
+  reports.stop(3);
+  look.cell = reports.all();
+  look.figures.status = reports.status(1);
   look.machines = 7;
   look.transactions = 2;
   return look;
@@ -36,7 +43,7 @@ CellPage::Look look() {
 
 TEST(CellPage, ShowsEachReplicaAsFarAsItIsKnown) {
   const nlohmann::json cell = CellPage::cell_json(look());
-  EXPECT_EQ(cell["verdict"]["text"], "Serving, but the master has no contact with replica 3.");
+  EXPECT_EQ(cell["verdict"]["text"], "Serving, but the other replicas have no contact with replica 3.");
   EXPECT_EQ(cell["verdict"]["may_fail"], 0);
   EXPECT_EQ(cell["master"], "2");
   ASSERT_EQ(cell["replicas"].size(), 3U);
@@ -57,11 +64,9 @@ TEST(CellPage, ShowsEachReplicaAsFarAsItIsKnown) {
 
 TEST(CellPage, AReplicaThatIsShortOfMemoryIsNotAllWell) {
   CellPage::Look full = look();
-  full.figures.replica.peers[2].connected = true;
-  full.others[ReplicaId(2)].view.followers[1].in_step = true;
+  full.cell = health::TestReports(3).all();
   EXPECT_EQ(CellPage::cell_json(full)["verdict"]["ok"], true);
-  full.figures.parts = {{.help = "", .figures = {{"tree_bytes", 45 << 20}, {"tree_bytes_max", 40 << 20}}}};
-  full.others[ReplicaId(3)].view = read_view(to_json(view_of(full.figures, "follower")));
+  full.cell.replicas[2].status.memory = {.bytes = 45 << 20, .limit = 40 << 20};
   const nlohmann::json verdict = CellPage::cell_json(full)["verdict"];
   EXPECT_EQ(verdict["ok"], false);
   EXPECT_EQ(verdict["text"], "Serving, but replica 3 is short of memory.");

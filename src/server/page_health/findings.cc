@@ -1,60 +1,84 @@
 #include "server/page_health/findings.h"
 
 #include <utility>
+#include <vector>
 
+#include "base/server_number.h"
 #include "frontend/zookeeper/four_letter/four_letter_words.h"
+#include "health/findings.h"
+#include "health/four_letter.h"
 #include "server/past/json_member.h"
 
 namespace conclave::server {
+namespace {
 
-nlohmann::ordered_json Findings::tell() const {
-  const ReplicaWords own = sources_.own();
-  return {{"mntr", own.mntr}, {"cell", own.cell}};
+constexpr const char* kStatusQuestion = "status";
+constexpr const char* kWordsQuestion = "words";  // Release 0.2.0 asks and answers this one.
+constexpr Duration kStatusLasts = Duration::seconds(10);
+
+}  // namespace
+
+nlohmann::ordered_json Findings::tell(std::string_view question) const {
+  if (question == kStatusQuestion) return {{kStatusQuestion, encode(own_())}};
+  if (question == kWordsQuestion) return {{"mntr", word_("mntr")}, {"cell", word_("cell")}};
+  return nullptr;
 }
 
-std::optional<Findings::Seen> Findings::look() {
-  constexpr Duration kWordsLast = Duration::seconds(10), kAnswerTime = Duration::millis(500);
-  const Instant now = clock_.now();
-  if (!asked_at_ || now - *asked_at_ > kWordsLast / 2) asking_since_ = now;
-  asked_at_ = now;
-  std::erase_if(heard_, [&](const auto& one) { return now - one.second.at > kWordsLast; });
-  const replica::Status status = replica_.status();
-  Seen seen{.replicas = {}, .has_master = status.master != ReplicaId()};
-  for (const replica::PeerStatus& peer : status.peers) {
-    const bool is_self = peer.id == status.self;
-    if (!is_self) {
-      told_.ask(peer.id, kQuestion, [this](ReplicaId from, const nlohmann::ordered_json& json) {
-        heard_[from] = {{{}, member_or(json, "mntr", std::string()), member_or(json, "cell", std::string())},
-                        clock_.now()};
-      });
-    }
-    const auto heard = heard_.find(peer.id);
-    const bool has_answered = heard != heard_.end() && !heard->second.words.mntr.empty();
-    if (!is_self && peer.connected && !has_answered) continue;  // an older release, or a replica that hangs
-    ReplicaWords words = is_self ? sources_.own() : peer.connected ? heard->second.words : ReplicaWords();
-    words.address = {peer.client_address.host.empty() ? peer.peer_address.host : peer.client_address.host,
-                     peer.client_address.port == 0 ? peer.peer_address.port : peer.client_address.port};
-    seen.replicas.push_back(std::move(words));
+void Findings::hear(ReplicaId from, const nlohmann::ordered_json& json) {
+  const auto text = [&](const char* name) { return member_or(json, name, std::string()); };
+  if (auto status = wire::admin::decode_status(text(kStatusQuestion))) {
+    heard_[from] = {*std::move(status), clock_.now()};
+  } else if (!text("mntr").empty()) {
+    heard_[from] = {health::read_report({}, {.mntr = text("mntr"), .cell = text("cell")}).status, clock_.now()};
   }
-  if (status.peers.size() > 1 && now - asking_since_ < kAnswerTime) return std::nullopt;
-  return seen;
+}
+
+health::CellReport Findings::look(const wire::admin::ReplicaStatus& own) {
+  const Instant now = clock_.now();
+  if (!asked_at_ || now - *asked_at_ > kStatusLasts / 2) asking_since_ = now;
+  asked_at_ = now;
+  // The status of a former master would look like that of a second one.
+  std::erase_if(heard_, [&](const auto& one) {
+    const wire::admin::ReplicaStatus& status = one.second.status;
+    return now - one.second.at > kStatusLasts ||
+           (status.role == wire::admin::Role::master && own.master && status.id != own.master);
+  });
+  health::CellReport cell;
+  for (const wire::admin::Member& member : own.members) {
+    const ReplicaId id = replica_id_of(member.id);
+    const env::Address address{member.client.host.empty() ? member.peer.host : member.client.host,
+                               member.client.port == 0 ? member.peer.port : member.client.port};
+    if (member.id == own.id) {
+      cell.replicas.push_back({.address = address, .status = own});
+    } else if (member.link != wire::admin::Link::up) {
+      cell.replicas.push_back(
+          {address, health::Reach::unreachable, "not reachable: it has no connection to this replica"});
+    } else {
+      told_.ask(id, (peers_.features(id) & env::kSendsVitals) != 0 ? kStatusQuestion : kWordsQuestion,
+                [this](ReplicaId from, const nlohmann::ordered_json& json) { hear(from, json); });
+      if (heard_.contains(id)) cell.replicas.push_back({.address = address, .status = heard_.at(id).status});
+    }
+  }
+  cell.master_elsewhere = own.master && cell.leaders().empty();
+  return cell;
 }
 
 HttpAnswer Findings::answer(PageClient& page, const Question& question) {
-  const auto seen = page.ask_loop<std::optional<Seen>>([this, &page, who = question.viewer->who](const auto& reply) {
-    if (page.permissions(who).is_super() || frontend::zookeeper::word_allowed("mntr", page.clients().settings())) {
-      return reply(look());
+  using Seen = std::optional<health::CellReport>;  // It is empty until the others have had time to answer.
+  const auto seen = page.ask_loop<Seen>([this, &page, who = question.viewer->who](const auto& reply) {
+    if (!page.permissions(who).is_super() && !frontend::zookeeper::word_allowed("mntr", page.clients().settings())) {
+      return reply(std::unexpected(refusal(403, "log in as a super user, or add mntr to clients.four_letter_words")));
     }
-    reply(std::unexpected(refusal(403, "log in as a super user, or add mntr to clients.four_letter_words")));
+    const wire::admin::ReplicaStatus own = own_();
+    health::CellReport cell = look(own);
+    const bool is_early = own.members.size() > 1 && clock_.now() - asking_since_ < Duration::millis(500);
+    reply(is_early ? Seen() : Seen(std::move(cell)));
   });
   if (!seen) return seen.error();
   if (!*seen) return json_answer({{"findings", nullptr}});
   auto findings = nlohmann::json::array();
-  for (const DoctorFinding& one : sources_.diagnose((*seen)->replicas, (*seen)->has_master)) {
-    findings.push_back({{"check", one.check},
-                        {"severity", one.is_critical ? "critical" : "warning"},
-                        {"problem", one.problem},
-                        {"fix", one.fix}});
+  for (const health::Finding& one : diagnose(**seen, clock_.wall_ms() / 1000)) {
+    findings.push_back(nlohmann::json::parse(json_of(one).str(), nullptr, /*allow_exceptions=*/false));
   }
   return json_answer({{"findings", std::move(findings)}});
 }

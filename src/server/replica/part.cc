@@ -8,6 +8,7 @@
 #include "base/server_number.h"
 #include "frontend/zookeeper/server_mode.h"
 #include "server/replica/foreign_data.h"
+#include "server/replica/record_facts.h"
 
 namespace conclave::server {
 namespace {
@@ -60,6 +61,15 @@ void ReplicaPart::leave(const std::function<void()>& done) {
   replica_->stop(kHandOverMax, done);
 }
 
+void ReplicaPart::describe(wire::admin::ReplicaStatus* status) const {
+  status->zone = settings_.zone;
+  for (const auto& member : cell_.members) {
+    if (member.voter) status->configured_voters.push_back(member.id);
+  }
+  if (replica_->serving())
+    describe_record(replica_->state().cell_record(), world_.env().clock.wall_ms(), cell_.reconfig, status);
+}
+
 replica::ReplicaPort& ReplicaPart::port() {
   if (recording_ != nullptr) return *recording_;
   return *replica_;
@@ -70,7 +80,7 @@ void ReplicaPart::watch_joining() {
   join_timer_ = world_.loop().schedule(settings_.join_warning, [this] {
     if (replica_->serving() || replica_->healing()) return;
     const replica::Status status = replica_->status();
-    if (frontend::zookeeper::works_as_witness(status)) return;
+    if (frontend::zookeeper::works_as_witness(status) || status.is_withdrawn) return;
     std::string missing;
     for (const replica::PeerStatus& peer : status.peers) {
       if (peer.connected || peer.id == status.self) continue;

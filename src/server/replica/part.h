@@ -32,6 +32,7 @@ class ReplicaPart final : public Part {
   void begin() override;
   // Hands the lead to another replica.
   void leave(const std::function<void()>& done) override;
+  void describe(wire::admin::ReplicaStatus* status) const override;
 
   // REQUIRES of both: started.
   replica::Replica& replica() { return *replica_; }

@@ -31,6 +31,24 @@ std::string repair_summary(const state::CellRecord& record, int64_t now_ms, bool
   return text;
 }
 
+void describe_record(BytesView bytes, int64_t now_ms, bool may_reconfigure, wire::admin::ReplicaStatus* status) {
+  using wire::admin::Mark;
+  using wire::admin::Repair;
+  const state::CellRecord record = state::record_of(bytes);
+  const DataFormat format = state::data_format_of(bytes);
+  status->upkeep = wire::admin::Upkeep{.is_finalized = format == kNewestDataFormat,
+                                       .data_format = static_cast<int64_t>(format),
+                                       .repair = !record.policy.enabled      ? Repair::disabled
+                                                 : !may_reconfigure          ? Repair::blocked
+                                                 : record.repairs_at(now_ms) ? Repair::enabled
+                                                                             : Repair::paused,
+                                       .repair_text = repair_summary(record, now_ms, may_reconfigure)};
+  for (wire::admin::Member& member : status->members) {
+    const state::Mark mark = record.mark_of(replica_id_of(member.id));
+    if (mark != state::Mark::none) member.mark = mark == state::Mark::spare ? Mark::spare : Mark::learner;
+  }
+}
+
 std::vector<std::pair<std::string, std::string>> record_facts(BytesView bytes, int64_t now_ms, bool may_reconfigure) {
   const state::CellRecord record = state::record_of(bytes);
   const DataFormat format = state::data_format_of(bytes);

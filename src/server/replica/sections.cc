@@ -142,6 +142,11 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        64 << 10, 4'096 * kMiB},
       {"storage.slow_sync_ms", "fsync.warningthresholdms", &options.slow_sync, "ms",
        "Log a warning if an fsync of the journal exceeds this duration.", 1, kDay},
+      {"storage.stall_timeout_ms", "", &options.stall_timeout, "ms",
+       "A replica counts as failed if a sync takes this long while a quorum of other voters is much faster. A master "
+       "then transfers the mastership. Without such a quorum, the limit is five times as long. 0 means five times "
+       "consensus.election_timeout_min_ms. The timeout is never less than a second.",
+       0, kDay},
   };
 }
 

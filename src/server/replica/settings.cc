@@ -69,8 +69,11 @@ void check_members(std::vector<settings::MemberSetting>& members, Report& report
                       other->second, member.id));
     }
     if (member.peer_addresses.size() > 1) {
-      report.warn(member.where, fmt::format("replica {} has several peer addresses: only the first, {}, is used",
-                                            member.id, env::to_string(member.peer_addresses.front())));
+      report.add({.severity = settings::Problem::Severity::warning,
+                  .where = member.where,
+                  .reason = fmt::format("replica {} has several peer addresses: only the first, {}, is used", member.id,
+                                        env::to_string(member.peer_addresses.front())),
+                  .is_only_for_cells = true});
     }
     for (const env::Address& address : member.peer_addresses) {
       if (!addresses.insert(address).second) {

@@ -13,12 +13,20 @@ uint64_t crl_expiry(const tls::Context* context) {
   return context == nullptr ? 0 : static_cast<uint64_t>(context->revocation_expires_s().value_or(0));
 }
 
+wire::admin::Expiry expiry_of(const tls::Context& context) {
+  return {context.expires_s(), context.revocation_expires_s().value_or(0)};
+}
+
 }  // namespace
 
 Result<> TlsPart::start() {
   if (!settings_.offered()) return {};
   certificates_ = make_certificates(settings_, hosts_, handshake_max_, world_.env());
   return certificates_->load();
+}
+
+void TlsPart::describe(wire::admin::ReplicaStatus* status) const {
+  if (certificates_ != nullptr) status->client_tls = expiry_of(certificates_->context());
 }
 
 std::vector<PartFigures> TlsPart::figures() const {
@@ -48,6 +56,10 @@ Result<> PeerTlsPart::start() {
   if (auto loaded = tls_->load(); !loaded) return loaded;
   world_.peers()->protect(*tls_);
   return {};
+}
+
+void PeerTlsPart::describe(wire::admin::ReplicaStatus* status) const {
+  if (tls_ != nullptr) status->peer_tls = expiry_of(tls_->context());
 }
 
 std::vector<PartFigures> PeerTlsPart::figures() const {

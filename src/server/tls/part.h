@@ -21,6 +21,7 @@ class TlsPart final : public Part {
       : settings_(settings), hosts_(std::move(hosts)), handshake_max_(handshake_max), world_(world) {}
 
   Result<> start() override;
+  void describe(wire::admin::ReplicaStatus* status) const override;
   std::vector<PartFigures> figures() const override;
 
   // Where to listen, once it has started: for connections of clients as clients.port takes them, for those within TLS
@@ -45,6 +46,7 @@ class PeerTlsPart final : public Part {
       : settings_(settings), clients_(clients), hosts_(std::move(hosts)), world_(world) {}
 
   Result<> start() override;
+  void describe(wire::admin::ReplicaStatus* status) const override;
   std::vector<PartFigures> figures() const override;
 
  private:

@@ -36,7 +36,7 @@ int join(JoinArguments arguments) {
   settings::Problems found, problems;
   const server::Configuration configuration = server::load_zoo_cfg(arguments.zoo_cfg, os::read_whole_file, &found);
   for (const settings::Problem& problem : found.sorted()) {
-    if (!is_of_cells_alone(problem)) problems.add(problem);
+    if (!problem.is_only_for_cells) problems.add(problem);
   }
   if (!problems.has_errors() && configuration.cell.members.size() < 2) {
     problems.error({.file = arguments.zoo_cfg, .line = 0},

@@ -121,11 +121,4 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
   return settings;
 }
 
-bool is_of_cells_alone(const settings::Problem& problem) {
-  if (problem.reason.contains("quorum.auth.")) return true;
-  return problem.severity == settings::Problem::Severity::warning &&
-         (problem.reason.contains("has no meaning here") || problem.reason.contains("has several peer addresses") ||
-          problem.reason.starts_with("group.") || problem.reason.starts_with("weight."));
-}
-
 }  // namespace conclave::cli

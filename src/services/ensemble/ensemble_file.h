@@ -17,7 +17,4 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
                                          const std::vector<settings::Property>& properties, const std::string& file,
                                          settings::Problems* problems);
 
-// Whether a problem is none of an ensemble: it tells what replicas of a cell do not need.
-bool is_of_cells_alone(const settings::Problem& problem);
-
 }  // namespace conclave::cli

@@ -50,7 +50,7 @@ TEST_F(EnsembleFileTest, HasWhatTheOthersGoBy) {
   EXPECT_EQ(settings.config_version(), 0);
   EXPECT_FALSE(settings.evaluation.extended_types) << "ZooKeeper's servers have them only if they are told to";
   EXPECT_TRUE(read("extendedTypesEnabled=true\n").evaluation.extended_types);
-  for (const settings::Problem& problem : problems.sorted()) EXPECT_TRUE(is_of_cells_alone(problem)) << problem.reason;
+  for (const settings::Problem& problem : problems.sorted()) EXPECT_TRUE(problem.is_only_for_cells) << problem.reason;
 }
 
 TEST_F(EnsembleFileTest, ListensAtAllOfItsAddresses) {
@@ -59,7 +59,7 @@ TEST_F(EnsembleFileTest, ListensAtAllOfItsAddresses) {
   const auto settings = read("", servers);
   EXPECT_THAT(settings.quorum_listen, ElementsAre(env::Address{"10.0.0.2", 2888}, env::Address{"10.1.0.2", 2889}));
   EXPECT_THAT(settings.election_listen, ElementsAre(env::Address{"10.0.0.2", 3888}, env::Address{"10.1.0.2", 3889}));
-  for (const settings::Problem& problem : problems.sorted()) EXPECT_TRUE(is_of_cells_alone(problem)) << problem.reason;
+  for (const settings::Problem& problem : problems.sorted()) EXPECT_TRUE(problem.is_only_for_cells) << problem.reason;
   EXPECT_EQ(settings.servers.members.servers.size(), 3u);
   EXPECT_THAT(format_quorum_config(settings.servers),
               testing::HasSubstr("server.2=10.0.0.2:2888:3888:participant|10.1.0.2:2889:3889:participant\n"));

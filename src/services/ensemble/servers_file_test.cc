@@ -70,8 +70,7 @@ TEST_F(ServersFileTest, TheListInForceIsReadAgain) {
 
     settings::Problems problems;
     const server::Configuration configuration = server::load_zoo_cfg(path, os::read_whole_file, &problems);
-    for (const settings::Problem& problem : problems.sorted())
-      EXPECT_TRUE(is_of_cells_alone(problem)) << problem.reason;
+    for (const settings::Problem& problem : problems.sorted()) EXPECT_TRUE(problem.is_only_for_cells) << problem.reason;
     EXPECT_EQ(configuration.self().id, 2);
     EXPECT_EQ(configuration.self().client_address->port, 2181);
     const auto settings = member_settings(configuration, settings::parse_properties(content(path)), path, &problems);

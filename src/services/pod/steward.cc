@@ -7,7 +7,7 @@
 #include "admin/member/list.h"
 #include "admin/session/ask.h"
 #include "base/log.h"
-#include "replica/members/founding.h"
+#include "health/tolerance.h"
 
 namespace conclave::cli {
 namespace {
@@ -17,17 +17,13 @@ constexpr Duration kStepPatience = Duration::seconds(10);  // a step that takes 
 constexpr auto kElectionPatience = std::chrono::seconds(5);
 
 bool answers(const ReplicaReport& report) {
-  return report.serves() || report.problem.starts_with("reachable");
-}
-
-bool is_voter_in_cell(const ReplicaReport& report) {
-  return (report.leads() || report.mode == "follower") && report.text("waits_for") == "nothing";
+  return report.reach != health::Reach::unreachable;
 }
 
 // The first membership is not in the log: a founder that has lost its disk learns from the others that it lists
 // another.
 bool knows_members(const ReplicaReport& own, const ReplicaReport& master) {
-  return std::max<int64_t>(own.number("member_version").value_or(0), 1) == master.number("member_version");
+  return std::max<uint64_t>(own.status.member_version, 1) == master.status.member_version;
 }
 
 }  // namespace
@@ -52,7 +48,7 @@ env::Address Steward::address_of(int64_t ordinal) const {
 Result<CellReport> Steward::ask(const std::vector<env::Address>& servers) const {
   const auto tls = options_.read_tls();
   if (!tls) return std::unexpected(tls.error());
-  return ask_replicas(servers, *tls, kAnswerPatience);
+  return ask_replicas(servers, *tls, kAnswerPatience, {"digest:super:" + options_.password});
 }
 
 Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
@@ -76,7 +72,7 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
   }
   if (way.servers.empty()) {
     return fail(ErrorKind::unavailable, "no pod is serving clients; error from this pod's replica: " +
-                                            first->replicas[static_cast<size_t>(pod.ordinal)].problem);
+                                            first->replicas[static_cast<size_t>(pod.ordinal)].problem());
   }
 
   // The members first: what the servers say afterwards is of this membership or a later one, and a change that is
@@ -97,22 +93,21 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
   if (cell->leaders().size() != 1) return fail(ErrorKind::unavailable, cell->verdict());
   const ReplicaReport &master = *cell->leaders().front(), &own = cell->replicas.front();
 
-  const int64_t committed = master.number("committed").value_or(0);
-  const int64_t goal = std::min(committed, std::exchange(goal_, committed).value_or(committed));
+  const uint64_t committed = master.status.log.value_or(wire::admin::Log()).committed;
+  const uint64_t goal = std::min(committed, std::exchange(goal_, committed).value_or(committed));
   way.servers = {master.address};
-  return Sight{
-      .view = {.replicas = replicas,
-               .members = *std::move(members),
-               .other_voters_up = std::count_if(cell->replicas.begin() + 1, cell->replicas.end(), is_voter_in_cell),
-               .changing = master.text("member_change") != "none",
-               .serves = own.serves(),
-               .leads = own.leads(),
-               .knows_members = knows_members(own, master),
-               .lost_disk = own.text("waits_for") == replica::kLostDisk,
-               .in_step = own.number("applied").value_or(-1) >= goal,
-               .running = std::move(running)},
-      .version = std::string(master.text("member_version")),
-      .master = std::move(way)};
+  return Sight{.view = {.replicas = replicas,
+                        .members = *std::move(members),
+                        .other_voters_up = voters_left_without(*cell, pod.id()),
+                        .changing = master.status.change.state == wire::admin::Change::running,
+                        .serves = own.serves(),
+                        .leads = own.leads(),
+                        .knows_members = knows_members(own, master),
+                        .lost_disk = own.status.waiting.cause == wire::admin::Wait::lost_disk,
+                        .in_step = own.status.log && own.status.log->applied >= goal,
+                        .running = std::move(running)},
+               .version = master.status.member_version,
+               .master = std::move(way)};
 }
 
 // Without a session, which would be two entries of the log each time.
@@ -125,7 +120,7 @@ bool Steward::nothing_changed(std::optional<int64_t> replicas) const {
     }
   }
   const auto cell = ask(servers);
-  return cell && cell->replicas.front().text("member_version") == settled_->version &&
+  return cell && cell->replicas.front().serves() && cell->replicas.front().status.member_version == settled_->version &&
          cell->replicas.front().leads() == settled_->view.leads &&
          std::none_of(cell->replicas.begin() + 1, cell->replicas.end(), answers);
 }

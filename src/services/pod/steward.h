@@ -47,7 +47,7 @@ class Steward {
  private:
   struct Sight {
     PodView view;
-    std::string version;  // of the membership
+    uint64_t version = 0;  // of the membership
     MemberOptions master;
   };
 
@@ -65,7 +65,7 @@ class Steward {
   PodState& state_;
   bool recorded_ = false;
   bool was_ready_ = false;        // from then on the server alone says whether the pod is ready
-  std::optional<int64_t> goal_;   // what the master had committed at the last look
+  std::optional<uint64_t> goal_;  // what the master had committed at the last look
   std::optional<Sight> settled_;  // when there was nothing to do
   std::optional<std::chrono::steady_clock::time_point> last_seen_;  // a master, since it was told to stop
   std::map<std::string, std::string> warned_;                       // the last reason of each warning

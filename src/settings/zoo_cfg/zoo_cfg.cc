@@ -88,10 +88,15 @@ class ZooCfg {
     const ZooKeyAnswer answer = answer_zoo_key(key, property.value);
     switch (answer.verdict) {
       case ZooKeyVerdict::refused:
-        report_.error(where, fmt::format("{}: {}", property.key, answer.reason));
+        report_.add({.where = where,
+                     .reason = fmt::format("{}: {}", property.key, answer.reason),
+                     .is_only_for_cells = key.starts_with("quorum.auth.")});
         break;
       case ZooKeyVerdict::ignored:
-        report_.warn(where, fmt::format("{} has no meaning here and is ignored: {}", property.key, answer.reason));
+        report_.add({.severity = Problem::Severity::warning,
+                     .where = where,
+                     .reason = fmt::format("{} has no meaning here and is ignored: {}", property.key, answer.reason),
+                     .is_only_for_cells = true});
         break;
       case ZooKeyVerdict::unknown:
         const std::string_view meant = zoo_key_like(key, form_.table);

@@ -67,6 +67,7 @@ int run(SimArguments& arguments, CommandLine& command) {
                     : arguments.profile == "bulk"         ? sim::Profile::bulk
                     : arguments.profile == "archives"     ? sim::Profile::archives
                     : arguments.profile == "repair"       ? sim::Profile::repair
+                    : arguments.profile == "health"       ? sim::Profile::health
                     : arguments.profile == "busy"         ? sim::Profile::busy
                     : arguments.profile == "disasters"    ? sim::Profile::disasters
                     : arguments.profile == "transactions" ? sim::Profile::transactions
@@ -123,10 +124,11 @@ void declare_sim(CommandLine* command) {
                    "busy (overloaded machines), disasters (loss of most or all disks), transactions (across databases "
                    "and cells), standard (five ordinary replicas), gossip (without a cell), flows, groups (process "
                    "groups), mirrors, spread (several cells as one namespace), rollouts, digests (corrupted replica "
-                   "state), keys (the etcd v3 API), archives (log archiving and restore), repair (automatic repair)")
-      ->choices({"swarm",        "locks",    "proxies", "members", "meetings", "busy",     "disasters",
-                 "transactions", "standard", "gossip",  "flows",   "groups",   "mirrors",  "spread",
-                 "rollouts",     "tenants",  "digests", "keys",    "bulk",     "archives", "repair"})
+                   "state), keys (the etcd v3 API), archives (log archiving and restore), repair (automatic repair), "
+                   "health (faults that never heal)")
+      ->choices({"swarm",    "locks",  "proxies", "members",  "meetings", "busy",   "disasters", "transactions",
+                 "standard", "gossip", "flows",   "groups",   "mirrors",  "spread", "rollouts",  "tenants",
+                 "digests",  "keys",   "bulk",    "archives", "repair",   "health"})
       ->show_default();
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->choices(consensus::engine_names())

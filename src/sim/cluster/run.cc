@@ -13,6 +13,7 @@
 #include "sim/cluster/disaster/disaster.h"
 #include "sim/cluster/keys/crowd.h"
 #include "sim/cluster/lock_waits.h"
+#include "sim/cluster/repair/health_checks.h"
 #include "sim/cluster/repair/supervisor.h"
 #include "sim/cluster/resource_checks.h"
 #include "sim/cluster/transactions/transaction_run.h"
@@ -54,6 +55,7 @@ class Run {
         [this] {
           cell_.lock_crowd().maybe_strike();
           delays_.observe();
+          health_.observe();
           return false;
         },
         plan_.safety);
@@ -344,6 +346,7 @@ class Run {
   KeyCrowd* const keys_ = cell_.key_crowd();
   Nemesis nemesis_;
   DelayChecks delays_;
+  HealthChecks health_{cell_, nemesis_};
   ResourceChecks resources_;
   LockWaits lock_waits_;
   Archiver archiver_;

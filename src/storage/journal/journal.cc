@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <fmt/format.h>
 #include <utility>
 
 #include "base/log.h"
@@ -10,28 +9,16 @@
 #include "base/probe.h"
 #include "base/recent_times.h"
 #include "storage/journal/journal_disk.h"
-#include "storage/journal/journal_recovery.h"
+#include "storage/journal/journal_start.h"
 #include "storage/segments/batch.h"
-#include "storage/segments/recent_batches.h"
 
 namespace conclave::storage {
 namespace {
 
-constexpr uint64_t kSegmentBytesMin = 16 << 10;
 // What is written in one go: others write to the same disk, and wait behind it.
 constexpr uint64_t kBatchBytesMax = 4 << 20;
 constexpr size_t kIdleJobsMax = 2;
 constexpr size_t kIdleBytesMax = 8 << 20;
-
-uint64_t round_up(uint64_t n, uint64_t unit) {
-  return (n + unit - 1) / unit * unit;
-}
-
-struct LiveSegment {
-  uint64_t number = 0;
-  uint64_t size = 0;
-  Index last;  // highest index that it may hold
-};
 
 // What the worker saw of the pool, told to the loop with every completion.
 struct PoolFigures {
@@ -55,23 +42,8 @@ struct Job : PoolFigures {
   std::vector<Task> done;
   JournalDisk::Write write;
   bool writes = false;
+  bool lacks_space = false;
   Result<Duration> result = Duration{0};
-};
-
-// Where writing goes on, as open() leaves it.
-struct Position {
-  std::deque<LiveSegment> segments;
-  uint64_t offset = 0;
-  uint64_t next_sequence = 1;
-  consensus::HardState hard_state;
-  RecentBatches recent;
-
-  // Highest index that any of the segments may hold.
-  Index last() const {
-    Index last;
-    for (const LiveSegment& segment : segments) last = std::max(last, segment.last);
-    return last;
-  }
 };
 
 class JournalImpl final : public Journal {
@@ -103,11 +75,28 @@ class JournalImpl final : public Journal {
     if (failure_) return;
     released_ = std::max(released_, index);
     if (CONCLAVE_PLANT(finished_segment_kept)) index = index.prev();
-    while (position_.segments.size() > 1 && position_.segments.front().last <= index) {
+    // Until a new segment exists on the disk, the previous one has the only copy of the hard state.
+    while (position_.segments.size() > (is_rolling_ ? 2U : 1U) && position_.segments.front().last <= index) {
       to_recycle_.push_back(position_.segments.front());
       position_.segments.pop_front();
     }
     recycle_next();
+  }
+
+  void adapt(const JournalBudget& budget) override {
+    if (failure_) return;
+    segment_bytes_ = segment_size(std::min(options_.segment_bytes, budget.segment_bytes_max));
+    bytes_max_ = budget.bytes_max;
+    if (budget.is_tight && spare_bytes_ > 2 * segment_bytes_ && !std::exchange(is_shrinking_, true)) {
+      change_pool([bytes = segment_bytes_](JournalDisk& disk) { return disk.shrink_spares(bytes); },
+                  [](JournalImpl& journal) { journal.is_shrinking_ = false; });
+    }
+    if (blocked_ == nullptr) return;
+    JournalDisk::Write& write = blocked_->write;
+    write.segment_bytes = segment_size(segment_bytes_, write.batch.size());
+    position_.segments.back().size = write.new_segment->segment_bytes = write.segment_bytes;
+    is_held_ = is_held_ && !budget.admits_held_batch && exceeds_budget();
+    if (!is_held_) submit(std::exchange(blocked_, nullptr));
   }
 
   void on_failure(std::move_only_function<void(Error)> handler) override {
@@ -118,10 +107,7 @@ class JournalImpl final : public Journal {
   JournalFigures figures() const override {
     JournalFigures out;
     out.segments = position_.segments.size();
-    out.bytes_on_disk = spare_bytes_;
-    for (const auto* segments : {&position_.segments, &to_recycle_}) {
-      for (const LiveSegment& segment : *segments) out.bytes_on_disk += segment.size;
-    }
+    out.bytes_on_disk = usage().bytes_on_disk;
     out.records = records_;
     out.bytes_appended = bytes_appended_;
     out.syncs = syncs_.summary(clock_.now());
@@ -131,6 +117,21 @@ class JournalImpl final : public Journal {
   JournalHoldings holdings() const override {
     JournalHoldings out{.segments = position_.segments.size(), .oldest_last = position_.segments.front().last};
     for (const auto& job : waiting_) out.bytes_waiting += job->batch.sectors() * kSectorBytes;
+    return out;
+  }
+
+  JournalUsage usage() const override {
+    JournalUsage out{.bytes_on_disk = spare_bytes_,
+                     .spare_bytes = spare_bytes_,
+                     .bytes_appended = bytes_appended_,
+                     .syncs = syncs_done_,
+                     .is_writing = in_flight_,
+                     .lacks_space = lacks_space_,
+                     .is_held = is_held_};
+    for (const auto* segments : {&position_.segments, &to_recycle_}) {
+      for (const LiveSegment& segment : *segments) out.bytes_on_disk += segment.size;
+    }
+    if (is_rolling_) out.bytes_on_disk -= position_.segments.back().size;
     return out;
   }
 
@@ -166,7 +167,7 @@ class JournalImpl final : public Journal {
 
   // The batch that takes `persist`: the last one waiting, unless it would outgrow a segment or a write.
   Job& job_for(const consensus::Persist& persist) {
-    const uint64_t room = std::min(options_.segment_bytes - kSegmentHeaderBytes, kBatchBytesMax);
+    const uint64_t room = std::min(segment_bytes_ - kSegmentHeaderBytes, kBatchBytesMax);
     const bool shares = !waiting_.empty() &&
                         waiting_.back()->batch.sectors() * kSectorBytes + Batch::bytes_bound(persist) <= room &&
                         !faults_.fires("journal.batch.alone");
@@ -195,9 +196,22 @@ class JournalImpl final : public Journal {
     waiting_.pop_front();
     job->writes = !job->batch.empty();
     if (job->writes) place(*job);
+    is_held_ = is_rolling_ && exceeds_budget();
+    if (!is_held_) return submit(job);
+    blocked_ = std::move(job);
+  }
+
+  bool exceeds_budget() const {
+    uint64_t bytes = 0;
+    for (const LiveSegment& segment : position_.segments) bytes += segment.size;
+    return bytes > bytes_max_;
+  }
+
+  void submit(const std::shared_ptr<Job>& job) {
     worker_.submit(
-        [disk = disk_, job] {
-          if (job->writes) job->result = disk->write(job->write);
+        [disk = disk_, job, may_wait = is_rolling_ && options_.waits_for_space] {
+          job->lacks_space = may_wait && !disk->reserve(job->write.segment_bytes);
+          if (job->writes && !job->lacks_space) job->result = disk->write(job->write);
           job->note(*disk);
         },
         [self = self_, job] {
@@ -213,8 +227,8 @@ class JournalImpl final : public Journal {
     job.write = {};
     if (!fits || faults_.fires("journal.roll.early")) {
       const uint64_t number = position_.segments.back().number + 1;
-      const uint64_t size =
-          std::max(options_.segment_bytes, round_up(kSegmentHeaderBytes + bytes, kSegmentHeaderBytes));
+      const uint64_t size = segment_size(segment_bytes_, bytes);
+      is_rolling_ = true;
       job.write.new_segment = SegmentHeader{.cell = options_.cell,
                                             .replica = options_.replica,
                                             .engine = options_.engine,
@@ -243,16 +257,23 @@ class JournalImpl final : public Journal {
   }
 
   void finish(const std::shared_ptr<Job>& job) {
-    in_flight_ = false;
     if (failure_) return;
     if (!job->result) return stop(job->result.error());
     note(*job);
+    lacks_space_ = job->lacks_space;
+    if (lacks_space_) {
+      CONCLAVE_PROBE("journal.waits-for-space");
+      blocked_ = job;
+      return;
+    }
+    in_flight_ = is_rolling_ = false;
     if (job->write.new_segment) {
       release(released_);  // the one before was in use when it was asked for
       change_pool([in_use = position_.segments.size()](JournalDisk& disk) { return disk.remove_surplus(in_use); },
                   [](JournalImpl&) {});
     }
     if (job->writes) {
+      ++syncs_done_;
       records_ += job->batch.records();
       bytes_appended_ += job->batch.bytes().size();
       syncs_.add(*job->result, clock_.now());
@@ -280,8 +301,8 @@ class JournalImpl final : public Journal {
     preparing_ = true;
     auto done = std::make_shared<PoolWork<bool>>();
     worker_.submit(
-        [disk = disk_, done] {
-          done->result = disk->prepare_step();
+        [disk = disk_, done, bytes = segment_bytes_] {
+          done->result = disk->prepare_step(bytes);
           done->note(*disk);
         },
         [self = self_, done] {
@@ -323,6 +344,14 @@ class JournalImpl final : public Journal {
   std::deque<std::shared_ptr<Job>> waiting_;
   std::vector<std::shared_ptr<Job>> idle_;  // empty ones, kept for their memory: one fills while another is written
   bool in_flight_ = false;
+  bool is_rolling_ = false;       // The batch in flight begins a new segment.
+  bool lacks_space_ = false;      // Its last attempt found no space for that segment.
+  bool is_held_ = false;          // That segment would exceed the budget.
+  std::shared_ptr<Job> blocked_;  // This is that batch, between two attempts.
+  bool is_shrinking_ = false;
+  uint64_t segment_bytes_ = options_.segment_bytes;
+  uint64_t bytes_max_ = UINT64_MAX;
+  uint64_t syncs_done_ = 0;
   std::deque<LiveSegment> to_recycle_;  // the first one is under way if `recycling_`
   bool recycling_ = false;
   bool preparing_ = false;
@@ -337,104 +366,13 @@ class JournalImpl final : public Journal {
   size_t spares_;
 };
 
-// Is it the journal of this replica, and of the engine that it runs?
-Result<> check_owner(const RecoveredJournal& recovered, const std::string& directory, const JournalOptions& options) {
-  for (const RecoveredSegment& segment : recovered.segments) {
-    const SegmentHeader& header = segment.header;
-    const std::string file = directory + "/" + segment_name(segment.number);
-    if (header.cell != options.cell || header.replica != options.replica) {
-      return fail(ErrorKind::invalid_argument,
-                  fmt::format("{}: belongs to replica {} of cell {:016x}, not to replica {} of cell {:016x}", file,
-                              header.replica.value, header.cell.value, options.replica.value, options.cell.value));
-    }
-    if (header.engine != options.engine) {
-      return fail(ErrorKind::invalid_argument,
-                  fmt::format("{}: written by {}, but this replica is configured for {}: a cell cannot change its "
-                              "engine (consensus.engine)",
-                              file, options.engine_title(header.engine), options.engine_title(options.engine)));
-    }
-  }
-  return {};
-}
-
-// Begins a new segment at every start. Its number is new, so nothing that a torn write left behind can pass for a part
-// of it. Its first batch is the last batch found, written again: those bytes may only have been in the page cache, and
-// after a failed sync even a second sync would not bring them to the disk (B36).
-Result<Position> begin_segment(JournalDisk& disk, const RecoveredJournal& recovered, const JournalOptions& options) {
-  Position position;
-  for (const RecoveredSegment& segment : recovered.segments) {
-    position.segments.push_back({segment.number, segment.size, segment.last});
-  }
-  position.hard_state = recovered.hard_state;
-  position.recent = recovered.recent;
-  uint64_t previous = recovered.segments.empty() ? 0 : recovered.segments.back().number;
-  uint64_t first_sequence = recovered.last_sequence + 1;
-  Batch batch;
-  bool supersedes = false;  // the segment that was the newest holds nothing that the new one does not
-  if (recovered.last_batch_whole) {
-    first_sequence = recovered.last_sequence;
-    for (const RecoveredRecord& record : recovered.last_batch) {
-      if (record.truncate_from) {
-        batch.add_truncation(*record.truncate_from);
-      } else {
-        batch.add_entry(record.entry);
-      }
-    }
-    supersedes = recovered.segments.back().header.first_sequence == first_sequence;
-    if (supersedes) previous = recovered.segments.back().header.previous;
-  } else if (!recovered.segments.empty()) {
-    position.recent.push(recovered.last_touched);
-    // The last batch stays where it is, with its damage, so make it as durable as it can be.
-    if (auto ok = disk.sync_segment(previous); !ok) return std::unexpected(ok.error());
-  }
-  const uint64_t number = recovered.highest_number + 1;
-  const uint64_t bytes = batch.sectors() * kSectorBytes;
-  const uint64_t size = std::max(options.segment_bytes, round_up(kSegmentHeaderBytes + bytes, kSegmentHeaderBytes));
-  batch.seal({.segment = number,
-              .sequence = first_sequence,
-              .start = kSegmentHeaderBytes,
-              .hard_state = recovered.hard_state,
-              .recent_batches = position.recent.count(),
-              .recent = position.recent.touched()});
-  position.recent.push(batch.touched());
-  const SegmentHeader header{.cell = options.cell,
-                             .replica = options.replica,
-                             .engine = options.engine,
-                             .number = number,
-                             .previous = previous,
-                             .first_sequence = first_sequence,
-                             .segment_bytes = size,
-                             .last_before = recovered.last_batch_whole ? recovered.last_before : position.last()};
-  const auto written =
-      disk.write({.new_segment = header, .segment_bytes = size, .offset = kSegmentHeaderBytes, .batch = batch.bytes()});
-  if (!written) return std::unexpected(written.error());
-
-  for (const uint64_t unused : recovered.void_segments) {
-    if (auto ok = disk.recycle(unused); !ok) return std::unexpected(ok.error());
-  }
-  if (supersedes) {
-    if (auto ok = disk.recycle(position.segments.back().number); !ok) return std::unexpected(ok.error());
-    position.segments.pop_back();
-  } else if (recovered.last_batch_whole && recovered.last_batch_in_segment) {
-    // The rest of that segment will never be used: give it back, or many restarts would fill the disk.
-    const uint64_t used = recovered.segments.back().last_batch_at;
-    if (auto ok = disk.cut(previous, used); !ok) return std::unexpected(ok.error());
-    position.segments.back().size = used;
-  }
-  position.segments.push_back({.number = number, .size = size, .last = batch.touched().last});
-  position.offset = kSegmentHeaderBytes + bytes;
-  position.next_sequence = first_sequence + 1;
-  return position;
-}
-
 }  // namespace
 
 Result<Journal::Opened> Journal::open(env::Files& files, env::Worker& worker, const env::Clock& clock,
                                       env::Faults& faults, std::string directory, JournalOptions options,
                                       Index snapshot_index, Replay replay) {
-  options.segment_bytes = round_up(std::max(options.segment_bytes, kSegmentBytesMin), kSegmentHeaderBytes);
-  auto disk =
-      std::make_shared<JournalDisk>(files, clock, faults, directory, options.segment_bytes, options.spare_segments_max);
+  options.segment_bytes = segment_size(options.segment_bytes);
+  auto disk = std::make_shared<JournalDisk>(files, clock, faults, directory, options.spare_segments_max);
   if (auto ok = files.make_directory(directory); !ok) return std::unexpected(ok.error());
   if (auto ok = files.sync_directory(""); !ok) return std::unexpected(ok.error());
   auto recovered = recover_journal(files, directory, snapshot_index, std::move(replay));
@@ -446,6 +384,7 @@ Result<Journal::Opened> Journal::open(env::Files& files, env::Worker& worker, co
   }
   auto position = begin_segment(*disk, *recovered, options);
   if (!position) return std::unexpected(position.error());
+  if (options.waits_for_space) disk->pool().leave_space_to_reopen();
 
   Opened out;
   out.journal = std::make_unique<JournalImpl>(worker, clock, faults, options, std::move(disk), std::move(*position),

@@ -3,7 +3,8 @@
 // ballot. docs/internals/formats/journal.md describes every byte.
 //
 // Used from the loop thread; blocking work runs on the given worker. Nothing is retried: after the first failed write
-// or sync the journal reports `on_failure` once and ignores everything afterwards (B36).
+// or sync the journal reports `on_failure` once and ignores everything afterwards (B36). Only the allocation of a
+// segment may be repeated, because no record has been written at that point.
 #pragma once
 
 #include <cstdint>
@@ -36,6 +37,27 @@ struct JournalOptions {
   size_t spare_segments_max = 2;
   Duration slow_sync = Duration::millis(1000);      // a sync slower than this is logged
   std::function<void(Duration)> on_sync = nullptr;  // is called with the duration of each sync
+  // If the disk has no space for a segment, appends wait for adapt() instead of failing. The journal then also leaves
+  // the space that it needs to be opened again.
+  bool waits_for_space = false;
+};
+
+// The journal's use of the disk. It is cheap to ask for.
+struct JournalUsage {
+  uint64_t bytes_on_disk = 0;  // including the spare segments
+  uint64_t spare_bytes = 0;
+  uint64_t bytes_appended = 0;
+  uint64_t syncs = 0;
+  bool is_writing = false;
+  bool lacks_space = false;  // The next batch waits for a segment.
+  bool is_held = false;      // The next batch waits because of JournalBudget::bytes_max.
+};
+
+struct JournalBudget {
+  uint64_t segment_bytes_max = UINT64_MAX;
+  uint64_t bytes_max = UINT64_MAX;  // of the segments in use. A batch that would exceed it waits for release().
+  bool admits_held_batch = false;   // Nothing more can be released, so that one batch may exceed the limit.
+  bool is_tight = false;            // Surplus spare segments are removed.
 };
 
 struct JournalFigures {
@@ -80,9 +102,13 @@ class Journal {
   // survives.
   virtual void release(Index index) = 0;
 
+  // Sets the budget, and retries a batch that waits for space. Call it regularly.
+  virtual void adapt(const JournalBudget& budget) = 0;
+
   virtual void on_failure(std::move_only_function<void(Error)> handler) = 0;
   virtual JournalFigures figures() const = 0;
   virtual JournalHoldings holdings() const = 0;
+  virtual JournalUsage usage() const = 0;
 };
 
 }  // namespace conclave::storage

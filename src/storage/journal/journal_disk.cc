@@ -33,9 +33,16 @@ Result<> JournalDisk::write_and_sync_at(uint64_t offset, BytesView bytes) {
   return done;
 }
 
-Result<bool> JournalDisk::prepare_step() {
+bool JournalDisk::reserve(uint64_t bytes) {
+  const Result<> reserved = failure_ ? Result<>() : pool_.reserve(bytes);
+  if (!reserved && reserved.error().kind == ErrorKind::no_space) return false;
+  if (!reserved) failure_ = reserved.error();
+  return true;
+}
+
+Result<bool> JournalDisk::prepare_step(uint64_t bytes) {
   if (failure_) return std::unexpected(*failure_);
-  return pool_.prepare_step();
+  return pool_.prepare_step(bytes);
 }
 
 Result<> JournalDisk::cut(uint64_t segment, uint64_t size) {

@@ -20,15 +20,14 @@ namespace conclave::storage {
 
 class JournalDisk {
  public:
-  JournalDisk(env::Files& files, const env::Clock& clock, env::Faults& faults, std::string directory,
-              uint64_t segment_bytes, size_t spares_max)
-      : files_(files), clock_(clock), faults_(faults), pool_(files, std::move(directory), segment_bytes, spares_max) {}
+  JournalDisk(env::Files& files, const env::Clock& clock, env::Faults& faults, std::string directory, size_t spares_max)
+      : files_(files), clock_(clock), faults_(faults), pool_(files, std::move(directory), spares_max) {}
 
   SegmentPool& pool() { return pool_; }
 
   struct Write {
     std::optional<SegmentHeader> new_segment;  // begin this segment with the batch
-    uint64_t segment_bytes = 0;                // size of the new segment at least
+    uint64_t segment_bytes = 0;                // size of the new segment
     uint64_t offset = 0;
     BytesView batch;
   };
@@ -47,8 +46,13 @@ class JournalDisk {
   Result<> remove_surplus(size_t in_use) {
     return unless_failed([&] { return pool_.remove_surplus(in_use); });
   }
+  Result<> shrink_spares(uint64_t bytes) {
+    return unless_failed([&] { return pool_.shrink_spares(bytes); });
+  }
+  // Returns false if the disk has no space for such a segment. After any other error, the next write fails.
+  bool reserve(uint64_t bytes);
   // As SegmentPool::prepare_step. Its failure is not one of the journal: no record was at stake.
-  Result<bool> prepare_step();
+  Result<bool> prepare_step(uint64_t bytes);
   // Cuts a segment that is no longer written.
   Result<> cut(uint64_t segment, uint64_t size);
   Result<> sync_segment(uint64_t segment);

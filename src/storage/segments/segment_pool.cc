@@ -58,8 +58,14 @@ Result<> SegmentPool::discard_spares() {
   return files_.sync_directory(directory_);
 }
 
-Result<std::unique_ptr<env::File>> SegmentPool::place(uint64_t number, uint64_t bytes_min) {
-  const uint64_t bytes = std::max(bytes_min, segment_bytes_);
+Result<> SegmentPool::check_space(const Spare& spare, uint64_t bytes) const {
+  constexpr uint64_t kSmallFilesBytes = 64 << 10;
+  if (!leaves_space_ || spare.size >= bytes || free_bytes() + spare.size >= 2 * bytes + kSmallFilesBytes) return {};
+  return fail(ErrorKind::no_space, spare.path + ": No space left on device, except for the reserve for a restart");
+}
+
+Result<> SegmentPool::reserve(uint64_t bytes) {
+  if (!reserved_.empty()) return {};
   Spare spare;
   std::unique_ptr<env::File> file;
   while (!spares_.empty() && !file) {
@@ -85,8 +91,9 @@ Result<std::unique_ptr<env::File>> SegmentPool::place(uint64_t number, uint64_t 
     if (!created) return std::unexpected(created.error());
     file = std::move(*created);
   }
-  if (spare.size < bytes) {
-    auto grown = file->resize(bytes);
+  if (spare.size != bytes) {
+    auto grown = check_space(spare, bytes);
+    if (grown) grown = file->resize(bytes);
     if (grown) grown = file->sync();
     if (!grown) {
       file.reset();
@@ -94,9 +101,14 @@ Result<std::unique_ptr<env::File>> SegmentPool::place(uint64_t number, uint64_t 
       return std::unexpected(grown.error());
     }
   }
-  file.reset();
+  reserved_ = spare.path;
+  return {};
+}
+
+Result<std::unique_ptr<env::File>> SegmentPool::place(uint64_t number, uint64_t bytes) {
+  if (auto ok = reserve(bytes); !ok) return std::unexpected(ok.error());
   const std::string path = path_of(number);
-  if (auto ok = files_.rename(spare.path, path); !ok) return std::unexpected(ok.error());
+  if (auto ok = files_.rename(std::exchange(reserved_, {}), path); !ok) return std::unexpected(ok.error());
   const auto to_write = [&] { return files_.open(path, env::Files::Open::read_write_direct); };
   if (CONCLAVE_PLANT(directory_not_synced)) return to_write();
   if (auto ok = files_.sync_directory(directory_); !ok) return std::unexpected(ok.error());
@@ -123,7 +135,17 @@ Result<> SegmentPool::remove_surplus(size_t in_use) {
   return files_.sync_directory(directory_);
 }
 
-Result<bool> SegmentPool::prepare_step() {
+Result<> SegmentPool::shrink_spares(uint64_t bytes) {
+  for (; spares_.size() > 1; spares_.pop_back()) {
+    if (auto ok = files_.remove(spares_.back().path); !ok && !is_gone(ok.error())) return ok;
+  }
+  if (spares_.empty() || spares_.front().size <= bytes) return {};
+  const auto file = files_.open(spares_.front().path, env::Files::Open::read_write);
+  if (file && (*file)->resize(bytes)) spares_.front().size = bytes;  // Otherwise reserve() deals with the file.
+  return {};
+}
+
+Result<bool> SegmentPool::prepare_step(uint64_t bytes) {
   if (!spares_.empty()) return true;
   if (!growing_) {
     growing_spare_ = {new_spare_path(), 0};
@@ -131,8 +153,9 @@ Result<bool> SegmentPool::prepare_step() {
     if (!created) return std::unexpected(created.error());
     growing_ = std::move(*created);
   }
-  const uint64_t size = std::min(segment_bytes_, growing_spare_.size + kPrepareStepBytes);
-  auto ok = growing_->resize(size);
+  const uint64_t size = std::min(bytes, growing_spare_.size + kPrepareStepBytes);
+  auto ok = check_space(growing_spare_, bytes);
+  if (ok) ok = growing_->resize(size);
   if (ok) ok = growing_->sync();
   if (!ok) {
     growing_.reset();
@@ -140,7 +163,7 @@ Result<bool> SegmentPool::prepare_step() {
     return std::unexpected(ok.error());
   }
   growing_spare_.size = size;
-  if (size < segment_bytes_) return false;
+  if (size < bytes) return false;
   growing_.reset();
   spares_.push_back(growing_spare_);
   return true;

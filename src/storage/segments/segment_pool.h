@@ -17,8 +17,8 @@ namespace conclave::storage {
 
 class SegmentPool {
  public:
-  SegmentPool(env::Files& files, std::string directory, uint64_t segment_bytes, size_t spares_max)
-      : files_(files), directory_(std::move(directory)), segment_bytes_(segment_bytes), spares_max_(spares_max) {}
+  SegmentPool(env::Files& files, std::string directory, size_t spares_max)
+      : files_(files), directory_(std::move(directory)), spares_max_(spares_max) {}
 
   // Takes over the spares in the directory, which is there.
   Result<> open();
@@ -27,8 +27,14 @@ class SegmentPool {
   // life in such a file would pass for its own.
   Result<> discard_spares();
 
-  // A file of at least `bytes_min`, durable under the name of segment `number`. Its content is stale or zero.
-  Result<std::unique_ptr<env::File>> place(uint64_t number, uint64_t bytes_min);
+  // From now on a segment is allocated only if as much space stays free. Opening a journal copies its last batch, which
+  // can be as large as a segment.
+  void leave_space_to_reopen() { leaves_space_ = true; }
+
+  // Allocates the file for the next call of place(). It may be called again after no_space.
+  Result<> reserve(uint64_t bytes);
+  // A file of this size, durable under the name of segment `number`. Its content is stale or zero.
+  Result<std::unique_ptr<env::File>> place(uint64_t number, uint64_t bytes);
 
   // Makes the segment a spare. Durable on return.
   Result<> recycle(uint64_t number);
@@ -37,12 +43,17 @@ class SegmentPool {
   // segment that is begun: a snapshot has just released many, and most will be used again before the next one.
   Result<> remove_surplus(size_t in_use);
 
+  // Leaves at most one spare, of at most this size.
+  Result<> shrink_spares(uint64_t bytes);
+
   // Takes one short step towards a spare; true when there is one. Steps are short because appends wait behind them.
-  Result<bool> prepare_step();
+  Result<bool> prepare_step(uint64_t bytes);
 
   std::string path_of(uint64_t number) const;
   size_t spares() const { return spares_.size(); }
   uint64_t spare_bytes() const;
+  // Returns a very large number if the file system does not report its free space.
+  uint64_t free_bytes() const { return files_.free_bytes().value_or(INT64_MAX); }
 
  private:
   struct Spare {
@@ -50,15 +61,17 @@ class SegmentPool {
     uint64_t size = 0;
   };
   std::string new_spare_path();
+  Result<> check_space(const Spare& spare, uint64_t bytes) const;
 
   env::Files& files_;
   const std::string directory_;
-  const uint64_t segment_bytes_;
   const size_t spares_max_;
   std::vector<Spare> spares_;
   uint64_t next_spare_ = 1;
   std::unique_ptr<env::File> growing_;  // the spare being prepared
   Spare growing_spare_;
+  std::string reserved_;  // the path that reserve() has prepared, if any
+  bool leaves_space_ = false;
 };
 
 }  // namespace conclave::storage

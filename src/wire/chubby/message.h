@@ -10,6 +10,11 @@
 
 namespace conclave::wire::chubby {
 
+// Released servers have no codes for these refusals, so the beginnings of their texts are part of the protocol.
+inline constexpr std::string_view kOtherCellRefusal = "this is the cell ";
+inline constexpr std::string_view kUnknownSchemeRefusal = "credentials of a scheme that is not known";
+inline constexpr std::string_view kUnknownCallRefusal = "a call of an unknown kind";
+
 inline constexpr uint32_t kProtocol = 1;
 inline constexpr size_t kFileBytesMax = 256 << 10;  // CH-97
 inline constexpr size_t kPathBytesMax = 64 << 10;

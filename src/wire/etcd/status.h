@@ -35,6 +35,9 @@ struct Status {
   friend bool operator==(const Status&, const Status&) = default;
 };
 
+// gRPC has one code for an unknown method and for an unsupported request, so this prefix is part of the relay protocol.
+inline constexpr std::string_view kUnknownMethod = "unknown method";
+
 inline constexpr size_t kWriteBytesMax = 3 << 19;  // by default
 
 // The size limits of a request.

@@ -367,7 +367,7 @@ void Session::finish(int32_t id, Call& call, api::Status status) {
 void Session::finish_json(int32_t id, Call& call) {
   const api::Status status = *call.status;
   // Older servers take JSON only over HTTP/1.1, and clients such as curl then ask again with that.
-  const bool is_unknown = status.code == api::StatusCode::unimplemented && status.text.starts_with("unknown method");
+  const bool is_unknown = status.code == api::StatusCode::unimplemented && status.text.starts_with(api::kUnknownMethod);
   if (is_unknown || call.left > 0) {
     nghttp2_submit_rst_stream(http2_.get(), NGHTTP2_FLAG_NONE, id,
                               is_unknown ? NGHTTP2_HTTP_1_1_REQUIRED : NGHTTP2_INTERNAL_ERROR);

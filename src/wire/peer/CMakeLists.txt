@@ -1,1 +1,1 @@
-conclave_module(wire/peer DEPS consensus/api env base)
+conclave_module(wire/peer DEPS wire/admin consensus/api env base)

@@ -15,6 +15,7 @@
 #include "wire/peer/request_messages.h"
 #include "wire/peer/sign_messages.h"
 #include "wire/peer/snapshot_messages.h"
+#include "wire/peer/vitals.h"
 #include "wire/peer/witness_messages.h"
 
 namespace conclave::wire::peer {
@@ -89,6 +90,13 @@ std::vector<Sample> samples() {
       {kFigures, encode(FiguresTold{7, "{}"}), "01610700000000000000027b7d"},
       {kDigests, encode(DigestReport{{{Index(8), 1}, {Index(9), 2}}}), "017002080100000000000000090200000000000000"},
       {kDigests, encode(StateWanted{Index(300)}), "0171ac02"},
+      {[](BytesView frame) -> Result<Bytes> {
+         const auto vitals = decode_vitals(frame);
+         if (!vitals) return std::unexpected(vitals.error());
+         return encode(*vitals);
+       },
+       encode(Vitals{admin::Ailment::disk_full, true, true, false, true, Duration::millis(5), 6, 7, {ReplicaId(8)}}),
+       "0190020101000105000000060000000000000007000000000000000108"},
   };
 }
 

@@ -155,5 +155,8 @@ inline constexpr int32_t kAnyVersion = -1;
 inline constexpr int64_t kBackupBegins = -1;       // as the offset of a BackupRequest
 inline constexpr int64_t kBackupSizeUnknown = -1;  // the snapshot is being taken: ask again
 inline constexpr size_t kPasswordBytes = 16;
+// ZooKeeper ignores the password in a request for a new session. With this one, a client asks for one of the
+// connections that are reserved for operators' commands. It grants no permission.
+inline constexpr std::string_view kOperatorPassword = "conclave-command";
 
 }  // namespace conclave::wire::zookeeper

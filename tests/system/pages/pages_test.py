@@ -39,6 +39,7 @@ def systemd(page: Page, machines: list[Machine]) -> None:
 def upgrades(page: Page, machines: list[Machine]) -> None:
     one, *others = machines
     start_cell(machines, super_digest_on(one))
+    page.type(one)
     page.type(*others, one)
     one.type("export CONCLAVE_AUTH=digest:super:secret")
     page.type(one, asks="conclave upgrade finalize")

@@ -37,6 +37,7 @@ class Link final : public env::StreamHandler {
     stream_->write(std::move(frame));
   }
   const env::Address& peer() const { return stream_->peer(); }
+  bool has_tls_error() const { return stream_->has_tls_error(); }
   // Nothing is heard of it any more.
   void forget() { user_ = nullptr; }
 

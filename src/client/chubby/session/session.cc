@@ -131,7 +131,7 @@ void Session::on_lost(const std::string& reason, bool broken_protocol) {
   check_time();
   if (dialling_.link() == nullptr) return;
   std::string why = reason;
-  const bool in_tls = reason.starts_with("TLS");  // what is wrong with that explains itself
+  const bool in_tls = dialling_.link()->has_tls_error();  // what is wrong with that explains itself
   if (!answered_ && !in_tls) {
     why += " during the handshake: is this the port of the lock service";
     why += options_.encryption == nullptr ? ", and does the server accept connections without TLS?" : "?";

@@ -142,7 +142,7 @@ void Calls::dispatch(const AskedPtr& asked) {
     case wire::Call::kListPromises:
       return promise_calls_.list(asked);
     case wire::Call::BODY_NOT_SET:
-      return replies_.answer(*asked, wire::BAD_ARGUMENT, "a call of an unknown kind");
+      return replies_.answer(*asked, wire::BAD_ARGUMENT, std::string(wire::kUnknownCallRefusal));
   }
 }
 

@@ -88,8 +88,8 @@ void Relayed::begin(const api::RelayFrame& frame) {
   const auto method = is_grpc ? api::method_of_grpc(frame.bytes) : route_http(frame);
   if (!method && !is_grpc) return;
   if (!method)
-    return finish(frame.call,
-                  {api::StatusCode::unimplemented, fmt::format("unknown method {}", frame.bytes.substr(0, 200))});
+    return finish(frame.call, {api::StatusCode::unimplemented,
+                               fmt::format("{} {}", api::kUnknownMethod, frame.bytes.substr(0, 200))});
   const bool lasts = is_stream(*method) || waits_for_others(*method);
   if (open_.size() >= kCallsMax || (lasts && !has_room_for_stream())) {
     const api::Status refusal = status_of(api::Trouble::too_many_requests);

@@ -54,8 +54,7 @@ class Rows {
 void write_server(const ServerView& view, const replica::Status& status, const Rows& row) {
   const ServerStatistics& s = view.hub.statistics;
   const state::Service& state = view.hub.replica.state();
-  const ProcessFigures process =
-      view.hub.settings.process_figures ? view.hub.settings.process_figures() : ProcessFigures{};
+  const ProcessFigures process = view.hub.settings.open_files();
   row("ephemerals_count", state.ephemeral_count());
   row("num_alive_connections", view.connections.size());
   row("avg_latency", decimal(s.latencies.average_ms()));

@@ -5,10 +5,13 @@
 #include <fmt/ranges.h>
 
 #include "base/codec/byte_order.h"
+#include "base/codec/text.h"
 #include "base/printing/printable.h"
 #include "base/server_number.h"
+#include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/four_letter/four_letter_figures.h"
 #include "frontend/zookeeper/server_mode.h"
+#include "wire/admin/conditions.h"
 #include "wire/zookeeper/server_line.h"
 
 namespace conclave::frontend::zookeeper {
@@ -247,6 +250,27 @@ void ruok(const ServerView&, Bytes* out) {
   *out += "imok";
 }
 
+void cell(const ServerView& view, Bytes* out) {
+  write_cell(view, out);
+  if (!view.argument.starts_with(conclave::wire::admin::kStatusArgument) || !view.hub.settings.status) return;
+  *out += fmt::format("{}{}\n", conclave::wire::admin::kStatusLabel, view.hub.settings.status());
+}
+
+// The status request carries its own credentials, because a session would need a quorum.
+bool is_from_super_user(const ServerView& view) {
+  constexpr int kIdentitiesMax = 8;
+  std::string_view lines = view.argument;
+  if (take_until('\n', &lines) != conclave::wire::admin::kStatusArgument) return false;
+  state::Identities who;
+  add_certified(view.subject, view.hub.settings.login, &who);
+  for (int i = 0; i < kIdentitiesMax && !lines.empty(); ++i) {
+    std::string_view credentials = take_until('\n', &lines);
+    const std::string_view scheme = take_until(':', &credentials);
+    authenticate(scheme, credentials, view.hub.settings.super_digest, &who);
+  }
+  return std::ranges::count(who, state::super_identities().front().scheme, &state::Identity::scheme) > 0;
+}
+
 // For a word whose answer is short.
 template <void (*write)(const ServerView&, Bytes*)>
 void at_once(const ServerView& view, Listing* listing) {
@@ -260,7 +284,7 @@ struct Word {
   void (*run)(const ServerView& view, Listing* listing);
 };
 constexpr Word kWords[] = {
-    {"cell", at_once<write_cell>},
+    {"cell", at_once<cell>},
     {"conf", at_once<conf>},
     {"cons", cons},
     {"crst", crst},
@@ -302,7 +326,7 @@ std::unique_ptr<Listing> answer_four_letter_word(std::string_view word, const Se
   const auto known = std::ranges::find(kWords, word, &Word::name);
   if (known == std::end(kWords)) return nullptr;
   auto listing = std::make_unique<Listing>();
-  if (word_allowed(word, view.hub.settings)) {
+  if (word_allowed(word, view.hub.settings) || (word == "cell" && is_from_super_user(view))) {
     known->run(view, listing.get());
   } else {
     listing->add_text(fmt::format("{} is not executed because it is not in the whitelist.\n", word));

@@ -19,8 +19,9 @@ struct ServerView {
   std::vector<env::Address> addresses;
   Instant started;
   bool read_only = false;
-  bool encrypted = false;   // it was asked within TLS
-  BytesView argument = {};  // what came with the word
+  bool encrypted = false;    // it was asked within TLS
+  BytesView argument = {};   // what came with the word
+  std::string subject = {};  // of the client's certificate
 };
 
 // Returns the answer, or null if `word` is unknown. A word that is not in Settings::four_letter_words gets ZooKeeper's

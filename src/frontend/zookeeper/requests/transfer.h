@@ -12,7 +12,7 @@ namespace conclave::frontend::zookeeper {
 inline wire::ErrorCode transfer_mastership(const Hub& hub, const state::Identities& who, BytesView body) {
   const state::Service& state = hub.replica.state();
   const auto acl = state.acl(state::kConfigPath, state::super_identities());
-  if (!acl || !state.permitted(*acl, state::kWrite, who)) return wire::ErrorCode::no_auth;
+  if (!acl || !state.permitted(*acl, state::kWrite, hub.rights_of(who))) return wire::ErrorCode::no_auth;
   wire::Reader in(body);
   const auto request = in.get<wire::TransferRequest>();
   if (!in.done()) return wire::ErrorCode::marshalling_error;

@@ -18,10 +18,6 @@ constexpr int kLooks = 4;  // for a message, before the master counts as silent
 constexpr Duration kFirstWarning = Duration::seconds(3);
 constexpr Duration kWarningEvery = Duration::seconds(30);
 
-// What the releases say. Only a master looks at credentials.
-constexpr std::string_view kOfEarlierRelease = "credentials of a scheme that is not known";
-constexpr std::string_view kOfAnotherCell = "this is the cell ";
-
 }  // namespace
 
 class Uplink::Link final : public FramedStream {
@@ -143,15 +139,16 @@ void Uplink::on_answer(BytesView bytes) {
 
 void Uplink::on_refusal(const std::string& reason) {
   refused_ = true;
-  if (reason.starts_with(kOfAnotherCell)) {
+  if (reason.starts_with(wire::kOtherCellRefusal)) {
     refusing_master_.reset();
   } else {
-    refusing_master_ = locator_.last();
+    refusing_master_ = locator_.last();  // Only a master looks at credentials.
     locator_.succeeded();
     locator_.again();
   }
-  link_->fail(reason.starts_with(kOfEarlierRelease) ? "the master runs an earlier release that does not support proxies"
-                                                    : reason);
+  link_->fail(reason.starts_with(wire::kUnknownSchemeRefusal)
+                  ? "the master runs an earlier release that does not support proxies"
+                  : reason);
 }
 
 void Uplink::on_relayed(BytesView bytes) {

@@ -24,7 +24,7 @@
 
 namespace conclave::sim {
 
-constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::foreign_disk) + 1;
+constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::disk_taken) + 1;
 
 class Nemesis {
  public:

@@ -23,9 +23,20 @@ bool Nemesis::strike_disk(const Fault& fault, Random& choice) {
                    .effect = DiskEffect::io_error,
                    .nth = fault.amount + 1});
       return true;
+    case FaultKind::disk_slow: {
+      const auto delay = [&options = disk.options()](int64_t us) {
+        options.sync_time_min.us += us;
+        options.sync_time_max.us += us;
+      };
+      const auto us = static_cast<int64_t>(std::min<uint64_t>(fault.amount, UINT32_MAX));
+      delay(us);
+      undo_after(fault.lasting, [delay, us] { delay(-us); });
+      return true;
+    }
+    case FaultKind::disk_taken:
     case FaultKind::disk_full: {
       may_end_.insert(*id);
-      disk.options().capacity_bytes = disk.used_bytes();
+      disk.options().capacity_bytes = fault.kind == FaultKind::disk_full ? disk.used_bytes() : 0;
       undo_after(fault.lasting, [&disk] { disk.options().capacity_bytes = DiskOptions().capacity_bytes; });
       return true;
     }

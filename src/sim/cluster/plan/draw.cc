@@ -483,10 +483,11 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
       return with_archive(seed % 4 == 0 ? drawing.disasters() : seed % 4 == 1 ? drawing.swarm() : drawing.members());
     case Profile::repair:
       return with_repair(drawing.swarm());
+    case Profile::health:
     case Profile::standard:
       break;
   }
-  return drawing.standard();
+  return profile == Profile::health ? plan_with_lasting_faults(seed, safety) : drawing.standard();
 }
 
 }  // namespace

@@ -24,6 +24,7 @@ enum class Profile : uint8_t {
   bulk,          // as keys, with large states, and bounds on the length of turns and on memory
   archives,      // as swarm, members or disasters, while the log is archived
   repair,        // as swarm, with spares and automatic repair, under long outages and lost disks
+  health,        // the settings that ship, under faults of disks and links that never heal
   standard,      // five replicas with the settings that ship; faults are drawn. For measuring speed
 };
 

@@ -52,6 +52,8 @@ constexpr std::array kTypes = {
     FaultType{FaultKind::flip_memory, "flip-memory"},
     FaultType{FaultKind::misapply, "misapply"},
     FaultType{FaultKind::foreign_disk, "foreign-disk"},
+    FaultType{FaultKind::disk_slow, "disk-slow"},
+    FaultType{FaultKind::disk_taken, "disk-taken"},
 };
 
 std::string_view next_word(std::string_view& line) {

@@ -72,6 +72,9 @@ enum class FaultKind : uint8_t {
   misapply,     // its tree and its digest change, as by a transaction that is applied wrongly
   // the operator: a replica runs on the disk of another cell of the same name, and has its own again after `lasting`
   foreign_disk,
+  // disks
+  disk_slow,   // each sync takes `amount` microseconds longer, for `lasting`
+  disk_taken,  // another program takes all free space for `lasting`, including what the replica frees
 };
 
 struct FaultType {

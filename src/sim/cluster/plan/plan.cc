@@ -107,6 +107,7 @@ constexpr std::array kSettings = {
     Setting{"settle-bound", &Plan::settle_bound, kSecond, 3600 * kSecond},
     Setting{"answer-within", &Plan::answer_within, 0, 3600 * kSecond},
     Setting{"steady", &Plan::steady},
+    Setting{"health-checks", &Plan::health_checks},
     Setting{"disaster-at", &Plan::disaster_at, 0, 1'000'000 * kSecond},
     Setting{"backup-at", &Plan::backup_at, 0, 1'000'000 * kSecond},
     Setting{"backup-until", &Plan::backup_until, 0, 2},

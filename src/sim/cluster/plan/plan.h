@@ -141,6 +141,9 @@ struct Plan {
   // Automatic repair replaces a voter after this time, and the observers are its spares; 0: it is disabled.
   Duration repair_after{0};
 
+  // Replicas measure and probe their disks, and progress and diagnosis are checked while faults last.
+  bool health_checks = false;
+
   std::vector<Fault> faults;  // by time
 
   bool has_lock_service() const { return lock_service || lock_clients > 0 || databases > 0 || onlooker; }

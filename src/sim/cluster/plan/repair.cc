@@ -35,4 +35,52 @@ Plan with_repair(Plan plan) {
   return plan;
 }
 
+Plan plan_with_lasting_faults(uint64_t seed, Duration safety) {
+  Random random(seed ^ (uint64_t{0x4EA1} << 32));
+  Plan plan;
+  take_shipped_times(&plan);
+  plan.seed = static_cast<int64_t>(seed);
+  plan.safety = safety;
+  plan.health_checks = true;
+  plan.replicas = random.chance(1, 3) ? 5 : 3;
+  plan.session_timeout = Duration::seconds(10);
+  if (random.chance(1, 2)) plan.lock_clients = 2;
+  plan.lock_fault_pace = Duration{0};
+  if (random.chance(1, 2)) plan.snapshot_entries = 100;
+  if (random.chance(1, 2)) {
+    // A master goes on without its disk until the journal's queue is full, which then takes only seconds.
+    plan.buffer_bytes = 2 << 20;
+    plan.log_bytes_in_memory = plan.buffer_bytes / 4;
+    plan.data_bytes_max = 8000;
+    plan.pause_between_operations = Duration::millis(40);
+  }
+  Duration at = Duration::seconds(3);
+  const auto add = [&](FaultKind kind, uint8_t who, uint64_t amount) {
+    if (at < safety) plan.faults.push_back({at, kind, {who}, safety, amount, random.u64() | 1});
+  };
+  if (seed % 8 == 0) {
+    plan.steady = true;
+    plan.lock_clients = 0;
+    for (int64_t id = 1; id <= plan.replicas; ++id) {
+      add(FaultKind::disk_slow, static_cast<uint8_t>(id), random.between(400'000, 600'000));
+    }
+    return plan;
+  }
+  const bool has_spare = seed % 4 == 3;
+  if (has_spare) {
+    plan.observers = 1;
+    plan.repair_after = Duration::seconds(3);
+  }
+  constexpr std::array kKinds = {FaultKind::disk_stall, FaultKind::disk_stall, FaultKind::disk_slow,
+                                 FaultKind::disk_taken, FaultKind::isolate,    FaultKind::one_way_cut,
+                                 FaultKind::bridge};
+  for (uint64_t left = has_spare ? 1 : random.between(1, 2); left > 0; --left) {
+    at = at + Duration::millis(static_cast<int64_t>(random.below(4000)));
+    const FaultKind kind = kKinds.at(random.below(kKinds.size()));
+    const uint8_t who = random.chance(1, 2) ? Target::kMaster : Target::kFollower;
+    add(kind, who, kind == FaultKind::disk_slow ? random.between(2'000'000, 8'000'000) : 0);
+  }
+  return plan;
+}
+
 }  // namespace conclave::sim

@@ -7,6 +7,7 @@
 #include "base/probe.h"
 #include "replica/replica.h"
 #include "sim/cluster/cell.h"
+#include "sim/cluster/repair/health_checks.h"
 
 namespace conclave::sim {
 namespace {
@@ -81,6 +82,7 @@ void RepairSupervisor::observe() {
   committed_[now] = cell_.engine_checks().committed();
   while (now - committed_.begin()->first > kMargin) committed_.erase(committed_.begin());
   for (const ReplicaId id : cell_.replicas()) {
+    if (disk_fault_of(cell_, id)) disk_failed_at_[id] = now;
     if (!cell_.up(id) || cell_.world().host(id).paused()) continue;
     const consensus::EngineStatus engine = cell_.at(id).figures().engine;
     if (std::max(engine.last, engine.committed) >= committed_.begin()->second) worked_at_[id] = now;
@@ -136,6 +138,8 @@ std::string RepairSupervisor::objection(ReplicaId master, const consensus::Membe
     return "the cell would tolerate fewer failures";
   }
   for (const ReplicaId id : without(losing, without_disk)) {
+    // A replica counts as failed until its disk has worked for some seconds.
+    if (disk_failed_at_.contains(id) && cell_.world().now() - disk_failed_at_[id] <= kMargin * 3) continue;
     if (!life.was_silent(id, cell_.plan().repair_after, now))
       return "the replaced voter was not silent for long enough";
   }

@@ -42,8 +42,9 @@ class RepairSupervisor {
 
   Cell& cell_;
   std::vector<std::unique_ptr<Life>> lives_;
-  std::map<Instant, Index> committed_;                               // recently
-  std::map<ReplicaId, Instant> worked_at_;                           // it ran, and had nearly all of the log
+  std::map<Instant, Index> committed_;      // recently
+  std::map<ReplicaId, Instant> worked_at_;  // it ran, and had nearly all of the log
+  std::map<ReplicaId, Instant> disk_failed_at_;
   std::map<std::pair<ReplicaId, ReplicaId>, Instant> delivered_at_;  // the last message, by sender and receiver
   bool is_enabled_ = false;
   Instant next_attempt_{0};

@@ -79,8 +79,11 @@ void Peers::send(ReplicaId to, Bytes frame) {
   const auto it = ends_.find(to);
   if (it == ends_.end()) return;
   mesh_.note_sent(self_, to, frame);
-  // Digests run beside all else and draw no random numbers, so that their interval does not change what a seed means.
-  if (env::channel_of(frame) == env::Channel::digests) return it->second->send(std::move(frame), /*aside=*/true);
+  // Digests and vitals draw no random numbers, so that their intervals do not change what a seed means.
+  if (const auto channel = env::channel_of(frame);
+      channel == env::Channel::digests || channel == env::Channel::health) {
+    return it->second->send(std::move(frame), /*aside=*/true);
+  }
   if (mesh_.faults().carried(self_, to, it->second->link(), frame)) it->second->send(std::move(frame));
 }
 

@@ -410,7 +410,9 @@ struct Evaluator::Impl {
                 {{"bytes_max", settings.transaction_bytes_max}});
       return refuse(std::move(if_too_large));
     }
-    if (const auto limit = overlay.growth().limit_passed(settings.state_limit()); limit && is_limited(*request_now)) {
+    const size_t bytes_max = settings.state_limit();
+    const auto limit = bytes_max == 0 && writes_data(txn) ? std::string() : overlay.growth().limit_passed(bytes_max);
+    if (limit && is_limited(*request_now)) {
       overlay.rollback();
       if (settings.on_limit) settings.on_limit(*limit);
       return refuse(failed(request_now->body, Code::quota_exceeded));

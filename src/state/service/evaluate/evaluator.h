@@ -31,7 +31,7 @@ struct EvaluatorSettings {
   size_t lock_bytes_max = 16 << 20;
   // Of Service::memory_bytes(). A request that would make the state larger than this, or a subtree larger than its
   // SubtreeLimit, is refused with quota_exceeded. Decisions and the cell's own writes are never refused, and sessions
-  // only when they alone take a quarter of this.
+  // only when they alone take a quarter of this. With a limit of 0, overwriting is refused too.
   size_t state_bytes_max = kNoLimit;
   // If set, it replaces state_bytes_max: the memory of a container can be resized while the server runs.
   std::function<size_t()> state_bytes_max_now = nullptr;

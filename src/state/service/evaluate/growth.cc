@@ -53,4 +53,10 @@ void Growth::drop_through(Zxid zxid) {
   }
 }
 
+bool writes_data(const Transaction& txn) {
+  return std::ranges::any_of(txn.facts, [](const FactBody& fact) {
+    return std::holds_alternative<SetDataTxn>(fact) || std::holds_alternative<CreateTxn>(fact);
+  });
+}
+
 }  // namespace conclave::state

@@ -14,6 +14,7 @@
 
 #include "base/ids.h"
 #include "state/service/service_state.h"
+#include "state/txn/transaction.h"
 
 namespace conclave::state {
 
@@ -66,5 +67,8 @@ class Growth {
   int64_t proposed_bytes_ = 0;
   std::map<std::string, int64_t, std::less<>> proposed_shares_;
 };
+
+// Returns whether it needs disk space for data, even if the state does not grow.
+bool writes_data(const Transaction& txn);
 
 }  // namespace conclave::state

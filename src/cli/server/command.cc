@@ -8,13 +8,12 @@
 #include "cli/command/command_line.h"
 #include "cli/command/print_text.h"
 #include "cli/options/common_options.h"
+#include "cli/server/tree_size.h"
 #include "consensus/factory/engine_kind.h"
 #include "os/read_file.h"
 #include "process/process.h"
 #include "server/check/check_files.h"
 #include "server/check/check_places.h"
-#include "server/command/diagnose.h"
-#include "server/command/tree_size.h"
 #include "server/configuration.h"
 #include "server/replica/zookeeper_data.h"
 #include "server/server.h"
@@ -116,7 +115,7 @@ int run(const ServerArguments& arguments) {
   for (const settings::Problem& problem : problems.sorted()) {
     log::warning("config", problem.reason, {{"file", problem.where.file}, {"line", problem.where.line}});
   }
-  return static_cast<int>(server::run_server(configuration, process, diagnose_words));
+  return static_cast<int>(server::run_server(configuration, process));
 }
 
 }  // namespace

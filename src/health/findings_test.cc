@@ -1,11 +1,16 @@
-// The conditions that tests/system/doctor_test.py does not produce in a real cell.
-#include "admin/doctor/checks.h"
+// The conditions that tests/system/doctor_test.py does not produce in a real cell. The fixture has the
+// answers of release 0.2.0.
+#include "health/findings.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace conclave::cli::doctor {
+#include "health/four_letter.h"
+#include "health/roll.h"
+#include "health/testing/reports.h"
+
+namespace conclave::health::findings_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -16,34 +21,39 @@ class DoctorTest : public ::testing::Test {
  protected:
   DoctorTest() {
     for (const int id : {1, 2, 3}) {
-      seen.cell.replicas.push_back(read_report(
+      seen.replicas.push_back(read_report(
           {fmt::format("h{}", id), 2181},
-          fmt::format("zk_version\t3.8.0-conclave-0.2.0\nzk_server_state\t{}\nid\t{}\nwaits_for\tnothing\n"
-                      "without_tls\tnone\nquorum_size\t3\nleader_uptime\t1\nsynced_followers\t2\ncommitted\t9\n"
-                      "backup_time_seconds\t999000\nbackup_age_seconds\t1000\nbackup_interval_seconds\t3600\n"
-                      "backup_archive_time_seconds\t999990\nfollowers\t2=9 3=9\nmembers\tserver.1=h1:1:2 "
-                      "server.2=h2:1:2 server.3=h3:1:2 version=1\n",
-                      id == 1 ? "leader" : "follower", id)));
+          {fmt::format("zk_version\t3.8.0-conclave-0.2.0\nzk_server_state\t{}\nid\t{}\nwaits_for\tnothing\n"
+                       "without_tls\tnone\nquorum_size\t3\nleader_uptime\t1\nsynced_followers\t2\ncommitted\t9\n"
+                       "backup_time_seconds\t999000\nbackup_age_seconds\t1000\nbackup_interval_seconds\t3600\n"
+                       "backup_archive_time_seconds\t999990\nfollowers\t2=9 3=9\nmembers\tserver.1=h1:1:2 "
+                       "server.2=h2:1:2 server.3=h3:1:2 version=1\n",
+                       id == 1 ? "leader" : "follower", id)}));
     }
-    seen.master_a_second_later = seen.cell.replicas.front();
-    seen.now_s = 1'000'000;
   }
 
-  auto& figures(size_t id) { return seen.cell.replicas.at(id - 1).figures; }
+  auto& figures(size_t id) { return seen.replicas.at(id - 1).figures; }
   std::vector<std::string> findings() const {
+    CellReport later;
+    for (const ReplicaReport& replica : seen.replicas) {
+      std::string mntr;
+      for (const auto& [key, value] : replica.figures) mntr += fmt::format("{}\t{}\n", key, value);
+      later.replicas.push_back(read_report(replica.address, {mntr}));
+    }
+    measure_lag(seen, &later);
     std::vector<std::string> all;
-    for (const Finding& one : diagnose(seen))
+    for (const Finding& one : diagnose(later, 1'000'000))
       all.push_back(fmt::format("{}{}: {}", one.is_critical ? "critical " : "", one.check, one.problem));
     return all;
   }
 
-  Observations seen;
+  CellReport seen;
 };
 
 TEST_F(DoctorTest, AFollowerThatCatchesUpWithinTheSecondDoesNotLag) {
-  figures(1)["followers"] = "2=9 3=4";
+  figures(1)["committed"] = "20";
   EXPECT_THAT(findings(), IsEmpty());
-  seen.master_a_second_later->figures["followers"] = "2=20 3=8";
+  figures(1)["followers"] = "2=20 3=8";
   EXPECT_THAT(findings(), ElementsAre(StartsWith("lag: voter 3 (h3) is more than a second behind")));
 }
 
@@ -68,13 +78,12 @@ TEST_F(DoctorTest, AGapInTheArchiveCountsUntilTheNextBackup) {
 class WithAnObserver : public DoctorTest {
  protected:
   WithAnObserver() {
-    ReplicaReport observer = seen.cell.replicas.back();
-    observer.mode = "observer";
+    ReplicaReport observer = seen.replicas.back();
+    observer.figures["server_state"] = "observer";
     observer.figures["id"] = "4";
-    seen.cell.replicas.push_back(observer);
+    seen.replicas.push_back(observer);
     figures(1)["members"] = "server.1=h1:1:2 server.2=h2:1:2 server.3=h3:1:2 server.4=h4:1:2:observer version=1";
     figures(1)["followers"] = "2=9 3=9 4=9";
-    seen.master_a_second_later = seen.cell.replicas.front();
   }
 };
 
@@ -89,14 +98,32 @@ TEST_F(WithAnObserver, AMajorityInOneZoneIsAFindingIfThereAreThreeZones) {
 TEST_F(WithAnObserver, ALearnerNeedsAutomaticRepair) {
   figures(1)["mark.4"] = "learner";
   figures(1)["repair"] = "enabled; learners: 4";
-  EXPECT_THAT(findings(), IsEmpty());
+  EXPECT_THAT(findings(), ElementsAre(StartsWith("spare: ")));
   figures(1)["repair"] = "disabled; learners: 4";
   EXPECT_THAT(findings(), ElementsAre(StartsWith("repair: learner 4 gets no vote")));
 }
 
-TEST_F(DoctorTest, SaysThatItCouldNotMeasureTheLagIfTheMasterChanged) {
-  seen.master_a_second_later->mode = "follower";
-  EXPECT_THAT(findings(), ElementsAre(StartsWith("unchecked: the master changed"), StartsWith("unchecked: ")));
+TEST_F(WithAnObserver, ASpareSatisfiesAutomaticRepair) {
+  figures(1)["mark.4"] = "spare";
+  figures(1)["repair"] = "enabled; spares: 4";
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
+TEST_F(DoctorTest, MeasuresTheLagAlsoIfTheMasterChanged) {
+  figures(1)["server_state"] = "follower";
+  figures(2)["server_state"] = "leader";
+  figures(2)["followers"] = "1=9 3=8";
+  EXPECT_THAT(findings(), ElementsAre(StartsWith("lag: voter 3")));
+}
+
+TEST(Doctor, NamesAServiceThatOnlySomeReplicasHave) {
+  for (const auto service : {&admin::Services::has_etcd, &admin::Services::has_super_user}) {
+    CellReport cell = TestReports(3).all();
+    for (size_t i = 0; i < 3; ++i) {
+      cell.replicas[i].status.services.*service = true;
+      EXPECT_EQ(std::ranges::count(diagnose(cell, 0), "services", &Finding::check), i < 2 ? 1 : 0);
+    }
+  }
 }
 
 TEST_F(DoctorTest, CriticalFindingsComeFirst) {
@@ -124,8 +151,17 @@ TEST_F(DoctorTest, AnOlderReleaseIsNotTakenForHealthyOrForDifferentSettings) {
 TEST_F(DoctorTest, AnOlderMasterStillShowsThatAVoterIsMissing) {
   figures(1).erase("followers");
   figures(1)["synced_followers"] = "1";
-  seen.cell.replicas.pop_back();
+  seen.replicas.pop_back();
   EXPECT_THAT(findings(), ElementsAre("member: only 2 of 3 voters are up"));
+}
+
+TEST(Doctor, AConfigurationWithoutMostVotersCouldBootstrapASecondCell) {
+  CellReport cell = TestReports(3).all();
+  const auto warnings = [&cell] { return std::ranges::count(diagnose(cell, 0), "settings", &Finding::check); };
+  cell.replicas.back().status.configured_voters = {2, 3, 4};
+  EXPECT_EQ(warnings(), 0);
+  cell.replicas.back().status.configured_voters = {3, 4, 5};
+  EXPECT_EQ(warnings(), 1);
 }
 
 TEST_F(DoctorTest, ReplicasOfTwoCellsAreNotCompared) {
@@ -135,4 +171,4 @@ TEST_F(DoctorTest, ReplicasOfTwoCellsAreNotCompared) {
 }
 
 }  // namespace
-}  // namespace conclave::cli::doctor
+}  // namespace conclave::health::findings_test

@@ -1,4 +1,4 @@
-#include "server/command/tree_size.h"
+#include "cli/server/tree_size.h"
 
 #include <cstdint>
 
@@ -16,13 +16,7 @@ uint64_t tree_bytes_of_running(const server::Configuration& configuration) {
   const env::Address address{.host = host.empty() || host == "0.0.0.0" || host == "::" ? "127.0.0.1" : host,
                              .port = static_cast<uint16_t>(configuration.clients.port)};
   const auto cell = ask_replicas({address}, nullptr, Duration::seconds(2));
-  if (!cell) return 0;
-  const ReplicaReport& report = cell->replicas.front();
-  // Releases without a memory limit report only the size of paths and data.
-  constexpr int64_t kBytesPerNode = 100;
-  const int64_t estimate =
-      report.number("approximate_data_size").value_or(0) + kBytesPerNode * report.number("znode_count").value_or(0);
-  return static_cast<uint64_t>(report.number("tree_bytes").value_or(estimate));
+  return cell ? cell->replicas.front().status.memory.bytes : 0;
 }
 
 // A running server is asked, because a second copy of its tree could exhaust the memory of its container.

@@ -1,0 +1,61 @@
+// Decides from a replica's own progress whether it has failed, and whether it must drop its clients (ADR 33). Pure.
+// T is Options::stall_timeout.
+//
+// Invariants:
+//   V1  A disk has stalled after T only if a quorum of other voters syncs four times as fast, and otherwise after 5 T.
+//   V2  A replica gives way only to a quorum of other voters that has been healthy for T. A problem that all replicas
+//       share therefore moves neither the mastership nor any client.
+//   V3  A replica that has given way returns after 3 T without a symptom, and serves only when it has caught up.
+//   V4  A failed replica keeps its clients for 4 T, unless its data is frozen. Some programs restart when they lose
+//       their connection, and a short stall should not cost them that.
+#pragma once
+
+#include <optional>
+
+#include "base/ids.h"
+#include "base/time.h"
+#include "replica/vitals/stall.h"
+#include "wire/admin/conditions.h"
+
+namespace conclave::replica {
+
+using wire::admin::Ailment;
+
+struct Symptoms {
+  Stall journal_disk = {};
+  Stall data_disk = {};
+  bool is_disk_full = false;
+  bool journal_lacks_space = false;
+  bool has_work_to_apply = false;
+  std::optional<uint64_t> blocking_snapshot = {};  // the progress of a snapshot for which applying has to wait
+  Index applied = {};
+  Index cell_committed = {};
+  std::optional<Duration> sync_time_of_others = {};  // It is empty unless they are a healthy quorum.
+};
+
+class Fitness {
+ public:
+  explicit Fitness(Duration timeout) : timeout_(timeout) {}
+
+  void sample(const Symptoms& symptoms, Duration elapsed);
+
+  Ailment ailment() const { return ailment_; }
+  // It has an ailment, and the others can do without it. A master hands over.
+  bool gives_way() const { return ailment_ != Ailment::none && others_healthy_for_ >= timeout_; }
+  bool has_failed() const { return is_withdrawn_ || is_stuck_ || gives_way(); }
+  // It must serve no clients.
+  bool is_withdrawn() const { return is_withdrawn_; }
+
+ private:
+  Ailment diagnose(const Symptoms& symptoms) const;
+
+  const Duration timeout_;
+  Stall applying_, following_;
+  Duration full_for_{0}, others_healthy_for_{0}, ailing_for_{0}, calm_for_{0};
+  Ailment ailment_ = Ailment::none;
+  bool is_stuck_ = false;
+  bool is_withdrawn_ = false;
+  Index goal_;  // This much was committed when the ailment ended.
+};
+
+}  // namespace conclave::replica

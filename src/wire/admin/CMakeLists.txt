@@ -1,0 +1,1 @@
+conclave_module(wire/admin SLOW DEPS env base)
