@@ -21,11 +21,12 @@ class Progress {
  public:
   Progress(MemberCell& cell, const MemberVoice& voice) : cell_(cell), voice_(voice) {}
 
-  void look() {
+  wire::admin::Change look() {
     auto [state, now] = cell_.progress();
     if (state == wire::admin::Change::none) now.clear();
     if (!now.empty() && now != told_) voice_.tell(now);
     told_ = std::move(now);
+    return state;
   }
 
  private:
@@ -34,12 +35,18 @@ class Progress {
   std::string told_;
 };
 
-// The list once it shows the step; nothing: the time was over before.
-std::optional<MemberConfig> wait_until_shown(const MemberStep& step, MemberCell& cell, Progress& progress) {
+// Returns the list when it shows the step, or when the cell has evidently not received the request. Returns nothing
+// after the timeout.
+std::optional<MemberConfig> wait_for_outcome(const MemberStep& step, uint64_t version, MemberCell& cell,
+                                             Progress& progress) {
+  constexpr int kIdlePollsMax = 4;
+  int idle_polls = 0;
   do {
     const auto config = read_members(cell);
     if (config && shows(*config, step)) return *config;
-    progress.look();
+    const bool is_idle = progress.look() != wire::admin::Change::running && config && config->version == version;
+    idle_polls = is_idle ? idle_polls + 1 : 0;
+    if (idle_polls == kIdlePollsMax) return *config;
   } while (cell.pause());
   return std::nullopt;
 }
@@ -47,27 +54,31 @@ std::optional<MemberConfig> wait_until_shown(const MemberStep& step, MemberCell&
 Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, MemberCell& cell,
                                     const MemberVoice& voice) {
   Progress progress(cell, voice);
-  const auto answer = cell.change(change_of(step, version), [&] { progress.look(); });
+  // The request names the version of the list, so sending it again cannot apply it twice.
+  const auto send = [&] { return cell.change(change_of(step, version), [&] { progress.look(); }); };
+  auto answer = send();
+  while (!answer && (answer.error() == ErrorCode::connection_loss || answer.error() == ErrorCode::session_expired)) {
+    voice.tell(
+        "the connection was lost, so the outcome of the change is unknown; waiting for it to appear in the member "
+        "list");
+    const auto config = wait_for_outcome(step, version, cell, progress);
+    if (!config) {
+      return unavailable(
+          "the connection was lost and the member list does not show the change: the change may still be applied, so "
+          "check with conclave member list");
+    }
+    if (shows(*config, step)) return *config;
+    voice.tell("the cell has not begun the change; sending it again");
+    answer = send();
+  }
   if (answer) {
     const auto config = wire::zookeeper::parse_member_config(*answer);
     if (config && shows(*config, step)) return *config;
     return unavailable(
         "the cell accepted the change, but returned an unexpected member list: check it with conclave member list");
   }
-  switch (answer.error()) {
-    case ErrorCode::connection_loss:
-    case ErrorCode::session_expired:
-      voice.tell(
-          "the connection was lost, so the outcome of the change is unknown; waiting for it to appear in the member "
-          "list");
-      if (const auto config = wait_until_shown(step, cell, progress)) return *config;
-      return unavailable(
-          "the connection was lost and the member list does not show the change: the change may still be applied, so "
-          "check with conclave member list");
-    case ErrorCode::operation_timeout:
-      return unavailable("the request timed out: the change may still be applied, so check with conclave member list");
-    default:
-      break;
+  if (answer.error() == ErrorCode::operation_timeout) {
+    return unavailable("the request timed out: the change may still be applied, so check with conclave member list");
   }
   const bool adds_witness = std::ranges::any_of(step.joining, &ServerLine::witness);
   if (adds_witness && answer.error() == ErrorCode::unimplemented) {

@@ -21,8 +21,8 @@ Result<MemberConfig> read_members(MemberCell& cell);
 
 // The steps one after the other, each from the list that the one before left. `before`: the list that the plan was made
 // from; the cell refuses the change if it has another one by now. When the connection is lost during a step, waits
-// until the list shows what the step wants. The list as it is then; error: one line that says what happened and what to
-// do.
+// until the list shows what the step wants, and repeats a request that the cell has not received. The list as it is
+// then; error: one line that says what happened and what to do.
 Result<MemberConfig> carry_out(const MemberPlan& plan, const MemberConfig& before, MemberCell& cell,
                                const MemberVoice& voice);
 

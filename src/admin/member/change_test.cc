@@ -135,6 +135,19 @@ TEST_F(MemberChangeTest, ALostConnectionWithoutTheChangeEndsWithTheTime) {
   EXPECT_EQ(cell.reads.size(), 1u);
 }
 
+TEST_F(MemberChangeTest, ALostRequestIsRepeatedWhenTheCellIsIdleAndUnchanged) {
+  cell.answers = {std::unexpected(ErrorCode::connection_loss), list(kTwo, "b")};
+  cell.reads.assign(6, list(kThree, "a"));
+  cell.said = {"none", "adding 4: 1 of 9"};
+  EXPECT_EQ(remove_three(), "");
+  EXPECT_THAT(cell.asked, ElementsAre("- / 3 / 10", "- / 3 / 10"));
+  EXPECT_THAT(cell.reads, IsEmpty());
+
+  cell.answers = {std::unexpected(ErrorCode::connection_loss)};
+  cell.reads.assign(11, list(kThree, "b"));
+  EXPECT_THAT(remove_three(), HasSubstr("the member list does not show the change"));
+}
+
 TEST_F(MemberChangeTest, ALostDiskTakesTwoChangesEachFromTheListOfTheOneBefore) {
   const auto plan = plan_replace(before, 3, parse_member_spec("3=c:1:2;3").value()).value();
   cell.answers = {list(kTwo, "b"), list(kThree, "c")};
