@@ -9,6 +9,7 @@ import datetime
 import fcntl
 import functools
 import itertools
+import os
 import random
 import shutil
 import sys
@@ -101,6 +102,50 @@ def retention():
         for _ in range(3):
             cell.wait_for_backup()
         expect(former < set(cell.stored("backup")), "the former cell's backups were deleted")
+
+
+def newest_state():
+    with BackedUpCell(replicas=1, interval_s=3600) as cell:
+        cell.start()
+        cell.wait_open()
+        run("shell", cell.hosts(), "create", "/t")
+        archive = wait_for(lambda: cell.stored("backup"), DEADLINE_S, cell.describe)[-1].with_suffix(".archive")
+
+        def write_and_archive(value):
+            cell.api().put(b"key", value)
+            index, end = int(cell.mntr(1)["zk_conclave_applied"]), archive / "END"
+            wait_for(lambda: end.exists() and int(end.read_text()) >= index, DEADLINE_S, "the write is archived")
+
+        write_and_archive(b"older")
+        earlier = {path: path.read_bytes() for path in archive.glob("journal/segment-*")}
+        write_and_archive(b"newest")
+        cell.stop()
+        expect(restored(cell.directory / "backups") == ({}, {"key": b"newest"}), "the archived write is missing")
+        expect(archive.name in cell.conclave("backup", "verify", cell.directory / "backups"), "another one is verified")
+        stray = shutil.copy(archive.with_suffix(".backup"), cell.directory / "backups")
+        cell.conclave("backup", "restore", cell.directory / "backups", "--data", cell.directory / "new", code=1)
+        os.unlink(stray)
+        moved = archive.rename(cell.directory / "moved")
+        expect("is missing" in cell.conclave("backup", "verify", archive.parent, code=1), "the loss is not named")
+        moved.rename(archive)
+        for path in archive.glob("journal/segment-*"):
+            path.unlink()
+        for path, contents in earlier.items():
+            path.write_bytes(contents)
+        expect("cut off" in cell.conclave("backup", "verify", archive, code=1), "a shortened archive is called whole")
+        restore = ("backup", "restore", archive.parent, "--data", cell.directory / "new")
+        expect("--force" in cell.conclave(*restore, code=1), "the refusal does not say how to continue")
+        expect("all writes up to 20" in cell.conclave(*restore, "--force"), "the time is not shown")
+
+
+def without_file_locks():
+    """Another machine uses the directory, and its flock() is not visible here."""
+    with BackedUpCell(replicas=1) as cell:
+        cell.start()
+        claim = cell.wait_for_backup().with_name("CLAIM")
+        wait_for(lambda: claim.write_text(f"2 1 {time.time_ns()}\n") and "file locks" in cell.logs(), DEADLINE_S,
+                 cell.describe)
+        cell.wait_for_backup()
 
 
 def damaged_archive():
@@ -285,7 +330,8 @@ def under_faults(seconds, points, seed):
 
 
 def main():
-    cases = {case.__name__: case for case in (retention, damaged_archive, cut_backup_and_lower_keep, long_log)}
+    cases = {case.__name__: case for case in (retention, damaged_archive, cut_backup_and_lower_keep, long_log,
+                                              newest_state, without_file_locks)}
     parser = options([*cases, "under_faults"], __doc__)
     parser.add_argument("--seconds", type=int, default=15, help="of faults (%(default)s)")
     parser.add_argument("--points", type=int, default=4, help="random times to restore (%(default)s)")

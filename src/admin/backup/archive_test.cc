@@ -175,6 +175,7 @@ TEST_F(ArchiveTest, RefusesToGoOnIfAFileWasDeleted) {
   }
   auto files = contents_of(host());
   files.erase(std::prev(files.lower_bound("snapshots/")));  // the newest segment is archived again
+  files.erase("END");                                       // It is written again.
   ASSERT_GE(files.size(), 3u);
   ASSERT_TRUE(files.rbegin()->first.starts_with("snapshots/"));
   for (const auto& [name, bytes] : files) {

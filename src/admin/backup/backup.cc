@@ -1,8 +1,10 @@
 #include "admin/backup/backup.h"
 
+#include <algorithm>
 #include <ctime>
 #include <filesystem>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -12,6 +14,7 @@
 #include "admin/backup/history.h"
 #include "admin/backup/new_cell.h"
 #include "admin/backup/progress.h"
+#include "admin/backup/scheduled/newest.h"
 #include "admin/backup/scheduled/retention.h"
 #include "admin/backup/source/source.h"
 #include "admin/backup/staleness.h"
@@ -40,11 +43,6 @@ Result<Place> find(const std::string& file) {
   std::error_code error;
   const fs::file_status status = fs::status(file, error);
   if (status.type() == fs::file_type::not_found) return fail(ErrorKind::not_found, file + ": there is no such file");
-  if (status.type() == fs::file_type::directory) {
-    return fail(ErrorKind::invalid_argument, file +
-                                                 ": this is a directory. To restore an archive, first create a backup "
-                                                 "file from the archive with conclave backup save --from");
-  }
   if (status.type() != fs::file_type::regular) return fail(ErrorKind::invalid_argument, file + ": not a regular file");
   if (fs::file_size(file, error) == 0) return fail(ErrorKind::corrupt, file + ": the file is empty");
   const fs::path full = fs::canonical(file, error);
@@ -160,6 +158,17 @@ Result<> save_from_directory(const SaveOptions& options) {
   return {};
 }
 
+// In a directory of scheduled backups, it finds the archive that a restore would use.
+Result<std::string> path_to_verify(const std::string& given) {
+  std::error_code error;
+  if (!fs::is_directory(given, error) || fs::exists(fs::path(given) / storage::kJournalDirectory, error)) return given;
+  const auto newest = read_newest_state(given);
+  if (!newest && newest.error().kind == ErrorKind::not_found) return given;
+  if (!newest) return std::unexpected(newest.error());
+  if (!newest->damage.empty()) return fail(ErrorKind::corrupt, fmt::format("{}", fmt::join(newest->damage, "\n")));
+  return newest->path;
+}
+
 Result<> verify(const std::string& file, bool json) {
   std::error_code error;
   if (fs::is_directory(file, error)) return verify_history(file, json);
@@ -220,18 +229,48 @@ Result<> list(const std::string& directory, bool json) {
   } else if (backups == 0) {
     fmt::print("there is no backup in {}\n", directory);
   }
+  if (!json && std::ranges::any_of(*names, [](const std::string& name) { return name.ends_with(".archive"); })) {
+    std::fflush(stdout);
+    print_error(
+        "note: the archives in {0} have later writes. To restore the newest state, run conclave backup restore {0}\n",
+        directory);
+  }
   return {};
+}
+
+Result<> restore_newest(const RestoreOptions& options, const WantedCell& wanted) {
+  const auto newest = read_newest_state(options.file);
+  if (!newest) return std::unexpected(newest.error());
+  const backup::HeldState& held = newest->held;
+  const std::string point =
+      fmt::format("{} (transaction {:#x})", os::format_utc(held.service->last_time_ms()), held.at.zxid.value);
+  if (!newest->damage.empty() && !options.force) {
+    return fail(
+        ErrorKind::corrupt,
+        fmt::format(
+            "{}\nNothing was restored. With --force, the writes up to {} are restored, and any later ones are lost",
+            fmt::join(newest->damage, "\n"), point));
+  }
+  for (const std::string& damage : newest->damage) print_error("conclave backup restore: warning: {}\n", damage);
+  print_note("{}: {}\nRestoring all writes up to {}.\n", newest->path, contents_text(*held.service), point);
+  return make_cell(wanted, *held.service, held.at, std::max(held.at.ballot, held.promised));
 }
 
 Result<> restore(const RestoreOptions& options) {
   if (auto fine = check_founders(options.founders); !fine) return fine;
+  const WantedCell wanted{.directory = options.data, .founders = options.founders, .engine = options.engine};
+  if (is_followed(options.file)) {
+    print_error(
+        "conclave backup restore: warning: the archives and backups beside this one may have later writes. To restore "
+        "the newest state, name the directory that contains them\n");
+  }
+  if (std::error_code error; fs::is_directory(options.file, error)) return restore_newest(options, wanted);
   state::Service service;
   const auto meta = load(options.file, service);
   if (!meta) return std::unexpected(meta.error());
   print_note("{}: {} at transaction {:#x} of {}\n", options.file, contents_text(service), meta->zxid.value,
              os::format_utc(service.last_time_ms()));
-  return make_cell({.directory = options.data, .founders = options.founders, .engine = options.engine}, service, *meta,
-                   meta->ballot);
+  return make_cell(wanted, service, *meta, meta->ballot);
 }
 
 }  // namespace
@@ -260,7 +299,8 @@ int run_backup_save(const SaveOptions& options) {
 }
 
 int run_backup_verify(const std::string& file, bool json) {
-  return exit_status(verify(file, json));
+  const auto path = path_to_verify(file);
+  return exit_status(path ? verify(*path, json) : std::unexpected(path.error()));
 }
 
 int run_backup_list(const std::string& directory, bool json) {

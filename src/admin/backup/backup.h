@@ -26,6 +26,7 @@ struct RestoreOptions {
   std::string data;  // the new data directory
   std::vector<int64_t> founders;
   EngineNumber engine = kFirstEngine;
+  bool force = false;  // It accepts an older state if the newest one is damaged.
 };
 
 // A moment of a cell's history: a transaction (0x...), or a time (2026-12-21T04:05:06.789Z, milliseconds may be left

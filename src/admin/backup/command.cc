@@ -104,10 +104,12 @@ void add_scheduled(CommandLine* backup) {
 }
 
 void add_restore(CommandLine* backup) {
-  CommandLine* command = backup->add_subcommand("restore", "create a new cell from a backup");
+  CommandLine* command =
+      backup->add_subcommand("restore", "create a new cell from a backup, or the newest state in a directory");
   auto* options = command->make<RestoreOptions>();
   auto* engine = command->make<std::string>(to_string(consensus::kDefaultEngine));
-  command->add_option("file", options->file, "backup file to restore")->required();
+  command->add_option("file", options->file, "backup file, archive, or directory of scheduled backups")->required();
+  command->add_flag("--force", options->force, "restore the newest intact state even if a newer one is damaged");
   command->add_option("--data", options->data, kDataHelp)->required();
   command->add_option("--replica-ids", options->founders, "IDs of the new cell's replicas (default 1)")
       ->alias("--replicas")
@@ -116,7 +118,7 @@ void add_restore(CommandLine* backup) {
   command->add_option("--engine", *engine, "consensus engine of the new cell (default paxos)")
       ->choices(consensus::engine_names(), Option::Case::ignored);
   add_json_option(command);
-  command->example = "cell.backup --data restored --replica-ids 1,2,3";
+  command->example = "/backups --data restored --replica-ids 1,2,3";
   command->run = [=] {
     if (options->founders.empty()) options->founders = {1};
     options->engine = consensus::number_of(*consensus::parse_engine_kind(*engine));
@@ -153,7 +155,7 @@ void declare_backup(CommandLine* command) {
 
   CommandLine* verify = command->add_subcommand("verify", "check a backup or archive, and show what it can restore");
   auto* file = verify->make<std::string>();
-  verify->add_option("file", *file, "backup file or archive directory")->required();
+  verify->add_option("file", *file, "backup file, archive, or directory of scheduled backups")->required();
   auto* json = verify->make<bool>(false);
   add_json_option(verify, json);
   verify->example = "cell.backup";

@@ -11,6 +11,7 @@
 #include "cli/command/output.h"
 #include "os/clock.h"
 #include "os/files/files.h"
+#include "os/log/log_line.h"
 #include "state/keys/keyspace.h"
 
 namespace conclave::cli {
@@ -67,6 +68,7 @@ Result<> make_cell(const WantedCell& wanted, state::Service& service, const stor
   founders.reserve(wanted.founders.size());
   for (const int64_t number : wanted.founders) founders.push_back(replica_id_of(number));
   std::vector<JsonObject> replicas;
+  const int64_t last_write_ms = service.last_time_ms();
   auto cell = backup::begin_incarnation(service, at, promised, wanted.engine, founders, clock, entropy);
   if (!cell) return std::unexpected(cell.error());
   if (wanted.identity != CellId()) cell->at.cell = wanted.identity;
@@ -90,6 +92,7 @@ Result<> make_cell(const WantedCell& wanted, state::Service& service, const stor
   print_json_result(JsonObject()
                         .text("incarnation", fmt::format("{:016x}", cell->at.cell.value))
                         .text("transaction", fmt::format("{:#x}", at.zxid.value))
+                        .text("time", os::format_utc(last_write_ms))
                         .number("nodes", service.node_count())
                         .number("keys", service.keyspace().key_count())
                         .objects("replicas", replicas));

@@ -50,6 +50,7 @@ Result<ArchiveUpdate> Archive::update(const Directory& source, Gaps gaps) {
     archived_.reset();
     return std::unexpected(extended.error());
   }
+  if (auto recorded = record_end(files_, end_); !recorded) return std::unexpected(recorded.error());
   return std::move(update_);
 }
 

@@ -7,12 +7,16 @@
 
 #include "admin/backup/core/archive_writer.h"
 #include "admin/backup/core/held_state.h"
+#include "base/codec/text.h"
+#include "env/whole_file.h"
 #include "storage/identity.h"
 #include "storage/segments/journal_format.h"
 #include "storage/segments/segment_reader.h"
 
 namespace conclave::backup {
 namespace {
+
+constexpr const char* kEndFile = "END";
 
 std::unexpected<Error> missing(std::string_view what) {
   return fail(ErrorKind::invalid_argument,
@@ -62,6 +66,17 @@ Result<> check_no_file_is_missing(env::Files& archive, size_t snapshots_min) {
     ++expected;
   }
   return {};
+}
+
+Index recorded_end(env::Files& archive) {
+  const auto file = archive.open(kEndFile, env::Files::Open::read_only);
+  const Bytes text = file ? (*file)->read_at(0, 32).value_or("") : "";
+  return Index(parse_number<uint64_t>(trimmed(text, "\r\n")).value_or(0));
+}
+
+Result<> record_end(env::Files& archive, Index end) {
+  if (end <= recorded_end(archive)) return {};
+  return env::write_whole(archive, kEndFile, fmt::format("{}\n", end.value));
 }
 
 }  // namespace conclave::backup

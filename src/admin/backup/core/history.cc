@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "admin/backup/core/archive_files.h"
 #include "admin/backup/core/committed_log.h"
 #include "base/plant.h"
 #include "state/txn/transaction.h"
@@ -41,9 +42,14 @@ class HistoryReader {
     at_ = entry.index;
   }
 
-  History finish(const LogEnd& end) {
+  History finish(const LogEnd& end, Index recorded) {
     pass_snapshots(Index(UINT64_MAX));
     history_.complete = at_ >= end.committed;
+    if (history_.complete && at_ < recorded) {
+      history_.damage.push_back(
+          fmt::format("the end of the archive was cut off: it had reached log index {}, and now ends at {}",
+                      recorded.value, at_.value));
+    }
     history_.damage.insert(history_.damage.end(), end.damage.begin(), end.damage.end());
     for (Span& span : history_.spans) {
       std::erase_if(span.times, [](const TimeRange& range) { return range.first_ms > range.last_ms; });
@@ -120,6 +126,7 @@ Result<HeldState> read_state_at_transaction(env::Files& files, env::Files& journ
 
 Result<History> read_history(env::Files& files, env::Files& journal, CheckSnapshots check) {
   if (auto full = refuse_witness(journal); !full) return std::unexpected(full.error());
+  const Index recorded = recorded_end(files);  // It is read first, because the archive may be growing.
   auto snapshots = complete_snapshots(files);
   if (!snapshots) return std::unexpected(snapshots.error());
   HistoryReader reader(files, *std::move(snapshots), check);
@@ -128,7 +135,7 @@ Result<History> read_history(env::Files& files, env::Files& journal, CheckSnapsh
     return true;
   });
   if (!end) return std::unexpected(end.error());
-  return reader.finish(*end);
+  return reader.finish(*end, recorded);
 }
 
 Result<HeldState> read_state_at(env::Files& files, env::Files& journal, const Extent& moment) {

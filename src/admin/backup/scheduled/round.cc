@@ -22,6 +22,7 @@
 #include "admin/backup/beside.h"
 #include "admin/backup/core/archive.h"
 #include "admin/backup/core/new_cell.h"
+#include "admin/backup/scheduled/claim.h"
 #include "admin/backup/scheduled/retention.h"
 #include "admin/backup/source/source.h"
 #include "base/codec/text.h"
@@ -97,6 +98,12 @@ class ScheduledRound {
     files_ = *std::move(files);
     if (const auto locked = files_->lock(); !locked) {
       return locked.error().kind == ErrorKind::unavailable ? Result<>() : locked;  // another replica has the lock
+    }
+    const auto rival = claim_.take(options_.replica);
+    if (!rival) return std::unexpected(rival.error());
+    if (*rival) {
+      report_ += fmt::format("lock_problem\t{}\n", printable(**rival));
+      return {};
     }
     auto source = Source::open(options_.from, options_.journal);
     if (!source) return std::unexpected(source.error());
@@ -353,6 +360,7 @@ class ScheduledRound {
   const fs::path directory_;
   const int64_t now_ms_ = os::Clock().wall_ms();
   std::unique_ptr<os::Files> files_;  // of directory_
+  DirectoryClaim claim_{directory_};  // It is released before the lock of files_.
   std::optional<Source> source_;
   std::string report_;
   bool has_failed_ = false;
