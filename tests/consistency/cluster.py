@@ -17,6 +17,7 @@ from collections.abc import Iterable, Iterator
 from checks import processes
 from harness.cell import four_letter_word
 from harness.network import Network, Unavailable, address, run
+from harness.slow_disk import slow_disk_library
 from history import History
 
 SERVERS = range(1, 7)        # machines for five replicas and one that joins
@@ -56,7 +57,8 @@ class Cluster:
     config_option = "--config"
 
     def __init__(self, network: Network, history: History, directory: pathlib.Path, program: pathlib.Path,
-                 settings: dict[str, str], plant: str = "", fake_clocks: bool = False) -> None:
+                 settings: dict[str, str], plant: str = "", fake_clocks: bool = False,
+                 hung_disks: bool = False) -> None:
         self.network = network
         self.history = history
         self.directory = directory
@@ -76,6 +78,8 @@ class Cluster:
             self.disk(machine).mkdir(parents=True)
             run("mount", "-t", "tmpfs", "-o", f"size={DISK_MIB}m", "tmpfs", str(self.disk(machine)))
             self.set_clock(machine, 0)
+        self._libraries = [str(slow_disk_library(directory))] if hung_disks else []
+        self._libraries += [faketime_library()] if fake_clocks else []
         self._supervisor.start()
 
     def stop(self) -> None:
@@ -130,9 +134,10 @@ class Cluster:
     def add_replica(self, machine: int, members: dict[int, int], program: pathlib.Path | None = None) -> None:
         """Starts the replica of that machine, with a configuration that lists `members`."""
         self.configure(machine, members)
-        environment = {"CONCLAVE_PLANT": self.plant, "MIMALLOC_LARGE_OS_PAGES": "0"}
+        environment = {"CONCLAVE_PLANT": self.plant, "MIMALLOC_LARGE_OS_PAGES": "0",
+                       "LD_PRELOAD": ":".join(self._libraries), "HANG_FILE": str(self.disk(machine) / "hang")}
         if self.fake_clocks:
-            environment |= {"LD_PRELOAD": faketime_library(), "FAKETIME_TIMESTAMP_FILE": str(self._clock(machine)),
+            environment |= {"FAKETIME_TIMESTAMP_FILE": str(self._clock(machine)),
                             "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
         with self._lock:
             self.replicas[machine] = Service(f"machine-{machine}", machine, program or self.program,

@@ -137,6 +137,16 @@ class Nemesis:
 
     # ---- disks and members
 
+    def hung_disk(self) -> None:
+        machines = [service.machine for service in self.victims()]
+        self.note("hung-disk", " ".join(map(str, machines)))
+        with contextlib.ExitStack() as stack:
+            for machine in machines:
+                hang = self.cluster.disk(machine) / "hang"
+                hang.touch()
+                stack.callback(hang.unlink, missing_ok=True)
+            self.over.wait(self.rng.uniform(0.5, 8))
+
     def full_disk(self) -> None:
         machine = self.machines()[0]
         if (self.cluster.disk(machine) / "filler").exists():
@@ -270,6 +280,7 @@ FAULTS: dict[str, Callable[[Nemesis], None]] = {
     "laggard": Nemesis.laggard,
     "gateway": Nemesis.gateway,
     "clock": Nemesis.clock,
+    "hung-disk": Nemesis.hung_disk,
     "full-disk": Nemesis.full_disk,
     "lost-disk": Nemesis.lost_disk,
     "members": Nemesis.members,

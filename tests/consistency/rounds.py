@@ -60,7 +60,7 @@ class Round:
         sets = max(1, round(plan.seconds * plan.rate / 10 / SET_SIZE))
         self.workload = Workload(self.history, sets, ZOOKEEPER_CLIENTS + LOCK_CLIENTS + ETCD_CLIENTS, plan.rate)
         self.cluster = Cluster(network, self.history, directory, plan.program, settings, plan.plant,
-                               fake_clocks="clock" in plan.faults)
+                               fake_clocks="clock" in plan.faults, hung_disks="hung-disk" in plan.faults)
         self.stuck = ""
 
     def run(self) -> tuple[History, Found]:
