@@ -45,6 +45,11 @@ cmd_bench() {
     setup_groups build && build_preset release conclave && build_optimized || return 1
     exec "$PYTHON" "$ROOT/tools/bench/builds.py" "$ROOT"/build/{archive,release}/conclave "${@:2}"
   fi
+  if [[ ${1:-} == failures ]]; then
+    setup_groups applications && build_preset release conclave &&
+      as_root "$PYTHON" -B "$ROOT/tests/applications/partial_failures.py" "${@:2}"
+    return
+  fi
   if [[ ${1:-} == images ]]; then
     setup_groups containers && build_image && as_root "$PYTHON" -B "$ROOT/tools/bench/images.py" "${@:2}"
     return
