@@ -126,7 +126,9 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        "(twice the state's size during a snapshot transfer).",
        kMiB, int64_t{1} << 40},
       {"storage.snapshots_kept", "autopurge.snapRetainCount", &options.snapshots_kept, "snapshots",
-       "Number of snapshots to keep. A snapshot is not deleted while it is being sent to another replica.", 1, kMany},
+       "Number of snapshots to keep, unless the disk is nearly full. A snapshot is not deleted while it is being sent "
+       "to another replica.",
+       1, kMany},
       {"storage.segment_bytes",
        "preAllocSize",
        &options.journal_segment_bytes,
