@@ -181,6 +181,7 @@ void Lead::transfer(ReplicaId to) {
     log::warning(engine_->name, "cannot transfer leadership", {{"to", to_string(to)}});
     return;
   }
+  if (transfer_ && transfer_->to == to && !transfer_->told) return;  // A repeated request must not move the deadline.
   const Duration patience = engine_->distance.added_to(engine_->config.election_timeout_max);
   transfer_ = Transfer{.to = to, .deadline = engine_->now + patience};
 }
@@ -188,16 +189,21 @@ void Lead::transfer(ReplicaId to) {
 void Lead::advance_transfer() {
   if (engine_->config.witness) return pass_on();
   if (!transfer_) return;
-  if (engine_->now >= transfer_->deadline) {
+  const bool is_late = engine_->now >= transfer_->deadline;
+  const Progress* const successor = find(transfer_->to);
+  const bool has_whole_log = successor != nullptr && successor->durable() >= last();
+  // Open proposals get time to commit. That can be impossible here, when our disk hangs and a follower is cut off, and
+  // then the successor commits them.
+  if (!transfer_->told && has_whole_log && (is_late || engine_->committed() >= last())) {
+    CONCLAVE_PROBE("lead.transfer-told");
+    if (is_late) transfer_->deadline = engine_->now + engine_->distance.added_to(engine_->config.election_timeout_max);
+    tell_to_stand();
+  } else if (is_late) {
     CONCLAVE_PROBE("lead.transfer-times-out");
     log::warning(engine_->name, "the leadership transfer did not complete; this replica remains the master",
                  {{"to", to_string(transfer_->to)}});
     transfer_.reset();
-    return;
   }
-  if (transfer_->told || engine_->committed() < last() || peers_.at(transfer_->to).durable() < last()) return;
-  CONCLAVE_PROBE("lead.transfer-told");
-  tell_to_stand();
 }
 
 // Does not wait for a commit: the majority may include a replica that only the successor's snapshot brings up to date.

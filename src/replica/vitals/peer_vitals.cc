@@ -76,7 +76,17 @@ bool PeerVitals::is_healthy(ReplicaId id) const {
 
 std::optional<Duration> PeerVitals::sync_time_of_others() const {
   if (quorum_.voters().empty()) return std::nullopt;
-  const int64_t negated = quorum_.reached_by([this](ReplicaId id) -> int64_t {
+  // A voter behind a cut link is assumed to be like a healthy peer that hears it. Otherwise a replica with a failed
+  // disk and a failed link would take itself for indispensable.
+  const auto representative_of = [this](ReplicaId voter) {
+    if (hears(voter)) return voter;
+    for (const auto& [id, peer] : peers_) {
+      if (peer.vitals && is_healthy(id) && std::ranges::count(peer.vitals->hears, voter) > 0) return id;
+    }
+    return voter;
+  };
+  const int64_t negated = quorum_.reached_by([&](ReplicaId voter) -> int64_t {
+    const ReplicaId id = representative_of(voter);
     if (id == self_ || !is_healthy(id)) return INT64_MIN;
     return of(id) == nullptr ? 0 : -of(id)->sync_time.us;
   });
@@ -98,7 +108,7 @@ bool PeerVitals::could_lead(ReplicaId peer) const {
   if (vitals == nullptr) return true;
   consensus::ReplicaSet helpers;
   helpers.set(peer.value);
-  for (const ReplicaId id : vitals->hears) helpers.set(id.value, is_healthy(id));
+  for (const ReplicaId id : vitals->hears) helpers.set(id.value, is_healthy(id) || !hears(id));
   return vitals->may_lead && quorum_.reached(helpers);
 }
 
