@@ -264,9 +264,10 @@ Outcome<Acquired> Handle::try_acquire(LockMode mode, CallOptions options) const 
                         std::move(options));
 }
 
+// The service cannot cancel a release, so a timeout only ends the wait for it.
 Outcome<void> Handle::release(CallOptions options) const {
   return call<void>(
-      [](LockService& service, HandleId id, Completion<void> done) { return service.release(id, std::move(done)); },
+      [](LockService& service, HandleId id, Completion<void> done) { service.release(id, std::move(done)); },
       std::move(options));
 }
 
