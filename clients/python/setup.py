@@ -1,4 +1,4 @@
-"""What pyproject.toml cannot say: the version is that of the repository, and the stubs of the gateway's protocol are
+"""What pyproject.toml cannot say: the version is that of the repository, and the stubs of the protocols are
 made when the package is built.
 
 By grpcio-tools, or where that is not (pip install --no-build-isolation) by Debian's protobuf-compiler and
@@ -19,17 +19,18 @@ HERE = pathlib.Path(__file__).resolve().parent
 UNPACKED = (HERE / "PKG-INFO").exists()  # from an sdist
 ROOT = HERE if UNPACKED else HERE.parents[1]
 BUILD = ROOT / "build/pip"  # as all that is built
-PROTOCOL = "src/services/gateway/core/lock_service.proto"
-STUBS = "conclave/v1/lock_service.proto"
+PROTOCOLS = ["src/services/gateway/core/lock_service.proto", "src/wire/chubby/chubby.proto"]
+STUBS = "conclave/v1"
 
 
 class BuildWithStubs(build_py):
     def run(self) -> None:
         super().run()
         folder = pathlib.Path(self.build_lib)
-        (folder / STUBS).parent.mkdir(parents=True, exist_ok=True)
-        command = ["protoc", f"--proto_path=conclave/v1={(ROOT / PROTOCOL).parent}", f"--python_out={folder}",
-                   f"--grpc_python_out={folder}", STUBS]
+        (folder / STUBS).mkdir(parents=True, exist_ok=True)
+        command = ["protoc", f"--python_out={folder}", f"--grpc_python_out={folder}"]
+        for protocol in (ROOT / each for each in PROTOCOLS):
+            command += [f"--proto_path={STUBS}={protocol.parent}", f"{STUBS}/{protocol.name}"]
         try:
             from grpc_tools import protoc
         except ImportError:
@@ -41,14 +42,16 @@ class BuildWithStubs(build_py):
         else:
             if protoc.main(command):
                 raise RuntimeError("could not generate the gRPC stubs")
+        (folder / STUBS / "chubby_pb2_grpc.py").unlink()  # That protocol has no gRPC service.
 
 
 class Sdist(sdist):
     def make_release_tree(self, base_dir: str, files: List[str]) -> None:
         super().make_release_tree(base_dir, files)
-        protocol = pathlib.Path(base_dir, PROTOCOL)
-        protocol.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(ROOT / PROTOCOL, protocol)
+        for protocol in PROTOCOLS:
+            copy = pathlib.Path(base_dir, protocol)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(ROOT / protocol, copy)
 
 
 def version() -> str:
@@ -61,7 +64,8 @@ def version() -> str:
 
 
 def dependencies() -> List[str]:
-    """Stubs need what runs beside the program that made them."""
+    """Stubs need what runs beside the program that made them. Only Session imports grpcio, but programs that use it
+    rely on this package to install it."""
     try:
         needed = importlib.metadata.requires("grpcio-tools") or []
     except importlib.metadata.PackageNotFoundError:

@@ -50,7 +50,14 @@ def main():
     store = Store()
     while not stop.is_set():
         # After the end of a session a new one is needed, and the lock must be won anew.
-        with conclave.Session(target, on_state=lambda state: print(f"state {state.value}", flush=True)) as session:
+        try:
+            session = conclave.Session(target, on_state=lambda state: print(f"state {state.value}", flush=True),
+                                       timeout_s=2.0)
+        except (conclave.GatewayUnreachable, conclave.CallError) as e:
+            print(f"unreachable {name}: {e}", flush=True)
+            stop.wait(0.5)
+            continue
+        with session:
             try:
                 while not stop.is_set():
                     try:

@@ -3,6 +3,8 @@ import dataclasses
 import enum
 from typing import Callable, List, Optional, Tuple
 
+from .errors import CallError, Code, LockHeld, SessionExpired
+from .holding import TRY_S
 from .v1 import lock_service_pb2 as pb
 
 EventKind = enum.IntEnum("EventKind", pb.Event.Kind.items())
@@ -56,7 +58,14 @@ class Handle:
 
     def acquire(self, *, shared: bool = False, timeout_s: Optional[float] = None) -> pb.AcquireReply:
         """Waits for its turn; TimeoutError after `timeout_s`, and then it is not held."""
-        return self._session.change("Acquire", pb.AcquireRequest(handle=self.id, shared=shared), timeout_s)
+        if timeout_s is None or timeout_s > 0:
+            return self._session.change("Acquire", pb.AcquireRequest(handle=self.id, shared=shared), timeout_s)
+        try:
+            return self._session.change("TryAcquire", pb.TryAcquireRequest(handle=self.id, shared=shared), TRY_S)
+        except CallError as error:
+            if error.code in (Code.LOCK_HELD, Code.LOCK_DELAYED):
+                raise LockHeld(f"{self.name}: another client holds the lock") from None
+            raise
 
     def try_acquire(self, *, shared: bool = False) -> pb.AcquireReply:
         """LOCK_HELD or LOCK_DELAYED if it is not free."""
@@ -85,7 +94,6 @@ class Handle:
         return self
 
     def __exit__(self, *_) -> None:
-        from .errors import SessionExpired
         try:
             self.close()
         except SessionExpired:

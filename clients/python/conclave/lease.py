@@ -3,8 +3,16 @@
 The end of a lease is never later than the gateway's, nor, by the same rule at the gateway, the cell's: it counts from when
 the KeepAlive was *sent*, and our clock may be slow by RATE_MAX.
 """
+from typing import Optional
 
 RATE_MAX = 0.01  # two clocks differ by no more than this
+NOTICE = 0.1  # Holders are told to stop when this share of the lease is left.
+
+
+def lease_ms(ttl_s: Optional[float]) -> int:
+    if ttl_s is not None and not 0.001 <= ttl_s <= 86400:
+        raise ValueError(f"ttl_s must be a positive number of seconds, at most a day, not {ttl_s}")
+    return round(1000 * (ttl_s or 0))
 
 
 class LocalLease:

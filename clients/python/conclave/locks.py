@@ -1,14 +1,14 @@
 """Several locks at once."""
 import contextlib
-from typing import TYPE_CHECKING, Dict, Iterable, List, Optional, Tuple
+from typing import Dict, Iterable, List, Optional, Tuple
 
-from .clock import now_s
+from .backend import HasBackend
 from .dropped import warn_of_dropped
-from .errors import CallError, Code
+from .errors import CallError, Code, LockLost
+from .holding import Lost, Patience, leave
 from .lock import Lock
-
-if TYPE_CHECKING:
-    from .session import Session
+from .paths import split_cell
+from .waiting import run
 
 
 class Locks:
@@ -16,20 +16,26 @@ class Locks:
     that everybody keeps who takes several at once, with any client: so none of these waits for one who waits for it.
     """
 
-    def __init__(self, session: "Session", names: Iterable[str], *, shared: Iterable[str], timeout_s: Optional[float],
+    def __init__(self, session: HasBackend, names: Iterable[str], *, shared: Iterable[str], timeout_s: Optional[float],
                  lock_delay_s: float):
-        self.locks: List[Lock] = []  # by their paths, each node once
+        # by their paths, each node once
+        self.locks = [Lock(session, name, shared=is_shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s)
+                      for name, is_shared in lock_order(names, shared)]
+        for lock in self.locks:
+            lock._taken = True  # This object gives one warning for all of them.
         self._taken = False  # or tried
-        self._session = session
-        self._order = lock_order(names, shared)
         self._timeout_s = timeout_s
-        self._lock_delay_s = lock_delay_s
-        self._entered = contextlib.ExitStack()
 
     @property
     def held(self) -> bool:
         """All of them, as far as we can know without asking."""
         return bool(self.locks) and all(lock.held for lock in self.locks)
+
+    @property
+    def lost(self) -> Lost:
+        """Is set when one of them is about to be lost."""
+        holds = [hold for lock in self.locks if (hold := lock._hold())]
+        return Lost(holds if len(holds) == len(self.locks) else [])
 
     @property
     def sequencers(self) -> List[str]:
@@ -41,22 +47,20 @@ class Locks:
 
     def __enter__(self) -> "Locks":
         self._taken = True
-        deadline_s = None if self._timeout_s is None else now_s() + self._timeout_s
-        self.locks = []
+        patience = Patience.of(self._timeout_s)
         with contextlib.ExitStack() as entered:
-            for name, shared in self._order:
-                left_s = None if deadline_s is None else max(0.0, deadline_s - now_s())
-                lock = Lock(self._session, name, shared=shared, timeout_s=left_s, lock_delay_s=self._lock_delay_s)
-                self.locks.append(entered.enter_context(lock))
             for lock in self.locks:
-                if lock.file is None or lock.file.invalid:
-                    raise CallError(Code["LOCK_NOT_HELD"],
-                                    f"{lock.name}: the lock was lost while waiting for the other locks")
-            self._entered = entered.pop_all()
+                run(lock._enter(patience))
+                entered.callback(lock._release)
+            for lock in self.locks:
+                if not lock.held:
+                    raise LockLost(f"{lock.name}: the lock was lost while waiting for the other locks")
+            entered.pop_all()
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self._entered.close()
+    def __exit__(self, kind: object = None, *_: object) -> None:
+        if (loss := run(leave(self.locks))) and kind is None:
+            raise loss
 
 
 def lock_order(names: Iterable[str], shared: Iterable[str] = ()) -> List[Tuple[str, bool]]:
@@ -64,13 +68,8 @@ def lock_order(names: Iterable[str], shared: Iterable[str] = ()) -> List[Tuple[s
     order: Dict[bytes, Tuple[str, bool]] = {}
     cells = set()
     for name, is_shared in [*((name, False) for name in names), *((name, True) for name in shared)]:
-        cell, path = "", name
-        if name.startswith("/ls/"):
-            cell, _, path = name[len("/ls/"):].partition("/")
-            path = "/" + path
-        if cell in ("", "local"):
-            cell = ""
-        else:
+        cell, path = split_cell(name)
+        if cell:
             cells.add(cell)
         known, known_shared = order.get(path.encode(), (name, True))
         order[path.encode()] = (name if cell else known, is_shared and known_shared)

@@ -1,4 +1,5 @@
 """A session with the cell, through the gateway: its lease, its end, and the calls."""
+import contextlib
 import enum
 import os
 import queue
@@ -11,34 +12,29 @@ from typing import Callable, Dict, Iterable, List, Optional
 import grpc
 
 from .clock import now_s
-from .errors import GONE, CallError, Code, GatewayUnreachable, SessionExpired, code_of
+from .errors import GONE, CallError, Code, SessionExpired, code_of
+from .gateway import Gateway
 from .group import Group, GroupService
 from .handle import Event, EventKind, Handle
-from .lease import LocalLease
+from .lease import LocalLease, lease_ms
 from .lock import Lock
 from .locks import Locks
+from .login import credentials_of
 from .numbers import CallNumbers
+from .stream import GatewayUnreachable, Stream, open_channel
 from .txn import DIRECTORY, TIMEOUT_S, Outcome, Transaction
 from .txn.ledger import settle
 from .v1 import lock_service_pb2 as pb
 from .v1 import lock_service_pb2_grpc as rpc
+from .waiting import Signal, deadline_after, run, wait_for_any
+from .watch import Watch, start_watch
 
 ASK_AT_LEAST_S = 0.05   # between two KeepAlives
 ASK_IN_JEOPARDY_S = 0.2
 RETRY_S = 0.1           # after a call or a stream was lost
 BEGIN_DEADLINE_S = 10.0
 EARLY_EVENTS_MAX = 1000
-CHANNEL_OPTIONS = [
-    # A gateway that is back is found within a second, whether it refused connections meanwhile or swallowed them.
-    ("grpc.initial_reconnect_backoff_ms", 100),
-    ("grpc.max_reconnect_backoff_ms", 500),
-    ("grpc.min_reconnect_backoff_ms", 3000),
-    ("grpc.keepalive_time_ms", 5000),
-    ("grpc.keepalive_timeout_ms", 5000),
-    # A directory may have any number of names, and a refusal may quote a long one.
-    ("grpc.max_receive_message_length", -1),
-    ("grpc.max_metadata_size", 1 << 20),
-]
+CANCEL_S = 0.5          # After this time, the Cancel of a call that has timed out continues in the background.
 
 
 class State(enum.Enum):
@@ -55,22 +51,20 @@ class Session:
     credentials  of the channel, e.g. grpc.ssl_channel_credentials(...); None: not encrypted
     on_state     is told each new State, on a thread of its own: it may block and may call the session
     ttl_s        the session's lease, within the limits of the cell; None: the cell chooses
+    user         with `password`, logs in as a user of the cell
 
     Methods may be called from any thread. They block in jeopardy, and raise SessionExpired after the end.
     """
 
     def __init__(self, target: str, users: List[str] = (), credentials: Optional[grpc.ChannelCredentials] = None,
                  on_state: Optional[Callable[[State], None]] = None, timeout_s: float = BEGIN_DEADLINE_S,
-                 ttl_s: Optional[float] = None):
-        if ttl_s is not None and not 0.001 <= ttl_s <= 86400:
-            raise ValueError(f"ttl_s must be a positive number of seconds, at most a day, not {ttl_s}")
-        if credentials is None:
-            self._channel = grpc.insecure_channel(target, CHANNEL_OPTIONS)
-        else:
-            self._channel = grpc.secure_channel(target, credentials, CHANNEL_OPTIONS)
+                 ttl_s: Optional[float] = None, *, user: str = "", password: str = ""):
+        begin = pb.Begin(credentials=credentials_of(user, password, users), ttl_ms=lease_ms(ttl_s))
+        self._channel = open_channel(target, credentials)
+        self._backend = Gateway(self)
         self._target = target
         self._stub = rpc.LockServiceStub(self._channel)
-        self._open_another = lambda: Session(target, users, credentials)
+        self._open_another = lambda: Session(target, users, credentials, user=user, password=password)
         self._closed = False
         self._on_state = on_state
         self._changed = threading.Condition()  # guards what follows
@@ -80,17 +74,16 @@ class Session:
         self._next_ask_s = 0.0
         self._over: Optional[SessionExpired] = None
         self._token = ""
-        self._stream: Optional["_Stream"] = None
+        self._stream: Optional[Stream] = None
         self._acknowledged = 0
         self._handles: Dict[int, Handle] = {}
         self._early: List[Event] = []
         self._numbers = CallNumbers()
         self._calls = set()  # under way
+        self._cancels: Dict[int, Signal] = {}  # by handle
         self._groups: "weakref.WeakSet[Group]" = weakref.WeakSet()
         self._callbacks: "queue.SimpleQueue[Optional[Callable[[], None]]]" = queue.SimpleQueue()
         self._owner = os.getpid()
-        begin = pb.Begin(credentials=[pb.Credential(scheme="digest", secret=user.encode()) for user in users],
-                         ttl_ms=round(1000 * (ttl_s or 0)))
         try:
             self._open(begin, timeout_s)
         except BaseException:
@@ -104,6 +97,8 @@ class Session:
     @property
     def state(self) -> State:
         """By the clock of now, so that it is right even after this process stood still."""
+        if os.getpid() != self._owner:
+            return State.EXPIRED
         with self._changed:
             return self._state()
 
@@ -142,7 +137,9 @@ class Session:
             directory=directory, ephemeral=ephemeral, contents=contents, lock_delay_ms=round(lock_delay_s * 1000),
             contents_events=contents_events, child_events=child_events, lock_events=lock_events,
             conflict_events=conflict_events)
-        reply = self.change("Open", request)
+        return self._adopt(self.change("Open", request), name, on_event)
+
+    def _adopt(self, reply: pb.OpenReply, name: str, on_event: Optional[Callable[[Event], None]]) -> Handle:
         handle = Handle(self, reply.handle, name, reply.created, on_event)
         with self._changed:
             self._handles[handle.id] = handle
@@ -160,6 +157,10 @@ class Session:
               lock_delay_s: float = 0.0) -> Locks:
         """Several at once, all or none: `with session.locks("/a", "/b", shared=["/c"]) as locks:`."""
         return Locks(self, names, shared=shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s)
+
+    def watch(self, name: str, *, timeout_s: Optional[float] = None) -> Watch:
+        """Follows a file until the session ends. Unlike the events of a handle, it survives the file's deletion."""
+        return run(start_watch(self._backend, name, deadline_after(timeout_s)))
 
     def group(self, name: str, service: GroupService, *, member: str = "", listens: bool = False,
               timeout_s: Optional[float] = None) -> Group:
@@ -191,6 +192,10 @@ class Session:
 
     def close(self) -> None:
         """Ends the session in order: its locks are free at once, and its process groups go on without this process."""
+        if os.getpid() != self._owner:  # The session belongs to the parent process.
+            return
+        for node in self._backend.holders.copy():
+            node.lost.set()
         for group in list(self._groups):  # a group whose last member does not leave would wait for it
             group.leave()
         self._closed = True
@@ -216,15 +221,32 @@ class Session:
 
     def change(self, method: str, request, timeout_s: Optional[float] = None):
         """A call that is done once, however often it is sent. One that waits is given up after `timeout_s`: TimeoutError."""
+        handle = getattr(request, "handle", 0)
+        if method in ("Acquire", "TryAcquire") and (earlier := self._cancels.get(handle)):
+            began_s = now_s()  # A late Cancel would release what this call acquires.
+            if not run(wait_for_any([earlier], timeout_s)):
+                raise TimeoutError(f"{method}: timed out after {timeout_s:g} s")
+            timeout_s = timeout_s and max(0.0, timeout_s - (now_s() - began_s))
         number = self._numbers.take()
+        cancelled = None
         try:
             return self._call(method, request, number, timeout_s)
         except TimeoutError:
-            # It may have been granted just now: only after this is it certain that it is not.
-            self._call("Cancel", pb.CancelRequest(cancelled=number), 0, None)
+            if request.call.number:  # It was sent, and may have been granted just now.
+                cancelled = self._cancels[handle] = Signal()
+                self._backend.spawn(self._cancel(number, handle, cancelled))
+                run(wait_for_any([cancelled], CANCEL_S))
             raise
         finally:
-            self._numbers.answered(number)
+            if cancelled is None:
+                self._numbers.answered(number)
+
+    async def _cancel(self, number: int, handle: int, cancelled: Signal) -> None:
+        with contextlib.suppress(CallError, ValueError):  # gRPC raises ValueError for a closed channel.
+            self._call("Cancel", pb.CancelRequest(cancelled=number), 0, None)
+        self._numbers.answered(number)
+        self._cancels.pop(handle, None)
+        cancelled.set()
 
     def attempt(self, method: str, request, timeout_s: Optional[float]):
         """Likewise, but after a TimeoutError nobody knows whether it was done, or will be."""
@@ -290,7 +312,7 @@ class Session:
         deadline_s = now_s() + timeout_s
         unreachable = ""  # what the gateway said of the cell
         with self._changed:
-            self._stream = _Stream(self, begin)
+            self._stream = Stream(self, begin)
             while not self._lease.runs(now_s()):
                 if self._over:
                     raise self._over
@@ -306,7 +328,7 @@ class Session:
                             raise CallError(code, f"could not open a session within {timeout_s:g} s{unreachable}")
                         raise self._no_gateway(error, timeout_s) from None
                     self._changed.wait(RETRY_S)
-                    self._stream = _Stream(self, pb.Begin(session=self._token) if self._token else begin)
+                    self._stream = Stream(self, pb.Begin(session=self._token) if self._token else begin)
                 elif self._stream.begun and now_s() >= self._next_ask_s:
                     self._ask()
                 if now_s() > deadline_s:
@@ -322,7 +344,7 @@ class Session:
     def _why_unopened(self, begin, timeout_s, unreachable):
         """With the lock. A stream that does not wait for the gateway says whether there is one."""
         self._stream.cancel()
-        self._stream = _Stream(self, begin, waits=False)
+        self._stream = Stream(self, begin, waits=False)
         self._changed.wait_for(lambda: self._stream.error is not None or self._stream.begun, timeout=RETRY_S)
         error = self._stream.error
         self._stream.cancel()
@@ -343,9 +365,11 @@ class Session:
         with self._changed:
             while self._tell_state() != State.EXPIRED:
                 now = now_s()
+                if now >= self._lease.end_s - self._backend.notice_s:
+                    self._backend.tell_holders()
                 if self._stream.error is not None and now >= retry_at_s:
                     self._lease.stream_lost()
-                    self._stream = _Stream(self, pb.Begin(session=self._token))
+                    self._stream = Stream(self, pb.Begin(session=self._token))
                     self._next_ask_s = now
                     retry_at_s = now + RETRY_S
                 elif self._stream.begun and now >= self._next_ask_s:
@@ -356,6 +380,8 @@ class Session:
     def _due_s(self, now, retry_at_s):
         """When the keeper has something to do, if nothing is heard before."""
         ends_s = self._lease.end_s + (0 if self._told == State.SAFE else self._grace_s)
+        if now < self._lease.end_s - self._backend.notice_s:
+            ends_s = self._lease.end_s - self._backend.notice_s
         if self._stream.error is not None:
             return min(ends_s, retry_at_s)
         return min(ends_s, self._next_ask_s if self._stream.begun else now + 1.0)
@@ -374,6 +400,8 @@ class Session:
         """With the lock. Only the first reason counts."""
         if self._over is None:
             self._over = why
+        self._backend.tell_holders()
+        self._backend.closed.set()
         if self._stream is not None:
             self._stream.cancel()
         for call in list(self._calls):
@@ -399,6 +427,7 @@ class Session:
                     self._lease.end_s = now_s()  # the grace period of one that was never safe counts from now
             elif kind == "lease":
                 if self._lease.granted(reply.lease.number, reply.lease.lease_us / 1e6):
+                    self._backend.lease_s = max(self._backend.lease_s, reply.lease.lease_us / 1e6)
                     left_s = self._lease.end_s - now_s()
                     pause_s = left_s / 3 if reply.lease.lease_us else ASK_IN_JEOPARDY_S
                     self._next_ask_s = now_s() + max(ASK_AT_LEAST_S, pause_s)
@@ -425,6 +454,7 @@ class Session:
     def _dispatch(self, handle, event):
         if event.kind == EventKind.HANDLE_INVALID:
             handle.invalid = True
+            self._backend.tell_holders()
         if handle.on_event:
             self._callbacks.put(lambda: handle.on_event(event))
 
@@ -448,33 +478,3 @@ class Session:
                 callback()
             except Exception:  # of the application: it must not end the thread
                 threading.excepthook(threading.ExceptHookArgs((*sys.exc_info(), threading.current_thread())))
-
-
-class _Stream:
-    """One stream Session. `error` is set when it has ended. It waits for a gateway if there is none: gRPC brings a
-    connection back at once only while a call waits for it, and looks after it every five seconds otherwise."""
-
-    def __init__(self, session, begin, waits=True):
-        self.begun = False
-        self.error = None
-        self._session = session
-        self._requests = queue.SimpleQueue()
-        self.send(pb.SessionRequest(begin=begin))
-        self._call = session._stub.Session(iter(self._requests.get, None), wait_for_ready=waits)
-        threading.Thread(target=self._read, daemon=True, name="conclave_read").start()
-
-    def send(self, request):
-        self._requests.put(request)
-
-    def cancel(self):
-        self._requests.put(None)
-        self._call.cancel()
-
-    def _read(self):
-        try:
-            for reply in self._call:
-                self._session._on_reply(self, reply)
-        except grpc.RpcError:
-            pass  # it is the call's own status, told below
-        self._requests.put(None)
-        self._session._on_stream_end(self, self._call)

@@ -1,10 +1,11 @@
 """For tests without a cell and without databases: files in memory, and participants that note what became of them."""
 import dataclasses
-from typing import Any, Callable, Dict, List, Optional, Set
+from typing import Callable, Dict, List, Optional, Set
 
 import conclave
+from conclave.backend import Creation, File, Grant, Opening
 from conclave.txn import Branch, Participant
-from conclave.v1 import lock_service_pb2 as pb
+from conclave.waiting import Signal
 
 
 def nothing(*_: object) -> None:
@@ -12,67 +13,72 @@ def nothing(*_: object) -> None:
 
 
 class FakeCell:
-    """The names and contents of files, by the gateway's messages. Two sessions are two of these that share `files`."""
+    """A Backend whose locks are all free. Two sessions are two of these that share `files`."""
+
+    is_direct = False
 
     def __init__(self, files: Optional[Dict[str, str]] = None) -> None:
         self.files: Dict[str, str] = {} if files is None else files
         self.before: Callable[[str], None] = nothing  # each call, by its method
-        self._handles: Dict[int, str] = {}
-        self._readable: Set[int] = set()
-        self._generations: Dict[str, int] = {}
+        self.nodes: Set[FakeNode] = set()
+        self._backend = self
 
-    def attempt(self, method: str, request: Any, timeout_s: Optional[float]) -> Any:
-        self.before(method)
-        return getattr(self, f"_{method.lower()}")(request)
-
-    read = attempt
-
-    def _open(self, request: Any) -> Any:
-        folder = request.name.rpartition("/")[0]
-        exists = request.name in self.files
-        if request.creation == pb.OpenRequest.MUST and exists:
+    async def open(self, name: str, opening: Opening, _: object) -> "FakeNode":
+        self.before("Open")
+        folder = name.rpartition("/")[0]
+        exists = name in self.files
+        if opening.creation == Creation.MUST and exists:
             raise refusal("NODE_EXISTS")
-        if not exists and (request.creation == pb.OpenRequest.NEVER or folder and folder not in self.files):
+        if not exists and (opening.creation == Creation.NEVER or folder and folder not in self.files):
             raise refusal("NO_NODE")
-        if not exists:
-            self.files[request.name] = request.contents.decode()
-        handle = len(self._handles) + 1
-        self._handles[handle] = request.name
-        if request.read:
-            self._readable.add(handle)
-        return pb.OpenReply(handle=handle, stat=self._stat(request.name))
-
-    def _getcontents(self, request: Any) -> Any:
-        if request.handle not in self._readable:
-            raise refusal("WRONG_MODE")
-        name = self._file(request.handle)
-        return pb.GetContentsReply(contents=self.files[name].encode(), stat=self._stat(name))
-
-    def _setcontents(self, request: Any) -> Any:
-        name = self._file(request.handle)
-        if request.generation != self._stat(name).content_generation:
-            raise refusal("GENERATION_MISMATCH")
-        self.files[name] = request.contents.decode()
-        return pb.SetContentsReply(stat=self._stat(name))
-
-    def _delete(self, request: Any) -> Any:
-        del self.files[self._file(request.handle)]
-
-    def _close(self, request: Any) -> Any:
-        self._handles[request.handle] = ""
-
-    def _file(self, handle: int) -> str:
-        name = self._handles[handle]
-        if name not in self.files:
-            raise refusal("HANDLE_INVALID")
-        return name
-
-    def _stat(self, name: str) -> Any:
-        """Another text is another generation."""
-        return pb.Stat(content_generation=hash(self.files[name]) & 0xFFFF_FFFF)
+        self.files.setdefault(name, opening.contents.decode())
+        return FakeNode(self, name, opening.read)
 
     def open_handles(self) -> List[str]:
-        return [name for name in self._handles.values() if name]
+        return [node.name for node in self.nodes]
+
+
+class FakeNode:
+    def __init__(self, cell: FakeCell, name: str, is_readable: bool) -> None:
+        self.cell, self.name, self.is_readable = cell, name, is_readable
+        self.lost = Signal()
+        cell.nodes.add(self)
+        self.generation = self._file().generation
+
+    def _file(self) -> File:
+        """Another text is another generation."""
+        if self.name not in self.cell.files or self not in self.cell.nodes:
+            raise refusal("HANDLE_INVALID")
+        return File(self.cell.files[self.name].encode(), hash(self.cell.files[self.name]))
+
+    async def read(self, _: object) -> File:
+        self.cell.before("GetContents")
+        if not self.is_readable:
+            raise refusal("WRONG_MODE")
+        return self._file()
+
+    async def write(self, contents: bytes, generation: int, _: object) -> int:
+        self.cell.before("SetContents")
+        if generation != self._file().generation:
+            raise refusal("GENERATION_MISMATCH")
+        self.cell.files[self.name] = contents.decode()
+        return self._file().generation
+
+    async def delete(self, _: object) -> None:
+        self.cell.before("Delete")
+        self._file()
+        del self.cell.files[self.name]
+
+    async def acquire(self, *_: object) -> Grant:
+        return Grant("conclave-lock/1 x 1 /l", 1)
+
+    def is_held(self) -> bool:
+        return True
+
+    def close(self, *_: object) -> Signal:
+        self.cell.nodes.remove(self)
+        (closed := Signal()).set()
+        return closed
 
 
 def refusal(code: str) -> conclave.CallError:

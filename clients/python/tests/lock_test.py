@@ -1,54 +1,28 @@
 """What is said of mistakes that would pass in silence. tests/system/gateway_test.py has locks at a real cell."""
 import gc
 import pathlib
-import subprocess
-import sys
-import tempfile
 import unittest
 import warnings
 from typing import Callable, List
 from unittest import mock
 
-HERE = pathlib.Path(__file__).resolve().parent
-PACKAGE = tempfile.TemporaryDirectory(prefix="conclave-python-")
-subprocess.run([HERE.parent / "build", PACKAGE.name], check=True)
-sys.path[:0] = [PACKAGE.name, str(HERE)]
-
 import grpc
 
-import conclave
+from built import conclave
 from conclave import txn
 
 from fakes import FakeBank, FakeCell
 
 
-class FakeSession(FakeCell):
-    """With locks that are free."""
-
-    safe = True
-
-    def open(self, name: str, **_: object) -> conclave.Handle:
-        return conclave.Handle(self, 1, name, False, None)
-
-    def change(self, method: str, request: object, timeout_s: object = None) -> object:
-        class Acquired:
-            sequencer, generation = "conclave-lock/1 x 1 /l", 1
-
-        return Acquired()
-
-    def _forget(self, handle: object) -> None:
-        pass
-
-
-def said_of(use: Callable[[FakeSession], object]) -> List[str]:
+def said_of(use: Callable[[FakeCell], object]) -> List[str]:
     with warnings.catch_warnings(record=True) as seen:
         warnings.simplefilter("default")
-        use(FakeSession())
+        use(FakeCell())
         gc.collect()
     return [f"{pathlib.Path(warning.filename).name}: {warning.message}" for warning in seen]
 
 
-def taken(session: FakeSession) -> None:
+def taken(session: FakeCell) -> None:
     with conclave.Lock(session, "/l", shared=False, timeout_s=None, lock_delay_s=0) as lock:
         assert lock.held
 
@@ -62,7 +36,7 @@ class DroppedTest(unittest.TestCase):
         self.assertEqual(said_of(taken), [])
 
     def test_a_lock_that_nobody_can_release_any_more(self) -> None:
-        def drop(session: FakeSession) -> None:
+        def drop(session: FakeCell) -> None:
             conclave.Session.lock(session, "/l").__enter__()  # type: ignore[arg-type]
 
         said = said_of(drop)
@@ -70,7 +44,7 @@ class DroppedTest(unittest.TestCase):
         self.assertIn("was dropped while it was held", said[0])
 
     def test_a_transaction_without_an_end(self) -> None:
-        def begin(session: FakeSession, enlist: bool, end: bool) -> None:
+        def begin(session: FakeCell, enlist: bool, end: bool) -> None:
             transaction = txn.Transaction(session)  # type: ignore[arg-type]
             if enlist:
                 transaction.enlist(FakeBank("postgres 1/alice"))

@@ -1,20 +1,12 @@
 """Transactions without a cell and without databases. tests/system/txn_python_test.py has both."""
 import concurrent.futures
-import pathlib
-import subprocess
-import sys
-import tempfile
 import threading
 import types
 import unittest
 from typing import Any, List
 from unittest import mock
 
-HERE = pathlib.Path(__file__).resolve().parent
-PACKAGE = tempfile.TemporaryDirectory(prefix="conclave-python-")
-subprocess.run([HERE.parent / "build", PACKAGE.name], check=True)
-sys.path[:0] = [PACKAGE.name, str(HERE)]
-
+import built  # noqa: F401
 from conclave import txn
 from conclave.txn import record
 from conclave.txn.ledger import settle

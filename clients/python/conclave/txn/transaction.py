@@ -1,17 +1,15 @@
 """One transaction over several databases: two-phase commit, whose decision lies in the cell."""
 import concurrent.futures
 import dataclasses
-from typing import TYPE_CHECKING, Callable, List, Optional
+from typing import Callable, List, Optional
 
+from ..backend import HasBackend
 from ..clock import now_s
 from ..dropped import warn_of_dropped
 from ..errors import CallError
 from .ledger import Entry, Ledger
 from .participant import NotSetUp, Participant
 from .record import BRANCHES_MAX, DIRECTORY, TIMEOUT_S, Branch, Outcome, draw_transaction_name
-
-if TYPE_CHECKING:
-    from ..session import Session
 
 TIMEOUT_MAX_S = 1_000_000
 
@@ -54,7 +52,7 @@ class Transaction:
     For one thread at a time. Connections are the program's: they are used in enlist(), commit() and roll_back().
     """
 
-    def __init__(self, session: "Session", *, timeout_s: float = TIMEOUT_S, directory: str = DIRECTORY) -> None:
+    def __init__(self, session: HasBackend, *, timeout_s: float = TIMEOUT_S, directory: str = DIRECTORY) -> None:
         if not 0 < timeout_s <= TIMEOUT_MAX_S:
             raise ValueError(f"timeout_s is {timeout_s}: it must be above 0, and at most {TIMEOUT_MAX_S}")
         self.name = draw_transaction_name()  # by which Session.settle() and `conclave txn show` know it

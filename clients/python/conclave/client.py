@@ -1,0 +1,104 @@
+"""The client for programs with threads. docs/develop/python.md is its manual."""
+import ssl
+from typing import Iterable, List, Optional, Sequence, Union
+
+from .backend import File
+from .direct import files
+from .direct.cell import Cell
+from .election import Election
+from .errors import SessionExpired
+from .lock import Lock
+from .locks import Locks
+from .txn import DIRECTORY, TIMEOUT_S, Outcome, Transaction
+from .txn.ledger import settle
+from .waiting import run
+from .watch import Watch, start_watch
+
+
+class Client:
+    """Connects at once. Any thread may use it, and it opens a new session after an expiry or a fork.
+
+    servers         "HOST:PORT,..." of one or more replicas. The default is $CONCLAVE_SERVERS, or 127.0.0.1:2190.
+    ttl_s           The lease: how long the locks outlive this process if it fails. By default, the cell chooses.
+    tls             Encrypts the connections, and may carry a client certificate.
+    user, password  Log in as a user of the cell.
+    users           "name:password" pairs for the scheme `digest`.
+    timeout_s       The default timeout for connecting, and for every call that does not wait for a lock.
+    """
+
+    def __init__(self, servers: Union[str, Sequence[str], None] = None, *, ttl_s: Optional[float] = None,
+                 tls: Optional[ssl.SSLContext] = None, user: str = "", password: str = "", users: Sequence[str] = (),
+                 timeout_s: float = 10.0) -> None:
+        self._backend = Cell(servers, ttl_s, tls, user, password, users, timeout_s)
+        run(self._backend.connect())
+
+    def read(self, name: str, *, timeout_s: Optional[float] = None) -> File:
+        return run(files.read(self._backend, name, self._backend.deadline(timeout_s)))
+
+    def write(self, name: str, contents: bytes, *, generation: Optional[int] = None,
+              timeout_s: Optional[float] = None) -> int:
+        """Creates or replaces a file, and returns its new generation.
+
+        With `generation`, this is a compare-and-swap, and 0 means that the file must not exist.
+        """
+        return run(files.write(self._backend, name, contents, generation, self._backend.deadline(timeout_s)))
+
+    def delete(self, name: str, *, timeout_s: Optional[float] = None) -> None:
+        """Deletes a file or an empty directory."""
+        run(files.delete(self._backend, name, self._backend.deadline(timeout_s)))
+
+    def mkdir(self, name: str, *, timeout_s: Optional[float] = None) -> None:
+        """Creates a directory and its parents, unless they exist."""
+        run(files.mkdir(self._backend, name, self._backend.deadline(timeout_s)))
+
+    def children(self, name: str, *, timeout_s: Optional[float] = None) -> List[str]:
+        """Returns the sorted names in a directory."""
+        return run(files.children(self._backend, name, self._backend.deadline(timeout_s)))
+
+    def watch(self, name: str, *, timeout_s: Optional[float] = None) -> Watch:
+        """Follows a file, which need not exist. The timeout applies to reading the first version."""
+        return run(start_watch(self._backend, name, self._backend.deadline(timeout_s)))
+
+    def lock(self, name: str, *, shared: bool = False, timeout_s: Optional[float] = None,
+             lock_delay_s: float = 0.0) -> Lock:
+        """For a `with` statement. It waits forever by default, and tries once with `timeout_s=0`."""
+        return Lock(self, name, shared=shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s)
+
+    def locks(self, *names: str, shared: Iterable[str] = (), timeout_s: Optional[float] = None,
+              lock_delay_s: float = 0.0) -> Locks:
+        """For a `with` statement that acquires all of the locks or none."""
+        return Locks(self, names, shared=shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s)
+
+    def elect(self, name: str, identity: str, *, lock_delay_s: float = 0.0) -> Election:
+        """For a `for` loop, whose body runs each time this client is elected."""
+        return Election(self, name, identity, lock_delay_s)
+
+    def leader(self, name: str, *, timeout_s: Optional[float] = None) -> Optional[str]:
+        """Returns the identity of the current leader, if there is one."""
+        return run(files.leader(self._backend, name, self._backend.deadline(timeout_s)))
+
+    def check_sequencer(self, sequencer: str, *, timeout_s: Optional[float] = None) -> bool:
+        """Asks the cell whether the sequencer's lock is still held."""
+        return run(files.check_sequencer(self._backend, sequencer, self._backend.deadline(timeout_s)))
+
+    def transaction(self, *, timeout_s: float = TIMEOUT_S, directory: str = DIRECTORY) -> Transaction:
+        """Begins a transaction across databases (docs/addons/transactions.md)."""
+        return Transaction(self, timeout_s=timeout_s, directory=directory)
+
+    def settle(self, transaction: str, *, directory: str = DIRECTORY, timeout_s: Optional[float] = None) -> Outcome:
+        """Returns the outcome of a transaction, and aborts it if it is undecided. Ask within an hour of its commit."""
+        until_s = self._backend.deadline(timeout_s)
+        try:
+            return settle(self, transaction, directory, until_s)
+        except SessionExpired:
+            return settle(self, transaction, directory, until_s)
+
+    def close(self) -> None:
+        """Tells the holders of this client's locks to stop, and then ends the session, which frees the locks."""
+        run(self._backend.close())
+
+    def __enter__(self) -> "Client":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

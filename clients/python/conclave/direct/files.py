@@ -1,0 +1,98 @@
+"""Operations by path. Each opens a handle, uses it and closes it."""
+from typing import Awaitable, Callable, List, Optional, TypeVar
+
+from ..backend import Creation, File, Opening
+from ..errors import CallError, Code, SessionExpired
+from ..paths import NEW_DIRECTORY, PATH_BYTES_MAX, open_with_parents, split_cell
+from ..sequencer import exclusive_sequencer
+from ..v1 import chubby_pb2 as pb
+from .calls import Call
+from .cell import Cell, DirectNode, ask
+
+T = TypeVar("T")
+READ, WRITE = Opening(read=True), Opening(write=True)
+
+
+async def using(cell: Cell, name: str, opening: Opening, until_s: Optional[float],
+                use: Callable[[DirectNode], Awaitable[T]]) -> T:
+    """Starts again if the node is replaced or the session expires, unless a change may have been applied."""
+    while True:
+        node = None
+        try:
+            node = await cell.open(name, opening, until_s)
+            return await use(node)
+        except SessionExpired:
+            if cell.closed.is_set or opening.write:
+                raise
+        except CallError as error:
+            if error.code != Code.HANDLE_INVALID:
+                raise
+        finally:
+            if node:
+                node.close()
+
+
+async def read(cell: Cell, name: str, until_s: Optional[float]) -> File:
+    return await using(cell, name, READ, until_s, lambda node: node.read(until_s))
+
+
+async def write(cell: Cell, name: str, contents: bytes, generation: Optional[int], until_s: Optional[float]) -> int:
+    creates = generation == 0
+    while True:
+        try:
+            if not creates:
+                return await using(cell, name, WRITE, until_s, lambda node: node.write(contents, generation, until_s))
+            opening = Opening(write=True, creation=Creation.MUST, contents=contents)
+            node = await open_with_parents(cell, name, opening, until_s)
+            node.close()
+            return node.generation
+        except CallError as error:
+            if error.code == Code.HANDLE_INVALID:  # The file was created, and has already been deleted.
+                return 0
+            if error.code != (Code.NODE_EXISTS if creates else Code.NO_NODE):
+                raise
+            if generation is not None:
+                reason = "the file already exists" if creates else "the file does not exist"
+                raise CallError(Code.GENERATION_MISMATCH, f"{name}: {reason}") from None
+            creates = not creates
+
+
+async def delete(cell: Cell, name: str, until_s: Optional[float]) -> None:
+    await using(cell, name, WRITE, until_s, lambda node: node.delete(until_s))
+
+
+async def mkdir(cell: Cell, name: str, until_s: Optional[float]) -> None:
+    node = await open_with_parents(cell, name, NEW_DIRECTORY, until_s)
+    node.close()
+    if isinstance(node, DirectNode) and not node.is_directory:
+        await children(cell, name, until_s)  # This fails for a file, but not for a node that ZooKeeper's API created.
+
+
+async def children(cell: Cell, name: str, until_s: Optional[float]) -> List[str]:
+    reply = await using(cell, name, READ, until_s, lambda node: node.ask("read_directory", pb.ReadDirectory(), until_s))
+    return [entry.name for entry in reply.directory.entries]
+
+
+async def check_sequencer(cell: Cell, sequencer: str, until_s: Optional[float]) -> bool:
+    if len(sequencer) > 2 * PATH_BYTES_MAX:
+        return False
+    call = Call(None, "check_sequencer", pb.CheckSequencer(sequencer=sequencer))
+    return bool((await ask(await cell.session(until_s), "check_sequencer", call, until_s)).sequencer.valid)
+
+
+async def leader(cell: Cell, name: str, until_s: Optional[float]) -> Optional[str]:
+    """A crashed leader leaves its identity behind, which counts only while the lock that covered its write is held."""
+    async def look(node: DirectNode) -> Optional[str]:
+        file = (await node.ask("get_contents", pb.GetContents(), until_s)).contents
+        stat = file.stat
+        if not file.contents or stat.instance < stat.content_generation < stat.lock_generation:
+            return None
+        is_held = await check_sequencer(cell, exclusive_sequencer(split_cell(name)[1], stat.lock_generation), until_s)
+        return file.contents.decode(errors="replace") if is_held else None
+
+    try:
+        return await using(cell, name, READ, until_s, look)
+    except CallError as error:
+        if error.code != Code.NO_NODE:
+            raise
+        return None
