@@ -33,6 +33,12 @@ python_tests() {
   record_report "$1" "$report" && return $status
 }
 
+go_tests() {
+  isolated "$ROOT/tools/go" "$ROOT/clients/go" go test -race -count=1 -vet=off -v . |
+    awk '!/^=== RUN/; /^--- PASS/ { passed++ } /^--- FAIL/ { failed++ } END { printf "%d passed, %d failed\n", passed, failed }'
+  return "${PIPESTATUS[0]}"
+}
+
 # Types of the page, and the tests beside its sources (*_test.ts).
 page_tests() {
   local out="$ROOT/build/page"

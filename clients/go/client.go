@@ -1,0 +1,173 @@
+// Package conclave is a client of the lock service of a Conclave cell: locks with fencing tokens, leader election,
+// and small files that can be watched. docs/develop/go.md is its manual.
+package conclave
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"log"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"example.com/conclave/internal/wire"
+)
+
+const defaultDialTimeout = 10 * time.Second
+
+// Config configures a Client. The zero value connects to a cell of `conclave dev`.
+type Config struct {
+	// Servers is "HOST:PORT,..." of one or more replicas. The default is $CONCLAVE_SERVERS, or 127.0.0.1:2190.
+	Servers string
+	// TTL is the lease: how long the locks outlive this process if it fails. By default, the cell chooses.
+	TTL time.Duration
+	// TLS encrypts the connections, and may carry a client certificate.
+	TLS *tls.Config
+	// User and Password log in as a user of the cell.
+	User, Password string
+	// Digests are "name:password" pairs for the scheme digest.
+	Digests []string
+	// Logger gets a line when the lease runs out or a watch fails. The default is the standard logger.
+	Logger *log.Logger
+}
+
+// A Client may be used by many goroutines. It opens a new session when the previous one has expired.
+type Client struct {
+	config Config
+	closed chan struct{}
+
+	mu      sync.Mutex // It also guards the sessions, with their calls and handles.
+	locator *locator
+	current *session
+}
+
+// Dial opens a session. The context limits only this call, which takes at most 10 seconds if it has no deadline.
+func Dial(ctx context.Context, config Config) (*Client, error) {
+	if config.TTL != 0 && (config.TTL < time.Millisecond || config.TTL > 24*time.Hour) {
+		return nil, invalid("the TTL must be between a millisecond and a day, not %v", config.TTL)
+	}
+	if strings.Contains(config.User, ":") || config.User == "" && config.Password != "" {
+		return nil, invalid("a password needs a user, whose name must not contain a colon")
+	}
+	if config.Servers == "" {
+		var isSet bool
+		if config.Servers, isSet = os.LookupEnv("CONCLAVE_SERVERS"); !isSet {
+			config.Servers = "127.0.0.1"
+		}
+	}
+	if config.Logger == nil {
+		config.Logger = log.Default()
+	}
+	servers, err := parseServers(config.Servers)
+	if err != nil {
+		return nil, err
+	}
+	if _, ok := ctx.Deadline(); !ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, defaultDialTimeout)
+		defer cancel()
+	}
+	c := &Client{config: config, closed: make(chan struct{}), locator: newLocator(servers)}
+	if _, err := c.session(ctx); err != nil {
+		go c.Close()
+		return nil, fmt.Errorf("conclave: could not open a session: %w", err)
+	}
+	return c, nil
+}
+
+// Close cancels the contexts of this client's locks, gives their holders a tenth of the lease to unlock, and ends the
+// session. It returns an error if the cell did not confirm that. The locks are then freed when the lease ends.
+func (c *Client) Close() error {
+	c.mu.Lock()
+	s, wasClosed := c.current, isClosed(c.closed)
+	if !wasClosed {
+		close(c.closed)
+	}
+	c.mu.Unlock()
+	if wasClosed {
+		<-s.life.Done()
+		return nil
+	}
+	return s.end()
+}
+
+// session returns the current session once it has had a lease.
+func (c *Client) session(ctx context.Context) (*session, error) {
+	c.mu.Lock()
+	if !isClosed(c.closed) && (c.current == nil || c.current.err != nil) {
+		c.current = startSession(c)
+	}
+	s := c.current
+	c.mu.Unlock()
+	if isClosed(c.closed) {
+		return nil, ErrClosed
+	}
+	select {
+	case <-s.opened:
+		return s, nil
+	case <-s.over:
+	case <-ctx.Done():
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return nil, s.whyUnanswered(ctx)
+}
+
+func (c *Client) hello() *wire.Hello {
+	hello := &wire.Hello{Protocol: 1, NoCache: true, LearnsMembers: true, LeaseMs: uint32(c.config.TTL.Milliseconds())}
+	add := func(scheme, secret string) {
+		hello.Credentials = append(hello.Credentials, &wire.Credential{Scheme: scheme, Secret: []byte(secret)})
+	}
+	for _, digest := range c.config.Digests {
+		add("digest", digest)
+	}
+	if c.config.User != "" {
+		add("sasl", c.config.User+":"+c.config.Password)
+	}
+	return hello
+}
+
+// sleep returns early, with an error, if the context ends or the client is closed.
+func (c *Client) sleep(ctx context.Context, duration time.Duration) error {
+	timer := time.NewTimer(duration)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-c.closed:
+		return ErrClosed
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func isClosed(channel <-chan struct{}) bool {
+	select {
+	case <-channel:
+		return true
+	default:
+		return false
+	}
+}
+
+// poke wakes the reader of a channel with room for one element.
+func poke(channel chan<- struct{}) {
+	select {
+	case channel <- struct{}{}:
+	default:
+	}
+}
+
+// within reports whether the channel became ready in time.
+func within(limit time.Duration, channel <-chan struct{}) bool {
+	timer := time.NewTimer(limit)
+	defer timer.Stop()
+	select {
+	case <-channel:
+		return true
+	case <-timer.C:
+		return false
+	}
+}

@@ -1,0 +1,199 @@
+package conclave
+
+import (
+	"math/rand"
+	"net"
+	"regexp"
+	"sort"
+	"strconv"
+	"strings"
+	"time"
+
+	"example.com/conclave/internal/wire"
+)
+
+const (
+	defaultPort          = 2190
+	learnedMax           = 64
+	pauseMin, pauseMax   = 40 * time.Millisecond, 320 * time.Millisecond
+	configuredOnlyRounds = 30 // Their pauses outlast an election.
+)
+
+var addressPattern = regexp.MustCompile(`^(?:\[([\w:.%]+)\]|([\w.-]+))(?::(\d{1,5}))?$`)
+
+func parseServers(servers string) ([]string, error) {
+	var addresses []string
+	for _, text := range strings.Split(servers, ",") {
+		parts, port := addressPattern.FindStringSubmatch(strings.TrimSpace(text)), defaultPort
+		if parts != nil && parts[3] != "" {
+			port, _ = strconv.Atoi(parts[3])
+		}
+		if parts == nil || port < 1 || port > 65535 {
+			return nil, invalid("server address %q: expected HOST, HOST:PORT or [IPV6]:PORT of one cell", text)
+		}
+		addresses = union(addresses, addressOf(parts[1]+parts[2], uint32(port)))
+	}
+	return addresses, nil
+}
+
+// A locator chooses the replica to ask next. It outlives sessions, so that a new one knows all members.
+type locator struct {
+	random              *rand.Rand
+	cellUID             uint64
+	configured, learned []string
+	isRelayed           bool
+	round               []string
+	rounds              int // since the last lease
+	unansweredRounds    int // since a member of the cell last answered
+	last, hint, silent  string
+	followsHint         bool
+	isVouchedFor        bool // The last address is configured, or a member has named it.
+	// Behind NAT or a load balancer, learned addresses only time out. They are then avoided for some rounds.
+	reachesMembers bool
+	configuredOnly int
+}
+
+func newLocator(configured []string) *locator {
+	l := &locator{random: rand.New(rand.NewSource(time.Now().UnixNano())), configured: configured}
+	l.shuffle(configured)
+	return l
+}
+
+func (l *locator) shuffle(list []string) {
+	l.random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
+}
+
+// next returns an address and the pause before trying it. Only the holder of a lock may bypass a proxy.
+func (l *locator) next(holdsLock bool) (address string, pause time.Duration) {
+	if l.followsHint = l.hint != ""; l.followsHint {
+		l.last, l.hint = l.hint, ""
+		return l.last, 0
+	}
+	if len(l.round) == 0 {
+		pause = l.beginRound(holdsLock)
+	}
+	l.last, l.round = l.round[0], l.round[1:]
+	l.isVouchedFor = contains(l.configured, l.last)
+	return l.last, pause
+}
+
+func (l *locator) beginRound(holdsLock bool) time.Duration {
+	l.round = union(nil, l.configured...)
+	pause := clamp(pauseMin*time.Duration(l.rounds), 0, pauseMax)
+	if l.configuredOnly > 0 && l.unansweredRounds <= 2 {
+		l.configuredOnly--
+		pause = clamp(pause, 0, pauseMin)
+	} else if holdsLock || !l.isRelayed {
+		l.round = union(l.round, l.learned...)
+	}
+	sort.SliceStable(l.round, func(i, j int) bool { return l.round[i] != l.silent && l.round[j] == l.silent })
+	l.rounds++
+	l.unansweredRounds++
+	return pause - time.Duration(l.random.Int63n(int64(pause/2+1)))
+}
+
+func (l *locator) isOfCell(cellUID uint64) bool {
+	if cellUID == 0 || l.cellUID == 0 { // Releases up to 0.2.0 report no identity.
+		return l.isVouchedFor
+	}
+	return cellUID == l.cellUID
+}
+
+func (l *locator) redirected(elsewhere *wire.Elsewhere) {
+	if cellUID := elsewhere.Members.GetCellUid(); l.isOfCell(cellUID) {
+		l.isVouchedFor = true
+		l.noteAnswer()
+		l.add(elsewhere.Members) // This replica may be behind, so its list removes nobody.
+	} else if cellUID != 0 {
+		if contains(l.configured, l.last) && l.unansweredRounds > 4 { // The cell was restored or replaced.
+			l.cellUID, l.learned, l.hint = 0, nil, l.last
+		}
+		return
+	}
+	master := addressOf(elsewhere.MasterHost, elsewhere.MasterPort)
+	if elsewhere.MasterHost != "" && !l.followsHint && (l.configuredOnly == 0 || contains(l.configured, master)) {
+		l.hint = master
+	}
+}
+
+// learn replaces the learned addresses with the master's list.
+func (l *locator) learn(members *wire.Members) {
+	if members.GetCellUid() != 0 {
+		l.cellUID, l.learned = 0, nil
+		l.add(members)
+	}
+}
+
+func (l *locator) succeeded() {
+	l.round, l.rounds = nil, 0
+	l.noteAnswer()
+	if l.configuredOnly > 0 {
+		l.configuredOnly = configuredOnlyRounds
+	}
+}
+
+func (l *locator) timedOut() {
+	l.silent = l.last
+	if !contains(l.configured, l.last) && !l.reachesMembers && l.unansweredRounds <= 1 {
+		l.round, l.configuredOnly = nil, configuredOnlyRounds
+	}
+}
+
+func (l *locator) noteAnswer() {
+	l.unansweredRounds = 0
+	if l.silent == l.last {
+		l.silent = ""
+	}
+	if !contains(l.configured, l.last) {
+		l.reachesMembers, l.configuredOnly = true, 0
+	}
+}
+
+func (l *locator) add(members *wire.Members) {
+	if members.GetCellUid() == 0 {
+		return
+	}
+	if l.cellUID == 0 {
+		l.cellUID, l.isRelayed = members.CellUid, members.Relayed
+	}
+	for _, member := range members.Addresses {
+		if member.Host != "" {
+			l.learned = union(l.learned, addressOf(member.Host, member.Port))
+		}
+		if len(l.learned) > learnedMax {
+			l.learned = l.learned[1:]
+		}
+	}
+}
+
+func addressOf(host string, port uint32) string {
+	return net.JoinHostPort(host, strconv.Itoa(int(port)))
+}
+
+func contains(list []string, wanted string) bool {
+	for _, each := range list {
+		if each == wanted {
+			return true
+		}
+	}
+	return false
+}
+
+func union(list []string, more ...string) []string {
+	for _, each := range more {
+		if !contains(list, each) {
+			list = append(list, each)
+		}
+	}
+	return list
+}
+
+func clamp(value, low, high time.Duration) time.Duration {
+	if value < low {
+		return low
+	}
+	if value > high {
+		return high
+	}
+	return value
+}
