@@ -54,7 +54,7 @@ void OpenCalls::open(const AskedPtr& asked) {
   } else if (!has_room_for_handle(executor_.memory(), count) && requests_.done_before(*asked) == nullptr) {
     return replies_.answer(*asked, wire::BAD_ARGUMENT, no_room_for_handles(count));
   }
-  if (refuses_for_tenant(*asked)) return;
+  if (requests_.done_before(*asked) == nullptr && refuses_for_tenant(*asked)) return;
   if (open.creation() == wire::Open::NEVER) {
     return requests_.confirm(asked, [this, asked] { open_existing(asked); });
   }
@@ -157,7 +157,8 @@ void OpenCalls::opened(const Asked& asked, Zxid instance, bool created) {
                       .epoch = epoch_,
                       .counted = state::lives_while_open(node->kind),
                       .tenant = tenant_of(asked.session, open.path())};
-  if (refuses_for_tenant(asked)) {
+  // A refusal must leave no node behind, so creations that were in flight together can exceed the limit.
+  if ((!created || handle.counted) && refuses_for_tenant(asked)) {
     if (handle.counted) reaper_.review(handle.path, instance);
     return;
   }
@@ -169,8 +170,16 @@ void OpenCalls::opened(const Asked& asked, Zxid instance, bool created) {
   wire::Opened& opened = *reply.mutable_opened();
   *opened.mutable_handle() = to_wire(handle, asked.session, state().cell_secret());
   opened.set_created(created);
-  *opened.mutable_stat() = to_wire(*node, state().lock(open.path()), *acl);
-  reply.set_cacheable((open.mode() & wire::MODE_READ) != 0 && !locks_.may_contend(handle) &&
+  // A creator takes the generation for that of its own contents, and may use it in a compare-and-swap.
+  state::NodeView shown = *node;
+  const bool is_overwritten = created && node->stat.mzxid != instance;
+  if (is_overwritten) {
+    shown.data = open.contents();
+    shown.stat.mzxid = instance;
+    shown.stat.mtime_ms = shown.stat.ctime_ms;
+  }
+  *opened.mutable_stat() = to_wire(shown, state().lock(open.path()), *acl);
+  reply.set_cacheable(!is_overwritten && (open.mode() & wire::MODE_READ) != 0 && !locks_.may_contend(handle) &&
                       proxies_.let_cache(asked, open.path(), node->kind));
   replies_.answer(asked, std::move(reply));
 }

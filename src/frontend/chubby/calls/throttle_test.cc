@@ -74,5 +74,21 @@ TEST_F(TenantCallsTest, SessionsAndHandlesAreLimitedButSurviveAFailOver) {
   EXPECT_EQ(usage().sessions, 2u);
 }
 
+TEST_F(TenantCallsTest, AnOpenThatIsRefusedHasCreatedNothing) {
+  lead_with({.watches = 2});
+  TestClient one = client();
+  ASSERT_EQ(one.make_directory(1, "/t").code(), wire::OK);
+  std::map<std::string, uint64_t> calls;
+  for (uint64_t handle = 2; handle <= 4; ++handle) {
+    const std::string path = "/t/" + std::to_string(handle);
+    wire::Call call = TestClient::open_call(handle, path);
+    call.mutable_open()->set_creation(wire::Open::MUST);
+    calls[path] = one.ask(call, /*run=*/handle == 4);
+  }
+  for (const auto& [path, number] : calls) EXPECT_EQ(one.code(number) == wire::OK, exists(path)) << path;
+  EXPECT_TRUE(exists("/t/2"));
+  EXPECT_EQ(one.make(5, "/t/5").code(), wire::BAD_ARGUMENT);
+}
+
 }  // namespace
 }  // namespace conclave::frontend::chubby
