@@ -29,7 +29,7 @@ type Config struct {
 	User, Password string
 	// Digests are "name:password" pairs for the scheme digest.
 	Digests []string
-	// Logger gets a line when the lease runs out or a watch fails. The default is the standard logger.
+	// Logger gets a line for each failure that the client handles by itself. The default is the standard logger.
 	Logger *log.Logger
 }
 
@@ -46,7 +46,7 @@ type Client struct {
 // Dial opens a session. The context limits only this call, which takes at most 10 seconds if it has no deadline.
 func Dial(ctx context.Context, config Config) (*Client, error) {
 	if config.TTL != 0 && (config.TTL < time.Millisecond || config.TTL > 24*time.Hour) {
-		return nil, invalid("the TTL must be between a millisecond and a day, not %v", config.TTL)
+		return nil, invalid("the TTL is %v, and a cell normally allows 1s to 1m", config.TTL)
 	}
 	if strings.Contains(config.User, ":") || config.User == "" && config.Password != "" {
 		return nil, invalid("a password needs a user, whose name must not contain a colon")
@@ -72,13 +72,16 @@ func Dial(ctx context.Context, config Config) (*Client, error) {
 	c := &Client{config: config, closed: make(chan struct{}), locator: newLocator(servers)}
 	if _, err := c.session(ctx); err != nil {
 		go c.Close()
-		return nil, fmt.Errorf("conclave: could not open a session: %w", err)
+		return nil, fmt.Errorf("conclave: could not open a session at %s: %w", config.Servers, err)
+	}
+	if lease := c.lease(); config.TTL != 0 && lease != 0 && lease != config.TTL.Truncate(time.Millisecond) {
+		config.Logger.Printf("conclave: the master runs an older release that ignores the TTL; the lease is %v", lease)
 	}
 	return c, nil
 }
 
-// Close cancels the contexts of this client's locks, gives their holders a tenth of the lease to unlock, and ends the
-// session. It returns an error if the cell did not confirm that. The locks are then freed when the lease ends.
+// Close cancels the contexts of this client's locks, gives their holders a tenth of the lease and the lock-delay to
+// unlock, and ends the session. If the cell does not confirm that, Close returns an error, and the session expires.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	s, wasClosed := c.current, isClosed(c.closed)
@@ -115,6 +118,12 @@ func (c *Client) session(ctx context.Context) (*session, error) {
 	return nil, s.whyUnanswered(ctx)
 }
 
+func (c *Client) lease() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.current.lease
+}
+
 func (c *Client) hello() *wire.Hello {
 	hello := &wire.Hello{Protocol: 1, NoCache: true, LearnsMembers: true, LeaseMs: uint32(c.config.TTL.Milliseconds())}
 	add := func(scheme, secret string) {
@@ -141,6 +150,17 @@ func (c *Client) sleep(ctx context.Context, duration time.Duration) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// backOff pauses after the refusal of a request that the cell has accepted before, for example because of a limit.
+// It returns nil if the request should be repeated.
+func (c *Client) backOff(ctx context.Context, name string, err error, pause *time.Duration) error {
+	if ctx.Err() != nil || isClosed(c.closed) {
+		return err
+	}
+	*pause = clamp(*pause*2, time.Second, 30*time.Second)
+	c.config.Logger.Printf("conclave: %q: %v; retrying in %v", name, err, *pause)
+	return c.sleep(ctx, *pause)
 }
 
 func isClosed(channel <-chan struct{}) bool {

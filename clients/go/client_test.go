@@ -168,6 +168,22 @@ func TestCloseWakesWaitersAndLeavesNoGoroutine(t *testing.T) {
 	}
 }
 
+func TestCloseGivesAHolderItsLockDelay(t *testing.T) {
+	m := newMaster(t)
+	call, result := m.acquiring(background)
+	m.answer(call, wire.Code_OK)
+	lock := <-result
+	m.client.mu.Lock()
+	lock.node.session.lease, lock.node.handle.issued.LockDelayMs = time.Millisecond, 60e3
+	m.client.mu.Unlock()
+	go m.client.Close()
+	<-lock.Context().Done()
+	time.Sleep(100 * time.Millisecond)
+	lock.Unlock()
+	m.receive("Close", 3)
+	m.receive("EndSession", 4)
+}
+
 func TestCallsInFlightAreBounded(t *testing.T) {
 	for size, sent := range map[int]int{1: callsMax, fileBytesMax: 2} {
 		table, n, contents := newCalls(), &node{handle: &handle{}}, make([]byte, size)

@@ -15,8 +15,8 @@ func (c *Client) Elect(ctx context.Context, name, identity string, lead func(ctx
 	if identity == "" || len(identity) > fileBytesMax {
 		return about("elect", name, invalid("the identity of a candidate must have 1 to %d bytes", fileBytesMax))
 	}
-	for {
-		term, err := c.lock(ctx, name, lockRequest{waits: true, identity: []byte(identity), parent: ctx}, options)
+	for request := (lockRequest{waits: true, identity: []byte(identity), parent: ctx}); ; request.isRepeated = true {
+		term, err := c.lock(ctx, name, request, options)
 		if err != nil {
 			return err
 		}
@@ -27,6 +27,7 @@ func (c *Client) Elect(ctx context.Context, name, identity string, lead func(ctx
 		if !errors.Is(term.Unlock(), ErrLockLost) {
 			return err
 		}
+		c.config.Logger.Printf("conclave: %q: the term was lost, and its work ended with %v", name, err)
 	}
 }
 

@@ -18,7 +18,7 @@ var (
 	ErrNotFile            = errors.New("not a file")
 	ErrNotDirectory       = errors.New("not a directory")
 	ErrTooLarge           = errors.New("too large")
-	ErrLockHeld           = errors.New("another client holds the lock")
+	ErrLockHeld           = errors.New("the lock is already held")
 	ErrRefused            = errors.New("the cell refused the session")
 )
 

@@ -77,7 +77,7 @@ func (c *Client) create(ctx context.Context, name string, contents []byte) (uint
 		return 0, err
 	}
 	n.close()
-	return n.stat.GetContentGeneration(), nil
+	return n.stat.GetInstance(), nil // This is the generation of the first contents.
 }
 
 // Delete deletes a file or an empty directory.
@@ -91,6 +91,9 @@ func (c *Client) Delete(ctx context.Context, name string) error {
 // Mkdir creates a directory and its parents, unless they exist.
 func (c *Client) Mkdir(ctx context.Context, name string) error {
 	n, err := c.openWithParents(ctx, name, newDirectory)
+	for errors.Is(err, ErrSessionExpired) || errors.Is(err, errGone) {
+		n, err = c.openWithParents(ctx, name, newDirectory)
+	}
 	if err != nil {
 		return about("mkdir", name, err)
 	}
@@ -98,7 +101,7 @@ func (c *Client) Mkdir(ctx context.Context, name string) error {
 	if !n.stat.GetDirectory() {
 		_, err = c.Children(ctx, name) // This fails for a file, but not for a node that ZooKeeper's API created.
 	}
-	return err
+	return about("mkdir", name, errors.Unwrap(err))
 }
 
 // Children returns the sorted names in a directory.

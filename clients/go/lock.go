@@ -34,6 +34,7 @@ type LockOption func(*lockRequest)
 
 type lockRequest struct {
 	shared, waits bool
+	isRepeated    bool // The cell has accepted this request before.
 	delay         time.Duration
 	identity      []byte
 	parent        context.Context // of the lock's context
@@ -66,15 +67,20 @@ func (c *Client) lock(ctx context.Context, name string, request lockRequest, opt
 	if request.shared && request.identity != nil {
 		return nil, about("lock", name, invalid("the lock of an election cannot be shared"))
 	}
-	for {
+	for pause := time.Duration(0); ; {
 		lock, err := c.acquire(ctx, name, request)
-		if errors.Is(err, errGone) {
-			if err = c.outwaitFormerHolder(ctx, request); err == nil {
-				continue
-			}
+		switch {
+		case err == nil:
+			return lock, nil
+		case errors.Is(err, ErrSessionExpired) || errors.Is(err, ErrLockLost):
+			err, request.isRepeated = nil, true
+		case errors.Is(err, errGone):
+			err = c.outwaitFormerHolder(ctx, request)
+		case request.isRepeated && request.waits:
+			err = c.backOff(ctx, name, err, &pause)
 		}
-		if !errors.Is(err, ErrSessionExpired) && !errors.Is(err, ErrLockLost) {
-			return lock, about("lock", name, err)
+		if err != nil {
+			return nil, about("lock", name, err)
 		}
 	}
 }
@@ -84,10 +90,7 @@ func (c *Client) outwaitFormerHolder(ctx context.Context, request lockRequest) e
 	if !request.waits {
 		return ErrLockHeld
 	}
-	c.mu.Lock()
-	lease := c.current.lease
-	c.mu.Unlock()
-	return c.sleep(ctx, lease+request.delay)
+	return c.sleep(ctx, c.lease()+request.delay)
 }
 
 func (c *Client) acquire(ctx context.Context, name string, request lockRequest) (_ *Lock, err error) {
@@ -130,7 +133,7 @@ func (l *Lock) take(ctx context.Context, request lockRequest) error {
 func (l *Lock) Context() context.Context { return heldContext{l.ctx, l} }
 
 // Unlock releases the lock. Call it when the work has stopped, even after a loss: it then returns ErrLockLost.
-// If the cell does not answer within five seconds, Unlock returns an error, and the release continues in the background.
+// After five seconds without an answer, Unlock returns an error, and the release continues in the background.
 // Further calls return the same result.
 func (l *Lock) Unlock() error {
 	l.unlock.Do(func() {

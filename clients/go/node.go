@@ -121,7 +121,7 @@ func (c *Client) using(ctx context.Context, name string, mode uint32, use func(*
 			err = use(n)
 			n.close()
 		}
-		if !errors.Is(err, errGone) && (mode != modeRead || !errors.Is(err, ErrSessionExpired)) {
+		if !errors.Is(err, errGone) && (mode != modeRead && n != nil || !errors.Is(err, ErrSessionExpired)) {
 			return err
 		}
 	}

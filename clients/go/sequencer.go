@@ -2,9 +2,11 @@ package conclave
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
 	"sync"
 	"unicode/utf8"
 
@@ -22,13 +24,17 @@ func (c *Client) CheckSequencer(ctx context.Context, sequencer string) (bool, er
 	if len(sequencer) > 2*pathBytesMax || !utf8.ValidString(sequencer) {
 		return false, nil
 	}
-	var reply *wire.Reply
-	s, err := c.session(ctx)
-	if err == nil {
-		request := &wire.CheckSequencer{Sequencer: sequencer}
-		reply, err = s.ask(ctx, nil, &wire.Call{Body: &wire.Call_CheckSequencer{CheckSequencer: request}}, false)
+	for {
+		var reply *wire.Reply
+		s, err := c.session(ctx)
+		if err == nil {
+			request := &wire.CheckSequencer{Sequencer: sequencer}
+			reply, err = s.ask(ctx, nil, &wire.Call{Body: &wire.Call_CheckSequencer{CheckSequencer: request}}, false)
+		}
+		if !errors.Is(err, ErrSessionExpired) {
+			return reply.GetSequencer().GetValid(), about("check", sequencer, err)
+		}
 	}
-	return reply.GetSequencer().GetValid(), about("check", sequencer, err)
 }
 
 // A Verifier checks sequencers at the resource that a lock protects, without a connection to the cell. It rejects a
@@ -45,6 +51,9 @@ func (v *Verifier) Accept(sequencer, path string) bool { return v.accept(sequenc
 func (v *Verifier) AcceptShared(sequencer, path string) bool { return v.accept(sequencer, path, false) }
 
 func (v *Verifier) accept(sequencer, path string, exclusive bool) bool {
+	if strings.HasPrefix(path, "/ls/local/") {
+		path = path[len("/ls/local"):]
+	}
 	parts := sequencerPattern.FindStringSubmatch(sequencer)
 	if parts == nil || parts[3] != path || exclusive && parts[1] != "x" {
 		return false

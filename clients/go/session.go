@@ -122,7 +122,11 @@ func (s *session) end() error {
 		return nil
 	}
 	s.fail(ErrClosed)
-	if notice := s.notice(); len(s.calls.holders) > 0 {
+	var lockDelay time.Duration
+	for _, h := range s.calls.holders {
+		lockDelay = clamp(time.Duration(h.issued.GetLockDelayMs())*time.Millisecond, lockDelay, time.Minute)
+	}
+	if notice := s.notice() + lockDelay; len(s.calls.holders) > 0 {
 		s.mu.Unlock()
 		within(notice, s.unlocked)
 		s.mu.Lock()

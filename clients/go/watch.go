@@ -1,6 +1,7 @@
 package conclave
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -18,6 +19,7 @@ type Watch struct {
 	changed      chan struct{}
 	began, ended chan struct{}
 	err          error
+	pause        time.Duration
 }
 
 // Watch waits for the current version of a file, which need not exist, and follows it until the context ends.
@@ -50,16 +52,21 @@ func (w *Watch) Err() error {
 
 func (w *Watch) follow(ctx context.Context) {
 	var err error
-	for err == nil || errors.Is(err, errGone) || errors.Is(err, ErrSessionExpired) {
+	for err == nil {
 		if err = w.followInstance(ctx); errors.Is(err, ErrNotExist) {
 			w.publish(File{})
 			if err = w.awaitCreation(ctx, w.name); errors.Is(err, ErrPermission) {
 				err = w.client.sleep(ctx, pollInterval)
 			}
 		}
+		if errors.Is(err, errGone) || errors.Is(err, ErrSessionExpired) {
+			err = nil
+		} else if err != nil && isClosed(w.began) {
+			err = w.client.backOff(ctx, w.name, err, &w.pause)
+		}
 	}
 	w.err = about("watch", w.name, err)
-	if isClosed(w.began) && ctx.Err() == nil && !errors.Is(err, ErrClosed) {
+	if isClosed(w.began) && errors.Is(err, context.DeadlineExceeded) {
 		w.client.config.Logger.Print(w.err) // A program that only calls Latest would not notice.
 	}
 	close(w.ended)
@@ -115,9 +122,10 @@ func (w *Watch) awaitChange(ctx context.Context) {
 
 func (w *Watch) publish(file File) {
 	previous := w.latest.Swap(&file)
-	if previous != nil && previous.Generation == file.Generation {
+	if previous != nil && previous.Generation == file.Generation && bytes.Equal(previous.Contents, file.Contents) {
 		return
 	}
+	w.pause = 0
 	select {
 	case <-w.changes:
 	default:

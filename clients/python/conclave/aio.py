@@ -1,5 +1,6 @@
 """The client for asyncio. Its methods are documented in client.py."""
 import asyncio
+import contextlib
 import ssl
 import sys
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Sequence, TypeVar, Union
@@ -8,8 +9,10 @@ from .backend import File
 from .direct import files
 from .direct.cell import Cell
 from .election import encode_identity
-from .errors import LockLost, SessionExpired
+from .errors import LockLost
 from .holding import BaseLock, Hold, Patience, leave
+from .lease import NOTICE
+from .retries import warn
 from .waiting import on_this_loop, run_async
 from .watch import Watch, start_watch
 
@@ -17,27 +20,40 @@ T = TypeVar("T")
 
 
 class Canceller:
-    """Cancels the current task when a lock is lost."""
+    """Cancels the current task when a lock is lost, and again at intervals until the task has left the lock.
 
-    def __init__(self, hold: Hold) -> None:
+    A single cancellation is not enough, because `asyncio.wait_for` can swallow it before Python 3.12.
+    """
+
+    def __init__(self, hold: Hold, interval_s: float) -> None:
         task = asyncio.current_task()
         assert task
         self._task = task
+        self._hold = hold
+        self._interval_s = interval_s
         self._earlier = task.cancelling() if sys.version_info >= (3, 11) else 0
         self._is_armed = True
-        self._has_cancelled = False
-        self._lost = hold.node.lost
+        self._cancellations = 0
         self._listener = on_this_loop(self._cancel)
-        self._lost.listen(self._listener)
+        hold.node.lost.listen(self._listener)
 
     def _cancel(self) -> None:
-        self._has_cancelled = self._is_armed and self._task.cancel()
+        if self._is_armed and self._task.cancel():
+            self._cancellations += 1
+            self._task.get_loop().call_later(self._interval_s, self._cancel)
+        elif self._is_armed:
+            warn(f"{self._hold.name}: the lock is lost, but its work cannot be cancelled, because another task has "
+                 "entered it; use timeout_s instead of asyncio.wait_for()")
 
     def disarm(self) -> bool:
         """Returns whether the loss was the only reason for which the task was cancelled."""
         self._is_armed = False
-        self._lost.forget(self._listener)
-        return self._has_cancelled and (sys.version_info < (3, 11) or self._task.uncancel() <= self._earlier)
+        self._hold.node.lost.forget(self._listener)
+        others = 0
+        if sys.version_info >= (3, 11):
+            for _ in range(self._cancellations):
+                others = self._task.uncancel() - self._earlier
+        return self._cancellations > 0 and others <= 0
 
 
 class AsyncLock(BaseLock):
@@ -55,8 +71,8 @@ class AsyncLock(BaseLock):
 
     async def __aenter__(self) -> "AsyncLock":
         hold = await run_async(self._enter(Patience.of(self._timeout_s)))
-        self._cancellers[hold] = Canceller(hold)
-        return self
+        self._cancellers[hold] = Canceller(hold, (self._backend.lease_s * NOTICE + self._lock_delay_s) / 2)
+        return self._bound_to(hold)
 
     async def __aexit__(self, kind: object = None, *_: object) -> None:
         canceller = self._cancellers.pop(self._hold(), None)
@@ -102,20 +118,21 @@ class AsyncClient:
     async def elect(self, name: str, identity: str, lead: Callable[[AsyncLock], Awaitable[T]], *,
                     lock_delay_s: float = 0.0) -> T:
         """Runs `lead` as the leader, and returns its result. A lost term cancels it, and the client stands again."""
+        lock = AsyncLock(self, name, shared=False, timeout_s=None, lock_delay_s=lock_delay_s,
+                         identity=encode_identity(identity))
         while True:
-            is_own_error = True
-            try:
-                async with AsyncLock(self, name, shared=False, timeout_s=None, lock_delay_s=lock_delay_s,
-                                     identity=encode_identity(identity)) as term:
+            failure = None
+            with contextlib.suppress(LockLost):
+                async with lock as term:
                     try:
                         return await lead(term)
-                    except (LockLost, SessionExpired):
-                        if term.held:  # The error concerns another lock or client.
-                            is_own_error = False
-                            raise
-            except LockLost:
-                if not is_own_error:
-                    raise
+                    except Exception as error:
+                        if term.held:
+                            failure = error
+                        else:
+                            warn(f"{name}: the term was lost, and its work ended with {error!r}")
+            if failure:
+                raise failure
 
     async def leader(self, name: str, *, timeout_s: Optional[float] = None) -> Optional[str]:
         return await run_async(files.leader(self._backend, name, self._backend.deadline(timeout_s)))

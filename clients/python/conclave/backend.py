@@ -42,12 +42,15 @@ class Opening(NamedTuple):
 class Node(Protocol):
     """An open file or directory."""
 
-    generation: int  # of its contents when it was opened
+    first_generation: int  # of the contents with which it was created
     lost: Signal  # It is set before another client can get the lock that this node has acquired.
     handle: Any  # Lock.file
 
     def is_held(self) -> bool:
         """Checks the acquired lock against the clock, and sets `lost` if that is due."""
+
+    def is_invalid(self) -> bool:
+        """The node was deleted, or its holder was evicted."""
 
     async def read(self, until_s: Optional[float]) -> File: ...
 

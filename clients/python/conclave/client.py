@@ -94,8 +94,11 @@ class Client:
             return settle(self, transaction, directory, until_s)
 
     def close(self) -> None:
-        """Tells the holders of this client's locks to stop, and then ends the session, which frees the locks."""
-        run(self._backend.close())
+        """Tells the holders of this client's locks to stop, and then ends the session, which frees the locks.
+
+        If the calling thread is a holder itself, as in a signal handler, the session ends in the background.
+        """
+        run(self._backend.close(waits_for_holders=not self._backend.has_lock_of_this_thread()))
 
     def __enter__(self) -> "Client":
         return self

@@ -29,10 +29,11 @@ class Election:
 
     def __iter__(self) -> Iterator[Lock]:
         self._is_entered = True
-        while not self._client._backend.closed.is_set:
-            with contextlib.suppress(LockLost, SessionExpired):
-                with Lock(self._client, self._name, shared=False, timeout_s=None, lock_delay_s=self._lock_delay_s,
-                          identity=self._identity) as term:
+        lock = Lock(self._client, self._name, shared=False, timeout_s=None, lock_delay_s=self._lock_delay_s,
+                    identity=self._identity)
+        with contextlib.suppress(SessionExpired):  # The client was closed.
+            while True:
+                with contextlib.suppress(LockLost), lock as term:
                     yield term
 
     def __del__(self) -> None:

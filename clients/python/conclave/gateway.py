@@ -4,7 +4,7 @@ import threading
 from typing import Any, Optional, Set
 
 from .backend import File, Grant, Opening
-from .errors import CallError
+from .errors import CallError, LockHeld
 from .handle import Event, Handle
 from .lease import NOTICE
 from .v1 import lock_service_pb2 as pb
@@ -12,9 +12,9 @@ from .waiting import Signal, Steps, left_s, run
 
 
 class GatewayNode:
-    def __init__(self, backend: "Gateway", handle: Handle, generation: int) -> None:
+    def __init__(self, backend: "Gateway", handle: Handle, first_generation: int) -> None:
         self.handle: Any = handle
-        self.generation = generation
+        self.first_generation = first_generation
         self.lost = Signal()
         self._backend = backend
         self._session = backend.session
@@ -25,6 +25,9 @@ class GatewayNode:
         if lease_left_s <= self._backend.notice_s:
             self.lost.set()
         return lease_left_s > 0
+
+    def is_invalid(self) -> bool:
+        return bool(self.handle.invalid)
 
     async def read(self, until_s: Optional[float]) -> File:
         reply = self._session.read("GetContents", pb.GetContentsRequest(handle=self.handle.id), left_s(until_s))
@@ -39,7 +42,12 @@ class GatewayNode:
 
     async def acquire(self, shared: bool, waits: bool, until_s: Optional[float]) -> Grant:
         method, request = ("Acquire", pb.AcquireRequest) if waits else ("TryAcquire", pb.TryAcquireRequest)
-        reply = self._session.change(method, request(handle=self.handle.id, shared=shared), left_s(until_s))
+        try:
+            reply = self._session.change(method, request(handle=self.handle.id, shared=shared), left_s(until_s))
+        except TimeoutError:
+            if waits and self._session.safe:
+                raise LockHeld(f"{self.handle.name}: timed out while waiting for the lock") from None
+            raise
         self._backend.holders.add(self)
         return Grant(reply.sequencer, reply.generation)
 
@@ -89,7 +97,7 @@ class Gateway:
             contents_events=watches and not opening.directory, child_events=watches and opening.directory)
         reply = self.session.change("Open", request, left_s(until_s))
         handle = self.session._adopt(reply, name, on_event if watches else None)
-        return GatewayNode(self, handle, reply.stat.content_generation)
+        return GatewayNode(self, handle, reply.stat.instance)
 
     def spawn(self, steps: Steps[None]) -> None:
         try:

@@ -64,7 +64,7 @@ class Handle:
             return self._session.change("TryAcquire", pb.TryAcquireRequest(handle=self.id, shared=shared), TRY_S)
         except CallError as error:
             if error.code in (Code.LOCK_HELD, Code.LOCK_DELAYED):
-                raise LockHeld(f"{self.name}: another client holds the lock") from None
+                raise LockHeld(f"{self.name}: the lock is already held") from None
             raise
 
     def try_acquire(self, *, shared: bool = False) -> pb.AcquireReply:

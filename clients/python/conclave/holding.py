@@ -1,15 +1,19 @@
 """Acquires and releases a lock, for threads and asyncio and for both ways of connecting."""
+import copy
 import os
 import threading
-from typing import List, NamedTuple, Optional, Sequence, Union
+import weakref
+from typing import List, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
 
 from .backend import Backend, Creation, Grant, HasBackend, Node, Opening
 from .clock import now_s
 from .dropped import warn_of_dropped
 from .errors import CallError, Code, LockHeld, LockLost, SessionExpired
 from .paths import open_with_parents
+from .retries import Retries, warn
 from .waiting import Signal, deadline_after, left_s, run, wait, wait_for_any
 
+L = TypeVar("L", bound="BaseLock")
 TRY_S = 2.0  # With timeout_s=0, the cell has this long to answer.
 RELEASE_S = 5.0  # After this time, a release continues in the background.
 
@@ -38,6 +42,8 @@ class Lost(threading.Event):
     __bool__ = is_set
 
     def wait(self, timeout: Optional[float] = None) -> bool:
+        if timeout is None and any(hold.blocks_loop() for hold in self._holds):
+            raise RuntimeError("lost.wait() would block the event loop: the task is cancelled when its lock is lost")
         if not self.is_set():
             run(wait_for_any([hold.node.lost for hold in self._holds], timeout))
         return self.is_set()
@@ -51,22 +57,38 @@ class Lost(threading.Event):
 class Hold:
     """One acquisition. `owner` is the thread or task that made it."""
 
-    def __init__(self, node: Node, grant: Grant, owner: object, identity_generation: int) -> None:
+    def __init__(self, name: str, node: Node, grant: Grant, owner: object, identity_generation: int) -> None:
+        self.name = name
         self.node = node
         self.grant = grant
         self.owner = owner
+        self.thread = threading.current_thread()
         self._identity_generation = identity_generation
         self._process = os.getpid()
+        self._released: Optional[Signal] = None
+
+    def blocks_loop(self) -> bool:
+        return self.owner is not self.thread and self.thread is threading.current_thread()
 
     def is_inherited(self) -> bool:
         return self._process != os.getpid()
 
     def is_held(self) -> bool:
-        return not self.is_inherited() and self.node.is_held()
+        return not self._released and not self.is_inherited() and self.node.is_held()
 
     def release(self) -> Signal:
         self.node.lost.set()
-        return self.node.close(self._identity_generation)
+        self._released = self._released or self.node.close(self._identity_generation)
+        return self._released
+
+    def __del__(self) -> None:
+        if hasattr(self, "_released") and self.is_held():
+            warn_of_dropped(f"the lock of {self.name} was dropped while it was held, and stays locked until the "
+                            "session ends: use a `with` statement")
+
+
+# The keys are the backend's ID, the owner's ID and the path.
+HOLDS: "weakref.WeakValueDictionary[Tuple[int, int, str], Hold]" = weakref.WeakValueDictionary()
 
 
 class BaseLock:
@@ -83,6 +105,7 @@ class BaseLock:
         self._identity = identity
         self._holds: List[Hold] = []
         self._latest: Optional[Hold] = None
+        self._is_bound = False  # It stands for `_latest` only.
 
     @property
     def held(self) -> bool:
@@ -110,37 +133,53 @@ class BaseLock:
     def __del__(self) -> None:
         if not getattr(self, "_taken", True):
             warn_of_dropped(f"the lock of {self.name} was never taken: use `with session.lock(...)`")
-        elif getattr(self, "_holds", None) and self.held:
-            warn_of_dropped(f"the lock of {self.name} was dropped while it was held, and stays locked until the "
-                            "session ends: use `with session.lock(...)`")
 
     def _owner(self) -> object:
         return threading.current_thread()
 
     def _hold(self) -> Optional[Hold]:
-        """A helper thread of the holder gets the oldest acquisition, so it never borrows the token of a successor."""
-        holds, owner = self._holds[:], self._owner()
-        return next((hold for hold in reversed(holds) if hold.owner is owner), holds[0] if holds else None)
+        """Returns the acquisition that the caller means. For a helper thread, the oldest one is the safest guess."""
+        holds = self._holds[:]
+        if self._is_bound:
+            return self._latest if self._latest in holds else None
+        return self._own_hold() or next(iter(holds), None)
+
+    def _own_hold(self) -> Optional[Hold]:
+        owner = self._owner()
+        return next((hold for hold in self._holds[::-1] if hold.owner is owner), None)
+
+    def _bound_to(self: L, hold: Hold) -> L:
+        """Returns what `as` gets. A helper that outlives the block must not see the token of the next one."""
+        if not self._backend.is_direct:
+            return self
+        view = copy.copy(self)
+        view._latest, view._is_bound = hold, True
+        return view
 
     async def _enter(self, patience: Patience) -> Hold:
-        self._taken = True
-        own = self._hold()
-        if own and own.owner is self._owner() and own.is_held() and not self._shared and patience.until_s is None:
-            raise RuntimeError(f"the lock of {self.name} is not reentrant, and would wait for itself forever")
+        self._taken, self._is_bound = True, False
+        key = id(self._backend), id(self._owner()), self.name
+        if (own := HOLDS.get(key)) and own.is_held() and not self._shared and patience.until_s is None:
+            if own in self._holds:
+                raise RuntimeError(f"the lock of {self.name} is not reentrant, and would wait for itself forever")
+            warn(f"{self.name}: this thread or task waits for a lock that it has acquired; locks are not reentrant")
+        retries = Retries() if self._identity and self._latest else None
         while True:
             try:
-                hold = await self._acquire(patience)
+                self._holds.append(hold := await self._acquire(patience))
+                self._latest = HOLDS[key] = hold
+                return hold
             except (SessionExpired, LockLost):
                 if self._backend.closed.is_set:
                     raise
+                retries = Retries()
             except CallError as error:
-                if error.code != Code.HANDLE_INVALID or not self._backend.is_direct:
+                if error.code == Code.HANDLE_INVALID and self._backend.is_direct:
+                    await self._outwait_former_holder(patience)
+                elif retries and patience.until_s is None:
+                    await retries.pause_after(error, self._backend.closed)
+                else:
                     raise
-                await self._outwait_former_holder(patience)
-            else:
-                self._latest = hold
-                self._holds.append(hold)
-                return hold
 
     async def _acquire(self, patience: Patience) -> Hold:
         opening = Opening(read=True, write=True, creation=Creation.IF_MISSING, lock_delay_s=self._lock_delay_s)
@@ -150,11 +189,11 @@ class BaseLock:
             written = await node.write(self._identity, None, patience.until_s) if self._identity else 0
             if self._backend.is_direct and not node.is_held():
                 raise LockLost(f"{self.name}: the lock was lost while it was being acquired")
-            return Hold(node, grant, self._owner(), written)
+            return Hold(self.name, node, grant, self._owner(), written)
         except BaseException as error:
             node.close()
             if isinstance(error, CallError) and error.code in (Code.LOCK_HELD, Code.LOCK_DELAYED):
-                raise LockHeld(f"{self.name}: another client holds the lock") from None
+                raise LockHeld(f"{self.name}: the lock is already held") from None
             raise
 
     async def _outwait_former_holder(self, patience: Patience) -> None:
@@ -170,22 +209,24 @@ class BaseLock:
         hold = self._hold()
         if hold is None:
             return None
+        outcome: Union[Signal, LockLost, None] = None
+        if not hold.is_inherited():
+            was_held = hold.is_held()
+            outcome = hold.release()
+            if self._backend.is_direct and not was_held:
+                reason = ("the client was closed" if self._backend.closed.is_set else
+                          "its file was deleted or its holder was evicted" if hold.node.is_invalid() else
+                          "the lease was not renewed in time")
+                outcome = LockLost(f"{self.name}: the lock was lost before the end of the block, because {reason}")
         self._holds.remove(hold)
-        if hold.is_inherited():
-            return None
-        was_held = hold.is_held()
-        released = hold.release()
-        if was_held or not self._backend.is_direct:
-            return released
-        return LockLost(f"{self.name}: the lock was lost before the end of the block, because the lease could not be "
-                        "renewed, the file was deleted, the holder was evicted, or the client was closed")
+        return outcome
 
 
 async def leave(locks: Sequence[BaseLock]) -> Optional[LockLost]:
     """Releases the locks, and returns an error if one of them had been lost."""
     until_s = now_s() + RELEASE_S
     outcomes = [lock._release() for lock in reversed(locks)]
-    for outcome in outcomes:
-        if isinstance(outcome, Signal):
-            await wait(until_s, outcome)
+    for lock, outcome in zip(reversed(locks), outcomes):
+        if isinstance(outcome, Signal) and not await wait(until_s, outcome):
+            warn(f"{lock.name}: the cell has not confirmed the release, which continues in the background")
     return next((outcome for outcome in outcomes if isinstance(outcome, LockLost)), None)

@@ -1,5 +1,5 @@
 """The lock of a file as a context manager."""
-from typing import Any
+from typing import Any, Sequence
 
 from .holding import BaseLock, Patience, leave
 from .waiting import run
@@ -17,9 +17,30 @@ class Lock(BaseLock):
         return hold.node.handle if hold else None
 
     def __enter__(self) -> "Lock":
-        run(self._enter(Patience.of(self._timeout_s)))
-        return self
+        return self._enter_within(Patience.of(self._timeout_s))
+
+    def _enter_within(self, patience: Patience) -> "Lock":
+        outer = self._own_hold()
+        try:
+            return self._bound_to(run(self._enter(patience)))
+        except BaseException:
+            if self._own_hold() not in (outer, None):  # KeyboardInterrupt can arrive after the acquisition.
+                self._release()
+            raise
 
     def __exit__(self, kind: object = None, *_: object) -> None:
-        if (loss := run(leave([self]))) and kind is None:
-            raise loss
+        exit_all([self], is_failing=kind is not None)
+
+
+def exit_all(locks: Sequence[Lock], is_failing: bool) -> None:
+    holds = None
+    try:
+        holds = [lock._hold() for lock in locks]
+        loss = run(leave(locks))
+    except BaseException:  # KeyboardInterrupt can arrive before the release.
+        for number, lock in enumerate(locks):
+            if holds is None or lock._hold() is holds[number]:
+                lock._release()
+        raise
+    if loss and not is_failing:
+        raise loss

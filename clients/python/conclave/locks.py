@@ -1,14 +1,14 @@
 """Several locks at once."""
 import contextlib
+import copy
 from typing import Dict, Iterable, List, Optional, Tuple
 
 from .backend import HasBackend
 from .dropped import warn_of_dropped
 from .errors import CallError, Code, LockLost
-from .holding import Lost, Patience, leave
-from .lock import Lock
+from .holding import Lost, Patience
+from .lock import Lock, exit_all
 from .paths import split_cell
-from .waiting import run
 
 
 class Locks:
@@ -18,6 +18,9 @@ class Locks:
 
     def __init__(self, session: HasBackend, names: Iterable[str], *, shared: Iterable[str], timeout_s: Optional[float],
                  lock_delay_s: float):
+        if isinstance(shared, (str, bool)):
+            raise TypeError('shared must be a list of paths, as in locks("/a", shared=["/b"])')
+        self._is_direct = session._backend.is_direct
         # by their paths, each node once
         self.locks = [Lock(session, name, shared=is_shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s)
                       for name, is_shared in lock_order(names, shared)]
@@ -48,19 +51,20 @@ class Locks:
     def __enter__(self) -> "Locks":
         self._taken = True
         patience = Patience.of(self._timeout_s)
+        view = copy.copy(self)
+        view.locks = []
         with contextlib.ExitStack() as entered:
             for lock in self.locks:
-                run(lock._enter(patience))
+                view.locks.append(lock._enter_within(patience if patience.waits else Patience.of(0)))
                 entered.callback(lock._release)
             for lock in self.locks:
                 if not lock.held:
                     raise LockLost(f"{lock.name}: the lock was lost while waiting for the other locks")
             entered.pop_all()
-        return self
+        return view if self._is_direct else self
 
     def __exit__(self, kind: object = None, *_: object) -> None:
-        if (loss := run(leave(self.locks))) and kind is None:
-            raise loss
+        exit_all(self.locks, is_failing=kind is not None)
 
 
 def lock_order(names: Iterable[str], shared: Iterable[str] = ()) -> List[Tuple[str, bool]]:

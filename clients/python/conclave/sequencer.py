@@ -19,6 +19,8 @@ class SequencerVerifier:
 
     def accept(self, sequencer: str, path: str, *, exclusive: bool = True) -> bool:
         """Returns whether the sender may use what the lock of `path` protects. `exclusive=False` admits readers too."""
+        if path.startswith("/ls/local/"):
+            path = path[len("/ls/local"):]
         parts = SEQUENCER.fullmatch(sequencer)
         if not parts or parts[3] != path or (exclusive and parts[1] != "x"):
             return False

@@ -8,6 +8,7 @@ from .backend import Backend, File, Node, Opening
 from .clock import now_s
 from .errors import CallError, Code, SessionExpired
 from .paths import parent_of
+from .retries import Retries
 from .waiting import Signal, run, run_async, wait
 
 MISSING = File(b"", 0)
@@ -25,6 +26,7 @@ class Follower:
         self.error: Optional[Exception] = None
         self._backend = backend
         self._changed = Signal()
+        self._retries = Retries()
 
     async def follow(self) -> None:
         try:
@@ -34,8 +36,11 @@ class Follower:
                 except SessionExpired:
                     pass
                 except CallError as error:
-                    if error.code != Code.HANDLE_INVALID:
+                    if error.code == Code.HANDLE_INVALID:
+                        continue
+                    if self.latest is None:
                         raise
+                    await self._retries.pause_after(error, self.stopped, self._backend.closed)
         except Exception as error:  # The readers of the watch raise it.
             self.error = error
         self.stopped.set()
@@ -90,7 +95,7 @@ class Follower:
 
     def _publish(self, file: File) -> None:
         if file != self.latest:
-            self.latest = file
+            self.latest, self._retries = file, Retries()
             updated, self.updated = self.updated, Signal()
             updated.set()
 
@@ -127,6 +132,12 @@ class Watch:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> "Watch":
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
         self.close()
 
     def __iter__(self) -> Iterator[File]:

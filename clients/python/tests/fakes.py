@@ -43,7 +43,7 @@ class FakeNode:
         self.cell, self.name, self.is_readable = cell, name, is_readable
         self.lost = Signal()
         cell.nodes.add(self)
-        self.generation = self._file().generation
+        self.first_generation = self._file().generation
 
     def _file(self) -> File:
         """Another text is another generation."""

@@ -22,7 +22,7 @@ func nightly(ctx context.Context, client *conclave.Client) error {
 			fmt.Println("part", part, "done")
 		}
 	}
-	return lock.Unlock() // The result is ErrLockLost if the context was cancelled.
+	return lock.Unlock() // The result is ErrLockLost if the lock was lost.
 	// [end]
 }
 

@@ -19,6 +19,7 @@ REOPEN_BYTES_MAX = 512 << 10
 class Handle:
     def __init__(self, number: int, on_change: Optional[Callable[[str], None]] = None) -> None:
         self.number = number
+        self.thread = 0  # that has acquired its lock
         self.on_change = on_change
         self.issued: Any = None  # The master's description, for Reopen.
         self.may_be_open = False

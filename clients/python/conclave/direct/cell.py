@@ -5,17 +5,20 @@ import itertools
 import os
 import random
 import ssl
+import sys
 import threading
-from typing import Any, Optional, Sequence, Set, Union
+import weakref
+from typing import Any, Optional, Sequence, Union
 
-from ..backend import File, Grant, Opening
+from ..backend import Creation, File, Grant, Opening
 from ..clock import now_s
 from ..errors import CallError, Code, LockHeld, SessionExpired
-from ..lease import NOTICE, lease_ms
+from ..lease import lease_ms
 from ..login import credentials_of
 from ..paths import check_name, split_cell
+from ..retries import warn
 from ..v1 import chubby_pb2 as pb
-from ..waiting import Signal, Steps, deadline_after, run, run_in_background, wait
+from ..waiting import Signal, Steps, deadline_after, run, run_in_background, wait, wait_for_any
 from .calls import Call, Handle
 from .driver import Driver
 from .locator import Locator, parse_servers
@@ -23,6 +26,7 @@ from .machine import END_S, Machine
 
 FILE_BYTES_MAX = 256 << 10
 LOCK_DELAY_MAX_S = 60
+EXIT_S = 3.0
 
 
 async def ask(driver: Driver, name: str, call: Call, until_s: Optional[float]) -> Any:
@@ -37,7 +41,7 @@ async def ask(driver: Driver, name: str, call: Call, until_s: Optional[float]) -
             driver.post(lambda: machine.calls.abandon(call))
     if reply is None:
         if call.kind == "await_lock" and machine.is_welcomed and not machine.error:
-            raise LockHeld(f"{name}: another client still holds the lock")
+            raise LockHeld(f"{name}: timed out while waiting for the lock")
         raise why_unanswered(machine, f"{name}: the cell did not answer in time")
     if reply.code != pb.OK:
         known = pb.Code.Name(reply.code) if reply.code in pb.Code.values() else ""
@@ -60,7 +64,7 @@ class DirectNode:
     handle: Any = None
 
     def __init__(self, driver: Driver, name: str, handle: Handle) -> None:
-        self.generation = 0
+        self.first_generation = 0
         self.is_directory = False
         self.lost = handle.lost
         self._driver = driver
@@ -71,6 +75,9 @@ class DirectNode:
         if now_s() >= self._driver.machine.safe_until_s or self._driver.machine.error:
             self.lost.set()
         return not self.lost.is_set
+
+    def is_invalid(self) -> bool:
+        return self._handle.is_invalid
 
     async def ask(self, kind: str, body: Any, until_s: Optional[float], waits: bool = False) -> Any:
         body.handle = self._handle.number
@@ -89,6 +96,7 @@ class DirectNode:
         await self.ask("delete", pb.Delete(), until_s)
 
     async def acquire(self, shared: bool, waits: bool, until_s: Optional[float]) -> Grant:
+        self._handle.thread = threading.get_ident()
         acquired = (await self.ask("acquire", pb.Acquire(shared=shared), until_s, waits)).acquired
         return Grant(acquired.sequencer, acquired.generation)
 
@@ -108,7 +116,7 @@ class Cell:
                  user: str, password: str, users: Sequence[str], timeout_s: float) -> None:
         if tls is not None and not isinstance(tls, ssl.SSLContext):
             raise TypeError("tls must be an ssl.SSLContext, such as ssl.create_default_context(cafile=...)")
-        if not timeout_s > 0:
+        if timeout_s is None or not timeout_s > 0:
             raise ValueError(f"timeout_s must be positive, not {timeout_s}")
         if servers is None:
             servers = os.environ.get("CONCLAVE_SERVERS", "127.0.0.1")
@@ -152,6 +160,8 @@ class Cell:
         except BaseException:
             self._begin_closing()
             raise
+        if self._hello.lease_ms not in (0, round(self.lease_s * 1000)):
+            warn(f"the master runs an older release that ignores ttl_s; the lease is {self.lease_s:g} s")
 
     async def open(self, name: str, opening: Opening, until_s: Optional[float]) -> DirectNode:
         check_name(name)
@@ -159,34 +169,47 @@ class Cell:
         if not 0 <= opening.lock_delay_s <= LOCK_DELAY_MAX_S:
             raise ValueError(f"lock_delay_s must be between 0 and {LOCK_DELAY_MAX_S}, not {opening.lock_delay_s}")
         cell, path = split_cell(name)
-        driver = await self.session(until_s)
-        if cell not in ("", driver.machine.cell):
-            raise CallError(Code.WRONG_CELL, f"{name}: this cell is {driver.machine.cell}")
         request = pb.Open(path=path, mode=pb.MODE_READ * opening.read | pb.MODE_WRITE * opening.write,
                           creation=int(opening.creation), directory=opening.directory, contents=opening.contents,
                           lock_delay_ms=round(opening.lock_delay_s * 1000))
         if opening.on_change:
             request.events = pb.EVENT_CHILD_CHANGED if opening.directory else pb.EVENT_CONTENT_CHANGED
-        node = DirectNode(driver, name, Handle(next(self._handles), opening.on_change))
-        try:
-            stat = (await node.ask("open", request, until_s)).opened.stat
-            node.generation, node.is_directory = stat.content_generation, stat.directory
-            return node
-        except BaseException:
-            node.close()
-            raise
+        while True:
+            driver = await self.session(until_s)
+            if cell not in ("", driver.machine.cell):
+                raise CallError(Code.WRONG_CELL, f"{name}: this cell is {driver.machine.cell}")
+            request.handle = next(self._handles)
+            handle = Handle(request.handle, opening.on_change)
+            node, call = DirectNode(driver, name, handle), Call(handle, "open", request)
+            try:
+                stat = (await ask(driver, name, call, until_s)).opened.stat
+                node.first_generation, node.is_directory = stat.instance, stat.directory
+                return node
+            except BaseException as error:
+                node.close()
+                if not isinstance(error, SessionExpired) or (call.times_sent and opening.creation == Creation.MUST):
+                    raise
 
-    async def close(self) -> None:
+    def has_lock_of_this_thread(self) -> bool:
+        holders = self._driver.machine.calls.holders.copy() if self._driver else set()
+        return any(handle.thread == threading.get_ident() for handle in holders)
+
+    async def close(self, waits_for_holders: bool = True) -> None:
         self._begin_closing()
         if self._driver:
-            await wait(now_s() + self.lease_s * NOTICE + END_S, self._driver.machine.stopped)
+            machine = self._driver.machine
+            await wait(now_s() + machine.notice_s() + END_S, machine.stopped if waits_for_holders else machine.over)
 
     def _begin_closing(self) -> None:
         with self._mutex:
             self.closed.set()
             if self._driver:
                 self._driver.post(self._driver.machine.end)
-                self._driver.machine.stopped.listen(lambda: CONNECTED.discard(self))
+
+    def __del__(self) -> None:
+        """No client, lock or watch refers to this any more. A lock that was dropped while it was held stays locked."""
+        if (driver := getattr(self, "_driver", None)) and not driver.machine.calls.holders and not sys.is_finalizing():
+            driver.post(driver.machine.end)
 
     def leave_session_to_parent(self) -> None:
         if self._driver:
@@ -196,18 +219,22 @@ class Cell:
             self.closed = Signal()  # The listeners of the old one belong to the parent.
 
 
-CONNECTED: Set[Cell] = set()
+CONNECTED: "weakref.WeakSet[Cell]" = weakref.WeakSet()
 
 
 @atexit.register
 def close_all() -> None:
-    for cell in list(CONNECTED):
-        run(cell.close())
+    """Holders that have not stopped in time keep their locks until the lease ends."""
+    cells, until_s = list(CONNECTED), now_s() + EXIT_S
+    for cell in cells:
+        cell._begin_closing()
+    for driver in filter(None, (cell._driver for cell in cells)):
+        run(wait_for_any([driver.machine.stopped], until_s - now_s()))
 
 
 def after_fork() -> None:
-    while CONNECTED:
-        CONNECTED.pop().leave_session_to_parent()
+    for cell in list(CONNECTED):
+        cell.leave_session_to_parent()
 
 
 if hasattr(os, "register_at_fork"):

@@ -6,7 +6,6 @@ a task cannot be cancelled while its event loop is blocked, so its lease has to 
 import collections
 import contextlib
 import functools
-import logging
 import random
 import selectors
 import signal
@@ -17,10 +16,10 @@ from typing import Callable, Deque, Optional, Union
 
 from ..clock import now_s
 from ..errors import CallError, Code
+from ..retries import warn
 from .locator import Address
 from .machine import HELLO_MAX_S, HELLO_S, Attempt, Machine
 
-LOG = logging.getLogger("conclave")
 SLEEP_MAX_S = 0.25  # The timeout of poll() stands still while the computer is suspended, and the lease does not.
 CHUNK_BYTES = 64 << 10  # This exceeds a TLS record, so no decrypted bytes stay behind where poll() misses them.
 POSTS_PER_TURN = 1000
@@ -107,12 +106,13 @@ class Driver:
                 threading.Thread(target=self._dial, args=(self._attempt,), name="conclave_dial", daemon=True).start()
         elif self._socket:
             self._selector.modify(self._socket, selectors.EVENT_READ | (selectors.EVENT_WRITE if machine.output else 0))
-        ready = self._selector.select(0 if self._posted else min(machine.due_s - now_s(), SLEEP_MAX_S))
-        was_safe = machine.is_safe
+        was_safe, slept_s = machine.is_safe, now_s()
+        ready = self._selector.select(0 if self._posted else min(machine.due_s - slept_s, SLEEP_MAX_S))
         machine.advance(now_s())
         if was_safe and not machine.is_safe:
-            LOG.warning("conclave: the lease could not be renewed, so locks are given up and calls wait for a master "
-                        "(%s)", machine.describe_failures())
+            was_paused = now_s() - slept_s > SLEEP_MAX_S + machine.lease_s / 4
+            warn("the lease could not be renewed, so locks are given up and calls wait for a master "
+                 f"({'this process was paused' if was_paused else machine.describe_failures()})")
         for key, _ in ready:
             if key.fileobj is self._woken:
                 self._woken.recv(CHUNK_BYTES)

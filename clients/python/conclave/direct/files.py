@@ -1,4 +1,5 @@
 """Operations by path. Each opens a handle, uses it and closes it."""
+import contextlib
 from typing import Awaitable, Callable, List, Optional, TypeVar
 
 from ..backend import Creation, File, Opening
@@ -45,7 +46,7 @@ async def write(cell: Cell, name: str, contents: bytes, generation: Optional[int
             opening = Opening(write=True, creation=Creation.MUST, contents=contents)
             node = await open_with_parents(cell, name, opening, until_s)
             node.close()
-            return node.generation
+            return node.first_generation
         except CallError as error:
             if error.code == Code.HANDLE_INVALID:  # The file was created, and has already been deleted.
                 return 0
@@ -76,8 +77,11 @@ async def children(cell: Cell, name: str, until_s: Optional[float]) -> List[str]
 async def check_sequencer(cell: Cell, sequencer: str, until_s: Optional[float]) -> bool:
     if len(sequencer) > 2 * PATH_BYTES_MAX:
         return False
-    call = Call(None, "check_sequencer", pb.CheckSequencer(sequencer=sequencer))
-    return bool((await ask(await cell.session(until_s), "check_sequencer", call, until_s)).sequencer.valid)
+    while True:
+        driver = await cell.session(until_s)
+        call = Call(None, "check_sequencer", pb.CheckSequencer(sequencer=sequencer))
+        with contextlib.suppress(SessionExpired):
+            return bool((await ask(driver, "check_sequencer", call, until_s)).sequencer.valid)
 
 
 async def leader(cell: Cell, name: str, until_s: Optional[float]) -> Optional[str]:

@@ -73,6 +73,11 @@ class Machine:
         times = (self.attempt.start_s, self._overdue_s, self.safe_until_s, self._retry_s, self._end_s, self._stop_s)
         return min(time for time in times if time > self._now_s)
 
+    def notice_s(self) -> float:
+        """Returns the time that the current holders expect to have for stopping."""
+        delay_ms: int = max((handle.issued.lock_delay_ms for handle in self.calls.holders.copy()), default=0)
+        return self.lease_s * NOTICE + delay_ms / 1000
+
     def describe_failures(self) -> str:
         failures = "; ".join(f"{address}: {reason}" for address, reason in self._failures.copy().items())
         return failures or f"{self.attempt.address}: no answer"
@@ -103,7 +108,7 @@ class Machine:
         if not self._hello.session:
             self.stop(error)
         elif not self.error:
-            self._end_s = self._now_s + self.lease_s * NOTICE
+            self._end_s = self._now_s + self.notice_s()
             self._fail(error)
 
     def stop(self, error: CallError) -> None:
@@ -235,7 +240,7 @@ class Machine:
                 self._on_notice(notice)
         end_s = self._asked_s + (reply.held_us + reply.lease_us) / 1e6 * (1 - RATE_MAX)
         self.safe_until_s = max(self.safe_until_s, end_s - self.lease_s * NOTICE)
-        if not self.error:
+        if not self.error or self._end_s < math.inf:
             self._stop_s = end_s + GRACE_S
         self._timeouts = 0
         self._failures.clear()

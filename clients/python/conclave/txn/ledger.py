@@ -44,7 +44,7 @@ class Ledger:
         before its session has ended."""
         text = record_of(databases, timeout_s)
         node = self._create(transaction, Opening(write=True, creation=Creation.MUST, contents=text.encode()), until_s)
-        return Entry(node, text, node.generation)
+        return Entry(node, text, node.first_generation)
 
     def find(self, transaction: str, until_s: Optional[float] = None) -> Optional[Entry]:
         try:
