@@ -10,6 +10,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 ZOOKEEPER = "java /usr/share/java/zookeeper.jar"
 CURATOR = f"{ZOOKEEPER} javac /usr/share/java/curator-framework.jar"
 GATEWAY = "GATEWAY grpc.py protoc"
+DRIVERS = "go /usr/share/gocode/src/google.golang.org/protobuf protoc grpc_python_plugin"
 DATABASES = "DATABASES initdb mariadbd"
 CLIENTS = f"{ZOOKEEPER} javac gcc /usr/include/zookeeper/zookeeper.h node npm make"
 
@@ -33,13 +34,14 @@ NEEDS = {
     "txn": f"{DATABASES} pgbouncer",
     "txn_python": f"{DATABASES} {GATEWAY} psycopg2.py pymysql.py",
     "client": DATABASES,
-    "outside": f"{DATABASES} {GATEWAY} git pip.py",
+    "outside": f"{DATABASES} {GATEWAY} {DRIVERS} git pip.py",
+    "conformance": DRIVERS,
     "reference": "SWARM GATEWAY DATABASES",
     "services": "SWARM GATEWAY DATABASES",
     "limits": "userns",
     "swarm": "userns SWARM ip aria2c transmission-cli",
     "manners": f"{GATEWAY} zsh fish mandoc",
-    "consistency": f"root {GATEWAY} ip nft /usr/lib/*/faketime",
+    "consistency": f"root {GATEWAY} {DRIVERS} ip nft /usr/lib/*/faketime",
     "two_sites": f"root {GATEWAY} ip nft",
     **dict.fromkeys(("page", "faults", "live"), "chromedriver"),
     "site": "chromedriver mkdocs",
@@ -51,7 +53,7 @@ NEEDS = {
     "replace": "gcc /usr/include/zookeeper/zookeeper.h",
     "monitoring": f"{ZOOKEEPER} /usr/share/java/jetty9-server.jar /usr/share/java/jackson-databind.jar",
     **dict.fromkeys(("dns", "registry"), "dig"),
-    **dict.fromkeys(("gateway", "proxy", "lock_tls", "lock_members"), GATEWAY),
+    **dict.fromkeys(("gateway", "proxy", "lock_tls", "lock_members", "python_habits"), GATEWAY),
     **dict.fromkeys(("differential", "member", "migrate", "ensemble_kill", "subtree", "mirror", "words", "audit"),
                     ZOOKEEPER),
 }

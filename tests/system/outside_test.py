@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""What a project outside gets of the client: by find_package from an installed tree, by CMake's FetchContent and by pip
-from a git URL. Each way ends with the first example running at a real cell.
+"""What a project outside gets of the client: by find_package from an installed tree, by CMake's FetchContent, by pip
+from a git URL or a wheel, and as a Go module. Each way ends with the first example running at a real cell.
 
     outside_test.py [--only NAME]
 
@@ -12,13 +12,15 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import sys
 from typing import Callable, Dict, Iterator
 
 from harness.cases import expect, options, run_cases
-from harness.cell import ROOT, Cell, free_ports
+from harness.cell import ROOT, Cell, free_base_port, free_ports
+from harness.children import child
 from harness.installed import EXAMPLES, Installed
 from harness.lock_commands import Commands
 from harness.program import Program
@@ -270,7 +272,46 @@ def python(cell: Cell, outside: Outside) -> None:
     expect(Commands(cell).good("cat", "/python-leader") == "me", "the leader's name")
 
 
-CASES: Dict[str, Callable[[Cell, Outside], None]] = {"found": found, "fetched": fetched, "python": python}
+def quick_start(cell: Cell, outside: Outside) -> None:
+    """The examples in Python and Go need no process besides `conclave dev`, and take turns in one election."""
+    clone, pip = outside.directory / "clone", [PYTHON, "-m", "pip", "--disable-pip-version-check"]
+    offline = ["--no-build-isolation", "--no-index", "--no-deps"]
+    outside.run("git", "clone", "--quiet", outside.url, clone)
+    outside.run(*pip, "wheel", *offline, "--wheel-dir", clone / "wheels", clone / "clients/python")
+    pythons = []
+    for number, source in enumerate([*clone.glob("wheels/*.whl"), f"git+{outside.url}#subdirectory=clients/python"]):
+        outside.run(*pip, "install", *offline, "--target", site := outside.directory / f"site-{number}", source)
+        (site / "grpc.py").write_text("raise ImportError('the examples must not need gRPC')")
+        pythons.append(["env", f"PYTHONPATH={site}", PYTHON])
+
+    examples, module = clone / "examples", outside.directory / "module"
+    shutil.copytree(examples / "go", module, ignore=shutil.ignore_patterns("go.*"))
+    typed = "".join(re.findall(r"```sh\n(.*?)```", (ROOT / "docs/develop/go.md").read_text(), re.DOTALL))
+    outside.run("env", "GOPROXY=off", "GOFLAGS=-trimpath", "sh", "-ec", 'cd "$0"; go mod init example.com/app\n' +
+                typed.replace("../conclave", "../clone").replace("go mod tidy", "") + "go build -o bin/ ./...", module)
+
+    port = free_base_port()
+    environment = os.environ | {"CONCLAVE_SERVERS": f"127.0.0.1:{port + 9}"}
+    with Program(child([cell.binary, "dev", "--data", outside.directory / "cell", "--base-port", port]), {}) as dev:
+        dev.until("is master")
+        for recipes in [*pythons[0], examples / "python/recipes.py"], [module / "bin/recipes"]:
+            said = subprocess.check_output(recipes, env=environment, text=True)
+            expect(said.endswith("part 2 done\nreading\nconfig: \nconfig: workers=4\n"), said)
+            subprocess.run([cell.binary, "rm", "/svc/config"], env=environment, check=True)
+        for number, leader in enumerate([[*pythons[1], examples / "python/leader.py"], [module / "bin/leader"],
+                                         [*pythons[0], examples / "python/leader_asyncio.py"]]):
+            with Program([*leader, "me"], environment) as program:
+                program.until(r"^token \d+ config")
+                subprocess.run([cell.binary, "put", "/app/config", f"v{number}"], env=environment, check=True)
+                program.until(f"config v{number}$")
+                program.process.send_signal(signal.SIGINT)
+                program.code()
+        dev.process.terminate()
+        dev.code()
+
+
+CASES: Dict[str, Callable[[Cell, Outside], None]] = {"found": found, "fetched": fetched, "python": python,
+                                                     "quick_start": quick_start}
 
 
 def main() -> int:

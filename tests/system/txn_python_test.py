@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Transactions over several databases in Python, through the gateway of a real cell, at PostgreSQL and MariaDB: the
+"""Transactions over several databases in Python, directly and through a gateway, at PostgreSQL and MariaDB: the
 example, and what `conclave txn recover` makes of a program that was lost.
 
     txn_python_test.py [--only NAME]
@@ -47,9 +47,9 @@ def connect(text):
 def die(*_):
     os.kill(os.getpid(), signal.SIGKILL)
 
-gateway, step, *banks = sys.argv[1:]
+way, target, step, *banks = sys.argv[1:]
 both = threading.Barrier(2, action=die)
-with conclave.Session(gateway) as session, session.transaction(timeout_s=5) as transaction:
+with getattr(conclave, way)(target) as session, session.transaction(timeout_s=5) as transaction:
     for text, amount in zip(banks, (-1, 1)):
         kind, bank = connect(text)
         part = kind(bank)
@@ -90,15 +90,18 @@ class Banks:
         with Gateway(self.commands.cell, port=gateway.port):
             outcome = session.settle(name)
             expect(outcome == conclave.txn.Outcome.COMMITTED, f"{outcome}")
+        with conclave.Client(self.commands.cell.chubby_hosts(), timeout_s=hang_guard(10)) as client:
+            expect(client.settle(name) == outcome, "the direct client sees another outcome")
         self.commands.good("rm", f"/txn/{name}")
 
     def lost(self) -> None:
         """What it has left ends as was decided, by the names that a program in C++ would have given it."""
+        gateway, direct = ("Session", self.gateway.target), ("Client", self.commands.cell.chubby_hosts())
         for step, moved in (("committed", 1), ("open", 0)):
-            for server in (self.bob, self.carol):
+            for way, server in ((gateway, self.bob), (gateway, self.carol), (direct, self.carol)):
                 pair = (self.alice, server)
                 before = self.balances(*pair)
-                died = subprocess.run([*PYTHON, "-c", LOST, self.gateway.target, step,
+                died = subprocess.run([*PYTHON, "-c", LOST, *way, step,
                                        *(bank.connection() for bank in pair)],
                                       capture_output=True, text=True, timeout=hang_guard(30), env=ENVIRONMENT,
                                       check=False)

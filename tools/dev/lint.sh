@@ -38,6 +38,15 @@ check_shell() {
 
 check_python() { "$PYTHON" "$ROOT/tools/lint_python.py" "$ROOT"; }
 
+check_go() {
+  local module staticcheck
+  staticcheck="$(command -v go-staticcheck || echo staticcheck)"
+  for module in "$ROOT"/{clients/go,examples/go,tests/system/drivers,tools/bench/lock_load}; do
+    gofmt -d "$module" && [[ -z $(gofmt -l "$module") ]] && "$ROOT/tools/go" "$module" go vet ./... &&
+      "$ROOT/tools/go" "$module" "$staticcheck" ./... || return 1
+  done
+}
+
 # These checks need nothing but Python.
 structure_checks() {
   check "layer check" check_layers
@@ -50,6 +59,7 @@ structure_checks() {
 linters() {
   can_run "format check" clang-format-19 && check "format check" check_format
   can_run "lint of Python" mypy flake8 && check "lint of Python" check_python
+  can_run "lint of Go" go && check "lint of Go" check_go
   can_run "lint of shell scripts" shellcheck && check "lint of shell scripts" check_shell
   can_run "lint of C++" clang-tidy-22 && check "lint of C++" check_tidy release "$@"
 }

@@ -6,11 +6,13 @@ foreach(name holder measure)
   set_target_properties(chubby_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endforeach()
 
-# The same for programs with threads: for client_test.py and lock_tls_test.py.
-add_executable(chubby_contend contend.cc)
-target_link_libraries(chubby_contend PRIVATE conclave_client_blocking conclave_client_blocking_tls)
-conclave_optimize(chubby_contend cold)
-set_target_properties(chubby_contend PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+# The same for programs with threads: for client_test.py, lock_tls_test.py and conformance_test.py.
+foreach(name contend driver)
+  add_executable(chubby_${name} ${name}.cc)
+  target_link_libraries(chubby_${name} PRIVATE conclave_client_blocking conclave_client_blocking_tls)
+  conclave_optimize(chubby_${name} cold)
+  set_target_properties(chubby_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+endforeach()
 
 # Over several cells: for cells_test.py.
 add_executable(chubby_spread spread.cc)

@@ -1,0 +1,192 @@
+// The driver of the Go client (README.md).
+package main
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"example.com/conclave"
+)
+
+var (
+	client   *conclave.Client
+	timeout  = time.Minute
+	locks    = map[string]*conclave.Lock{}
+	watches  = map[string]*conclave.Watch{}
+	terms    sync.Map
+	verifier conclave.Verifier
+	digits   = map[bool]int{true: 1}
+)
+
+var names = map[error]string{
+	conclave.ErrNotExist: "no_node", conclave.ErrGenerationMismatch: "generation_mismatch",
+	conclave.ErrNotEmpty: "not_empty", conclave.ErrNotFile: "not_a_file", conclave.ErrNotDirectory: "not_a_directory",
+	conclave.ErrPermission: "permission_denied", conclave.ErrTooLarge: "too_large", conclave.ErrInvalid: "bad_argument",
+	conclave.ErrLockHeld: "lock_held", conclave.ErrLockLost: "lock_not_held", conclave.ErrClosed: "session_expired",
+	conclave.ErrSessionExpired: "session_expired", conclave.ErrRefused: "session_expired",
+	context.DeadlineExceeded: "timeout",
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func number(text string) uint64 { return must(strconv.ParseUint("0"+text, 10, 64)) }
+
+func connect(ctx context.Context, words []string) (err error) {
+	config := conclave.Config{Servers: words[0], TTL: time.Duration(number(words[1])) * time.Millisecond}
+	if len(words) > 2 {
+		config.TLS = &tls.Config{RootCAs: x509.NewCertPool(),
+			Certificates: []tls.Certificate{must(tls.LoadX509KeyPair(words[3], words[4]))}}
+		config.TLS.RootCAs.AppendCertsFromPEM(must(os.ReadFile(words[2])))
+		config.User, config.Password = words[5], words[6]
+	}
+	client, err = conclave.Dial(ctx, config)
+	return err
+}
+
+func count(ctx context.Context, path string, goroutines, rounds uint64) {
+	var group sync.WaitGroup
+	for ; goroutines > 0; goroutines-- {
+		group.Add(1)
+		go func() {
+			defer group.Done()
+			for round := rounds; round > 0; round-- {
+				lock := must(client.Lock(ctx, path))
+				value := number(string(must(client.Read(lock.Context(), path)).Contents))
+				must(client.Write(lock.Context(), path, []byte(fmt.Sprint(value+1))))
+				must(0, lock.Unlock())
+			}
+		}()
+	}
+	group.Wait()
+}
+
+func stand(path, identity, file string) {
+	out := must(os.OpenFile(file, os.O_WRONLY|os.O_APPEND, 0))
+	err := client.Elect(context.Background(), path, identity, func(ctx context.Context, term *conclave.Lock) error {
+		for terms.Store(path, term); ; time.Sleep(20 * time.Millisecond) {
+			// The time is taken before the check, because the process can be paused between any two steps.
+			const clockMonotonic = 1
+			var now syscall.Timespec
+			syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockMonotonic, uintptr(unsafe.Pointer(&now)), 0)
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			fmt.Fprintln(out, now.Nano(), identity, term.Generation, term.Generation)
+		}
+	})
+	if !errors.Is(err, conclave.ErrClosed) {
+		panic(err)
+	}
+}
+
+func describe(file conclave.File) string { return fmt.Sprintf("%d %s", file.Generation, file.Contents) }
+
+func run(ctx context.Context, command string, words []string) (result any, err error) {
+	path := append(words, "")[0]
+	switch command {
+	case "connect":
+		err = connect(ctx, words)
+	case "timeout":
+		timeout = time.Duration(number(words[0])) * time.Millisecond
+	case "read":
+		file, err := client.Read(ctx, path)
+		return describe(file), err
+	case "write":
+		if len(words) > 2 {
+			return client.CompareAndSwap(ctx, path, number(words[2]), []byte(words[1]))
+		}
+		return client.Write(ctx, path, []byte(words[1]))
+	case "mkdir":
+		err = client.Mkdir(ctx, path)
+	case "delete":
+		err = client.Delete(ctx, path)
+	case "children":
+		children, err := client.Children(ctx, path)
+		return strings.Join(children, " "), err
+	case "lock", "try":
+		acquire := client.Lock
+		if command == "try" {
+			acquire = client.TryLock
+		}
+		lock, err := acquire(ctx, path, map[string][]conclave.LockOption{"s": {conclave.Shared()}}[words[1]]...)
+		if err != nil {
+			return nil, err
+		}
+		locks[path] = lock
+		return fmt.Sprint(lock.Generation, " ", lock.Sequencer), nil
+	case "held":
+		return digits[locks[path].Context().Err() == nil], nil
+	case "told":
+		<-locks[path].Context().Done()
+	case "unlock":
+		err = locks[path].Unlock()
+	case "check":
+		isValid, err := client.CheckSequencer(ctx, strings.Join(words, " "))
+		return digits[isValid], err
+	case "verify":
+		return digits[verifier.Accept(strings.Join(words[1:], " "), path)], nil
+	case "count":
+		count(ctx, path, number(words[1]), number(words[2]))
+	case "elect":
+		go stand(path, words[1], append(words, os.DevNull)[2])
+	case "term":
+		if term, ok := terms.Load(path); ok && term.(*conclave.Lock).Context().Err() == nil {
+			return term.(*conclave.Lock).Generation, nil
+		}
+		return 0, nil
+	case "leader":
+		return client.Leader(ctx, path)
+	case "watch":
+		watches[path], err = client.Watch(context.Background(), path)
+	case "latest":
+		return describe(watches[path].Latest()), watches[path].Err()
+	case "close":
+		err = client.Close()
+	default:
+		panic("unknown command " + command)
+	}
+	return "", err
+}
+
+func answer(command string, words []string) string {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	result, err := run(ctx, command, words)
+	if err == nil {
+		return fmt.Sprint("ok ", result)
+	}
+	for known, name := range names {
+		if errors.Is(err, known) {
+			return fmt.Sprint(name, " ", err)
+		}
+	}
+	return fmt.Sprint("unknown ", err)
+}
+
+func main() {
+	fmt.Println(answer("connect", os.Args[1:]))
+	lines := bufio.NewScanner(os.Stdin)
+	for lines.Buffer(nil, 4<<20); lines.Scan(); {
+		words := strings.Fields(lines.Text())
+		fmt.Println(answer(words[0], words[1:]))
+	}
+	if client != nil {
+		client.Close()
+	}
+}

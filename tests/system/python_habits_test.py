@@ -1,0 +1,330 @@
+#!/usr/bin/python3
+"""The Python client with threads, asyncio, fork and signals, directly and through a gateway.
+
+    python_habits_test.py [--only NAME]
+
+conformance_test.py has the failures of the cell and the network.
+"""
+import asyncio
+import concurrent.futures
+import contextlib
+import functools
+import gc
+import os
+import re
+import signal
+import ssl
+import sys
+import threading
+import time
+
+from harness.cases import Failed, expect, options, run_cases
+from harness.cell import ROOT, Cell, free_ports, wait_for
+from harness.gateway import Gateway
+from harness.lock_cell import LockCell
+from harness.lock_commands import Commands
+from harness.lock_relay import LockRelay
+from harness.program import Program
+from harness.python_client import PACKAGE, conclave
+from harness.timing import STALL_S, expect_within, hang_guard
+
+GUARD_S = hang_guard(10)
+conclave.holding.TRY_S = hang_guard(conclave.holding.TRY_S)
+
+FORKED = """
+import conclave, os, sys
+connect = lambda: getattr(conclave, sys.argv[1])(sys.argv[2], timeout_s=60)
+with connect() as client, client.lock(f"/forked/{sys.argv[1]}") as lock:
+    if os.fork() == 0:
+        print("child", lock.held, lock.lost.is_set())
+        for use in (lambda: client), connect:
+            try:
+                with use().lock("/forked/child"):
+                    print("works")
+            except RuntimeError as error:
+                print("refused", "fork" in str(error))
+        lock.__exit__(None, None, None)
+        client.close()
+        os._exit(0)
+    os.wait()
+    print("parent", lock.held, client.check_sequencer(lock.sequencer))
+"""
+
+INTERRUPTED = """
+import conclave, sys
+client = conclave.Client(sys.argv[1], timeout_s=60)
+try:
+    with client.lock("/interrupted"):
+        pass
+except KeyboardInterrupt:
+    print("interrupted")
+input()
+"""
+
+
+@contextlib.contextmanager
+def raises(kind, pattern=""):
+    try:
+        yield
+    except kind as error:
+        expect(re.search(pattern, str(error)), f"'{pattern}' is not in: {error}")
+    else:
+        raise Failed(f"there was no {kind.__name__}")
+
+
+def python(*arguments):
+    return Program([sys.executable, "-u", *arguments], os.environ | {"PYTHONPATH": PACKAGE.name})
+
+
+def connect(cell, **settings):
+    return conclave.Client(cell.chubby_hosts(), **{"timeout_s": GUARD_S} | settings)
+
+
+def both_ways(case):
+    @functools.wraps(case)
+    def run(cell, gateway):
+        with connect(cell) as client, conclave.Session(gateway.target, timeout_s=GUARD_S) as session:
+            case(client, client, f"/{case.__name__}/direct")
+            case(session, client, f"/{case.__name__}/gateway")
+    return run
+
+
+def locks_say(cell, text, present=True):
+    wait_for(lambda: (text in Commands(cell).run("locks")[1]) == present, 10, f"'{text}' in the locks is {present}")
+
+
+@both_ways
+def zero_timeout(client, other, path):
+    with client.locks(f"{path}/a/b", f"{path}/c", timeout_s=0) as locks:
+        expect(locks.held and not locks.lost, "free locks in a new directory were not acquired")
+        with raises(TypeError):
+            client.locks(path, shared=f"{path}/b")
+        with raises(conclave.LockHeld), client.locks(f"{path}/b", f"{path}/c", timeout_s=0):
+            pass
+        with other.lock(f"{path}/b", timeout_s=GUARD_S):
+            pass
+    expect(locks.lost.is_set(), "released locks are not lost")
+
+
+@both_ways
+def one_lock_object_in_two_threads(client, other, path):
+    for lock, together in (client.lock(path), 1), (client.lock(path, shared=True), 2), (client.locks(path), 1):
+        meeting, inside = threading.Barrier(together, timeout=GUARD_S), []
+
+        def work(number):
+            for _ in range(10):
+                with lock:
+                    inside.append(number)
+                    meeting.wait()
+                    time.sleep(0.002)
+                    expect(lock.held and len(inside) <= together, f"threads {inside} are inside")
+                    inside.remove(number)
+
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            list(pool.map(work, range(2)))
+        with other.lock(path, timeout_s=GUARD_S):
+            pass
+    with client.lock(path) as lock, raises(RuntimeError, "not reentrant"), lock:
+        pass
+
+
+@both_ways
+def recreated_file(client, other, path):
+    with client.watch(path) as watch:
+        versions = iter(watch)
+        for text in b"one", b"two":
+            expect(next(versions) == (b"", 0), "the file is not missing")
+            generation = other.write(path, text)
+            expect(next(versions) == (text, generation), "the new file was not seen")
+            other.delete(path)
+    expect(list(versions) == [], "the loop over a closed watch continues")
+
+
+def lost_gateway(cell, _):
+    """Timeouts hold, the holder is told, and what was given up is released when the gateway returns."""
+    with Gateway(cell, grace_s=GUARD_S) as gateway, conclave.Session(gateway.target, timeout_s=GUARD_S) as session:
+        handle = session.open("/lost-handle", write=True, create=True)
+        with session.lock("/lost-held") as lock:
+            gateway.process.send_signal(signal.SIGSTOP)
+            for attempt in session.lock("/lost-new", timeout_s=0.2).__enter__, lambda: handle.acquire(timeout_s=0.2):
+                began = time.monotonic()
+                with raises(TimeoutError):
+                    attempt()
+                expect_within(time.monotonic() - began, 1, "a timeout of 0.2 s")
+            expect(lock.lost.wait(), "the holder was not told")
+            gateway.process.send_signal(signal.SIGCONT)
+        locks_say(cell, "/lost-", present=False)
+
+
+def late_gateway(cell, _):
+    port, = free_ports(1)
+    with python(ROOT / "examples/python/elect.py", f"127.0.0.1:{port}", "/late/leader", "me") as candidate:
+        candidate.until("^unreachable")
+        with Gateway(cell, port=port):
+            candidate.until("^leader me")
+            candidate.process.terminate()
+            expect(candidate.code() == 0, candidate.error_text)
+
+
+def gateway_manual(_, gateway):
+    example = re.search(r"```python\n(.*?)```", (ROOT / "docs/develop/gateway.md").read_text(), re.DOTALL)[1]
+    transfers = []
+    exec(example.replace("127.0.0.1:2290", gateway.target),
+         {"work_is_left": bool, "transfer": transfers.extend, "print": id})
+    expect(len(transfers) == 3, f"the example got the sequencers {transfers}")
+
+
+def fork(cell, gateway):
+    """kazoo 628: a child process hangs in a client that it has inherited."""
+    for kind, target, child in ("Client", cell.chubby_hosts(), "works"), ("Session", gateway.target, "refused True"):
+        with python("-c", FORKED, kind, target) as program:
+            said = program.until("^parent")
+            expect(said == ["child False True", child, child, "parent True True"], f"{kind}: {said}")
+            expect(program.code() == 0, program.error_text)
+
+
+def keyboard_interrupt(cell, _):
+    with connect(cell) as client, client.lock("/interrupted"), python("-c", INTERRUPTED, cell.chubby_hosts()) as waiter:
+        locks_say(cell, "waited for")
+        waiter.process.send_signal(signal.SIGINT)
+        waiter.until("interrupted")
+        locks_say(cell, "waited for", present=False)
+
+
+def leaving_an_election(cell, _):
+    with connect(cell) as client:
+        election = client.elect("/leaving", "me")
+        for _ in election:
+            expect(client.leader("/leaving") == "me", "the identity is missing")
+            break
+        expect(client.read("/leaving").contents == b"", "`break` did not clear the identity")
+        with raises(KeyError):
+            for _ in election:
+                raise KeyError()
+        locks_say(cell, "/leaving", present=False)
+        for term in election:
+            threading.Thread(target=client.close).start()
+            expect(term.lost.wait(GUARD_S), "the leader was not told that its client closes")
+
+
+async def cancellation(cell, _):
+    async def hold(*paths, seconds=GUARD_S):
+        async with contextlib.AsyncExitStack() as stack:
+            for path in paths:
+                await stack.enter_async_context(client.lock(path))
+            entered.set()
+            await asyncio.sleep(seconds)
+
+    entered = asyncio.Event()
+    async with conclave.AsyncClient(cell.chubby_hosts(), timeout_s=GUARD_S) as client:
+        for step in range(100):  # The cancellation arrives in every phase of acquiring and releasing.
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(hold("/cancelled", seconds=0), step * 0.00005)
+        locks_say(cell, "/cancelled", present=False)
+        for cancels, ending in (False, conclave.LockLost), (True, asyncio.CancelledError):
+            entered.clear()
+            task = asyncio.create_task(hold("/nested/outer", "/nested/inner"))
+            await entered.wait()
+            Commands(cell).good("rm", "/nested/outer")
+            if cancels:
+                task.cancel()
+            with raises(ending):
+                await task
+            expect(task.cancelling() == cancels, "the lock left its cancellation behind")
+            locks_say(cell, "/nested", present=False)
+
+
+async def blocked_event_loop(cell, _):
+    """The lease continues. If the lock is lost nevertheless, the block does not end as if it had succeeded."""
+    with LockRelay(cell) as relay:
+        async with conclave.AsyncClient(relay.address, ttl_s=STALL_S, timeout_s=GUARD_S) as client:
+            with raises(conclave.LockLost):
+                async with client.lock("/blocked") as lock:
+                    time.sleep(STALL_S)
+                    locks_say(cell, "/blocked")
+                    relay.is_cut = True
+                    lock.lost.wait(GUARD_S)
+            relay.heal()
+            await asyncio.sleep(0.01)  # No cancellation follows.
+
+
+async def stubborn_leader(cell, _):
+    """The first cancellation is swallowed, and the second one is replaced by another exception."""
+    async def lead(term):
+        terms.append(term.generation)
+        if len(terms) == 1:
+            with raises(RuntimeError, "event loop"):
+                term.lost.wait()
+            Commands(cell).good("rm", "/stubborn")
+            for _ in range(2):
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.sleep(GUARD_S)
+                    terms.append("not cancelled")
+            raise ExceptionGroup("of a TaskGroup", [conclave.LockLost("/inner")])
+        return "done"
+
+    terms = []
+    async with conclave.AsyncClient(cell.chubby_hosts(), timeout_s=GUARD_S) as client:
+        expect(await client.elect("/stubborn", "me", lead) == "done" and len(terms) == 2, f"the terms were {terms}")
+    expect(not asyncio.current_task().cancelling(), "the lock left a cancellation behind")
+
+
+def reused_lock_object(cell, _):
+    with connect(cell) as client:
+        for lock in client.locks("/reused"), client.lock("/reused"):
+            with lock as first:
+                pass
+            with lock as second:
+                expect(first.lost and not first.held and second.held and lock.held, "a former hold has come back")
+        expect(first.generation < second.generation, "a former hold has the new token")
+
+
+def closing_under_a_lock(cell, _):
+    """A signal handler closes the client. The lock-delay extends the time to stop."""
+    with connect(cell) as client:
+        with raises(conclave.LockLost, "was closed"), client.lock("/closing", lock_delay_s=60) as lock:
+            client.close()
+            expect(lock.lost.is_set(), "the holder was not told")
+            time.sleep(1.5)
+            expect("/closing" in Commands(cell).run("locks")[1], "the lock was freed under its holder")
+    locks_say(cell, "/closing", present=False)
+
+
+def dropped_client(cell, _):
+    before = set(threading.enumerate())
+    connect(cell).children("/")
+    wait_for(lambda: gc.collect() >= 0 and before.issuperset(threading.enumerate()), 10, "its thread ends", 0.1)
+
+
+def logins(*_):
+    with LockCell("both") as cell:
+        Commands(cell).run("user", "add", "alice", "--file", cell.directory / "users", text="right password\n")
+        cell.begin()
+        with Gateway(cell) as gateway:
+            conclave.Session(gateway.target, user="alice", password="right password", timeout_s=GUARD_S).close()
+            with raises(conclave.CallError):
+                conclave.Session(gateway.target, user="alice", password="wrong password", timeout_s=2)
+        with raises(TimeoutError):
+            connect(cell, tls=ssl.create_default_context(), timeout_s=1)  # It does not trust the cell's authority.
+
+
+CASES = [zero_timeout, one_lock_object_in_two_threads, recreated_file, lost_gateway, late_gateway, gateway_manual, fork,
+         keyboard_interrupt, leaving_an_election, cancellation, blocked_event_loop, stubborn_leader, reused_lock_object,
+         closing_under_a_lock, dropped_client, logins]
+
+
+def main():
+    def run(case):
+        if coroutine := case(cell, gateway):
+            asyncio.run(coroutine)
+
+    cases = {case.__name__: functools.partial(run, case) for case in CASES}
+    only = options(cases, __doc__).parse_args().only
+    with Cell() as cell:
+        cell.begin()
+        with Gateway(cell, client_timeout_s=GUARD_S) as gateway:
+            return run_cases(cases, only, cell.evidence)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
