@@ -1,5 +1,6 @@
-"""A cell with default timing, and the programs that compete for its locks: jobs under wrappers, and Curator leaders."""
+"""A cell with default timing, and the programs that compete for its locks: jobs under wrappers, and elected leaders."""
 import dataclasses
+import os
 import pathlib
 import signal
 import subprocess
@@ -9,12 +10,15 @@ from cluster import CLIENT_PORT, CLIENTS, LOCKS_PORT, PEER_PORT, Cluster
 from faults import Stuck
 from harness.beats import Beats, Tenure
 from harness.client_programs import CLASS_PATH, JAVA
+from harness.drivers import DIRECT, driver_command
 from harness.network import Network, address
 from history import History
 
 REPLICAS = [1, 2, 3]
 REPLICA_OF = dict(zip(CLIENTS, REPLICAS))  # The programs of a client machine are given this replica's address only.
 WRAPPERS = ["lock", "elect"]
+LIBRARY = "library"  # In this election, each machine has another client: Python's threads, asyncio, or Go.
+SIGNALLED = [*WRAPPERS, LIBRARY]
 LATCHES = [f"curator-{replica}" for replica in REPLICAS]
 FORMATS = ["toml", "zoo.cfg"]
 BEAT_MS = 20
@@ -26,6 +30,7 @@ RECOVERY_S = 90
 @dataclasses.dataclass
 class Contender:
     command: list[str]
+    input: str = ""
     process: subprocess.Popen[bytes] | None = None
     not_before: float = 0.0
 
@@ -40,7 +45,7 @@ class JobCell(Cluster):
         self.config_format = config_format
         self.config_option = "--config" if config_format == "toml" else "--zoo-cfg"
         self.members = {replica: replica for replica in REPLICAS}
-        self.beats = {name: Beats(directory / f"{name}.beats") for name in WRAPPERS + LATCHES}
+        self.beats = {name: Beats(directory / f"{name}.beats") for name in SIGNALLED + LATCHES}
         self.crashes: list[str] = []
         self.contenders: dict[tuple[str, int], Contender] = {}
         for machine, replica in REPLICA_OF.items():
@@ -49,6 +54,8 @@ class JobCell(Cluster):
                 self.contenders[name, machine] = Contender(
                     [str(program), name, f"/{name}", *options, "--servers", address(replica), "--",
                      str(job), f"{name}.beats", str(machine), str(BEAT_MS), str(CLEANUP_MS)])
+            self.contenders[LIBRARY, machine] = Contender([*driver_command(DIRECT[replica - 1]), address(replica), "0"],
+                                                          f"elect /{LIBRARY} {machine} {LIBRARY}.beats\n")
             # The JVM would look up the name of its server, and these machines have no DNS.
             self.contenders["curator", machine] = Contender(
                 [*JAVA, "-XX:-UsePerfData", "-Djdk.net.hosts.file=/dev/null", "-cp", f"{job.parent}:{CLASS_PATH}",
@@ -88,7 +95,8 @@ class JobCell(Cluster):
         for (name, machine), contender in self.contenders.items():
             if contender.process and (code := contender.process.poll()) is not None:
                 self.note(event := f"{name} on machine {machine} exited with code {code}")
-                if name not in WRAPPERS or code < 0 and -code not in (signal.SIGKILL, signal.SIGTERM):
+                was_signalled = name in SIGNALLED and -code in (signal.SIGKILL, signal.SIGTERM)
+                if not was_signalled and (code < 0 or name not in WRAPPERS):
                     self.crashes.append(event)
                 contender.process, contender.not_before = None, time.monotonic() + RESTART_S
             if not contender.process and time.monotonic() >= contender.not_before:
@@ -96,7 +104,9 @@ class JobCell(Cluster):
                 with (self.directory / f"{name}-{machine}.log").open("ab") as log:
                     contender.process = subprocess.Popen(
                         [*self.network.on(machine), *contender.command], cwd=self.directory, process_group=0,
-                        stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                        stdin=subprocess.PIPE if contender.input else subprocess.DEVNULL, stdout=log, stderr=log)
+                if contender.input:
+                    os.write(contender.process.stdin.fileno(), contender.input.encode())
         time.sleep(0.2)
 
     def recover(self) -> None:

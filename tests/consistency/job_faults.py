@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from faults import SHAPES
 from harness.network import between
-from job_cell import REPLICA_OF, REPLICAS, WRAPPERS, JobCell
+from job_cell import LIBRARY, REPLICA_OF, REPLICAS, SIGNALLED, WRAPPERS, JobCell
 
 LONG_S = (21, 25)  # A lease of 12 s ends, and the successor has time to work.
 SHORT_S = (1, 13)
@@ -24,8 +24,8 @@ def cut_replica(cell: JobCell, rng: random.Random, is_master: bool) -> Iterator[
 
 
 @contextlib.contextmanager
-def cut_holder(cell: JobCell, _: random.Random) -> Iterator[object]:
-    machines = sorted({int(cell.holder(name).holder) for name in WRAPPERS})
+def cut_holder(cell: JobCell, _: random.Random, names: list[str]) -> Iterator[object]:
+    machines = sorted({int(cell.holder(name).holder) for name in names})
     with cell.network.dropping(between(machines, REPLICAS)):
         yield machines
 
@@ -39,7 +39,7 @@ def partition(cell: JobCell, rng: random.Random) -> Iterator[object]:
 
 @contextlib.contextmanager
 def fail_replicas(cell: JobCell, rng: random.Random, how: Callable) -> Iterator[object]:
-    configured = REPLICA_OF[int(cell.holder(rng.choice(WRAPPERS)).holder)]
+    configured = REPLICA_OF[int(cell.holder(rng.choice(SIGNALLED)).holder)]
     master = cell.master() or configured
     replicas = sorted(rng.choice([{configured}, {master}, {configured, master}]))
     with how(cell, [cell.replicas[replica] for replica in replicas]):
@@ -47,8 +47,8 @@ def fail_replicas(cell: JobCell, rng: random.Random, how: Callable) -> Iterator[
 
 
 @contextlib.contextmanager
-def signal_wrappers(cell: JobCell, _: random.Random, number: int, send: Callable = os.kill) -> Iterator[object]:
-    holders = {name: cell.holder(name) for name in WRAPPERS}
+def signal_holders(cell: JobCell, _: random.Random, number: int, send: Callable = os.kill) -> Iterator[object]:
+    holders = {name: cell.holder(name) for name in SIGNALLED}
     wrappers = [process for name, tenure in holders.items()
                 if (process := cell.contenders[name, int(tenure.holder)].process)]
     for wrapper in wrappers:
@@ -67,13 +67,14 @@ class Fault(NamedTuple):
 FAULTS = {
     "cut-master": Fault(functools.partial(cut_replica, is_master=True), ["curator"]),
     "cut-follower": Fault(functools.partial(cut_replica, is_master=False), ["curator"]),
-    "cut-holder": Fault(cut_holder, [*WRAPPERS, "curator"]),
+    "cut-holder": Fault(functools.partial(cut_holder, names=WRAPPERS), [*WRAPPERS, "curator"]),
+    "cut-leader": Fault(functools.partial(cut_holder, names=[LIBRARY]), [LIBRARY]),
     "partition": Fault(partition, []),
     "kill-replica": Fault(functools.partial(fail_replicas, how=JobCell.down), []),
     "pause-replica": Fault(functools.partial(fail_replicas, how=JobCell.paused), []),
-    **{number.name.lower(): Fault(functools.partial(signal_wrappers, number=number), WRAPPERS)
+    **{number.name.lower(): Fault(functools.partial(signal_holders, number=number), SIGNALLED)
        for number in (signal.SIGKILL, signal.SIGTERM, signal.SIGSTOP, signal.SIGTSTP)},
-    "ctrl-z": Fault(functools.partial(signal_wrappers, number=signal.SIGTSTP, send=os.killpg), WRAPPERS),
+    "ctrl-z": Fault(functools.partial(signal_holders, number=signal.SIGTSTP, send=os.killpg), SIGNALLED),
 }
 
 

@@ -12,8 +12,10 @@ from functools import partial
 
 from checks import judge
 from cluster import CLIENTS, ETCD_PORT, Cluster
+from direct_client import DirectClient
 from etcd_client import EtcdClient, EtcdWatcher
 from faults import UPGRADE, Nemesis, Stuck
+from harness.drivers import DIRECT
 from harness.network import Network
 from history import History, Op
 from lock_client import LockClient
@@ -58,7 +60,8 @@ class Round:
         about = {name: str(value) if isinstance(value, pathlib.Path) else value for name, value in vars(plan).items()}
         self.history = History(about | {"replicas": self.replicas, "settings": settings})
         sets = max(1, round(plan.seconds * plan.rate / 10 / SET_SIZE))
-        self.workload = Workload(self.history, sets, ZOOKEEPER_CLIENTS + LOCK_CLIENTS + ETCD_CLIENTS, plan.rate)
+        clients = ZOOKEEPER_CLIENTS + LOCK_CLIENTS + len(DIRECT) + ETCD_CLIENTS
+        self.workload = Workload(self.history, sets, clients, plan.rate)
         self.cluster = Cluster(network, self.history, directory, plan.program, settings, plan.plant,
                                fake_clocks="clock" in plan.faults, hung_disks="hung-disk" in plan.faults)
         self.stuck = ""
@@ -156,6 +159,9 @@ class Round:
         for n in range(ETCD_WATCHERS if self.has_etcd else 0):
             watcher = EtcdWatcher(f"w{n}", self.workload, self.fork(), n % 2 == 1)
             threads.append(self.thread(watcher.work, CLIENTS[n % len(CLIENTS)]))
+        for kind, machine in zip(DIRECT, CLIENTS):
+            threads.append(self.thread(DirectClient(kind, self.network.on(machine), self.cluster.members, self.workload,
+                                                    self.fork(), sequencers).work))
         return threads + [
             self.thread(LockClient(f"l{n}", CLIENTS[n % len(CLIENTS)], self.workload, self.fork(), sequencers).work)
             for n in range(LOCK_CLIENTS)]
