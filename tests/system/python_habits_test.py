@@ -96,7 +96,8 @@ def locks_say(cell, text, present=True):
 @both_ways
 def zero_timeout(client, other, path):
     with client.locks(f"{path}/a/b", f"{path}/c", timeout_s=0) as locks:
-        expect(locks.held and not locks.lost, "free locks in a new directory were not acquired")
+        expect(locks.held and not locks.lost.is_set(), "free locks in a new directory were not acquired")
+        expect(locks.lost, "`stop or threading.Event()` would discard the event")
         with raises(TypeError):
             client.locks(path, shared=f"{path}/b")
         with raises(conclave.LockHeld), client.locks(f"{path}/b", f"{path}/c", timeout_s=0):
@@ -124,7 +125,7 @@ def one_lock_object_in_two_threads(client, other, path):
             list(pool.map(work, range(2)))
         with other.lock(path, timeout_s=GUARD_S):
             pass
-    with client.lock(path) as lock, raises(RuntimeError, "not reentrant"), lock:
+    with other.lock(path) as lock, raises(RuntimeError, "not reentrant"), lock:
         pass
 
 
@@ -269,13 +270,34 @@ async def stubborn_leader(cell, _):
     expect(not asyncio.current_task().cancelling(), "the lock left a cancellation behind")
 
 
+async def clean_up(cell, _):
+    """A second lost lock does not interrupt the clean-up. The program's own cancellation then ends the election."""
+    async def lead(_):
+        async with client.lock("/clean/inner", lock_delay_s=60) as inner:
+            with contextlib.suppress(asyncio.CancelledError):
+                Commands(cell).good("rm", "/clean/leader")
+                await asyncio.sleep(GUARD_S)
+            await client.delete("/clean/inner")
+            await asyncio.to_thread(inner.lost.wait)
+            await asyncio.sleep(0.05)
+            cleaned.append(election.cancel())
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(0)
+
+    cleaned = []
+    async with conclave.AsyncClient(cell.chubby_hosts(), timeout_s=GUARD_S) as client:
+        election = asyncio.create_task(client.elect("/clean/leader", "me", lead, lock_delay_s=60))
+        await asyncio.wait([election], timeout=GUARD_S)
+        expect(cleaned == [True] and election.cancelled(), f"{len(cleaned)} clean-ups, and {election}")
+
+
 def reused_lock_object(cell, _):
     with connect(cell) as client:
         for lock in client.locks("/reused"), client.lock("/reused"):
             with lock as first:
                 pass
             with lock as second:
-                expect(first.lost and not first.held and second.held and lock.held, "a former hold has come back")
+                expect(first.lost.is_set() and second.held and lock.held, "a former hold has come back")
         expect(first.generation < second.generation, "a former hold has the new token")
 
 
@@ -310,7 +332,7 @@ def logins(*_):
 
 CASES = [zero_timeout, one_lock_object_in_two_threads, recreated_file, lost_gateway, late_gateway, gateway_manual, fork,
          keyboard_interrupt, leaving_an_election, cancellation, blocked_event_loop, stubborn_leader, reused_lock_object,
-         closing_under_a_lock, dropped_client, logins]
+         clean_up, closing_under_a_lock, dropped_client, logins]
 
 
 def main():

@@ -1,11 +1,14 @@
 """The client for asyncio. Its methods are documented in client.py."""
 import asyncio
 import contextlib
+import math
 import ssl
 import sys
+import weakref
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Sequence, TypeVar, Union
 
 from .backend import File
+from .clock import now_s
 from .direct import files
 from .direct.cell import Cell
 from .election import encode_identity
@@ -17,10 +20,17 @@ from .waiting import on_this_loop, run_async
 from .watch import Watch, start_watch
 
 T = TypeVar("T")
+CANCELLED_AT: "weakref.WeakKeyDictionary[asyncio.Task[Any], float]" = weakref.WeakKeyDictionary()
+
+
+def pending_cancellations() -> int:
+    """Python counts them from version 3.11 on."""
+    count: int = getattr(asyncio.current_task(), "cancelling", int)()
+    return count
 
 
 class Canceller:
-    """Cancels the current task when a lock is lost, and again at intervals until the task has left the lock.
+    """Cancels the current task when a lock is lost, and again whenever its time to stop has passed.
 
     A single cancellation is not enough, because `asyncio.wait_for` can swallow it before Python 3.12.
     """
@@ -31,17 +41,23 @@ class Canceller:
         self._task = task
         self._hold = hold
         self._interval_s = interval_s
-        self._earlier = task.cancelling() if sys.version_info >= (3, 11) else 0
+        self._earlier = pending_cancellations()
+        self._entered_s = now_s()
         self._is_armed = True
         self._cancellations = 0
         self._listener = on_this_loop(self._cancel)
         hold.node.lost.listen(self._listener)
 
     def _cancel(self) -> None:
-        if self._is_armed and self._task.cancel():
-            self._cancellations += 1
-            self._task.get_loop().call_later(self._interval_s, self._cancel)
-        elif self._is_armed:
+        if not self._is_armed:
+            return
+        if not self._task.done():
+            # If another lock has just cancelled the task, a second cancellation would cut its clean-up short.
+            if CANCELLED_AT.get(self._task, -math.inf) < max(self._entered_s, now_s() - self._interval_s):
+                CANCELLED_AT[self._task] = now_s()
+                self._cancellations += self._task.cancel()
+            self._task.get_loop().call_later(CANCELLED_AT[self._task] + self._interval_s - now_s(), self._cancel)
+        else:
             warn(f"{self._hold.name}: the lock is lost, but its work cannot be cancelled, because another task has "
                  "entered it; use timeout_s instead of asyncio.wait_for()")
 
@@ -71,7 +87,7 @@ class AsyncLock(BaseLock):
 
     async def __aenter__(self) -> "AsyncLock":
         hold = await run_async(self._enter(Patience.of(self._timeout_s)))
-        self._cancellers[hold] = Canceller(hold, (self._backend.lease_s * NOTICE + self._lock_delay_s) / 2)
+        self._cancellers[hold] = Canceller(hold, self._backend.lease_s * NOTICE + self._lock_delay_s)
         return self._bound_to(hold)
 
     async def __aexit__(self, kind: object = None, *_: object) -> None:
@@ -120,7 +136,8 @@ class AsyncClient:
         """Runs `lead` as the leader, and returns its result. A lost term cancels it, and the client stands again."""
         lock = AsyncLock(self, name, shared=False, timeout_s=None, lock_delay_s=lock_delay_s,
                          identity=encode_identity(identity))
-        while True:
+        earlier = pending_cancellations()
+        while pending_cancellations() <= earlier:
             failure = None
             with contextlib.suppress(LockLost):
                 async with lock as term:
@@ -133,6 +150,7 @@ class AsyncClient:
                             warn(f"{name}: the term was lost, and its work ended with {error!r}")
             if failure:
                 raise failure
+        raise asyncio.CancelledError()  # The program has cancelled this task during the clean-up of a lost term.
 
     async def leader(self, name: str, *, timeout_s: Optional[float] = None) -> Optional[str]:
         return await run_async(files.leader(self._backend, name, self._backend.deadline(timeout_s)))

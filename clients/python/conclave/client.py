@@ -86,7 +86,10 @@ class Client:
         return Transaction(self, timeout_s=timeout_s, directory=directory)
 
     def settle(self, transaction: str, *, directory: str = DIRECTORY, timeout_s: Optional[float] = None) -> Outcome:
-        """Returns the outcome of a transaction, and aborts it if it is undecided. Ask within an hour of its commit."""
+        """Returns the outcome of a transaction whose commit ended as UNDECIDED, and aborts it if it is still open.
+
+        Ask within an hour. A transaction without a record counts as aborted, and a completed commit deletes its record.
+        """
         until_s = self._backend.deadline(timeout_s)
         try:
             return settle(self, transaction, directory, until_s)

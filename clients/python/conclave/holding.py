@@ -3,7 +3,7 @@ import copy
 import os
 import threading
 import weakref
-from typing import List, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
+from typing import Any, Callable, Generic, List, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union, cast
 
 from .backend import Backend, Creation, Grant, HasBackend, Node, Opening
 from .clock import now_s
@@ -13,9 +13,21 @@ from .paths import open_with_parents
 from .retries import Retries, warn
 from .waiting import Signal, deadline_after, left_s, run, wait, wait_for_any
 
+T = TypeVar("T")
 L = TypeVar("L", bound="BaseLock")
 TRY_S = 2.0  # With timeout_s=0, the cell has this long to answer.
 RELEASE_S = 5.0  # After this time, a release continues in the background.
+
+
+class Computed(Generic[T]):
+    """A property that an assignment overrides, because programs may assign to these attributes of a Lock."""
+
+    def __init__(self, compute: Callable[[Any], T]) -> None:
+        self._compute = compute
+        self.__doc__ = compute.__doc__
+
+    def __get__(self, instance: object, _: object = None) -> T:
+        return cast(T, self) if instance is None else self._compute(instance)
 
 
 class Patience(NamedTuple):
@@ -38,8 +50,6 @@ class Lost(threading.Event):
     def is_set(self) -> bool:
         # After a pause of the process, this thread may run before the one that watches the lease.
         return not self._holds or any(not hold.is_held() or hold.node.lost.is_set for hold in self._holds)
-
-    __bool__ = is_set
 
     def wait(self, timeout: Optional[float] = None) -> bool:
         if timeout is None and any(hold.blocks_loop() for hold in self._holds):
@@ -118,13 +128,13 @@ class BaseLock:
         hold = self._hold()
         return Lost([hold] if hold else [])
 
-    @property
+    @Computed
     def generation(self) -> int:
         """The fencing token, which increases whenever the free lock is acquired."""
         hold = self._hold() or self._latest
         return hold.grant.generation if hold else 0
 
-    @property
+    @Computed
     def sequencer(self) -> str:
         """The fencing token with the lock's path and mode, for a SequencerVerifier."""
         hold = self._hold()
@@ -160,7 +170,7 @@ class BaseLock:
         self._taken, self._is_bound = True, False
         key = id(self._backend), id(self._owner()), self.name
         if (own := HOLDS.get(key)) and own.is_held() and not self._shared and patience.until_s is None:
-            if own in self._holds:
+            if own in self._holds and self._backend.is_direct:
                 raise RuntimeError(f"the lock of {self.name} is not reentrant, and would wait for itself forever")
             warn(f"{self.name}: this thread or task waits for a lock that it has acquired; locks are not reentrant")
         retries = Retries() if self._identity and self._latest else None

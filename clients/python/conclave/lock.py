@@ -1,7 +1,7 @@
 """The lock of a file as a context manager."""
 from typing import Any, Sequence
 
-from .holding import BaseLock, Patience, leave
+from .holding import BaseLock, Computed, Patience, leave
 from .waiting import run
 
 
@@ -10,7 +10,7 @@ class Lock(BaseLock):
     with each request to the protected resource, so that it can reject a holder that was paused (CH-38).
     """
 
-    @property
+    @Computed
     def file(self) -> Any:
         """The Handle that holds the lock of a gateway's Session. A Client has no handles, so this is None."""
         hold = self._hold() or self._latest

@@ -20,7 +20,7 @@ from ..retries import warn
 from ..v1 import chubby_pb2 as pb
 from ..waiting import Signal, Steps, deadline_after, run, run_in_background, wait, wait_for_any
 from .calls import Call, Handle
-from .driver import Driver
+from .driver import RUNNING, Driver
 from .locator import Locator, parse_servers
 from .machine import END_S, Machine
 
@@ -212,8 +212,6 @@ class Cell:
             driver.post(driver.machine.end)
 
     def leave_session_to_parent(self) -> None:
-        if self._driver:
-            self._driver.disown()
         self._driver, self._mutex = None, threading.RLock()
         if not self.closed.is_set:
             self.closed = Signal()  # The listeners of the old one belong to the parent.
@@ -225,14 +223,17 @@ CONNECTED: "weakref.WeakSet[Cell]" = weakref.WeakSet()
 @atexit.register
 def close_all() -> None:
     """Holders that have not stopped in time keep their locks until the lease ends."""
-    cells, until_s = list(CONNECTED), now_s() + EXIT_S
-    for cell in cells:
+    for cell in list(CONNECTED):
         cell._begin_closing()
-    for driver in filter(None, (cell._driver for cell in cells)):
+    until_s = now_s() + EXIT_S
+    for driver in RUNNING.copy():
+        driver.post(driver.machine.end)
         run(wait_for_any([driver.machine.stopped], until_s - now_s()))
 
 
 def after_fork() -> None:
+    while RUNNING:
+        RUNNING.pop().disown()
     for cell in list(CONNECTED):
         cell.leave_session_to_parent()
 

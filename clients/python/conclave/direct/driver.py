@@ -12,7 +12,7 @@ import signal
 import socket
 import ssl
 import threading
-from typing import Callable, Deque, Optional, Union
+from typing import Callable, Deque, Optional, Set, Union
 
 from ..clock import now_s
 from ..errors import CallError, Code
@@ -26,6 +26,7 @@ POSTS_PER_TURN = 1000
 WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 # A forked process would share an epoll instance with its parent.
 Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
+RUNNING: Set["Driver"] = set()
 
 
 def connect(address: Address, tls: Optional[ssl.SSLContext]) -> socket.socket:
@@ -61,6 +62,7 @@ class Driver:
         self._attempt: Optional[Attempt] = None
         self._socket: Optional[socket.socket] = None
         self._is_running = True
+        RUNNING.add(self)
         threading.Thread(target=self._run, name="conclave", daemon=True).start()
 
     def post(self, work: Callable[[], None]) -> bool:
@@ -93,6 +95,7 @@ class Driver:
             while self._posted:
                 self._posted.popleft()()
             self._drop_socket()
+            RUNNING.discard(self)
 
     def _turn(self) -> None:
         machine = self.machine
