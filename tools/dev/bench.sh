@@ -17,7 +17,7 @@ cmd_bench() {
     setup_groups build && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/$1.py" "${@:2}"
   fi
-  if [[ ${1:-} == tenants || ${1:-} == locks ]]; then
+  if [[ ${1:-} == tenants || ${1:-} == locks || ${1:-} == clients ]]; then
     setup_groups bench && build_preset release conclave || return 1
     exec "$PYTHON" "$ROOT/tools/bench/$1.py" "${@:2}"
   fi
