@@ -68,10 +68,10 @@ func (s *session) watchClock() {
 	for pause := sleepMax; !within(pause, s.life.Done()); {
 		s.mu.Lock()
 		s.checkClock()
-		if pause = clamp(s.notice()/2, time.Millisecond, sleepMax); s.isSafe {
+		if s.isSafe {
 			pause = clamp(s.safeFor(), 0, sleepMax)
-		} else if s.lease == 0 {
-			pause = sleepMax
+		} else if s.lease > 0 { // The next lease may be almost over when it arrives.
+			pause = clamp(s.notice()/2, time.Millisecond, sleepMax)
 		}
 		s.mu.Unlock()
 	}

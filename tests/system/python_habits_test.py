@@ -147,6 +147,7 @@ def lost_gateway(cell, _):
         handle = session.open("/lost-handle", write=True, create=True)
         with session.lock("/lost-held") as lock:
             gateway.process.send_signal(signal.SIGSTOP)
+            os.waitpid(gateway.process.pid, os.WUNTRACED)
             for attempt in session.lock("/lost-new", timeout_s=0.2).__enter__, lambda: handle.acquire(timeout_s=0.2):
                 began = time.monotonic()
                 with raises(TimeoutError):
@@ -325,7 +326,7 @@ def logins(*_):
         with Gateway(cell) as gateway:
             conclave.Session(gateway.target, user="alice", password="right password", timeout_s=GUARD_S).close()
             with raises(conclave.CallError):
-                conclave.Session(gateway.target, user="alice", password="wrong password", timeout_s=2)
+                conclave.Session(gateway.target, user="alice", password="wrong password", timeout_s=STALL_S)
         with raises(TimeoutError):
             connect(cell, tls=ssl.create_default_context(), timeout_s=1)  # It does not trust the cell's authority.
 

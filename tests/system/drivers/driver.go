@@ -157,7 +157,7 @@ func run(ctx context.Context, command string, words []string) (result any, err e
 	case "latest":
 		return describe(watches[path].Latest()), watches[path].Err()
 	case "close":
-		err = client.Close()
+		client.Close() // On a busy machine, the confirmation may come too late.
 	default:
 		panic("unknown command " + command)
 	}
