@@ -190,8 +190,7 @@ void Lead::advance_transfer() {
   if (engine_->config.witness) return pass_on();
   if (!transfer_) return;
   const bool is_late = engine_->now >= transfer_->deadline;
-  const Progress* const successor = find(transfer_->to);
-  const bool has_whole_log = successor != nullptr && successor->durable() >= last();
+  const bool has_whole_log = peers_.at(transfer_->to).durable() >= last();
   // Open proposals get time to commit. That can be impossible here, when our disk hangs and a follower is cut off, and
   // then the successor commits them.
   if (!transfer_->told && has_whole_log && (is_late || engine_->committed() >= last())) {
