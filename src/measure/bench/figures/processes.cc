@@ -19,7 +19,8 @@ struct ProcessTicks {
 
 ProcessTicks read_process(const std::string& pid) {
   std::ifstream file("/proc/" + pid + "/stat");
-  const std::string text((std::istreambuf_iterator<char>(file)), {});
+  std::string text;
+  std::getline(file, text, '\0');  // Unlike a stream iterator, this does not throw if the process has just exited.
   const size_t name_end = text.rfind(')');  // the name may hold blanks
   if (name_end == std::string::npos) return {};
   std::istringstream fields(text.substr(name_end + 1));
