@@ -2,9 +2,10 @@
 """The planted bugs (src/base/plant.h): that they are where they should be, and which unit tests notice them.
 
 usage: plants.py check [ROOT]              the catalogue, the sites, CMake and docs/internals/planted-bugs.md agree
+       plants.py page                      generates the list in that page from the catalogue
        plants.py absent PROGRAM CONTROL    PROGRAM contains nothing of them; CONTROL, which holds the catalogue, does
        plants.py try BUILD [NAME...]       runs every planted unit test program under each bug; prints which tests fail
-       plants.py verify BUILD [ROOT]       the tests that docs/internals/planted-bugs.md names fail with their bug on, pass without
+       plants.py verify BUILD [ROOT]       the tests in tools/plant_tests.toml fail with their bug on, pass without
        plants.py directed BUILD [ROOT]     like verify, but runs only the directed tests
        plants.py scenarios PROGRAM [ROOT]  each file of tests/scenarios fails with the bugs on that its header names;
                                            PROGRAM is conclave with all of them
@@ -13,8 +14,8 @@ What `check` holds:
 1. A site names a bug of the catalogue, every bug has a site in the source that the catalogue names.
 2. Only sources include base/plant.h, no header and no test does, and exactly those that their module has under PLANTED.
 3. Nothing but base/plant.h looks at CONCLAVE_PLANTS.
-4. The table of docs/internals/planted-bugs.md has the catalogue's rows, in its order.
-5. A bug with sites in several engines is noticed in each: by a test that the table names, or by the simulator
+4. The list in docs/internals/planted-bugs.md is current, and tools/plant_tests.toml names only bugs of the catalogue.
+5. A bug with sites in several engines is noticed in each: by a test that this file names, or by the simulator
    (tools/plant_hunt.toml). One site that is noticed says nothing of the others.
 6. A rare bug has a scenario or a directed unit test. For such a bug, random runs do not count in rule 5 either.
 """
@@ -24,6 +25,7 @@ import os
 import re
 import subprocess
 import sys
+import textwrap
 import time
 import tomllib
 from concurrent.futures import ThreadPoolExecutor
@@ -33,6 +35,8 @@ from typing import NamedTuple
 CATALOGUE = "src/base/plant/catalogue.h"
 PAGE = "docs/internals/planted-bugs.md"
 HUNT = "tools/plant_hunt.toml"
+TESTS = "tools/plant_tests.toml"
+GENERATED = "<!-- generated -->\n"
 ROW = re.compile(r'X\(\s*(\w+),\s*"([^"]*)",\s*"([^"]*)",\s*"([^"]*)",\s*"([^"]*)"\s*\)')
 SITE = re.compile(r"\bCONCLAVE_PLANT\((\w+)\)")
 INCLUDE = re.compile(r'^#include "base/plant\.h"', re.MULTILINE)
@@ -60,15 +64,21 @@ def catalogue(root):
     return [Bug(*row) for row in ROW.findall(text)]
 
 
-def page_rows(root):
-    """(Bug, tests that notice it) for each row of the page."""
-    rows = []
-    for line in read(root / PAGE).splitlines():
-        cells = [cell.strip() for cell in line.strip("|").split("|")]
-        if len(cells) == 6 and re.fullmatch(r"`\w+`", cells[0]):
-            tests = re.findall(r"`([^`]+)`", cells[5])
-            rows.append((Bug(cells[0].strip("`"), cells[1], cells[2].strip("`"), cells[3], cells[4]), tests))
-    return rows
+def tested_rows(root: Path) -> list[tuple[Bug, list[str]]]:
+    """Returns each bug with the unit tests that notice it."""
+    tests = tomllib.loads(read(root / TESTS))
+    return [(bug, tests.get(bug.name, [])) for bug in catalogue(root)]
+
+
+def generated_page(root: Path) -> str:
+    """Returns the page with a current list of the bugs, grouped by the top-level folder of their source."""
+    sections: dict[str, list[str]] = {}
+    for bug in catalogue(root):
+        item = f"- `{bug.name}`{f' ({bug.bug})' if bug.bug else ''}: {bug.what}"
+        sections.setdefault(bug.source.split("/")[0], []).append(
+            textwrap.fill(item, 120, subsequent_indent="  ", break_on_hyphens=False) + "\n")
+    listing = "".join(f"\n### {folder}\n\n{''.join(items)}" for folder, items in sections.items())
+    return read(root / PAGE).partition(GENERATED)[0] + GENERATED + listing
 
 
 def hunts(root: Path) -> dict[str, dict]:
@@ -82,7 +92,7 @@ def is_common(hunt: dict) -> bool:
 
 def directed_rows(root: Path) -> list[tuple[Bug, list[str]]]:
     """Returns each bug with its directed unit tests."""
-    return [(bug, [test for test in tests if not RANDOM_TEST.search(test)]) for bug, tests in page_rows(root)]
+    return [(bug, [test for test in tests if not RANDOM_TEST.search(test)]) for bug, tests in tested_rows(root)]
 
 
 def undirected(root: Path) -> list[str]:
@@ -154,13 +164,13 @@ def check_engines(root, sites):
     for bug, tests in directed_rows(root):
         engines = {name.split("/")[1] for name in sites.get(bug.name, ()) if name.startswith("consensus/")} - {"parts"}
         for engine in sorted(engines - engines_noticed(root, tests, table.get(bug.name, {})) if len(engines) > 1 else ()):
-            errors.append(f"{PAGE}: {bug.name} has a site in {engine}, and no test or hunt that notices it there")
+            errors.append(f"{TESTS}: {bug.name} has a site in {engine}, and no test or hunt that notices it there")
     return errors
 
 
 def check_rare(root: Path) -> list[str]:
     table = hunts(root)
-    return [f"{PAGE}: CI does not hunt {name}, so it needs a scenario or a directed unit test"
+    return [f"{TESTS}: CI does not hunt {name}, so it needs a scenario or a directed unit test"
             for name in undirected(root) if not is_common(table.get(name, {}))]
 
 
@@ -195,11 +205,10 @@ def check(root):
         errors.append(f"src/{name}: includes base/plant.h, but its module does not have it under PLANTED")
     for name in sorted(declared(root) - including):
         errors.append(f"src/{name}: stands under PLANTED and does not include base/plant.h")
-    if [bug for bug, _ in page_rows(root)] != bugs:
-        for bug in bugs:
-            if bug not in [row for row, _ in page_rows(root)]:
-                errors.append(f"{PAGE}: has no row that says what the catalogue says of {bug.name}")
-        errors.append(f"{PAGE}: the table is not that of {CATALOGUE}")
+    for name in sorted(tomllib.loads(read(root / TESTS)).keys() - names):
+        errors.append(f"{TESTS}: {name} is not in {CATALOGUE}")
+    if read(root / PAGE) != generated_page(root):
+        errors.append(f"{PAGE} is out of date: run tools/plants.py page")
     return errors + check_engines(root, sites) + check_rare(root)
 
 
@@ -288,7 +297,7 @@ def verify(rows: list[tuple[Bug, list[str]]], build: str) -> int:
     for name, tests in cases.items():
         for test in tests:
             if test not in owner:
-                print(f"error: {PAGE}: {name} names {test}, which no planted test program has")
+                print(f"error: {TESTS}: {name} names {test}, which no planted test program has")
             elif fails["", test]:
                 print(f"error: {test}: fails without any bug on")
             elif not fails[name, test]:
@@ -336,11 +345,14 @@ def scenarios(root, program):
 def main(argv):
     here = Path(__file__).resolve().parent.parent
     what, rest = (argv[1], argv[2:]) if len(argv) > 1 else ("", [])
+    if what == "page" and not rest:
+        (here / PAGE).write_text(generated_page(here), encoding="utf-8")
+        return 0
     if what == "try" and rest:
         return try_all(here, rest[0], rest[1:])
     if what in ("verify", "directed") and rest:
         root = Path(rest[1]).resolve() if len(rest) > 1 else here
-        return verify(page_rows(root) if what == "verify" else directed_rows(root), rest[0])
+        return verify(tested_rows(root) if what == "verify" else directed_rows(root), rest[0])
     if what == "check":
         errors = check(Path(rest[0]).resolve() if rest else here)
     elif what == "absent" and len(rest) == 2:

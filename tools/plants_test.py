@@ -25,9 +25,9 @@ GOOD = {
     "src/storage/CMakeLists.txt": "conclave_module(storage\n  PLANTED disk.cc\n  DEPS base)\n",
     "src/storage/disk.cc": '#include "base/plant.h"\nbool a = CONCLAVE_PLANT(lies) || CONCLAVE_PLANT(forgets);\n',
     "src/storage/plain.cc": '#include "storage/plain.h"\n',
-    "docs/internals/planted-bugs.md": "| name | bug | source | what | should be caught by | unit tests |\n| --- | --- | --- | --- | --- | --- |\n"
-    "| `lies` | B36 | `storage/disk.cc` | says done before it is | durability | `Disk.A`, `Disk.B` |\n"
-    "| `forgets` |  | `storage/disk.cc` | forgets | liveness | |\n",
+    plants.TESTS: 'lies = ["Disk.A", "Disk.B"]\n',
+    plants.PAGE: "# Planted bugs\n\n<!-- generated -->\n\n### storage\n\n"
+    "- `lies` (B36): says done before it is\n- `forgets`: forgets\n",
 }
 
 
@@ -64,26 +64,29 @@ class Check(unittest.TestCase):
 
     def test_page_and_catalogue_agree(self):
         page = GOOD["docs/internals/planted-bugs.md"]
-        self.refused("of lies", {"docs/internals/planted-bugs.md": page.replace("says done", "said done")})
-        self.refused("the table is not", {"docs/internals/planted-bugs.md": page + page.splitlines()[-1] + "\n"})
+        self.refused("out of date", {"docs/internals/planted-bugs.md": page.replace("says done", "said done")})
+        self.refused("out of date", {"docs/internals/planted-bugs.md": page + page.splitlines()[-1] + "\n"})
+
+    def test_tests_belong_to_bugs_of_the_catalogue(self):
+        self.refused("steals is not in", {plants.TESTS: GOOD[plants.TESTS] + 'steals = ["Disk.C"]\n'})
 
     def test_a_bug_in_several_engines_is_noticed_in_each(self):
         site = '#include "base/plant.h"\nbool a = CONCLAVE_PLANT(lies);\n'
-        page = GOOD["docs/internals/planted-bugs.md"]
+        tests = GOOD[plants.TESTS]
         tree = {f"src/consensus/{engine}/lead.cc": site for engine in ("paxos", "raft")} | {
             "src/consensus/CMakeLists.txt": "conclave_module(consensus PLANTED paxos/lead.cc raft/lead.cc)",
             "src/consensus/paxos/lead_test.cc": "TEST(Lead, Ends) {}",
-            "docs/internals/planted-bugs.md": page.replace("`Disk.B`", "`Lead.Ends`")}
+            plants.TESTS: tests.replace("Disk.B", "Lead.Ends")}
         self.refused("lies has a site in raft", tree)
-        for test in ("Lead.Ends`, `Engines/Lead.Ends/raft", "Engines/Lead.Ends/paxos`, `Engines/Lead.Ends/raft"):
-            self.assertEqual(self.errors(tree | {"docs/internals/planted-bugs.md": page.replace("Disk.B", test)}), "")
+        for test in ('Lead.Ends", "Engines/Lead.Ends/raft', 'Engines/Lead.Ends/paxos", "Engines/Lead.Ends/raft'):
+            self.assertEqual(self.errors(tree | {plants.TESTS: tests.replace("Disk.B", test)}), "")
         hunt = GOOD[plants.HUNT] + '[lies]\nengines = ["raft"]\nseeds = 9\n'
         self.assertEqual(self.errors(tree | {plants.HUNT: hunt}), "")
         self.refused("lies has a site in raft", tree | {plants.HUNT: hunt + "rare = true\n"})
 
     def test_a_rare_bug_needs_a_scenario_or_a_directed_test(self):
         def naming(test):
-            return {plants.PAGE: GOOD[plants.PAGE].replace("liveness | |", f"liveness | `{test}` |")}
+            return {plants.TESTS: GOOD[plants.TESTS] + f'forgets = ["{test}"]\n'}
 
         for row in ("seeds = 9000\nrare = true", 'why = "it needs TLS"'):
             tree = {plants.HUNT: f"[forgets]\n{row}\n"}
