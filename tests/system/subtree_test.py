@@ -316,7 +316,7 @@ def case_master_dies(cell: Cell, zk: Any) -> None:
 
 
 def case_from_zookeeper(cell: Cell, old: Ensemble) -> None:
-    """All that ZooKeeper has comes over, as docs/internals/design/configuration.md tells it."""
+    """All that ZooKeeper has comes over, as docs/migrate/from-zookeeper.md tells it."""
     there, here = client(old.hosts()), client(cell.hosts())
     for _ in range(3):
         last = there.create("/numbered/n-", sequence=True, makepath=True)
