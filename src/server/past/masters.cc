@@ -16,6 +16,7 @@ MasterChange* MasterChanges::on_role(const replica::RoleReport& report, Instant 
     // Who seeks the lead while it hears from its master was told to.
     const bool told = master_ != self_ && master_ != ReplicaId() && report.role == "candidate";
     loss_ = {.since = now - std::max(report.silence, Duration{0}),
+             .since_ms = now_ms - std::max(report.silence, Duration{0}).ms(),
              .reason = std::string(report.reason),
              .silence = report.silence,
              .handed_over = told};
@@ -33,6 +34,7 @@ MasterChange* MasterChanges::on_role(const replica::RoleReport& report, Instant 
                                        .knows = report.master == self_ ? Knows::all
                                                 : master_ == self_     ? Knows::part
                                                                        : Knows::little});
+  change.outage_at_ms = no_master_since_ms().value_or(0);
   silent_since_ = loss_ && master_ != ReplicaId() ? std::optional(loss_->since) : std::nullopt;
   master_ = report.master;
   ballot_ = report.ballot;
@@ -58,6 +60,7 @@ MasterChange* MasterChanges::learn(MasterChange change) {
   if (knows_more) std::swap(*known, change);
   // A master that has just restarted knows why it was elected, but not how long the outage lasted.
   if (known->silent < Duration{0}) known->silent = change.silent;
+  if (known->outage_at_ms == 0) known->outage_at_ms = change.outage_at_ms;
   if (known->from == ReplicaId() && change.from != ReplicaId()) {
     known->from = change.from;
     known->why += fmt::format(" The previous master was replica {}, and an election needs a majority of the voters.",

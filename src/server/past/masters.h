@@ -28,7 +28,8 @@ struct MasterChange {
   ReplicaId to;
   std::string why;
   Knows knows = Knows::little;
-  Duration silent{-1};  // for so long nothing could be written; negative: this replica cannot tell
+  Duration silent{-1};       // for so long nothing could be written; negative: this replica cannot tell
+  int64_t outage_at_ms = 0;  // when that outage began, or 0 if that is unknown
 };
 
 class MasterChanges {
@@ -46,10 +47,15 @@ class MasterChanges {
   MasterChange* learn(MasterChange change);
 
   const Latest<MasterChange>& changes() const { return changes_; }
+  // Returns when the current outage began, if this replica has had a master and has none now.
+  std::optional<int64_t> no_master_since_ms() const {
+    return loss_ && master_ != ReplicaId() ? std::optional(loss_->since_ms) : std::nullopt;
+  }
 
  private:
   struct Loss {
-    Instant since;  // nothing could be written from then on, as far as is known here
+    Instant since;         // nothing could be written from then on, as far as is known here
+    int64_t since_ms = 0;  // the same moment on the wall clock
     std::string reason;
     Duration silence{-1};
     bool handed_over = false;  // by a master that lives
