@@ -58,10 +58,12 @@ def history(now: int, ids: list[str], *, change: bool = True) -> dict[str, Any]:
                        "replicas": [{"id": one, "part": part.get(one, "follower"),
                                      "ballot": "2.2" if changed else "1.1"} for one in ids]})
     masters = [{"n": 1, "at": now - 16_000_000, "ballot": "1.1", "from": "3", "to": "1", "silent_ms": 4,
+                "outage_at": None,
                 "why": "Replica 3 transferred leadership to replica 1, for example because "
                        "the old master was shutting down."}]
     if change:
         masters.append({"n": 2, "at": points[105]["at"], "ballot": "2.2", "from": "1", "to": "2", "silent_ms": 131,
+                        "outage_at": points[105]["at"] - 131,
                         "why": "Replica 2 received no heartbeat from the master, replica 1, for 101 ms "
                                "and was elected the new master."})
     incidents = [{"n": 3, "at": now - 300_000, "what": "session", "name": "0x20000002c", "why": "Silent for 10 s."}]
@@ -113,6 +115,7 @@ class Cell:
     def cell(self) -> dict[str, Any]:
         master = next((one["id"] for one in self.replicas if one["part"] == "master"), None)
         return {"verdict": self.verdict, "master": master, "ballot": "2.2", "replicas": self.replicas,
+                "no_master_since": None if master else self.now - 41_000,
                 "figures": self.figures, "stalls": {"count": 0, "latest": []}, "backups": None, "repair": None,
                 "memory": {"data": {"tree": 38 << 20}, "data_max": 1 << 30, "buffers": {"log": 9 << 20},
                            "buffers_max": 1 << 29, "resident": 70 << 20, "resident_max": 2 << 30, "refusals": 0}}
@@ -142,6 +145,7 @@ class Cell:
 
         def lock(path: str, holders: list[int], waiting: list[int], mode: str = "exclusive") -> dict[str, Any]:
             return {"path": path, "mode": mode, "holders": who(*holders), "waiting": who(*waiting, waits=True),
+                    "held_since": self.now - 120_000 if holders else None,
                     "generation": "17", "free_at": None if holders else self.now + 9000}
         return {"locks": [lock("/scheduler/leader", [21], [22, 23]), lock("/jobs/a", [31], [32]),
                           lock("/jobs/b", [32], [31]), lock("/reports", [41, 42], [], "shared"), lock("/late", [], [])],

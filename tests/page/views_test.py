@@ -10,7 +10,7 @@ import sys
 import threading
 
 from browser import Browser
-from cells import CELLS, STRANGE, Server
+from cells import CELLS, STRANGE, NoMaster, Server
 from harness.cases import Cases, expect, options, run_cases
 from harness.cell import ROOT
 
@@ -63,6 +63,14 @@ class Console:
             rows = f"document.querySelectorAll('.replicas tbody tr').length === {len(cell.replicas)}"
             self.browser.until("document.querySelector('.notice + div .sub')" if name == "stuck" else rows)
             self.check(name)
+
+    def times(self) -> None:
+        """The console shows since when a lock has been held, and when an outage began."""
+        no_master = next(name for name, cell in CELLS.items() if cell is NoMaster)
+        for view, cell, text in (("locks", "well", "Held since[^]*10.0.0.23"), ("console", "well", "outage began at"),
+                                 ("console", no_master, "no master since")):
+            self.open(view, cell)
+            self.browser.until(rf"/{text}[-\d ]*\d\d:\d\d:\d\d/.test(document.querySelector('main').textContent)")
 
     def text_stays_text(self) -> None:
         """Names with markup, and with characters that nobody would see."""
@@ -153,7 +161,7 @@ def serve(port: int = 0) -> Server:
 
 
 def main() -> int:
-    names = ["looks", "cells", "text_stays_text", "changes", "keyboard", "silence", "hidden"]
+    names = ["looks", "cells", "times", "text_stays_text", "changes", "keyboard", "silence", "hidden"]
     only = options(names, __doc__).parse_args().only
     PICTURES.mkdir(parents=True, exist_ok=True)
     with Browser() as browser:

@@ -136,9 +136,12 @@ def incidents():
             wait_for(lambda: [lock["holders"][0]["id"] for lock in page.get("/v1/locks")["locks"]] == ["web1:80"],
                      SOON_S, "the holder's --id", 0.1)
 
+        expect(page.get("/v1/cell")["no_master_since"] is None, "an outage is shown in a healthy cell")
         cell.kill(1)
         cell.kill(2)
         wait_for(lambda: findings().get("master") == "critical", SOON_S, findings, 0.2)
+        began = wait_for(lambda: page.get("/v1/cell")["no_master_since"], SOON_S, "the start of the outage", 0.2)
+        expect(expired["at"] <= began <= time.time() * 1000, f"the outage began at {began}")
         time.sleep(2)
         cell.start(1, 2)
         elect_without_third()
@@ -148,7 +151,7 @@ def incidents():
             of.get("/v1/cell")
             masters = of.get("/v1/history")["masters"]
             last = max(masters, key=lambda change: change["at"])
-            return (last["silent_ms"] or 0) > 2000 and "needs a majority" in last["why"]
+            return (last["silent_ms"] or 0) > 2000 and "needs a majority" in last["why"] and last["outage_at"] == began
 
         def why():
             return cell.conclave("why", "master", "--servers", cell.hosts())

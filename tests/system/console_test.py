@@ -10,6 +10,7 @@ import functools
 import gzip
 import subprocess
 import sys
+import time
 from typing import Any
 
 from kazoo.security import make_digest_acl, make_digest_acl_credential
@@ -85,7 +86,10 @@ def locks(cell: Cell) -> None:
     """Two hold a lock each, and wait for the other one's."""
     master = cell.master()
     expect(master, "there is no master")
+    follower = Page(cell.replicas[next(number for number in cell.replicas if number != master)].http_port)
+    page = Page(cell.replicas[master].http_port)
     holders = []
+    began_ms = int(time.time() * 1000)
     try:
         for directory in "/a", "/b":
             subprocess.run([cell.binary, "put", "--servers", cell.chubby_hosts(), "-d", directory], check=True)
@@ -94,9 +98,18 @@ def locks(cell: Cell) -> None:
             holders.append(holder)
             assert holder.stdout
             expect(any(line.startswith("ready") for line in holder.stdout), f"no lock in {directory}")
+
+        def clients(of: Page) -> list[str | None]:
+            return [one["client"] for one in of.get("/v1/sessions?find=/locked")["sessions"]]
+
+        held = page.get("/v1/locks")
+        wait_for(lambda: follower.get("/v1/locks") == held, SOON_S, "locks without waiters at a follower", 0.1)
+        expect(len(clients(page)) == 2 and all(clients(page)), f"{clients(page)}")
+        wait_for(lambda: clients(follower) == clients(page), SOON_S, "the clients' addresses at a follower", 0.1)
+        since = [lock["held_since"] for lock in held["locks"]]
+        expect(began_ms <= since[0] <= since[1] <= time.time() * 1000, f"{held}")
         for holder, wanted in zip(holders, ("/b/locked", "/a/locked")):
             print(f"lock {wanted}", file=holder.stdin, flush=True)
-        page = Page(cell.replicas[master].http_port)
         wait_for(lambda: page.get("/v1/locks")["deadlocks"], SOON_S, "the deadlock")
         found = page.get("/v1/locks")
         first, second = found["locks"]
@@ -105,13 +118,24 @@ def locks(cell: Cell) -> None:
         expect(all(place["client"].startswith(HOST) for place in places), f"{found}")
         sessions = {place["session"] for place in places}
         expect([set(deadlock["sessions"]) for deadlock in found["deadlocks"]] == [sessions], f"{found}")
-
-        follower = Page(cell.replicas[next(number for number in cell.replicas if number != master)].http_port)
+        expect([first["held_since"], second["held_since"]] == since, f"{found}")
         wait_for(lambda: follower.get("/v1/locks") == found, SOON_S, lambda: f"{found} at a follower", 0.1)
     finally:
         for holder in holders:
             holder.kill()
             holder.communicate()
+
+
+def held_since(cell: Cell) -> None:
+    """A lock that is acquired again shows the time of the new acquisition."""
+    page = Page(cell.replicas[1].http_port)
+    for name in "first", "second":
+        began_ms = int(time.time() * 1000)
+        with subprocess.Popen([cell.binary, "elect", "--servers", cell.chubby_hosts(), "/again", "--id", name, "--",
+                               "cat"], stdin=subprocess.PIPE):
+            lock, = wait_for(lambda: [one for one in page.get("/v1/locks")["locks"]
+                                      if any(holder["id"] == name for holder in one["holders"])], SOON_S, name, 0.1)
+            expect(began_ms <= lock["held_since"] <= time.time() * 1000, f"{lock} was acquired after {began_ms}")
 
 
 def transactions_and_registry(cell: Cell) -> None:
@@ -162,7 +186,8 @@ def lead(cell: Cell) -> None:
 
 
 CASES = {"the page itself": page_itself, "tree and log": tree_and_log, "locks": locks,
-         "transactions and registry": transactions_and_registry, "changes": changes, "lead": lead}
+         "transactions and registry": transactions_and_registry, "changes": changes, "held_since": held_since,
+         "lead": lead}
 
 
 def main() -> int:

@@ -42,6 +42,7 @@ export interface Replica {
 export interface Cell {
   verdict: { ok: boolean; text: string; more: string; may_fail: number };
   master: string | null;
+  no_master_since: number | null; // when the replica that answers lost its master, if it has none now
   ballot: string;
   replicas: Replica[];
   figures: {
@@ -94,6 +95,7 @@ export interface MasterChange {
   from: string | null;
   to: string;
   why: string; // a sentence
+  outage_at: number | null; // when writes stopped
   silent_ms: number | null; // for how long nothing was written
 }
 
@@ -151,7 +153,7 @@ export interface Sessions {
 }
 export interface Session {
   id: string;
-  client: string | null; // address, of those of the replica that answers
+  client: string | null; // address, for clients of the lock service and of the replica that answers
   user: string | null;
   timeout_ms: number;
   ephemerals: number;
@@ -165,6 +167,7 @@ export interface Lock {
   holders: { session: string; client: string | null; id?: string | null }[]; // id: as `conclave elect` published it
   waiting: { session: string; client: string | null; since: number | null }[] | null; // the master has not told yet
   generation: string;
+  held_since: number | null; // when it last changed from free to held, if the replica that answers saw that
   free_at: number | null; // the lock-delay ends
 }
 export interface Locks {

@@ -49,13 +49,16 @@ export const SessionsView = ({ find }: { find: string }): JSX.Element => <Card t
 </Card>;
 
 const LockRow = (lock: Lock): JSX.Element => <tr key={lock.path + lock.generation}><td><Path path={lock.path} /></td>
-  <td><Queue lock={lock} /></td><td>{lock.mode}</td><td>{lock.generation}</td></tr>;
+  <td><Queue lock={lock} /></td>
+  <td>{lock.held_since !== null ? moment(lock.held_since)
+    : lock.holders.length > 0 && lock.free_at === null && <span class="faint">unknown</span>}</td>
+  <td>{lock.mode}</td><td>{lock.generation}</td></tr>;
 
 export const LocksView = (): JSX.Element => <Card title="Locks" note="holders and waiters" wide={12}>
   <Asked<Locks> path="/v1/locks" show={(locks) => <div>
     <Deadlocks locks={locks} />
     <List rows={ordered(locks)} empty="No locks are held." row={LockRow}
-      head={["Lock", "Holders and waiters", "Mode", "Generation"]} />
+      head={["Lock", "Holders and waiters", "Held since", "Mode", "Generation"]} />
     {locks.more && <p class="notice">Only {number(locks.locks.length)} locks are shown:
       <code> conclave locks</code> lists all of them.</p>}</div>} />
 </Card>;

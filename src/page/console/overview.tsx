@@ -2,7 +2,7 @@
 import { Component, h } from "preact";
 import { Asked } from "../parts/asked";
 import { Caution, Tick } from "../parts/icons";
-import { bytes, number, span } from "../parts/words";
+import { bytes, moment, number, span } from "../parts/words";
 import type { Cell, History, Page, Times } from "./api";
 import { Follow } from "./follow";
 import { Backups, Findings, Memory, Repair, Stalls } from "./health";
@@ -19,7 +19,7 @@ function Figure({ value, name }: { value: string; name: string }): JSX.Element {
   return <div class="figure"><b>{amount} <i>{unit}</i></b><span>{name}</span></div>;
 }
 
-function Verdict({ cell: { verdict, figures, replicas } }: { cell: Cell }): JSX.Element {
+function Verdict({ cell: { verdict, figures, replicas, no_master_since } }: { cell: Cell }): JSX.Element {
   const slowest = (which: "write_ms" | "sync_ms"): string | null => {
     const known = replicas.map((one) => one[which]).filter((times): times is Times => times !== null);
     return known.length ? span(Math.max(...known.map(({ p99 }) => p99)) * 1000) : null;
@@ -27,7 +27,8 @@ function Verdict({ cell: { verdict, figures, replicas } }: { cell: Cell }): JSX.
   const write = slowest("write_ms"), sync = slowest("sync_ms");
   return <div class="verdict">
     <div class="say" role="status">{verdict.ok ? <Tick /> : <Caution />}
-      <div><h1>{verdict.text}</h1><p class="soft">{verdict.more}</p></div></div>
+      <div><h1>{verdict.text}</h1><p class="soft">{verdict.more}</p>
+        {no_master_since !== null && <p class="warn">This replica has had no master since {moment(no_master_since)}.</p>}</div></div>
     <div class="figures">
       <Figure value={`${number(Math.round(figures.writes_s))} /s`} name="writes" />
       <Figure value={`${number(Math.round(figures.reads_s))} /s`} name="reads" />

@@ -13,12 +13,13 @@ export function Reasons({ history: { masters, incidents } }: { history: History 
   const isForgotten = !!longest?.silent_ms && !shown.includes(longest);
   return <Card title="Why the master changed" wide={4}>
     {masters.length === 0 && <p class="soft">The master has not changed since this replica started.</p>}
-    <ul class="lines">{[...(isForgotten ? [longest] : []), ...shown].reverse().map(({ n, at, from, to, why, silent_ms }) => <li key={`m${n}`}>
+    <ul class="lines">{[...(isForgotten ? [longest] : []), ...shown].reverse().map(({ n, at, from, to, why, outage_at, silent_ms }) => <li key={`m${n}`}>
       {silent_ms !== null && <span class="badge aside">{span(silent_ms * 1000)} without writes</span>}
       {isForgotten && n === longest.n && <span class="warn">Longest outage: </span>}
       <b>{moment(at)}</b> {from === null ? `replica ${to} elected` : from === to ? `replica ${to} elected again`
         : `replica ${from} to ${to}`}<br />
-      <span class="soft">{visible(why)}{(silent_ms ?? 0) > LONG_OUTAGE_MS && !why.includes("majority")
+      <span class="soft">{outage_at !== null && `The outage began at ${moment(outage_at)}. `}
+        {visible(why)}{(silent_ms ?? 0) > LONG_OUTAGE_MS && !why.includes("majority")
         && " An election takes this long while no majority of the voters is connected."}</span></li>)}</ul>
     {incidents.length > 0 && <h2 class="next">
       {count(incidents.length, "session, lock or lease", "sessions, locks and leases")} lost</h2>}

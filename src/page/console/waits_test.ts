@@ -7,7 +7,8 @@ import { services } from "./services";
 import { deadlock, ordered } from "./waits";
 
 const lock = (path: string, holder: string, waits: string[] | null): Lock => ({
-  path, mode: "exclusive", generation: "1", free_at: null, holders: [{ session: holder, client: `at ${holder}` }],
+  path, mode: "exclusive", generation: "1", held_since: null, free_at: null,
+  holders: [{ session: holder, client: `at ${holder}` }],
   waiting: waits && waits.map((session) => ({ session, client: null, since: null })) });
 
 test("deadlocks are told by who waits for whom", () => {

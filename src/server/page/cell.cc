@@ -23,7 +23,7 @@ constexpr Duration kRateOver = Duration::millis(500);  // at least
 constexpr size_t kLocksCounted = 10'000;               // beyond it the loop would stand still for too long
 constexpr size_t kIncidentsMax = 200, kStallsMax = 5;
 // Questions to other replicas.
-constexpr std::string_view kFigures = "figures", kFiguresAndMasters = "figures, masters", kWaiters = "waiters";
+constexpr std::string_view kFigures = "figures", kFiguresAndMasters = "figures, masters";
 constexpr unsigned kAccepted = 202, kBadRequest = 400, kGone = 410, kBusy = 503;
 constexpr std::string_view kNoLoop = "the server is not responding: it is busy or shutting down";
 
@@ -34,7 +34,8 @@ OrderedJson master_json(const MasterChange& change) {
           {"to", number_of(change.to)},
           {"why", change.why},
           {"knows", static_cast<int>(change.knows)},
-          {"silent_us", change.silent.us}};
+          {"silent_us", change.silent.us},
+          {"outage_at_ms", change.outage_at_ms}};
 }
 
 MasterChange read_master(const OrderedJson& json) {
@@ -48,7 +49,8 @@ MasterChange read_master(const OrderedJson& json) {
           .to = id("to"),
           .why = member_or(json, "why", std::string()),
           .knows = static_cast<Knows>(std::clamp(member_or(json, "knows", 0), 0, static_cast<int>(Knows::all))),
-          .silent = {member_or(json, "silent_us", int64_t{-1})}};
+          .silent = {member_or(json, "silent_us", int64_t{-1})},
+          .outage_at_ms = member_or(json, "outage_at_ms", int64_t{0})};
 }
 
 std::optional<size_t> count_held(const state::Service& state) {
@@ -138,6 +140,7 @@ OrderedJson change_json(const MasterChange& change) {
           {"from", change.from == ReplicaId() ? OrderedJson() : OrderedJson(name_of(change.from))},
           {"to", name_of(change.to)},
           {"why", change.why},
+          {"outage_at", change.outage_at_ms == 0 ? OrderedJson() : OrderedJson(change.outage_at_ms)},
           {"silent_ms", change.silent < Duration{0} ? OrderedJson() : OrderedJson(change.silent.ms())}};
 }
 
@@ -185,8 +188,8 @@ CellPage::CellPage(const env::World& world, const replica::ReplicaPort& replica,
           [this] { return past_.next_n(); }),
       looks_(world.executor, [this] { return look(); }),
       histories_(world.executor, [this] { return history(); }) {
-  waiters_.ask_by([this, &replica] {
-    told_.ask(replica.status().master, kWaiters, [this](ReplicaId, const OrderedJson& json) { waiters_.hear(json); });
+  waiters_.ask_by([this, &replica](std::string_view question) {
+    told_.ask(replica.status().master, question, [this](ReplicaId, const OrderedJson& json) { waiters_.hear(json); });
   });
 }
 
@@ -219,6 +222,7 @@ CellPage::Look CellPage::look() {
             .repair = sources_.repair()};
   const auto& stalls = past_.stalls().rows();
   look.stalls.assign(stalls.end() - static_cast<ptrdiff_t>(std::min(stalls.size(), kStallsMax)), stalls.end());
+  look.no_master_since_ms = past_.masters().no_master_since_ms();
   look.cell = findings_.look(look.figures.status);
   look.self = view_of(look.figures, past_.role());
   std::erase_if(heard_, [&](const auto& heard) { return now - heard.second.at > kFresh; });
@@ -254,7 +258,7 @@ CellPage::History CellPage::history() const {
 }
 
 OrderedJson CellPage::answer(std::string_view what) const {
-  if (what == kWaiters) return waiters_.tell();
+  if (OrderedJson told = waiters_.tell(what); !told.is_null()) return told;
   if (OrderedJson status = findings_.tell(what); !status.is_null()) return status;
   if (what != kFigures && what != kFiguresAndMasters) return follow_.answer(what);
   OrderedJson json = to_json(view_of(sources_.figures(), past_.role()));
@@ -285,6 +289,7 @@ OrderedJson CellPage::cell_json(const Look& look) {
   return {
       {"verdict", {{"ok", verdict.ok}, {"text", verdict.text}, {"more", verdict.more}, {"may_fail", verdict.may_fail}}},
       {"master", look.self.master.empty() ? OrderedJson() : OrderedJson(look.self.master)},
+      {"no_master_since", look.no_master_since_ms ? OrderedJson(*look.no_master_since_ms) : OrderedJson()},
       {"ballot", status.ballot},
       {"replicas", std::move(replicas)},
       {"figures",

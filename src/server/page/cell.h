@@ -61,6 +61,7 @@ class CellPage {
     std::string repair;
     std::vector<Stall> stalls;  // the latest
     health::CellReport cell;
+    std::optional<int64_t> no_master_since_ms;
   };
   static nlohmann::ordered_json cell_json(const Look& look);
 

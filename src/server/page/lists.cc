@@ -34,7 +34,8 @@ struct SessionRow {
 struct SessionSearch {
   std::string text;
   std::vector<SessionRow> rows = {};
-  size_t bytes = 0;  // of the paths in them
+  size_t bytes = 0;     // of the paths in them
+  size_t examined = 0;  // sessions
 
   // The session that is being looked at.
   std::optional<SessionId> session = {};
@@ -45,28 +46,34 @@ struct SessionSearch {
   bool is_full() const { return rows.size() > kListedAtOnce || (bytes > kPathBytesMax && rows.size() > 1); }
 
   // Returns true at the end.
-  bool run(const state::Service& state, const Clients& clients, const Permissions& permissions, Budget& budget) {
+  bool run(const state::Service& state, const Clients& clients, Waiters& waiters, const Permissions& permissions,
+           Budget& budget) {
     for (; !is_full(); budget.spend(cost::kUpdate)) {
       if (budget.is_spent()) return false;
       if (row) {
-        look_at_next_lock(state, permissions, budget);
+        look_at_next_lock(state, waiters, permissions, budget);
         continue;
       }
       const auto next = state.sessions_after(session, 1);
       if (next.empty()) break;
       session = next.front().id;
       row = {id_text(*session), clients.of(*session), next.front().timeout_ms, state.ephemeral_count(*session), {}};
+      if (row->client.address.empty()) row->client.address = waiters.client_of(*session);
+      if (++examined <= kListedAtOnce) waiters.want_client(*session);  // A search by address needs it to match.
       matches = row->id.contains(text) || row->client.address.contains(text) || row->client.user.contains(text);
       last_lock.clear();
     }
+    waiters.ask_for_clients();
     return true;
   }
 
-  void look_at_next_lock(const state::Service& state, const Permissions& permissions, Budget& budget) {
+  void look_at_next_lock(const state::Service& state, Waiters& waiters, const Permissions& permissions,
+                         Budget& budget) {
     const bool has_room = row->locks.size() < kListedOfOne;
     const auto lock = has_room || !matches ? state.lock_held_after(*session, last_lock) : std::nullopt;
     if (!lock) {
       if (matches) {
+        waiters.want_client(*session);
         for (const std::string& path : rows.emplace_back(*std::move(row)).locks) bytes += path.size();
       }
       return row.reset();
@@ -81,10 +88,11 @@ struct SessionSearch {
   }
 };
 
-HttpAnswer sessions(PageClient& page, const Question& question, const frontend::chubby::Server& locks) {
+HttpAnswer sessions(PageClient& page, const Question& question, const frontend::chubby::Server& locks,
+                    Waiters& waiters) {
   auto found = page.ask_in_slices(question, SessionSearch{.text = std::string(question.http.query("find"))},
-                                  [&page, &locks](const auto& asker, SessionSearch& search, Budget& budget) {
-                                    return search.run(page.replica().state(), Clients(page, locks, asker),
+                                  [&](const auto& asker, SessionSearch& search, Budget& budget) {
+                                    return search.run(page.replica().state(), Clients(page, locks, asker), waiters,
                                                       page.permissions(asker.who), budget);
                                   });
   if (!found) return found.error();
@@ -110,6 +118,7 @@ struct LockRow {
   std::optional<int64_t> free_at;
   std::map<SessionId, std::string> clients;  // of those in the line
   std::string holder_id = {};
+  std::optional<int64_t> held_since = {};
 };
 
 // `conclave elect` writes its --id into the lock's file once it holds the lock.
@@ -128,9 +137,10 @@ class LockList {
 
   struct Sources {
     const state::Service& state;
-    const Waiters& waiters;
+    Waiters& waiters;
     const Waiters::Lines* lines;  // null: not known, or no longer needed
     const LockDelayEnds& delays;
+    const LockHoldTimes& hold_times;
     const Clients& clients;
     const Permissions& permissions;
   };
@@ -161,6 +171,7 @@ class LockList {
       }
       add(line_of(&next->second, {}, kListedOfOne), from, budget);
     }
+    from.waiters.ask_for_clients();
     return true;
   }
 
@@ -189,6 +200,7 @@ class LockList {
     LockRow row{.line = std::move(line), .generation = 0, .free_at = {}, .clients = {}};
     if (const state::Lock* const lock = from.state.lock(last_)) row.generation = lock->generation().value;
     row.free_at = from.delays.of(last_);
+    row.held_since = from.hold_times.held_since(last_);
     if (row.line.holders.size() == 1 && !row.line.holders.front().shared) {
       row.holder_id = id_in(from.permissions.data_since(last_, Zxid(row.generation)).value_or(""));
     }
@@ -199,6 +211,7 @@ class LockList {
       for (const wire::chubby::WaitPlace& place : *some) {
         std::string& client = row.clients[place.session] = from.clients.of(place.session).address;
         if (client.empty()) client = from.waiters.client_of(place.session);
+        from.waiters.want_client(place.session);
       }
     }
     bytes_ += last_.size() + row.clients.size() * 64;
@@ -231,14 +244,15 @@ Json lock_json(const LockRow& row, bool knows_waiters) {
           {"holders", std::move(holders)},
           {"waiting", knows_waiters ? std::move(waiting) : Json()},
           {"generation", fmt::format("{:#x}", row.generation)},
+          {"held_since", row.held_since ? Json(*row.held_since) : Json()},
           {"free_at", row.free_at ? Json(*row.free_at) : Json()}};
 }
 
 HttpAnswer locks(PageClient& page, const Question& question, const frontend::chubby::Server& server, Waiters& waiters,
-                 const LockDelayEnds& delays) {
+                 const LockDelayEnds& delays, const LockHoldTimes& hold_times) {
   const auto rows = page.ask_in_slices(question, LockList(), [&](const auto& asker, LockList& list, Budget& budget) {
     return list.run({page.replica().state(), waiters, list.needs_waiters() ? waiters.look() : nullptr, delays,
-                     Clients(page, server, asker), page.permissions(asker.who)},
+                     hold_times, Clients(page, server, asker), page.permissions(asker.who)},
                     budget);
   });
   if (!rows) return rows.error();
@@ -255,11 +269,11 @@ HttpAnswer locks(PageClient& page, const Question& question, const frontend::chu
 }  // namespace
 
 Paths list_paths(PageClient& client, const frontend::chubby::Server& server, Waiters& waiters,
-                 const LockDelayEnds& delays) {
+                 const LockDelayEnds& delays, const LockHoldTimes& hold_times) {
   return {{"GET", "/v1/sessions", Access::reader,
-           [&client, &server](const Question& question) { return sessions(client, question, server); }},
+           [&](const Question& question) { return sessions(client, question, server, waiters); }},
           {"GET", "/v1/locks", Access::reader,
-           [&](const Question& question) { return locks(client, question, server, waiters, delays); }}};
+           [&](const Question& question) { return locks(client, question, server, waiters, delays, hold_times); }}};
 }
 
 }  // namespace conclave::server

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "frontend/chubby/server.h"
+#include "server/locks/hold_times.h"
 #include "server/locks/lock_delays.h"
 #include "server/locks/waiters.h"
 #include "server/page/paths.h"
@@ -15,6 +16,6 @@ inline constexpr size_t kListedOfOne = 100;
 
 // All outlive them.
 Paths list_paths(PageClient& client, const frontend::chubby::Server& server, Waiters& waiters,
-                 const LockDelayEnds& delays);
+                 const LockDelayEnds& delays, const LockHoldTimes& hold_times);
 
 }  // namespace conclave::server

@@ -41,6 +41,7 @@ Result<> PagePart::start() {
     return users.enabled() && users.admit(etcd_caller(who)) == keys::Code::ok;
   };
   lock_delays_ = std::make_unique<LockDelayEnds>(env.clock, replica_.port());
+  hold_times_ = std::make_unique<LockHoldTimes>(replica_.port());
   waiters_ = std::make_unique<Waiters>(env.clock, replica_.port(), locks_.server());
   sessions_ = std::make_unique<PageSessions>(env.clock, env.executor, env.entropy, std::move(rules),
                                              [&clients](std::unique_ptr<env::Stream> stream, const auto& proved) {
@@ -51,7 +52,7 @@ Result<> PagePart::start() {
   offer({{"GET", "/v1/page", Access::anybody, [this](const Question& question) { return this->head(question); }},
          {"GET", "/v1/routes", Access::anybody, [this](const Question&) { return routes_answer(paths_); }}});
   offer(tree_paths(*client_));
-  offer(list_paths(*client_, locks_.server(), *waiters_, *lock_delays_));
+  offer(list_paths(*client_, locks_.server(), *waiters_, *lock_delays_, *hold_times_));
   offer(log_paths(*client_, replica_.recent_log(), locks_.server()));
   offer(registry_paths(*client_, env.clock, [this] { return registry_.agent(); }));
   offer(transaction_paths(*client_));

@@ -11,6 +11,7 @@
 #include "os/world.h"
 #include "server/clients/part.h"
 #include "server/http/settings.h"
+#include "server/locks/hold_times.h"
 #include "server/locks/lock_delays.h"
 #include "server/locks/part.h"
 #include "server/locks/waiters.h"
@@ -73,6 +74,7 @@ class PagePart final : public Part {
   const RegistryPart& registry_;
   EtcdServer etcd_;
   std::unique_ptr<LockDelayEnds> lock_delays_;
+  std::unique_ptr<LockHoldTimes> hold_times_;
   std::unique_ptr<Waiters> waiters_;
   std::unique_ptr<PageSessions> sessions_;
   std::unique_ptr<PageClient> client_;
