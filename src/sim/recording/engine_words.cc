@@ -89,8 +89,10 @@ recording::Message message_of(consensus::EngineKind engine, ReplicaId from, Repl
   for (consensus::Entry& entry : readable.entries) {
     if (entry.kind == consensus::EntryKind::transaction) entry.payload = Blob(entry_text(entry));
   }
-  const std::string_view type = consensus::type_name(engine, message.type);
+  std::string_view type = consensus::type_name(engine, message.type);
   std::string text = shortened(consensus::describe(engine, readable), kTextMax);
+  // Raft sends a pre-vote as a RequestVote with a flag. It is shown under the names that Paxos uses.
+  if (field(text, "pre") == "yes") type = field(text, "granted").empty() ? "PreVote" : "PreVoteReply";
   std::string ballot(field(text, "ballot"));
   const bool refuses = is_refusal(type, text);
   return {.from = to_string(from),

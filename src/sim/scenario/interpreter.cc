@@ -126,6 +126,7 @@ class Interpreter {
     if (!protocol || *protocol) return begin(std::move(protocol));
     if (!stage_) return wrong("begin with \"cell\", \"engine\" or a protocol, as \"commit protocol=paxos\"");
     if (command.take("at")) return later(command);
+    if (command.take("with-engine")) return later_with_engine(command);
     if (auto done = stage_->perform(command, out); !done) return done;
     return command.finished();
   }
@@ -140,6 +141,13 @@ class Interpreter {
     command.drop_rest();
     has_faults_ = true;
     return stage_->at(*time, std::string(rest));
+  }
+
+  Result<> later_with_engine(Command& command) {
+    const auto kind = consensus::parse_engine_kind(command.word());
+    if (!kind) return std::unexpected(kind.error());
+    if (!command.take("at")) return wrong("expected: with-engine NAME at TIME COMMAND");
+    return *kind == variant_.engine ? later(command) : Result<>();
   }
 
   // Whoever runs the script has looked at it: is_for().

@@ -10,6 +10,7 @@
 //   say TEXT                a step of its story; comments right below it explain it. $master and the like are what the
 //                           stage knows by that name. The drawing begins with the first one, or where the stage says
 //   at TIME COMMAND         after so much time of the stage, whatever other commands wait for then
+//   with-engine NAME at TIME COMMAND   the same, but runs on other engines skip the line
 //   quiet COMMAND           without its output, unless that tells of something wrong
 //   for NAME in 1..9 ... end   the commands between, once for each number, $NAME standing for it; each time a scenario
 //                              of its own. Neighbours with equal output are shown once
