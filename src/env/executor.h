@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "base/task.h"
 #include "base/time.h"
@@ -22,6 +23,9 @@ class Executor {
   virtual void post(Task task) = 0;
   // Runs `task` once, not before `delay` has passed. Loop thread only.
   virtual TimerId schedule(Duration delay, Task task) = 0;
+  // Like schedule(), but the task never waits behind a backlog of other timers. It is for the few timers that keep the
+  // cell together, such as the consensus tick, and it cannot be canceled.
+  virtual void schedule_urgent(Duration delay, Task task) { schedule(delay, std::move(task)); }
   // After cancel returns, the task will not run; cancelling one that ran or is unknown does nothing. Loop thread only.
   virtual void cancel(TimerId timer) = 0;
 

@@ -18,6 +18,8 @@ namespace {
 constexpr int kEventsMax = 256;  // per turn
 constexpr Duration kInputTime = Duration::micros(1500);
 constexpr Duration kOutputTime = Duration::micros(1500);
+constexpr Duration kTimersTime = Duration::micros(1000);
+constexpr Duration kTasksTime = Duration::micros(1500);  // for each of the two batches
 thread_local const Loop* loop_of_this_thread = nullptr;
 
 }  // namespace
@@ -40,6 +42,9 @@ Loop::~Loop() {
 // Tasks may own objects whose destructors post, schedule or cancel; those calls must find an intact loop.
 void Loop::drop_all() {
   for (int round = 0; round < 8; ++round) {
+    const bool had_batches = has_left_tasks();
+    const std::array batches{std::exchange(remote_batch_, {}), std::exchange(local_batch_, {})};
+    std::vector<Task> urgent = urgent_timers_.take_all();
     std::vector<Task> tasks = timers_.take_all();
     std::vector<Task> posted = std::exchange(tasks_, {});
     std::vector<Task> remote;
@@ -47,7 +52,7 @@ void Loop::drop_all() {
       const std::lock_guard lock(mutex_);
       remote.swap(remote_tasks_);
     }
-    if (tasks.empty() && posted.empty() && remote.empty()) return;
+    if (!had_batches && urgent.empty() && tasks.empty() && posted.empty() && remote.empty()) return;
   }
 }
 
@@ -69,6 +74,10 @@ void Loop::post(Task task) {
 
 env::TimerId Loop::schedule(Duration delay, Task task) {
   return timers_.add(clock_.now() + std::max(delay, Duration{0}), std::move(task));
+}
+
+void Loop::schedule_urgent(Duration delay, Task task) {
+  urgent_timers_.add(clock_.now() + std::max(delay, Duration{0}), std::move(task));
 }
 
 void Loop::cancel(env::TimerId timer) {
@@ -110,7 +119,9 @@ void Loop::run() {
 
 int Loop::timeout_us() {
   if (!tasks_.empty() || remote_ || stopping_ || !flushers_.empty() || !patient_flushers_.empty()) return 0;
-  const auto next = timers_.next();
+  if (has_left_tasks()) return 0;
+  auto next = timers_.next();
+  if (const auto urgent = urgent_timers_.next(); urgent && (!next || *urgent < *next)) next = urgent;
   if (!next) return -1;
   const int64_t left = (*next - clock_.now()).us;
   return static_cast<int>(std::clamp<int64_t>(left, 0, std::numeric_limits<int>::max() - 1000));
@@ -162,7 +173,8 @@ void Loop::dispatch() {
     const Ready& one = ready_[i];
     if (one.watcher != nullptr && !one.watcher->may_wait() && !(together && has_little(one))) serve(i);
   }
-  input_until_ = clock_.now() + kInputTime;
+  // Clients must not add to a backlog faster than it shrinks, so only one read of theirs is served while there is one.
+  input_until_ = clock_.now() + (has_left_timers_ || has_left_tasks() ? Duration{0} : kInputTime);
   bool is_first = true;
   for (size_t i = 0; i < ready_.size();) {
     if (ready_[i].watcher == nullptr) {
@@ -204,22 +216,42 @@ size_t Loop::receive_together(size_t i) {
 
 void Loop::run_timers() {
   const Instant now = clock_.now();  // a timer set by a timer waits for the next turn
-  for (auto when = timers_.next(); when && *when <= now; when = timers_.next()) {
-    Task task = timers_.take();
-    task();
-  }
+  const auto is_due = [now](TimerQueue& queue) {
+    const auto when = queue.next();
+    return when && *when <= now;
+  };
+  while (is_due(urgent_timers_)) urgent_timers_.take()();
+  has_left_timers_ = is_due(timers_);
+  if (!has_left_timers_) return;
+  const Instant until = clock_.now() + kTimersTime;
+  do {
+    timers_.take()();
+    has_left_timers_ = is_due(timers_);
+  } while (has_left_timers_ && (clock_.now() < until || stopping_));
 }
 
+// Both batches are taken before any task runs, so what they post belongs to a later turn. Tasks from other threads go
+// first: the completion of a journal write must not wait for a backlog of the loop's own tasks.
 void Loop::run_tasks() {
-  std::vector<Task> remote;
-  if (remote_.exchange(false)) {
-    const std::lock_guard lock(mutex_);
-    remote.swap(remote_tasks_);
+  if (remote_batch_.tasks.empty()) {
+    if (remote_.exchange(false)) {
+      const std::lock_guard lock(mutex_);
+      remote_batch_.tasks.swap(remote_tasks_);
+    }
+    if (local_batch_.tasks.empty()) local_batch_.tasks.swap(tasks_);
   }
-  std::vector<Task> local;
-  local.swap(tasks_);  // before any runs: what they post belongs to the next turn
-  for (Task& task : remote) task();
-  for (Task& task : local) task();
+  if (run_batch(remote_batch_)) run_batch(local_batch_);
+}
+
+// Returns false if tasks are left. The last turn before run() returns leaves none.
+bool Loop::run_batch(TaskBatch& batch) {
+  if (batch.tasks.empty()) return true;
+  const Instant until = batch.tasks.size() > 1 ? clock_.now() + kTasksTime : Instant{0};
+  do {
+    std::exchange(batch.tasks[batch.next++], Task())();
+    if (batch.next == batch.tasks.size()) return batch = {}, true;
+  } while (clock_.now() < until || stopping_);
+  return false;
 }
 
 // A flush may add to the queues, and forget() clears places in them.

@@ -4,8 +4,9 @@
 // written meanwhile. So what a turn writes to one socket leaves in one system call, and a batch of requests that
 // arrived together is answered together.
 //
-// The input and the output of clients each get a limited time in a turn, and what is left waits for the next one. Peers
-// are served in every turn.
+// The input of clients, timers, tasks from other threads, other tasks and the output of clients each get a limited time
+// in a turn. What is left keeps its order and waits for the next turn. Peers and urgent timers are served in every
+// turn.
 //
 // post() and stop() are safe from any thread; everything else is for the loop thread, or the time before run().
 #pragma once
@@ -95,8 +96,12 @@ class Loop final : public env::Executor {
 
   void post(Task task) override;
   env::TimerId schedule(Duration delay, Task task) override;
+  void schedule_urgent(Duration delay, Task task) override;
   void cancel(env::TimerId timer) override;
   std::string_view switch_activity(std::string_view name) override;
+  void on_work(int64_t nanoseconds) override { charged_ns_ += nanoseconds; }
+  // The sum of all cost estimates that were charged to budgets.
+  Duration charged() const { return Duration::micros(charged_ns_ / 1000); }
   // Null removes the observer.
   void observe_turns(TurnObserver* observer) { observer_ = observer; }
 
@@ -126,6 +131,12 @@ class Loop final : public env::Executor {
   char* read_buffer() { return read_buffer_.get(); }
 
  private:
+  // Tasks that were taken from their queue together. They may need several turns.
+  struct TaskBatch {
+    std::vector<Task> tasks;
+    size_t next = 0;
+  };
+
   void wait();
   void dispatch();
   size_t receive_together(size_t from);
@@ -134,6 +145,8 @@ class Loop final : public env::Executor {
   void send_together();
   void run_timers();
   void run_tasks();
+  bool run_batch(TaskBatch& batch);
+  bool has_left_tasks() const { return !remote_batch_.tasks.empty() || !local_batch_.tasks.empty(); }
   void run_flushes();
   void wake();
   void drop_all();
@@ -146,7 +159,10 @@ class Loop final : public env::Executor {
   Fd wake_;
   std::unique_ptr<char[]> read_buffer_;
   TimerQueue timers_;
+  TimerQueue urgent_timers_;
   std::vector<Task> tasks_;  // posted from the loop thread
+  TaskBatch remote_batch_;
+  TaskBatch local_batch_;
   std::deque<Flusher*> flushers_;
   std::deque<Flusher*> patient_flushers_;
   SocketCalls calls_;
@@ -160,8 +176,10 @@ class Loop final : public env::Executor {
   std::vector<Ready> ready_;  // the batch being dispatched
   std::vector<Watcher*> always_served_;
   uint64_t turn_ = 0;
+  int64_t charged_ns_ = 0;
   Instant input_until_{0};
   bool has_left_input_ = false;  // in the last turn
+  bool has_left_timers_ = false;
 
   std::atomic<bool> stopping_{false};
 

@@ -247,6 +247,47 @@ TEST_F(LoopTurns, APeerIsServedHoweverManyClientsAreReady) {
   EXPECT_EQ(log, "Pc|Pc|");
 }
 
+// Returns a task that uses up the whole time that a turn has for its queue.
+Task slow_task(std::string* log, char letter) {
+  return [log, letter] {
+    *log += letter;
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  };
+}
+
+TEST_F(LoopTurns, DueTimersAreSpreadOverTurnsAndAnUrgentOneOvertakesThem) {
+  sockets.emplace_back(loop, 'P', &log);
+  for (const char letter : {'a', 'b', 'c'}) loop.schedule({}, slow_task(&log, letter));
+  loop.schedule_urgent({}, [&] { log += 'U'; });
+  run(3);
+  EXPECT_EQ(log, "PUa|Pb|Pc|");
+}
+
+TEST_F(LoopTurns, TasksAreSpreadOverTurnsInOrder) {
+  sockets.emplace_back(loop, 'P', &log);
+  loop.post([&] {
+    for (const char letter : {'c', 'd'}) loop.post(slow_task(&log, letter));
+    loop.post([&] { loop.stop(); });
+    slow_task(&log, 'a')();
+  });
+  loop.post(slow_task(&log, 'b'));
+  loop.run();
+  EXPECT_EQ(log, "PaPbPcPdP");
+}
+
+TEST_F(LoopTurns, ATaskFromAnotherThreadDoesNotWaitForABacklog) {
+  loop.post([&] {
+    loop.post([&] {
+      std::thread([&] { loop.post([&] { log += 'R'; }); }).join();
+      slow_task(&log, 'a')();
+    });
+    loop.post(slow_task(&log, 'b'));
+    loop.post([&] { loop.stop(); });
+  });
+  loop.run();
+  EXPECT_EQ(log, "aRb");
+}
+
 TEST_F(LoopTurns, OutputToClientsIsSpreadOverTurnsInOrder) {
   for (const char letter : {'a', 'b', 'P'}) {
     Busy& socket = sockets.emplace_back(loop, letter, &log);

@@ -36,6 +36,7 @@ class FakeExecutor final : public Executor {
   void cancel(TimerId timer) override {
     std::erase_if(timers_, [&](const auto& entry) { return entry.first.second == timer; });
   }
+  void on_work(int64_t nanoseconds) override { work += nanoseconds; }
   // Runs what is posted, and what that posts.
   void run() {
     for (begin_turn(); !tasks_.empty(); begin_turn()) {
@@ -64,6 +65,8 @@ class FakeExecutor final : public Executor {
     }
     clock_->time = end;
   }
+
+  int64_t work = 0;  // charged to budgets so far
 
  private:
   FakeClock* clock_;

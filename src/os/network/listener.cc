@@ -46,7 +46,7 @@ TcpListener::~TcpListener() {
 
 void TcpListener::on_ready(uint32_t /*events*/) {
   const auto alive = alive_;
-  for (int i = 0; i < kAcceptsPerTurnMax; ++i) {
+  for (int i = 0; i < kAcceptsPerTurnMax && (i == 0 || loop_.has_time_for_input()); ++i) {
     SocketAddress from;
     Fd fd(accept_call_(fd_.get(), &from));
     if (!fd) {
