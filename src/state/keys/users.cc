@@ -28,6 +28,12 @@ void grant(const Permission& permission, Users::Role* role) {
   }
 }
 
+// Sets `*end` to the first key after the span. REQUIRES: the span is not open.
+void end_of(Span span, Bytes* end) {
+  end->assign(span.is_one_key() ? span.key : span.end);
+  if (span.is_one_key()) end->push_back('\0');
+}
+
 void put_role(Encoder& out, std::string_view name, const Users::Role& role) {
   out.bytes(name);
   out.varint(role.size());
@@ -176,7 +182,7 @@ void Users::apply(const UsersChange& change) {
   }
   ++revision_;
   bytes_ += bytes_around(change);
-  rights_.clear();
+  if (change.kind >= Kind::add_role) index_role(change.role);
   digest_.reset();
   if (bytes_ < kHashedAtOnceBytes) digest();
 }
@@ -209,17 +215,54 @@ bool Users::is_root(const Caller& caller) const {
 
 bool Users::permits(const Caller& caller, Access access, Span span) const {
   if (is_root(caller)) return true;
-  const auto [known, is_new] = rights_.try_emplace(caller.user);
-  Rights& rights = known->second;
-  if (is_new) {
-    for (const std::string& role : find(caller.user)->roles) {
-      for (const Permission& permission : roles_.at(role)) {
-        if (permission.access != Access::write) rights.read.add(span_of(permission));
-        if (permission.access != Access::read) rights.write.add(span_of(permission));
-      }
+  // Several roles may each cover a part of the span.
+  BytesView uncovered = span.key;
+  Bytes end;
+  for (bool has_advanced = true; std::exchange(has_advanced, false);) {
+    for (const std::string& name : find(caller.user)->roles) {
+      const Role& role = roles_.at(name);
+      const RoleIndex& index = indexes_.at(name);
+      const std::vector<Run>& runs = access == Access::read ? index.read : index.write;
+      const auto next =
+          std::ranges::upper_bound(runs, uncovered, {}, [&](Run run) { return BytesView(role[run.first].key); });
+      if (next == runs.begin()) continue;
+      const Span last = span_of(role[std::prev(next)->last]);
+      if (last.ends_before(uncovered)) continue;
+      if (last.is_open() || span.is_one_key()) return true;
+      end_of(last, &end);
+      if (span.ends_before(end)) return true;
+      uncovered = end;
+      has_advanced = true;
     }
   }
-  return (access == Access::read ? rights.read : rights.write).covers(span);
+  return false;
+}
+
+void Users::index_role(const std::string& name) {
+  if (const auto old = indexes_.extract(name)) index_bytes_ -= old.mapped().memory_bytes;
+  const auto found = roles_.find(name);
+  if (found == roles_.end()) return;
+  const auto runs_without = [&role = found->second](Access excluded) {
+    std::vector<Run> runs;
+    Bytes end;  // of the last run
+    for (uint32_t at = 0; at < role.size(); ++at) {
+      const Span span = span_of(role[at]);
+      if (role[at].access == excluded || span.is_empty()) continue;
+      if (runs.empty() || span.key > end) {
+        runs.push_back({at, at});
+      } else if (span.ends_before(end)) {
+        continue;
+      }
+      runs.back().last = at;
+      if (span.is_open()) break;
+      end_of(span, &end);
+    }
+    return runs;
+  };
+  RoleIndex& index = indexes_[name] = {.read = runs_without(Access::write), .write = runs_without(Access::read)};
+  index.memory_bytes =
+      2 * sizeof(RoleIndex) + name.size() + (index.read.capacity() + index.write.capacity()) * sizeof(Run);
+  index_bytes_ += index.memory_bytes;
 }
 
 bool Users::is_intact() const {
@@ -257,6 +300,7 @@ Users Users::decode(Decoder& in) {
   const bool is_fresh = !users.enabled_ && users.users_.empty() && users.roles_.empty();
   if (users.revision_ == 1 && !is_fresh) in.fault();
   if (users.revision_ == 1) return users;
+  for (const auto& [name, role] : users.roles_) users.index_role(name);
   const Bytes all = users.encoded();
   users.digest_ = xxh3_64(all);
   users.bytes_ = all.size();

@@ -100,6 +100,7 @@ class Users {
   uint64_t digest() const;
   bool has_digest() const { return digest_.has_value(); }
   size_t bytes() const { return bytes_; }
+  size_t memory_bytes() const { return 4 * bytes_ + index_bytes_; }
   // At most, as an estimate for a Budget: a change encodes its role twice.
   size_t cost_of_change() const { return 4 * bytes_; }
   bool is_intact() const;
@@ -108,10 +109,17 @@ class Users {
   static Users decode(Decoder& in);
 
  private:
-  struct Rights {
-    SpanSet read, write;
+  // Permissions of a role that overlap or touch, by their positions in it: the one that begins first, and the one that
+  // ends last.
+  struct Run {
+    uint32_t first, last;
+  };
+  struct RoleIndex {
+    std::vector<Run> read, write;  // sorted
+    size_t memory_bytes = 0;
   };
 
+  void index_role(const std::string& name);
   Code check_user(const UsersChange& change) const;
   Code check_role(const UsersChange& change) const;
   bool locks_out(const UsersChange& change) const;
@@ -124,7 +132,8 @@ class Users {
   std::map<std::string, Role, std::less<>> roles_;
   mutable std::optional<uint64_t> digest_ = 0;  // 0: never changed
   size_t bytes_ = 0;
-  mutable std::map<std::string, Rights, std::less<>> rights_;  // of the users who have asked since the last change
+  std::map<std::string, RoleIndex, std::less<>> indexes_;  // one for each role, shared by all its users
+  size_t index_bytes_ = 0;
 };
 
 }  // namespace conclave::keys

@@ -130,6 +130,43 @@ TEST(SpanSetTest, CoversWhatItsSpansContainKeyByKey) {
   }
 }
 
+TEST(UsersRoles, TogetherPermitTheUnionOfTheirSpans) {
+  const std::vector<Bytes> keys{"a", Bytes("a\0", 2), "aa", "b", Bytes("b\0", 2), "ba", "c", "d", "e"};
+  Random random(1);
+  const auto any_permission = [&] {
+    const uint64_t kind = random.below(12);
+    return Permission{static_cast<Access>(random.below(3)), keys[random.below(keys.size())],
+                      kind < 4    ? Bytes()
+                      : kind == 4 ? Bytes(Span::kToTheEnd)
+                                  : keys[random.below(keys.size())]};
+  };
+  Users users;
+  users.apply({.kind = Kind::add_user, .user = "u"});
+  users.apply({.kind = Kind::enable});
+  constexpr std::array kKinds{Kind::add_role,   Kind::add_role,    Kind::grant_role,
+                              Kind::grant_role, Kind::delete_role, Kind::revoke_permission};
+  for (int step = 0; step < 20'000; ++step) {
+    const Kind kind = random.chance(2, 3) ? Kind::grant_permission : kKinds[random.below(kKinds.size())];
+    const UsersChange change{kind, "u", std::to_string(random.below(3)), "", any_permission()};
+    if (users.check(change) == Code::ok) users.apply(change);
+    const Access access = step % 2 == 0 ? Access::read : Access::write;
+    SpanSet all;
+    for (const std::string& role : users.find("u")->roles) {
+      for (const Permission& one : users.roles().at(role)) {
+        if (one.access == access || one.access == Access::read_write) all.add(span_of(one));
+      }
+    }
+    const Permission asked = any_permission();
+    ASSERT_EQ(users.permits({.user = "u"}, access, span_of(asked)), all.covers(span_of(asked))) << step;
+    const Bytes encoded = users.encoded();
+    Decoder in(encoded);
+    const Users loaded = Users::decode(in);
+    ASSERT_EQ(loaded.permits({.user = "u"}, access, span_of(asked)), all.covers(span_of(asked))) << step;
+    ASSERT_EQ(loaded.memory_bytes(), users.memory_bytes());
+    ASSERT_EQ(users.memory_bytes() > 4 * users.bytes(), !users.roles().empty());
+  }
+}
+
 TEST(UsersSize, SizeAndDigestAreThoseOfTheEncodingWithoutEncodingAllAtEachChange) {
   Random random(1);
   Users users;
