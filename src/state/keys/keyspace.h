@@ -140,7 +140,7 @@ class Keyspace {
   size_t index_size() const { return keys_.size(); }  // with deleted keys that are still in the history
   uint64_t memory_bytes() const {
     return bytes_ + reserved_bytes() + leases_.size() * kLeaseBytes + checkpoints_.size() * kCheckpointBytes +
-           4 * users_.bytes();
+           users_.memory_bytes();
   }
   // The part of that which is set aside for deletions.
   uint64_t reserved_bytes() const { return live_count_ * kDeletionBytes; }
