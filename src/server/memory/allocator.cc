@@ -78,8 +78,13 @@ void Allocator::set_thrifty(bool is_thrifty) const {
 }
 
 void Allocator::trim() {
+  call<decltype(mi_thread_init)>("mi_thread_init");  // mi_collect() does nothing on a thread without a heap.
   call<decltype(mi_collect)>("mi_collect", true);
   malloc_trim(0);  // for a build without mimalloc
+}
+
+void Allocator::collect() {
+  call<decltype(mi_collect)>("mi_collect", false);
 }
 
 size_t Allocator::resident_bytes() {

@@ -13,8 +13,11 @@ class Allocator {
 
   // While it is thrifty, free pages are returned to the kernel at once, and no new huge pages are used.
   void set_thrifty(bool is_thrifty) const;
-  // Returns what the calling thread's heap has cached. It takes time in proportion to the heap.
+  // Returns what the calling thread's heap has cached, and the free memory that all threads share. The kernel takes
+  // about 150 ms for each GiB, so a thread with a large heap leaves this to another one.
   static void trim();
+  // Hands the free pages of the calling thread's heap over, so that trim() on any thread can return them.
+  static void collect();
   // Without files that are mapped, which the kernel can drop. 0: it is not known.
   static size_t resident_bytes();
 

@@ -80,10 +80,8 @@ void MemoryPart::govern() {
   account.set_limits(decision_.limits);
   limit_->lower_to(decision_.tree_bytes_max);
   if (decision_.is_thrifty != was_thrifty) allocator_.set_thrifty(decision_.is_thrifty);
-  if (decision_.trims) {
-    Allocator::trim();
-    network_.pool().run_on_all(Allocator::trim);
-  }
+  wants_trim_ |= decision_.trims;
+  if (wants_trim_ && !is_trimming_) trim();
   if (decision_.defragments) {
     ++defragmentations_;
     replica_.replica().upkeep().defragment();
@@ -93,6 +91,19 @@ void MemoryPart::govern() {
   quiet_until_ = sample.at + Duration::seconds(60);
   log::warning("memory", "lowered the tree's memory limit because resident memory is high, usually from fragmentation",
                {{"resident", sample.resident}, {"accounted", account.total()}, {"limit", decision_.tree_bytes_max}});
+}
+
+// The worker also goes first, because collect() would itself return memory that has been free for a while.
+void MemoryPart::trim() {
+  wants_trim_ = false;
+  is_trimming_ = true;
+  env::Worker& worker = world_.env().snapshot_worker;
+  worker.submit([] { Allocator::trim(); }, alive_.guard([this, &worker] {
+    const env::Activity activity(world_.loop(), "checking the memory");
+    Allocator::collect();
+    network_.pool().run_on_all(Allocator::collect);
+    worker.submit([] { Allocator::trim(); }, alive_.guard([this] { is_trimming_ = false; }));
+  }));
 }
 
 void MemoryPart::follow_resize() {

@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "base/alive.h"
 #include "os/world.h"
 #include "server/memory/allocator.h"
 #include "server/memory/governor.h"
@@ -31,6 +32,7 @@ class MemoryPart final : public Part {
  private:
   void look();
   void govern();
+  void trim();
   void follow_resize();
   void give_back();
 
@@ -48,8 +50,11 @@ class MemoryPart final : public Part {
   uint64_t looks_ = 0;
   uint64_t defragmentations_ = 0;
   Instant quiet_until_{0};  // about fragmentation
+  bool wants_trim_ = false;
+  bool is_trimming_ = false;
   bool warned_ = false;
   bool has_fitted_ = false;  // the tree was within its limit at some time while the replica served
+  Alive alive_;
 };
 
 }  // namespace conclave::server
