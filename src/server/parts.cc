@@ -134,7 +134,8 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   };
   auto& network = add<NetworkPart>(c.network, world);
   add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
-  const auto tenants = add<TenantsPart>(c.tenants, world, replica, refusals).tenants();
+  auto& tenants_part = add<TenantsPart>(c.tenants, world, replica, refusals);
+  const auto tenants = tenants_part.tenants();
   auto& past = add<PastPart>(world, replica);
   add<StallsPart>(world, past);
   auto& tls = add<TlsPart>(c.tls, client_hosts(c.tls, c.self()), c.clients.options.limits.connect_timeout, world);
@@ -166,8 +167,12 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     taken->status = status();
   };
   add<CellPart>(c.cell, world, replica, complete, clients, past, page);
+  const auto complete_with_tenants = [complete, &tenants_part](Figures* taken) {
+    complete(taken);
+    taken->tenant_metrics = tenants_part.metrics_text();
+  };
   auto& http = add<HttpPart>(
-      c.http, c.tls, world, replica, clients, tls, complete, [this] { return exported_metrics(); },
+      c.http, c.tls, world, replica, clients, tls, complete_with_tenants, [this] { return exported_metrics(); },
       [&page](const HttpRequest& request) { return page.answer(request); });
   // The quota is never 0, because alerts divide by it.
   const auto quota = [tree_bytes_max, &replica] {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
 #include "base/assert.h"
@@ -33,15 +34,12 @@ void Tenants::define(std::vector<Definition> definitions) {
   by_subtree_ = {};
   by_etcd_user_.clear();
   std::map<Bytes, Tenant*> key_prefixes;
+  std::unordered_map<std::string, Tenant*> by_name(all_.size());  // never iterated
+  for (Tenant& tenant : all_) by_name.emplace(tenant.definition.name, &tenant);
   for (Definition& definition : definitions) {
-    const auto known =
-        std::ranges::find_if(all_, [&](const Tenant& one) { return one.definition.name == definition.name; });
-    if (known == all_.end()) {
-      all_.push_back({.number = static_cast<uint32_t>(all_.size() + 1), .definition = {}});
-      defined_.push_back(&all_.back());
-    } else {
-      defined_.push_back(&*known);
-    }
+    const auto known = by_name.find(definition.name);
+    if (known == by_name.end()) all_.push_back({.number = static_cast<uint32_t>(all_.size() + 1), .definition = {}});
+    defined_.push_back(known == by_name.end() ? &all_.back() : known->second);
     Tenant& tenant = *defined_.back();
     tenant.definition = std::move(definition);
     for (const std::string& subtree : tenant.definition.subtrees) {

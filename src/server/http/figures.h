@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,6 +40,7 @@ struct Figures {
 
   std::vector<PartFigures> parts;
   std::vector<process::Metric> exported;
+  std::shared_ptr<const std::string> tenant_metrics;  // in Prometheus' text format; it may be null
   History::Counts history;
 
   // Returns the figure of a part by its name, or 0.

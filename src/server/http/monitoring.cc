@@ -30,7 +30,10 @@ std::string command_links() {
 
 // It reads no directory, so it works while the disk hangs.
 std::string metrics_text(const Figures& figures, const frontend::zookeeper::Settings& settings) {
-  return prometheus_text(metrics_of(figures, {.files = settings.open_files(), .usage = process::read_usage()}));
+  std::string text =
+      prometheus_text(metrics_of(figures, {.files = settings.open_files(), .usage = process::read_usage()}));
+  if (figures.tenant_metrics != nullptr) text += *figures.tenant_metrics;
+  return text;
 }
 
 }  // namespace

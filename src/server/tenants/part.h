@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "server/memory/refusals.h"
 #include "server/part.h"
 #include "server/replica/part.h"
+#include "server/tenants/metrics.h"
 #include "server/tenants/settings.h"
 
 namespace conclave::server {
@@ -24,7 +26,8 @@ class TenantsPart final : public Part {
               std::shared_ptr<const WriteRefusals> refusals);
 
   Result<> start() override;
-  std::vector<PartFigures> figures() const override;
+  // For /metrics; it may be null.
+  std::shared_ptr<const std::string> metrics_text() { return metrics_ ? metrics_->text() : nullptr; }
 
   // For the front ends; null: the server has no file of tenants.
   std::shared_ptr<const tenants::Tenants> tenants() const { return tenants_; }
@@ -39,9 +42,11 @@ class TenantsPart final : public Part {
   void use(std::vector<tenants::Definition> definitions);
 
   const TenantsSettings& settings_;
+  env::Executor& executor_;
   ReplicaPart& replica_;
   std::shared_ptr<const WriteRefusals> refusals_;
   std::shared_ptr<tenants::Tenants> tenants_;
+  std::optional<TenantMetrics> metrics_;
   process::WatchedFiles<Content> file_;
 };
 

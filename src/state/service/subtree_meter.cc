@@ -1,6 +1,5 @@
 #include "state/service/subtree_meter.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -10,10 +9,12 @@
 namespace conclave::state {
 
 void SubtreeMeter::limit(std::vector<SubtreeLimit> limits, const Tree& tree) {
+  by_name_.clear();
   accounts_.resize(limits.size());
   places_ = {};
   for (size_t place = 0; place < limits.size(); ++place) {
     accounts_[place].limit = std::move(limits[place]);
+    by_name_.emplace(accounts_[place].limit.name, &accounts_[place]);
     for (const std::string& subtree : accounts_[place].limit.subtrees) {
       const bool is_new = places_.add(subtree, place);
       CONCLAVE_ASSERT(is_new);
@@ -35,8 +36,8 @@ void SubtreeMeter::count_again(const Tree& tree) {
 }
 
 const SubtreeMeter::Account* SubtreeMeter::find(std::string_view name) const {
-  const auto found = std::ranges::find_if(accounts_, [name](const Account& one) { return one.limit.name == name; });
-  return found == accounts_.end() ? nullptr : &*found;
+  const auto found = by_name_.find(name);
+  return found == by_name_.end() ? nullptr : found->second;
 }
 
 }  // namespace conclave::state

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "state/service/service.h"
 #include "state/tree/subtree_map.h"
 #include "state/tree/tree.h"
@@ -40,6 +41,8 @@ class SubtreeMeter {
 
  private:
   std::vector<Account> accounts_;
+  absl::flat_hash_map<std::string_view, const Account*, std::hash<std::string_view>, std::equal_to<>>
+      by_name_;                // never iterated
   SubtreeMap<size_t> places_;  // in accounts_
 };
 
