@@ -63,11 +63,12 @@ struct LockCalls::Recipe {
   Call& call() const { return agent.client(); }
 
   // Appends a read of the own key, and one of its predecessor. Before the key exists, the second read is of the
-  // oldest key.
-  void read_queue(std::vector<keys::Operation>* operations) const {
-    keys::RangeRequest other = oldest_key(own.name);
+  // oldest key. `instead` replaces that search.
+  void read_queue(std::vector<keys::Operation>* operations,
+                  const std::optional<keys::RangeRequest>& instead = {}) const {
+    keys::RangeRequest other = instead.value_or(oldest_key(own.name));
     other.keys_only = true;
-    if (own.rev != 0) {
+    if (own.rev != 0 && !instead) {
       other.sort_order = keys::SortOrder::descend;
       other.max_create_revision = own.rev - 1;
     }
@@ -78,6 +79,7 @@ struct LockCalls::Recipe {
 
   Agent agent;
   api::LeaderKey own;  // `rev` is 0 until the key exists
+  std::optional<Contenders::iterator> place;
   Bytes value;
   bool has_inherited_key = false;  // from an earlier call with the same lease
   env::Reservation memory;
@@ -92,6 +94,7 @@ LockCalls::Recipe& LockCalls::begin(const CallPtr& call, const Bytes& name) {
 
 void LockCalls::end(Recipe& recipe, const api::Status& status) {
   recipe.call().finish(status);
+  leave_place(recipe);
   recipes_.erase(&recipe.call());
 }
 
@@ -105,10 +108,21 @@ void LockCalls::on_ended(const Call& call) {
   const auto found = recipes_.find(&call);
   if (found == recipes_.end() || !found->second->agent.is_waiting()) return;
   Recipe& recipe = *found->second;
+  leave_place(recipe);
   recipe.agent.pause({}, [this, &recipe] { withdraw(recipe, {}); });
 }
 
 // --- contenders
+
+void LockCalls::set_place(Recipe& recipe, int64_t revision) {
+  leave_place(recipe);
+  recipe.own.rev = revision;
+  recipe.place = contenders_.emplace(std::pair(BytesView(recipe.own.name), revision), &recipe);
+}
+
+void LockCalls::leave_place(Recipe& recipe) {
+  if (recipe.place) contenders_.erase(*std::exchange(recipe.place, std::nullopt));
+}
 
 void LockCalls::acquire(const CallPtr& call, api::CampaignRequest request) {
   Recipe& recipe = begin(call, request.name);
@@ -126,25 +140,32 @@ void LockCalls::acquire(const CallPtr& call, api::CampaignRequest request) {
 void LockCalls::enqueue(Recipe& recipe) {
   api::LeaderKey& own = recipe.own;
   own.key = fmt::format("{}/{:x}", own.name, own.lease);
-  own.rev = 0;
+  leave_place(recipe);
+  const auto rival = contenders_.lower_bound({own.name, 0});
+  const bool is_alone = rival == contenders_.end() || rival->first.first != own.name;
+  set_place(recipe, 0);
+  // With rivals, the oldest key is hardly its own. A count of the queue needs the same permission, and no search.
+  std::optional<keys::RangeRequest> instead;
+  if (!is_alone) instead = {.key = own.name + '/', .range_end = own.name + '0', .count_only = true};
   keys::TxnRequest txn{.compare = {created_in(own.key, 0)},
                        .success = {{keys::PutRequest{.key = own.key, .value = recipe.value, .lease = own.lease}}},
                        .failure = {{keys::RangeRequest{.key = own.key}}}};
-  recipe.read_queue(&txn.success);
-  recipe.read_queue(&txn.failure);
+  recipe.read_queue(&txn.success, instead);
+  recipe.read_queue(&txn.failure, instead);
   recipe.agent.txn(std::move(txn), [this, &recipe](const Txn& response) {
     Call& call = recipe.call();
     if (!response) {
       const bool has_expired = call.has_outcome && response.error().code == api::StatusCode::not_found;
       return end(recipe, has_expired ? key_is_gone(call) : response.error());
     }
-    recipe.own.rev = found_by(*response, 1)->create_revision;
+    set_place(recipe, found_by(*response, 1)->create_revision);
     recipe.has_inherited_key = !response->succeeded;
     call.has_outcome = true;
     if (response->succeeded) recipe.set_value({});
     if (!response->succeeded && call.method() == api::Method::campaign && found_by(*response, 2)->value != recipe.value)
       return replace_value(recipe);
-    found_by(*response, 0)->create_revision == recipe.own.rev ? on_queue(recipe, *response) : check_queue(recipe);
+    const keys::KeyValue* const oldest = found_by(*response, 0);
+    oldest != nullptr && oldest->create_revision == recipe.own.rev ? on_queue(recipe, *response) : check_queue(recipe);
   });
 }
 
@@ -157,7 +178,23 @@ void LockCalls::replace_value(Recipe& recipe) {
                    });
 }
 
+// L4
 void LockCalls::check_queue(Recipe& recipe) {
+  const auto place = contenders_.lower_bound({recipe.own.name, recipe.own.rev});
+  if (!recipe.call().is_open() || place == contenders_.begin()) return search_queue(recipe);
+  const api::LeaderKey& nearest = std::prev(place)->second->own;
+  if (nearest.name != recipe.own.name || nearest.rev == 0) return search_queue(recipe);
+  keys::TxnRequest txn;
+  recipe.read_queue(&txn.success, keys::RangeRequest{.key = nearest.key});
+  recipe.agent.txn(std::move(txn), [this, &recipe](const Txn& response) {
+    if (!response) return retry_or_end(recipe, response.error(), &LockCalls::check_queue);
+    const keys::KeyValue* const other = found_by(*response, 0);
+    const bool must_wait = other != nullptr && other->create_revision < recipe.own.rev;
+    must_wait || found_by(*response, 1) == nullptr ? on_queue(recipe, *response) : search_queue(recipe);
+  });
+}
+
+void LockCalls::search_queue(Recipe& recipe) {
   if (!recipe.call().is_open()) return withdraw(recipe, {});
   keys::TxnRequest txn;
   recipe.read_queue(&txn.success);
@@ -193,6 +230,7 @@ void LockCalls::on_queue(Recipe& recipe, const keys::TxnResponse& response) {
 void LockCalls::withdraw(Recipe& recipe, const api::Status& status) {
   const api::LeaderKey& own = recipe.own;
   if (own.rev == 0) return end(recipe, status);
+  leave_place(recipe);
   recipe.call().finish(status);
   const keys::RangeRequest all = oldest_key(own.name);
   keys::Compare none_is_older = created_in(all.key, own.rev - 1);

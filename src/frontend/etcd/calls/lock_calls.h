@@ -8,8 +8,11 @@
 //       repeated its call at another replica, and must not lose the lock that it has been granted there.
 //   L3  A call that inherits the key of an earlier call queues again if that key is deleted: the earlier call may
 //       still be withdrawing it.
+//   L4  A contender may wait for any older key. To find the nearest one takes a search of the whole queue, so it first
+//       tries the key of the nearest contender at this replica.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <unordered_map>
 
@@ -34,6 +37,8 @@ class LockCalls {
  private:
   struct Recipe;
   using Txn = std::expected<keys::TxnResponse, api::Status>;
+  // By the name of the lock and the creation revision of the key, which is 0 until the key exists.
+  using Contenders = std::multimap<std::pair<BytesView, int64_t>, const Recipe*>;
 
   Recipe& begin(const CallPtr& call, const Bytes& name);
   // Ends the call, and destroys the recipe.
@@ -43,6 +48,9 @@ class LockCalls {
   void enqueue(Recipe& recipe);
   void replace_value(Recipe& recipe);
   void check_queue(Recipe& recipe);
+  void search_queue(Recipe& recipe);
+  void set_place(Recipe& recipe, int64_t revision);
+  void leave_place(Recipe& recipe);
   void on_queue(Recipe& recipe, const keys::TxnResponse& response);
   void withdraw(Recipe& recipe, const api::Status& status);
 
@@ -51,6 +59,7 @@ class LockCalls {
   void follow_leader(Recipe& recipe, const keys::KeyValue& leader, int64_t revision);
 
   const Agent::Services services_;
+  Contenders contenders_;
   std::unordered_map<const Call*, std::unique_ptr<Recipe>> recipes_;  // never iterated
 };
 

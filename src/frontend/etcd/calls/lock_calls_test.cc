@@ -46,6 +46,30 @@ TEST_F(EtcdLockTest, WaitersGetItInOrderHoweverLongTheyWait) {
   EXPECT_EQ(world.server->figures().watches, 0U);
 }
 
+TEST_F(EtcdLockTest, AWaiterDoesNotPassAContenderOfAnotherReplica) {
+  lock(10);
+  lock(11);
+  world.elsewhere(keys::testing::txn(keys::PutRequest{.key = "l/other"}));
+  const uint64_t last = lock(12);
+  unlock("l/a");
+  unlock("l/b");
+  EXPECT_EQ(client.status(last), "open");
+  unlock("l/other");
+  EXPECT_EQ(client.status(last), "");
+}
+
+TEST_F(EtcdLockTest, JoiningALongQueueDoesNotSearchIt) {
+  for (int i = 0; i < 20'000; ++i)
+    world.elsewhere(keys::testing::txn(keys::PutRequest{.key = "l/x" + std::to_string(i)}));
+  const auto work_of_joining = [&](int64_t lease) {
+    const int64_t before = world.executor.work;
+    EXPECT_EQ(client.status(lock(lease)), "open");
+    return world.executor.work - before;
+  };
+  const int64_t first = work_of_joining(10);
+  EXPECT_LT(work_of_joining(11), first / 10);
+}
+
 TEST_F(EtcdLockTest, AWaiterThatLeavesGivesUpItsPlaceAndLetsNobodyPass) {
   lock(10);
   const uint64_t second = lock(11), third = lock(12);
