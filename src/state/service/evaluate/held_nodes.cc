@@ -59,11 +59,9 @@ const std::string* HeldNodes::in_the_way_of(const FactBody& fact) const {
   const auto look = [&](std::string_view path, Need need) {
     const auto promise = need == Need::changes ? promises_.find(path) : promises_.end();
     if (promise != promises_.end()) found = &promise->first;  // it is given up or kept, but not changed
-    const auto held = holds_.find(path);
-    if (held == holds_.end()) return;
-    for (const Hold& hold : held->second) {
-      if (std::to_underlying(hold.need) + std::to_underlying(need) >= 3) found = hold.node;
-    }
+    const auto weakest_in_the_way = static_cast<Need>(3 - std::to_underlying(need));
+    const auto held = holds_.lower_bound({std::string(path), weakest_in_the_way, {}});
+    if (held != holds_.end() && held->path == path) found = &promises_.find(held->node)->first;
   };
   std::visit([&](const auto& change) { visit_needs(change, look); }, fact);
   return found;
@@ -89,8 +87,8 @@ void HeldNodes::begin(const std::string& node, const Acl& acl, BytesView data) {
   }
   const auto promise = promises_.try_emplace(node).first;
   const auto take = [&](std::string_view path, Need need) {
-    promise->second.emplace_back(path);
-    holds_[std::string(path)].push_back({.need = need, .node = &promise->first});
+    const auto [hold, is_new] = holds_.insert({std::string(path), need, promise->first});
+    if (is_new) promise->second.push_back(hold);
   };
   for (const MultiRequest::Op& op : std::get<MultiRequest>(request->body).ops) {
     std::visit([&](const auto& change) { visit_needs(change, take); }, op);
@@ -100,12 +98,7 @@ void HeldNodes::begin(const std::string& node, const Acl& acl, BytesView data) {
 void HeldNodes::end(const std::string& node) {
   const auto promise = promises_.find(node);
   if (promise == promises_.end()) return;
-  for (const std::string& path : promise->second) {
-    const auto held = holds_.find(path);
-    if (held == holds_.end()) continue;  // the promise needed it more than once
-    std::erase_if(held->second, [&](const Hold& hold) { return hold.node == &promise->first; });
-    if (held->second.empty()) holds_.erase(held);
-  }
+  for (const auto hold : promise->second) holds_.erase(hold);
   promises_.erase(promise);
 }
 

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,8 +32,10 @@ class HeldNodes {
   // end alone, who reads it minds changes too, and so on.
   enum class Need : uint8_t { stays = 0, reads = 1, changes = 2, makes_or_deletes = 3 };
   struct Hold {
+    std::string path;
     Need need;
-    const std::string* node;  // of the promise: a key of promises_
+    std::string_view node;  // of the promise: a key of promises_
+    friend auto operator<=>(const Hold&, const Hold&) = default;
   };
 
   template <class Change, class Visit>
@@ -40,8 +43,8 @@ class HeldNodes {
   void begin(const std::string& node, const Acl& acl, BytesView data);
   void end(const std::string& node);
 
-  std::map<std::string, std::vector<std::string>, std::less<>> promises_;  // by node: the paths that it holds
-  std::map<std::string, std::vector<Hold>, std::less<>> holds_;            // by path
+  std::set<Hold> holds_;
+  std::map<std::string, std::vector<std::set<Hold>::iterator>, std::less<>> promises_;  // by node
 };
 
 // The node of the promise of this name.
