@@ -70,7 +70,7 @@ std::vector<std::string> BackupPart::arguments() {
   }
   if (!own_.journal_directory.empty()) words.push_back("--journal=" + own_.journal_directory);
   // In the middle of a large transaction, the digest is that of no zxid.
-  if (world_.env().clock.now() < retry_at_ || state.keyspace().is_applying()) return words;
+  if (world_.env().clock.now() < retry_at_ || state.is_applying()) return words;
   if (has_memory_for_backup()) {
     words.push_back(fmt::format("--state={:x}:{:x}", state.last_zxid().value, state.digest()));
   } else if (archived_ms_ != 0 && world_.env().clock.wall_ms() - backup_ms_ >= settings_.interval.ms()) {

@@ -1,5 +1,6 @@
 #include "state/service/applier.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "base/assert.h"
@@ -12,13 +13,64 @@
 namespace conclave::state {
 
 void Applier::run() {
-  if (Budget all = Budget::unlimited(); state_.keyspace.can_sweep() && !state_.keys_verdict) make_room(state_, 0, all);
-  applied_.outcome.ops.reserve(txn_.facts.size());
-  for (const FactBody& fact : txn_.facts) std::visit([&](const auto& f) { apply(f); }, fact);
+  if (state_.partial != nullptr) {
+    finish_multi();
+  } else {
+    if (Budget all = Budget::unlimited(); state_.keyspace.can_sweep() && !state_.keys_verdict)
+      make_room(state_, 0, all);
+    applied_.outcome.ops.reserve(txn_.facts.size());
+    for (const FactBody& fact : txn_.facts) std::visit([&](const auto& f) { apply(f); }, fact);
+  }
   if (txn_.call.number != 0 && state_.sessions.find(txn_.session) != nullptr) {  // not the fact that closed it
     state_.before_change(&TablesWalk::calls, txn_.session);
     state_.calls.done(txn_.session, txn_.call, {txn_.zxid, applied_.outcome});
   }
+}
+
+bool Applier::can_slice(const Transaction& txn) {
+  return std::ranges::all_of(txn.facts, [](const FactBody& fact) {
+    return std::holds_alternative<CreateTxn>(fact) || std::holds_alternative<DeleteTxn>(fact) ||
+           std::holds_alternative<SetDataTxn>(fact) || std::holds_alternative<CheckTxn>(fact);
+  });
+}
+
+bool Applier::prepare_multi(ServiceState& state, const Transaction& txn, Budget& budget) {
+  if (state.partial == nullptr) {
+    if (!state.garbage.free_some(budget)) return false;  // A stream of multis must not outrun the background job.
+    const auto describe = [&state](const Node& node) {
+      return EarlierNode{.node = &node,
+                         .stat = state.stat_of(node),
+                         .totals = Tree::totals_of(&node),
+                         .lifetime = node.lifetime(),
+                         .data_is_null = node.data_is_null(),
+                         .acl = state.acls.get(node.acl)};
+    };
+    state.partial.reset(new PartialMulti{.earlier = {state.tree, txn.zxid, describe},
+                                         .facts = txn.facts.data(),
+                                         .applied = {.zxid = txn.zxid, .session = txn.session, .origin = txn.origin},
+                                         .digest = state.digest(),
+                                         .memory_bytes = state.memory_bytes()});
+    state.partial->applied.outcome.ops.reserve(txn.facts.size());
+    state.partial->applied.events.reserve(2 * txn.facts.size());
+  }
+  PartialMulti& partial = *state.partial;
+  CONCLAVE_ASSERT(partial.facts == txn.facts.data());  // The events point into them.
+  Applier applier(state, txn, &partial.applied);
+  for (size_t next = partial.applied.outcome.ops.size(); next < txn.facts.size(); ++next) {
+    if (budget.is_spent()) return false;
+    std::visit([&](const auto& fact) { applier.apply(fact); }, txn.facts[next]);
+    budget.spend(2 * cost::kUpdate + partial.earlier.take_cost());
+  }
+  return true;
+}
+
+void Applier::finish_multi() {
+  Budget all = Budget::unlimited();
+  prepare_multi(state_, txn_, all);
+  const std::unique_ptr<PartialMulti> partial = std::move(state_.partial);
+  for (const std::string_view path : partial->deleted_locks) state_.forget_lock(path);
+  applied_ = std::move(partial->applied);
+  partial->earlier.discard(state_.garbage);
 }
 
 OpOutcome& Applier::outcome(OpKind kind, std::string_view path) {
@@ -52,7 +104,8 @@ void Applier::apply(const CreateTxn& fact) {
   state_.before_change(parent);
   const uint64_t parent_hash = path_hash(parent_at);
   state_.leave_children(*parent, parent_hash);
-  if (!state_.frozen.empty()) state_.frozen.before_child_changes(*parent, name_of(fact.path), /*exists=*/false);
+  if (!state_.frozen.empty()) state_.frozen.before_child_changes(*parent, name_of(fact.path), nullptr);
+  if (state_.partial != nullptr) state_.partial->earlier.before_child_is_created(*parent);
   Node* node = state_.tree.insert(parent, name_of(fact.path), fact.data, fact.data_is_null);
   CONCLAVE_ASSERT(node != nullptr);
   parent->extension->creates = fact.parent_sequence;
@@ -92,7 +145,7 @@ void Applier::remove(const DeleteTxn& fact) {
   state_.before_change(parent);
   state_.before_erase(node, fact.path);
   event(NodeEventKind::deleted, fact.path, *node);
-  if (const Lock* lock = state_.locks.find(fact.path)) {
+  if (const Lock* lock = state_.locks.find(fact.path); lock != nullptr && node->czxid != txn_.zxid) {
     for (const LockPlace& place : lock->places()) {
       if (!place.lost) applied_.removed_locks.push_back({fact.path, place.holder});
     }
@@ -122,6 +175,7 @@ void Applier::apply(const SetDataTxn& fact) {
   const auto grown = static_cast<int64_t>(fact.data.size()) - static_cast<int64_t>(node->data_size);
   state_.leave_own(*node, hash);
   if (!state_.frozen.empty()) state_.frozen.before_data_changes(*node);
+  if (state_.partial != nullptr) state_.partial->earlier.before_data_changes(*node);
   state_.tree.set_data(node, fact.data, fact.data_is_null);
   if (state_.cursor == nullptr || !CONCLAVE_PLANT(local_dependence)) node->mtime_ms = txn_.time_ms;
   node->mzxid = txn_.zxid;

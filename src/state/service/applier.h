@@ -21,8 +21,13 @@ class Applier {
   static bool make_room(ServiceState& state, size_t at_least, Budget& budget);
   // Applies a slice of a fact of the keyspace ahead of run(). Returns true when it is complete.
   static bool prepare(ServiceState& state, const KeysTxn& fact, Budget& budget);
+  // Whether all facts of the transaction are of the kinds that the next function takes.
+  static bool can_slice(const Transaction& txn);
+  // Applies a slice of a multi ahead of run(). Returns true when it is complete.
+  static bool prepare_multi(ServiceState& state, const Transaction& txn, Budget& budget);
 
  private:
+  void finish_multi();
   void apply(const EpochStartTxn& fact);
   void apply(const CreateTxn& fact);
   void apply(const DeleteTxn& fact);

@@ -1,5 +1,8 @@
 #include "state/service/service.h"
 
+#include <algorithm>
+#include <fmt/format.h>
+
 #include "base/assert.h"
 #include "base/plant.h"
 #include "commit/names.h"
@@ -21,6 +24,12 @@ bool is_next(Zxid last, Zxid zxid) {
   const bool next = zxid.epoch() == last.epoch() && uint64_t{zxid.counter()} == uint64_t{last.counter()} + 1;
   const bool first_of_higher = zxid.epoch() > last.epoch() && zxid.counter() == 1;
   return next || first_of_higher || CONCLAVE_PLANT(primary_order_ignored);
+}
+
+// Returns null unless an unfinished multi has changed ephemeral nodes of the session.
+const PartialMulti::Ephemerals* changed_ephemerals(const ServiceState& state, SessionId id) {
+  return state.partial != nullptr && state.partial->ephemerals.contains(id) ? &state.partial->ephemerals.at(id)
+                                                                            : nullptr;
 }
 
 }  // namespace
@@ -50,9 +59,23 @@ bool Service::prepare(const Transaction& txn, Budget& budget) {
   if (const auto* const fact = std::get_if<KeysTxn>(&txn.facts.front())) {
     return !is_next(impl_->state.last_zxid, txn.zxid) || Applier::prepare(impl_->state, *fact, budget);
   }
+  if (impl_->state.partial != nullptr) return Applier::prepare_multi(impl_->state, txn, budget);
   if (impl_->state.keyspace.can_sweep() && !Applier::make_room(impl_->state, 0, budget)) return false;
-  budget.spend(2 * cost::kUpdate * count_changes(txn));
+  const size_t work = 2 * cost::kUpdate * count_changes(txn);
+  if (txn.facts.size() > 1 && std::cmp_greater(work, budget.left()) && is_next(last_zxid(), txn.zxid) &&
+      Applier::can_slice(txn)) {
+    return Applier::prepare_multi(impl_->state, txn, budget);
+  }
+  budget.spend(work);
   return true;
+}
+
+bool Service::is_applying() const {
+  return impl_->state.partial != nullptr || impl_->state.keyspace.is_applying();
+}
+
+Discarded& Service::discarded() const {
+  return impl_->state.garbage;
 }
 
 size_t Service::count_changes_with_locks(const FactBody& fact) const {
@@ -124,7 +147,20 @@ std::expected<Node*, Code> Service::Impl::readable(std::string_view path, uint32
   return node;
 }
 
+std::expected<EarlierNode, Code> Service::Impl::readable_earlier(std::string_view path, uint32_t permissions,
+                                                                 const Identities& who) const {
+  auto node = state.partial->earlier.find(path);
+  if (!node) return std::unexpected(Code::no_node);
+  if (!acl_permits(*node->acl, permissions, who, state)) return std::unexpected(Code::no_auth);
+  return *std::move(node);
+}
+
 std::expected<NodeView, Code> Service::get(std::string_view path, const Identities& who) const {
+  if (impl_->state.partial != nullptr) [[unlikely]] {
+    const auto earlier = impl_->readable_earlier(path, kRead, who);
+    if (!earlier) return std::unexpected(earlier.error());
+    return NodeView{earlier->data(), earlier->stat, earlier->data_is_null, static_cast<NodeKind>(earlier->lifetime)};
+  }
   const auto node = impl_->readable(path, kRead, who);
   if (!node) return std::unexpected(node.error());
   return NodeView{(*node)->data(), impl_->state.stat_of(**node), (*node)->data_is_null(),
@@ -133,6 +169,11 @@ std::expected<NodeView, Code> Service::get(std::string_view path, const Identiti
 
 std::expected<Stat, Code> Service::stat(std::string_view path, const Identities&) const {
   if (path.find('\0') != std::string_view::npos) return std::unexpected(Code::bad_arguments);
+  if (impl_->state.partial != nullptr) [[unlikely]] {
+    const auto earlier = impl_->state.partial->earlier.find(path);
+    if (!earlier) return std::unexpected(Code::no_node);
+    return earlier->stat;
+  }
   const Node* node = impl_->state.tree.find(path);
   if (node == nullptr) return std::unexpected(Code::no_node);
   return impl_->state.stat_of(*node);
@@ -140,6 +181,11 @@ std::expected<Stat, Code> Service::stat(std::string_view path, const Identities&
 
 std::expected<std::unique_ptr<FrozenNode>, Code> Service::freeze(std::string_view path, const Identities& who,
                                                                  FrozenNode::Part part) const {
+  if (impl_->state.partial != nullptr) [[unlikely]] {
+    const auto earlier = impl_->readable_earlier(path, kRead, who);
+    if (!earlier) return std::unexpected(earlier.error());
+    return impl_->state.frozen.freeze(*earlier, impl_->state.partial->earlier.zxid(), part);
+  }
   const auto node = impl_->readable(path, kRead, who);
   if (!node) return std::unexpected(node.error());
   return impl_->state.frozen.freeze(**node, impl_->state.stat_of(**node), part);
@@ -147,18 +193,17 @@ std::expected<std::unique_ptr<FrozenNode>, Code> Service::freeze(std::string_vie
 
 std::expected<std::vector<std::string_view>, Code> Service::children(std::string_view path,
                                                                      const Identities& who) const {
-  const auto node = impl_->readable(path, kRead, who);
-  if (!node) return std::unexpected(node.error());
-  std::vector<std::string_view> names;
-  names.reserve((*node)->child_count());
-  if ((*node)->extension)
-    for (const Node* child : (*node)->extension->children) names.push_back(child->name());
-  return names;
+  if (const auto node = get(path, who); !node) return std::unexpected(node.error());
+  return children_after(path, {}, SIZE_MAX);
 }
 
 std::vector<std::string_view> Service::children_after(std::string_view path, std::string_view after,
                                                       size_t most) const {
   std::vector<std::string_view> names;
+  if (impl_->state.partial != nullptr) [[unlikely]] {
+    const auto earlier = impl_->state.partial->earlier.find(path);
+    return earlier ? impl_->state.partial->earlier.children_after(*earlier, after, most) : names;
+  }
   const Node* const node = impl_->state.tree.find(path);
   if (node == nullptr || !node->extension) return names;
   const Children& children = node->extension->children;
@@ -169,13 +214,23 @@ std::vector<std::string_view> Service::children_after(std::string_view path, std
 }
 
 std::expected<Acl, Code> Service::acl(std::string_view path, const Identities& who) const {
+  const auto shown = [&](const Acl& acl) { return permitted(acl, kAdmin, who) ? acl : without_secrets(acl); };
+  if (impl_->state.partial != nullptr) [[unlikely]] {
+    const auto earlier = impl_->readable_earlier(path, kRead | kAdmin, who);
+    if (!earlier) return std::unexpected(earlier.error());
+    return shown(*earlier->acl);
+  }
   const auto node = impl_->readable(path, kRead | kAdmin, who);
   if (!node) return std::unexpected(node.error());
-  const Acl& acl = *impl_->state.acls.get((*node)->acl);
-  return permitted(acl, kAdmin, who) ? acl : without_secrets(acl);
+  return shown(*impl_->state.acls.get((*node)->acl));
 }
 
 std::expected<int32_t, Code> Service::count_descendants(std::string_view path, const Identities& who) const {
+  if (impl_->state.partial != nullptr) [[unlikely]] {
+    const auto earlier = impl_->readable_earlier(path, kRead, who);
+    if (!earlier) return std::unexpected(earlier.error());
+    return static_cast<int32_t>(earlier->totals.nodes - 1);
+  }
   const auto top = impl_->readable(path, kRead, who);
   if (!top) return std::unexpected(top.error());
   return static_cast<int32_t>(Tree::totals_of(*top).nodes - 1);
@@ -183,6 +238,13 @@ std::expected<int32_t, Code> Service::count_descendants(std::string_view path, c
 
 std::vector<std::pair<std::string_view, int64_t>> Service::promises() const {
   std::vector<std::pair<std::string_view, int64_t>> out;
+  if (impl_->state.partial != nullptr) [[unlikely]] {
+    for (const std::string_view name : children_after(commit::kHeldDirectory, {}, SIZE_MAX)) {
+      const auto earlier = impl_->state.partial->earlier.find(fmt::format("{}/{}", commit::kHeldDirectory, name));
+      if (is_promise(*earlier->acl)) out.emplace_back(name, earlier->stat.ctime_ms);
+    }
+    return out;
+  }
   const Node* const directory = impl_->state.tree.find(commit::kHeldDirectory);
   if (directory == nullptr || !directory->extension) return out;
   for (const Node* const node : directory->extension->children) {
@@ -198,7 +260,7 @@ bool Service::sweep_keys(Budget& budget) {
   keys::Keyspace& keyspace = impl_->state.keyspace;
   while (keyspace.can_sweep() && !budget.is_spent()) budget.spend(keyspace.sweep(1));
   if (!keyspace.can_sweep()) impl_->state.bytes_before_sweep = 0;
-  return !keyspace.can_sweep();
+  return impl_->state.garbage.free_some(budget) && !keyspace.can_sweep();
 }
 
 const Lock* Service::lock(std::string_view path) const {
@@ -221,6 +283,7 @@ size_t Service::lock_count() const {
 }
 
 bool Service::exists(std::string_view path) const {
+  if (impl_->state.partial != nullptr) return impl_->state.partial->earlier.find(path).has_value();
   return impl_->state.tree.find(path) != nullptr;
 }
 
@@ -250,9 +313,8 @@ std::vector<SessionView> Service::sessions_after(std::optional<SessionId> after,
 }
 
 std::vector<std::string> Service::ephemerals(SessionId id) const {
-  const SessionRecord* record = impl_->state.sessions.find(id);
-  if (record == nullptr) return {};
-  return {record->ephemerals.begin(), record->ephemerals.end()};
+  const std::vector<std::string_view> paths = ephemerals_after(id, {}, SIZE_MAX);
+  return {paths.begin(), paths.end()};
 }
 
 std::vector<std::string_view> Service::ephemerals_after(SessionId id, std::string_view after, size_t most) const {
@@ -260,13 +322,24 @@ std::vector<std::string_view> Service::ephemerals_after(SessionId id, std::strin
   const SessionRecord* const record = impl_->state.sessions.find(id);
   if (record == nullptr) return paths;
   const auto& all = record->ephemerals;
-  for (auto path = all.upper_bound(after); path != all.end() && paths.size() < most; ++path) paths.emplace_back(*path);
+  const ServiceState& state = impl_->state;
+  const PartialMulti::Ephemerals* const changed = changed_ephemerals(state, id);
+  for (auto path = all.upper_bound(after); path != all.end() && paths.size() < most; ++path) {
+    if (changed == nullptr || !state.partial->earlier.is_new(*state.tree.find(*path))) paths.emplace_back(*path);
+  }
+  if (changed == nullptr) return paths;
+  auto path = changed->deleted.upper_bound(after);
+  for (size_t taken = 0; path != changed->deleted.end() && taken < most; ++taken) paths.push_back(*path++);
+  std::ranges::sort(paths);
+  paths.resize(std::min(paths.size(), most));
   return paths;
 }
 
 size_t Service::ephemeral_count(SessionId id) const {
   const SessionRecord* const record = impl_->state.sessions.find(id);
-  return record == nullptr ? 0 : record->ephemerals.size();
+  if (record == nullptr) return 0;
+  const PartialMulti::Ephemerals* const changed = changed_ephemerals(impl_->state, id);
+  return record->ephemerals.size() + (changed == nullptr ? 0 : changed->deleted.size() - changed->created);
 }
 
 const CallReply* Service::call_reply(SessionId id, uint64_t number) const {

@@ -132,9 +132,13 @@ class Service {
   // Applies a transaction of the log. Never fails: a fact that does not fit the state is a broken invariant (asserts).
   Applied apply(const Transaction& txn);
   // Does as much of the work of apply() as the budget allows, and takes the cost of the rest from it. True: apply()
-  // must follow at once. False: call it again with the same transaction. Until then readers see the state before that,
-  // and no snapshot may begin.
+  // must follow at once. False: call it again with the same transaction, whose facts must stay at their address. Until
+  // then readers see the state before that, and no snapshot may begin.
   bool prepare(const Transaction& txn, Budget& budget);
+  // True while prepare() has applied a part of a transaction.
+  bool is_applying() const;
+  // Takes what is too large to free in one turn. sweep_keys() frees it.
+  Discarded& discarded() const;
 
   Zxid last_zxid() const;
   int64_t last_time_ms() const;

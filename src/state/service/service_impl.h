@@ -13,6 +13,9 @@ struct Service::Impl {
 
   // The node at `path` if it is there and grants one of `permissions`.
   std::expected<Node*, Code> readable(std::string_view path, uint32_t permissions, const Identities& who) const;
+  // The same while a multi is applied in part.
+  std::expected<EarlierNode, Code> readable_earlier(std::string_view path, uint32_t permissions,
+                                                    const Identities& who) const;
 };
 
 // When a container or TTL node may go (ZooKeeper ContainerManager): a container once it is empty and has had a child, a

@@ -26,11 +26,13 @@ uint64_t listed_bytes_of(const Node& node, std::string_view path) {
 }  // namespace
 
 uint64_t ServiceState::memory_bytes() const {
+  if (partial != nullptr) return partial->memory_bytes;  // The master still counts the multi as proposed growth.
   return tree.memory_bytes() + listed_bytes + acls.memory_bytes() + locks.memory_bytes() + calls.memory_bytes() +
          sessions.size() * kSessionBytes + keyspace.memory_bytes();
 }
 
 uint64_t ServiceState::digest() const {
+  if (partial != nullptr) return partial->digest;
   const uint64_t secret_digest = secret.empty() ? 0 : xxh3_64(secret, /*seed=*/0x5EC4E7);
   const uint64_t record_digest = cell_record.empty() ? 0 : xxh3_64(cell_record, /*seed=*/0xCE11);
   const uint64_t words[] = {digest_sum + locks.digest() + keyspace.digest(),
@@ -70,6 +72,7 @@ void ServiceState::clear(Discarded& discarded) {
   CONCLAVE_ASSERT(cursor == nullptr);
   tables_scrub.reset();
   keys_verdict.reset();
+  if (partial != nullptr) std::exchange(partial, nullptr)->earlier.discard(discarded);
   changes.forget();
   frozen.clear();
   tree.clear(discarded);
@@ -146,6 +149,7 @@ void ServiceState::list(const Node& node, std::string_view path) {
       break;
     case Lifetime::ephemeral:
       sessions.add_ephemeral(SessionId(node.owner()), path);
+      if (partial != nullptr) ++partial->ephemerals[SessionId(node.owner())].created;
       break;
     case Lifetime::container:
       containers.emplace(path);
@@ -170,6 +174,11 @@ void ServiceState::unlist(const Node& node, std::string_view path) {
       break;
     case Lifetime::ephemeral:
       sessions.remove_ephemeral(SessionId(node.owner()), path);
+      if (partial != nullptr && partial->earlier.is_new(node)) {
+        --partial->ephemerals[SessionId(node.owner())].created;
+      } else if (partial != nullptr) {
+        partial->ephemerals[SessionId(node.owner())].deleted.insert(path);
+      }
       break;
     case Lifetime::container:
       containers.erase(containers.find(path));
@@ -180,6 +189,11 @@ void ServiceState::unlist(const Node& node, std::string_view path) {
   }
   listed_bytes -= listed_bytes_of(node, path);
   quotas.on_deleted(path);
+  if (partial == nullptr) return forget_lock(path);
+  if (locks.find(path) != nullptr) partial->deleted_locks.insert(path);
+}
+
+void ServiceState::forget_lock(std::string_view path) {
   if (!walks.empty() && locks.find(path) != nullptr) before_change(&TablesWalk::locks, path);
   locks.forget(path);
 }
@@ -196,6 +210,7 @@ void ServiceState::before_erase(Node* node, std::string_view path) {
   if (cursor != nullptr) cursor->before_erase(node);
   changes.before_erase(node, path);
   if (!frozen.empty()) frozen.before_erase(*node);
+  if (partial != nullptr) partial->earlier.before_erase(*node);
   if (scrub.turn != node) return;
   Walk walk(node);
   walk.next();
@@ -217,6 +232,7 @@ void ServiceState::release_acl(uint32_t id) {
 
 bool ServiceState::defragment(std::string* next, Budget& budget) {
   constexpr size_t kChildrenMax = 64;  // each has to learn the new address
+  if (partial != nullptr) return budget.spend(static_cast<size_t>(std::max<int64_t>(budget.left(), 0))), false;
   for (Walk walk(tree.first_from(*next)); walk.node() != nullptr;) {
     Node* const node = walk.node();
     if (budget.is_spent()) return *next = Tree::path_of(node), false;
@@ -239,6 +255,7 @@ void ServiceState::overwrite_data(Node* node, std::string_view path, BytesView d
   const uint64_t hash = path_hash(path);
   leave_own(*node, hash);
   if (!frozen.empty()) frozen.before_data_changes(*node);
+  if (partial != nullptr) partial->earlier.before_data_changes(*node);
   meter.charge(path, static_cast<int64_t>(data.size()) - node->data_size);
   tree.set_data(node, data);
   enter_own(*node, hash);
@@ -249,6 +266,11 @@ int64_t ServiceState::used_ms(const Node& node, int64_t now_ms) const {
 }
 
 BytesView ServiceState::acl_file(std::string_view name) const {
+  if (partial != nullptr) {
+    const auto file =
+        name.contains('/') ? std::nullopt : partial->earlier.find(fmt::format("{}/{}", kAclDirectory, name));
+    return file ? file->data() : BytesView();
+  }
   const Node* directory = tree.find(kAclDirectory);
   const Node* file = directory != nullptr ? tree.find_child(directory, name) : nullptr;
   return file != nullptr ? file->data() : BytesView();

@@ -22,6 +22,7 @@
 #include "state/service/acl/acl_rules.h"
 #include "state/service/acl/acl_table.h"
 #include "state/service/change_set.h"
+#include "state/service/frozen/earlier_tree.h"
 #include "state/service/frozen/frozen_node.h"
 #include "state/service/kept_replies.h"
 #include "state/service/service.h"
@@ -43,6 +44,21 @@ struct ScrubPass {
 
   bool has(const Node& node) const { return (node.scrub_mark != 0) == mark; }
   void add(Node* node) const { node->scrub_mark = mark ? 1 : 0; }
+};
+
+// A multi that is applied over several turns, and what readers see until it is complete.
+struct PartialMulti {
+  EarlierTree earlier;
+  const FactBody* facts;
+  Applied applied;  // with an outcome for each fact that is done
+  uint64_t digest;
+  uint64_t memory_bytes;
+  struct Ephemerals {
+    size_t created = 0;
+    absl::btree_set<std::string_view> deleted;
+  };
+  absl::btree_map<SessionId, Ephemerals> ephemerals = {};
+  absl::btree_set<std::string_view> deleted_locks = {};  // They stay in their table until the end.
 };
 
 struct ServiceState final : AclFiles {
@@ -80,7 +96,9 @@ struct ServiceState final : AclFiles {
   keys::Scrub keys_scrub;                     // behind the nodes of a pass
   std::unique_ptr<TablesWalk> tables_scrub;   // behind the keys
   std::optional<keys::Verdict> keys_verdict;  // of the transaction that Service::prepare() has completed
-  std::string damage;                         // the first that a check below has found
+  std::unique_ptr<PartialMulti> partial;
+  Discarded garbage;
+  std::string damage;  // the first that a check below has found
 
   uint64_t digest() const;
   uint64_t memory_bytes() const;
@@ -111,6 +129,8 @@ struct ServiceState final : AclFiles {
   // Puts a node into, or takes it out of, the lists of its kind (C3).
   void list(const Node& node, std::string_view path);
   void unlist(const Node& node, std::string_view path);
+
+  void forget_lock(std::string_view path);
 
   // Announces a change of `node` to the snapshots, or its end (C2).
   void before_change(Node* node);

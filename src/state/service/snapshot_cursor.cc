@@ -31,7 +31,7 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
       membership_(state->membership),
       cell_record_(state->cell_record) {
   CONCLAVE_ASSERT(state->cursor == nullptr);
-  CONCLAVE_ASSERT(!state->keyspace.is_applying());
+  CONCLAVE_ASSERT(!state->keyspace.is_applying() && state->partial == nullptr);
   ChangeSet& changes = state->changes;
   if (takes_all()) {
     mark_ = changes.begin_whole(state->tree, state->last_zxid);

@@ -262,9 +262,35 @@ void take_timeout(Decoder& in, Transaction* txn) {
   txn->multi = false;
 }
 
+// Returns the number of facts that follow.
+[[gnu::always_inline]] inline Result<size_t> get_head(Decoder& decoder, Transaction& txn) {
+  const uint8_t version = decoder.u8();
+  if (decoder.ok() && version != codec::kVersion && version != codec::kVersionWithParts)
+    return fail(ErrorKind::unsupported,
+                fmt::format("transaction: format version {} is unknown; this build reads versions {} and {}", version,
+                            codec::kVersion, codec::kVersionWithParts));
+  txn.zxid = Zxid(decoder.fixed<uint64_t>());
+  txn.time_ms = decoder.zigzag();
+  txn.session = codec::get_session(decoder);
+  txn.origin.replica = ReplicaId(decoder.u8());
+  txn.origin.incarnation = decoder.fixed<uint64_t>();
+  txn.origin.number = decoder.varint();
+  if (version == codec::kVersionWithParts) txn.call = codec::get_call(decoder);
+  txn.multi = codec::get_bool(decoder);
+  const size_t n = decoder.count(1);
+  if (!txn.multi && n != 1) decoder.fault();
+  return n;
+}
+
+std::unexpected<Error> malformed_transaction(size_t bytes) {
+  return fail(ErrorKind::corrupt, fmt::format("transaction: malformed record of {} bytes", bytes));
+}
+
 }  // namespace
 
 void encode(const Transaction& txn, Bytes* out) {
+  constexpr size_t kManyFacts = 1000, kUsualFactBytes = 64;
+  if (txn.facts.size() > kManyFacts) out->reserve(out->size() + txn.facts.size() * kUsualFactBytes);
   Encoder encoder(out);
   const bool numbered = txn.call.number != 0;
   encoder.u8(numbered ? codec::kVersionWithParts : codec::kVersion);
@@ -285,27 +311,30 @@ void encode(const Transaction& txn, Bytes* out) {
 
 Result<Transaction> decode_transaction(BytesView in) {
   Decoder decoder(in);
-  const uint8_t version = decoder.u8();
-  if (decoder.ok() && version != codec::kVersion && version != codec::kVersionWithParts)
-    return fail(ErrorKind::unsupported,
-                fmt::format("transaction: format version {} is unknown; this build reads versions {} and {}", version,
-                            codec::kVersion, codec::kVersionWithParts));
   Transaction txn;
-  txn.zxid = Zxid(decoder.fixed<uint64_t>());
-  txn.time_ms = decoder.zigzag();
-  txn.session = codec::get_session(decoder);
-  txn.origin.replica = ReplicaId(decoder.u8());
-  txn.origin.incarnation = decoder.fixed<uint64_t>();
-  txn.origin.number = decoder.varint();
-  if (version == codec::kVersionWithParts) txn.call = codec::get_call(decoder);
-  txn.multi = codec::get_bool(decoder);
-  const size_t n = decoder.count(1);
-  if (!txn.multi && n != 1) decoder.fault();
-  for (size_t i = 0; i < n && decoder.ok(); ++i) get_fact(decoder, &txn.facts.emplace_back());
+  const auto facts = get_head(decoder, txn);
+  if (!facts) return std::unexpected(facts.error());
+  for (size_t i = 0; i < *facts && decoder.ok(); ++i) get_fact(decoder, &txn.facts.emplace_back());
   take_timeout(decoder, &txn);
-  if (!decoder.done())
-    return fail(ErrorKind::corrupt, fmt::format("transaction: malformed record of {} bytes", in.size()));
+  if (!decoder.done()) return malformed_transaction(in.size());
   return txn;
+}
+
+bool TransactionReader::read(Budget& budget) {
+  if (!result_) return true;
+  if (!facts_left_) {
+    const auto facts = get_head(decoder_, *result_);
+    if (!facts) return result_ = std::unexpected(facts.error()), true;
+    facts_left_ = *facts;
+    result_->facts.reserve(*facts);
+  }
+  for (; *facts_left_ > 0 && decoder_.ok(); --*facts_left_, budget.spend(2 * cost::kItem)) {
+    if (budget.is_spent()) return false;
+    get_fact(decoder_, &result_->facts.emplace_back());
+  }
+  take_timeout(decoder_, &*result_);
+  if (!decoder_.done()) result_ = malformed_transaction(bytes_);
+  return true;
 }
 
 }  // namespace conclave::state

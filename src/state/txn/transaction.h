@@ -6,13 +6,16 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/codec/codec.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "base/work/budget.h"
 #include "state/txn/acl.h"
 #include "state/txn/request.h"
 
@@ -117,5 +120,21 @@ struct Transaction {
 void encode(const Transaction& txn, Bytes* out);
 // Points into `in`.
 Result<Transaction> decode_transaction(BytesView in);
+
+// decode_transaction() in slices.
+class TransactionReader {
+ public:
+  explicit TransactionReader(BytesView in) : decoder_(in), bytes_(in.size()) {}
+  // Returns true at the end, also if it is called again.
+  bool read(Budget& budget);
+  // REQUIRES: read() has returned true.
+  Result<Transaction>& result() { return result_; }
+
+ private:
+  Decoder decoder_;
+  size_t bytes_;
+  std::optional<size_t> facts_left_;
+  Result<Transaction> result_;
+};
 
 }  // namespace conclave::state

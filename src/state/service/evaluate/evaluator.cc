@@ -9,6 +9,7 @@
 #include "base/overloaded.h"
 #include "base/plant.h"
 #include "state/keys/planner/planner.h"
+#include "state/service/evaluate/failures.h"
 #include "state/service/evaluate/overlay.h"
 #include "state/service/evaluate/planner.h"
 #include "state/service/evaluate/promises.h"
@@ -19,85 +20,7 @@
 namespace conclave::state {
 namespace {
 
-OpKind kind_of(const CreateRequest&) {
-  return OpKind::create;
-}
-OpKind kind_of(const DeleteRequest&) {
-  return OpKind::remove;
-}
-OpKind kind_of(const SetDataRequest&) {
-  return OpKind::set_data;
-}
-OpKind kind_of(const SetAclRequest&) {
-  return OpKind::set_acl;
-}
-OpKind kind_of(const CheckRequest&) {
-  return OpKind::check;
-}
-OpKind kind_of(const CreateSessionRequest&) {
-  return OpKind::create_session;
-}
-OpKind kind_of(const ResumeSessionRequest&) {
-  return OpKind::resume_session;
-}
-OpKind kind_of(const CloseSessionRequest&) {
-  return OpKind::close_session;
-}
-OpKind kind_of(const AcquireLockRequest&) {
-  return OpKind::acquire_lock;
-}
-OpKind kind_of(const ReleaseLockRequest&) {
-  return OpKind::release_lock;
-}
-OpKind kind_of(const EndLockDelayRequest&) {
-  return OpKind::release_lock;
-}
-OpKind kind_of(const ReapRequest&) {
-  return OpKind::remove;
-}
-OpKind kind_of(const ReapUnopenedRequest&) {
-  return OpKind::remove;
-}
-OpKind kind_of(const ReconfigRequest&) {
-  return OpKind::set_data;
-}
-OpKind kind_of(const EpochStartRequest&) {
-  return OpKind::none;
-}
-OpKind kind_of(const PrepareRequest&) {
-  return OpKind::none;
-}
-OpKind kind_of(const DecideRequest&) {
-  return OpKind::none;
-}
-OpKind kind_of(const CellRequest&) {
-  return OpKind::none;
-}
-OpKind kind_of(const KeysRequest&) {
-  return OpKind::keys;
-}
-
-Outcome failed(OpKind kind, Code code) {
-  return {code, {{.kind = kind, .code = code}}};
-}
-
-// ZooKeeper's answer to a multi whose part `at` failed: ok before it, its code, runtime_inconsistency after it.
-Outcome failed(const MultiRequest& multi, size_t at, Code code) {
-  Outcome outcome{code, {}};
-  for (size_t i = 0; i < multi.ops.size(); ++i) {
-    const OpKind kind = std::visit([](const auto& op) { return kind_of(op); }, multi.ops[i]);
-    const Code own = i < at ? Code::ok : i == at ? code : Code::runtime_inconsistency;
-    outcome.ops.push_back({.kind = kind, .code = own});
-  }
-  return outcome;
-}
-
-// The answer to a request that is refused before it is looked at.
-Outcome failed(const RequestBody& body, Code code) {
-  return std::visit(Overloaded{[&](const MultiRequest& multi) { return failed(multi, 0, code); },
-                               [&](const auto& op) { return failed(kind_of(op), code); }},
-                    body);
-}
+constexpr size_t kOperationCost = 3 * cost::kUpdate / 2;
 
 // At least the encoded size, found without encoding.
 size_t bytes_bound(const Transaction& txn) {
@@ -174,7 +97,18 @@ struct Evaluator::Impl {
   const keys::Quotas& key_quotas;
   Bytes cell_record;  // as it will be
 
-  Impl(const ServiceState& state, Epoch epoch_in, EvaluatorSettings settings_in)
+  // A multi that is evaluated over several turns. Its edits of the overlay stay open meanwhile.
+  struct LongMulti {
+    const MultiRequest::Op* ops;
+    Request asker;  // without the body
+    Transaction txn;
+    std::optional<Planner> planner = {};
+    std::optional<Refusal> refusal = {};  // It is returned when the edits are undone.
+  };
+  std::unique_ptr<LongMulti> long_multi;
+  Discarded& garbage;
+
+  Impl(ServiceState& state, Epoch epoch_in, EvaluatorSettings settings_in)
       : settings(std::move(settings_in)),
         sessions(state.sessions),
         overlay(state, settings.enforce_quota),
@@ -184,7 +118,8 @@ struct Evaluator::Impl {
         promises(state, overlay),
         keys_planner(state.keyspace),
         key_quotas(state.key_quotas),
-        cell_record(state.cell_record) {}
+        cell_record(state.cell_record),
+        garbage(state.garbage) {}
 
   Refusal refuse(Outcome outcome) const { return {std::move(outcome), last_proposed}; }
 
@@ -237,7 +172,7 @@ struct Evaluator::Impl {
       return refuse({Code::ok, {{.kind = OpKind::check, .path = std::get<CheckTxn>(*fact).path}}});
     }
     txn.facts.push_back(std::move(*fact));
-    return propose(std::move(txn), failed(kind_of(op), Code::bad_arguments));
+    return propose(std::move(txn));
   }
 
   Result evaluate_one(const ResumeSessionRequest& resume, Planner&, Transaction txn) {
@@ -252,7 +187,7 @@ struct Evaluator::Impl {
     overlay.begin();
     overlay.move_session(txn.session, txn.origin.replica, timeout_ms, txn.zxid);
     txn.facts.push_back(MoveSessionTxn{txn.session, txn.origin.replica, is_new_timeout ? timeout_ms : 0});
-    return propose(std::move(txn), {});
+    return propose(std::move(txn));
   }
 
   // Clients need sessions to delete data from a full tree. Leaked ones expire, so this limit never locks them out for
@@ -312,6 +247,14 @@ struct Evaluator::Impl {
       return refuse(failed(multi, 0, Code::bad_arguments));
     }
     txn.multi = true;
+    if (Budget* const budget = context->budget) {
+      // Multis must not add records faster than tidy() drops them.
+      if (!overlay.drop_some(*budget)) return NotAdmitted{.is_unfinished = true};
+      if (std::cmp_greater((multi.ops.size() - 1) * kOperationCost, budget->left())) {
+        return context->continues ? begin_long_multi(multi, std::move(txn)) : NotAdmitted{.is_unfinished = true};
+      }
+      budget->spend(multi.ops.size() * kOperationCost);
+    }
     overlay.begin();
     for (size_t i = 0; i < multi.ops.size(); ++i) {
       auto fact = std::visit([&](const auto& op) { return planner.plan(op); }, multi.ops[i]);
@@ -321,10 +264,53 @@ struct Evaluator::Impl {
       }
       txn.facts.push_back(std::move(*fact));
     }
-    return propose(std::move(txn), failed(multi, 0, Code::bad_arguments));
+    return propose(std::move(txn));
+  }
+
+  Result begin_long_multi(const MultiRequest& multi, Transaction txn) {
+    long_multi.reset(new LongMulti{.ops = multi.ops.data(),
+                                   .asker = {.session = request_now->session, .identities = request_now->identities},
+                                   .txn = std::move(txn)});
+    long_multi->planner.emplace(overlay, settings, long_multi->asker, long_multi->txn);
+    long_multi->txn.facts.reserve(multi.ops.size());
+    overlay.begin();
+    overlay.reserve(multi.ops.size() + 1);
+    return continue_long_multi(multi);
+  }
+
+  Result continue_long_multi(const MultiRequest& multi) {
+    Budget& budget = *context->budget;
+    std::vector<FactBody>& facts = long_multi->txn.facts;
+    std::optional<Refusal>& refusal = long_multi->refusal;
+    for (; !refusal && facts.size() < multi.ops.size(); budget.spend(kOperationCost)) {
+      if (budget.is_spent()) return NotAdmitted{.is_unfinished = true};
+      auto fact = std::visit([&](const auto& op) { return long_multi->planner->plan(op); }, multi.ops[facts.size()]);
+      if (fact) {
+        facts.push_back(std::move(*fact));
+      } else {
+        refusal = refuse(failed(multi, facts.size(), fact.error()));
+      }
+    }
+    if (!refusal) {
+      const Code code = check_limits(long_multi->txn, Code::bad_arguments);
+      if (code == Code::ok) return admit(std::move(std::exchange(long_multi, nullptr)->txn));
+      refusal = refuse(failed(multi, 0, code));
+    }
+    if (!overlay.undo_some(budget)) return NotAdmitted{.is_unfinished = true};
+    Refusal result = *std::move(refusal);
+    abandon_long_multi();
+    return result;
+  }
+
+  void abandon_long_multi() {
+    overlay.rollback();
+    garbage.take(long_multi->txn.facts);
+    long_multi.reset();
   }
 
   Result evaluate_one(const PrepareRequest& prepare, Planner& planner, Transaction txn) {
+    // Each change is tried, undone, encoded, decoded and held.
+    if (context->budget != nullptr) context->budget->spend(4 * kOperationCost * prepare.changes.ops.size());
     overlay.begin();
     auto tried = promises.try_out(prepare, planner);
     overlay.rollback();
@@ -341,7 +327,7 @@ struct Evaluator::Impl {
     if (!facts) return refuse_promise(facts.error());
     txn.multi = true;
     txn.facts = *std::move(facts);
-    return propose(std::move(txn), failed(OpKind::none, Code::too_large));
+    return propose(std::move(txn), Code::too_large);
   }
 
   Result evaluate_one(const DecideRequest& decide, Planner& planner, Transaction txn) {
@@ -403,20 +389,27 @@ struct Evaluator::Impl {
     return refuse(failed(OpKind::none, code));
   }
 
-  Result propose(Transaction txn, Outcome if_too_large) {
+  Code check_limits(const Transaction& txn, Code if_too_large) {
     if (too_large(txn, settings.transaction_bytes_max)) {
-      overlay.rollback();
       log::info("state", "refused a request because its transaction is too large",
                 {{"bytes_max", settings.transaction_bytes_max}});
-      return refuse(std::move(if_too_large));
+      return if_too_large;
     }
     const size_t bytes_max = settings.state_limit();
     const auto limit = bytes_max == 0 && writes_data(txn) ? std::string() : overlay.growth().limit_passed(bytes_max);
-    if (limit && is_limited(*request_now)) {
-      overlay.rollback();
-      if (settings.on_limit) settings.on_limit(*limit);
-      return refuse(failed(request_now->body, Code::quota_exceeded));
-    }
+    if (!limit || !is_limited(*request_now)) return Code::ok;
+    if (settings.on_limit) settings.on_limit(*limit);
+    return Code::quota_exceeded;
+  }
+
+  Result propose(Transaction&& txn, Code if_too_large = Code::bad_arguments) {
+    const Code code = check_limits(txn, if_too_large);
+    if (code == Code::ok) return admit(std::move(txn));
+    overlay.rollback();
+    return refuse(failed(request_now->body, code));
+  }
+
+  Result admit(Transaction&& txn) {
     if (promises.held().any()) {
       for (const FactBody& fact : txn.facts) {
         const std::string* const promise = promises.held().in_the_way_of(fact);
@@ -455,6 +448,14 @@ Evaluator::~Evaluator() = default;
 
 std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Request& request,
                                                                     const EvaluateContext& context) {
+  impl_->request_now = &request;
+  impl_->context = &context;
+  if (impl_->long_multi != nullptr) {
+    const auto* const multi = std::get_if<MultiRequest>(&request.body);
+    if (context.continues && multi != nullptr && multi->ops.data() == impl_->long_multi->ops)
+      return impl_->continue_long_multi(*multi);
+    impl_->abandon_long_multi();
+  }
   const bool starts = std::holds_alternative<EpochStartRequest>(request.body);
   CONCLAVE_ASSERT(starts || impl_->counter > 0);
   if (starts && (impl_->counter > 0 || request.session != SessionId()))
@@ -477,8 +478,6 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
                   .session = request.session,
                   .origin = context.origin,
                   .call = request.call};
-  impl_->request_now = &request;
-  impl_->context = &context;
   Planner planner(impl_->overlay, impl_->settings, request, txn);
   return std::visit([&](const auto& op) { return impl_->evaluate_one(op, planner, std::move(txn)); }, request.body);
 }
@@ -486,6 +485,10 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
 void Evaluator::on_applied(Zxid zxid) {
   impl_->overlay.drop_through(zxid);
   impl_->keys_planner.on_applied(zxid.value);
+}
+
+void Evaluator::tidy(Budget& budget) {
+  impl_->overlay.drop_some(budget);
 }
 
 Zxid Evaluator::last_proposed() const {

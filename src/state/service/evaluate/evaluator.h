@@ -68,6 +68,8 @@ class Admission {
 struct NotAdmitted {
   std::string until_gone = {};  // evaluate it again when there is no such node any more; empty: when Admission says so
   // Instead: the budget is spent. Evaluate it again with `continues`, before any other request that changes keys.
+  // A multi begins with the first such call, and its operations must stay at their address from then on. It starts over
+  // if another request is evaluated in between.
   bool is_unfinished = false;
 };
 
@@ -76,7 +78,7 @@ struct EvaluateContext {
   RequestTag origin;
   Admission* admission = nullptr;           // null: everything is admitted
   keys::LeaseClock* lease_clock = nullptr;  // null: no time passes for the leases of the keyspace
-  Budget* budget = nullptr;                 // for searches in the keyspace; null: it is unlimited
+  Budget* budget = nullptr;                 // for multis and searches in the keyspace; null: it is unlimited
   bool continues = false;
 };
 
@@ -97,6 +99,8 @@ class Evaluator {
 
   // Call after service.apply of one of our transactions: its overlay records are dropped.
   void on_applied(Zxid zxid);
+  // Drops the records that on_applied() has left of a large transaction. Call it regularly.
+  void tidy(Budget& budget);
 
   Zxid last_proposed() const;
   // True when the counter is so near its end that the master must take a new epoch (decisions.md: zxid roll-over).

@@ -27,7 +27,7 @@ void Growth::add_to(const std::string& name, int64_t bytes) {
 std::optional<std::string> Growth::limit_passed(uint64_t state_bytes_max) const {
   for (const Share& share : making_.shares) {
     const SubtreeMeter::Account* const account = state_.meter.find(share.name);
-    if (share.bytes <= 0 || account->limit.bytes_max == 0) continue;
+    if (share.bytes <= 0 || account == nullptr || account->limit.bytes_max == 0) continue;
     const auto proposed = proposed_shares_.find(share.name);
     const int64_t before = account->bytes + (proposed == proposed_shares_.end() ? 0 : proposed->second);
     if (passes(before + share.bytes, account->limit.bytes_max)) return share.name;

@@ -10,6 +10,8 @@
 namespace conclave::state {
 namespace {
 constexpr size_t kDeletionBytes = 64;  // with its share of the work: it is not the bytes alone that take time
+constexpr int64_t kDroppedAtOnce = 2048;
+constexpr int64_t kDroppedWhileBehind = 16;  // A turn may apply hundreds of small transactions.
 }  // namespace
 
 Overlay::Overlay(const ServiceState& state, bool with_quotas)
@@ -84,7 +86,7 @@ NodeState& Overlay::touch(std::string_view path, bool is_new) {
   Record* record = it->second.get();
   if (record->bracket != bracket_) {
     record->bracket = bracket_;
-    touched_.push_back({record, made, made ? NodeState() : record->state});
+    touched_.push_back({record, made ? NodeState() : record->state});
   }
   return record->state;
 }
@@ -116,19 +118,34 @@ void Overlay::commit(Zxid zxid) {
     ++touched.record->transactions;
     proposed_.emplace_back(zxid, touched.record);
   }
+  const size_t added = touched_.size();
   touched_.clear();
+  // What is left of applied transactions must not grow.
+  if (Budget as_many(static_cast<int64_t>(added * cost::kUpdate / 2)); added > kDroppedWhileBehind) drop_some(as_many);
   quota_changes_.clear();
   growth_.commit(zxid);
 }
 
-void Overlay::rollback() {
-  for (auto touched = touched_.rbegin(); touched != touched_.rend(); ++touched) {
-    if (touched->made)
-      forget(touched->record);
+void Overlay::reserve(size_t paths) {
+  records_.reserve(records_.size() + paths);
+  touched_.reserve(paths);
+}
+
+bool Overlay::undo_some(Budget& budget) {
+  for (; !touched_.empty() && !budget.is_spent(); touched_.pop_back(), budget.spend(cost::kUpdate / 2)) {
+    Touched& touched = touched_.back();
+    touched.record->bracket = 0;
+    if (touched.record->transactions == 0)
+      forget(touched.record);
     else
-      touched->record->state = std::move(touched->before);
+      touched.record->state = std::move(touched.before);
   }
-  touched_.clear();
+  return touched_.empty();
+}
+
+void Overlay::rollback() {
+  Budget all = Budget::unlimited();
+  undo_some(all);
   growth_.rollback();
   for (auto change = quota_changes_.rbegin(); change != quota_changes_.rend(); ++change) {
     if (change->second)
@@ -139,12 +156,22 @@ void Overlay::rollback() {
   quota_changes_.clear();
 }
 
-void Overlay::drop_through(Zxid zxid) {
-  while (!proposed_.empty() && proposed_.front().first <= zxid) {
+bool Overlay::drop_some(Budget& budget) {
+  for (; !proposed_.empty() && proposed_.front().first <= applied_; budget.spend(cost::kUpdate / 2)) {
+    if (budget.is_spent()) return false;
     Record* record = proposed_.front().second;
     proposed_.pop_front();
-    if (--record->transactions == 0) forget(record);
+    const bool is_being_edited = !touched_.empty() && record->bracket == bracket_;
+    if (--record->transactions == 0 && !is_being_edited) forget(record);
   }
+  return true;
+}
+
+void Overlay::drop_through(Zxid zxid) {
+  const bool is_behind = !proposed_.empty() && proposed_.front().first <= applied_;
+  applied_ = zxid;
+  Budget at_once((is_behind ? kDroppedWhileBehind : kDroppedAtOnce) * int64_t{cost::kUpdate / 2});
+  drop_some(at_once);
   calls_.drop_through(zxid);
   growth_.drop_through(zxid);
   absl::erase_if(sessions_, [&](const auto& change) { return change.second.zxid <= zxid; });

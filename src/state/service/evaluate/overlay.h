@@ -80,8 +80,14 @@ class Overlay final : public AclFiles {
   void begin();
   void commit(Zxid zxid);
   void rollback();
-  // Everything up to `zxid` is applied.
+  // Does a slice of the work of rollback(), which must follow. Returns true when little is left.
+  bool undo_some(Budget& budget);
+  // Makes room for a transaction that edits so many paths, since a large table takes long to grow.
+  void reserve(size_t paths);
+  // Everything up to `zxid` is applied. Of a large transaction, records stay for drop_some(); they equal the state.
   void drop_through(Zxid zxid);
+  // Returns true when no record of an applied transaction is left.
+  bool drop_some(Budget& budget);
 
   // Nothing: not open. Good until the next change of sessions or transaction applied.
   std::optional<SessionState> session(SessionId id) const;
@@ -134,7 +140,6 @@ class Overlay final : public AclFiles {
   };
   struct Touched {
     Record* record;
-    bool made;  // by this transaction
     NodeState before;
   };
   struct SessionChange {
@@ -166,6 +171,7 @@ class Overlay final : public AclFiles {
   std::deque<std::pair<Zxid, Record*>> proposed_;  // in order
   std::vector<Touched> touched_;                   // by the transaction in the making
   uint64_t bracket_ = 0;
+  Zxid applied_;
   mutable uint64_t visit_ = 0;
   absl::btree_map<SessionId, SessionChange> sessions_;
   PendingCalls calls_;

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "state/service/frozen/earlier_tree.h"
 #include "state/tree/tree.h"
 
 namespace conclave::state {
@@ -19,6 +20,21 @@ FrozenNode::FrozenNode(FrozenNodes& all, const Node& node, const Stat& stat, Par
       data_is_null_(node.data_is_null()),
       name_bytes_(part == Part::children ? Tree::totals_of(&node).child_name_bytes : 0) {}
 
+FrozenNode::FrozenNode(FrozenNodes& all, const EarlierNode& node, Zxid multi, Part part)
+    : all_(&all),
+      node_(part == Part::data && node.old_data != nullptr ? nullptr : node.node),
+      part_(part),
+      stat_(node.stat),
+      data_is_null_(node.data_is_null),
+      name_bytes_(part == Part::children ? node.totals.child_name_bytes : 0),
+      old_data_(part == Part::data ? node.old_data : nullptr),
+      multi_(multi),
+      deleted_(part == Part::children ? node.deleted : nullptr) {}
+
+bool FrozenNode::hides(const Node& child) const {
+  return multi_ && child.czxid >= *multi_;
+}
+
 FrozenNode::~FrozenNode() {
   if (all_ != nullptr) all_->readers_.erase({{node_, part_}, this});
 }
@@ -32,17 +48,26 @@ bool FrozenNode::read_children(Budget& budget, const std::function<bool(std::str
   const Children& present = node_ != nullptr && node_->extension ? node_->extension->children : none;
   auto child = present.upper_bound(std::string_view(listed_));
   auto changed = existed_.upper_bound(listed_);
-  for (bool wants_more = true; child != present.end() || changed != existed_.end();) {
+  const DeletedChildren none_deleted;
+  const DeletedChildren& all_deleted = deleted_ != nullptr ? *deleted_ : none_deleted;
+  auto deleted = all_deleted.upper_bound(listed_);
+  for (bool wants_more = true;;) {
+    std::optional<std::string_view> name;
+    if (child != present.end()) name = (*child)->name();
+    if (changed != existed_.end() && (!name || changed->first < *name)) name = changed->first;
+    if (deleted != all_deleted.end() && (!name || deleted->first < *name)) name = deleted->first;
+    if (!name) break;
     if (!wants_more || budget.is_spent()) return false;
-    bool existed = true;
-    if (changed != existed_.end() && (child == present.end() || changed->first <= (*child)->name())) {
-      listed_ = changed->first;
+    listed_ = *name;
+    bool existed = child != present.end() && (*child)->name() == listed_ && !hides(**child++);
+    if (changed != existed_.end() && changed->first == listed_) {
       existed = changed->second;
       changed = rereads_ ? std::next(changed) : existed_.erase(changed);
       if (!rereads_) bytes_ -= kNameEntryBytes + listed_.size();
-      if (child != present.end() && (*child)->name() == listed_) ++child;
-    } else {
-      listed_ = (*child++)->name();
+    }
+    if (deleted != all_deleted.end() && deleted->first == listed_) {
+      existed = true;
+      ++deleted;
     }
     budget.spend(cost::kItem + listed_.size() * cost::kByte);
     if (existed) wants_more = visit(listed_);
@@ -54,6 +79,12 @@ bool FrozenNode::read_children(Budget& budget, const std::function<bool(std::str
 std::unique_ptr<FrozenNode> FrozenNodes::freeze(const Node& node, const Stat& stat, FrozenNode::Part part) {
   std::unique_ptr<FrozenNode> frozen(new FrozenNode(*this, node, stat, part));
   readers_.insert({{&node, part}, frozen.get()});
+  return frozen;
+}
+
+std::unique_ptr<FrozenNode> FrozenNodes::freeze(const EarlierNode& node, Zxid multi, FrozenNode::Part part) {
+  std::unique_ptr<FrozenNode> frozen(new FrozenNode(*this, node, multi, part));
+  readers_.insert({{frozen->node_, part}, frozen.get()});
   return frozen;
 }
 
@@ -83,10 +114,11 @@ void FrozenNodes::before_data_changes(const Node& node) {
   detach({&node, FrozenNode::Part::data});
 }
 
-void FrozenNodes::before_child_changes(const Node& parent, std::string_view name, bool exists) {
+void FrozenNodes::before_child_changes(const Node& parent, std::string_view name, const Node* child) {
   for_each({&parent, FrozenNode::Part::children}, [&](FrozenNode& reader) {
     if (name <= reader.listed_ && !reader.rereads_) return;
-    const auto [known, is_new] = reader.existed_.try_emplace(std::string(name), exists);
+    if (reader.multi_ && (child == nullptr || reader.hides(*child))) return;
+    const auto [known, is_new] = reader.existed_.try_emplace(std::string(name), child != nullptr);
     if (is_new) {
       reader.bytes_ += kNameEntryBytes + name.size();
     } else if (!known->second) {  // it has come and gone
@@ -99,7 +131,7 @@ void FrozenNodes::before_child_changes(const Node& parent, std::string_view name
 void FrozenNodes::before_erase(const Node& node) {
   before_data_changes(node);
   detach({&node, FrozenNode::Part::children});
-  before_child_changes(*node.parent, node.name(), /*exists=*/true);
+  before_child_changes(*node.parent, node.name(), &node);
 }
 
 void FrozenNodes::clear() {

@@ -17,7 +17,11 @@
 namespace conclave::state {
 
 struct Node;
+struct EarlierNode;
 class FrozenNodes;
+
+// The children that an unfinished multi has deleted (earlier_tree.h). Only the names stay valid after its end.
+using DeletedChildren = absl::btree_map<std::string, const EarlierNode*, std::less<>>;
 
 class FrozenNode {
  public:
@@ -49,6 +53,8 @@ class FrozenNode {
  private:
   friend class FrozenNodes;
   FrozenNode(FrozenNodes& all, const Node& node, const Stat& stat, Part part);
+  FrozenNode(FrozenNodes& all, const EarlierNode& node, Zxid multi, Part part);
+  bool hides(const Node& child) const;
 
   FrozenNodes* all_;
   const Node* node_;  // null: it was deleted, or its data was copied
@@ -61,6 +67,9 @@ class FrozenNode {
   std::string listed_;                                       // the last name
   absl::btree_map<std::string, bool, std::less<>> existed_;  // of the later names that have changed
   size_t bytes_ = 0;
+  // These are set if the node was frozen while a multi was applied in part.
+  std::optional<Zxid> multi_;
+  std::shared_ptr<const DeletedChildren> deleted_;
 };
 
 // The frozen nodes of one state, which announces every change here. Private to state/service.
@@ -72,13 +81,15 @@ class FrozenNodes {
   FrozenNodes& operator=(const FrozenNodes&) = delete;
 
   std::unique_ptr<FrozenNode> freeze(const Node& node, const Stat& stat, FrozenNode::Part part);
+  std::unique_ptr<FrozenNode> freeze(const EarlierNode& node, Zxid multi, FrozenNode::Part part);
   bool empty() const { return readers_.empty(); }
   bool has(const Node& node) const {
     const auto first = readers_.lower_bound({{&node, FrozenNode::Part::data}, nullptr});
     return first != readers_.end() && first->first.first == &node;
   }
   void before_data_changes(const Node& node);
-  void before_child_changes(const Node& parent, std::string_view name, bool exists);
+  // `child` is the one that is about to be deleted, or null before a creation.
+  void before_child_changes(const Node& parent, std::string_view name, const Node* child);
   void before_erase(const Node& node);
   // The state is about to be replaced.
   void clear();
